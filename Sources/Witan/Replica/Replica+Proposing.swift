@@ -71,11 +71,15 @@ extension Replica {
   /// Asks the host for the requests of the next block, if this replica leads, has a free slot, and
   /// requests are waiting.
   mutating func askForRequests(into effects: inout Effects) {
-    let isFull = proposer.demand.ready >= Int(parameters.blockRequestLimit)
     guard proposer.demand.ready > 0, phase == .active, isLeader, execution.isTrusted,
-      !proposer.isAsking, !proposer.isWaiting || (proposer.hasWaited && isFull), nextPlace != nil
+      !proposer.isAsking, !proposer.isWaiting || proposer.hasWaited, let place = nextPlace
     else { return }
-    if parameters.batchDelay > 0, !proposer.hasWaited, !isFull {
+    // A block costs as much as many requests. These gather while an earlier block is undecided.
+    let gathers =
+      parameters.batchDelay > 0 && proposer.demand.ready < Int(parameters.blockRequestLimit)
+      && place > firstUndecided
+    if gathers, proposer.isWaiting { return }
+    if gathers, !proposer.hasWaited {
       proposer.hasWaited = true
       wait(for: parameters.batchDelay)
       return
@@ -133,6 +137,7 @@ extension Replica {
     awaitedVerdicts.removeAll { $0.sequence >= first }
     if !dropped.isEmpty { effects.append(.dismiss(dropped.map(\.digest))) }
     effects.append(.returned(requests))
+    proposer.hasWaited = false
     wait(for: parameters.patienceFloor / 4)
   }
 }

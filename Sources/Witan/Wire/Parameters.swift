@@ -29,7 +29,8 @@ public struct Parameters: Hashable, Sendable, Canonical {
   public var patienceFloor: Micros = .milliseconds(200)
   /// The maximum patience, however slow the network is and however many views have failed.
   public var patienceCeiling: Micros = .seconds(120)
-  /// The time that the leader waits for more requests if a block isn't full.
+  /// The longest time that a leader gathers requests while its previous block is undecided. An idle
+  /// network never waits. Real nodes should use 10 to 20 ms: they then sign far fewer blocks.
   public var batchDelay: Micros = 0
 
   /// The length of a leader's turn in units of the patience. A view change costs little in

@@ -62,6 +62,7 @@ enum GenesisCommand {
   static func make(_ keys: [PublicKey], name: String, epochLength: UInt64 = 0) throws -> Genesis {
     var parameters = Parameters()
     parameters.epochLength = epochLength
+    parameters.batchDelay = .milliseconds(20)
     do {
       return try Genesis(
         name: name,

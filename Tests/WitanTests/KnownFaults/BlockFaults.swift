@@ -180,4 +180,13 @@ struct BlockFaults {
         == cluster.sent(.checkpoint, by: 0).map(\.statement))
     #expect(cluster.sessions(of: 3) == cluster.sessions(of: 0))
   }
+
+  // Red if a leader waits for the batch delay although none of its blocks is undecided.
+  @Test("Requests gather only while a block is undecided")
+  func gathering() throws {
+    var cluster = try ManualCluster { $0.batchDelay = 10_000 }
+    for client in UInt64(1)...5 { try cluster.submit(cluster.request(1, by: client)) }
+    cluster.run()
+    #expect([1, 2].map { cluster[1].decision(at: $0)?.block.requests.count } == [1, 4])
+  }
 }
