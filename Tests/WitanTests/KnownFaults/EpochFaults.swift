@@ -160,4 +160,17 @@ struct EpochFaults {
     #expect(cluster.haveExecuted(5))
     #expect(cluster.views == [0, 0, 0])
   }
+
+  // Red if a decision beyond a possible end of the epoch is accepted before that end is stable.
+  @Test("F35: replaced members can't decide a block for a replica that missed the epoch's end")
+  func f35DecisionsOfReplacedMembers() throws {
+    var cluster = try ManualCluster(observers: 3) { $0.epochLength = 4 }
+    cluster.delivers = { $0.to != 3 || $0.kind != .checkpoint }
+    try cluster.reconfigure(to: (3...6).map { cluster.member($0) }, at: [0, 1, 2, 3])
+    try #require(cluster[0].epoch == 1 && cluster[3].epoch == 0)
+    let end = try #require(cluster[3].decision(at: 4)).block
+    let forged = cluster.block(5, after: end.digest, [cluster.request(5)])
+    #expect(cluster.send(cluster.decide(forged), to: 3) == .aboveWindow)
+    #expect(cluster[3].executed == 4)
+  }
 }

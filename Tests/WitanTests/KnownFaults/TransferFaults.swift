@@ -141,4 +141,51 @@ struct TransferFaults {
     certify(18...19)
     #expect(book.leastServed == 18 && book.servedCount == 2, "no replica has asked for ten seconds")
   }
+
+  /// r3 has missed six blocks, and has just asked for the state after the fourth.
+  private func fetching() throws -> ManualCluster {
+    var cluster = try ManualCluster()
+    cluster.delivers = { $0.to != 3 }
+    try cluster.execute(1...6, at: [0, 1, 2])
+    cluster.delivers = { _ in true }
+    cluster.send(cluster.manifest(cluster[0].stableCheckpoint), to: 3)
+    try #require(cluster[3].transfer.certificate?.sequence == 4)
+    return cluster
+  }
+
+  // Red if a transfer continues after the execution has passed its state.
+  @Test("F11: a state that arrives after later blocks were executed isn't installed")
+  func f11OvertakenTransfer() throws {
+    var cluster = try fetching()
+    for raw in UInt64(1)...6 {
+      let decision = try #require(cluster[0].decision(at: SequenceNumber(raw)))
+      cluster.send(.decision(cluster.seal(.decision, decision, by: 0)), to: 3)
+    }
+    try #require(cluster[3].executed == 6)
+    cluster.elapse(.seconds(5))
+    #expect(cluster.executed(by: 3) == [1, 2, 3, 4, 5, 6])
+    #expect(cluster.isConsistent)
+  }
+
+  // Red if the sequence of a verified chunk isn't compared.
+  @Test("F36: the verdict on a chunk of another state is ignored")
+  func f36VerdictOnAnotherState() throws {
+    var replica = try fetching()[3]
+    var effects = Effects()
+    replica.transfer.noteVerifying(.application(0))
+    let other = replica.chunkVerified(.application(0), of: 8, isValid: true, into: &effects)
+    let own = replica.chunkVerified(.application(0), of: 4, isValid: true, into: &effects)
+    #expect(other == .unexpectedAnswer && own == nil)
+  }
+
+  // Red if an application declines requests after its state was restored.
+  @Test("F27: replicas that all restart at a checkpoint accept requests")
+  func f27RestartAtCheckpoint() throws {
+    var cluster = try ManualCluster()
+    try cluster.execute(1...4)
+    for index in 0..<4 { try cluster.restart(index) }
+    try cluster.execute(5)
+    cluster.elapse(.seconds(10))
+    #expect(cluster.haveExecuted(5))
+  }
 }

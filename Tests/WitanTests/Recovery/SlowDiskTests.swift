@@ -140,6 +140,33 @@ import WitanCrypto
     #expect(cluster[0].executed > 130 && cluster[3].executed < 16)
     #expect(remembered.allSatisfy { $0 <= 32 }, "\(remembered)")
   }
+
+  // Red if decisions or new-views are repeated without waiting for the journal.
+  @Test(
+    "Old votes are shown only when the journal is durable",
+    arguments: [StatementKind.decision, .newView])
+  func repeatedVotes(kind: StatementKind) throws {
+    var cluster = try ManualCluster(faulty: [3])
+    for index in 0..<3 { cluster.suspectLeader(at: index) }
+    cluster.run()
+    try cluster.execute(1)
+    var host = cluster.nodes[Int(cluster[0].currentLeader.rawValue)].host
+    host.delegated = []
+    func isSent(after event: HostEvent) -> Bool {
+      host.handle(event, at: cluster.moment)
+      var isSent = false
+      while let action = host.next() {
+        if case .send(let message, _) = action, message.kind == kind { isSent = true }
+      }
+      return isSent
+    }
+    // The leader's next proposal is being written when r3 asks for what it has missed.
+    _ = isSent(after: .request(try host.verifier.verify(cluster.request(2))))
+    let status = try host.verifier.verify(
+      cluster.status(isChangingView: true, view: 1, by: 3), from: 3)
+    let (early, late) = (isSent(after: .message(status)), isSent(after: .written(journalSize: 0)))
+    #expect(!early && late)
+  }
 }
 
 @Suite("Late answers") struct LateAnswerTests {
