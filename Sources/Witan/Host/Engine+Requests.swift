@@ -42,9 +42,13 @@ extension Engine {
   // MARK: Proposals
 
   /// Updates the replica's count of requests that it could propose.
+  @inline(__always)
   mutating func noteDemand() {
     // The common case after a vote: there are no requests.
-    if mempool.count == 0, replica.proposer.demand.isNone { return }
+    if mempool.count > 0 || !replica.proposer.demand.isNone { updateDemand() }
+  }
+
+  private mutating func updateDemand() {
     var demand = replica.proposer.demand
     demand.ready = replica.isLeader ? mempool.ready : 0
     if mempool.count == 0 { demand.isOverdue = false }

@@ -106,8 +106,10 @@ package struct Engine: Sendable {
     }
     while steps.popLast() != nil {}
     taken = 0
-    if let write = journal.next(archivingUntil: now.timeOfDay + auditPeriod) { return .act(write) }
-    if let check = nextCheck() { return check }
+    if journal.hasWork, let write = journal.next(archivingUntil: now.timeOfDay + auditPeriod) {
+      return .act(write)
+    }
+    if inbox != nil, let check = nextCheck() { return check }
     alarm = replica.timers.first?.due
     return nil
   }
@@ -119,7 +121,10 @@ package struct Engine: Sendable {
     performEffects()
   }
 
-  mutating func performEffects() {
+  @inline(__always)
+  mutating func performEffects() { if !effects.list.isEmpty { drainEffects() } }
+
+  private mutating func drainEffects() {
     while let effect = effects.next() { perform(effect) }
   }
 

@@ -42,6 +42,9 @@ struct JournalWriter: Sendable {
   var sequences: Int { Set(recent.compactMap(\.place)).count }
   /// Whether all added records are durable.
   var isDurable: Bool { durable == appended }
+  /// Whether a write can begin.
+  @inline(__always)
+  var hasWork: Bool { !isWriting && (!pending.isEmpty || isRewriteDue || isArchiveDue) }
   /// The number of the last added record.
   var position: UInt64 { appended }
 
@@ -70,7 +73,7 @@ struct JournalWriter: Sendable {
   /// The next write, unless one is in progress. New records wait for at most one write to the
   /// archive or rewrite of the journal.
   mutating func next(archivingUntil end: Micros) -> HostAction? {
-    guard !isWriting, !pending.isEmpty || isRewriteDue || isArchiveDue else { return nil }
+    guard hasWork else { return nil }
     let hasUpkeep = isRewriteDue || isArchiveDue
     // The journal of an earlier run may end with a partial record: rewrite it before appending.
     let isInherited = isRewriteDue && rewrittenSize == nil

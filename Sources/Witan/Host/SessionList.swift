@@ -1,7 +1,7 @@
 /// Sessions by slot. Copies share unchanged pages, since a replica keeps the sessions of several
 /// checkpoints.
 struct SessionList: Equatable, Sendable {
-  private static let pageSize = 32
+  private static let pageSize = 16
 
   /// All pages but the last one are full.
   private var pages: [[Session]] = []

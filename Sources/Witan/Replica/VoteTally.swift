@@ -84,19 +84,20 @@ struct VoteTally: Sendable {
   /// Sets the block whose votes are counted, including those that arrived before.
   mutating func count(_ digest: Digest, members: Membership) {
     subject = digest
-    power = members.power(of: voters(for: digest))
+    power = isEmpty ? 0 : members.power(of: voters(for: digest))
   }
 
   /// The votes for a block. `mutating` only to avoid copying the tally.
   mutating func votes(for digest: Digest) -> SignatureSet {
     // A set with its own storage: sharing it would make the next vote copy it.
     var voters = SeatSet(capacity: signatures.count)
-    var matching: [Signature] = []
-    matching.reserveCapacity(seats.count)
-    for seat in seats
-    where otherVotes.isEmpty ? common == digest : self.digest(of: seat) == digest {
-      voters.insert(seat)
-      matching.append(signatures[seat.index])
+    let isCommon = common == digest
+    let matching = [Signature](unsafeUninitializedCapacity: seats.count) { buffer, count in
+      for seat in seats where otherVotes.isEmpty ? isCommon : self.digest(of: seat) == digest {
+        voters.insert(seat)
+        buffer.initializeElement(at: count, to: signatures[seat.index])
+        count += 1
+      }
     }
     return SignatureSet(seats: voters, signatures: matching)
   }

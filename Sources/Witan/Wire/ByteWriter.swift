@@ -96,6 +96,7 @@ public struct ByteWriter: Sendable {
   }
 
   /// Appends bytes without their length.
+  @inline(__always)
   public mutating func write(raw content: UnsafeRawBufferPointer) {
     reserve(content.count)
     let places = count..<count + content.count
