@@ -63,69 +63,55 @@ struct DutyPage {
 
   /// An epoch as a node saw it, beside what really happened.
   func show(_ view: EpochView, beside real: EpochView) {
-    var table = Table([
-      .init("validator", .right), .init("due", .right), .init("by gossip", .right),
-      .init("on L1", .right), .init("missed", .right), .init("rate", .right),
-      .init("really", .right), .init("proposals", .right), .init("missed", .right),
-    ])
-    var members: [JSON] = []
-    for (member, truth) in zip(view.members, real.members) {
-      let rate =
-        member.attestationsDue == 0
-        ? 0 : Double(member.attestationsMissed) / Double(member.attestationsDue)
-      let differs = member.attestationsMissed != truth.attestationsMissed
-      table.append(
-        Table.Cell("\(member.validator)", .strong), "\(member.attestationsDue)",
-        "\(member.seenByGossip)", "\(member.seenOnL1)", "\(member.attestationsMissed)",
-        Self.share(rate), Table.Cell("\(truth.attestationsMissed)", differs ? .doubtful : nil),
-        "\(member.proposalsDue)", "\(member.proposalsMissed)")
-      members.append([
-        "validator": .count(member.validator.rawValue),
-        "attestationsDue": .count(member.attestationsDue),
-        "seenByGossip": .count(member.seenByGossip), "seenOnL1": .count(member.seenOnL1),
-        "attestationsMissed": .count(member.attestationsMissed), "missedRate": .number(rate),
-        "reallyMissed": .count(truth.attestationsMissed),
-        "proposalsDue": .count(member.proposalsDue),
-        "proposalsMissed": .count(member.proposalsMissed),
-      ])
+    let members = zip(view.members, real.members).map { member, truth in
+      [
+        Fact("validator", member.validator.json, "validator", "\(member.validator)", .strong),
+        Fact("attestationsDue", .count(member.attestationsDue), "due"),
+        Fact("seenByGossip", .count(member.seenByGossip), "by gossip"),
+        Fact("seenOnL1", .count(member.seenOnL1), "on L1"),
+        Fact("attestationsMissed", .count(member.attestationsMissed), "missed"),
+        Fact(
+          "missedRate", .number(member.missedShare), "rate", cell: Self.share(member.missedShare)),
+        Fact(
+          "reallyMissed", .count(truth.attestationsMissed), "really", nil,
+          member.attestationsMissed == truth.attestationsMissed ? nil : .doubtful),
+        Fact("proposalsDue", .count(member.proposalsDue), "proposals"),
+        Fact("proposalsMissed", .count(member.proposalsMissed), "missed"),
+      ]
     }
     let node = view.observer ?? .nobody
     output.line("The attestations of epoch \(view.number) as node \(node) saw them:")
     output.line()
-    output.table(table)
+    output.table(Table(records: members))
     output.record([
-      "epoch": .count(view.number), "node": .count(node.rawValue), "members": .array(members),
+      "epoch": .count(view.number), "node": .count(node.rawValue),
+      "members": .array(members.map(\.json)),
     ])
   }
 
   /// The nodes that received a validator's attestations.
   func show(_ records: [AttestationRecord], of validator: Int) {
-    var table = Table([
-      .init("slot", .right), .init("attested"), .init("on L1"), .init("received by", .right),
-      .init("not by"),
-    ])
-    for record in records {
-      let known = record.witnesses - record.unaware.count
-      let named = record.unaware.prefix(8).map(\.description).joined(separator: ", ")
-      let isDisputed = known > 0 && !record.unaware.isEmpty
-      table.append(
-        Table.Cell("\(record.slot)", .strong),
-        record.hasAttested ? Table.Cell("yes", .good) : Table.Cell("no", .bad),
-        Table.Cell(record.isOnL1 ? "yes" : "no"), "\(known) of \(record.witnesses)",
-        Table.Cell(isDisputed ? named + (record.unaware.count > 8 ? ", …" : "") : "", .doubtful))
-      output.record([
-        "slot": .count(record.slot), "attested": .bool(record.hasAttested),
-        "onL1": .bool(record.isOnL1), "receivedBy": .count(known),
-        "witnesses": .count(record.witnesses),
-        "unaware": .array(record.unaware.map { .count($0.rawValue) }),
-      ])
+    guard !records.isEmpty else {
+      return output.line("Nothing was due from validator \(validator).")
     }
-    if records.isEmpty {
-      output.line("Nothing was due from validator \(validator).")
-    } else {
-      output.line("The attestations that were due from validator \(validator):")
-      output.line()
-      output.table(table)
-    }
+    output.line("The attestations that were due from validator \(validator):")
+    output.line()
+    output.show(records.map(Self.facts))
+  }
+
+  private static func facts(of record: AttestationRecord) -> [Fact] {
+    let known = record.witnesses - record.unaware.count
+    let named = record.unaware.prefix(8).map(\.description).joined(separator: ", ")
+    return [
+      Fact("slot", .count(record.slot), "slot", "\(record.slot)", .strong),
+      Fact(
+        "attested", .bool(record.hasAttested), "attested", nil, record.hasAttested ? .good : .bad),
+      Fact("onL1", .bool(record.isOnL1), "on L1"),
+      Fact("receivedBy", .count(known), "received by", "\(known) of \(record.witnesses)"),
+      Fact("witnesses", .count(record.witnesses)),
+      Fact(
+        "unaware", .array(record.unaware.map(\.json)), "not by",
+        known > 0 ? named + (record.unaware.count > 8 ? ", …" : "") : "", .doubtful),
+    ]
   }
 }

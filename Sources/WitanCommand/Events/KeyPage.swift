@@ -33,9 +33,7 @@ struct KeyPage {
       output.line("The recording has no slot \(slot).")
       return
     }
-    var members = result.json.members
-    members.append(.init(key: "events", value: .array(steps.map(\.json))))
-    output.record(.object(members))
+    output.record((result.facts + [Fact("events", .array(steps.map(\.json)))]).json)
     let place = result.epoch.map { ", in epoch \($0)" } ?? ""
     output.line(output.paint("Slot \(slot)\(place): \(result.words)", .strong))
     var table = Table([.init("", .right), .init(""), .init(""), .init("")])
@@ -54,11 +52,6 @@ struct KeyPage {
   // MARK: Many slots
 
   private func showSlots(_ output: Output) throws {
-    var table = Table([
-      .init("slot", .right), .init("epoch", .right), .init("proposer", .right),
-      .init("in time", .right), .init("received", .right), .init("made", .right),
-      .init("sent after", .right), .init("block", .right), .init("result"),
-    ])
     guard let first = try firstSlot() else { return output.line("The recording has no slots.") }
     let limit = options.limit(for: output)
     let start = UInt32(clamping: Int(first) + options.offset)
@@ -77,16 +70,7 @@ struct KeyPage {
       return true
     }
     let slots = results.slots.filter { $0.start != nil && $0.slot >= start }
-    for result in slots.prefix(limit) {
-      output.record(result.json)
-      let sent = result.submittedAt.map { Human.time($0 - (result.start ?? 0)) } ?? ""
-      table.append(
-        .init("\(result.slot)"), .init(result.epoch.map { "\($0)" } ?? ""),
-        .init("\(result.proposer)"), .init("\(result.receivedInTime)"), .init("\(result.received)"),
-        .init("\(result.made)"), .init(sent), .init(result.number.map { "\($0)" } ?? ""),
-        .init(result.outcome.rawValue, result.style))
-    }
-    output.table(table)
+    output.show(slots.prefix(limit).map(\.facts))
     if slots.count > limit {
       output.line(
         output.paint(
@@ -123,20 +107,28 @@ extension SlotResult {
     }
   }
 
-  var json: JSON {
-    [
-      "slot": .count(slot),
-      "epoch": .optional(epoch, JSON.unsigned),
-      "startMillis": .optional(start, JSON.millis),
-      "proposer": proposer == .nobody ? nil : .count(proposer.rawValue),
-      "outcome": .string(outcome.rawValue),
-      "number": .optional(number, JSON.unsigned),
-      "committee": .count(committee),
-      "attestations": [
-        "made": .count(made), "received": .count(received), "inTime": .count(receivedInTime),
-      ],
-      "proposedMillis": .optional(proposedAt, JSON.millis),
-      "submittedMillis": .optional(submittedAt, JSON.millis),
+  fileprivate var facts: [Fact] {
+    let attestations = [
+      Fact("made", .count(made), "made"), Fact("received", .count(received), "received"),
+      Fact("inTime", .count(receivedInTime), "in time"),
+    ]
+    return [
+      Fact("slot", .count(slot), "slot", "\(slot)"),
+      Fact("epoch", .optional(epoch, JSON.unsigned), "epoch"),
+      Fact("startMillis", .optional(start, JSON.millis)),
+      Fact("proposer", proposer.json, "proposer", "\(proposer)"),
+      Fact("committee", .count(committee)), Fact("attestations", attestations.json),
+    ] + attestations.reversed().map { Fact(nil, $0.json, $0.title) } + [
+      Fact("proposedMillis", .optional(proposedAt, JSON.millis)),
+      Fact(
+        "submittedMillis", .optional(submittedAt, JSON.millis), "sent after",
+        submittedAt.map { Human.time($0 - (start ?? 0)) }),
+      Fact("number", .optional(number, JSON.unsigned), "block"),
+      Fact("outcome", .string(outcome.rawValue), "result", nil, style),
     ]
   }
+}
+
+extension NodeID {
+  var json: JSON { self == .nobody ? nil : .count(rawValue) }
 }

@@ -31,7 +31,7 @@ struct MonitorPage {
     guard !options.isForPrometheus else { return output.write(monitor.metrics) }
     output.record(monitor.json)
     output.line(output.paint("After \(Human.time(monitor.now)):", .strong))
-    output.table(monitor.facts, indent: 2)
+    output.table(monitor.facts.table, indent: 2)
     output.line()
     show(monitor, last: limit, output)
   }
@@ -45,7 +45,7 @@ struct MonitorPage {
       output.line(output.paint("\(hidden) rounds before these: --limit 0 prints all", .faint))
     }
     if !rounds.isEmpty {
-      output.table(Table(of: rounds))
+      output.table(Table(records: rounds.map(\.facts)))
       output.line()
     }
     output.table(monitor.replicas)
@@ -79,60 +79,43 @@ extension Monitor.Incident {
   }
 }
 
-extension Table {
-  init(of rounds: some Sequence<Monitor.Round>) {
-    self.init([
-      .init("block", .right), .init("view", .right), .init("proposer"),
-      .init("decided after", .right),
-      .init("latency", .right), .init("commits", .right), .init("requests", .right),
-      .init("claims", .right), .init("difficulty", .right),
-    ])
-    for round in rounds {
-      append(
-        .init("#\(round.sequence)", .strong), .init("\(round.view)"),
-        .init("\(round.proposer)", .hue(Int(round.proposer.rawValue))),
-        .init(Human.time(round.decidedAt)), .init(round.duration.map(Human.time) ?? "?"),
-        .init("\(round.participants)"), .init("\(round.requests)"), .init("\(round.claims)"),
-        .init(Human.count(round.difficulty)))
-    }
-  }
-}
-
 extension Monitor {
-  /// A summary for people.
-  var facts: Table {
-    var table = Table([.init(""), .init("")])
-    func row(_ name: String, _ text: String, _ style: TextStyle? = nil) {
-      table.append(.init(name, .faint), .init(text, style))
-    }
+  var facts: [Fact] {
     let down = machines.values.count { !$0 }
-    row(
-      "replicas", "\(machines.count)\(down > 0 ? ", \(down) of them down" : "")",
-      down > 0 ? .doubtful : nil)
-    let rate = Human.number(requestsPerSecond)
-    row(
-      "decided",
-      "\(rounds.total.counted("block")) with \(totals.requests.counted("request")), \(rate) per second"
-    )
-    if failures > 0 { row("view changes", failures.counted("view"), .doubtful) }
-    if let durations { row("commit latency", durations.text) }
-    if totals.claims > 0 {
-      row(
-        "proved",
-        "\(totals.claims.counted("claim")) of difficulty \(Human.count(totals.difficulty))")
-    }
-    let (waiting, fullest) = (mempools.values.map(\.requests), mempools.values.map(\.permille))
-    row(
-      "mempool",
-      "\((waiting.max() ?? 0).counted("request")) in the fullest one, "
-        + "\(Human.decimal(Double(fullest.max() ?? 0) / 10, places: 1)) % of its capacity")
-    if alerts.total > 0 { row("alerts", Human.count(alerts.total), .doubtful) }
-    let culprits = Set(incidents.map(\.culprit)).sorted().map { "\($0)" }
-    if !culprits.isEmpty { row("convicted", culprits.joined(separator: ", "), .bad) }
-    return table
+    let durations = Percentiles(rounds.compactMap(\.duration))
+    let waiting = mempools.values.map(\.requests).max() ?? 0
+    let fullest = Human.decimal(Double(mempools.values.map(\.permille).max() ?? 0) / 10, places: 1)
+    let culprits = Set(incidents.map(\.culprit)).sorted()
+    return [
+      Fact("atMillis", .millis(now)),
+      .text(
+        "replicas", "\(machines.count)\(down > 0 ? ", \(down) of them down" : "")",
+        down > 0 ? .doubtful : nil),
+      Fact(
+        "decided", .unsigned(rounds.total), "decided",
+        "\(rounds.total.counted("block")) with \(totals.requests.counted("request")), "
+          + "\(Human.number(requestsPerSecond)) per second"),
+      Fact(
+        "givenUp", .unsigned(failures), failures > 0 ? "view changes" : nil,
+        failures.counted("view"), .doubtful),
+      Fact("requests", .unsigned(totals.requests)),
+      Fact("requestsPerSecond", .number(requestsPerSecond)),
+      Fact(
+        "durationMillis", .percentiles(durations), durations == nil ? nil : "commit latency",
+        durations?.text),
+      Fact(
+        "claims", .unsigned(totals.claims), totals.claims > 0 ? "proved" : nil,
+        "\(totals.claims.counted("claim")) of difficulty \(Human.count(totals.difficulty))"),
+      Fact("difficulty", .unsigned(totals.difficulty)),
+      .text(
+        "mempool", "\(waiting.counted("request")) in the fullest one, \(fullest) % of its capacity"),
+      Fact("alerted", .unsigned(alerts.total), alerts.total > 0 ? "alerts" : nil, nil, .doubtful),
+      Fact(
+        "convicted", .array(culprits.map { .count($0.rawValue) }),
+        culprits.isEmpty ? nil : "convicted", culprits.map(\.description).joined(separator: ", "),
+        .bad),
+    ]
   }
-
-  private var durations: Percentiles? { Percentiles(rounds.compactMap(\.duration)) }
 
   /// A row for each machine. The second machine of twins has no earnings of its own.
   fileprivate var replicas: Table {
@@ -161,21 +144,6 @@ extension Monitor {
     return table
   }
 
-  var figures: JSON {
-    [
-      "atMillis": .millis(now),
-      "decided": .unsigned(rounds.total),
-      "givenUp": .unsigned(failures),
-      "requests": .unsigned(totals.requests),
-      "requestsPerSecond": .number(requestsPerSecond),
-      "claims": .unsigned(totals.claims),
-      "difficulty": .unsigned(totals.difficulty),
-      "durationMillis": .percentiles(durations),
-      "alerted": .unsigned(alerts.total),
-      "convicted": .array(Set(incidents.map(\.culprit)).sorted().map { .count($0.rawValue) }),
-    ]
-  }
-
   /// Amounts are in the smallest units.
   fileprivate var json: JSON {
     let all: JSON = [
@@ -202,17 +170,27 @@ extension Monitor {
       "alerts": .array(alerts.map(\.json)),
       "incidents": .array(incidents.map(\.json)),
     ]
-    return .object(figures.members + all.members)
+    return .object(facts.json.members + all.members)
   }
 }
 
 extension Monitor.Round {
-  var json: JSON {
+  var json: JSON { facts.json }
+
+  var facts: [Fact] {
     [
-      "sequence": .unsigned(sequence.rawValue), "view": .unsigned(view.rawValue),
-      "proposer": .count(proposer.rawValue), "decidedMillis": .millis(decidedAt),
-      "durationMillis": .optional(duration, JSON.millis), "participants": .count(participants),
-      "requests": .count(requests), "claims": .count(claims), "difficulty": .unsigned(difficulty),
+      Fact("sequence", .unsigned(sequence.rawValue), "block", "#\(sequence)", .strong),
+      Fact("view", .unsigned(view.rawValue), "view"),
+      Fact("proposer", .count(proposer.rawValue)),
+      .text("proposer", "\(proposer)", .hue(Int(proposer.rawValue))),
+      Fact("decidedMillis", .millis(decidedAt), "decided after", Human.time(decidedAt)),
+      Fact(
+        "durationMillis", .optional(duration, JSON.millis), "latency",
+        duration.map(Human.time) ?? "?"),
+      Fact("participants", .count(participants), "commits"),
+      Fact("requests", .count(requests), "requests"),
+      Fact("claims", .count(claims), "claims"),
+      Fact("difficulty", .unsigned(difficulty), "difficulty"),
     ]
   }
 }

@@ -30,7 +30,7 @@ struct RoundPage {
       let round = rounds.first?.json.members ?? []
       output.record(.object(round + [.init(key: "events", value: .array(steps.map(\.json)))]))
     }
-    if !rounds.isEmpty { output.table(Table(of: rounds)) }
+    if !rounds.isEmpty { output.table(Table(records: rounds.map(\.facts))) }
     guard !steps.isEmpty else { return page.finish(output) }
     if !rounds.isEmpty { output.line() }
     show(steps, monitor.roster, output)

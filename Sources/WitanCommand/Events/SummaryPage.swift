@@ -39,7 +39,7 @@ struct SummaryPage {
     ]
     facts += slotFacts(slots, outcomes)
     facts += [
-      Fact("replicas", monitor.machines.isEmpty ? nil : monitor.figures),
+      Fact("replicas", monitor.machines.isEmpty ? nil : monitor.facts.json),
       Fact("kinds", .object(tally.kinds.map { .init(key: $0.name, value: .count(tally[$0])) })),
     ]
     output.record(facts.json)
@@ -51,7 +51,7 @@ struct SummaryPage {
         "\(Human.count(tally.count)) events in \(Human.time(last - first))"
           + (first > 0 ? ", from \(Human.time(first)) on" : ""), .strong))
     output.line()
-    for table in [facts.table, monitor.machines.isEmpty ? Table([]) : monitor.facts]
+    for table in [facts.table, monitor.machines.isEmpty ? Table([]) : monitor.facts.table]
     where !table.rows.isEmpty {
       output.table(table)
       output.line()
@@ -125,21 +125,8 @@ struct SummaryPage {
       output.paint(
         "Attestations seen by validator \(validator) in \(epochs.count.counted("epoch")) "
           + "with \(blocks.counted("block")):", .strong))
-    var table = Table([
-      .init("validator", .right), .init("expected", .right), .init("seen", .right),
-      .init("on L1", .right), .init("missed", .right), .init("", .right),
-    ])
     var page = PageCounter(options, output)
-    for member in epochs.totals where page.next() == .within {
-      table.append(
-        .init("\(member.validator)"), .init("\(member.attestationsDue)"),
-        .init("\(member.seenByGossip)"),
-        .init("\(member.seenOnL1)"), .init("\(member.attestationsMissed)"),
-        .init(
-          "\(Human.decimal(member.missedShare * 100, places: 0)) %",
-          member.missedShare >= 0.75 ? .bad : member.attestationsMissed == 0 ? .good : nil))
-    }
-    output.table(table)
+    output.table(Table(records: epochs.totals.filter { _ in page.next() == .within }.map(\.facts)))
     page.finish(output)
   }
 
@@ -159,16 +146,14 @@ struct SummaryPage {
       (options.epoch == nil || observed[0].epoch(of: $0.slot) == options.epoch)
         && options.slots?.contains($0.slot) != false
     }
-    var table = Table([
-      .init("slot", .right), .init("attester", .right), .init("validator \(validator)", .right),
-      .init(name, .right),
-    ])
     var page = PageCounter(options, output)
-    for discrepancy in discrepancies where page.next() == .within {
-      output.record(discrepancy.json)
-      table.append(
-        .init("\(discrepancy.slot)"), .init("\(discrepancy.attester)"),
-        discrepancy.first.cell, discrepancy.second.cell)
+    let records = discrepancies.filter { _ in page.next() == .within }.map {
+      [
+        Fact("slot", .count($0.slot), "slot", "\($0.slot)"),
+        Fact("attester", $0.attester.json, "attester", "\($0.attester)"),
+        $0.first.fact("firstSeenMillis", "validator \(validator)"),
+        $0.second.fact("secondSeenMillis", name),
+      ]
     }
     guard !discrepancies.isEmpty else {
       return output.line("Validator \(validator) and \(name) saw the same attestations.")
@@ -177,41 +162,37 @@ struct SummaryPage {
       output.paint(
         "\(discrepancies.count.counted("attestation")) that only one of them saw: validator \(validator) or \(name)",
         .strong))
-    output.table(table)
+    output.show(records)
     page.finish(output)
   }
 }
 
 extension Optional<ObservedMessage> {
-  fileprivate var cell: Table.Cell {
-    self.map { Table.Cell(Human.time($0.time)) } ?? Table.Cell("never", .bad)
+  fileprivate func fact(_ key: String, _ title: String) -> Fact {
+    guard let time = self?.time else { return Fact(key, nil, title, "never", .bad) }
+    return Fact(key, .millis(time), title, Human.time(time))
   }
 }
 
 extension EpochView {
   fileprivate var summary: JSON {
     [
-      "epoch": .unsigned(number),
-      "blocks": .count(blocks),
-      "members": .array(
-        members.map { member in
-          [
-            "validator": .count(member.validator.rawValue),
-            "expected": .count(member.attestationsDue), "seen": .count(member.seenByGossip),
-            "onL1": .count(member.seenOnL1), "missed": .count(member.attestationsMissed),
-            "missedShare": .number(member.missedShare),
-          ]
-        }),
+      "epoch": .unsigned(number), "blocks": .count(blocks),
+      "members": .array(members.map(\.facts.json)),
     ]
   }
 }
 
-extension Discrepancy {
-  fileprivate var json: JSON {
+extension EpochView.Member {
+  fileprivate var facts: [Fact] {
     [
-      "slot": .count(slot), "attester": .count(attester.rawValue),
-      "firstSeenMillis": .optional(first?.time, JSON.millis),
-      "secondSeenMillis": .optional(second?.time, JSON.millis),
+      Fact("validator", validator.json, "validator", "\(validator)"),
+      Fact("expected", .count(attestationsDue), "expected"),
+      Fact("seen", .count(seenByGossip), "seen"),
+      Fact("onL1", .count(seenOnL1), "on L1"), Fact("missed", .count(attestationsMissed), "missed"),
+      Fact(
+        "missedShare", .number(missedShare), "", "\(Human.decimal(missedShare * 100, places: 0)) %",
+        missedShare >= 0.75 ? .bad : attestationsMissed == 0 ? .good : nil),
     ]
   }
 }

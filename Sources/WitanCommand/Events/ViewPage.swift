@@ -16,7 +16,6 @@ struct ViewPage {
     let view = try ValidatorView(
       of: validator, at: options.instant ?? Micros(.max), in: file,
       memory: memory ?? ValidatorView.usualMemory)
-    output.record(json(view))
     let slot = view.observed.slots.last?.slot
     let epoch = slot.flatMap { view.observed.epoch(of: $0) }
     let place = slot.map { slot in
@@ -24,24 +23,36 @@ struct ViewPage {
     }
     let instant = options.instant.map { "at \(Human.time($0))" } ?? "at the end"
     output.line(output.paint("Validator \(validator) \(instant)\(place ?? ""):", .strong))
-    var facts = Table([.init(""), .init("")])
-    facts.append(.init("online", .faint), presence(of: view))
-    let tips = view.tips
-    facts.append(
-      .init("chains", .faint),
-      .init(
-        "\(tips.pending.counted("block")) pending, \(tips.proven) proven, \(tips.finalised) final"))
-    facts.append(.init("network", .faint), network(of: view))
-    let peers = view.peers
-    let names = peers.prefix(12).map(\.description).joined(separator: ", ")
-    facts.append(
-      .init("heard from", .faint),
-      .init(
-        peers.isEmpty
-          ? "no peer" : "\(peers.count.counted("peer")): \(names)\(peers.count > 12 ? ", …" : "")"))
-    output.table(facts, indent: 2)
+    let (facts, slots) = (facts(of: view), slots(of: view))
+    output.record((facts + [Fact("slots", .array(slots.map(\.json)))]).json)
+    output.table(facts.table, indent: 2)
     output.line()
-    output.table(slots(of: view), indent: 2)
+    output.table(Table(records: slots), indent: 2)
+  }
+
+  private func facts(of view: ValidatorView) -> [Fact] {
+    let (tips, peers) = (view.tips, view.peers)
+    let names = peers.prefix(12).map(\.description).joined(separator: ", ")
+    let partition: JSON = [
+      "parts": .count(view.partition.parts),
+      "largest": .optional(view.partition.largest, JSON.unsigned),
+    ]
+    return [
+      Fact("validator", view.validator.json),
+      Fact("atMillis", .optional(options.instant, JSON.millis)),
+      Fact("online", .bool(view.isOnline), "online", cell: presence(of: view)),
+      Fact("onlineChangedMillis", .optional(view.changedAt, JSON.millis)),
+      Fact("catchingUp", .bool(view.isCatchingUp)),
+      Fact(
+        "pending", .unsigned(tips.pending), "chains",
+        "\(tips.pending.counted("block")) pending, \(tips.proven) proven, \(tips.finalised) final"),
+      Fact("proven", .unsigned(tips.proven)), Fact("finalised", .unsigned(tips.finalised)),
+      Fact("partition", partition, "network", cell: network(of: view)),
+      Fact(
+        "peers", .array(peers.map(\.json)), "heard from",
+        peers.isEmpty
+          ? "no peer" : "\(peers.count.counted("peer")): \(names)\(peers.count > 12 ? ", …" : "")"),
+    ]
   }
 
   private func presence(of view: ValidatorView) -> Table.Cell {
@@ -58,64 +69,41 @@ struct ViewPage {
     return .init("in \(partition.parts) parts\(largest)", .bad)
   }
 
-  private func slots(of view: ValidatorView) -> Table {
-    var table = Table([
-      .init("slot", .right), .init("proposer", .right), .init("block after", .right),
-      .init("hops", .right), .init("attestations", .right), .init("its own"), .init("on L1"),
-    ])
-    for observed in view.observed.slots {
+  private func slots(of view: ValidatorView) -> [[Fact]] {
+    view.observed.slots.map { observed in
       let start = observed.start ?? 0
       let committee = view.observed.committee(of: observed.slot)
       let own = observed.attestations.first { $0.author == view.validator }
       let isMember = committee.contains(view.validator)
-      table.append(
-        .init("\(observed.slot)"), .init("\(observed.proposer)"),
-        observed.block.map { Table.Cell(Human.time($0.time - start)) } ?? Table.Cell("never", .bad),
-        .init(
-          observed.block.map { $0.way == .made ? "its own" : $0.hops.counted("hop") } ?? ""),
-        .init("[\(observed.attestations.count)/\(committee.count)]", .strong),
-        own.map { Table.Cell("after \(Human.time($0.time - start))", .good) }
-          ?? Table.Cell(isMember ? "none" : "not a member", isMember ? .doubtful : .faint),
-        .init(observed.number.map { "block \($0)" } ?? ""))
+      let block = observed.block
+      return [
+        Fact("slot", .count(observed.slot), "slot", "\(observed.slot)"),
+        Fact("epoch", .optional(view.observed.epoch(of: observed.slot), JSON.unsigned)),
+        Fact("proposer", observed.proposer.json, "proposer", "\(observed.proposer)"),
+        Fact("block", .optional(block, Self.json)),
+        Fact(
+          nil, .optional(block?.time, JSON.millis), "block after",
+          block.map { Human.time($0.time - start) } ?? "never", block == nil ? .bad : nil),
+        Fact(
+          nil, .count(block?.hops ?? 0), "hops",
+          block.map { $0.way == .made ? "its own" : $0.hops.counted("hop") } ?? ""),
+        Fact(
+          "committee", .count(committee.count), "attestations",
+          "[\(observed.attestations.count)/\(committee.count)]", .strong),
+        Fact("attestations", .array(observed.attestations.map(Self.json))),
+        own.map { .text("its own", "after \(Human.time($0.time - start))", .good) }
+          ?? .text("its own", isMember ? "none" : "not a member", isMember ? .doubtful : .faint),
+        Fact("number", .optional(observed.number, JSON.unsigned)),
+        .text("on L1", observed.number.map { "block \($0)" } ?? ""),
+      ]
     }
-    return table
-  }
-
-  private func json(_ view: ValidatorView) -> JSON {
-    [
-      "validator": .count(view.validator.rawValue),
-      "atMillis": .optional(options.instant, JSON.millis),
-      "online": .bool(view.isOnline),
-      "onlineChangedMillis": .optional(view.changedAt, JSON.millis),
-      "catchingUp": .bool(view.isCatchingUp),
-      "pending": .unsigned(view.tips.pending),
-      "proven": .unsigned(view.tips.proven),
-      "finalised": .unsigned(view.tips.finalised),
-      "partition": [
-        "parts": .count(view.partition.parts),
-        "largest": .optional(view.partition.largest, JSON.unsigned),
-      ],
-      "peers": .array(view.peers.map { .count($0.rawValue) }),
-      "slots": .array(
-        view.observed.slots.map { observed in
-          [
-            "slot": .count(observed.slot),
-            "epoch": .optional(view.observed.epoch(of: observed.slot), JSON.unsigned),
-            "proposer": observed.proposer == .nobody ? nil : .count(observed.proposer.rawValue),
-            "block": .optional(observed.block, Self.json),
-            "committee": .count(view.observed.committee(of: observed.slot).count),
-            "attestations": .array(observed.attestations.map(Self.json)),
-            "number": .optional(observed.number, JSON.unsigned),
-          ]
-        }),
-    ]
   }
 
   private static func json(_ sighting: ObservedMessage) -> JSON {
     [
       "by": .count(sighting.author.rawValue), "atMillis": .millis(sighting.time),
       "hops": .count(sighting.hops),
-      "relay": sighting.relay == .nobody ? nil : .count(sighting.relay.rawValue),
+      "relay": sighting.relay.json,
     ]
   }
 }

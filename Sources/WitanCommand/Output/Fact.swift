@@ -20,6 +20,10 @@ struct Fact {
     cell = Table.Cell(text ?? json.plainText, style)
   }
 
+  init(_ key: String?, _ json: JSON, _ title: String, cell: Table.Cell) {
+    (self.key, self.json, self.title, self.cell) = (key, json, title, cell)
+  }
+
   /// A fact that only the table has.
   static func text(_ title: String, _ text: String, _ style: TextStyle? = nil) -> Fact {
     Fact(nil, .null, title, text, style)
