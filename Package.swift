@@ -16,6 +16,17 @@ let package = Package(
     .library(name: "FuzzTargets", targets: ["FuzzTargets", "WitanDraw"]),
     .executable(name: "witan", targets: ["WitanCommand"]),
   ],
+  traits: [
+    .trait(name: "Logging", description: "Nodes log to a Logger of swift-log."),
+    .trait(name: "Metrics", description: "Nodes report their counters to swift-metrics."),
+    .trait(name: "ServiceLifecycle", description: "A node is a Service with a graceful shutdown."),
+  ],
+  // Each is fetched only if its trait is enabled.
+  dependencies: [
+    .package(url: "https://github.com/apple/swift-log.git", from: "1.5.0"),
+    .package(url: "https://github.com/apple/swift-metrics.git", from: "2.4.0"),
+    .package(url: "https://github.com/swift-server/swift-service-lifecycle.git", from: "2.5.0"),
+  ],
   targets: [
     .systemLibrary(
       name: "CCrypto", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
@@ -52,8 +63,13 @@ let package = Package(
     .target(
       name: "WitanNode",
       dependencies: [
-        "CTransport", "Witan", "WitanCrypto", "WitanEvents", "WitanLedger", "WitanProofs",
-        "WitanText",
+        "CTransport", "Witan", "WitanCrypto", "WitanEvents", "WitanLedger", "WitanNetwork",
+        "WitanProofs", "WitanText",
+        .product(name: "Logging", package: "swift-log", condition: .when(traits: ["Logging"])),
+        .product(name: "Metrics", package: "swift-metrics", condition: .when(traits: ["Metrics"])),
+        .product(
+          name: "ServiceLifecycle", package: "swift-service-lifecycle",
+          condition: .when(traits: ["ServiceLifecycle"])),
       ]),
     .executableTarget(
       name: "WitanCommand",
@@ -136,8 +152,11 @@ let package = Package(
       exclude: ["Experiments/Files", "Golden"]),
     .testTarget(
       name: "SystemTests",
-      dependencies: ["Witan", "WitanCommand", "WitanCrypto", "WitanDraw", "WitanNode"],
-      exclude: ["client.py"]),
+      dependencies: [
+        "Witan", "WitanCommand", "WitanCrypto", "WitanDraw", "WitanNode", "WitanSimulation",
+        "WitanText",
+      ],
+      exclude: ["client.py", "Faults"]),
     .testTarget(
       name: "PropertyTests",
       dependencies: [

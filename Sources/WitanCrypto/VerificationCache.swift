@@ -9,9 +9,14 @@ public final class VerificationCache: Sendable {
   /// Digests of verified questions; the first 16 bits select the slot.
   private let known: Mutex<[Digest]>
   private let capacity: Int
+  private let skips: (@Sendable (PublicKey) -> Bool)?
 
   /// Creates an empty cache with a capacity between 1 and 65,536 entries.
-  public init(capacity: Int = 1 << 12) {
+  public convenience init(capacity: Int = 1 << 12) { self.init(capacity: capacity, skipping: nil) }
+
+  /// Only for benchmarks: all signatures of the skipped keys count as valid.
+  package init(capacity: Int, skipping skips: (@Sendable (PublicKey) -> Bool)?) {
+    self.skips = skips
     self.capacity = max(1, min(capacity, 1 << 16))
     known = Mutex(Array(repeating: .zero, count: self.capacity))
   }
@@ -30,6 +35,7 @@ public final class VerificationCache: Sendable {
   func verifies(
     _ signature: Signature, of message: UnsafeRawBufferPointer, by key: PublicKey
   ) -> Bool {
+    if let skips, skips(key) { return true }
     // Keys and signatures have fixed lengths, so the concatenation is unambiguous.
     var hash = SHA256()
     hash.update(key)

@@ -8,52 +8,62 @@ import WitanDraw
 
 extension ProcessTests {
   @Suite(
-    "Nodes in processes of their own", .timeLimit(.minutes(5)))
+    "Nodes in processes of their own", .timeLimit(.minutes(10)))
   struct KillTests {
-    /// More with WITAN_KILLS.
-    private static let kills = getenv("WITAN_KILLS").flatMap { Int(String(cString: $0)) } ?? 6
-
     // Red if a node votes or replies before its journal is synced.
-    @Test("Killed nodes lose no acknowledged write, and execute none twice")
-    func killed() async throws {
+    @Test(
+      "Killed nodes lose no acknowledged write, and execute none twice", arguments: [false, true])
+    func killed(damagesDisk: Bool) async throws {
       let cluster = try ProcessCluster(4)
-      let isOver = ConditionLock(false)
-      let clients = try (0..<4).map { _ in try cluster.client() }
       var draw = Draw(seed: UInt64(getpid()))
-      let histories = try await withThrowingTaskGroup(of: SwapHistory.self) { group in
-        for (index, client) in clients.enumerated() {
-          group.addTask {
-            try await SwapHistory.record(by: client, named: "c\(index)") { isOver.enter { $0 } }
-          }
-        }
-        for round in 0..<Self.kills {
+      try await cluster.underLoad {
+        try await cluster.expectService(5)
+        for round in 0..<(ProcessCluster.isLong ? 100 : 6) {
           try await Task.sleep(for: .milliseconds(draw.integer(in: 50...600)))
           // Every third time, all nodes at once.
           let victims = round % 3 == 2 ? Array(0..<4) : [round % 4]
           for index in victims { cluster.kill(index) }
+          if damagesDisk, victims.contains(1) {
+            if round == 1 { try DiskFault.copyData(of: cluster) }
+            try draw.pick(DiskFault.allCases)?.apply(to: cluster)
+          }
           try await Task.sleep(for: .milliseconds(draw.integer(in: 0...400)))
           for index in victims { try cluster.start(index) }
+          // Otherwise the nodes might spend the whole test on restarts.
+          if round % 6 == 5 { try await cluster.expectService(5) }
         }
-        try await Task.sleep(for: .seconds(1))
-        isOver.enter { $0 = true }
-        var histories: [SwapHistory] = []
-        for try await history in group { histories.append(history) }
-        return histories
+        while ProcessCluster.isLong, try await cluster.status(of: 1)?["votes"] != true {
+          try await cluster.expectService()
+        }
       }
-      let last = try await clients[0].read(
-        [1], .ordered(operation: KeyValueStore.Operation.get(key: [1]).bytes))
-      let whole = SwapHistory(swaps: histories.flatMap(\.swaps))
-      #expect(whole.swaps.count > 2 * Self.kills)
-      whole.check(endingIn: String(decoding: last.result, as: UTF8.self))
-      for index in 0..<4 { #expect(try cluster.complaints(of: index).isEmpty) }
+      for index in 0..<4 {
+        let complaints = try cluster.complaints(of: index)
+        #expect(complaints.allSatisfy { damagesDisk && index == 1 && $0.contains("damaged") })
+      }
     }
 
-    /// Damage to the disk of a node that was killed.
+    /// Damage to the disk of r1, while it is down.
     enum DiskFault: String, CaseIterable {
       case lost
       /// A copy from some time ago takes its place.
       case older
       case flippedBit
+
+      static func copyData(of cluster: ProcessCluster) throws {
+        try cluster.run(
+          "/bin/cp", ["-a", "\(cluster.folder.path)/r1/data", "\(cluster.folder.path)/copy"])
+      }
+
+      func apply(to cluster: ProcessCluster) throws {
+        let data = "\(cluster.folder.path)/r1/data"
+        if self == .flippedBit, let file = try? File("\(data)/journal", O_RDWR) {
+          return try file.write([file.contents()[1_500] ^ 1], at: 1_500)
+        }
+        try cluster.run("/bin/rm", ["-rf", data])
+        if self == .older {
+          try cluster.run("/bin/cp", ["-a", "\(cluster.folder.path)/copy", data])
+        }
+      }
     }
 
     // Red if the node votes at once, or can't start.
@@ -61,34 +71,17 @@ extension ProcessTests {
     func diskFault(fault: DiskFault) async throws {
       let cluster = try ProcessCluster(4)
       let client = try cluster.client()
-      func write(_ count: Int) async throws {
-        for number in 0..<count {
-          let operation = KeyValueStore.Operation.put(key: [2], value: [UInt8(number % 256)])
-          _ = try await client.submit(Array(repeating: operation.bytes, count: 1))
-        }
-      }
-      let data = "\(cluster.folder.path)/r1/data"
-      try await write(20)
+      try await cluster.expectService()
       cluster.kill(1)
-      try cluster.run("/bin/cp", ["-a", data, "\(data)-copy"])
+      try DiskFault.copyData(of: cluster)
       try cluster.start(1)
-      try await write(20)
-      cluster.kill(1)
-      switch fault {
-      case .lost: try cluster.run("/bin/rm", ["-r", data])
-      case .older:
-        try cluster.run("/bin/rm", ["-r", data])
-        try cluster.run("/bin/mv", ["\(data)-copy", data])
-      case .flippedBit:
-        let file = try File("\(data)/journal", O_RDWR)
-        var bytes = try file.contents()
-        bytes[1_500] ^= 1
-        try file.write(bytes, at: 0)
+      while try await cluster.status(of: 1)?["executed"]?.unsigned ?? 0 < 25 {
+        try await cluster.expectService(10)
       }
+      cluster.kill(1)
+      try fault.apply(to: cluster)
       try cluster.start(1)
-      try await write(20)
-      let log = try cluster.log(of: 1)
-      #expect(log.contains("doesn't vote until that is safe"))
+      try await cluster.expectService()
       // Its state is the others', although it executed nothing of it.
       var statuses = await client.statuses(within: .seconds(5))
       for _ in 0..<100 where statuses[1]?["executed"] != statuses[0]?["executed"] {
@@ -96,25 +89,27 @@ extension ProcessTests {
         statuses = await client.statuses(within: .seconds(5))
       }
       #expect(statuses[1]?["executed"] == statuses[0]?["executed"])
+      #expect(try cluster.log(of: 1).contains("doesn't vote until that is safe"))
       for index in [0, 2, 3] { #expect(try cluster.complaints(of: index).isEmpty) }
     }
 
     @Test(
       "A client in Python needs nothing but its standard library",
-      .enabled(if: access("/usr/bin/python3", X_OK) == 0, "there is no Python"))
+      .enabled(if: ProcessCluster.hasPython, "there is no Python"))
     func python() async throws {
       let cluster = try ProcessCluster(4)
       // Waits until all nodes listen.
       let statuses = await (try cluster.client()).statuses(within: .seconds(20))
       #expect(statuses.count == 4)
-      let folder = #filePath.split(separator: "/", omittingEmptySubsequences: false).dropLast()
-        .joined(separator: "/")
       let addresses = cluster.folder.peers.map(\.address.description)
       let output = "\(cluster.folder.path)/output"
       for value in ["blue", "red"] {
         try cluster.run(
           "/usr/bin/python3",
-          ["\(folder)/client.py", "\(cluster.folder.path)/genesis", "colour", value] + addresses,
+          [
+            "\(ProcessCluster.sources)/client.py", "\(cluster.folder.path)/genesis", "colour",
+            value,
+          ] + addresses,
           log: output)
       }
       #expect(try TextFile.read(output, limit: 1_000) == "\nblue\n")

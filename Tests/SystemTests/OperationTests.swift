@@ -1,33 +1,25 @@
 import Glibc
 import Testing
 import Witan
-import WitanNode
 
 @testable import WitanCommand
+@testable import WitanNode
 
 extension ProcessTests {
-  @Suite("Operating a network", .timeLimit(.minutes(5)))
+  @Suite("Operating a network", .timeLimit(.minutes(20)))
   struct OperationTests {
-    private func expectService(of cluster: ProcessCluster, _ count: Int = 20) async throws {
-      let client = try cluster.client()
-      for number in 0..<count {
-        let operation = KeyValueStore.Operation.put(key: [3], value: [UInt8(number)])
-        _ = try await client.submit(operation.bytes)
-      }
-    }
-
     // Red if a stopped node's clients or neighbours wait for it.
     @Test("A suspended node delays the others for a moment, and continues later")
     func suspended() async throws {
       let cluster = try ProcessCluster(4)
-      try await expectService(of: cluster)
+      try await cluster.expectService()
       // r0 leads.
       cluster.signal(SIGSTOP, to: 0)
-      try await expectService(of: cluster)
+      try await cluster.expectService()
       cluster.signal(SIGCONT, to: 0)
       cluster.kill(1)
       // Now each of the others is needed.
-      try await expectService(of: cluster)
+      try await cluster.expectService()
       for index in [0, 2, 3] { #expect(try cluster.complaints(of: index).isEmpty) }
     }
 
@@ -35,63 +27,162 @@ extension ProcessTests {
     func members() async throws {
       let cluster = try ProcessCluster(4, epochLength: 64)
       let folder = cluster.folder.path
-      let address = Address(host: "127.0.0.1", port: cluster.folder.peers[3].address.port + 1)
-      cluster.addresses[4] = address
-      let history = ConditionLock(false)
-      let client = try cluster.client()
-      async let swaps = SwapHistory.record(by: client, named: "c") { history.enter { $0 } }
-      let list = ["--cluster", folder]
-      func command(_ words: String...) throws { _ = try cluster.witan(["client"] + list + words) }
+      func changeMembers(_ words: String...) throws {
+        _ = try cluster.witan(["client", "--cluster", folder, "members"] + words)
+      }
       func waitForEpoch(_ epoch: UInt64) async throws {
-        while await epochs(client).max() ?? 0 < epoch {
-          try await Task.sleep(for: .milliseconds(100))
+        while try await cluster.status(of: 3)?["epoch"]?.unsigned ?? 0 < epoch {
+          try await cluster.expectService()
         }
       }
+      try await cluster.underLoad(clients: 1) {
+        try cluster.addMember()
+        try await waitForEpoch(1)
 
-      // r4 joins.
-      let place = "\(folder)/r4"
-      try TextFile.makeFolder(place)
-      _ = try cluster.witan(["keygen", "--out", "\(place)/key"])
-      let config = try TextFile.read("\(folder)/r3/config", limit: 10_000)
-        .replacing(
-          cluster.folder.peers[3].address.description + "\n", with: "\(address)\n",
-          maxReplacements: 1
-        )
-      try TextFile.write(config, to: "\(place)/config")
-      try command("members", "add", "4=\(place)/key")
-      try cluster.start(4, ["--new", "--replica", "4"])
-      try await waitForEpoch(1)
+        // r1 gets another key: it restarts with it once the epoch has begun.
+        _ = try cluster.witan(["keygen", "--out", "\(folder)/r1/key2"])
+        try changeMembers("replace", "1=\(folder)/r1/key2")
+        try await waitForEpoch(2)
+        cluster.stop(1)
+        try cluster.start(1, ["--key", "\(folder)/r1/key2", "--replica", "1"])
 
-      // r1 gets another key: it restarts with it once the epoch has begun.
-      _ = try cluster.witan(["keygen", "--out", "\(folder)/r1/key2"])
-      try command("members", "replace", "1=\(folder)/r1/key2")
-      try await waitForEpoch(2)
-      cluster.stop(1)
-      try cluster.start(1, ["--key", "\(folder)/r1/key2", "--replica", "1"])
-
-      try command("members", "remove", "0")
-      try await waitForEpoch(3)
-      cluster.stop(0)
-      // r4 and r1 are needed now.
-      cluster.kill(2)
-      try await expectService(of: cluster)
-      history.enter { $0 = true }
-      let last = try await client.read(
-        [1], .ordered(operation: KeyValueStore.Operation.get(key: [1]).bytes))
-      try await swaps.check(endingIn: String(decoding: last.result, as: UTF8.self))
+        try changeMembers("remove", "0")
+        try await waitForEpoch(3)
+        cluster.stop(0)
+        // r3 restarts, and needs r4 and r1, whose keys aren't in the genesis.
+        for index in [2, 3] { cluster.kill(index) }
+        try cluster.start(3)
+        try await cluster.expectService()
+      }
+      let status = try cluster.witan(["client", "--cluster", folder, "status"])
+      #expect(status.contains("r4") && !status.contains("r0"))
     }
 
-    private func epochs(_ client: Client) async -> [UInt64] {
-      await client.statuses(within: .seconds(2)).values.compactMap { $0["epoch"]?.unsigned }
+    @Test("A rolling restart loses no request")
+    func rollingRestart() async throws {
+      let cluster = try ProcessCluster(4)
+      try await cluster.underLoad {
+        for index in 0..<4 {
+          try await cluster.expectService(5)
+          cluster.stop(index)
+          try cluster.start(index)
+        }
+      }
+    }
+
+    @Test("A node that missed many blocks, and a new one, catch up while the others work")
+    func catchingUp() async throws {
+      let cluster = try ProcessCluster(4, epochLength: 64)
+      func executed(by id: ReplicaID) async throws -> UInt64 {
+        try await cluster.status(of: id)?["executed"]?.unsigned ?? 0
+      }
+      cluster.kill(3)
+      let missed: UInt64 = ProcessCluster.isLong ? 100_000 : 200
+      while try await executed(by: 0) < missed {
+        try cluster.load(seconds: ProcessCluster.isLong ? 20 : 2, clients: 2)
+      }
+      try await cluster.underLoad(clients: 1) {
+        for id in [3, 4] as [ReplicaID] {
+          let (goal, start) = (try await executed(by: 0), ContinuousClock.now)
+          if id == 3 { try cluster.start(3) } else { try cluster.addMember() }
+          while try await executed(by: id) <= goal { try await cluster.expectService(5) }
+          if ProcessCluster.isLong { print("\(id) passed block \(goal) after \(.now - start)") }
+        }
+        // Four of five are needed.
+        cluster.kill(0)
+        try await cluster.expectService()
+      }
+    }
+
+    @Test("Steps of a node's clock stop nothing")
+    func clockSteps() async throws {
+      let cluster = try ProcessCluster(4)
+      let (library, file) = ("\(cluster.folder.path)/clock.so", "\(cluster.folder.path)/offset")
+      try cluster.run(
+        "/usr/bin/env",
+        ["clang", "-shared", "-fPIC", "\(ProcessCluster.sources)/Faults/clock.c", "-o", library])
+      let offset = try File(file, O_RDWR | O_CREAT)
+      func step(to seconds: Int64) throws {
+        try offset.write(UInt64(bitPattern: seconds).encoded, at: 0)
+      }
+      try step(to: 3_600)
+      cluster.kill(0)
+      try cluster.start(0, environment: ["LD_PRELOAD=\(library)", "CLOCK_OFFSET=\(file)"])
+      try await cluster.underLoad(clients: 1) {
+        for seconds: Int64 in [3_600, -3_600, 400 * 86_400, 0] {
+          try step(to: seconds)
+          try await cluster.expectService()
+        }
+        // r0 is needed now.
+        cluster.kill(3)
+        try await cluster.expectService()
+      }
+      #expect(try (cluster.log(of: 0) + cluster.log(of: 1)).contains("timestamp is in the future"))
+      for index in 0..<4 { #expect(try cluster.complaints(of: index).isEmpty) }
+    }
+
+    @Test(
+      "A stranger's garbage and half-open connections stop nothing, and take bounded memory",
+      .enabled(if: ProcessCluster.hasPython, "there is no Python"))
+    func stranger() async throws {
+      let cluster = try ProcessCluster(4)
+      // r0 is needed.
+      cluster.kill(3)
+      try await cluster.expectService()
+      let arguments =
+        [
+          "\(ProcessCluster.sources)/Faults/stranger.py", cluster.folder.genesis.digest.hex,
+          "\(cluster.folder.peers[0].address.port)",
+        ]
+        + (ProcessCluster.isLong ? ["1000000", "10000"] : ["20000", "600"])
+      let before = try cluster.usage(of: 0)
+      try await cluster.underLoad(clients: 1) {
+        for _ in 0..<(ProcessCluster.isLong ? 3 : 1) {
+          let stranger = try ChildProcess(
+            arguments, executable: "/usr/bin/python3", log: "/dev/stderr")
+          var (served, files) = (0, 0)
+          while stranger.exitCode == nil {
+            try await cluster.expectService(5)
+            (served, files) = (served + 5, max(files, try cluster.usage(of: 0).files))
+          }
+          let memory = try cluster.usage(of: 0).memory
+          #expect(stranger.exitCode == 0 && served > 5)
+          #expect(memory < before.memory + 200 && files < before.files + 550)
+          if ProcessCluster.isLong {
+            print(
+              "\(served) requests served; at most \(files) files and \(memory) MiB, before \(before)"
+            )
+          }
+        }
+      }
+    }
+
+    @Test(
+      "One Byzantine node of any kind leaves half of the throughput",
+      .enabled(if: ProcessCluster.isLong, "it needs an optimised build; run .ci/endurance"))
+    func throughput() throws {
+      func measure(_ arguments: [String]) throws -> Double {
+        let cluster = try ProcessCluster(4)
+        cluster.stop(0)
+        try cluster.start(0, arguments)
+        // Long enough for the turns of all four leaders.
+        return try cluster.load(seconds: 40, clients: 32, bundle: 16)
+      }
+      let normal = try measure([])
+      for kind in NodeAdversary.allCases {
+        let share = try measure(["--adversary", kind.rawValue]) / normal
+        print("\(kind): \(Int(share * 100)) % of \(Int(normal)) operations per second")
+        #expect(share >= 0.5, "\(kind)")
+      }
     }
 
     @Test("One Byzantine node of any kind stops nothing", arguments: NodeAdversary.allCases)
     func adversary(kind: NodeAdversary) async throws {
       let cluster = try ProcessCluster(4)
-      try await expectService(of: cluster)
+      try await cluster.expectService()
       cluster.stop(0)
       try cluster.start(0, ["--adversary", kind.rawValue])
-      try await expectService(of: cluster, 60)
+      try await cluster.expectService(30)
       for index in 1...3 {
         let complaints = try cluster.complaints(of: index).filter { !$0.contains("r0") }
         #expect(complaints.isEmpty)

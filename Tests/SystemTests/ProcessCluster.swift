@@ -3,9 +3,10 @@ import Synchronization
 import Testing
 import Witan
 import WitanCrypto
-import WitanNode
+import WitanText
 
 @testable import WitanCommand
+@testable import WitanNode
 
 /// The tests with processes. They run one after the other, because each keeps all processors busy.
 @Suite("Processes", .serialized, .enabled(if: ProcessCluster.witan != nil, "witan wasn't built"))
@@ -13,8 +14,15 @@ enum ProcessTests {}
 
 /// Nodes on this machine, each in its own process.
 final class ProcessCluster {
+  /// `.ci/endurance` sets WITAN_ENDURANCE to an optimised `witan`. The tests then take minutes.
+  static let isLong = getenv("WITAN_ENDURANCE") != nil
+  /// The folder of these tests.
+  static let sources = String(#filePath.dropLast("/ProcessCluster.swift".count))
+  static let hasPython = access("/usr/bin/python3", X_OK) == 0
+
   /// The `witan` executable beside the tests, or nil if it wasn't built.
   static let witan: String? = {
+    if let path = getenv("WITAN_ENDURANCE") { return String(cString: path) }
     let path = CommandLine.arguments[0]
     let folder = path.lastIndex(of: "/").map { String(path[...$0]) } ?? ""
     return access("\(folder)witan", X_OK) == 0 ? "\(folder)witan" : nil
@@ -23,19 +31,14 @@ final class ProcessCluster {
   private static let clusters = Atomic(0)
 
   let folder: ClusterFolder
-  /// The addresses for clients.
-  var addresses: [ReplicaID: Address]
   private var processes: [ChildProcess?]
 
   init(_ count: Int, epochLength: UInt64 = 0) throws {
-    var template = Array("/tmp/witan-XXXXXX\0".utf8.map { CChar(bitPattern: $0) })
-    let path = String(cString: try #require(mkdtemp(&template)))
     // Other clusters may run at the same time, also in other processes.
     let number = Self.clusters.add(1, ordering: .relaxed).newValue
     let port = UInt16(10_000 + (Int(getpid()) * 64 + number * 8) % 22_000)
     folder = try ClusterFolder(
-      creating: path, replicas: count, port: port, epochLength: epochLength)
-    addresses = folder.addresses
+      below: "/tmp", replicas: count, port: port, epochLength: epochLength)
     processes = Array(repeating: nil, count: count)
     for index in 0..<count { try start(index) }
   }
@@ -50,15 +53,16 @@ final class ProcessCluster {
 
   deinit {
     for process in processes { process?.stop() }
-    _ = try? ChildProcess(["-rf", folder.path], executable: "/bin/rm", log: "/dev/null")
+    folder.delete()
   }
 
   /// `arguments` are added to those of a usual start.
-  func start(_ index: Int, _ arguments: [String] = []) throws {
+  func start(_ index: Int, _ arguments: [String] = [], environment: [String] = []) throws {
     let place = "\(folder.path)/r\(index)"
     while processes.count <= index { processes.append(nil) }
     processes[index] = try ChildProcess(
-      ["node", "--config", "\(place)/config"] + arguments, executable: try #require(Self.witan),
+      environment + [try #require(Self.witan), "node", "--config", "\(place)/config"] + arguments,
+      executable: "/usr/bin/env",
       log: "\(place)/log")
   }
 
@@ -80,15 +84,89 @@ final class ProcessCluster {
 
   func client() throws -> Client {
     try Client(
-      genesis: folder.genesis, peers: addresses,
+      genesis: folder.genesis, peers: folder.addresses,
       key: try #require(Ed25519.SecretKey.random()))
   }
 
   /// Runs another program, and waits for it.
   func run(_ program: String, _ arguments: [String], log: String = "/dev/null") throws {
     let process = try ChildProcess(arguments, executable: program, log: log)
-    while process.exitCode == nil { usleep(1_000) }
+    process.wait()
     #expect(process.exitCode == 0)
+  }
+
+  /// The peak of a node's memory in MiB, and the number of its open files.
+  func usage(of index: Int) throws -> (memory: Int, files: Int) {
+    let place = "/proc/\(try #require(processes[index]).id)"
+    let words = try TextFile.read("\(place)/status", limit: 1 << 16).split { $0.isWhitespace }
+    let peak = try #require(words.drop { $0 != "VmHWM:" }.dropFirst().first.flatMap { Int($0) })
+    return (peak >> 10, try File.names(in: "\(place)/fd").count)
+  }
+
+  /// Runs `witan client load` in another process, and returns the operations per second.
+  @discardableResult
+  func load(seconds: Int, clients: Int, bundle: Int = 1) throws -> Double {
+    let output = "\(folder.path)/load"
+    defer { unlink(output) }
+    let options = "--for \(seconds)s --clients \(clients) --bundle \(bundle)".split(separator: " ")
+    try run(
+      #require(Self.witan),
+      ["client", "--cluster", folder.path, "load", "--json"] + options.map(String.init), log: output
+    )
+    let result = try JSON(parsing: TextFile.read(output, limit: 1 << 16))
+    #expect(result["errors"]?.unsigned == 0)
+    return try #require(result["perSecond"]?.real)
+  }
+
+  /// A node's status, or nil if it doesn't answer.
+  func status(of id: ReplicaID) async throws -> JSON? {
+    let client = try client()
+    // Teaches the client the present members.
+    if folder.genesis.members.seat(of: id) == nil {
+      _ = try await client.submit(KeyValueStore.Operation.get(key: [0]).bytes)
+    }
+    return await client.statuses(within: .milliseconds(500))[id]
+  }
+
+  /// Makes r4 a member from the next epoch on, and starts it. It knows only the address of r2, and no
+  /// other node knows its own.
+  func addMember() throws {
+    let place = "\(folder.path)/r4"
+    try TextFile.makeFolder(place)
+    _ = try witan(["keygen", "--out", "\(place)/key"])
+    try TextFile.write(
+      "genesis ../genesis\nkey key\ndata data\nreplica 4\nlisten 127.0.0.1:0\npeers 2=\(folder.peers[2].address)\n",
+      to: "\(place)/config")
+    _ = try witan(["client", "--cluster", folder.path, "members", "add", "4=\(place)/key"])
+    try start(4, ["--new"])
+  }
+
+  /// Runs `body` while clients write, and checks that their history is linearisable.
+  func underLoad(clients count: Int = 4, _ body: () async throws -> Void) async throws {
+    let isOver = ConditionLock(false)
+    let clients = try (0..<count).map { _ in try client() }
+    let swaps = try await withThrowingTaskGroup(of: SwapHistory.self) { group in
+      for (index, client) in clients.enumerated() {
+        group.addTask {
+          try await SwapHistory.record(by: client, named: "c\(index)") { isOver.enter { $0 } }
+        }
+      }
+      try await body()
+      isOver.enter { $0 = true }
+      return try await group.reduce([]) { $0 + $1.swaps }
+    }
+    let last = try await clients[0].submit(KeyValueStore.Operation.get(key: [1]).bytes)
+    #expect(swaps.count > 3 * count)
+    SwapHistory(swaps: swaps).check(endingIn: String(decoding: last, as: UTF8.self))
+  }
+
+  /// Returns when a new client has had some requests executed.
+  func expectService(_ count: Int = 20) async throws {
+    let client = try client()
+    for number in 0..<count {
+      _ = try await client.submit(
+        KeyValueStore.Operation.put(key: [3], value: [UInt8(number % 256)]).bytes)
+    }
   }
 
   func log(of index: Int) throws -> String {

@@ -30,43 +30,66 @@ enum NodeBenchmarks {
     },
     .pairs(
       "node.latency", "the median latency of a single client with four nodes",
-      against: "four syncs, each by four writers at once", goal: .ratio(atMost: 1),
+      against: "four syncs and round trips", goal: .ratio(atMost: 1),
       rounds: { _ in 1 }
     ) {
-      { _ in (try load(replicas: 4, clients: 1, bundle: 1).tally.latency(0.5), try sync() * 4) }
+      { _ in
+        (
+          try load(replicas: 4, clients: 1, bundle: 1).tally.latency(0.5),
+          try (sync() + roundTrip()) * 4
+        )
+      }
     },
   ]
 
+  /// The same loads with fewer duties, and without goals.
+  static func like(_ other: PublishedBenchmark) -> [Benchmark] {
+    [
+      .once("node.operation", "an operation of 128 bytes, in bundles of 256", in: .nanoseconds) {
+        try time(replicas: 4, clients: 32, bundle: 256, like: other)
+      },
+      .once("node.request", "a request with one operation, with 256 clients", in: .nanoseconds) {
+        try time(replicas: 4, clients: 256, bundle: 1, like: other)
+      },
+      .once("node.latency", "the median latency of a single client", in: .nanoseconds) {
+        try load(replicas: 4, clients: 1, bundle: 1, like: other).tally.latency(0.5)
+      },
+    ]
+  }
+
   private static func load(
-    replicas: Int, clients: Int, bundle: Int
+    replicas: Int, clients: Int, bundle: Int, like other: PublishedBenchmark? = nil
   ) throws -> (tally: LoadTest.Tally, seconds: Double) {
-    var template = Array("/tmp/witan-XXXXXX".utf8CString)
-    guard mkdtemp(&template) != nil else {
-      throw Diagnostic.environment("can't create a folder in /tmp", remedy: "check its permissions")
-    }
-    let path = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
-    defer { _ = try? ChildProcess(["-r", path], executable: "/bin/rm", log: "/dev/null") }
     let folder = try ClusterFolder(
-      creating: path, replicas: replicas, port: .random(in: 20_000...30_000))
+      below: other == nil ? "/tmp" : "/dev/shm", replicas: replicas,
+      port: .random(in: 20_000...30_000))
+    defer { folder.delete() }
+    let path = folder.path
     let nodes = try folder.peers.map {
       let place = "\(path)/\($0.replica)"
-      return try ChildProcess(["node", "--config", "\(place)/config"], log: "\(place)/log")
+      let like = other.map { ["--like", $0.rawValue] } ?? []
+      return try ChildProcess(["node", "--config", "\(place)/config"] + like, log: "\(place)/log")
     }
     defer { for node in nodes { node.stop() } }
     var options = ClientCommand.Options()
     (options.cluster, options.clients, options.bundle) = (path, clients, bundle)
-    options.duration = .seconds(1)
-    // Nodes and clients connect.
-    _ = try LoadTest(options).measure()
+    // Waits until the nodes are connected.
+    let client = try options.client()
+    _ = try ClientCommand.wait {
+      try await client.submit(KeyValueStore.Operation.get(key: []).bytes)
+    }
     options.duration = .seconds(5)
     let result = try LoadTest(options).measure()
-    try require(result.tally.operations > 0, "the nodes executed nothing; see \(path)/r0/log")
+    try require(result.tally.operations > 0, "the nodes executed nothing")
     return result
   }
 
   /// Nanoseconds per operation.
-  private static func time(replicas: Int, clients: Int, bundle: Int) throws -> Double {
-    let (tally, seconds) = try load(replicas: replicas, clients: clients, bundle: bundle)
+  private static func time(
+    replicas: Int, clients: Int, bundle: Int, like other: PublishedBenchmark? = nil
+  ) throws -> Double {
+    let (tally, seconds) = try load(
+      replicas: replicas, clients: clients, bundle: bundle, like: other)
     return seconds * 1e9 / Double(tally.operations)
   }
 
@@ -88,14 +111,40 @@ enum NodeBenchmarks {
 
   /// The median time of a sync in nanoseconds while four threads write and sync their own files.
   private static func sync() throws -> Double {
+    try medianOfFour { (try? DiskProbe.syncTimes(in: "/tmp", count: 100)) ?? [] }
+  }
+
+  /// The median time in nanoseconds in which another thread returns a byte over a socket, with four
+  /// such pairs at once.
+  private static func roundTrip() throws -> Double {
+    try medianOfFour {
+      var ends: [Int32] = [0, 0]
+      guard socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0, &ends) == 0 else { return [] }
+      let (near, far) = (ends[0], ends[1])
+      defer { for end in ends { close(end) } }
+      let echo = try? SystemThread {
+        var byte: UInt8 = 0
+        for _ in 0..<1_000 where read(far, &byte, 1) == 1 { write(far, &byte, 1) }
+      }
+      guard let echo else { return [] }
+      defer { echo.join() }
+      var byte: UInt8 = 0
+      return (0..<1_000).map { _ in
+        Clock.wall.seconds { if write(near, &byte, 1) == 1 { read(near, &byte, 1) } } * 1e9
+      }
+    }
+  }
+
+  private static func medianOfFour(_ measure: @escaping @Sendable () -> [Double]) throws -> Double {
     let times = ConditionLock<[Double]>([])
-    let threads = try (0..<4).map { _ in
-      try SystemThread {
-        let measured = (try? DiskProbe.syncTimes(in: "/tmp", count: 100)) ?? []
+    let pool = try WorkerPool(threads: 4)
+    for _ in 0..<4 {
+      pool.submit {
+        let measured = measure()
         times.enter { $0 += measured }
       }
     }
-    for thread in threads { thread.join() }
+    pool.finish()
     return times.enter(\.self).median
   }
 }

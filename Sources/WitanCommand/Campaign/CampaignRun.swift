@@ -6,12 +6,12 @@ struct CampaignRun {
   private let options: CampaignCommand.Options
   private let output: Output
   private let plan: CampaignPlan
-  private let workers: WorkerPool
+  private let workers: OrderedWork
 
   init(_ options: CampaignCommand.Options, _ output: Output) {
     (self.options, self.output) = (options, output)
     plan = CampaignPlan(seed: options.seed, profile: options.profile, shard: options.shard)
-    workers = WorkerPool(size: options.jobs)
+    workers = OrderedWork(size: options.jobs)
   }
 
   func complete() throws -> ExitCode {

@@ -66,7 +66,7 @@ enum TwinsCommand {
     let total = min(space.count, options.limit ?? .max)
     var (place, begun, done): (UInt64, UInt64, UInt64) = (0, 0, 0)
     var found: Finding?
-    try WorkerPool(size: options.jobs).run("scenarios", WorkRange(total: total), output) {
+    try OrderedWork(size: options.jobs).run("scenarios", WorkRange(total: total), output) {
       () -> Scenario? in
       while begun < total, place < space.places {
         place += 1

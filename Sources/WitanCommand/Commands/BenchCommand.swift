@@ -7,6 +7,7 @@ enum BenchCommand {
     var names: [String] = []
     var rounds = 101
     var list = false
+    var like: PublishedBenchmark?
   }
 
   static let command: Command = Command(
@@ -19,6 +20,9 @@ enum BenchCommand {
     parameters: [
       .operands(\.names, .text("NAME"), atLeastOne: false, "a benchmark or a group, like core"),
       .option("rounds", \.rounds, .integer(1...100_000), "number of measurements"),
+      .option(
+        "like", \.like, .oneOf(placeholder: "SYSTEM"),
+        "switch off the duties of nodes that this system's published benchmark leaves out"),
       .flag("list", \.list, "list the benchmarks without running them"),
     ],
     examples: [
@@ -26,7 +30,13 @@ enum BenchCommand {
       Example("witan bench core --json", "runs a group, and prints JSON Lines"),
     ]
   ) { options, output in
-    try run(options, of: .all, output: output)
+    guard let like = options.like else { return try run(options, of: .all, output: output) }
+    guard options.names.allSatisfy({ $0.hasPrefix("node") }) else {
+      throw Diagnostic(
+        "--like applies only to nodes", remedy: "run witan bench node --like \(like.rawValue)")
+    }
+    like.show(output)
+    return try run(options, of: NodeBenchmarks.like(like), output: output)
   }
 
   static func run(

@@ -50,7 +50,7 @@ struct ExperimentRun {
   private func explore(
     _ results: inout ExperimentResults, _ journal: ResultJournal<ExperimentRecord>?
   ) throws {
-    let (file, workers) = (file, WorkerPool(size: options.jobs))
+    let (file, workers) = (file, OrderedWork(size: options.jobs))
     var due = experiment.due(after: results, where: isMine)[...]
     guard !due.isEmpty else { return }
     let done = results.numbers.count

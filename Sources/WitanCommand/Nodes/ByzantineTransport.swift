@@ -7,7 +7,7 @@ import WitanNode
 enum NodeAdversary: String, CaseIterable, Sendable {
   /// It receives everything and sends nothing.
   case silent
-  /// It sends everything twice as late as the others would wait for a vote.
+  /// It sends everything 150 ms late: just within the shortest time-out.
   case slow
   /// It ignores half of the replicas.
   case partial

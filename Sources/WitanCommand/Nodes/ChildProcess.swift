@@ -24,7 +24,8 @@ final class ChildProcess {
     sigemptyset(&none)
     posix_spawnattr_setsigmask(&attributes, &none)
     posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK))
-    var words: [UnsafeMutablePointer<CChar>?] = (["witan"] + arguments).map { strdup($0) }
+    let name = executable == "/proc/self/exe" ? "witan" : executable
+    var words: [UnsafeMutablePointer<CChar>?] = ([name] + arguments).map { strdup($0) }
     words.append(nil)
     defer { for word in words { free(word) } }
     var id: pid_t = 0
@@ -49,6 +50,12 @@ final class ChildProcess {
   func kill() {
     guard exitCode == nil else { return }
     Glibc.kill(id, SIGKILL)
+    wait()
+  }
+
+  /// Waits for the end of the process.
+  func wait() {
+    guard exitCode == nil else { return }
     var ended: Int32 = 0
     waitpid(id, &ended, 0)
     status = ended

@@ -14,6 +14,7 @@ enum ClientCommand {
     var peers: [Peer]?
     var key: String?
     var receipt: String?
+    var archives: [String]?
     var certified = false
     var clients = 16
     var size: UInt64 = 128
@@ -37,9 +38,13 @@ enum ClientCommand {
         \.words, .text("WORD", .words(actions)), atLeastOne: true, "an action and its values"),
       .option("cluster", \.cluster, .text("FOLDER", .files), "folder of witan cluster"),
       .option("genesis", \.genesis, .file, "the network's genesis, instead of --cluster"),
-      .option("peers", \.peers, .peers, "the replicas' addresses, instead of --cluster"),
+      .option("peers", \.peers, .peers, "some replicas' addresses, instead of --cluster"),
       .option("key", \.key, .file, "the client's key file (default: a new key)"),
       .option("receipt", \.receipt, .text("FILE", .files), "new file for the proof of a submit"),
+      .option(
+        "archives", \.archives,
+        .list(of: .text("FOLDER", .files), count: 1...4_096, example: "r0/data,r1/data"),
+        "data folders of nodes, in which verify looks for the members that caused a fork"),
       .flag(
         "certified", \.certified, "read from one replica, with a proof, from the last checkpoint"),
       .option("clients", \.clients, .integer(1...10_000), "number of clients for load"),
@@ -133,8 +138,21 @@ enum ClientCommand {
 
   private static func status(_ options: Options, _ output: Output) throws -> ExitCode {
     let client = try options.client()
-    let statuses = try wait { await client.statuses(within: .seconds(2)) }
-    let replicas = try options.network().peers.keys.sorted()
+    let statuses = try wait {
+      let known = client.members
+      let statuses = await client.statuses(within: .seconds(2))
+      guard statuses.values.contains(where: { $0["epoch"]?.unsigned != 0 }) else { return statuses }
+      // Any read teaches the client the present members. It tries one replica after the other.
+      let read = Task { try await client.read([], .certified(since: 0)) }
+      let limit = Task {
+        try await Task.sleep(for: .seconds(10))
+        read.cancel()
+      }
+      _ = await read.result
+      limit.cancel()
+      return client.members == known ? statuses : await client.statuses(within: .seconds(3))
+    }
+    let replicas = client.members.members.map(\.id)
     output.show(
       replicas.map { id in
         let status = statuses[id]

@@ -70,6 +70,21 @@ struct ClusterFolder: Sendable {
     try TextFile.write(genesis.encoded, to: "\(path)/genesis")
   }
 
+  /// Creates a cluster in a new folder below `parent`, for a benchmark or a test.
+  init(below parent: String, replicas: Int, port: UInt16, epochLength: UInt64 = 0) throws {
+    var template = Array("\(parent)/witan-XXXXXX".utf8CString)
+    guard mkdtemp(&template) != nil else {
+      throw Diagnostic.environment(
+        "can't create a folder in \(parent)", remedy: "check its permissions")
+    }
+    let path = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
+    try self.init(creating: path, replicas: replicas, port: port, epochLength: epochLength)
+  }
+
+  func delete() {
+    try? ChildProcess(["-rf", path], executable: "/bin/rm", log: "/dev/null").wait()
+  }
+
   var addresses: [ReplicaID: Address] {
     Dictionary(peers.map { ($0.replica, $0.address) }) { _, last in last }
   }

@@ -35,11 +35,18 @@ struct LoadTest: Sendable {
   /// Returns what was done, and the seconds that it took.
   func measure() throws -> (tally: Tally, seconds: Double) {
     let clients = try (0..<options.clients).map { _ in try options.client() }
-    let start = Clock.wall.nanoseconds
+    let connecting = Micros.milliseconds(200 + 30 * UInt64(clients.count))
     let total = ConditionLock(Tally())
+    let began = ConditionLock(Clock.wall.nanoseconds)
     var signals = Signals()
-    let end = start + options.duration.rawValue * 1_000
     try signals.run {
+      // The handshakes aren't measured.
+      await withDiscardingTaskGroup { group in
+        for client in clients { group.addTask { _ = await client.statuses(within: connecting) } }
+      }
+      let start = Clock.wall.nanoseconds
+      began.enter { $0 = start }
+      let end = start + options.duration.rawValue * 1_000
       await withTaskGroup(of: Tally.self) { group in
         for (number, client) in clients.enumerated() {
           group.addTask { await use(client, number, until: end) }
@@ -49,7 +56,7 @@ struct LoadTest: Sendable {
     }
     var tally = total.enter { $0 }
     tally.latencies.sort()
-    return (tally, Double(Clock.wall.nanoseconds - start) / 1e9)
+    return (tally, Double(Clock.wall.nanoseconds - began.enter(\.self)) / 1e9)
   }
 
   func run(_ output: Output) throws -> ExitCode {

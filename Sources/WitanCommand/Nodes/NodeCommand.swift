@@ -10,6 +10,7 @@ enum NodeCommand {
     var key: String?
     var data: String?
     var listen: Address?
+    var advertise: Address?
     var peers: [Peer]?
     var replica: UInt32?
     var log: LogLevel?
@@ -21,6 +22,7 @@ enum NodeCommand {
     var printsConfig = false
     var isNew = false
     var adversary: NodeAdversary?
+    var like: PublishedBenchmark?
   }
 
   static let parameters: [Parameter<Options>] = [
@@ -28,7 +30,10 @@ enum NodeCommand {
     .option("key", \.key, .file, "the replica's key file"),
     .option("data", \.data, .text("FOLDER", .files), "folder for the node's data"),
     .option("listen", \.listen, .address, "address for other nodes and clients"),
-    .option("peers", \.peers, .peers, "the other replicas' numbers and addresses"),
+    .option(
+      "advertise", \.advertise, .address,
+      "address at which others reach this node (default: --listen)"),
+    .option("peers", \.peers, .peers, "some other replicas; the rest is found through them"),
     .option(
       "replica", \.replica, .integer(0...UInt32.max),
       "the replica's number (default: that of the genesis' member with its key)"),
@@ -52,6 +57,9 @@ enum NodeCommand {
       .option(
         "adversary", \.adversary, .oneOf(placeholder: "NAME"),
         "misbehave in this way, to test the other nodes"),
+      .option(
+        "like", \.like, .oneOf(placeholder: "SYSTEM"),
+        "skip signature checks, for witan bench node --like"),
       .flag("new", \.isNew, "create the data folder, for a key that has never been used"),
       .flag("print-config", \.printsConfig, "print the settings and their sources, and exit"),
     ],
@@ -70,6 +78,10 @@ enum NodeCommand {
       return .success
     }
     var configuration = try configuration(options)
+    if let like = call.like {
+      try like.apply(to: &configuration)
+      output.warning("THIS NODE ACCEPTS FORGED MESSAGES. Use it only for benchmarks.")
+    }
     if call.isNew, let data = options.data { try DataFolder.create(data) }
     if let adversary = call.adversary {
       output.warning("THIS NODE IS BYZANTINE (\(adversary)). Use it only to test a network.")
@@ -94,12 +106,13 @@ enum NodeCommand {
     {
       throw Diagnostic("--key: \(error)", remedy: "give the replica's key file")
     }
-    let peers = try need(options.peers, "peers").map { ($0.replica, $0.address) }
+    let peers = (options.peers ?? []).map { ($0.replica, $0.address) }
     var configuration = NodeConfiguration(
       genesis: try Genesis(file: need(options.genesis, "genesis")), key: key,
       folder: try need(options.data, "data"), listeningAt: try need(options.listen, "listen"),
       peers: Dictionary(peers) { _, last in last })
     configuration.identity = options.replica.map { ReplicaID($0) }
+    configuration.advertisedAddress = options.advertise
     let least = options.log ?? .info
     configuration.log = { level, text in
       if level >= least { Log.print(level, text) }

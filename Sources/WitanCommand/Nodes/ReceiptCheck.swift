@@ -1,4 +1,5 @@
 import Witan
+import WitanNode
 import WitanText
 
 /// `witan client verify`: checks receipts with nothing but the genesis.
@@ -41,30 +42,54 @@ enum ReceiptCheck {
       ])
     }
     output.show(records)
-    let isForked = tellFork(receipts, verifier, output)
+    let isForked = try reportFork(receipts, verifier, options.archives ?? [], output)
     return isForked ? .safety : receipts.count == paths.count ? .success : .bad
   }
 
   /// Two blocks at one height: the network has forked.
-  private static func tellFork(
-    _ receipts: [Receipt], _ verifier: Verifier, _ output: Output
-  ) -> Bool {
+  private static func reportFork(
+    _ receipts: [Receipt], _ verifier: Verifier, _ archives: [String], _ output: Output
+  ) throws -> Bool {
     var audit = Audit(verifier)
     for receipt in receipts { audit.add(receipt.certificate) }
+    let forks = audit.verdict().violations
+    // A correct member may commit two blocks in two views. Only the view-changes in between show
+    // which members hid the first block.
+    func isBetween(_ statement: Statement) -> Bool {
+      forks.contains {
+        statement.epoch == $0.first.epoch
+          && ($0.first.view...$0.second.view).contains(statement.view)
+      }
+    }
+    for folder in archives {
+      let problems = try DataFolder(folder).readAuditRecords { record in
+        switch record {
+        case .viewChange(let change), .leftView(let change):
+          if isBetween(change.statement) { audit.add(record) }
+        case .opened(let newView): if isBetween(newView.statement) { audit.add(record) }
+        case .locked(let lock):
+          if forks.contains(where: { $0.first.sequence == lock.header.height }) {
+            audit.add(record)
+          }
+        default: break
+        }
+      }
+      for problem in problems { output.warning(problem.problem) }
+    }
     let verdict = audit.verdict()
-    for violation in verdict.violations {
+    for violation in forks {
       let culprits = verdict.culprits.map(\.description)
       output.line()
       output.line("The network has forked: two blocks were decided at \(violation.first.sequence).")
       output.line(
         culprits.isEmpty
-          ? "They were decided in different views. The guilty members are found in the replicas' archives."
+          ? "They were decided in different views. To find the guilty members, give --archives the data folder of a correct node that was in the later view."
           : "Guilty: \(culprits.joined(separator: ", "))")
       output.record([
         "fork": .unsigned(violation.first.sequence.rawValue),
         "guilty": .array(verdict.culprits.map { .count($0.rawValue) }),
       ])
     }
-    return !verdict.violations.isEmpty
+    return !forks.isEmpty
   }
 }

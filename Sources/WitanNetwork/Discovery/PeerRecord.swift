@@ -2,24 +2,21 @@ import Witan
 import WitanCrypto
 
 /// A node's address, signed by the node. Any other node may forward it.
-public struct PeerRecord: Hashable, Sendable, Canonical {
+public struct SignedAddress<Address: Hashable & Canonical>: Hashable, Sendable, Canonical {
   public let subject: PublicKey
-  public let address: NodeIndex
+  public let address: Address
   /// The newest record of a node has the largest number.
   public let sequence: UInt64
   /// Whether other nodes can connect to it, and not only the reverse.
   public let isDialable: Bool
   public let signature: Signature
 
-  /// The size of an encoded record.
-  public static let byteCount = 32 + 4 + 8 + 1 + 64
-
   /// "witan/1a", little-endian: separates these signatures from all others.
-  private static let domain: UInt64 = 0x6131_2f6e_6174_6977
+  static var domain: UInt64 { 0x6131_2f6e_6174_6977 }
 
   /// An unverified record.
   public init(
-    subject: PublicKey, address: NodeIndex, sequence: UInt64, isDialable: Bool, signature: Signature
+    subject: PublicKey, address: Address, sequence: UInt64, isDialable: Bool, signature: Signature
   ) {
     self.subject = subject
     self.address = address
@@ -30,10 +27,10 @@ public struct PeerRecord: Hashable, Sendable, Canonical {
 
   /// Signs a record for a network.
   public init(
-    signedBy signer: Signer, network: Digest, address: NodeIndex, sequence: UInt64,
+    signedBy signer: Signer, network: Digest, address: Address, sequence: UInt64,
     isDialable: Bool
   ) {
-    let unsigned = PeerRecord(
+    let unsigned = SignedAddress(
       subject: signer.publicKey, address: address, sequence: sequence, isDialable: isDialable,
       signature: Signature())
     self.init(
@@ -49,7 +46,7 @@ public struct PeerRecord: Hashable, Sendable, Canonical {
   /// The signed bytes. They include the network, so that the record isn't valid on another one.
   private func statement(_ network: Digest) -> ByteWriter {
     var writer = ByteWriter()
-    writer.reserve(8 + Digest.byteCount + Self.byteCount)
+    writer.reserve(8 + Digest.byteCount + PeerRecord.byteCount)
     writer.write(Self.domain)
     writer.write(network)
     encodeClaims(to: &writer)
@@ -58,7 +55,7 @@ public struct PeerRecord: Hashable, Sendable, Canonical {
 
   private func encodeClaims(to writer: inout ByteWriter) {
     writer.write(subject)
-    writer.write(UInt32(bitPattern: address.rawValue))
+    writer.write(address)
     writer.write(sequence)
     writer.write(isDialable)
   }
@@ -69,11 +66,25 @@ public struct PeerRecord: Hashable, Sendable, Canonical {
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
-    let subject = try reader.readFixed(PublicKey.self)
-    let address = Int32(bitPattern: try reader.readUInt32())
-    guard address >= 0 else { throw .invalid("machine") }
-    self.init(
-      subject: subject, address: NodeIndex(address), sequence: try reader.readUInt64(),
-      isDialable: try reader.readFlag("dialable"), signature: try reader.readFixed())
+    try self.init(
+      subject: reader.read(), address: reader.read(), sequence: reader.readUInt64(),
+      isDialable: reader.readFlag("dialable"), signature: reader.read())
+  }
+}
+
+/// The signed address of a simulated machine.
+public typealias PeerRecord = SignedAddress<NodeIndex>
+
+extension PeerRecord {
+  /// The size of an encoded record.
+  public static var byteCount: Int { 32 + 4 + 8 + 1 + 64 }
+}
+
+extension NodeIndex: Canonical {
+  public func encode(to writer: inout ByteWriter) { writer.write(UInt32(bitPattern: rawValue)) }
+
+  public init(from reader: inout ByteReader) throws(Malformed) {
+    guard let index = Int32(exactly: try reader.readUInt32()) else { throw .invalid("machine") }
+    self.init(index)
   }
 }

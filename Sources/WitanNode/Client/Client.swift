@@ -17,8 +17,8 @@ public final class Client: Sendable {
   /// One signature covers the replies of a block to all clients of this process.
   private static let verified = VerificationCache()
 
-  /// `peers` are the addresses of the replicas; as many as possible. Connections are opened with
-  /// the first call.
+  /// `peers` are the addresses of some replicas. One correct replica is enough to find the others.
+  /// Connections are opened with the first call.
   ///
   /// Two clients must not use the same `key` at the same time. To verify certified reads, pass the
   /// application's ``StateMachine/check(query:answer:proof:under:)``.
@@ -72,7 +72,8 @@ public final class Client: Sendable {
     await ask(.receipt(reply.sequence, request), within: .seconds(5)) { _, result in
       var light = engine.light
       guard let bytes = result.string.flatMap({ Hex.decode($0) }),
-        let receipt = try? Receipt(decoding: bytes), (try? light.verify(receipt)) != nil
+        let receipt = try? Receipt(decoding: bytes), receipt.request.digest == request,
+        receipt.header.height == reply.sequence, (try? light.verify(receipt)) != nil
       else { return false }
       found.withLock { $0 = receipt }
       return true

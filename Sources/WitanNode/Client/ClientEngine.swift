@@ -8,17 +8,17 @@ final class ClientEngine: @unchecked Sendable {
   // Unchecked: used only on the loop's thread once that runs.
 
   private let loop: EventLoop
-  private let context: TLSContext
   private let connections: Connections
-  private let addresses: [ReplicaID: Address]
+  private let replicas: MemberConnections
   private var session: ClientSession
   /// For other threads.
   let members: Mutex<Membership>
-  private var dialers: [ReplicaID: (key: PublicKey, dialer: Dialer)] = [:]
   private var timers: [ClientSession.Timer.Purpose: UInt64] = [:]
   private var completions: [UInt64: (ClientSession.Completion, Digest?) -> Void] = [:]
   /// The digest of the request that was sent last.
   private var request: Digest?
+  /// The latest frame for each replica that has no connection.
+  private var unsent: [ReplicaID: [UInt8]] = [:]
   private var inquiries: [UInt64: Inquiry] = [:]
   private var lastInquiry: UInt64 = 0
 
@@ -30,41 +30,34 @@ final class ClientEngine: @unchecked Sendable {
     var silent: Set<ReplicaID>
   }
 
-  /// The maximum size of an answer, with the members of some epochs.
-  private static let frameLimit = 16 << 20
-
   init(
     _ session: ClientSession, _ context: TLSContext, on loop: EventLoop,
     peers: [ReplicaID: Address]
   ) {
-    (self.session, self.context, self.loop, addresses) = (session, context, loop, peers)
+    (self.session, self.loop) = (session, loop)
     connections = Connections(on: loop)
+    replicas = MemberConnections(
+      of: nil, among: session.members.members, at: peers, context, connections, on: loop)
     members = Mutex(session.members)
   }
 
   /// Connects to the present members.
   func connect() {
     loop.turnEnded = { [unowned self] in connections.flush() }
-    for member in session.members.members {
-      guard let address = addresses[member.id], dialers[member.id]?.key != member.key else {
-        continue
+    replicas.start { [unowned self] event in
+      switch event {
+      case .frame(let frame, .replica(let id)): receive(frame, from: id)
+      case .connected(let id):
+        // Otherwise the call would wait for its next retransmission.
+        if let frame = unsent.removeValue(forKey: id) { send(frame, to: id) }
+      default: break
       }
-      dialers[member.id]?.dialer.stop()
-      let dialer = Dialer(connections, on: loop, to: address) {
-        [context] () throws(ConnectionFailure) in
-        try Channel(context, .client(.client, server: member.key), queueLimit: 16 << 20) { _ in
-          Self.frameLimit
-        }
-      } _: { [unowned self] _, event in
-        if case .frame(let frame) = event { receive(frame, from: member.id) }
-      }
-      dialers[member.id] = (member.key, dialer)
     }
   }
 
   /// The loop has stopped.
   func end() {
-    for id in dialers.keys.sorted() { dialers[id]?.dialer.stop() }
+    replicas.stop()
     connections.closeAll()
     for tag in completions.keys.sorted() { handle(.abandon(tag: tag)) }
   }
@@ -112,19 +105,18 @@ final class ClientEngine: @unchecked Sendable {
       completions.removeValue(forKey: tag)?(completion, request)
     case .enteredEpoch(_, let members):
       self.members.withLock { $0 = members }
-      connect()
+      replicas.admit(members.members)
     case .congested, .relieved, .report: break
     }
   }
 
   private func broadcast(_ call: Call) {
     let frame = call.encoded
-    for id in dialers.keys.sorted() { send(frame, to: id) }
+    for member in session.members.members { send(frame, to: member.id) }
   }
 
   private func send(_ frame: [UInt8], to replica: ReplicaID) {
-    guard let connection = dialers[replica]?.dialer.connection else { return }
-    _ = connections.send(frame, over: connection)
+    if !replicas.send(frame, to: replica, .client) { unsent[replica] = frame }
   }
 
   // MARK: Questions to nodes
@@ -139,7 +131,8 @@ final class ClientEngine: @unchecked Sendable {
   ) {
     lastInquiry += 1
     let number = lastInquiry
-    inquiries[number] = Inquiry(take: take, end: end, silent: Set(dialers.keys))
+    inquiries[number] = Inquiry(
+      take: take, end: end, silent: Set(session.members.members.map(\.id)))
     repeatInquiry(number, question)
     loop.after(time) { [weak self] in self?.inquiries.removeValue(forKey: number)?.end() }
   }

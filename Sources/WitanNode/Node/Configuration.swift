@@ -9,9 +9,12 @@ public struct NodeConfiguration: Sendable {
   public var key: Ed25519.SecretKey
   /// The replica's ID. By default that of the genesis' member with this key.
   public var identity: ReplicaID?
-  /// Other nodes by the IDs of their replicas.
+  /// Some other nodes by the IDs of their replicas. The rest is found through them.
   public var peers: [ReplicaID: Address]
   public var address: Address
+  /// The address at which others reach this node. By default ``address``, or, if that is a wildcard
+  /// like 0.0.0.0, the node's own entry in ``peers``. Without any, only this node can dial.
+  public var advertisedAddress: Address?
   public var storage: any Storage
   /// A custom network. By default, TLS connections at ``address``.
   public var transport: (any Transport)?
@@ -23,6 +26,8 @@ public struct NodeConfiguration: Sendable {
   public var clientLimit = 4_096
   /// Receives messages for the operator.
   public var log: LogHandler = { _, _ in }
+  /// Most requests arrive twice: from their client, and in a block.
+  package var verified = VerificationCache(capacity: 1 << 16)
 
   /// The node stores its data in `folder`, which no other node may use. Create it once for each key
   /// with ``DataFolder/create(_:)``.
@@ -53,7 +58,8 @@ extension NodeConfiguration {
   package func makeTransport() throws(Diagnostic) -> any Transport {
     if let transport { return transport }
     return try TCPTransport(
-      genesis: genesis, identity: id, key: key, listening: address, peers: peers,
+      genesis: genesis, identity: id, key: key, listening: address, advertising: advertisedAddress,
+      peers: peers,
       clientLimit: clientLimit)
   }
 }

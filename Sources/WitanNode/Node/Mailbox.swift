@@ -28,7 +28,7 @@ final class Mailbox: Sendable {
   /// Waits while there are too many bytes.
   func append(_ events: [TransportEvent]) {
     let bytes = events.reduce(0) { sum, event in
-      if case .frame(let frame, _) = event { sum + frame.count } else { sum }
+      if case .frame(let frame, _) = event { sum + frame.count + InboxRoom.overhead } else { sum }
     }
     state.wait { state -> Void? in
       guard state.bytes < Self.byteLimit || state.isClosed else { return nil }

@@ -12,7 +12,7 @@ import WitanText
 public final class Node<Application: StateMachine>: Sendable {
   private let application: Application
   private let configuration: NodeConfiguration
-  private let identity: ReplicaID
+  let identity: ReplicaID
   private let mailbox = Mailbox()
   private let board = NoticeBoard()
 
@@ -37,7 +37,7 @@ public final class Node<Application: StateMachine>: Sendable {
     guard board.begin() else {
       throw Diagnostic("this node has already run", remedy: "create another one")
     }
-    try await withTaskCancellationHandler {
+    try await supervise {
       try await withCheckedThrowingContinuation { (end: CheckedContinuation<Void, any Error>) in
         do {
           try SystemThread(stackBytes: 64 << 20) { [self] in
@@ -45,7 +45,7 @@ public final class Node<Application: StateMachine>: Sendable {
           }.detach()
         } catch { end.resume(throwing: error) }
       }
-    } onCancel: {
+    } stop: { [mailbox] in
       mailbox.append(.stop)
     }
   }
@@ -56,7 +56,14 @@ public final class Node<Application: StateMachine>: Sendable {
       configuration.storage.close()
       board.finish()
     }
-    let host = try startHost()
+    let recovered = try recoveredHost()
+    if recovered == nil {
+      configuration.log(
+        .critical,
+        "the journal is missing, damaged or too old: the replica follows the others, and doesn't vote until that is safe"
+      )
+    }
+    let host = try recovered ?? self.host(nil) { _ in application }
     let transport = try configuration.makeTransport()
     let mailbox = mailbox
     let address = try transport.start { mailbox.append($0) }
@@ -65,26 +72,22 @@ public final class Node<Application: StateMachine>: Sendable {
     board.update { $0.address = address }
     let loop = try ReplicaLoop(
       host, configuration, transport: transport, mailbox: mailbox, board: board)
-    try loop.run()
+    try loop.run(replacingJournal: recovered == nil)
   }
 
-  private func startHost() throws -> Host<Application> {
-    if let records = try configuration.storage.open() {
-      do {
-        return try host(records.map { try Journal.Record(decoding: $0) }) { checkpoint in
-          var restored = application
-          try restored.restore(configuration.storage.state(at: checkpoint))
-          return restored
-        }
-      } catch let error as Diagnostic where error.cause == .damage {
-        configuration.log(.critical, "\(error)")
+  /// The host where its journal ends, or nil if the journal or its state is lost.
+  private func recoveredHost() throws -> Host<Application>? {
+    guard let records = try configuration.storage.open() else { return nil }
+    do {
+      return try host(records.map { try Journal.Record(decoding: $0) }) { checkpoint in
+        var restored = application
+        try restored.restore(configuration.storage.state(at: checkpoint))
+        return restored
       }
+    } catch let error as Diagnostic where error.cause == .damage {
+      configuration.log(.critical, "\(error)")
+      return nil
     }
-    configuration.log(
-      .critical,
-      "the journal is missing, damaged or too old: the replica follows the others, and doesn't vote until that is safe"
-    )
-    return try host(nil) { _ in application }
   }
 
   /// `records` are nil if they are lost.
@@ -94,8 +97,7 @@ public final class Node<Application: StateMachine>: Sendable {
     try Host(
       genesis: configuration.genesis, from: configuration.checkpoint, identity: identity,
       signer: Signer(configuration.key),
-      // Most requests arrive twice: from their client, and in a block.
-      scheme: .remembered(VerificationCache(capacity: 1 << 16)), journal: records ?? [],
+      scheme: .remembered(configuration.verified), journal: records ?? [],
       hasLostVotes: records == nil, at: SystemClock.now
     ) { try $0.map(state) ?? application }
   }

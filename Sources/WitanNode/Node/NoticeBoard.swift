@@ -53,8 +53,9 @@ final class NoticeBoard: Sendable {
   /// Returns false if the node has run before.
   func begin() -> Bool {
     state.withLock { state in
-      defer { (state.hasRun, state.status.isRunning) = (true, true) }
-      return !state.hasRun
+      guard !state.hasRun else { return false }
+      (state.hasRun, state.status.isRunning) = (true, true)
+      return true
     }
   }
 

@@ -12,10 +12,10 @@ final class ReplicaLoop<Application: StateMachine> {
   private let mailbox: Mailbox
   private let board: NoticeBoard
   /// Writes to the journal and the archive, in order.
-  private let journal: WorkQueue
+  private let journal: WorkerPool
   /// Saves and deletes states, which may take longer than a vote can wait.
-  private let states: WorkQueue
-  private let checkers: WorkQueue
+  private let states: WorkerPool
+  private let checkers: WorkerPool
   private let checkerCount: Int
   /// Frames to check after this turn's actions.
   private var unchecked: [Unchecked] = []
@@ -27,6 +27,10 @@ final class ReplicaLoop<Application: StateMachine> {
   private var metrics = NodeMetrics()
   /// The host requests one write at a time.
   private var writeBegan: Micros = 0
+  /// Whether the disk may have records that the host doesn't know. The first write replaces them.
+  private var isJournalStale = false
+  /// The epoch whose members the transport admits.
+  private var admitted: Epoch = 0
 
   init(
     _ host: Host<Application>, _ configuration: NodeConfiguration, transport: any Transport,
@@ -36,15 +40,16 @@ final class ReplicaLoop<Application: StateMachine> {
     (storage, log) = (configuration.storage, configuration.log)
     (self.transport, self.mailbox, self.board) = (transport, mailbox, board)
     checkerCount = max(1, configuration.checkingThreads ?? SystemThread.processors)
-    journal = try WorkQueue(threads: 1)
-    states = try WorkQueue(threads: 1)
-    checkers = try WorkQueue(threads: checkerCount)
+    journal = try WorkerPool(threads: 1)
+    states = try WorkerPool(threads: 1)
+    checkers = try WorkerPool(threads: checkerCount)
     // Enough that no thread runs out of work during a turn of the loop.
     self.host.checksAtOnce = 64 * checkerCount
   }
 
   /// Returns when the node has to stop. Throws if a write failed.
-  func run() throws {
+  func run(replacingJournal: Bool) throws {
+    isJournalStale = replacingJournal
     defer {
       mailbox.close()
       // Bounded: one write and one state at most.
@@ -93,6 +98,7 @@ final class ReplicaLoop<Application: StateMachine> {
       outgoing.append(OutgoingFrame(answer, to: .client(connection)))
     case .frame(let frame, let source):
       metrics.receivedFrames += 1
+      if case .client(let connection) = source { clients.open(connection) }
       host.handle(.frame(frame, from: source), at: SystemClock.now)
     case .clientLeft(let connection): clients.remove(connection)
     case .connected(let id):
@@ -118,6 +124,7 @@ final class ReplicaLoop<Application: StateMachine> {
         outgoing.removeAll(keepingCapacity: true)
       }
     } while checkFrames()
+    admitMembers()
     let replica = host.replica
     board.update { status in
       status.replica = replica.id
@@ -131,6 +138,16 @@ final class ReplicaLoop<Application: StateMachine> {
       status.waitingRequests = host.waitingRequests
       status.metrics = metrics
     }
+  }
+
+  /// A replica needs the latest members before it enters their epoch: they have the state.
+  private func admitMembers() {
+    let verifier = host.verifier
+    guard verifier.latestEpoch > admitted else { return }
+    for epoch in [verifier.latestEpoch.previous, verifier.latestEpoch] where epoch > admitted {
+      if let members = verifier.members(of: epoch) { transport.admit(members.members) }
+    }
+    admitted = verifier.latestEpoch
   }
 
   /// Checks the signatures of the received frames. Returns true if that is already done.
@@ -154,9 +171,10 @@ final class ReplicaLoop<Application: StateMachine> {
   private func perform(_ action: HostAction) {
     let storage = storage
     switch action {
-    case .write(let records):
+    case .write(let records) where !isJournalStale:
       write { .written(journalSize: try storage.append(records.map(\.encoded))) }
-    case .rewrite(let records):
+    case .write(let records), .rewrite(let records):
+      isJournalStale = false
       write { .written(journalSize: try storage.replaceJournal(with: records.map(\.encoded))) }
     case .archive(let records, let end):
       write {
@@ -194,7 +212,7 @@ final class ReplicaLoop<Application: StateMachine> {
   /// Performs a write on another thread, and reports its end to the host. While the disk is full, the
   /// node waits for space: the host doesn't vote until the write is reported.
   private func save(
-    on queue: WorkQueue, _ work: @escaping @Sendable () throws -> HostEvent?
+    on queue: WorkerPool, _ work: @escaping @Sendable () throws -> HostEvent?
   ) {
     let (mailbox, board, log) = (mailbox, board, log)
     queue.submit {
@@ -245,7 +263,6 @@ final class ReplicaLoop<Application: StateMachine> {
       metrics.executedRequests += UInt64(execution.requests.count)
       board.executions.send(execution)
     case .enteredView: metrics.viewChanges += 1
-    case .enteredEpoch(_, let members): transport.admit(members.members)
     case .rejected: metrics.refusedFrames += 1
     default: break
     }
@@ -260,36 +277,6 @@ extension Message {
     switch self {
     case .chunk, .manifest, .decision, .block: true
     default: false
-    }
-  }
-}
-
-/// The connections over which each client expects replies.
-///
-/// Anyone can repeat a client's frame, and would then receive its replies, too. So a key may have
-/// several connections, of which the latest are kept.
-struct ClientConnections {
-  private static let limit = 16
-
-  private var connections: [PublicKey: [UInt64]] = [:]
-  private var keys: [UInt64: Set<PublicKey>] = [:]
-
-  func connections(of key: PublicKey) -> [UInt64] { connections[key] ?? [] }
-
-  mutating func add(_ connection: UInt64, of key: PublicKey) {
-    guard connections[key]?.last != connection else { return }
-    var list = connections[key] ?? []
-    list.removeAll { $0 == connection }
-    list.append(connection)
-    if list.count > Self.limit { keys[list.removeFirst()]?.remove(key) }
-    connections[key] = list
-    keys[connection, default: []].insert(key)
-  }
-
-  mutating func remove(_ connection: UInt64) {
-    for key in keys.removeValue(forKey: connection) ?? [] {
-      connections[key]?.removeAll { $0 == connection }
-      if connections[key]?.isEmpty ?? false { connections[key] = nil }
     }
   }
 }

@@ -10,25 +10,22 @@ import WitanText
 /// lock              held by the process that uses the folder
 /// journal           the votes and blocks since the last checkpoints
 /// state-640         the application's state after block 640
-/// archive-20473     records for audits, deleted after that day (counted from 1970)
+/// archive-20473-1   records for audits, deleted after that day (counted from 1970)
 /// ```
 public final class DataFolder: Storage {
   private struct State {
     var lock: File?
     var journal: RecordFile?
-    /// The archive of the latest day.
-    var archive: (name: String, records: RecordFile)?
+    var memory: JournalMemory?
+    /// The latest part of the archive.
+    var archive: (day: UInt64, records: RecordFile)?
   }
 
   public let path: String
   private let state = Mutex(State())
-  private let memory: JournalMemory
 
   /// Opens nothing yet.
-  public init(_ path: String) {
-    self.path = path
-    memory = JournalMemory(of: path)
-  }
+  public init(_ path: String) { self.path = path }
 
   /// Creates the folder with an empty journal, for a key that has never been used. A node without a
   /// journal assumes that it is lost.
@@ -56,17 +53,20 @@ public final class DataFolder: Storage {
         throw Diagnostic.environment(
           "another process uses \(path.quotedPath)", remedy: "stop it, or choose another folder")
       }
-      state.lock = lock
+      let memory = JournalMemory(of: path)
+      (state.lock, state.memory) = (lock, memory)
       guard access(file("journal"), F_OK) == 0 else { return nil }
       var records: [[UInt8]] = []
       var ends: Set<Digest> = []
       do {
-        state.journal = try RecordFile(reading: File(file("journal"), O_RDWR)) {
+        let journal = try RecordFile(reading: File(file("journal"), O_RDWR)) {
           records += $0
           ends.insert($1)
         }
+        guard memory.isPart(of: ends) else { return nil }
+        state.journal = journal
+        return records
       } catch let error as Diagnostic where error.cause == .damage { return nil }
-      return memory.isPart(of: ends) ? records : nil
     }
   }
 
@@ -76,7 +76,7 @@ public final class DataFolder: Storage {
     let size = try state.withLock { state -> Int? in
       guard let journal = state.journal else { return nil }
       try journal.append(records)
-      memory.remember([journal.chain])
+      state.memory?.remember([journal.chain])
       return journal.size
     }
     return try size ?? replaceJournal(with: records)
@@ -84,16 +84,16 @@ public final class DataFolder: Storage {
 
   public func replaceJournal(with records: [[UInt8]]) throws -> Int {
     try state.withLock { state in
-      let old = state.journal?.chain
+      let (old, memory) = (state.journal?.chain, state.memory)
       var journal: RecordFile?
       try File.replace(file("journal"), in: path) { file in
         let new = try RecordFile(file, with: records)
         // The process may end before or after the new file has its name.
-        memory.remember([old, new.chain].compactMap(\.self))
+        memory?.remember([old, new.chain].compactMap(\.self))
         journal = new
       }
       state.journal = journal
-      memory.remember([journal?.chain].compactMap(\.self))
+      memory?.remember([journal?.chain].compactMap(\.self))
       return journal?.size ?? 0
     }
   }
@@ -101,36 +101,51 @@ public final class DataFolder: Storage {
   // MARK: The archive
 
   private static let day: Micros = .seconds(86_400)
+  private static let archivePartBytes = 64 << 20
 
-  public func archive(_ records: [[UInt8]], until end: Micros) throws {
-    let now = SystemClock.timeOfDay
-    for name in try File.names(in: path) {
-      guard let day = name.number(after: "archive-"), Self.day * (day + 1) < now else { continue }
-      unlink(file(name))
-    }
-    let name = file("archive-\(end.rawValue / Self.day.rawValue)")
-    try state.withLock { state in
-      if state.archive?.name != name, access(name, F_OK) == 0 {
-        state.archive = (name, try RecordFile(reading: File(name, O_RDWR)) { _, _ in })
-      }
-      if let archive = state.archive, archive.name == name {
-        return try archive.records.append(records)
-      }
-      var archive: RecordFile?
-      try File.replace(name, in: path) { archive = try RecordFile($0, with: records) }
-      state.archive = archive.map { (name, $0) }
+  /// The parts of the archive, each with the day after which it is deleted.
+  private func archiveParts() throws -> [(path: String, day: UInt64, number: UInt32)] {
+    try File.names(in: path).compactMap { name in
+      let words = name.split(separator: "-")
+      guard words.count == 3, words[0] == "archive", let day = UInt64(words[1]),
+        let number = UInt32(words[2])
+      else { return nil }
+      return (file(name), day, number)
     }
   }
 
-  /// The archived records, for an ``Audit``.
-  public func archivedRecords() throws -> [[UInt8]] {
-    var records: [[UInt8]] = []
-    for name in try File.names(in: path) where name.number(after: "archive-") != nil {
-      _ = try RecordFile(reading: File(file(name), O_RDONLY), isReadOnly: true) { batch, _ in
-        records += batch
+  /// Each run begins a new part, so that a large or damaged archive never delays a start.
+  public func archive(_ records: [[UInt8]], until end: Micros) throws {
+    let day = end.rawValue / Self.day.rawValue
+    try state.withLock { state in
+      if let part = state.archive, part.day == day, part.records.size < Self.archivePartBytes {
+        return try part.records.append(records)
       }
+      let parts = try archiveParts()
+      let today = SystemClock.timeOfDay.rawValue / Self.day.rawValue
+      for part in parts where part.day < today { unlink(part.path) }
+      let number = UInt64(parts.map(\.number).max() ?? 0) + 1
+      var part: RecordFile?
+      try File.replace(file("archive-\(day)-\(number)"), in: path) {
+        part = try RecordFile($0, with: records)
+      }
+      state.archive = part.map { (day, $0) }
     }
-    return records
+  }
+
+  /// Passes on the records that an ``/Witan/Audit`` needs, from the archive and the journal. The node
+  /// may be running. Returns the problems of damaged files, which are read up to the damage.
+  public func readAuditRecords(_ take: (Journal.Record) -> Void) throws -> [Diagnostic] {
+    try (archiveParts().map(\.path) + [file("journal")]).compactMap { name in
+      do {
+        _ = try RecordFile(reading: File(name, O_RDONLY), isReadOnly: true) { batch, _ in
+          for bytes in batch {
+            if let record = try? Journal.Record(decoding: bytes) { take(record) }
+          }
+        }
+        return nil
+      } catch let error as Diagnostic { return error }
+    }
   }
 
   // MARK: States
@@ -138,6 +153,7 @@ public final class DataFolder: Storage {
   /// A state is followed by its SHA-256.
   public func state(at checkpoint: SequenceNumber) throws -> [UInt8] {
     let name = file("state-\(checkpoint)")
+    guard access(name, F_OK) == 0 || errno != ENOENT else { throw Self.damage(name) }
     var bytes = try File(name, O_RDONLY).contents()
     let checksum = bytes.suffix(Digest.byteCount)
     guard checksum.count == Digest.byteCount else { throw Self.damage(name) }
@@ -148,7 +164,7 @@ public final class DataFolder: Storage {
 
   private static func damage(_ name: String) -> Diagnostic {
     var damage = Diagnostic(
-      "\(name.quotedPath) is damaged",
+      "\(name.quotedPath) is missing or damaged",
       remedy: "check the disk; the replica can join again without it")
     damage.cause = .damage
     return damage

@@ -17,7 +17,8 @@ final class File {
   /// The error of the last system call.
   static func failure(_ step: String, _ path: String, _ code: Int32 = errno) -> any Error {
     let text = "can't \(step) \(path.quotedPath): \(String(cString: strerror(code)))"
-    guard code != ENOSPC, code != EDQUOT else { return DiskFull(text) }
+    // A full disk is waited for, but a failed sync is never repeated.
+    if code == ENOSPC || code == EDQUOT, step != "sync" { return DiskFull(text) }
     return Diagnostic.environment(text, remedy: "check the disk and its permissions")
   }
 

@@ -8,7 +8,7 @@ import WitanCrypto
 struct JournalMemory: Sendable {
   private let path: String
 
-  /// Files in `/dev/shm` are in main memory.
+  /// Files in `/dev/shm` are in main memory. The folder must exist.
   init(of folder: String) {
     let real = realpath(folder, nil)
     defer { free(real) }
@@ -18,7 +18,7 @@ struct JournalMemory: Sendable {
 
   /// Stores the ends that the journal may have now.
   func remember(_ ends: [Digest]) {
-    let file = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0o600)
+    let file = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0o600)
     guard file >= 0 else { return }
     defer { close(file) }
     // A single call, which a killed process has either made or not.

@@ -122,7 +122,7 @@ final class RecordFile {
     let code = posix_fallocate(file.descriptor, reserved, target - reserved)
     guard code == 0 else { throw File.failure("extend", file.path, code) }
     // Written space is faster to sync than space that was only reserved.
-    try file.write([UInt8](repeating: 0, count: target - reserved), at: reserved)
+    try file.write([UInt8](repeating: 0, count: target - end), at: end)
     reserved = target
   }
 

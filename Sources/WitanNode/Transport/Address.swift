@@ -1,4 +1,5 @@
 import Glibc
+import Witan
 import WitanText
 
 /// A host with a TCP port: `127.0.0.1:7000`, `[::1]:7000` or `node.example:7000`.
@@ -38,10 +39,26 @@ public struct Address: Hashable, Sendable, CustomStringConvertible {
     return SocketAddress(address, found.ai_addrlen)
   }
 
+  /// Whether this stands for all addresses of a machine.
+  var isWildcard: Bool { host == "0.0.0.0" || host == "::" }
+
   /// Whether the host is an IP address, which needs no name server.
   var isNumeric: Bool {
     var bytes = in6_addr()
     return inet_pton(AF_INET, host, &bytes) == 1 || inet_pton(AF_INET6, host, &bytes) == 1
+  }
+}
+
+extension Address: Canonical {
+  public func encode(to writer: inout ByteWriter) { writer.write(bytes: Array(description.utf8)) }
+
+  public init(from reader: inout ByteReader) throws(Malformed) {
+    // The longest host name, a colon and a port.
+    let text = String(decoding: try reader.readBytes("address", limit: 259), as: UTF8.self)
+    guard let address = try? Address(text), address.description == text else {
+      throw .invalid("address")
+    }
+    self = address
   }
 }
 

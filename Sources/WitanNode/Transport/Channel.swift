@@ -108,6 +108,15 @@ package final class Channel {
   /// Queues a frame. Returns the number of older frames that were dropped for it.
   package func send(_ frame: [UInt8]) -> Int { queue.append(frame) }
 
+  /// The bytes that may wait to be sent. One frame always fits.
+  var queueLimit: Int {
+    get { queue.limit }
+    set { queue.limit = newValue }
+  }
+
+  /// The bytes of incomplete and of unsent frames.
+  var bufferedBytes: Int { reader.bytes + queue.bytes }
+
   /// The bytes that TLS has sealed and the other side hasn't taken.
   package var unsentBytes: Int { BIO_ctrl_pending(outgoing) }
 

@@ -8,6 +8,15 @@ package enum ConnectionPurpose: String, CaseIterable, Sendable {
   case bulk
   case client
 
+  /// The bytes that may wait at a node to be sent.
+  var queueLimit: Int {
+    switch self {
+    case .votes: 8 << 20
+    case .bulk: 64 << 20
+    case .client: 4 << 20
+    }
+  }
+
   /// The name of the protocol in the TLS handshake (ALPN). It contains the network's digest, so
   /// that nodes of different networks can't connect.
   func protocolName(of chain: Digest) -> [UInt8] {

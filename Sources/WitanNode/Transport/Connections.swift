@@ -9,6 +9,10 @@ final class Connection {
   let channel: Channel
   /// Identifies the machine at the other side.
   let origin: UInt64
+  /// Limits the frames with addresses, whose signatures are checked on the loop's thread.
+  var addressFrames = Allowance(burst: 8, perSecond: 2)
+  fileprivate var handshakeTimer: UInt64 = 0
+  fileprivate var isPaused = false
   /// Bytes that the socket didn't accept yet.
   fileprivate var unsent: ArraySlice<UInt8> = []
   fileprivate var hasOutput = false
@@ -31,6 +35,8 @@ final class Connections {
     /// The handshake is over.
     case opened
     case frame([UInt8])
+    /// This many bytes were read, and completed this many frames.
+    case read(bytes: Int, frames: Int)
     case closed(ConnectionFailure)
   }
 
@@ -44,6 +50,8 @@ final class Connections {
 
   /// A handshake that takes longer fails.
   static let handshakeTime: Micros = .seconds(5)
+  /// The time after which a connection ends if the other machine acknowledges nothing.
+  private static let silentSeconds: Int32 = 15
   /// The number of times that a socket is read in one turn, so that no connection delays others.
   private static let readsPerTurn = 4
   private static let sendFlags = Int32(MSG_NOSIGNAL)
@@ -138,26 +146,30 @@ final class Connections {
     _ handle: @escaping (Connection, Event) -> Void
   ) -> Connection {
     setOption(Int32(IPPROTO_TCP), TCP_NODELAY, of: socket)
+    // Without these, TCP needs a quarter of an hour to notice that the other machine is gone.
+    setOption(SOL_SOCKET, SO_KEEPALIVE, of: socket)
+    setOption(Int32(IPPROTO_TCP), TCP_KEEPIDLE, of: socket, to: Self.silentSeconds / 3)
+    setOption(Int32(IPPROTO_TCP), TCP_KEEPINTVL, of: socket, to: Self.silentSeconds / 3)
+    setOption(Int32(IPPROTO_TCP), TCP_USER_TIMEOUT, of: socket, to: Self.silentSeconds * 1_000)
     lastNumber += 1
     let connection = Connection(
       number: lastNumber, socket: socket, channel: channel, origin: origin, handle)
     all[lastNumber] = connection
-    loop.watch(socket, for: [.readable, .writable]) { [unowned self, unowned connection] ready in
+    loop.watch(socket, for: [.readable, .writable]) { [unowned self] ready in
       if ready.contains(.writable) { write(connection) }
       // Also for errors.
       if ready != .writable { read(connection) }
     }
     connection.isWaitingToWrite = true
-    loop.after(Self.handshakeTime) { [weak self, weak connection] in
-      guard let connection, !connection.channel.isOpen else { return }
+    connection.handshakeTimer = loop.after(Self.handshakeTime) { [weak self] in
       self?.close(connection, ConnectionFailure("the handshake took too long"))
     }
     return connection
   }
 
-  private func setOption(_ level: Int32, _ name: Int32, of socket: Int32) {
-    var on: Int32 = 1
-    setsockopt(socket, level, name, &on, socklen_t(MemoryLayout<Int32>.size))
+  private func setOption(_ level: Int32, _ name: Int32, of socket: Int32, to value: Int32 = 1) {
+    var value = value
+    setsockopt(socket, level, name, &value, socklen_t(MemoryLayout<Int32>.size))
   }
 
   private static func failure(_ step: String) -> ConnectionFailure {
@@ -178,6 +190,7 @@ final class Connections {
   private func discard(_ connection: Connection, _ reason: ConnectionFailure) {
     guard !connection.isClosed else { return }
     connection.isClosed = true
+    loop.cancel(connection.handshakeTimer)
     loop.forget(connection.socket)
     Glibc.close(connection.socket)
     all[connection.number] = nil
@@ -213,21 +226,38 @@ final class Connections {
         let frames = try connection.channel.receive(bytes)
         if !wasOpen {
           note(connection)
-          if connection.channel.isOpen { connection.handle(connection, .opened) }
+          if connection.channel.isOpen {
+            loop.cancel(connection.handshakeTimer)
+            connection.handle(connection, .opened)
+          }
         }
         for frame in frames where !connection.isClosed {
           connection.handle(connection, .frame(frame))
         }
+        connection.handle(connection, .read(bytes: count, frames: frames.count))
       } catch {
         // Sends the alert that tells the other side why.
         write(connection)
         return discard(connection, error)
       }
-      if count < 64 << 10 { return }
+      if count < 64 << 10 || connection.isPaused { return }
+    }
+  }
+
+  /// Stops reading for a while. TCP then slows the sender down.
+  func pause(_ connection: Connection, for duration: Micros) {
+    guard !connection.isPaused else { return }
+    connection.isPaused = true
+    watch(connection)
+    loop.after(duration) { [weak self, weak connection] in
+      guard let connection else { return }
+      connection.isPaused = false
+      self?.watch(connection)
     }
   }
 
   /// Queues a frame. Returns the number of older frames that were dropped for it.
+  @discardableResult
   func send(_ frame: [UInt8], over connection: Connection) -> Int {
     guard !connection.isClosed else { return 0 }
     note(connection)
@@ -274,8 +304,15 @@ final class Connections {
   }
 
   private func watchForRoom(_ connection: Connection, _ isWaiting: Bool) {
-    guard !connection.isClosed, connection.isWaitingToWrite != isWaiting else { return }
+    guard connection.isWaitingToWrite != isWaiting else { return }
     connection.isWaitingToWrite = isWaiting
-    loop.change(connection.socket, to: isWaiting ? [.readable, .writable] : .readable)
+    watch(connection)
+  }
+
+  private func watch(_ connection: Connection) {
+    guard !connection.isClosed else { return }
+    var interest: EventLoop.Readiness = connection.isPaused ? [] : .readable
+    if connection.isWaitingToWrite { interest.insert(.writable) }
+    loop.change(connection.socket, to: interest)
   }
 }

@@ -3,14 +3,15 @@ import WitanCrypto
 import WitanText
 
 /// Keeps a connection to a replica open. After a failure it waits, each time longer, and tries
-/// again.
+/// again. If the replica has several possible addresses, it tries them in turn.
 final class Dialer {
-  private static let firstPause: Micros = .milliseconds(100)
+  static let firstPause: Micros = .milliseconds(100)
   private static let longestPause: Micros = .seconds(10)
 
   private let loop: EventLoop
   private let connections: Connections
-  private let address: Address
+  private let addresses: () -> [Address]
+  private var attempts = 0
   private let makeChannel: () throws(ConnectionFailure) -> Channel
   private let handle: (Connection, Connections.Event) -> Void
   private var pause = firstPause
@@ -18,13 +19,14 @@ final class Dialer {
   private var isStopped = false
 
   init(
-    _ connections: Connections, on loop: EventLoop, to address: Address,
+    _ connections: Connections, on loop: EventLoop, after delay: Micros = 0,
+    to addresses: @escaping () -> [Address],
     _ makeChannel: @escaping () throws(ConnectionFailure) -> Channel,
     _ handle: @escaping (Connection, Connections.Event) -> Void
   ) {
-    (self.connections, self.loop, self.address) = (connections, loop, address)
+    (self.connections, self.loop, self.addresses) = (connections, loop, addresses)
     (self.makeChannel, self.handle) = (makeChannel, handle)
-    dial()
+    if delay == 0 { dial() } else { loop.after(delay) { [weak self] in self?.dial() } }
   }
 
   func stop() {
@@ -34,9 +36,13 @@ final class Dialer {
 
   private func dial() {
     guard !isStopped else { return }
+    let candidates = addresses()
+    guard !candidates.isEmpty else { return retry() }
+    let address = candidates[attempts % candidates.count]
+    attempts += 1
     guard !address.isNumeric else { return open(Result(catching: address.resolved)) }
     // A name server may take seconds to answer.
-    let (loop, address) = (loop, address)
+    let loop = loop
     nonisolated(unsafe) let dialer = self
     let thread = try? SystemThread {
       let resolved = Result(catching: address.resolved)
@@ -49,7 +55,7 @@ final class Dialer {
     guard !isStopped else { return }
     do {
       connection = try connections.connect(to: address.get(), makeChannel()) {
-        [unowned self] connection, event in
+        [self] connection, event in
         // What the replica sends is authenticated: it works.
         if case .frame = event { pause = Self.firstPause }
         handle(connection, event)

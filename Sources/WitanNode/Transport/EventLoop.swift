@@ -29,6 +29,8 @@ final class EventLoop: @unchecked Sendable {
   private var watchers: [Int32: (Readiness) -> Void] = [:]
   private var timers: [UInt64: (due: Micros, body: () -> Void)] = [:]
   private var lastTimer: UInt64 = 0
+  /// No timer is due before this time.
+  private var earliest: Micros?
   /// Called at the end of each turn.
   var turnEnded: () -> Void = {}
 
@@ -94,7 +96,9 @@ final class EventLoop: @unchecked Sendable {
   @discardableResult
   func after(_ delay: Micros, _ body: @escaping () -> Void) -> UInt64 {
     lastTimer += 1
-    timers[lastTimer] = (SystemClock.uptime + delay, body)
+    let due = SystemClock.uptime + delay
+    timers[lastTimer] = (due, body)
+    earliest = min(earliest ?? due, due)
     return lastTimer
   }
 
@@ -102,6 +106,8 @@ final class EventLoop: @unchecked Sendable {
 
   private func fireTimers() {
     let now = SystemClock.uptime
+    guard let due = earliest, due <= now else { return }
+    defer { earliest = timers.values.lazy.map(\.due).min() }
     // In the order of their creation.
     for timer in timers.filter({ $0.value.due <= now }).keys.sorted() {
       timers.removeValue(forKey: timer)?.body()
@@ -110,7 +116,7 @@ final class EventLoop: @unchecked Sendable {
 
   /// The time to wait in milliseconds, or -1 without timers.
   private var patience: Int32 {
-    guard let due = timers.values.map(\.due).min() else { return -1 }
+    guard let due = earliest else { return -1 }
     return Int32(clamping: ((due - SystemClock.uptime).rawValue + 999) / 1_000)
   }
 

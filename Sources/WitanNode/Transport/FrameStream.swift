@@ -12,10 +12,15 @@ struct FrameReader {
 
   mutating func append(_ bytes: UnsafeRawBufferPointer) { buffer.append(contentsOf: bytes) }
 
+  var bytes: Int { buffer.count }
+
   /// The next complete frame, or nil.
   mutating func next() throws(ConnectionFailure) -> [UInt8]? {
     let available = buffer.count - start
-    guard available >= 4 else { return nil }
+    guard available >= 4 else {
+      if start > 0 { compact() }
+      return nil
+    }
     let length = buffer.withUnsafeBytes {
       Int(UInt32(littleEndian: $0.loadUnaligned(fromByteOffset: start, as: UInt32.self)))
     }
@@ -28,19 +33,23 @@ struct FrameReader {
     }
     let frame = Array(buffer[start + 4..<start + 4 + length])
     start += 4 + length
-    if start == buffer.count { compact() }
     return frame
   }
 
   private mutating func compact() {
-    buffer.removeFirst(start)
+    // An idle connection must not keep the memory of its largest frame.
+    if buffer.capacity > 32 << 10 {
+      buffer = Array(buffer[start...])
+    } else {
+      buffer.removeFirst(start)
+    }
     start = 0
   }
 }
 
 /// Frames that wait to be sent, bounded in bytes.
 struct FrameQueue {
-  let limit: Int
+  var limit: Int
   private var frames: [[UInt8]] = []
   private var first = 0
   /// The number of bytes of the first frame, with its length, that were already taken.
@@ -66,6 +75,7 @@ struct FrameQueue {
       first += 1
       dropped += 1
     }
+    compact()
     return dropped
   }
 
@@ -90,10 +100,14 @@ struct FrameQueue {
       frames[first] = []
       first += 1
     }
+    compact()
+  }
+
+  private mutating func compact() {
     if first == frames.count {
       frames.removeAll(keepingCapacity: true)
       first = 0
-    } else if first > 1_024 {
+    } else if first > 1_024, 2 * first > frames.count {
       frames.removeFirst(first)
       first = 0
     }

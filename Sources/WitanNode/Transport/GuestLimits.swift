@@ -13,11 +13,22 @@ struct Allowance: Sendable {
 
   /// Whether another action is allowed now.
   mutating func take(at now: Micros) -> Bool {
-    left = min(burst, left + Double((now - since).rawValue) / 1e6 * perSecond)
-    since = now
+    refill(at: now)
     guard left >= 1 else { return false }
     left -= 1
     return true
+  }
+
+  /// Takes an amount even if less is left. Returns the time until the debt is paid.
+  mutating func charge(_ amount: Int, at now: Micros) -> Micros {
+    refill(at: now)
+    left -= Double(amount)
+    return Micros(UInt64(max(0, -left) / perSecond * 1e6))
+  }
+
+  private mutating func refill(at now: Micros) {
+    left = min(burst, left + Double((now - since).rawValue) / 1e6 * perSecond)
+    since = now
   }
 
   /// Whether everything since the last action is allowed again.
@@ -28,16 +39,23 @@ struct Allowance: Sendable {
 
 /// Limits for connections of strangers, by the machine from which they come.
 ///
-/// A handshake costs a signature, and a connection some memory and a file descriptor. Members don't
-/// count here.
+/// A handshake costs a signature, and a connection some memory and a file descriptor. Until its
+/// handshake is over, a member can be recognised only by its machine: such machines have reserved
+/// capacity.
 struct GuestLimits {
   private struct Origin {
     var connections = 0
     var handshakes = Allowance(burst: 256, perSecond: 64)
+    var bytes = Allowance(burst: Double(4 << 20), perSecond: Double(64 << 20))
   }
 
-  /// The number of handshakes in progress. The oldest one gives way to a new one.
+  /// The number of handshakes in progress, and of those that a member's machine can't lose.
   static let handshakes = 256
+  private static let reservedHandshakes = 4
+  /// The bytes of incomplete and of unsent frames of all clients together.
+  static let bufferedBytes = 64 << 20
+  /// A frame costs as much as this many bytes, however short it is.
+  private static let frameCost = 1_024
   private static let originLimit = 4_096
 
   /// The number of clients with a connection, and of those from one origin.
@@ -46,16 +64,51 @@ struct GuestLimits {
 
   private var origins: [UInt64: Origin] = [:]
   private(set) var count = 0
+  private var allHandshakes = Allowance(burst: 1_024, perSecond: 1_024)
+  /// The handshakes in progress, oldest first.
+  private var pending: [(connection: UInt64, origin: UInt64)] = []
+  /// The machines of members.
+  var reserved: Set<UInt64> = []
 
   init(connections: Int) { self.connections = connections }
 
   /// Whether this origin may begin another handshake.
   mutating func allowsHandshake(from origin: UInt64, at now: Micros) -> Bool {
-    if origins.count >= Self.originLimit, origins[origin] == nil {
-      origins = origins.filter { $0.value.connections > 0 || !$0.value.handshakes.isWhole(at: now) }
-      guard origins.count < Self.originLimit else { return false }
+    let isMember = reserved.contains(origin)
+    if origins[origin] == nil {
+      // Checked first, so that the table grows no faster than handshakes are allowed.
+      guard isMember || allHandshakes.take(at: now) else { return false }
+      if origins.count >= connections + Self.originLimit {
+        origins = origins.filter {
+          $0.value.connections > 0 || !$0.value.handshakes.isWhole(at: now)
+        }
+      }
+      return origins[origin, default: Origin()].handshakes.take(at: now)
     }
     return origins[origin, default: Origin()].handshakes.take(at: now)
+      && (isMember || allHandshakes.take(at: now))
+  }
+
+  /// Notes a handshake. If there are too many, returns the one to end: the oldest of the machine
+  /// that has most.
+  mutating func beginHandshake(_ connection: UInt64, from origin: UInt64) -> UInt64? {
+    pending.append((connection, origin))
+    guard pending.count > Self.handshakes else { return nil }
+    var counts: [UInt64: Int] = [:]
+    for (_, origin) in pending {
+      counts[origin, default: reserved.contains(origin) ? -Self.reservedHandshakes : 0] += 1
+    }
+    let most = counts.values.max()
+    return pending.first { counts[$0.origin] == most }?.connection
+  }
+
+  mutating func endHandshake(_ connection: UInt64) {
+    pending.removeAll { $0.connection == connection }
+  }
+
+  /// Counts what a client sent. Returns the time for which it must not be read.
+  mutating func charge(bytes: Int, frames: Int, to origin: UInt64, at now: Micros) -> Micros {
+    origins[origin]?.bytes.charge(bytes + frames * Self.frameCost, at: now) ?? 0
   }
 
   /// Adds a connection, unless there are too many.

@@ -15,6 +15,11 @@ package final class TLSContext: @unchecked Sendable {
     self.pointer = pointer
     self.chain = chain
     SSL_CTX_ctrl(pointer, SSL_CTRL_SET_MIN_PROTO_VERSION, Int(TLS1_3_VERSION), nil)
+    // With larger groups, a stranger could make each handshake many times as expensive.
+    var groups = [NID_X25519, NID_X9_62_prime256v1]
+    guard SSL_CTX_ctrl(pointer, SSL_CTRL_SET_GROUPS, groups.count, &groups) == 1 else {
+      throw Self.failure("a key exchange")
+    }
     // Idle connections take 34 KB less.
     SSL_CTX_ctrl(pointer, SSL_CTRL_MODE, Int(SSL_MODE_RELEASE_BUFFERS), nil)
     SSL_CTX_set_num_tickets(pointer, 0)

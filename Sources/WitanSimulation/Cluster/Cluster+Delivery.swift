@@ -156,7 +156,7 @@ extension Cluster {
       return packets.settle(place)
     }
     delivered += 1
-    open(place, at: node)
+    if let connections { open(place, at: node, over: connections) } else { open(place, at: node) }
     packets.settle(place)
   }
 

@@ -29,6 +29,7 @@ public struct Cluster: Sendable {
   var queue = EventQueue()
   var packets = PacketStore()
   var network: Network
+  package var connections: (any SimulatedConnections)?
   public internal(set) var now: Micros = 0
   /// The number of events so far.
   public private(set) var events: UInt64 = 0

@@ -62,9 +62,14 @@ final class LocalNetwork: Sendable {
   /// Runs the nodes while `body` uses a client.
   func run(
     besides offline: Set<ReplicaID> = [],
+    adjusting adjust: (inout NodeConfiguration) -> Void = { _ in },
     _ body: (Client, [Node<Guestbook>]) async throws -> Void
   ) async throws {
-    let nodes = try addresses.keys.sorted().map { try Node(Guestbook(), configuration(of: $0)) }
+    let nodes = try addresses.keys.sorted().map {
+      var configuration = try configuration(of: $0)
+      adjust(&configuration)
+      return try Node(Guestbook(), configuration)
+    }
     try await withThrowingTaskGroup(of: Void.self) { group in
       for (index, node) in nodes.enumerated() where !offline.contains(ReplicaID(UInt32(index))) {
         group.addTask { try await node.run() }

@@ -1,3 +1,4 @@
+import Glibc
 import Synchronization
 import Testing
 import Witan
@@ -106,6 +107,59 @@ struct NodeTests {
     configuration.key = try #require(Ed25519.SecretKey.random())
     #expect(throws: Diagnostic.self) { try Node(Guestbook(), configuration) }
   }
+
+  @Test("Nodes and clients that know one member find the others", arguments: [0, 3] as [ReplicaID])
+  func discovery(known: ReplicaID) async throws {
+    let network = try LocalNetwork(4)
+    let peers = network.addresses.filter { $0.key == known }
+    try await network.run(adjusting: { $0.peers = peers }) { _, nodes in
+      let key = try #require(Ed25519.SecretKey.random())
+      let client = try Client(genesis: network.genesis, peers: peers, key: key)
+      #expect(try await client.submit([1]) == [1])
+      while nodes.contains(where: { $0.status.connected.count < 3 }) {
+        try await Task.sleep(for: .milliseconds(10))
+      }
+    }
+  }
+
+  @Test("A sync that fails for lack of space isn't repeated")
+  func failedSync() {
+    #expect(File.failure("write", "journal", ENOSPC) is DiskFull)
+    #expect(File.failure("sync", "journal", ENOSPC) is Diagnostic)
+  }
+
+  @Test("A node starts although its states are missing and its archive is damaged")
+  func damagedFolder() async throws {
+    var parameters = Parameters()
+    (parameters.checkpointInterval, parameters.window) = (2, 4)
+    let network = try LocalNetwork(4, parameters: parameters)
+    for round in UInt64(1)...3 {
+      try await network.run { client, nodes in
+        for _ in 0..<4 { _ = try await client.submit([1]) }
+        while nodes[3].status.executed.rawValue < 4 * round || nodes[3].status.stable < 2 {
+          try await Task.sleep(for: .milliseconds(10))
+        }
+        #expect(nodes[3].status.isFollowing || round != 2)
+      }
+      for name in try File.names(in: "\(network.folder)/r3") where round == 1 {
+        let path = "\(network.folder)/r3/\(name)"
+        if name.hasPrefix("state") { unlink(path) }
+        if name.hasPrefix("archive") { try File(path, O_RDWR).write([1, 2, 3], at: 600) }
+      }
+    }
+  }
+
+  // Red if a client accepts any valid receipt.
+  @Test("A replica can't pass off the receipt of another request")
+  func otherReceipt() async throws {
+    let network = try LocalNetwork(1)
+    let transport = FirstQuestionOnly(try network.configuration(of: 0).makeTransport())
+    try await network.run(adjusting: { $0.transport = transport }) { client, _ in
+      let (first, second) = (try await client.submit([[1]]), try await client.submit([[2]]))
+      #expect(await client.receipt(for: first) != nil)
+      #expect(await client.receipt(for: second) == nil)
+    }
+  }
 }
 
 /// A disk whose next write can fail.
@@ -144,4 +198,30 @@ private final class FaultyStorage: Storage {
   func deleteStates(before checkpoint: SequenceNumber) throws {
     try disk.deleteStates(before: checkpoint)
   }
+}
+
+/// Makes a node answer all questions of clients like the first one.
+private final class FirstQuestionOnly: Transport {
+  private let inner: any Transport
+  private let first = Mutex<NodeQuestion?>(nil)
+
+  init(_ inner: any Transport) { self.inner = inner }
+
+  func start(_ deliver: @escaping @Sendable ([TransportEvent]) -> Void) throws -> Address {
+    try inner.start { deliver($0.map(self.change)) }
+  }
+
+  private func change(_ event: TransportEvent) -> TransportEvent {
+    guard case .frame(let frame, let source) = event, let (id, asked) = NodeQuestion.read(frame)
+    else { return event }
+    return first.withLock { first in
+      let question = first ?? asked
+      first = question
+      return .frame(question.frame(id: id), from: source)
+    }
+  }
+
+  func send(_ frames: [OutgoingFrame]) { inner.send(frames) }
+  func admit(_ members: [Member]) { inner.admit(members) }
+  func stop() { inner.stop() }
 }

@@ -1,12 +1,12 @@
 import WitanNode
 import WitanText
 
-/// Threads that run tasks in parallel. Results are delivered in the order of the tasks, so that
+/// Runs tasks in a worker pool. Results are delivered in the order of the tasks, so that
 /// nothing depends on the speed of a thread.
-struct WorkerPool: Sendable {
+struct OrderedWork: Sendable {
   let size: Int
 
-  /// A pool with one thread per processor by default.
+  /// Uses one thread per processor by default.
   init(size: Int? = nil) { self.size = size ?? SystemThread.processors }
 
   /// Runs tasks until none is left or `deliver` returns false. One thread at a time calls `tasks`;
@@ -16,12 +16,12 @@ struct WorkerPool: Sendable {
     deliver: (Task, Result) throws -> Bool
   ) throws {
     let queue = TaskQueue(tasks: tasks, lead: 64 * size, body: body)
-    var threads: [SystemThread] = []
+    let pool = try WorkerPool(threads: size)
     defer {
       queue.stop()
-      for thread in threads { thread.join() }
+      pool.finish()
     }
-    for _ in 0..<max(1, size) { threads.append(try SystemThread { queue.work() }) }
+    for _ in 0..<max(1, size) { pool.submit { queue.work() } }
     while let (task, result) = queue.next(), try deliver(task, result) {}
   }
 }
@@ -35,7 +35,7 @@ struct WorkRange {
   var deadline: UInt64?
 }
 
-extension WorkerPool {
+extension OrderedWork {
   /// Runs tasks like ``run(_:by:deliver:)``, with a progress bar that shows the speed and the
   /// remaining time.
   func run<Task: Sendable, Result: Sendable>(

@@ -2,12 +2,12 @@ import Testing
 
 @testable import WitanCommand
 
-@Suite struct WorkerPoolTests {
+@Suite struct OrderedWorkTests {
   @Test(arguments: [1, 3, 8])
   func `results are delivered in the order of the tasks`(size: Int) throws {
     var next = 0
     var results: [Int] = []
-    try WorkerPool(size: size).run({ () -> Int? in
+    try OrderedWork(size: size).run({ () -> Int? in
       defer { next += 1 }
       return next < 500 ? next : nil
     }) { number in
@@ -23,7 +23,7 @@ import Testing
 
   @Test func `work ends when the receiver returns false`() throws {
     var count = 0
-    try WorkerPool(size: 4).run({ 1 }) {
+    try OrderedWork(size: 4).run({ 1 }) {
       $0
     } deliver: { _, _ in
       count += 1
@@ -33,7 +33,7 @@ import Testing
   }
 
   @Test func `without tasks nothing is delivered`() throws {
-    try WorkerPool(size: 2).run({ nil as Int? }) {
+    try OrderedWork(size: 2).run({ nil as Int? }) {
       $0
     } deliver: { _, _ in
       Issue.record("there is no result")

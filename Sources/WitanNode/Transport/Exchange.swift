@@ -1,0 +1,154 @@
+import Glibc
+import Witan
+import WitanCrypto
+import WitanText
+
+/// Accepts a node's connections, serves those of clients, and hands the others to its
+/// ``MemberConnections``.
+final class Exchange: @unchecked Sendable {
+  // Unchecked: used only on the loop's thread once that runs.
+
+  let members: MemberConnections
+  private let loop: EventLoop
+  private let context: TLSContext
+  private let connections: Connections
+  private let signer: Signer
+  private let clientFrameBytes: Int
+  private var clients: Set<UInt64> = []
+  private var guests: GuestLimits
+  /// The bytes from and to clients since their buffers were last measured.
+  private var traffic = 0
+  private var events: [TransportEvent] = []
+
+  init(
+    _ loop: EventLoop, _ genesis: Genesis, identity: ReplicaID, key: Ed25519.SecretKey,
+    peers: [ReplicaID: Address], clientLimit: Int
+  ) throws(Diagnostic) {
+    (self.loop, signer) = (loop, Signer(key))
+    context = try TLSContext(chain: genesis.digest, secret: key)
+    connections = Connections(on: loop)
+    members = MemberConnections(
+      of: identity, among: genesis.members.members, at: peers, context, connections, on: loop)
+    clientFrameBytes =
+      InboxRoom(members: genesis.members.count, parameters: genesis.parameters).clientFrameBytes
+    // Clients leave enough descriptors for members, files and handshakes.
+    let spare = Connections.raiseDescriptorLimit() - GuestLimits.handshakes - 512
+    guests = GuestLimits(connections: min(clientLimit, max(64, spare)))
+  }
+
+  /// Returns the address with the port that the system chose.
+  func begin(
+    at address: Address, advertising advertised: Address?,
+    _ deliver: @escaping @Sendable ([TransportEvent]) -> Void
+  ) throws(Diagnostic) -> Address {
+    loop.turnEnded = { [unowned self] in
+      connections.flush()
+      guard !events.isEmpty else { return }
+      deliver(events)
+      events.removeAll(keepingCapacity: true)
+    }
+    let port: UInt16
+    do {
+      port = try connections.listen(at: address.resolved()) { [unowned self] in accept($0, $1) }
+    } catch {
+      throw Diagnostic.environment(
+        "can't listen at \(address): \(error)", remedy: "choose another address")
+    }
+    let bound = Address(host: address.host, port: port)
+    if let own = advertised ?? (bound.isWildcard ? nil : bound) {
+      members.book.announce(own, by: signer, sequence: SystemClock.timeOfDay.rawValue)
+    }
+    members.start { [unowned self] in events.append($0) }
+    return bound
+  }
+
+  func end() {
+    members.stop()
+    connections.closeAll()
+  }
+
+  func send(_ frames: [OutgoingFrame]) {
+    for frame in frames {
+      switch frame.receiver {
+      case .replica(let id): members.send(frame.bytes, to: id, frame.isBulk ? .bulk : .votes)
+      case .client(let number):
+        guard let connection = connections[number] else { continue }
+        connections.send(frame.bytes, over: connection)
+        limitBuffers(after: frame.bytes.count)
+      }
+    }
+  }
+
+  private func accept(_ socket: Int32, _ peer: SocketAddress) {
+    guests.reserved = members.machines
+    let role = Channel.Role.server { [unowned self] in members.replica(with: $0) != nil }
+    let limit = clientFrameBytes
+    guard guests.allowsHandshake(from: peer.origin, at: SystemClock.uptime),
+      let channel = try? Channel(
+        context, role, queueLimit: 0, frameLimit: { $0 == .client ? limit : Bounds.frameBytes })
+    else {
+      close(socket)
+      return
+    }
+    let connection = connections.add(socket, channel, origin: peer.origin) {
+      [unowned self] in handle($0, $1)
+    }
+    if let number = guests.beginHandshake(connection.number, from: peer.origin),
+      let displaced = connections[number]
+    {
+      connections.close(displaced, ConnectionFailure("too many handshakes are in progress"))
+    }
+  }
+
+  private func handle(_ connection: Connection, _ event: Connections.Event) {
+    switch event {
+    case .opened, .closed: guests.endHandshake(connection.number)
+    case .frame, .read: break
+    }
+    guard connection.channel.isOpen else { return }
+    guard let purpose = connection.channel.purpose else {
+      // TLS lets a handshake succeed in which no protocol was offered.
+      return connections.close(connection, ConnectionFailure("it names no protocol"))
+    }
+    connection.channel.queueLimit = purpose.queueLimit
+    if purpose == .client { serve(connection, event) } else { members.handle(connection, event) }
+  }
+
+  // MARK: Clients
+
+  private func serve(_ connection: Connection, _ event: Connections.Event) {
+    switch event {
+    case .opened:
+      guard guests.add(connection.origin) else {
+        return connections.close(connection, ConnectionFailure("too many clients are connected"))
+      }
+      clients.insert(connection.number)
+    case .frame(let frame):
+      guard !members.takeAddresses(frame, from: connection) else { return }
+      events.append(.frame(frame, from: .client(connection.number)))
+    case .read(let bytes, let frames):
+      let debt = guests.charge(
+        bytes: bytes, frames: frames, to: connection.origin, at: SystemClock.uptime)
+      if debt > 0 { connections.pause(connection, for: debt) }
+      limitBuffers(after: bytes)
+    case .closed:
+      guard clients.remove(connection.number) != nil else { return }
+      guests.remove(connection.origin)
+      events.append(.clientLeft(connection.number))
+    }
+  }
+
+  /// Closes the connections that hold most memory, if all together hold too much.
+  private func limitBuffers(after bytes: Int) {
+    traffic += bytes
+    guard traffic > GuestLimits.bufferedBytes / 8 else { return }
+    traffic = 0
+    let open = clients.compactMap { connections[$0] }
+    var total = 0
+    for connection in open.sorted(by: { $0.channel.bufferedBytes < $1.channel.bufferedBytes }) {
+      total += connection.channel.bufferedBytes
+      guard total > GuestLimits.bufferedBytes else { continue }
+      connections.close(connection, ConnectionFailure("clients hold too much memory"))
+    }
+  }
+}

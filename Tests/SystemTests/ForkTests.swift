@@ -1,0 +1,71 @@
+import Testing
+import WitanNode
+
+@testable import WitanCommand
+
+/// r0 and r1 are Byzantine. They decide one block with r2, and another one with r3.
+@Suite("Conflicting receipts")
+final class ForkTests {
+  private let folder: ClusterFolder
+  private let signers: [Signer]
+  private var chain: Digest { folder.genesis.digest }
+
+  init() throws {
+    folder = try ClusterFolder(below: "/tmp", replicas: 4, port: 1)
+    let path = folder.path
+    signers = try (0..<4).map { Signer(try KeyFile.read(from: "\(path)/r\($0)/key")) }
+  }
+
+  deinit { folder.delete() }
+
+  /// Returns the path of a receipt.
+  private func decide(with correct: Int, in view: View) throws -> String {
+    let request = Request(
+      number: 1, expiry: 9, operations: [[1]], signer: signers[correct], chain: chain)
+    let block = Block(
+      height: 1, previous: chain, proposer: 0, timestamp: folder.genesis.timestamp, epoch: 0,
+      requests: [request])
+    let commit = Statement(.commit, epoch: 0, view: view, sequence: 1, digest: block.digest)
+    var seats = SeatSet(capacity: 4)
+    let signatures = [0, 1, correct].map { member in
+      seats.insert(Seat(member))
+      return commit.signed(by: ReplicaID(UInt32(member)), with: signers[member], chain: chain)
+        .signature
+    }
+    let certificate = CommitCertificate(
+      epoch: 0, view: view, sequence: 1, digest: block.digest,
+      commits: SignatureSet(seats: seats, signatures: signatures))
+    let receipt = Receipt(for: request.digest, in: Decision(certificate: certificate, block: block))
+    try TextFile.write(#require(receipt).encoded, to: "\(folder.path)/\(correct).receipt")
+    return "\(folder.path)/\(correct).receipt"
+  }
+
+  private func verify(_ arguments: [String]) -> String {
+    let output = MemorySink()
+    let code = Program.witan.run(
+      ["client", "verify", "--genesis", "\(folder.path)/genesis"] + arguments,
+      in: Environment(output: output, errors: output))
+    #expect(code == .safety, "\(output.text)")
+    return output.text
+  }
+
+  @Test("Receipts of one view name f + 1 guilty members")
+  func oneView() throws {
+    let receipts = try [decide(with: 2, in: 0), decide(with: 3, in: 0)]
+    #expect(verify(receipts).contains("Guilty: r0, r1\n"))
+  }
+
+  @Test("Receipts of two views name them together with the archive of a correct node")
+  func twoViews() throws {
+    let receipts = try [decide(with: 2, in: 0), decide(with: 3, in: 1)]
+    #expect(verify(receipts).contains("give --archives"))
+    let changes = [0, 1, 3].map { member in
+      ViewChange(
+        .viewChange, ViewChangeBody(stable: nil, locks: []), epoch: 0, view: 1,
+        by: ReplicaID(UInt32(member)), with: signers[member], chain: chain)
+    }
+    let data = DataFolder("\(folder.path)/r3/data")
+    try data.archive(changes.map { Journal.Record.viewChange($0).encoded }, until: 0)
+    #expect(verify(receipts + ["--archives", data.path]).contains("Guilty: r0, r1\n"))
+  }
+}
