@@ -210,6 +210,15 @@ package struct Engine: Sendable {
     noteDemand()
   }
 
+  /// Returns false if there is neither a step nor a new alarm, as after most votes.
+  @usableFromInline
+  mutating func deliver(_ message: Verified<Message>, at moment: Moment) -> Bool {
+    now = Moment(uptime: max(now.uptime, moment.uptime), timeOfDay: moment.timeOfDay)
+    receive(message)
+    noteDemand()
+    return !steps.isEmpty || journal.hasWork || inbox != nil || alarm != replica.timers.first?.due
+  }
+
   @inline(__always)
   private mutating func receive(_ message: Verified<Message>) {
     if case .request(let request) = message.value {

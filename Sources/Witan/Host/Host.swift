@@ -142,6 +142,12 @@ public struct Host<Application: StateMachine>: Sendable {
     engine.handle(consume event, at: now)
   }
 
+  /// Handles a `.message` event. Returns false if ``next()`` needn't be called.
+  @inlinable
+  package mutating func deliver(_ message: Verified<Message>, at now: Moment) -> Bool {
+    engine.deliver(message, at: now)
+  }
+
   /// Returns the next action, or nil if there is nothing to do until the next event.
   @inlinable
   public mutating func next() -> HostAction? {

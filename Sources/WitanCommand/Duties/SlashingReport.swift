@@ -20,10 +20,10 @@ struct SlashingReport {
     output.line(
       "missed: validators at fault that weren't slashed; after: median time from the first fault to the penalty"
     )
-    for outcome in outcomes where !outcome.rounds.isEmpty { tellVotes(of: outcome, output) }
+    for outcome in outcomes where !outcome.rounds.isEmpty { showVotes(of: outcome, output) }
   }
 
-  private func tellVotes(of outcome: SlashingOutcome, _ output: Output) {
+  private func showVotes(of outcome: SlashingOutcome, _ output: Output) {
     var table = Table([
       .init("round", .right), .init("payload", .right), .init("votes", .right),
       .init("first", .right),

@@ -86,6 +86,8 @@ final class ClientEngine: @unchecked Sendable {
   private func handle(_ input: ClientSession.Input) {
     var effects: [ClientSession.Effect] = []
     session.handle(input, at: SystemClock.uptime, into: &effects)
+    // First, so that a caller sees the members that its own call has revealed.
+    for case .enteredEpoch(_, let next) in effects { members.withLock { $0 = next } }
     for effect in effects { perform(effect) }
   }
 
@@ -103,9 +105,7 @@ final class ClientEngine: @unchecked Sendable {
       if let timer = timers.removeValue(forKey: purpose) { loop.cancel(timer) }
     case .finished(let tag, let completion):
       completions.removeValue(forKey: tag)?(completion, request)
-    case .enteredEpoch(_, let members):
-      self.members.withLock { $0 = members }
-      replicas.admit(members.members)
+    case .enteredEpoch(_, let members): replicas.admit(members.members)
     case .congested, .relieved, .report: break
     }
   }

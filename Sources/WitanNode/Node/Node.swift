@@ -14,7 +14,7 @@ public final class Node<Application: StateMachine>: Sendable {
   private let configuration: NodeConfiguration
   let identity: ReplicaID
   private let mailbox = Mailbox()
-  private let board = NoticeBoard()
+  private let published = PublishedState()
 
   /// Throws if the configuration can't work. `application` is in its first state, as named by the
   /// genesis.
@@ -34,7 +34,7 @@ public final class Node<Application: StateMachine>: Sendable {
   /// Throws if the node can't start, or if a write to the disk fails. A node runs only once: create
   /// another one to start again.
   public func run() async throws {
-    guard board.begin() else {
+    guard published.begin() else {
       throw Diagnostic("this node has already run", remedy: "create another one")
     }
     try await supervise {
@@ -54,7 +54,7 @@ public final class Node<Application: StateMachine>: Sendable {
     let configuration = configuration
     defer {
       configuration.storage.close()
-      board.finish()
+      published.finish()
     }
     let recovered = try recoveredHost()
     if recovered == nil {
@@ -69,9 +69,9 @@ public final class Node<Application: StateMachine>: Sendable {
     let address = try transport.start { mailbox.append($0) }
     defer { transport.stop() }
     configuration.log(.notice, "\(identity) of \(configuration.genesis.name) listens at \(address)")
-    board.update { $0.address = address }
+    published.update { $0.address = address }
     let loop = try ReplicaLoop(
-      host, configuration, transport: transport, mailbox: mailbox, board: board)
+      host, configuration, transport: transport, mailbox: mailbox, published: published)
     try loop.run(replacingJournal: recovered == nil)
   }
 
@@ -105,15 +105,15 @@ public final class Node<Application: StateMachine>: Sendable {
   // MARK: Observing
 
   /// The node's present state.
-  public var status: NodeStatus { board.status }
+  public var status: NodeStatus { published.status }
 
   /// The blocks that are executed from now on. If they aren't read, the oldest ones are dropped.
   public func executions(buffering count: Int = 1_024) -> AsyncStream<Execution> {
-    board.executions.stream(buffering: count)
+    published.executions.stream(buffering: count)
   }
 
   /// Events of the replica from now on. If they aren't read, the oldest ones are dropped.
   public func reports(buffering count: Int = 1_024) -> AsyncStream<Report> {
-    board.reports.stream(buffering: count)
+    published.reports.stream(buffering: count)
   }
 }

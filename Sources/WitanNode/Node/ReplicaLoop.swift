@@ -10,7 +10,7 @@ final class ReplicaLoop<Application: StateMachine> {
   private let log: LogHandler
   private let transport: any Transport
   private let mailbox: Mailbox
-  private let board: NoticeBoard
+  private let published: PublishedState
   /// Writes to the journal and the archive, in order.
   private let journal: WorkerPool
   /// Saves and deletes states, which may take longer than a vote can wait.
@@ -34,11 +34,11 @@ final class ReplicaLoop<Application: StateMachine> {
 
   init(
     _ host: Host<Application>, _ configuration: NodeConfiguration, transport: any Transport,
-    mailbox: Mailbox, board: NoticeBoard
+    mailbox: Mailbox, published: PublishedState
   ) throws(Diagnostic) {
     self.host = host
     (storage, log) = (configuration.storage, configuration.log)
-    (self.transport, self.mailbox, self.board) = (transport, mailbox, board)
+    (self.transport, self.mailbox, self.published) = (transport, mailbox, published)
     checkerCount = max(1, configuration.checkingThreads ?? SystemThread.processors)
     journal = try WorkerPool(threads: 1)
     states = try WorkerPool(threads: 1)
@@ -53,7 +53,7 @@ final class ReplicaLoop<Application: StateMachine> {
     defer {
       mailbox.close()
       // Bounded: one write and one state at most.
-      board.update { $0.isRunning = false }
+      published.update { $0.isRunning = false }
       for queue in [journal, states, checkers] { queue.finish() }
     }
     performActions()
@@ -94,7 +94,7 @@ final class ReplicaLoop<Application: StateMachine> {
     case .frame(let frame, .client(let connection)) where NodeQuestion.isQuestion(frame):
       guard questions.take(at: SystemClock.uptime), let (id, question) = NodeQuestion.read(frame)
       else { return }
-      let answer = host.answer(question, id: id, status: board.status)
+      let answer = host.answer(question, id: id, status: published.status)
       outgoing.append(OutgoingFrame(answer, to: .client(connection)))
     case .frame(let frame, let source):
       metrics.receivedFrames += 1
@@ -126,7 +126,7 @@ final class ReplicaLoop<Application: StateMachine> {
     } while checkFrames()
     admitMembers()
     let replica = host.replica
-    board.update { status in
+    published.update { status in
       status.replica = replica.id
       status.epoch = replica.epoch
       status.view = replica.view
@@ -214,22 +214,22 @@ final class ReplicaLoop<Application: StateMachine> {
   private func save(
     on queue: WorkerPool, _ work: @escaping @Sendable () throws -> HostEvent?
   ) {
-    let (mailbox, board, log) = (mailbox, board, log)
+    let (mailbox, published, log) = (mailbox, published, log)
     queue.submit {
       var isFull = false
       while true {
         do {
           if let event = try work() { mailbox.append(.host(event)) }
           if isFull {
-            board.update { $0.isDiskFull = false }
+            published.update { $0.isDiskFull = false }
             log(.notice, "the disk has space again: the node continues")
           }
           return
         } catch let error as DiskFull {
           if !isFull { log(.error, "\(error); the node doesn't vote until there is space") }
           isFull = true
-          board.update { $0.isDiskFull = true }
-          guard board.status.isRunning else { return }
+          published.update { $0.isDiskFull = true }
+          guard published.status.isRunning else { return }
           SystemClock.sleep(for: .milliseconds(500))
         } catch {
           return mailbox.append(.failed(error))
@@ -261,13 +261,13 @@ final class ReplicaLoop<Application: StateMachine> {
     case .executed(let execution):
       metrics.executedBlocks += 1
       metrics.executedRequests += UInt64(execution.requests.count)
-      board.executions.send(execution)
+      published.executions.send(execution)
     case .enteredView: metrics.viewChanges += 1
     case .rejected: metrics.refusedFrames += 1
     default: break
     }
     if let (level, text) = report.logMessage { log(level, text) }
-    if board.reports.isHeard { board.reports.send(report) }
+    if published.reports.isHeard { published.reports.send(report) }
   }
 }
 

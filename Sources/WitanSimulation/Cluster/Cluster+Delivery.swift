@@ -172,7 +172,7 @@ extension Cluster {
         return
       }
       watchVote(message.value, at: index)
-      return handle(.message(consume message), at: index)
+      return deliver(message, at: index)
     }
     switch packets.opinion(at: place) {
     case .request(let request)?:

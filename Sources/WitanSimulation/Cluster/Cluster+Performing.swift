@@ -13,6 +13,18 @@ extension Cluster {
     perform(at: index)
   }
 
+  /// The same for a message. Most of them cause no action.
+  @inline(__always)
+  mutating func deliver(_ message: Verified<Message>, at index: Int) {
+    let hasActions = machines[index].host.deliver(
+      message, at: machines[index].clock.moment(at: now))
+    if hasActions || observed.contains(.figures) || machines[index].alarm == nil {
+      perform(at: index)
+    } else {
+      prepare(index)
+    }
+  }
+
   /// Enables reports and delegated questions only where they are needed: for observers and
   /// adversaries. A pending crash after a number of actions needs both, so that the number doesn't
   /// depend on who observes.

@@ -27,13 +27,15 @@ struct Machines: RandomAccessCollection, Sendable {
 
   subscript(index: Int) -> Machine {
     unsafeAddress { UnsafePointer(places[index].machine) }
+    @inline(__always)
     unsafeMutableAddress {
-      if !isKnownUniquelyReferenced(&places[index]) {
-        places[index] = Place(places[index].machine.pointee)
-      }
+      if !isKnownUniquelyReferenced(&places[index]) { copy(index) }
       return places[index].machine
     }
   }
+
+  @inline(never)
+  private mutating func copy(_ index: Int) { places[index] = Place(places[index].machine.pointee) }
 
   mutating func append(_ machine: Machine) {
     places.append(Place(machine))

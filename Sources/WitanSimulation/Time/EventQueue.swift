@@ -53,15 +53,19 @@ struct EventQueue: Sendable {
     end &+= 1
   }
 
+  @inline(__always)
   private mutating func enqueue(_ entry: Entry) {
     if let known, entry.time < known { self.known = entry.time }
     let line = QueueMemory.line(of: entry.time, seenFrom: last)
-    if !memory.append(entry, to: line) {
-      memory = QueueMemory(memory, chunks: memory.chunks * 2)
-      _ = memory.append(entry, to: line)
-    }
+    if !memory.append(entry, to: line) { grow(for: entry, in: line) }
     memory.words[line &>> 6] |= 1 &<< UInt64(line & 63)
     occupied |= 1 &<< UInt64(line &>> 6)
+  }
+
+  @inline(never)
+  private mutating func grow(for entry: Entry, in line: Int) {
+    memory = QueueMemory(memory, chunks: memory.chunks * 2)
+    _ = memory.append(entry, to: line)
   }
 
   /// Makes room in a full list. If few events were taken, the stretch becomes shorter, and the

@@ -41,7 +41,7 @@ public struct NodeMetrics: Hashable, Sendable {
 }
 
 /// The part of a running node that other threads can see.
-final class NoticeBoard: Sendable {
+final class PublishedState: Sendable {
   private let state = Mutex((status: NodeStatus(), hasRun: false))
   let executions = Broadcast<Execution>()
   let reports = Broadcast<Report>()
