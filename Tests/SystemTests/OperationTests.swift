@@ -79,7 +79,7 @@ extension ProcessTests {
       cluster.kill(3)
       let missed: UInt64 = ProcessCluster.isLong ? 100_000 : 200
       while try await executed(by: 0) < missed {
-        try cluster.load(seconds: ProcessCluster.isLong ? 20 : 2, clients: 2)
+        try cluster.load(seconds: ProcessCluster.isLong ? 30 : 4, clients: 2)
       }
       try await cluster.underLoad(clients: 1) {
         for id in [3, 4] as [ReplicaID] {

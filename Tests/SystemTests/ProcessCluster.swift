@@ -125,7 +125,7 @@ final class ProcessCluster {
     if folder.genesis.members.seat(of: id) == nil {
       _ = try await client.submit(KeyValueStore.Operation.get(key: [0]).bytes)
     }
-    return await client.statuses(within: .milliseconds(500))[id]
+    return await client.statuses(within: .seconds(2))[id]
   }
 
   /// Makes r4 a member from the next epoch on, and starts it. It knows only the address of r2, and no

@@ -91,13 +91,12 @@ struct VoteTally: Sendable {
   mutating func votes(for digest: Digest) -> SignatureSet {
     // A set with its own storage: sharing it would make the next vote copy it.
     var voters = SeatSet(capacity: signatures.count)
-    let isCommon = common == digest
-    let matching = [Signature](unsafeUninitializedCapacity: seats.count) { buffer, count in
-      for seat in seats where otherVotes.isEmpty ? isCommon : self.digest(of: seat) == digest {
-        voters.insert(seat)
-        buffer.initializeElement(at: count, to: signatures[seat.index])
-        count += 1
-      }
+    var matching: [Signature] = []
+    matching.reserveCapacity(seats.count)
+    for seat in seats
+    where otherVotes.isEmpty ? common == digest : self.digest(of: seat) == digest {
+      voters.insert(seat)
+      matching.append(signatures[seat.index])
     }
     return SignatureSet(seats: voters, signatures: matching)
   }

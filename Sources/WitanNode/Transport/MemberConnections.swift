@@ -90,6 +90,9 @@ final class MemberConnections {
     }
     origins = origins.filter { ids.values.contains($0.key) }
     book.admit(next.map(\.key))
+    for (route, connection) in open where route.purpose != .bulk && lacksAddresses {
+      connections.send(book.question, over: connection)
+    }
     dial()
   }
 
@@ -99,6 +102,10 @@ final class MemberConnections {
 
   private func addresses(of replica: ReplicaID) -> [Address] {
     [configured[replica], key(of: replica).flatMap { book[$0] }].compactMap(\.self)
+  }
+
+  private var lacksAddresses: Bool {
+    members.contains { $0.id != identity && addresses(of: $0.id).isEmpty }
   }
 
   /// Asks one member after the other, each second while any is missing.
@@ -194,9 +201,7 @@ final class MemberConnections {
     if let earlier { connections.close(earlier, duplicate) }
     if connection !== own { dialers.removeValue(forKey: route)?.stop() }
     guard route.purpose != .bulk else { return }
-    if identity != nil || members.contains(where: { addresses(of: $0.id).isEmpty }) {
-      connections.send(book.question, over: connection)
-    }
+    if identity != nil || lacksAddresses { connections.send(book.question, over: connection) }
     if earlier == nil { deliver?(.connected(route.replica)) }
   }
 }
