@@ -1,36 +1,29 @@
 /// Passes that lower choices.
 extension Shrinker {
-  /// Sets all choices of a span to zero, its simplest form.
-  mutating func clearSpans() {
-    var index = 0
-    while index < best.spans.count, !isSpent {
-      let range = best.spans[index].range
-      if values[range].contains(where: { $0 > 0 }) {
-        _ = consider { for place in range { $0[place] = 0 } }
-      }
-      index += 1
-    }
+  /// Sets numbers to zero and keeps the structure: all at once, then halves of long cases.
+  mutating func clearNumbers(in range: Range<Int>? = nil) {
+    let places = (range ?? best.entries.indices).clamped(to: best.entries.indices)
+      .filter { best.entries[$0].isNumber && best.entries[$0].value > 0 }
+    guard let last = places.last, !isSpent,
+      !consider({ for place in places { $0[place] = 0 } }), places.count >= 8
+    else { return }
+    clearNumbers(in: places[places.count / 2]..<last + 1)
+    clearNumbers(in: places[0]..<places[places.count / 2])
   }
 
-  /// Lowers the first choice of a span, which often selects an alternative, and clears or removes
-  /// the rest.
+  /// Lowers one of the first two choices of a span, which often select an alternative, and clears,
+  /// removes or keeps the rest.
   mutating func lowerBranches() {
     var index = 0
     while index < best.spans.count, !isSpent {
       let range = best.spans[index].range
-      if let start = range.first {
-        for branch in 0..<min(values[start], 6) {
-          let rest = (start + 1)..<range.upperBound
-          let found =
-            consider {
-              $0[start] = branch
-              for place in rest { $0[place] = 0 }
-            }
-            || consider {
-              $0[start] = branch
-              $0.removeSubrange(rest)
-            }
-          if found { break }
+      _ = range.dropLast().prefix(2).contains { start in
+        let rest = (start + 1)..<range.upperBound
+        let tails = [rest.map { _ in 0 }, [], Array(values[rest])]
+        return (0..<min(values[start], 6)).contains { branch in
+          tails.contains { tail in
+            consider { $0.replaceSubrange(start..<rest.upperBound, with: [branch] + tail) }
+          }
         }
       }
       index += 1
@@ -41,33 +34,68 @@ extension Shrinker {
   mutating func lowerEach() {
     var index = 0
     while index < best.entries.count, !isSpent {
-      lower(best.entries[index].value) { shrinker, value in
-        guard index < shrinker.best.entries.count else { return false }
-        return shrinker.consider { $0[index] = value }
+      let entry = best.entries[index]
+      // The first choice of a span is left to `lowerBranches`.
+      if entry.isNumber
+        || !best.spans.contains(where: { $0.range.first == index && $0.range.count > 1 })
+      {
+        lower(entry.value, small: entry.value > 16 ? 4 : 1) { $0.consider($1, at: index) }
+        while entry.isNumber, lowerAndDelete(at: index) {}
       }
       index += 1
     }
   }
 
-  /// Lowers equal choices together, for failures that need them to be equal.
-  mutating func lowerEqual() {
-    var tried: Set<UInt64> = []
-    while !isSpent {
-      let values = values
-      let repeated = values.first { value in
-        value > 0 && !tried.contains(value) && values.count { $0 == value } > 1
+  /// Lowers choices of which only some values fail, such as multiples of ten.
+  mutating func lowerInSteps() {
+    var index = 0
+    while index < best.entries.count, !isSpent {
+      let value = best.entries[index].value
+      if !consider(value / 2, at: index), value > 10 {
+        // Each smaller step divides one of these.
+        if value <= 40 || (11...20).contains(where: { consider(value - $0, at: index) }),
+          index < best.entries.count
+        {
+          lower(best.entries[index].value, small: 0, steps: 3...20) { $0.consider($1, at: index) }
+        }
+      } else if value > 4 {
+        _ = consider(value - 4, at: index)
       }
-      guard let repeated else { return }
-      tried.insert(repeated)
-      let places = values.indices.filter { values[$0] == repeated }
-      lower(repeated) { shrinker, value in
-        guard let last = places.last, last < shrinker.best.entries.count else { return false }
-        return shrinker.consider { for place in places { $0[place] = value } }
-      }
+      index += 1
     }
   }
 
-  /// Lowers a choice together with a later one, which keeps their difference, or raises the later
+  private mutating func consider(_ value: UInt64, at index: Int) -> Bool {
+    index < best.entries.count && consider { $0[index] = value }
+  }
+
+  /// Lowers equal or close numbers together, for failures that depend on their difference.
+  mutating func lowerTogether() {
+    var index = 0
+    while index < best.entries.count, !isSpent {
+      let entry = best.entries[index]
+      defer { index += 1 }
+      guard entry.isNumber, entry.value > 0 else { continue }
+      let places = best.entries.indices.filter { place in
+        let other = best.entries[place]
+        let distance = max(entry.value, other.value) - min(entry.value, other.value)
+        return other.isNumber && distance <= (entry.value > 16 ? 8 : 0)
+      }
+      if places.count > 1, places[0] == index { lowerTogether(places) }
+    }
+  }
+
+  private mutating func lowerTogether(_ places: [Int]) {
+    let original = values
+    let common = places.map { original[$0] }.min() ?? 0
+    lower(common, small: 1) { shrinker, left in
+      var candidate = original
+      for place in places { candidate[place] -= common - left }
+      return shrinker.consider(candidate)
+    }
+  }
+
+  /// Lowers a number together with a later one, which keeps their difference, or raises the later
   /// one, which keeps their sum.
   mutating func shiftPairs() {
     var first = 0
@@ -75,8 +103,9 @@ extension Shrinker {
       var second = first + 1
       while second < min(first + 32, best.entries.count), !isSpent {
         let (one, other) = (best.entries[first], best.entries[second])
-        if one.value > 0, one.bound > 1, other.bound > 1 {
+        if one.value > 0, one.isNumber, other.isNumber {
           shift(first, second)
+          if second < best.entries.count { lowerTogether([first, second]) }
         }
         second += 1
       }
@@ -86,25 +115,11 @@ extension Shrinker {
 
   private mutating func shift(_ first: Int, _ second: Int) {
     let (one, other) = (best.entries[first], best.entries[second])
-    let common = min(one.value, other.value)
-    if common > 0 {
-      lower(common) { shrinker, left in
-        shrinker.consider { values in
-          guard second < values.count else { return }
-          values[first] = one.value - common + left
-          values[second] = other.value - common + left
-        }
-      }
-    }
-    guard best.entries.count > second else { return }
-    let (now, then) = (best.entries[first], best.entries[second])
-    lower(now.value) { shrinker, left in
-      let (sum, overflow) = then.value.addingReportingOverflow(now.value - left)
-      guard !overflow, sum <= then.bound else { return false }
-      return shrinker.consider { values in
+    lower(one.value, small: 1) { shrinker, left in
+      shrinker.consider { values in
         guard second < values.count else { return }
         values[first] = left
-        values[second] = sum
+        values[second] = other.value + min(one.value - left, other.bound - other.value)
       }
     }
   }

@@ -16,6 +16,8 @@ public struct Shrinker<Failure: Equatable & Sendable> {
     case failed(Failure, Recording)
     /// The case passed or was discarded.
     case passed
+    /// The same, with the choices that the case made. They save many attempts.
+    case passedAfter(Recording)
   }
 
   /// The failure that every candidate must reproduce.
@@ -34,6 +36,7 @@ public struct Shrinker<Failure: Equatable & Sendable> {
   private let run: (Choices) -> Outcome
   private let isOutOfTime: () -> Bool
   private var seen: Set<[UInt64]> = []
+  private(set) var known = KnownRuns()
 
   /// A shrinker for a recorded case and its failure.
   ///
@@ -51,22 +54,32 @@ public struct Shrinker<Failure: Equatable & Sendable> {
     self.budget = budget
     self.isOutOfTime = isOutOfTime
     self.run = run
+    known.insert(recording)
   }
+
+  /// Notes a case that is known to pass, so that it doesn't run again.
+  public mutating func exclude(_ recording: Recording) { known.insert(recording) }
 
   /// Shrinks the case as far as possible within the budget.
   public mutating func shrink() {
     // From coarse to fine: each pass is cheap after those before it.
-    let passes: [(inout Shrinker) -> Void] = [
-      { $0.deleteChildren() }, { $0.descend() }, { $0.clearSpans() }, { $0.lowerBranches() },
-      { $0.deleteRuns() }, { $0.lowerEach() }, { $0.lowerAndDelete() }, { $0.lowerEqual() },
-      { $0.sortChildren() }, { $0.shiftPairs() }, { $0.trade() },
+    let usual: [(inout Shrinker) -> Void] = [
+      { $0.descend() }, { $0.deleteChildren() }, { $0.clearNumbers() }, { $0.lowerTogether() },
+      { $0.lowerEach() }, { $0.sortChildren() },
+    ]
+    // These rarely help, and run only when the others are stuck.
+    let rare: [(inout Shrinker) -> Void] = [
+      { $0.deleteChildren(thoroughly: true) }, { $0.descend(deeply: true) }, { $0.deleteRuns() },
+      { $0.lowerBranches() }, { $0.renumber() }, { $0.shiftPairs() },
+      { $0.merge() }, { $0.exchangeBranches() }, { $0.lowerInSteps() },
     ]
     _ = consider([])
-    var before: Recording
+    var before: Int
     repeat {
-      before = best
-      for pass in passes where !isSpent { pass(&self) }
-    } while !isSpent && best != before
+      before = improvements
+      for pass in usual where !isSpent { pass(&self) }
+      for pass in rare where !isSpent && improvements == before { pass(&self) }
+    } while !isSpent && improvements != before
     isFinished = !isSpent
   }
 
@@ -80,13 +93,21 @@ public struct Shrinker<Failure: Equatable & Sendable> {
     guard !isSpent, Choices(candidate) < best.choices, seen.insert(candidate).inserted else {
       return false
     }
+    let (count, isKnown) = known.predict(candidate)
+    guard !isKnown, count <= best.entries.count else { return false }
     attempts += 1
-    guard case .failed(failure, let recording) = run(Choices(candidate)),
-      recording.choices < best.choices
-    else { return false }
-    best = recording
-    improvements += 1
-    return true
+    switch run(Choices(candidate)) {
+    case .passed: return false
+    case .passedAfter(let recording):
+      known.insert(recording)
+      return false
+    case .failed(let found, let recording):
+      known.insert(recording)
+      guard found == failure, recording.choices < best.choices else { return false }
+      best = recording
+      improvements += 1
+      return true
+    }
   }
 
   /// Runs the best case with a change.
@@ -96,26 +117,26 @@ public struct Shrinker<Failure: Equatable & Sendable> {
     return consider(candidate)
   }
 
-  /// Binary search for the smallest number below `start` that works, assuming that larger numbers
-  /// work as well. Without that property it still may find a smaller number.
-  mutating func lower(_ start: UInt64, works: (inout Shrinker, UInt64) -> Bool) {
-    for small in 0..<min(start, 4) where works(&self, small) { return }
-    guard start > 4 else { return }
-    var (tooLow, high) = (UInt64(3), start)
-    while high >> 1 > tooLow, works(&self, high >> 1) { high >>= 1 }
-    while high - tooLow > 1, !isSpent {
-      let middle = tooLow + (high - tooLow) / 2
-      if works(&self, middle) { high = middle } else { tooLow = middle }
-    }
-    // If only some numbers work, such as even ones, the search stops early. Try a few more steps.
-    var below: UInt64 = 2
-    while below <= 8, high > below + 3, !isSpent {
-      if works(&self, high - below) {
-        high -= below
-        below = 2
-      } else {
-        below += 1
+  /// Searches for the smallest number below `start` that works. If the first `small` numbers don't,
+  /// it finds a step that works, and then takes as many such steps at once as possible.
+  ///
+  /// Steps of two keep the sign of an integer.
+  mutating func lower(
+    _ start: UInt64, small: UInt64 = 4, steps: ClosedRange<UInt64> = 1...2,
+    works: (inout Shrinker, UInt64) -> Bool
+  ) {
+    for value in 0..<min(start, small) where works(&self, value) { return }
+    var value = start
+    while let step = steps.first(where: { $0 <= value && works(&self, value - $0) }) {
+      let rest = value % step
+      var (low, high) = (small / step, value / step - 1)
+      while low < high, !isSpent {
+        // Finds the magnitude first: small results are the most frequent.
+        let bits = low.leadingZeroBitCount - high.leadingZeroBitCount
+        let middle = bits > 2 ? high >> ((bits + 1) / 2) : low + (high - low) / 2
+        if works(&self, rest + middle * step) { high = middle } else { low = middle + 1 }
       }
+      value = rest + high * step
     }
   }
 }
