@@ -1,34 +1,46 @@
 import WitanDraw
+import Foundation
 import PropertyKit
 import Testing
 
 /// The public benchmark for shrinkers (jlink/shrinking-challenge). Each failure must shrink to the
 /// smallest one from any seed.
 @Suite struct ShrinkingChallengeTests {
-  /// The shrunk values of a property's failure, for several seeds.
+  /// The shrunk values of a property's failure, for several seeds: 60 if `WITAN_CASES` is set. The
+  /// median number of attempts must then be below that of Hypothesis.
   private func smallest(
+    hypothesis: Double? = nil,
     sourceLocation: SourceLocation = #_sourceLocation,
     _ body: @escaping @Sendable (inout Draw) throws -> Void
   ) -> Set<[String]> {
     var found: Set<[String]> = []
-    for seed in 1...3 as ClosedRange<UInt64> {
+    var attempts: [Int] = []
+    let isFull = ProcessInfo.processInfo.environment["WITAN_CASES"] != nil
+    for seed in 1...UInt64(isFull ? 60 : 3) {
       var options = PropertyOptions()
       options.seed = seed
       options.isSaving = false
-      options.cases = 2000
+      options.cases = 20_000
+      options.failures = 1
       options.shrinks = 20_000
       let report = examine(options, name: "\(seed)", sourceLocation: sourceLocation, body)
       #expect(report.failures.count == 1, "\(report)", sourceLocation: sourceLocation)
       for failed in report.failures {
         #expect(failed.isMinimal, sourceLocation: sourceLocation)
         found.insert(failed.drawn)
+        attempts.append(failed.shrinks)
       }
+    }
+    if attempts.count == 60, let hypothesis {
+      let median = Double(attempts.sorted()[29...30].reduce(0, +)) / 2
+      print("\(Test.current?.name ?? ""): median \(median), Hypothesis \(hypothesis)")
+      #expect(median < hypothesis, sourceLocation: sourceLocation)
     }
     return found
   }
 
   @Test func `reverse`() {
-    let found = smallest { draw in
+    let found = smallest(hypothesis: 8.5) { draw in
       let xs = try draw("xs", .arrays(of: .integers(in: -1000...1000)))
       try expect(xs == xs.reversed())
     }
@@ -36,7 +48,7 @@ import Testing
   }
 
   @Test func `nested lists`() {
-    let found = smallest { draw in
+    let found = smallest(hypothesis: 87.5) { draw in
       let lists = try draw("lists", .arrays(of: .arrays(of: .integers(in: 0...1000))))
       try expect(lists.map(\.count).reduce(0, +) <= 10)
     }
@@ -44,7 +56,7 @@ import Testing
   }
 
   @Test func `large union list`() {
-    let found = smallest { draw in
+    let found = smallest(hypothesis: 159.5) { draw in
       let lists = try draw("lists", .arrays(of: .arrays(of: .integers(in: -10_000...10_000))))
       try expect(Set(lists.joined()).count <= 4)
     }
@@ -52,7 +64,7 @@ import Testing
   }
 
   @Test func `bound5`() {
-    let found = smallest { draw in
+    let found = smallest(hypothesis: 300.5) { draw in
       let small = Generator<[Int16]>.arrays(of: .integers(), count: 0...10)
         .filter { $0.reduce(0, &+) < 256 }
       let lists = try draw("lists", .arrays(of: small, count: 5))
@@ -70,7 +82,7 @@ import Testing
   }
 
   @Test func `length list, with its length drawn first`() {
-    let found = smallest { draw in
+    let found = smallest(hypothesis: 44) { draw in
       let count = draw.integer(in: 1...100)
       let plain = Generator { draw in (0..<count).map { _ in draw.integer(in: 0...1000) } }
       let xs = try draw("xs", plain)
@@ -79,9 +91,9 @@ import Testing
     #expect(found == [["xs = [900]"]])
   }
 
-  @Test(arguments: [("same", "10"), ("near", "6"), ("next", "9")])
-  func `difference`(_ kind: String, _ second: String) {
-    let found = smallest { draw in
+  @Test(arguments: [("same", "10", 26), ("near", "6", 40), ("next", "9", 34.5)])
+  func `difference`(_ kind: String, _ second: String, _ hypothesis: Double) {
+    let found = smallest(hypothesis: hypothesis) { draw in
       let x = try draw("x", .integers(in: 0...1000))
       let y = try draw("y", .integers(in: 0...1000))
       let gap = abs(x - y)
@@ -96,8 +108,16 @@ import Testing
     #expect(found == [["x = 10", "y = \(second)"]])
   }
 
-  @Test func `coupling`() {
+  @Test func `multiples of ten`() {
     let found = smallest { draw in
+      let x = try draw("x", Generator.integers(in: 0...1000).filter { $0 % 10 == 0 })
+      try expect(x == 0)
+    }
+    #expect(found == [["x = 10"]])
+  }
+
+  @Test func `coupling`() {
+    let found = smallest(hypothesis: 38) { draw in
       let xs = try draw("xs", .arrays(of: .integers(in: 0...10)))
       try assume(xs.allSatisfy { $0 < xs.count })
       for (index, value) in xs.enumerated() where value != index {
@@ -108,7 +128,7 @@ import Testing
   }
 
   @Test func `deletion`() {
-    let found = smallest { draw in
+    let found = smallest(hypothesis: 5) { draw in
       var xs = try draw("xs", .arrays(of: .integers(in: 0...100)))
       try assume(!xs.isEmpty)
       let x = try draw("x", .elements(of: xs))
@@ -119,7 +139,7 @@ import Testing
   }
 
   @Test func `distinct`() {
-    let found = smallest { draw in
+    let found = smallest(hypothesis: 31) { draw in
       let xs = try draw("xs", .arrays(of: .integers(in: -1000...1000)))
       try expect(Set(xs).count < 3)
     }
@@ -127,7 +147,7 @@ import Testing
   }
 
   @Test func `calculator`() {
-    let found = smallest { draw in
+    let found = smallest(hypothesis: 74.5) { draw in
       let sum = try draw("sum", Sum.sums)
       try assume(!sum.dividesByPlainZero)
       try expect(sum.value != nil)
@@ -136,12 +156,12 @@ import Testing
   }
 
   @Test func `binary heap`() {
-    let found = smallest { draw in
+    let found = smallest(hypothesis: 72) { draw in
       let heap = try draw("heap", Heap.heaps(above: 0, depth: 5).map(Described.init)).heap
       let sorted = heap.wronglySorted
       try expect(sorted == sorted.sorted() && sorted == heap.all.sorted())
     }
-    #expect(found == [["heap = (0 (0 (0 - -) -) (1 - -))"]])
+    #expect(found == [["heap = (0 - (0 (0 - -) (1 - -)))"]])
   }
 }
 
@@ -186,7 +206,7 @@ struct Described: CustomStringConvertible {
   var description: String { heap.text }
 }
 
-/// A binary heap whose merge is wrong.
+/// A binary heap whose sorting is wrong.
 indirect enum Heap {
   case empty
   case node(Int, Heap, Heap)
@@ -208,19 +228,19 @@ indirect enum Heap {
 
   var all: [Int] {
     guard case .node(let value, let left, let right) = self else { return [] }
-    return [value] + left.all + right.all
+    return [value] + right.all + left.all
   }
 
-  /// The elements in order, if the merge were correct.
+  /// Merges only once, instead of after each element.
   var wronglySorted: [Int] {
     guard case .node(let value, let left, let right) = self else { return [] }
-    return [value] + Heap.wronglyMerged(left, right).map(\.wronglySorted).joined()
+    return [value] + left.merged(with: right).all
   }
 
-  private static func wronglyMerged(_ one: Heap, _ other: Heap) -> [Heap] {
-    guard case .node(let first, let left, let right) = one else { return [other] }
-    guard case .node(let second, let under, let below) = other else { return [one] }
-    guard first <= second else { return [.node(second, under, .node(first, left, right)), below] }
-    return [.node(first, right, .node(second, under, below)), left]
+  private func merged(with other: Heap) -> Heap {
+    guard case .node(let first, let left, let right) = self else { return other }
+    guard case .node(let second, _, _) = other else { return self }
+    return first <= second
+      ? .node(first, right.merged(with: other), left) : other.merged(with: self)
   }
 }

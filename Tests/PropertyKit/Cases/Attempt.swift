@@ -31,6 +31,15 @@ struct CaseResult: Codable, Sendable {
   var seconds: Double
   /// The source, if the process ended before it could report its choices.
   var unrecorded: CaseSource?
+  /// The call stack of a trap.
+  var stack: CallStack?
+
+  /// The result of a case that couldn't report its choices.
+  static func lost(_ source: CaseSource, _ failure: Failure) -> CaseResult {
+    CaseResult(
+      ending: .failed(failure), recording: Recording(), log: .init(), seconds: 0, unrecorded: source
+    )
+  }
 
   var failure: Failure? {
     if case .failed(let failure) = ending { failure } else { nil }
@@ -40,7 +49,7 @@ struct CaseResult: Codable, Sendable {
   }
   /// The outcome for the shrinker.
   var outcome: Shrinker<Failure>.Outcome {
-    failure.map { .failed($0, recording) } ?? .passed
+    failure.map { .failed($0, recording) } ?? .passedAfter(recording)
   }
 }
 
@@ -82,11 +91,12 @@ final class Attempt: Sendable {
   }
 
   /// Ends the case. After a trap, another thread calls this.
-  func end(_ ending: CaseResult.Ending) {
+  func end(_ ending: CaseResult.Ending, stack: CallStack? = nil) {
     let began = start.withLock { $0 } ?? .now
     let seconds = (ContinuousClock.now - began) / .seconds(1)
     let result = CaseResult(
-      ending: ending, recording: draw.recording ?? Recording(), log: log.all, seconds: seconds)
+      ending: ending, recording: draw.recording ?? Recording(), log: log.all, seconds: seconds,
+      stack: stack)
     ended.withLock { $0 = result }
   }
 }

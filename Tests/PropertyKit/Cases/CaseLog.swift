@@ -13,7 +13,18 @@ final class CaseLog: Sendable {
     /// The notes, for the report.
     var notes: [String] = []
     var failures: [Failure] = []
+    /// The step that was running, to explain a trap or a hang.
+    var activity: String?
+    /// Text for the end of the report.
+    var epilogue: String?
+    /// Values that must be the same in another process.
+    var outputs: [Output] = []
     fileprivate var depth = 0
+  }
+
+  struct Output: Codable, Sendable {
+    var value: String
+    var mismatch: Failure
   }
 
   struct Cover: Codable, Sendable {
@@ -74,6 +85,8 @@ extension Draw {
     if isSo { label(name) }
   }
 
+  public func classify(_ name: String, when isSo: Bool) { classify(isSo, name) }
+
   /// Requires a minimum share of cases for which a condition holds. Runs more cases until the share
   /// is statistically certain, and fails the property if it is too small.
   public func cover(atLeast share: Double, _ name: String, when isSo: Bool) {
@@ -88,5 +101,29 @@ extension Draw {
     guard let log, log.isExplaining else { return }
     let text = text()
     log.update { $0.notes.append(text) }
+  }
+}
+
+/// Reports of libraries that build on PropertyKit.
+extension Draw {
+  /// Adds a line to the drawn values.
+  package func show(_ text: @autoclosure () -> String) { log?.drew(text()) }
+
+  /// Names the step that follows. The report shows it after a trap or a hang.
+  package func begin(activity text: @autoclosure () -> String) {
+    guard let log, log.isExplaining else { return }
+    let text = text()
+    log.update { $0.activity = text }
+  }
+
+  package func endReport(with text: @autoclosure () -> String) {
+    guard let log, log.isExplaining else { return }
+    let text = text()
+    log.update { $0.epilogue = text }
+  }
+
+  /// Runs the case in a second process as well, where it must produce the same value.
+  package func expectSameInOtherProcess(_ value: String, else mismatch: Failure) {
+    log?.update { $0.outputs.append(.init(value: value, mismatch: mismatch)) }
   }
 }

@@ -14,6 +14,8 @@ public struct Failure: Error, Hashable, Sendable, Codable, CustomStringConvertib
     case coverage, health
     /// A saved case no longer matches the property.
     case stale
+    /// An environment variable has an invalid value.
+    case setting
   }
 
   public var kind: Kind
@@ -36,6 +38,11 @@ public struct Failure: Error, Hashable, Sendable, Codable, CustomStringConvertib
 }
 
 extension Failure {
+  /// The failure of a named check.
+  package init(check: String, _ message: String) {
+    self.init(kind: .expectation, identity: check, message: message)
+  }
+
   init(expectation message: String, at location: SourceLocation) {
     self.init(
       kind: .expectation, identity: "\(location.fileID):\(location.line):\(location.column)",
@@ -49,14 +56,17 @@ extension Failure {
       return
     }
     let mirror = Mirror(reflecting: error)
-    var name = String(reflecting: type(of: error))
+    // The name of a private type contains an address, which differs between processes.
+    var name = String(reflecting: type(of: error)).split(separator: ".")
+      .filter { !$0.hasPrefix("(unknown context") }.joined(separator: ".")
     if mirror.displayStyle == .enum {
       name += "." + (mirror.children.first?.label ?? "\(error)")
     }
     self.init(kind: .error, identity: name, message: "threw \(name): \(error)", place: nil)
   }
 
-  init(hangingFor milliseconds: Int32) {
+  init(hangingFor limit: Duration) {
+    let milliseconds = Int(limit / .milliseconds(1))
     self.init(
       kind: .hang, identity: "hang", message: "didn't end within \(milliseconds) ms", place: nil)
   }

@@ -66,10 +66,10 @@ extension Generator {
     depth: Int = 4, leaf: Generator,
     branch: @escaping @Sendable (Generator) -> Generator
   ) -> Self {
-    guard depth > 0 else { return Generator("tree", leaf.make) }
-    return Generator("tree") { draw in
-      // With an even chance at each level, deep trees would be rare.
-      let isBranch = draw.choice(upTo: 1) { seed in seed.chance(0.6) ? 1 : 0 } == 1
+    Generator("tree") { draw in
+      // With an even chance at each level, deep trees would be rare. The last level makes the
+      // choice too, so that a branch keeps its meaning when it moves up.
+      let isBranch = draw.choice(upTo: depth > 0 ? 1 : 0) { seed in seed.chance(0.6) ? 1 : 0 } == 1
       guard isBranch else { return try draw.spanned(leaf) }
       return try branch(recursive(depth: depth - 1, leaf: leaf, branch: branch)).make(&draw)
     }

@@ -8,6 +8,12 @@ extension Generator {
     Generator("array") { draw in try draw.elements(of: element, count: count) }
   }
 
+  public static func arrays<Element>(
+    of element: Generator<Element>, count: Range<Int>
+  ) -> Self where Value == [Element] {
+    arrays(of: element, count: ClosedRange(count))
+  }
+
   /// Arrays of a fixed length.
   public static func arrays<Element>(
     of element: Generator<Element>, count: Int

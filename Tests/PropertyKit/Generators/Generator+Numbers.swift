@@ -11,12 +11,22 @@ extension Generator where Value: FixedWidthInteger & Sendable {
     }
   }
 
+  public static func integers(in range: Range<Value>) -> Self {
+    precondition(!range.isEmpty, "there is no integer in \(range)")
+    return integers(in: range.lowerBound...(range.upperBound - 1))
+  }
+
   public static func integers() -> Self { integers(in: .min ... .max) }
 
   /// Uniformly distributed integers. Shrinks towards the lower bound.
   public static func evenly(in range: ClosedRange<Value>) -> Self {
     Generator("integer") { draw in draw.integer(in: range) }
   }
+}
+
+extension Generator where Value == Int {
+  /// Any integers, where the context doesn't determine their type.
+  public static func integers() -> Self { integers(in: Int.min ... .max) }
 }
 
 /// The integers of a range from simple to complex: 0, 1, -1, 2, -2, ... or from the end nearest to

@@ -29,6 +29,12 @@ extension Generator where Value == Character {
 
 extension Generator where Value == String {
   public static func strings(
+    of characters: Generator<Character> = .characters(), count: Range<Int>
+  ) -> Self {
+    strings(of: characters, count: ClosedRange(count))
+  }
+
+  public static func strings(
     of characters: Generator<Character> = .characters(), count: ClosedRange<Int> = 0...20
   ) -> Self {
     Generator("string") { draw in
@@ -38,6 +44,8 @@ extension Generator where Value == String {
 }
 
 extension Generator where Value == [UInt8] {
+  public static func bytes(count: Range<Int>) -> Self { bytes(count: ClosedRange(count)) }
+
   public static func bytes(count: ClosedRange<Int> = 0...20) -> Self {
     Generator("bytes") { draw in
       try draw.elements(of: Generator<UInt8>.integers(), count: count)

@@ -106,6 +106,14 @@ extension Draw {
     return value
   }
 
+  /// Draws a value that the report doesn't show.
+  package mutating func unreported<Value>(_ generator: Generator<Value>) throws -> Value {
+    let log = companion as? CaseLog
+    log?.enter()
+    defer { log?.leave() }
+    return try spanned(generator)
+  }
+
   /// Draws a part of another value.
   mutating func spanned<Value>(_ generator: Generator<Value>) throws -> Value {
     beginSpan(generator.label)

@@ -16,15 +16,14 @@ final class CaseProcess {
     var source: CaseSource
     var isExplaining: Bool
     var limit: Int
-    /// The time limit in milliseconds.
-    var patience: Int32
+    /// The limit of the ``Watchdog``.
+    var patience: Duration
   }
 
   /// The environment variable that names the property to run.
   static let variable = "WITAN_PROPERTY_SERVER"
 
   private let site: Site
-  private let patience: Duration
   private var process: Process?
   private var input = Descriptor(number: -1)
   private var output = Descriptor(number: -1)
@@ -32,20 +31,20 @@ final class CaseProcess {
   private var buffer: [UInt8] = []
 
   /// Nil outside a test, and in a process that was started by another one.
-  init?(_ site: Site, patience: Duration) {
+  init?(_ site: Site) {
     guard site.test != nil, CaseServer.wanted == nil else { return nil }
     self.site = site
-    self.patience = patience
     // A write to a process that has ended should fail instead of ending this one.
     signal(SIGPIPE, SIG_IGN)
   }
 
   deinit { stop() }
 
-  func run(_ source: CaseSource, isExplaining: Bool, limit: Int) -> CaseResult {
-    let milliseconds = Int32(clamping: Int(patience / .milliseconds(1)))
+  func run(_ source: CaseSource, isExplaining: Bool, limit: Int, patience: Duration) -> CaseResult {
+    let milliseconds = Int32(
+      clamping: Int(patience * Watchdog.waitingFactor / .milliseconds(1)) + 10_000)
     let request = Request(
-      source: source, isExplaining: isExplaining, limit: limit, patience: milliseconds)
+      source: source, isExplaining: isExplaining, limit: limit, patience: patience)
     guard let line = try? JSONEncoder().encode(request) else {
       return lost(source, "the request can't be encoded")
     }
@@ -57,18 +56,18 @@ final class CaseProcess {
         continue
       }
       // The process reports a case that hangs itself, with its choices, if it still can.
-      if let response = output.line(from: &buffer, patience: milliseconds + 10_000) {
+      if let response = output.line(from: &buffer, patience: milliseconds) {
         return (try? JSONDecoder().decode(CaseResult.self, from: Data(response)))
           ?? lost(source, "its response can't be decoded")
       }
       if process?.isRunning == true, !hasEnded() {
         stop()
-        return lost(source, Failure(hangingFor: milliseconds))
+        return .lost(source, Failure(hangingFor: patience))
       }
       let (status, reason) = (process?.terminationStatus ?? 0, process?.terminationReason)
       stop()
       // A process that lost too many threads exits after its last response and is replaced.
-      if reason == .uncaughtSignal { return lost(source, Failure(signal: status)) }
+      if reason == .uncaughtSignal { return .lost(source, Failure(signal: status)) }
     }
     return lost(source, "it ends without a response")
   }
@@ -82,16 +81,9 @@ final class CaseProcess {
     return false
   }
 
-  /// The result of a case that ended its process.
-  private func lost(_ source: CaseSource, _ failure: Failure) -> CaseResult {
-    CaseResult(
-      ending: .failed(failure), recording: Recording(), log: .init(), seconds: 0, unrecorded: source
-    )
-  }
-
   private func lost(_ source: CaseSource, _ why: String) -> CaseResult {
     let message = "can't run the case in another process: \(why)"
-    return lost(source, Failure(kind: .trap, identity: "no process", message: message))
+    return .lost(source, Failure(kind: .trap, identity: "no process", message: message))
   }
 
   private func start() -> Bool {
@@ -110,6 +102,8 @@ final class CaseProcess {
     process.environment = ProcessInfo.processInfo.environment.merging([
       Self.variable: site.description, "SWIFT_BACKTRACE": "enable=no",
     ]) { _, new in new }
+    // The process must have its own hash seed.
+    process.environment?["SWIFT_DETERMINISTIC_HASHING"] = nil
     let pipes = [Pipe(), Pipe()]
     process.standardInput = pipes[0]
     process.standardOutput = pipes[1]

@@ -7,7 +7,7 @@ enum CaseServer {
   /// The first line of output.
   static let greeting = "witan-property-server"
   /// The number of traps after which the process is replaced.
-  static let threads = 8
+  static let threads = 32
 
   /// Runs the cases from standard input, and replaces the pool after each trap. Ends the process.
   static func serve(_ pools: [CaseThreadPool]) -> Never {
@@ -25,8 +25,7 @@ enum CaseServer {
       let attempt = Attempt(
         request.source, isExplaining: request.isExplaining, limit: request.limit)
       printed.reset()
-      pool.run([attempt], patience: request.patience)
-      let hangs = attempt.result == nil
+      let hangs = pool.run([attempt], watchdog: Watchdog(limit: request.patience)) != nil
       if hangs { attempt.end(.failed(Failure(hangingFor: request.patience))) }
       guard var result = attempt.result else { break }
       if pool.threadsLeft == 0 {

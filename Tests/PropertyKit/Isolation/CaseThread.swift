@@ -8,6 +8,9 @@ final class CaseThread: TaskExecutor, @unchecked Sendable {
   private let arrival = DispatchSemaphore(value: 0)
   private let mark: UnsafeMutablePointer<TrapGuard.Mark>
   private let attempt = Mutex<Attempt?>(nil)
+  /// The thread's folder in `/proc`.
+  private let folder = Mutex("")
+  private let id = Mutex<pthread_t?>(nil)
 
   /// - Parameter wake: The file descriptor to which a byte is written when the thread traps.
   init(wake: Int32) {
@@ -15,13 +18,53 @@ final class CaseThread: TaskExecutor, @unchecked Sendable {
     mark.initialize(to: .init(wake: wake))
     let thread = Thread { [self] in
       TrapGuard.protectThread(self.mark)
+      id.withLock { $0 = pthread_self() }
+      let link = try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/thread-self")
+      folder.withLock { $0 = link ?? "" }
       work()
     }
     thread.stackSize = 8 << 20
     thread.start()
   }
 
-  deinit { mark.deallocate() }
+  deinit {
+    mark.pointee.frames.deallocate()
+    mark.deallocate()
+  }
+
+  var stack: CallStack {
+    CallStack(
+      inHandler: UnsafeBufferPointer(
+        start: mark.pointee.frames, count: Int(mark.pointee.frameCount)))
+  }
+
+  /// The processor time that the thread has used.
+  var processorTime: Duration {
+    var (clock, time) = (clockid_t(), timespec())
+    guard let id = id.withLock({ $0 }), pthread_getcpuclockid(id, &clock) == 0,
+      clock_gettime(clock, &time) == 0
+    else { return .zero }
+    return .seconds(time.tv_sec) + .nanoseconds(time.tv_nsec)
+  }
+
+  /// The time that the thread has waited for a free processor.
+  var queueingTime: Duration {
+    let file = Descriptor(
+      number: open("/proc/\(folder.withLock { $0 })/schedstat", O_RDONLY | O_CLOEXEC))
+    guard file.number >= 0 else { return .zero }
+    defer { Glibc.close(file.number) }
+    var buffer: [UInt8] = []
+    let fields = String(decoding: file.line(from: &buffer) ?? [], as: UTF8.self).split(
+      separator: " ")
+    return .nanoseconds(fields.dropFirst().first.flatMap { Int64($0) } ?? 0)
+  }
+
+  /// Leaves only idle processors to a thread that hangs. Stopping it could leave `malloc` locked.
+  func abandon() {
+    let idlePolicy: Int32 = 5
+    var parameters = sched_param()
+    if let id = id.withLock({ $0 }) { pthread_setschedparam(id, idlePolicy, &parameters) }
+  }
 
   /// The signal that stopped this thread.
   var trap: Int32? { mark.pointee.signal == 0 ? nil : mark.pointee.signal }

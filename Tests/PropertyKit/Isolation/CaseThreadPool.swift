@@ -8,6 +8,7 @@ final class CaseThreadPool: @unchecked Sendable {
   private struct Work {
     var waiting: ArraySlice<Attempt> = []
     var isClosed = false
+    var stopsAtFailure = false
   }
 
   private let work = Mutex(Work())
@@ -26,7 +27,7 @@ final class CaseThreadPool: @unchecked Sendable {
     let (test, testCase) = (Test.current, Test.Case.current)
     for thread in threads {
       Task(executorPreference: thread) { [self] in
-        guard let test else { return await serve(thread, body) }
+        guard let test else { return await serveOutsideTest(thread, body) }
         let trait = IssueHandlingTrait.compactMapIssues { issue in
           guard let attempt = thread.current else { return issue }
           if issue.isFailure { attempt.log.record(issue) }
@@ -42,19 +43,28 @@ final class CaseThreadPool: @unchecked Sendable {
   /// The first signal that stopped a thread.
   var signal: Int32? { threads.lazy.compactMap(\.trap).first }
 
-  /// Runs cases and waits for them. A case has no result if no thread was left, or if it exceeds
-  /// `patience` in milliseconds; the pool is then unusable.
-  func run(_ attempts: [Attempt], patience: Int32 = -1) {
-    work.withLock { $0.waiting = attempts[...] }
+  /// Runs cases and waits for them. A case has no result if no thread was left. Returns a case that
+  /// hangs; the pool is then unusable.
+  func run(_ attempts: [Attempt], watchdog: Watchdog, stopsAtFailure: Bool = false) -> Attempt? {
+    work.withLock { ($0.waiting, $0.stopsAtFailure) = (attempts[...], stopsAtFailure) }
     // A thread that trapped earlier doesn't report the end of the round.
     let present = threads.filter { $0.trap == nil }
     for _ in present { start.signal() }
     let ended = Descriptor(number: wake.reading)
-    for _ in present where !ended.readByte(patience: patience) { return }
+    var watchdog = watchdog
+    for _ in present {
+      while !ended.readByte(patience: 50) {
+        guard let hanging = watchdog.hanging(among: present) else { continue }
+        work.withLock { $0.waiting = [] }
+        for thread in present { thread.abandon() }
+        return hanging
+      }
+    }
     for thread in present {
       guard let signal = thread.trap else { continue }
-      thread.current?.end(.failed(Failure(signal: signal)))
+      thread.current?.end(.failed(Failure(signal: signal)), stack: thread.stack)
     }
+    return nil
   }
 
   func stop() {
@@ -71,8 +81,19 @@ final class CaseThreadPool: @unchecked Sendable {
         thread.current = attempt
         await attempt.run(body)
         thread.current = nil
+        work.withLock { if $0.stopsAtFailure, attempt.result?.failure != nil { $0.waiting = [] } }
       }
       endRound()
+    }
+  }
+
+  /// Without a current test, as in an `XCTestCase`, Swift Testing would drop a failed `#expect`.
+  private func serveOutsideTest(_ thread: CaseThread, _ body: Body) async {
+    await withKnownIssue(isIntermittent: true) {
+      await serve(thread, body)
+    } matching: { issue in
+      thread.current?.log.record(issue)
+      return true
     }
   }
 

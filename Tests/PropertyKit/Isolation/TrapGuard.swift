@@ -11,6 +11,9 @@ enum TrapGuard {
     var signal: Int32 = 0
     /// The file descriptor to notify.
     var wake: Int32
+    /// The call stack of the trap.
+    let frames = UnsafeMutablePointer<UInt>.allocate(capacity: CallStack.limit)
+    var frameCount: Int32 = 0
   }
 
   private static let signals = [SIGILL, SIGTRAP, SIGSEGV, SIGBUS, SIGFPE, SIGABRT]
@@ -23,7 +26,7 @@ enum TrapGuard {
   }()
   /// Installs the signal handlers when it is first read.
   private static let isInstalled: Bool = {
-    _ = key
+    _ = (key, CallStack.capture, CallStack.limit)
     for signal in signals {
       var action = sigaction()
       action.sa_flags = SA_SIGINFO | Int32(bitPattern: UInt32(SA_ONSTACK))
@@ -56,6 +59,7 @@ enum TrapGuard {
       sigaction(signal, previous + Int(signal), nil)
       return
     }
+    mark.pointee.frameCount = CallStack.capture?(mark.pointee.frames, Int32(CallStack.limit)) ?? 0
     mark.pointee.signal = signal
     var byte: UInt8 = 1
     _ = write(mark.pointee.wake, &byte, 1)

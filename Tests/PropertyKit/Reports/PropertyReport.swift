@@ -14,12 +14,15 @@ public struct PropertyReport: Sendable, CustomStringConvertible {
     public var shrinks = 0
     /// Whether shrinking finished within its limits.
     public var isMinimal = false
+    var epilogue: String?
 
     /// The choices as a word for `.replay`.
     public var token: String? { choices?.token }
   }
 
   public let title: String
+  /// The name that selects the property for a replay.
+  package var name: String?
   /// The identifier of the property in files with saved cases.
   public let key: String
   /// The number of cases without discarded ones.
@@ -40,7 +43,7 @@ public struct PropertyReport: Sendable, CustomStringConvertible {
   var summary: String {
     let all = isExhaustive ? "all " : ""
     let discards = discarded > 0 ? ", \(discarded) discarded" : ""
-    return "\(title): \(all)\(cases) cases\(discards)"
+    return "\(title): \(all)\(cases) cases\(discards), seed \(seed)"
   }
 
   /// The drawn values, the failure, and how to reproduce it.
@@ -50,11 +53,25 @@ public struct PropertyReport: Sendable, CustomStringConvertible {
     }
     let size = failed.isMinimal ? "smallest case" : "not fully shrunk"
     var lines = ["\(title) fails (\(size), after \(failed.shrinks) shrinking steps):"]
-    lines += failed.drawn.map { "  \($0)" }
+    lines += failed.drawn.map { "  " + $0.replacing("\n", with: "\n  ") }
     lines += failed.notes.map { "  · \($0)" }
     lines.append("  \(failed.failure.message)")
-    lines.append("Replay: @Test(.replay(\"\(token)\"))")
+    let selection = name.map { ", in: \($0.debugDescription)" } ?? ""
+    lines.append("Seed:   WITAN_SEED=\(seed)")
+    lines.append("Replay: @Test(.replay(\"\(token)\"\(selection)))")
     lines.append("Save:   \(key): \(token)")
+    if let epilogue = failed.epilogue { lines.append(epilogue) }
     return lines.joined(separator: "\n")
+  }
+}
+
+extension PropertyReport.FailedCase {
+  init(_ failure: Failure, _ choices: Choices, explainedBy result: CaseResult) {
+    self.init(failure: failure, choices: choices, drawn: result.log.drawn, notes: result.log.notes)
+    epilogue = result.log.epilogue
+    result.stack?.explain(&self.failure)
+    if [.trap, .hang].contains(failure.kind), let activity = result.log.activity {
+      self.failure.message += ", \(activity)"
+    }
   }
 }

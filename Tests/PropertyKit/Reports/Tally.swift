@@ -7,8 +7,9 @@ struct Tally: Sendable {
   private(set) var truncated = 0
   private(set) var labels: [String: Int] = [:]
   private(set) var covers: [String: (share: Double, count: Int)] = [:]
-  /// The number of cases by their choices.
-  private var repeats: [[UInt64]: Int] = [:]
+  /// The number of cases by the hash of their choices, among the first `sample` cases.
+  private(set) var repeats: [Int: Int] = [:]
+  static let sample = 1_000
   private(set) var longest = 0
 
   mutating func add(_ result: CaseResult) {
@@ -19,7 +20,7 @@ struct Tally: Sendable {
     }
     cases += 1
     longest = max(longest, result.recording.entries.count)
-    repeats[result.recording.choices.values, default: 0] += 1
+    if cases <= Self.sample { repeats[result.recording.choices.hashValue, default: 0] += 1 }
     for label in result.log.labels { labels[label, default: 0] += 1 }
     for (name, cover) in result.log.covers {
       let before = covers[name] ?? (cover.share, 0)
@@ -28,7 +29,9 @@ struct Tally: Sendable {
   }
 
   /// The share of the most frequent case.
-  var commonest: Double { Double(repeats.values.max() ?? 0) / Double(max(cases, 1)) }
+  var commonest: Double {
+    Double(repeats.values.max() ?? 0) / Double(min(max(cases, 1), Self.sample))
+  }
 
   /// Whether it is still uncertain that a required share is reached.
   var isUndecided: Bool {

@@ -1,6 +1,7 @@
 import WitanDraw
 import Foundation
 import Testing
+import XCTest
 
 /// Checks a property for random values.
 ///
@@ -74,11 +75,7 @@ struct PropertyRun: Sendable {
 
   /// Uses the options of traits and the environment.
   init(_ name: String?, _ location: SourceLocation, cases: Int?, _ body: @escaping Body) {
-    let change: [@Sendable (inout PropertyOptions) -> Void] =
-      cases.map { cases in [{ $0.cases = cases }] } ?? []
-    let options = PropertyOptions.$changes.withValue(change + PropertyOptions.changes) {
-      PropertyOptions.current
-    }
+    let options = PropertyOptions.current { $0.cases = cases ?? $0.cases }
     self.init(name, location, options: options, body)
   }
 
@@ -110,19 +107,27 @@ struct PropertyRun: Sendable {
       CaseServer.serve((0..<CaseServer.threads).map { _ in CaseThreadPool(threads: 1, body: body) })
     }
     let isApart = options.isIsolated && site.test != nil
-    let cores = ProcessInfo.processInfo.activeProcessorCount
-    return .some(isApart ? nil : CaseThreadPool(threads: min(max(cores, 1), 8), body: body))
+    return .some(isApart ? nil : CaseThreadPool(threads: max(options.threads, 1), body: body))
   }
 }
 
 extension PropertyReport {
   /// Records an issue for each failure, and prints the distribution of labelled cases.
-  func record(at location: SourceLocation) {
+  package func record(at location: SourceLocation) {
     if !distribution.isEmpty {
       print("◆ " + ([summary] + distribution).joined(separator: "\n    "))
     }
     for failed in failures {
-      Issue.record("\(text(of: failed))", sourceLocation: failed.failure.place ?? location)
+      Self.fail(text(of: failed), at: failed.failure.place ?? location)
     }
+    for problem in SavedCases(Site(name: nil, location: location)).takeOrphans() {
+      Self.fail(problem, at: location)
+    }
+  }
+
+  private static func fail(_ text: String, at location: SourceLocation) {
+    Issue.record("\(text)", sourceLocation: location)
+    // XCTest doesn't see the issues of Swift Testing.
+    if Test.current == nil { XCTFail("\(location.filePath):\(location.line): \(text)") }
   }
 }

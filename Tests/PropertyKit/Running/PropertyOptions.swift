@@ -23,10 +23,12 @@ public struct PropertyOptions: Sendable {
   public var time: Duration?
   /// A token: runs only its case.
   public var replay: String?
+  /// The name of the property that the token belongs to; nil for all properties.
+  var replayed: String?
   /// Problems that aren't reported.
   public var allowed: Set<HealthCheck> = []
-  /// Runs all cases in another process, where a case that hangs can be stopped. Otherwise only
-  /// cases after a trap run there.
+  /// Runs all cases in another process, which they may end. Otherwise only cases after a trap or a
+  /// hang run there.
   public var isIsolated = false
   /// The largest number of cases to shrink each failure.
   public var shrinks = 5000
@@ -34,18 +36,29 @@ public struct PropertyOptions: Sendable {
   public var shrinkingTime: Duration = .seconds(20)
   /// The time limit for all cases.
   public var patience: Duration = .seconds(60)
-  /// The time limit for a single case in another process.
-  public var hanging: Duration = .seconds(10)
+  /// The processor time after which a case counts as hanging. A case that waits has ten times as
+  /// long.
+  public var hanging: Duration = .seconds(30)
+  /// The largest number of different failures to report.
+  public var failures = 5
+  /// The number of cases that run at the same time.
+  public var threads = ProcessInfo.processInfo.activeProcessorCount
   /// Whether failing cases are saved for the next run.
   public var isSaving = true
   /// The largest number of choices in a case.
   public var choices = 1 << 14
+  /// Replaces the shrinker. It calls the closure with ever simpler choices, and learns whether they
+  /// fail in the same way.
+  package var simplify: (@Sendable (Choices, @escaping (Choices) -> Bool) -> Void)?
+  /// Invalid environment variables.
+  var problems: [String] = []
 
   public init() {}
 
   /// The options of the current test's traits, changed by the environment.
-  static var current: PropertyOptions {
+  package static func current(defaults: (inout Self) -> Void = { _ in }) -> PropertyOptions {
     var options = PropertyOptions()
+    defaults(&options)
     for change in changes { change(&options) }
     options.obey(ProcessInfo.processInfo.environment)
     return options
@@ -57,18 +70,28 @@ public struct PropertyOptions: Sendable {
   /// Reads `WITAN_SEED` (a number or `fresh`), `WITAN_CASES` (a number) and `WITAN_TIME` (for each
   /// property: `90`, `90s`, `1.5m` or `1h`).
   mutating func obey(_ environment: [String: String]) {
-    if let text = environment["WITAN_SEED"] {
-      seed = text == "fresh" ? .random(in: .min ... .max) : UInt64(text) ?? seed
+    func read<Value>(_ name: String, _ valid: String, _ parse: (String) -> Value?) -> Value? {
+      guard let text = environment[name], !text.isEmpty else { return nil }
+      let value = parse(text)
+      if value == nil { problems.append("\(name)=\(text) is invalid; give \(valid)") }
+      return value
     }
-    if let cases = environment["WITAN_CASES"].flatMap({ Int($0) }), cases > 0 {
-      self.cases = cases
+    let newSeed = read("WITAN_SEED", "a number, or fresh") {
+      $0 == "fresh" ? .random(in: .min ... .max) : UInt64($0)
     }
-    if let text = environment["WITAN_TIME"] {
+    let newCases = read("WITAN_CASES", "a positive number, like 10000") {
+      UInt32($0).flatMap { $0 > 0 ? Int($0) : nil }
+    }
+    let newTime = read("WITAN_TIME", "a duration, like 90s, 1.5m or 1h") { text -> Duration? in
       let unit = text.last.flatMap { ["s": 1.0, "m": 60, "h": 3600][$0] }
-      if let number = Double(unit == nil ? text : String(text.dropLast())), number > 0 {
-        time = .seconds(number * (unit ?? 1))
-      }
+      guard let number = Double(unit == nil ? text : String(text.dropLast())), number > 0,
+        number < 1e9
+      else { return nil }
+      return .seconds(number * (unit ?? 1))
     }
+    // More cases may take longer.
+    if let newCases, newCases > cases { patience *= newCases / max(1, cases) + 1 }
+    (seed, cases, time) = (newSeed ?? seed, newCases ?? cases, newTime ?? time)
   }
 }
 
@@ -87,8 +110,11 @@ public struct PropertyTrait: TestTrait, SuiteTrait, TestScoping {
 }
 
 extension Trait where Self == PropertyTrait {
-  /// Runs only the case of a token, which the report of a failure contains.
-  public static func replay(_ token: String) -> Self { .property { $0.replay = token } }
+  /// Runs only the case of a token, which the report of a failure contains. With a name, the
+  /// test's other properties run as usual.
+  public static func replay(_ token: String, in name: String? = nil) -> Self {
+    .property { ($0.replay, $0.replayed) = (token, name) }
+  }
 
   public static func cases(_ count: Int) -> Self { .property { $0.cases = count } }
 

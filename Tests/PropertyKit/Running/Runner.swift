@@ -10,10 +10,8 @@ struct Runner {
     var recording: Recording
     /// The source, if the choices aren't known.
     var unrecorded: CaseSource?
+    var stack: CallStack?
   }
-
-  /// The number of failures to report in one run.
-  static let findingsLimit = 5
 
   let site: Site
   let options: PropertyOptions
@@ -21,6 +19,8 @@ struct Runner {
   let seed: UInt64
   var tally = Tally()
   var findings: [Finding] = []
+  /// The simplest case, if it has passed.
+  var simplest: Recording?
   var report: PropertyReport
   private let start = ContinuousClock.now
 
@@ -30,10 +30,13 @@ struct Runner {
     self.evaluator = evaluator
     seed = options.seed ?? site.seed
     report = PropertyReport(title: site.title, key: site.key, seed: seed)
+    report.name = site.name
   }
 
   mutating func run() -> PropertyReport {
-    if let token = options.replay {
+    for problem in options.problems { fail(.setting, problem, problem) }
+    guard options.problems.isEmpty else { return finished() }
+    if let token = options.replay, options.replayed == nil || options.replayed == site.name {
       replay(token)
       return finished()
     }
@@ -75,9 +78,7 @@ struct Runner {
     guard let result = evaluator.run(.choices(choices), isExplaining: true) else { return }
     tally.add(result)
     if let failure = result.failure {
-      report.failures.append(
-        .init(
-          failure: failure, choices: choices, drawn: result.log.drawn, notes: result.log.notes))
+      report.failures.append(.init(failure, choices, explainedBy: result))
     } else if !result.recording.fits {
       fail(.stale, token, "the token is out of date: the property passes, with other choices")
     }
@@ -111,7 +112,9 @@ struct Runner {
     var firstFailure: Int?
     var isSmall: Bool?
     while wantsMore(index, since: firstFailure) {
-      let size = min(32, max(1, options.time == nil ? wanted - tally.cases : 32))
+      // With a time limit, the number of cases depends on the machine anyway.
+      let size =
+        options.time == nil ? min(32, max(1, wanted - tally.cases)) : max(32, 4 * options.threads)
       let batch = (index..<(index + size)).map(source)
       index += size
       for result in evaluator.run(batch) { note(result) }
@@ -138,7 +141,9 @@ struct Runner {
   }
 
   private mutating func wantsMore(_ index: Int, since firstFailure: Int?) -> Bool {
-    guard !evaluator.isLost, findings.count < Self.findingsLimit else { return false }
+    guard !evaluator.isLost, !evaluator.hasHung, findings.count < options.failures else {
+      return false
+    }
     // After a failure, look for others: in as many cases as the first one took, or in a few.
     if let firstFailure, index >= max(2 * firstFailure, min(options.cases, 200)) { return false }
     if let time = options.time { return elapsed < time }
@@ -158,6 +163,7 @@ struct Runner {
   }
 
   mutating func note(_ result: CaseResult) {
+    if tally.cases + tally.discarded == 0, result.failure == nil { simplest = result.recording }
     tally.add(result)
     keep(result)
     let outcomes = result.recording.entries.map { Double($0.bound) + 1 }
@@ -169,12 +175,13 @@ struct Runner {
 
   /// Keeps a new failure.
   mutating func keep(_ result: CaseResult) {
-    guard let failure = result.failure, findings.count < Self.findingsLimit,
+    guard let failure = result.failure, findings.count < options.failures,
       !findings.contains(where: { $0.failure == failure })
     else { return }
     findings.append(
       Finding(
-        failure: failure, recording: result.recording, unrecorded: result.unrecorded))
+        failure: failure, recording: result.recording, unrecorded: result.unrecorded,
+        stack: result.stack))
   }
 
   /// Runs every possible case, with the choices as digits of a counter. Returns false if there are
@@ -183,7 +190,7 @@ struct Runner {
     var every = Tally()
     var next: [UInt64]? = []
     while let prefix = next {
-      guard every.cases + every.discarded < options.cases, findings.count < Self.findingsLimit,
+      guard every.cases + every.discarded < options.cases, findings.count < options.failures,
         let result = evaluator.run(.choices(Choices(prefix)))
       else { return false }
       every.add(result)

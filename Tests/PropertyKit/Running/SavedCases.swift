@@ -1,4 +1,5 @@
 import Foundation
+import Synchronization
 
 /// Failing cases of earlier runs, and committed regression cases.
 ///
@@ -42,13 +43,17 @@ struct SavedCases {
   }
 
   private var committed: [Case] {
+    files.flatMap { Self.cases(in: $0.text, of: site.key, named: $0.name) }
+  }
+
+  private var files: [(name: String, text: String)] {
     guard let folder = site.package?.appending(path: "Tests/Regressions"),
       let names = try? FileManager.default.contentsOfDirectory(atPath: folder.path)
     else { return [] }
-    return names.sorted().filter { $0.hasSuffix(".txt") }.flatMap { name -> [Case] in
+    return names.sorted().filter { $0.hasSuffix(".txt") }.compactMap { name in
       let file = folder.appending(path: name)
-      guard let text = try? String(contentsOf: file, encoding: .utf8) else { return [] }
-      return Self.cases(in: text, of: site.key, named: "Tests/Regressions/\(name)")
+      guard let text = try? String(contentsOf: file, encoding: .utf8) else { return nil }
+      return ("Tests/Regressions/\(name)", text)
     }
   }
 
@@ -60,5 +65,61 @@ struct SavedCases {
       let token = rest.trimmingCharacters(in: .whitespaces)
       return Case(token: token, place: "\(name):\(index + 1)")
     }
+  }
+}
+
+/// Committed cases whose test no longer exists. Swift Testing doesn't list its tests, so their names
+/// are searched for in the sources.
+extension SavedCases {
+  private static let areOrphansTaken = Atomic(false)
+
+  /// A message for each such line, once in a process.
+  func takeOrphans() -> [String] {
+    guard !Self.areOrphansTaken.exchange(true, ordering: .relaxed) else { return [] }
+    var modules: [String: String] = [:]
+    return files.flatMap { file in
+      Self.orphans(in: file.text, named: file.name) { module in
+        if modules[module] == nil { modules[module] = source(of: module) }
+        return modules[module] ?? ""
+      }
+    }
+  }
+
+  /// The paths and contents of the Swift files in `Tests/<module>`. If the manifest gives the module
+  /// another path, those in `Tests`.
+  private func source(of module: String) -> String {
+    guard let package = site.package?.path else { return "" }
+    func text(_ path: String) -> String {
+      (try? String(contentsOfFile: path, encoding: .utf8)) ?? ""
+    }
+    var folder = "\(package)/Tests/\(module)"
+    if !FileManager.default.fileExists(atPath: folder) {
+      guard text("\(package)/Package.swift").replacing("-", with: "_").contains(module) else {
+        return ""
+      }
+      folder = "\(package)/Tests"
+    }
+    let paths = (try? FileManager.default.subpathsOfDirectory(atPath: folder)) ?? []
+    return paths.filter { $0.hasSuffix(".swift") }.map { "\($0)\n" + text("\(folder)/\($0)") }
+      .joined()
+  }
+
+  static func orphans(in text: String, named name: String, source: (String) -> String) -> [String] {
+    func exists(_ line: Substring) -> Bool {
+      // Outside Swift Testing, the key is a file.
+      if let key = line.prefixMatch(of: #/(\w+)/(.+?\.swift).*: /#) {
+        return source(String(key.1)).contains(key.2)
+      }
+      guard let key = line.prefixMatch(of: #/(\w+)\.((?:`[^`]+`/|\w+/)*)(`[^`]+`|\w+)\(.*: /#)
+      else {
+        return false
+      }
+      let source = source(String(key.1))
+      return key.2.split(separator: "/").allSatisfy { source.contains($0) }
+        && (source.contains("func \(key.3)(") || source.contains("func `\(key.3)`("))
+    }
+    return text.split(separator: "\n", omittingEmptySubsequences: false).enumerated()
+      .filter { !$1.allSatisfy(\.isWhitespace) && !$1.hasPrefix("#") && !exists($1) }
+      .map { "\(name):\($0.offset + 1): no test has this name; correct or remove the line" }
   }
 }

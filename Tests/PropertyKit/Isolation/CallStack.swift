@@ -1,0 +1,70 @@
+import Foundation
+
+/// The calls that led to a trap, as offsets in the test executable, the innermost first.
+struct CallStack: Codable, Sendable {
+  typealias Capture = @convention(c) (UnsafeMutablePointer<UInt>, Int32) -> Int32
+
+  static let limit = 48
+
+  /// The C library's `backtrace`. Only its first call allocates memory.
+  static let capture: Capture? = dlsym(nil, "backtrace").map { symbol in
+    let capture = unsafeBitCast(symbol, to: Capture.self)
+    var frame: UInt = 0
+    _ = capture(&frame, 1)
+    return capture
+  }
+
+  private static let executable = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath().path
+
+  /// The addresses of the executable in this process.
+  private static let image: Range<UInt> = {
+    let maps = (try? FileHandle(forReadingAtPath: "/proc/self/maps")?.readToEnd()) ?? Data()
+    let addresses = String(decoding: maps, as: UTF8.self).split(separator: "\n")
+      .filter { $0.hasSuffix(executable) }
+      .flatMap { $0.prefix { $0 != " " }.split(separator: "-") }.compactMap { UInt($0, radix: 16) }
+    return (addresses.min() ?? 0)..<(addresses.max() ?? 0)
+  }()
+
+  private let offsets: [UInt]
+
+  /// The frames begin with the signal handler and the system's call of it.
+  init(inHandler frames: some Collection<UInt>) {
+    offsets = frames.drop(while: Self.image.contains).dropFirst().enumerated()
+      .filter { Self.image.contains($1) }
+      // All but the first are return addresses, which may belong to the next line.
+      .map { $1 - Self.image.lowerBound - ($0 == 0 ? 0 : 1) }
+  }
+
+  /// Adds the innermost line with source code to a failure, and the reason of a trap that prints
+  /// none.
+  func explain(_ failure: inout Failure) {
+    let reason = "Swift runtime failure: "
+    for line in symbols.split(separator: "\n") {
+      if line.hasPrefix(reason) { failure.message = "trapped: \(line.dropFirst(reason.count))" }
+      let parts = line.split(separator: ":")
+      guard parts.count > 1, parts[0].hasSuffix(".swift"),
+        let number = Int(parts[1].prefix(while: \.isNumber)), number > 0,
+        FileManager.default.fileExists(atPath: String(parts[0]))
+      else { continue }
+      failure.message += " at \(parts[0]):\(number)"
+      return
+    }
+  }
+
+  /// Function names and locations in alternate lines; empty if no tool is installed.
+  private var symbols: String {
+    for tool in ["llvm-symbolizer", "addr2line"] where !offsets.isEmpty {
+      let (process, pipe) = (Process(), Pipe())
+      process.executableURL = URL(filePath: "/usr/bin/env")
+      process.arguments =
+        [tool, "-f", "-i", "-e", Self.executable] + offsets.map { "0x" + String($0, radix: 16) }
+      process.standardOutput = pipe
+      process.standardError = FileHandle.nullDevice
+      guard (try? process.run()) != nil, let output = try? pipe.fileHandleForReading.readToEnd(),
+        !output.isEmpty
+      else { continue }
+      return String(decoding: output, as: UTF8.self)
+    }
+    return ""
+  }
+}
