@@ -6,7 +6,6 @@ extension Harness {
   ///
   /// | argument | effect |
   /// |---|---|
-  /// | `--list` | lists the targets |
   /// | `--dictionary` | prints the target's dictionary in libFuzzer's format |
   /// | `--examples FOLDER` | writes the target's examples as `example-NN` |
   /// | `--show FILE` | prints the case of an input |
@@ -16,11 +15,6 @@ extension Harness {
   func runCommand(_ arguments: [String]) {
     guard let command = arguments.first, command.hasPrefix("--") else { return }
     switch (command, arguments.count) {
-    case ("--list", 1):
-      for target in FuzzTarget.all {
-        let padding = String(repeating: " ", count: max(1, 12 - target.name.count))
-        print(target.name + padding + target.summary)
-      }
     case ("--dictionary", 1): printDictionary()
     case ("--examples", 2):
       for (index, example) in target.examples.enumerated() {
@@ -31,7 +25,7 @@ extension Harness {
     case ("--shrink", 3): shrink(arguments[1], to: arguments[2])
     default:
       print(
-        "usage: --list, --dictionary, --examples FOLDER, --show FILE or --shrink FILE OUT")
+        "usage: --dictionary, --examples FOLDER, --show FILE or --shrink FILE OUT")
       exit(2)
     }
     exit(0)

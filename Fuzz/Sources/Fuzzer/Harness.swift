@@ -19,6 +19,7 @@ final class Harness: @unchecked Sendable {
   /// Whether libFuzzer gets feedback about states, in addition to edges of the code.
   private let reportsStates: Bool
   private var frontier = Frontier()
+  private var progress = environment("WITAN_FUZZ_PROGRESS").flatMap { Int32($0) }.map(Progress.init)
 
   /// The harness of the target in `WITAN_FUZZ_TARGET`.
   static let shared = Harness(environment("WITAN_FUZZ_TARGET") ?? "")
@@ -38,6 +39,7 @@ final class Harness: @unchecked Sendable {
   func test(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     let bytes = Array(UnsafeBufferPointer(start: start, count: count))
     var trace = StateTrace()
+    defer { progress?.note(trace) }
     switch target.run(bytes, noting: &trace) {
     case .passed:
       if reportsStates {
