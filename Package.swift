@@ -9,10 +9,13 @@ let package = Package(
     .library(name: "WitanProofs", targets: ["WitanProofs"]),
     .library(name: "WitanLedger", targets: ["WitanLedger"]),
     .library(name: "WitanRollup", targets: ["WitanRollup"]),
-    .library(name: "WitanEvents", targets: ["WitanEvents"]),
+    .library(name: "WitanEvents", targets: ["WitanEvents", "WitanEventFiles"]),
     .library(name: "WitanNode", targets: ["WitanNode"]),
     .library(name: "WitanSimulation", targets: ["WitanSimulation", "WitanDraw"]),
+    .library(name: "WitanLedgerSimulation", targets: ["WitanLedgerSimulation"]),
     .library(name: "PropertyKit", targets: ["PropertyKit"]),
+    .library(name: "WitanTesting", targets: ["WitanTesting"]),
+    .library(name: "WitanNodeTesting", targets: ["WitanNodeTesting"]),
     .library(name: "FuzzTargets", targets: ["FuzzTargets", "WitanDraw"]),
     .executable(name: "witan", targets: ["WitanCommand"]),
   ],
@@ -28,15 +31,13 @@ let package = Package(
     .package(url: "https://github.com/swift-server/swift-service-lifecycle.git", from: "2.5.0"),
   ],
   targets: [
-    .systemLibrary(
-      name: "CCrypto", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
-    .systemLibrary(
-      name: "CSodium", pkgConfig: "libsodium", providers: [.apt(["libsodium-dev"])]),
-    .systemLibrary(
-      name: "CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
-    .systemLibrary(
-      name: "CTransport", pkgConfig: "libssl", providers: [.apt(["libssl-dev"])]),
-    .systemLibrary(name: "CZ3", pkgConfig: "z3", providers: [.apt(["libz3-dev"])]),
+    // No pkgConfig: SwiftPM would warn about missing libraries that a user's targets don't need.
+    // The headers name the package to install instead.
+    .systemLibrary(name: "CCrypto"),
+    .systemLibrary(name: "CSodium"),
+    .systemLibrary(name: "CSQLite"),
+    .systemLibrary(name: "CTransport"),
+    .systemLibrary(name: "CZ3"),
     .target(name: "WitanText"),
     .target(name: "WitanDraw"),
     .target(name: "WitanCrypto", dependencies: ["CCrypto", "CSodium"]),
@@ -46,13 +47,20 @@ let package = Package(
     .target(
       name: "WitanRollup", dependencies: ["Witan", "WitanCrypto", "WitanLedger", "WitanProofs"]),
     .target(name: "WitanNetwork", dependencies: ["Witan", "WitanCrypto", "WitanDraw"]),
-    .target(name: "WitanEvents", dependencies: ["CSQLite", "Witan", "WitanCrypto", "WitanText"]),
+    .target(name: "WitanEvents", dependencies: ["Witan", "WitanCrypto", "WitanText"]),
+    .target(
+      name: "WitanEventFiles", dependencies: ["CSQLite", "Witan", "WitanEvents", "WitanText"]),
     .target(name: "WitanReport", dependencies: ["Witan", "WitanDraw", "WitanEvents", "WitanText"]),
     .target(
       name: "WitanSimulation",
       dependencies: [
-        "Witan", "WitanCrypto", "WitanDraw", "WitanEvents", "WitanLedger", "WitanNetwork",
-        "WitanProofs", "WitanText",
+        "Witan", "WitanCrypto", "WitanDraw", "WitanEvents", "WitanNetwork", "WitanText",
+      ]),
+    .target(
+      name: "WitanLedgerSimulation",
+      dependencies: [
+        "Witan", "WitanCrypto", "WitanDraw", "WitanEvents", "WitanLedger", "WitanProofs",
+        "WitanSimulation", "WitanText",
       ]),
     .target(
       name: "WitanRollupSimulation",
@@ -63,7 +71,8 @@ let package = Package(
     .target(
       name: "WitanNode",
       dependencies: [
-        "CTransport", "Witan", "WitanCrypto", "WitanEvents", "WitanLedger", "WitanNetwork",
+        "CTransport", "Witan", "WitanCrypto", "WitanEventFiles", "WitanEvents", "WitanLedger",
+        "WitanNetwork",
         "WitanProofs", "WitanText",
         .product(name: "Logging", package: "swift-log", condition: .when(traits: ["Logging"])),
         .product(name: "Metrics", package: "swift-metrics", condition: .when(traits: ["Metrics"])),
@@ -74,21 +83,32 @@ let package = Package(
     .executableTarget(
       name: "WitanCommand",
       dependencies: [
-        "CSodium", "CZ3", "Witan", "WitanCrypto", "WitanDraw", "WitanEvents", "WitanLedger",
-        "WitanNetwork", "WitanNode", "WitanProofs", "WitanReport", "WitanRollup",
-        "WitanRollupSimulation", "WitanSimulation", "WitanText",
+        "CSodium", "CZ3", "Witan", "WitanCrypto", "WitanDraw", "WitanEventFiles", "WitanEvents",
+        "WitanLedger", "WitanLedgerSimulation", "WitanNetwork", "WitanNode", "WitanProofs",
+        "WitanReport", "WitanRollup", "WitanRollupSimulation", "WitanSimulation", "WitanText",
       ]),
     .target(name: "PropertyKit", dependencies: ["WitanDraw"], path: "Tests/PropertyKit"),
+    .target(name: "CInterception", path: "Tests/CInterception"),
+    .target(
+      name: "WitanTesting",
+      dependencies: [
+        "CInterception", "PropertyKit", "Witan", "WitanCrypto", "WitanSimulation", "WitanText",
+      ], path: "Tests/WitanTesting"),
+    .target(
+      name: "WitanNodeTesting", dependencies: ["CInterception", "PropertyKit", "WitanNode"],
+      path: "Tests/WitanNodeTesting"),
     .target(
       name: "FuzzTargets",
       dependencies: [
         "CTransport", "Witan", "WitanCrypto", "WitanDraw", "WitanEvents", "WitanLedger",
-        "WitanNetwork", "WitanNode", "WitanProofs", "WitanRollup", "WitanSimulation", "WitanText",
+        "WitanLedgerSimulation", "WitanNetwork", "WitanNode", "WitanProofs", "WitanRollup",
+        "WitanSimulation", "WitanText",
       ],
       path: "Tests/FuzzTargets"),
     .testTarget(name: "WitanTextTests", dependencies: ["Witan", "WitanEvents", "WitanText"]),
     .testTarget(name: "WitanDrawTests", dependencies: ["WitanDraw"]),
     .testTarget(name: "PropertyKitTests", dependencies: ["PropertyKit", "WitanDraw"]),
+    .testTarget(name: "WitanTestingTests", dependencies: ["WitanNodeTesting", "WitanTesting"]),
     .testTarget(name: "WitanCryptoTests", dependencies: ["WitanCrypto", "CSodium"]),
     .testTarget(
       name: "WitanTests",
@@ -100,8 +120,8 @@ let package = Package(
     .testTarget(
       name: "WitanLedgerTests",
       dependencies: [
-        "PropertyKit", "Witan", "WitanCrypto", "WitanDraw", "WitanEvents", "WitanLedger",
-        "WitanNode", "WitanProofs",
+        "PropertyKit", "Witan", "WitanCrypto", "WitanDraw", "WitanEventFiles", "WitanEvents",
+        "WitanLedger", "WitanNode", "WitanProofs",
       ]),
     .testTarget(
       name: "WitanRollupTests",
@@ -115,7 +135,8 @@ let package = Package(
     .testTarget(
       name: "WitanEventsTests",
       dependencies: [
-        "PropertyKit", "WitanEvents", "Witan", "WitanCrypto", "WitanDraw", "WitanText",
+        "PropertyKit", "WitanEventFiles", "WitanEvents", "Witan", "WitanCrypto", "WitanDraw",
+        "WitanText",
       ]),
     .testTarget(
       name: "WitanReportTests",
@@ -126,7 +147,7 @@ let package = Package(
       name: "WitanSimulationTests",
       dependencies: [
         "WitanSimulation", "Witan", "WitanCrypto", "WitanDraw", "WitanEvents", "WitanLedger",
-        "WitanNetwork", "WitanProofs", "WitanText",
+        "WitanLedgerSimulation", "WitanNetwork", "WitanProofs", "WitanText",
       ],
       exclude: ["Campaign/Found"], resources: [.copy("Stories")]),
     .testTarget(
@@ -139,29 +160,29 @@ let package = Package(
       name: "WitanNodeTests",
       dependencies: [
         "PropertyKit", "WitanNode", "Witan", "WitanCommand", "WitanCrypto", "WitanDraw",
-        "WitanEvents",
-        "WitanLedger", "WitanProofs",
+        "WitanEventFiles", "WitanEvents", "WitanLedger", "WitanProofs",
       ]),
     .testTarget(
       name: "WitanCommandTests",
       dependencies: [
-        "WitanCommand", "Witan", "WitanCrypto", "WitanDraw", "WitanEvents", "WitanNetwork",
-        "WitanNode", "WitanReport", "WitanRollup", "WitanRollupSimulation", "WitanSimulation",
-        "WitanText",
+        "WitanCommand", "Witan", "WitanCrypto", "WitanDraw", "WitanEventFiles", "WitanEvents",
+        "WitanNetwork", "WitanNode", "WitanReport", "WitanRollup", "WitanRollupSimulation",
+        "WitanLedgerSimulation", "WitanSimulation", "WitanText",
       ],
       exclude: ["Experiments/Files", "Golden"]),
     .testTarget(
       name: "SystemTests",
       dependencies: [
-        "Witan", "WitanCommand", "WitanCrypto", "WitanDraw", "WitanNode", "WitanSimulation",
+        "Witan", "WitanCommand", "WitanCrypto", "WitanDraw", "WitanLedgerSimulation", "WitanNode",
+        "WitanSimulation",
         "WitanText",
       ],
-      exclude: ["client.py", "Faults"]),
+      exclude: ["client.py", "Faults", "Fixtures"]),
     .testTarget(
       name: "PropertyTests",
       dependencies: [
         "PropertyKit", "WitanSimulation", "Witan", "WitanCrypto", "WitanDraw", "WitanEvents",
-        "WitanLedger", "WitanProofs",
+        "WitanLedger", "WitanLedgerSimulation", "WitanProofs",
       ]),
     .testTarget(
       name: "FuzzTargetsTests",

@@ -1,4 +1,7 @@
 #pragma once
+#if !__has_include(<openssl/ssl.h>)
+#error "openssl/ssl.h is missing; on Debian: apt-get install libssl-dev"
+#endif
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include <openssl/err.h>
 #include <openssl/evp.h>

@@ -11,7 +11,7 @@ public struct EventLog: Sendable {
   public private(set) var count = 0
   /// A sentence about events that are missing because the file was cut short; nil for a complete
   /// log.
-  public internal(set) var shortfall: String?
+  public package(set) var shortfall: String?
 
   public init() {}
 

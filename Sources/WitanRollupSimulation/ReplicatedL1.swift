@@ -56,7 +56,7 @@ struct ReplicatedL1: RollupL1 {
 
   init(_ contracts: Contracts, _ scenario: RollupScenario, keeper: Signer) throws {
     var configuration = Cluster.Configuration(replicas: Self.replicas, seed: scenario.seed)
-    configuration.otherApplication = contracts
+    configuration.application = SimulatedApplication("contracts", contracts, operations: [])
     configuration.conditions.quality.latency = scenario.latency
     configuration.watch = [.seam]
     configuration.asleep = NodeSet(0..<scenario.l1Offline)

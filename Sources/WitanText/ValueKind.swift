@@ -154,18 +154,27 @@ extension ValueKind where Value == Bool {
 extension ValueKind where Value: CaseIterable & RawRepresentable<String> & Sendable {
   /// One of an enumeration's words.
   package static func oneOf(placeholder: String? = nil) -> ValueKind {
-    let words = Value.allCases.map(\.rawValue)
+    oneOf(Array(Value.allCases), placeholder: placeholder) { $0.rawValue }
+  }
+}
+
+extension ValueKind where Value: Sendable {
+  /// One of some values, by its name.
+  package static func oneOf(
+    _ values: [Value], placeholder: String? = nil, name: @escaping @Sendable (Value) -> String
+  ) -> ValueKind {
+    let words = values.map(name)
     return ValueKind(
       placeholder: placeholder ?? words.joined(separator: "|"),
       candidates: .words(words.map { Candidate($0) }),
       parse: { (text) throws(Diagnostic) in
-        if let value = Value(rawValue: text) { return value }
+        if let index = words.firstIndex(of: text) { return values[index] }
         let guess = Suggestion.nearest(to: text, among: words).map { "did you mean \($0)?" }
         throw Diagnostic(
           "is not one of \(words.joined(separator: ", "))",
           remedy: guess ?? "give \(words.listed(by: "or"))")
       },
-      format: { $0.rawValue })
+      format: name)
   }
 }
 

@@ -1,5 +1,6 @@
 import Testing
 import WitanDraw
+import WitanLedgerSimulation
 import WitanNode
 import WitanSimulation
 

@@ -1,4 +1,5 @@
 import Witan
+import WitanEventFiles
 import WitanEvents
 import WitanRollupSimulation
 import WitanSimulation

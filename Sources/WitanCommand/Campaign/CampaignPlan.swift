@@ -1,4 +1,5 @@
 import WitanDraw
+import WitanLedgerSimulation
 import WitanSimulation
 
 /// The scenarios of a campaign. Their seeds are consecutive, so that any one can be run alone, and

@@ -1,3 +1,4 @@
+import WitanLedgerSimulation
 import WitanSimulation
 import WitanText
 

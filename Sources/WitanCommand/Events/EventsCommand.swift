@@ -1,3 +1,4 @@
+import WitanEventFiles
 import WitanText
 import Witan
 import WitanEvents

@@ -1,4 +1,5 @@
 import Glibc
+import WitanEventFiles
 import WitanEvents
 import WitanReport
 import WitanText

@@ -1,3 +1,4 @@
+import WitanEventFiles
 import WitanReport
 import WitanText
 import WitanEvents

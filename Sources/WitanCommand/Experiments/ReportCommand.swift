@@ -1,3 +1,4 @@
+import WitanEventFiles
 import WitanEvents
 import WitanReport
 import WitanText

@@ -1,6 +1,7 @@
 import Witan
 import WitanCrypto
 import WitanLedger
+import WitanLedgerSimulation
 import WitanNode
 import WitanSimulation
 import WitanText

@@ -1,3 +1,4 @@
+import WitanEventFiles
 import WitanRollupSimulation
 import Witan
 import WitanCrypto

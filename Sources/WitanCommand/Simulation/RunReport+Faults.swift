@@ -1,6 +1,7 @@
 import Witan
 import WitanCrypto
 import WitanEvents
+import WitanLedgerSimulation
 import WitanProofs
 import WitanSimulation
 import WitanText
@@ -94,10 +95,10 @@ extension RunReport {
   }
 }
 
-extension FalseVote {
+extension Denunciation {
   /// The fault, as it reads after a name.
   var words: String {
-    "voted for block \(block.header.digest.short) at #\(block.header.height) in view "
+    "voted for block \(header.digest.short) at #\(header.height) in view "
       + "\(vote.statement.view), which contains invalid claims"
   }
 }

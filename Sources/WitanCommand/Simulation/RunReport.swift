@@ -1,6 +1,7 @@
 import Witan
 import WitanCrypto
 import WitanLedger
+import WitanLedgerSimulation
 import WitanProofs
 import WitanSimulation
 import WitanText
@@ -47,7 +48,7 @@ struct RunReport {
       Fact("faulty", .count(Set(run.culprits.map(\.name)).count)),
       Fact("adversaries", .strings(adversaries)),
       Fact("decided", .unsigned(run.decided.rawValue), "decided", decided),
-      Fact("application", .string(scenario.application.rawValue)),
+      Fact("application", .string(scenario.application.name)),
       Fact("judge", .string(scenario.judge.rawValue)),
       Fact("claims", .count(run.claims), scenario.judge == .none ? nil : "claims", claims),
       verdict("safe", judgement.isSafe, safetyProblem),

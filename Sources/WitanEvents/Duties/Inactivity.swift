@@ -98,11 +98,6 @@ public struct InactivityWatch: Sendable {
     for event in log { take(event) }
   }
 
-  /// Reads the events that were added to a file since the last call.
-  public mutating func take(_ reader: EventReader) throws(Diagnostic) {
-    while case let events = try reader.next(), !events.isEmpty { take(events[...]) }
-  }
-
   /// The inactive validators after the last finished epoch. `window` is the number of epochs for
   /// rates.
   public func report(window: Int = usualWindow) -> Inactivity {

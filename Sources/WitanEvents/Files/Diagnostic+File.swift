@@ -3,7 +3,9 @@ import WitanText
 
 extension Diagnostic {
   /// A problem with a file of events, or with one of its lines.
-  init(_ file: String, line: Int? = nil, problem: String, remedy: String, cause: Cause = .input) {
+  package init(
+    _ file: String, line: Int? = nil, problem: String, remedy: String, cause: Cause = .input
+  ) {
     self.init(problem, remedy: remedy, at: Location(file: file, line: line))
     self.cause = cause
   }

@@ -5,11 +5,11 @@ import WitanCrypto
 ///
 /// It reveals that an older copy of the journal has taken its place: the copy lacks this end. The
 /// replica would forget its latest votes.
-struct JournalMemory: Sendable {
+package struct JournalMemory: Sendable {
   private let path: String
 
   /// Files in `/dev/shm` are in main memory. The folder must exist.
-  init(of folder: String) {
+  package init(of folder: String) {
     let real = realpath(folder, nil)
     defer { free(real) }
     let name = real.map { String(cString: $0) } ?? folder
@@ -25,6 +25,9 @@ struct JournalMemory: Sendable {
     let bytes = ends.flatMap(\.bytes) + [UInt8](repeating: 0, count: (2 - ends.count) * 32)
     _ = write(file, bytes, bytes.count)
   }
+
+  /// Simulates a power failure.
+  package func forget() { unlink(path) }
 
   /// Whether one of these ends is remembered, or none at all.
   func isPart(of ends: Set<Digest>) -> Bool {

@@ -1,12 +1,21 @@
 /// The adversaries that scenarios can name.
 public enum Adversaries {
-  /// An adversary of the library.
-  public struct Behaviour: Sendable {
+  /// An adversary with a name. Behaviours with the same name are equal.
+  public struct Behaviour: Hashable, Sendable {
     public let name: String
     /// The behaviour in one sentence.
     public let sentence: String
     /// Creates the adversary for a role in a scenario.
     public let make: @Sendable (AdversaryRole) -> any Adversary
+
+    /// Your own adversary, for a ``Catalogue``. The name is one word.
+    public init(_ name: String, _ adversary: some Adversary) {
+      self.init(name, "", adversary)
+    }
+
+    public static func == (one: Self, other: Self) -> Bool { one.name == other.name }
+
+    public func hash(into hasher: inout Hasher) { hasher.combine(name) }
 
     fileprivate init(
       _ name: String, _ sentence: String, towards defaultVictims: DefaultVictims = .all,

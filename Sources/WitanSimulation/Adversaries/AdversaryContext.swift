@@ -1,7 +1,6 @@
 import Witan
 import WitanCrypto
 import WitanDraw
-import WitanProofs
 
 /// An adversary's view of the cluster, and the actions it takes.
 public struct AdversaryContext: Sendable {
@@ -51,7 +50,7 @@ public struct AdversaryContext: Sendable {
   public let chain: Digest
   public let parameters: Parameters
   /// Examines claims; nil if the application has none.
-  let examiner: BlockExaminer?
+  let examiner: (any ClaimExaminer)?
   /// Whether the application asks clients for a deposit.
   public let needsDeposit: Bool
   /// The application's state, after a block with a checkpoint.
@@ -67,7 +66,7 @@ public struct AdversaryContext: Sendable {
 
   init(
     machine index: Int, replica: borrowing Replica, draw: Draw, homes: [[Int]], now: Micros,
-    genesis: Genesis, examiner: BlockExaminer?, needsDeposit: Bool = false,
+    genesis: Genesis, examiner: (any ClaimExaminer)?, needsDeposit: Bool = false,
     coalition: consuming Coalition
   ) {
     self.now = now
@@ -161,7 +160,7 @@ public struct AdversaryContext: Sendable {
   }
 
   /// The coalition's key for a replica: the one that the members know, or else the first.
-  func signer(of name: ReplicaID) -> Signer? {
+  package func signer(of name: ReplicaID) -> Signer? {
     guard let signers = coalition.signers[name] else { return nil }
     let known = members.seat(of: name).map { members[$0].key }
     return signers.first { $0.publicKey == known } ?? signers.first

@@ -2,8 +2,10 @@ import Witan
 
 /// A scenario's statement about adversaries: which one, on which machines, when, and towards whom.
 public struct AdversaryRole: Hashable, Sendable {
-  /// The name of one of ``Adversaries/all``.
+  /// The name of one of ``Adversaries/all``, or of ``custom``.
   public var adversary: String
+  /// The adversary of that name, if it isn't in the library.
+  public var custom: Adversaries.Behaviour?
   /// The machines that it controls.
   public var machines: NodeSet
   /// When it misbehaves. At other times it follows the protocol.
@@ -23,6 +25,8 @@ public struct AdversaryRole: Hashable, Sendable {
     self.victims = victims
     self.coalition = coalition
   }
+
+  var behaviour: Adversaries.Behaviour? { custom ?? Adversaries.named(adversary) }
 }
 
 /// When an adversary misbehaves: while all of these conditions hold.

@@ -1,8 +1,6 @@
 import WitanText
 import Witan
 import WitanCrypto
-import WitanLedger
-import WitanProofs
 
 /// Sends each proposal after three quarters of the others' patience.
 struct SlowLeader: Adversary {
@@ -87,47 +85,13 @@ struct InvalidProposer: Adversary {
     default:
       number += 1
       let operations =
-        context.examiner.flatMap { falseClaims(by: $0, context) }
+        context.examiner?.falseClaims(number, context)
         ?? [KeyValueStore.Operation.impossible.bytes]
       let limit = max(1, Int(context.parameters.blockRequestLimit))
       return context.request(number, operations).map {
         block.with(requests: block.requests.prefix(limit - 1) + [$0])
       }
     }
-  }
-
-  /// Invalid claims: refuted, unsigned, over budget, conflicting, writing files, or malformed.
-  private func falseClaims(by examiner: BlockExaminer, _ context: AdversaryContext) -> [[UInt8]]? {
-    guard let author = context.signer(of: context.id) else { return nil }
-    func claim(
-      _ script: String, budget: UInt32 = 1_000, title: String = "a lie", spends: [Spend] = []
-    ) -> SignedClaim? {
-      SampleClaims.signed(
-        "(set-info :status unsat)" + script, title, budget: budget, spends: spends, by: author,
-        chain: context.chain)
-    }
-    let claims: [SignedClaim?]
-    switch number % 6 {
-    case 0: claims = [SampleClaims.falseClaim(number, by: author, chain: context.chain)]
-    case 1:
-      claims = [
-        claim("(assert false)").map {
-          SignedClaim(
-            $0.claim, author: author.publicKey, signature: Signature(), countersignatures: [])
-        }
-      ]
-    case 2: claims = [claim("(assert false)", budget: examiner.rules.claimBudget &+ 1)]
-    case 3:
-      let coin = Spend(owner: author.publicKey, thing: SHA256.hash([1]))
-      claims = ["once", "twice"].map { claim("(assert false)", title: $0, spends: [coin]) }
-    case 4:
-      claims = [claim("(set-option :regular-output-channel \"witan-was-here\")(assert false)")]
-    default:
-      return SampleClaims.claim(number, by: author, chain: context.chain).map {
-        [LedgerOperation.prove($0).encoded.dropLast()].map(Array.init)
-      }
-    }
-    return claims.compactMap { $0.map { LedgerOperation.prove($0).encoded } }
   }
 
   private func unsigned(_ requests: [Request]) -> [Request] {

@@ -1,52 +1,32 @@
 import Witan
 import WitanCrypto
-import WitanLedger
-import WitanProofs
 
 /// The application of a simulated cluster: a built-in one, or any other state machine.
 public struct ReplicatedApplication: StateMachine {
-  /// The applications that a scenario can name.
-  public enum Kind: String, CaseIterable, Hashable, Sendable {
-    /// A key-value store.
-    case store
-    /// Accounts, stakes and claims.
-    case ledger
-    /// A key-value store whose clients pay a deposit, so that validity depends on the state.
-    case deposits
+  /// The application itself.
+  public private(set) var machine: any StateMachine
+  /// Saves a failing cast for each block.
+  private let hasAccounts: Bool
+
+  public init(_ machine: any StateMachine) {
+    self.machine = machine
+    hasAccounts = machine is any AccountingApplication
   }
-
-  private var machine: any StateMachine
-
-  public init(_ machine: any StateMachine) { self.machine = machine }
 
   /// The key-value store; nil for another application.
   public var store: KeyValueStore? { machine as? KeyValueStore }
 
-  /// The ledger; nil for another application.
-  public var ledger: Ledger? { machine as? Ledger }
-
-  /// The same application; a ledger stops recording transitions.
-  var leavingNoTransitions: Self {
-    guard var ledger else { return self }
-    ledger.leavesTransitions = false
-    return Self(ledger)
+  var accounts: (any AccountingApplication)? {
+    hasAccounts ? machine as? any AccountingApplication : nil
   }
 
-  /// The same application; a ledger gets its own adjudicator with an empty cache.
-  func judging(_ judge: ClaimJudge) -> Self {
-    guard var ledger, let network = ledger.network, let adjudicator = judge.adjudicator,
-      let own = try? Ledger.Network(
-        genesis: network.genesis, scheme: network.scheme, adjudicator: adjudicator)
-    else { return self }
-    ledger.network = own
-    return Self(ledger)
+  /// A copy for one replica.
+  func replicated(judging judge: ClaimJudge) -> Self {
+    accounts.map { Self($0.replicated(judging: judge)) } ?? self
   }
 
   /// The approximate number of entries, to estimate how long a state transfer takes.
-  var size: Int {
-    store?.values.count ?? ledger.map { Int(clamping: $0.tree.weight / 64) }
-      ?? machine.snapshot.count / 64
-  }
+  var size: Int { store?.values.count ?? accounts?.entryCount ?? machine.snapshot.count / 64 }
 
   /// The expected answer to a certified read.
   func finding(_ question: [UInt8]) -> [UInt8] {
@@ -82,10 +62,26 @@ public struct ReplicatedApplication: StateMachine {
   public mutating func restore(_ snapshot: [UInt8]) throws { try machine.restore(snapshot) }
   public mutating func restore(chunks: [[UInt8]]) throws { try machine.restore(chunks: chunks) }
 
-  public var queue: ClaimQueue { ledger?.queue ?? ClaimQueue() }
+  /// The queue of any application.
+  public struct Queue: RequestQueue {
+    fileprivate var base: any RequestQueue
 
-  public func weigh(_ request: Request) -> ClaimQueue.Weight {
-    ledger?.weigh(request) ?? ClaimQueue.Weight()
+    public mutating func append(_ request: Request, weight: any Sendable) {
+      base.append(request, erasedWeight: weight)
+    }
+
+    public mutating func remove(_ digests: [Digest]) { base.remove(digests) }
+
+    public mutating func next(count: Int, bytes: Int) -> [Digest] {
+      base.next(count: count, bytes: bytes)
+    }
+  }
+
+  public var queue: Queue { Queue(base: machine.queue) }
+
+  public func weigh(_ request: Request) -> any Sendable {
+    func weigh(_ application: some StateMachine) -> any Sendable { application.weigh(request) }
+    return weigh(machine)
   }
 
   /// The certified state of any application.
@@ -97,12 +93,11 @@ public struct ReplicatedApplication: StateMachine {
 
     public func chunk(_ index: Int) -> (bytes: [UInt8], proof: [Digest])? { base.chunk(index) }
 
-    /// Whether a chunk belongs to a root of a built-in application.
+    /// Verifies chunks of the default image only. Hosts ask the application, which knows its image.
     public static func verifies(
       _ bytes: [UInt8], proof: [Digest], at index: Int, of count: Int, root: Digest
     ) -> Bool {
       ChunkTree.verifies(bytes, proof: proof, at: index, of: count, root: root)
-        || LedgerImage.verifies(bytes, proof: proof, at: index, of: count, root: root)
     }
   }
 
@@ -119,5 +114,11 @@ public struct ReplicatedApplication: StateMachine {
       (image.base as? Application.Image).flatMap { application.prove(query, in: $0) }
     }
     return prove(machine)
+  }
+}
+
+extension RequestQueue {
+  fileprivate mutating func append(_ request: Request, erasedWeight: any Sendable) {
+    if let weight = erasedWeight as? Weight { append(request, weight: weight) }
   }
 }

@@ -172,7 +172,7 @@ extension Scenario {
     case .coalition: return adversaries.contains { $0.machines.count > 1 }
     case .trigger: return adversaries.contains { $0.trigger != .always }
     case .victims: return adversaries.contains { $0.victims != nil }
-    case .ledger: return application == .ledger
+    case .ledger: return application.hasClaims
     case .deposits: return application == .deposits
     case .judgedClaims: return judge != .none
     case .slowVerdicts: return look != nil

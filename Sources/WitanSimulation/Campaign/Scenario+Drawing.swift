@@ -8,8 +8,11 @@ extension Scenario {
   /// Progress can always be judged in the end: the replicas that are Byzantine, crash for good or
   /// have damaged disks stay within the fault bound in every epoch, and all other faults end. Only
   /// the canary exceeds the bound.
-  public init(drawing draw: inout Draw, profile: Profile = .default) {
-    var draft = ScenarioDraft(profile, &draw)
+  ///
+  /// If the catalogue has your own applications, the scenario runs one of them. It is then shorter,
+  /// has at most 13 replicas and frequent checkpoints, and no floods, gossip or changes of members.
+  public init(drawing draw: inout Draw, profile: Profile = .default, in catalogue: Catalogue) {
+    var draft = ScenarioDraft(profile, catalogue, &draw)
     draft.drawCluster(&draw)
     draft.drawNetwork(&draw)
     draft.drawFaultyReplicas(&draw)
@@ -19,6 +22,7 @@ extension Scenario {
     draft.drawLooks(&draw)
     draft.drawMemory(&draw)
     draft.drawTopology(&draw)
+    draft.drawCustomAdversaries(&draw)
     self = draft.scenario
   }
 }
@@ -26,6 +30,9 @@ extension Scenario {
 /// A scenario while it is drawn.
 struct ScenarioDraft {
   let profile: Profile
+  let catalogue: Catalogue
+  /// Whether the application is a user's own.
+  let isCustom: Bool
   var scenario = Scenario()
   private(set) var features: Set<Feature> = []
   /// The unreliable replicas, from which no progress is expected. They stay within the fault bound.
@@ -36,14 +43,21 @@ struct ScenarioDraft {
   /// The light members, if they are a majority of the seats within the fault bound.
   private var light: [Int] = []
 
-  init(_ profile: Profile, _ draw: inout Draw) {
+  init(_ profile: Profile, _ catalogue: Catalogue, _ draw: inout Draw) {
     self.profile = profile
+    self.catalogue = catalogue
+    isCustom = catalogue.applications.contains { !$0.isBuiltIn }
     draw.beginSpan("features")
     for feature in Feature.allCases
     where !feature.isDrawnLast && draw.chance(profile.share(of: feature)) {
       features.insert(feature)
     }
     draw.endSpan()
+    guard isCustom else { return }
+    // Only the store has an operation that changes the members.
+    features.subtract([.reconfiguration, .realSignatures])
+    features.insert(.smallWindow)
+    scenario.blocks = 8
   }
 
   func has(_ feature: Feature) -> Bool { features.contains(feature) }
@@ -55,7 +69,7 @@ struct ScenarioDraft {
     defer { draw.endSpan() }
     // A scenario with 31 replicas costs 60 times as much as one with 4, and rarely finds more.
     if has(.manyReplicas) {
-      switch draw.integer(in: 0...19) {
+      switch draw.integer(in: 0...(isCustom ? 13 : 19)) {
       case 0...11: scenario.replicas = draw.integer(in: 5...7)
       case 12...17: scenario.replicas = draw.integer(in: 8...13)
       default: scenario.replicas = draw.integer(in: 14...31)
@@ -70,7 +84,7 @@ struct ScenarioDraft {
     if profile == .overload { scenario.claims = draw.integer(in: 4...64) }
     let hasEpochs = has(.epochs) || has(.reconfiguration)
     if has(.smallWindow) || hasEpochs {
-      scenario.checkpoint = draw.integer(in: 1...8)
+      scenario.checkpoint = draw.integer(in: 1...(isCustom ? 4 : 8))
       scenario.window = max(2, scenario.checkpoint * draw.integer(in: 2...4))
     }
     if hasEpochs { scenario.epoch = scenario.checkpoint * draw.integer(in: 1...4) }
@@ -99,38 +113,6 @@ struct ScenarioDraft {
     let order = draw.chance(0.5) ? draw.shuffled(0..<count) : Array(0..<count)
     light = Array(order.dropLast(heavy))
     scenario.weights = (0..<count).map { light.contains($0) ? 1 : weight }
-  }
-
-  /// Drawn last, so that all else is the same for each application. A ledger isn't reconfigured:
-  /// its members follow from the stakes.
-  mutating func drawApplication(_ draw: inout Draw) {
-    guard draw.chance(profile.share(of: .ledger)), !has(.reconfiguration) else {
-      if draw.chance(profile.share(of: .deposits)) { scenario.application = .deposits }
-      return
-    }
-    scenario.application = .ledger
-    drawJudging(&draw)
-  }
-
-  /// Few scenarios check claims, and few of those with Z3, since each replica checks each claim.
-  /// Half of their adversaries attack claims.
-  private mutating func drawJudging(_ draw: inout Draw) {
-    let share = profile.share(of: .judgedClaims) / profile.share(of: .ledger)
-    guard scenario.replicas <= 7, draw.chance(share) else { return }
-    scenario.judge = .simulated
-    scenario.claims = 1
-    scenario.blocks = 10
-    if draw.chance(0.1) {
-      scenario.judge = .real
-      scenario.blocks = 4
-    }
-    let roles = ["invalid-blocks", "wrong-verdicts"].filter(profile.adversaries.contains)
-    guard !roles.isEmpty, scenario.twins.isEmpty else { return }
-    for index in scenario.adversaries.indices where draw.chance(0.5) {
-      // There may be more former members than members.
-      guard scenario.adversaries[index].adversary != FormerMember.name else { continue }
-      scenario.adversaries[index].adversary = draw.pick(roles) ?? roles[0]
-    }
   }
 
   /// The time to validate a request or block: often longer than agreement takes, but never enough
@@ -180,7 +162,7 @@ struct ScenarioDraft {
   mutating func drawTopology(_ draw: inout Draw) {
     let hasFalseNeighbours = scenario.cast.contains(FalseNeighbour.name)
     // Newcomers could only be reached through the former members.
-    guard draw.chance(profile.share(of: .gossip)) || hasFalseNeighbours,
+    guard !isCustom, draw.chance(profile.share(of: .gossip)) || hasFalseNeighbours,
       scenario.replicas <= Self.gossipLimit, !scenario.cast.contains(FormerMember.name)
     else { return }
     scenario.topology = .gossip
@@ -304,9 +286,9 @@ struct ScenarioDraft {
     let names = profile.adversaries.filter {
       switch $0 {
       case FormerMember.name: false
-      case FalseNeighbour.name: scenario.replicas <= Self.gossipLimit
+      case FalseNeighbour.name: scenario.replicas <= Self.gossipLimit && !isCustom
       // A dozen floods cost too much.
-      case Flooder.name, Repeater.name: light.isEmpty
+      case Flooder.name, Repeater.name: light.isEmpty && !isCustom
       default: true
       }
     }
@@ -338,7 +320,7 @@ struct ScenarioDraft {
 
   /// Former members matter if a quorum can leave and newcomers weigh as much.
   private var canReplaceMembers: Bool {
-    profile.adversaries.contains(FormerMember.name) && scenario.weights.isEmpty
+    !isCustom && profile.adversaries.contains(FormerMember.name) && scenario.weights.isEmpty
       && scenario.replicas <= Self.turnLimit && dying.isEmpty && damaged.isEmpty
   }
 

@@ -17,11 +17,12 @@ extension ScenarioShrinker {
       ["checkpoint", "window", "epoch"], ["gst", "bound"], ["epoch", "reserve"],
       ["checkpoint", "window", "epoch", "horizon"], ["topology"] + Scenario.gossipOnly.map(\.name),
     ]
-    let single = Scenario.settings.map { [$0.name] }
-    let plain = Scenario()
+    let single = Scenario.plainSettings.map { [$0.name] }
+    var plain = Scenario()
+    if !scenario.application.isBuiltIn { plain.application = scenario.application }
     return (together + single).map { names in
       var candidate = scenario
-      for setting in Scenario.settings where names.contains(setting.name) {
+      for setting in Scenario.plainSettings where names.contains(setting.name) {
         setting.copy(plain, &candidate)
       }
       if names.contains("replicas") { candidate.weights = [] }

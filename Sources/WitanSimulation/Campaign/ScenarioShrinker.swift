@@ -40,7 +40,7 @@ public struct ScenarioShrinker {
     }
   }
 
-  init(
+  package init(
     _ scenario: Scenario, kind: Violation.Kind, budget: Int,
     onAttempt: @escaping (Int, Scenario) -> Void = { _, _ in }, fails: @escaping (Scenario) -> Bool
   ) {
@@ -71,7 +71,7 @@ public struct ScenarioShrinker {
   private mutating func consider(_ candidate: Scenario) -> Bool {
     guard !isSpent, candidate != best, candidate.isWithinFaultBound || !isWithinFaultBound,
       seen.insert(candidate).inserted,
-      (try? Scenario(parsing: candidate.description)) == candidate
+      (try? Scenario(parsing: candidate.description, in: candidate.catalogue)) == candidate
     else { return false }
     attempts += 1
     onAttempt(attempts, best)

@@ -19,16 +19,26 @@ public struct Trial: Sendable {
   /// The virtual time that passed.
   public let span: Micros
 
+  /// The additional checkers after the run.
+  public let checkers: [any Checker]
+
   public init(of scenario: Scenario) throws {
     try self.init(of: scenario, watchesPostures: false)
+  }
+
+  /// Runs a scenario under the built-in checkers and those that `checkers` returns.
+  public init(of scenario: Scenario, checkers: (CheckerContext) -> [any Checker]) throws {
+    try self.init(of: scenario, watchesPostures: false, checkers: checkers)
   }
 
   /// Runs a scenario, and collects postures if requested. With a kind to seek, the run ends at the
   /// first such violation.
   package init(
-    of scenario: Scenario, watchesPostures: Bool = false, seeking kind: Violation.Kind? = nil
+    of scenario: Scenario, watchesPostures: Bool = false, seeking kind: Violation.Kind? = nil,
+    checkers: (CheckerContext) -> [any Checker] = { _ in [] }
   ) throws {
     var run = try Run(scenario, keepsLog: false)
+    run.oracle.others = checkers(run.oracle.context)
     run.sought = kind
     if watchesPostures { run.postures = PostureWatch() }
     run.milestones = MilestoneWatch(of: run.cluster)
@@ -38,7 +48,7 @@ public struct Trial: Sendable {
     run.pass(until: max(run.cluster.now, min(scenario.lastChange, scenario.limit)))
     if !run.hasFound { Self.settle(&run, scenario) }
     // With checked claims, nothing else is settled.
-    if scenario.judge != .none, let supply = try run.bestLedger?.supply(), supply.rewarded > 0 {
+    if scenario.judge != .none, try run.workload.hasPaidClaim(in: run) {
       run.milestones?.note(.claimPaid)
     }
     // The final requests aren't part of the scenario.
@@ -46,6 +56,7 @@ public struct Trial: Sendable {
     run.milestones = nil
     run.serveOnceMore()
     violations = run.violations
+    self.checkers = run.oracle.others
     postures = run.postures?.postures ?? []
     events = run.cluster.events
     span = run.cluster.now

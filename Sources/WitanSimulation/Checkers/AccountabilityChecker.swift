@@ -1,6 +1,5 @@
 import Witan
 import WitanCrypto
-import WitanProofs
 
 /// Accountability: evidence reported by correct replicas is valid and names only faulty replicas.
 /// After a fork with at most twice the fault bound faulty, the messages held by correct machines
@@ -13,7 +12,7 @@ public struct AccountabilityChecker: Checker {
   /// The time of the first evidence against each replica.
   public private(set) var convictions: [ReplicaID: Micros] = [:]
   /// The proved votes for invalid blocks, one for each replica and block.
-  public private(set) var falseVotes: [FalseVote] = []
+  public private(set) var falseVotes: [any Denunciation] = []
   /// The result of the audit after a fork.
   public private(set) var verdict: Audit.Verdict?
   private var newViews: [NewView] = []
@@ -132,10 +131,10 @@ public struct AccountabilityChecker: Checker {
     }
   }
 
-  private mutating func check(_ proof: FalseVote, _ observation: Observation) {
+  private mutating func check(_ proof: any Denunciation, _ observation: Observation) {
     let culprit = proof.culprit
     let isKnown = falseVotes.contains {
-      $0.culprit == culprit && $0.block.header.digest == proof.block.header.digest
+      $0.culprit == culprit && $0.header.digest == proof.header.digest
     }
     guard !isKnown, falseVotes.count < Self.memory else { return }
     falseVotes.append(proof)
@@ -145,10 +144,10 @@ public struct AccountabilityChecker: Checker {
         .falseEvidence, at: observation, detail: "it denounces \(culprit), which is correct")
     }
     guard let verifier = verifier(for: proof.vote.statement.epoch),
-      let examiner = context.application.ledger?.network?.examiner
+      let examiner = context.application.accounts?.claimExaminer
     else { return }
-    do throws(FalseVote.Fault) {
-      _ = try proof.verify(by: verifier, examiner)
+    do {
+      try examiner.verify(proof, by: verifier)
     } catch {
       findings.add(
         .falseEvidence, at: observation,

@@ -26,6 +26,9 @@ public struct LinearisabilityChecker: Checker {
   private var names: UInt64 = 0
   private let honest: Set<PublicKey>
   private let isOfRegisters: Bool
+  /// The latest block of any finished request: now, and when each open request began.
+  private var latest: SequenceNumber = 0
+  private var latestAtCall: [CallName: SequenceNumber] = [:]
   public private(set) var checked = 0
 
   public init(_ context: CheckerContext) {
@@ -40,14 +43,34 @@ public struct LinearisabilityChecker: Checker {
   }
 
   public mutating func observe(_ observation: Observation) {
-    // Other applications have no registers; StateChecker covers their answers.
-    guard isOfRegisters else { return }
+    guard isOfRegisters else { return checkRealTime(observation) }
     switch observation.event {
     case .called(.submit(let tag, let operations)):
       begin(operations, client: observation.node, tag: tag)
     case .called(.read(let tag, let question, let read)):
       begin(question, read, client: observation.node, tag: tag)
     case .finished(let finished): end(finished, observation)
+    default: break
+    }
+  }
+
+  /// For other applications, ``StateChecker`` compares the results with the agreed order. That order
+  /// is a linearisation if each request follows all that had finished when it began.
+  private mutating func checkRealTime(_ observation: Observation) {
+    switch observation.event {
+    case .called(.submit(let tag, _)):
+      latestAtCall[CallName(client: observation.node, tag: tag)] = latest
+    case .finished(let finished):
+      let name = CallName(client: observation.node, tag: finished.tag)
+      guard let before = latestAtCall.removeValue(forKey: name),
+        case .executed(_, let sequence) = finished.completion
+      else { return }
+      checked += 1
+      latest = max(latest, sequence)
+      guard sequence <= before else { return }
+      findings.add(
+        .linearisability, at: observation, sequence,
+        detail: "the request began after one in block \(before) had finished")
     default: break
     }
   }

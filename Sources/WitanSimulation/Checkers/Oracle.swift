@@ -22,6 +22,8 @@ public struct Oracle: Sendable {
   public private(set) var accountability: AccountabilityChecker
   public private(set) var linearisability: LinearisabilityChecker
   public private(set) var memory = MemoryChecker()
+  /// Additional checkers. They receive all observations.
+  public var others: [any Checker] = []
   /// Violations of liveness.
   public private(set) var liveness = Findings()
   private var corruptions = 0
@@ -72,7 +74,7 @@ public struct Oracle: Sendable {
       agreement.findings, validity.findings, state.findings, certificates.findings,
       views.findings, durability.findings, accountability.findings, linearisability.findings,
       memory.findings,
-    ]
+    ] + others.map(\.findings)
   }
 
   /// Exempts machines from all checks from now on.
@@ -86,6 +88,7 @@ public struct Oracle: Sendable {
     durability.context.distrust(nodes)
     accountability.context.distrust(nodes)
     linearisability.context.distrust(nodes)
+    for index in others.indices { others[index].context.distrust(nodes) }
   }
 
   // MARK: Observing
@@ -131,6 +134,9 @@ public struct Oracle: Sendable {
   }
 
   public mutating func observe(_ observation: Observation) {
+    if !others.isEmpty {
+      for index in others.indices { others[index].observe(observation) }
+    }
     switch observation.event {
     case .sent(let message, _): observe(message, observation)
     case .replied: state.observe(observation)

@@ -1,6 +1,5 @@
 import Witan
 import WitanCrypto
-import WitanLedger
 
 /// States: a reference application executes the agreed order once. The state of every machine at
 /// every checkpoint, every certified, installed or restored state, and every result sent to a
@@ -28,7 +27,7 @@ public struct StateChecker: Checker {
   /// The application after all agreed blocks.
   public private(set) var reference: ReplicatedApplication
   /// The state transitions of a ledger, if it records them.
-  public private(set) var transitions: [StateTransition] = []
+  package private(set) var transitions: [any Sendable] = []
   /// The last sequence number that the reference application executed.
   public private(set) var frontier: SequenceNumber = 0
   private var roots: [SequenceNumber: Digest]
@@ -157,7 +156,7 @@ public struct StateChecker: Checker {
       results[request.client] = kept
     }
     reference.end(execution.header)
-    if let transition = reference.ledger?.transition { transitions.append(transition) }
+    if let transition = reference.accounts?.lastTransition { transitions.append(transition) }
     guard execution.isCheckpoint else { return }
     roots[frontier] = reference.root
     if states.count >= Self.statesKept { states.removeFirst() }

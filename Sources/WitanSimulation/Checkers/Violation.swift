@@ -75,7 +75,9 @@ public struct Findings: Sendable {
   /// One fault usually causes many violations; the first ones show its cause.
   static let limit = 64
 
-  mutating func add(
+  public init() {}
+
+  public mutating func add(
     _ kind: Violation.Kind, at observation: Observation, _ sequence: SequenceNumber = 0,
     detail: @autoclosure () -> String
   ) {

@@ -22,7 +22,7 @@ extension Cluster {
   /// Gives machines to an adversary of the library; unknown names are ignored. Twins need their
   /// second machines from the configuration.
   public mutating func cast(_ role: AdversaryRole) {
-    guard role.trigger.chance > 0, let behaviour = Adversaries.named(role.adversary) else {
+    guard role.trigger.chance > 0, let behaviour = role.behaviour else {
       return
     }
     let names = NodeSet(role.machines.filter { homes.indices.contains($0) })
@@ -149,7 +149,7 @@ extension Cluster {
       machine: index, replica: machines[index].host.engine.replica,
       draw: machines[index].adversaryDraw,
       homes: homes, now: now, genesis: genesis,
-      examiner: machines[index].host.application.ledger?.network?.examiner,
+      examiner: machines[index].examiner,
       needsDeposit: configuration.application == .deposits, coalition: consume coalition)
     let wasFaulty = adversary.isFaulty
     body(&adversary, &context)

@@ -2,8 +2,8 @@ import Witan
 import WitanCrypto
 
 /// A simulated client with the shipped session.
-struct ClientMachine: Sendable {
-  let signer: Signer
+package struct ClientMachine: Sendable {
+  package let signer: Signer
   var session: ClientSession
   /// Its activity; nil if it only waits for calls.
   var activity: Cluster.Activity?

@@ -23,9 +23,7 @@ extension Cluster {
     /// The number of nodes that follow the decisions over gossip without a vote.
     public var followers = 0
     /// The application of the replicas.
-    public var application = ReplicatedApplication.Kind.store
-    /// Another application that replaces the built-in one.
-    public var otherApplication: (any StateMachine)?
+    public var application = SimulatedApplication.store
     /// The judge of a ledger's claims.
     public var judging = ClaimJudge.none
     /// The time that applications need to validate a request or block, in microseconds; nil is

@@ -1,5 +1,4 @@
 import Witan
-import WitanProofs
 
 /// Correct machines collect proof against replicas that vote for blocks with false claims.
 extension Cluster {
@@ -14,9 +13,7 @@ extension Cluster {
 
   /// A machine's application rejected a block.
   mutating func denounce(_ block: Block, at index: Int) {
-    guard let examiner = machines[index].host.application.ledger?.network?.examiner,
-      let proofs = machines[index].falseVoteDetector?.refuse(block, examiner)
-    else { return }
+    guard let proofs = machines[index].falseVoteDetector?.refuse(block) else { return }
     for proof in proofs { emit(.reports, index, .denounced(proof)) }
   }
 }

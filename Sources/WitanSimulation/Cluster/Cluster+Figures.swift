@@ -1,6 +1,5 @@
 import Witan
 import WitanEvents
-import WitanLedger
 
 /// A ledger's result for a block.
 public struct BlockAccount: Sendable {
@@ -10,8 +9,17 @@ public struct BlockAccount: Sendable {
   public let claims: Int
   /// Their total difficulty.
   public let difficulty: UInt64
-  /// The ledger's events.
-  public let events: [Ledger.Event]
+  /// The verdicts, rewards and penalties.
+  let entries: [Entry]
+
+  package typealias Entry = (kind: EventKind, subject: ReplicaID, value: UInt64, detail: UInt8)
+
+  package init(sequence: SequenceNumber, claims: Int, difficulty: UInt64, entries: [Entry]) {
+    self.sequence = sequence
+    self.claims = claims
+    self.difficulty = difficulty
+    self.entries = entries
+  }
 }
 
 /// Observations for metrics.
@@ -42,16 +50,10 @@ extension Cluster {
   /// Reports a ledger's result for a block, once, since it is the same at all correct machines.
   mutating func emitAccount(of execution: Execution, at index: Int) {
     guard execution.sequence > accounted, machines[index].isHonest,
-      let ledger = machines[index].host.application.ledger
+      let ledger = machines[index].host.application.accounts
     else { return }
     accounted = execution.sequence
-    let examiner = ledger.network?.examiner
-    let claims = (try? examiner?.claims(of: execution.requests)) ?? []
-    let rulings = examiner?.adjudicator.rulings(on: claims.map(\.claim)) ?? []
-    let account = BlockAccount(
-      sequence: execution.sequence, claims: claims.count,
-      difficulty: rulings.reduce(0) { $0 &+ $1.difficulty }, events: ledger.events)
-    emit(.figures, index, .accounted(account))
+    emit(.figures, index, .accounted(ledger.blockAccount(of: execution)))
   }
 
   /// Reports which machines are connected, directly or through others, if that changed.

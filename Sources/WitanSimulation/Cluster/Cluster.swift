@@ -3,7 +3,6 @@ import Witan
 import WitanCrypto
 import WitanDraw
 import WitanEvents
-import WitanLedger
 
 /// A cluster of shipped replicas on a simulated network: one thread, virtual time, one seed.
 ///
@@ -22,8 +21,8 @@ public struct Cluster: Sendable {
   public let genesis: Genesis
   let scheme: SignatureScheme
   /// The application in its first state.
-  let application: ReplicatedApplication
-  var machines = Machines()
+  package let application: ReplicatedApplication
+  package var machines = Machines()
   /// The machines of each replica.
   private(set) var homes: [[Int]]
   var queue = EventQueue()
@@ -37,7 +36,7 @@ public struct Cluster: Sendable {
   public internal(set) var delivered = 0
   /// The traffic, and the digest of the event log.
   public internal(set) var account = Account()
-  var clients: [ClientMachine] = []
+  package var clients: [ClientMachine] = []
   private(set) var clientPlaces: [PublicKey: Int] = [:]
   var clientTimers: [ClientSession.Timer?] = []
   var freeClientTimers: [UInt32] = []
@@ -108,7 +107,7 @@ public struct Cluster: Sendable {
     for (index, name) in (Array(0..<names) + twins).enumerated() {
       var machine = try Machine(
         id: ReplicaID(UInt32(name)), signer: signers[name], genesis: genesis, scheme: scheme,
-        application: application.leavingNoTransitions.judging(configuration.judging),
+        application: application.replicated(judging: configuration.judging),
         diskDraw: draw.split("machine", UInt64(index)))
       machine.disk.syncTime = configuration.syncTime
       // Offset the twin's clock so that the two copies propose different blocks.
@@ -129,6 +128,21 @@ public struct Cluster: Sendable {
     for role in configuration.adversaryRoles { cast(role) }
     for index in machines.indices where machines[index].isUp { perform(at: index) }
     if configuration.keepsLog { startRecorder() }
+  }
+
+  /// The genesis, and the application in its first state.
+  private static func beginning(
+    _ configuration: Configuration, _ signers: [Signer], scheme: SignatureScheme
+  ) throws -> (Genesis, ReplicatedApplication) {
+    let members = signers.prefix(configuration.replicas).enumerated().map { index, signer in
+      Member(
+        id: ReplicaID(UInt32(index)), key: signer.publicKey,
+        power: configuration.powers.indices.contains(index) ? configuration.powers[index] : 1)
+    }
+    let clients = signers.dropFirst(configuration.replicas + configuration.reserve)
+    let (genesis, application) = try configuration.application.workload.beginning(
+      configuration, members: members, clients: clients.map(\.publicKey), scheme: scheme)
+    return (genesis, ReplicatedApplication(application))
   }
 
   /// The offset of the second twins' clocks, in microseconds.
@@ -161,9 +175,6 @@ public struct Cluster: Sendable {
 
   /// The key-value stores by machine; empty for another application.
   public var applications: [KeyValueStore] { machines.compactMap(\.host.application.store) }
-
-  /// The ledgers by machine; empty for another application.
-  public var ledgers: [Ledger] { machines.compactMap(\.host.application.ledger) }
 
   /// Whether each machine is running or suspended.
   public var liveness: [Bool] { machines.map(\.isUp) }

@@ -2,8 +2,6 @@ import WitanNetwork
 import Witan
 import WitanCrypto
 import WitanEvents
-import WitanLedger
-import WitanProofs
 
 /// Converts observations to events. Machines and clients appear as nodes, clients after machines.
 ///
@@ -178,21 +176,10 @@ public struct ClusterRecorder: Sendable {
         .claimsProved, slot: account.sequence, actor: actor, value: account.difficulty,
         hops: account.claims)
     }
-    for event in account.events {
-      func record(_ kind: EventKind, _ id: ReplicaID, _ value: UInt64, _ detail: UInt8) {
-        replicas.record(
-          kind, slot: account.sequence, actor: actor, subject: NodeID(id), value: value,
-          detail: detail)
-      }
-      switch event {
-      case .confirmed(let id, let claim): record(.verdictGiven, id, claim.mark, 1)
-      case .outvoted(let id, let claim): record(.verdictGiven, id, claim.mark, 0)
-      case .earned(let id, let amount): record(.rewardPaid, id, amount.units, 0)
-      case .slashed(let id, let offence, let amount):
-        record(.slashed, id, amount.units, offence.rawValue)
-      // These follow from other events, or concern no replica.
-      case .inaccurate, .rewarded, .doubleSpent: break
-      }
+    for entry in account.entries {
+      replicas.record(
+        entry.kind, slot: account.sequence, actor: actor, subject: NodeID(entry.subject),
+        value: entry.value, detail: entry.detail)
     }
   }
 }

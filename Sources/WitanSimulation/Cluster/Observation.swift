@@ -1,7 +1,6 @@
 import Witan
 import WitanCrypto
 import WitanEvents
-import WitanProofs
 
 /// Something that happened in a simulation, with its time and node.
 public struct Observation: Sendable {
@@ -25,7 +24,7 @@ public struct Observation: Sendable {
     /// A replica's report.
     case report(Report)
     /// A machine has proof that a replica voted for a block with false claims.
-    indirect case denounced(FalseVote)
+    indirect case denounced(any Denunciation)
     /// A machine started; `life` counts its restarts.
     case started(life: UInt32)
     /// A machine crashed.

@@ -2,10 +2,9 @@ import Witan
 import WitanCrypto
 import WitanDraw
 import WitanEvents
-import WitanProofs
 
 /// A simulated machine: the shipped host with its application, a disk and a clock.
-struct Machine: Sendable {
+package struct Machine: Sendable {
   enum State: Equatable, Sendable {
     case running
     /// Suspended: events wait for it.
@@ -16,11 +15,11 @@ struct Machine: Sendable {
 
   /// Constant. Unoptimised builds copy the whole machine to read a `let` or a `private(set)`
   /// property, so this is a `var`, like `isUp` and `isHonest`.
-  var id: ReplicaID
-  let signer: Signer
+  package var id: ReplicaID
+  package let signer: Signer
   /// Keys added after the start.
   var laterSigners: [Signer] = []
-  var host: Host<ReplicatedApplication>
+  package var host: Host<ReplicatedApplication>
   /// The application in its first state.
   let initialApplication: ReplicatedApplication
   var disk = Disk()
@@ -29,7 +28,7 @@ struct Machine: Sendable {
     didSet { isUp = state != .down }
   }
   /// Whether it is running or suspended.
-  var isUp = true
+  package var isUp = true
   /// The number of restarts. Events for earlier lives are ignored.
   var life: UInt32 = 0
   /// The number of the last packet that was sent before it restarted without its journal.
@@ -54,7 +53,9 @@ struct Machine: Sendable {
   /// The last block that its application executed.
   var lastExecuted: SequenceNumber = 0
   /// The votes for blocks with claims; nil without claims.
-  var falseVoteDetector: FalseVoteDetector?
+  var falseVoteDetector: (any VoteWatch)?
+  /// Examines claims; nil if the application has none.
+  var examiner: (any ClaimExaminer)?
   var adversary: (any Adversary)? {
     didSet { isHonest = adversary == nil }
   }
@@ -82,7 +83,8 @@ struct Machine: Sendable {
       at: Moment(uptime: 0, timeOfDay: 0)
     ) { _ in application }
     initialApplication = application
-    falseVoteDetector = application.ledger?.network?.examiner.map { _ in FalseVoteDetector() }
+    examiner = application.accounts?.claimExaminer
+    falseVoteDetector = examiner?.voteWatch
     self.diskDraw = diskDraw.split("disk")
     adversaryDraw = diskDraw.split("malice")
     lookDraw = diskDraw.split("attention")
@@ -103,7 +105,7 @@ struct Machine: Sendable {
     if !disk.losePower(&diskDraw) { memory = nil }
     missed.removeAll()
     looks.removeAll()
-    if falseVoteDetector != nil { falseVoteDetector = FalseVoteDetector() }
+    falseVoteDetector = examiner?.voteWatch
     alarm = nil
   }
 }

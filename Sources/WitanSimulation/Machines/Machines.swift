@@ -1,6 +1,6 @@
 /// The machines of a cluster. Unlike an array, it gives access to a property without copying the
 /// whole machine in unoptimised builds, where copies took a third of the time.
-struct Machines: RandomAccessCollection, Sendable {
+package struct Machines: RandomAccessCollection, Sendable {
   /// A machine on the heap. It is changed only if it is uniquely referenced, so that the collection
   /// has value semantics.
   private final class Place: @unchecked Sendable {
@@ -19,13 +19,13 @@ struct Machines: RandomAccessCollection, Sendable {
 
   private var places: [Place] = []
 
-  var startIndex: Int { 0 }
-  var endIndex: Int { places.count }
+  package var startIndex: Int { 0 }
+  package var endIndex: Int { places.count }
   /// Explicit because it is read with every message: the default takes a dozen calls in unoptimised
   /// builds.
-  var count: Int { places.count }
+  package var count: Int { places.count }
 
-  subscript(index: Int) -> Machine {
+  package subscript(index: Int) -> Machine {
     unsafeAddress { UnsafePointer(places[index].machine) }
     @inline(__always)
     unsafeMutableAddress {

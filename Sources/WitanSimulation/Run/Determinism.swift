@@ -13,7 +13,7 @@ public struct Determinism: Sendable {
     public let second: Event?
 
     public var description: String {
-      func text(_ event: Event?) -> String { event.map { "\($0.json)" } ?? "nothing" }
+      func text(_ event: Event?) -> String { event.map { "\($0)" } ?? "nothing" }
       return "after \(index) equal events: \(text(first)), then \(text(second))"
     }
   }

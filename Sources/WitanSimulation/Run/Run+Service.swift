@@ -1,5 +1,4 @@
 import Witan
-import WitanLedger
 
 /// Checks that a network at rest still serves its clients: one that refuses all requests has none
 /// pending.
@@ -20,8 +19,8 @@ extension Run {
     // The first request of a client that was cut off for long may have expired; its refusal
     // contains the current sequence number.
     for attempt in 0..<UInt8(3) where !refused.isEmpty {
-      outcomes = ask(
-        refused.map { ($0, .submit(tag: .max, operations: write(attempt, by: $0))) })
+      let writes = refused.map { ($0, workload.write(attempt, by: $0, in: self)) }
+      outcomes = ask(writes.filter { !$1.isEmpty }.map { ($0, .submit(tag: .max, operations: $1)) })
       refused.removeAll { client in
         switch outcomes[client] {
         case .executed?, .executedWithoutResult?, nil: true
@@ -44,8 +43,12 @@ extension Run {
     var pause = bound.exchange
     var refused = Array(cluster.clients.indices)
     while true {
+      let questions = refused.compactMap { client in
+        workload.question(by: client, in: self).map { (client, $0) }
+      }
+      guard !questions.isEmpty else { return }
       let outcomes = ask(
-        refused.map { ($0, .read(tag: .max, question: question(by: $0), .certified(since: 0))) })
+        questions.map { ($0, .read(tag: .max, question: $1, .certified(since: 0))) })
       refused.removeAll { if case .unanswered? = outcomes[$0] { false } else { true } }
       guard let client = refused.first else { return }
       guard cluster.now < limit else {
@@ -79,26 +82,5 @@ extension Run {
     let reason = refusal.map { "\($0)" } ?? "nothing"
     oracle.noteStall(
       "nothing waits, but client \(client) can't \(what): it is told \(reason)", at: cluster.now)
-  }
-
-  // MARK: Requests
-
-  /// Each client has its own key: with a shared one, the linearisability search would explode.
-  private static func key(of client: Int) -> [UInt8] { Array("service \(client)".utf8) }
-
-  private func write(_ attempt: UInt8, by client: Int) -> [[UInt8]] {
-    guard cluster.application.ledger != nil else {
-      // Each value is unique, so that reads identify the write.
-      let store = cluster.application.store ?? KeyValueStore()
-      return store.covered([.put(key: Self.key(of: client), value: [attempt])])
-    }
-    let own = cluster.key(of: client)
-    let nonce = (try? bestLedger?.account(of: own).nonce) ?? 0
-    return [LedgerOperation.transfer(to: own, amount: Amount(1), nonce: nonce).encoded]
-  }
-
-  private func question(by client: Int) -> [UInt8] {
-    cluster.application.ledger == nil
-      ? Self.key(of: client) : StateKey.account(cluster.key(of: client)).encoded
   }
 }

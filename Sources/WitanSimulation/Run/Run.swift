@@ -1,8 +1,6 @@
 import Witan
 import WitanCrypto
 import WitanDraw
-import WitanLedger
-import WitanProofs
 
 /// A cluster under load, observed by all checkers. Clients send requests until every correct
 /// machine has executed enough blocks, or the time is up.
@@ -109,12 +107,13 @@ public struct Run: Sendable {
   private var executed: [SequenceNumber]
   private var mayBeDone = false
   private var observations: [Observation] = []
-  var draw: Draw
-  private(set) var asked: UInt64 = 0
+  package var draw: Draw
+  package private(set) var asked: UInt64 = 0
   /// Evidence to submit to the ledger.
-  var docket: [Charge] = []
-  /// Proved claims to settle.
-  var unsettled: [Claim] = []
+  package var docket: [Charge] = []
+  let workload: any Workload
+  /// The workload's own state.
+  package var workloadState: (any Sendable)?
   private var denounced: Set<Digest> = []
   var isAsking = true
   /// The pausing clients, and the last block when their pause began.
@@ -141,6 +140,7 @@ public struct Run: Sendable {
     oracle = isChecked ? Oracle(watching: &cluster) : Oracle(CheckerContext(of: cluster))
     target = SequenceNumber(blocks)
     self.load = load
+    workload = configuration.application.workload
     self.isChecked = isChecked
     members = cluster.genesis.members
     executed = Array(repeating: 0, count: cluster.machineCount)
@@ -170,9 +170,6 @@ public struct Run: Sendable {
 
   /// The evidence of equivocation that correct replicas reported.
   public var evidence: [Evidence] { oracle.accountability.evidence }
-
-  /// The proved votes for blocks with false claims.
-  public var falseVotes: [FalseVote] { oracle.accountability.falseVotes }
 
   /// An explanation of what the cluster currently waits for.
   public var diagnosis: Diagnosis { Diagnosis(of: cluster) }
@@ -327,8 +324,8 @@ public struct Run: Sendable {
   }
 
   /// Every correct replica has this proof; it is submitted once.
-  private mutating func charge(_ proof: FalseVote, at time: Micros) {
-    guard denounced.insert(Offence(proof).digest).inserted else { return }
+  private mutating func charge(_ proof: any Denunciation, at time: Micros) {
+    guard denounced.insert(proof.offenceDigest).inserted else { return }
     docket.append(.falseVote(proof))
     blame(proof.culprit) { $0.convictedAt = $0.convictedAt ?? time }
   }
@@ -364,9 +361,7 @@ public struct Run: Sendable {
     proposedAt[header.digest] = nil
     forgetOldProposals()
     finalities.append(finality)
-    claims += execution.requests.reduce(0) {
-      $0 + $1.operations.count(where: LedgerOperation.carriesClaim)
-    }
+    claims += workload.claimCount(of: execution.requests)
     onDecision(
       DecidedBlock(
         sequence: sequence, digest: header.digest, proposer: header.proposer, view: progress.view,
@@ -400,42 +395,6 @@ public struct Run: Sendable {
     guard asked < load.asks else { return }
     asked += 1
     if let endurance = load.endurance { cluster.limitWait(of: client, for: asked, to: endurance) }
-    if let ledger = cluster.machines[bestInformed].host.application.ledger {
-      return askLedger(ledger, client)
-    }
-    let key: [UInt8] = [UInt8(truncatingIfNeeded: draw.integer(in: 0...max(1, load.keys) - 1))]
-    guard draw.chance(load.reads) else {
-      let operations = (0..<max(1, load.operations)).map { index in
-        KeyValueStore.Operation.put(
-          key: [UInt8(truncatingIfNeeded: (UInt64(key[0]) + UInt64(index)) % max(1, load.keys))],
-          value: value(index)
-        )
-      }
-      let store = cluster.application.store ?? KeyValueStore()
-      let withdraws = store.needsDeposit && draw.chance(0.125)
-      return cluster.ask(
-        client,
-        .submit(tag: asked, operations: store.covered(operations, withdraws: withdraws)))
-    }
-    let operation = KeyValueStore.Operation.get(key: key).bytes
-    let interval = cluster.configuration.parameters.checkpointInterval
-    let read: ClientSession.Read
-    switch draw.integer(in: 0...2) {
-    case 0: read = .fast(operation: operation)
-    // Before the first checkpoint there is no certified state, and the read would try every replica
-    // in vain.
-    case 2 where decidedFinally.rawValue > interval:
-      let recent = decidedFinally.rawValue - min(decidedFinally.rawValue, 2 * interval)
-      read = .certified(since: SequenceNumber(recent))
-    default: read = .ordered(operation: operation)
-    }
-    cluster.ask(client, .read(tag: asked, question: key, read))
-  }
-
-  /// A unique value, from the numbers of the request and its operation.
-  private func value(_ index: Int) -> [UInt8] {
-    let word = asked << 12 | UInt64(truncatingIfNeeded: index & 0xFFF)
-    let bytes = withUnsafeBytes(of: word.littleEndian) { Array($0) }
-    return bytes + [UInt8](repeating: 0, count: max(0, load.valueSize - bytes.count))
+    workload.ask(client, in: &self)
   }
 }

@@ -26,15 +26,16 @@ extension AdversaryRole: CustomStringConvertible {
   static let coalitionLimit = 64
 
   /// Parses the words after `adversary`.
-  init(_ words: inout Words) throws(Diagnostic) {
+  init(_ words: inout Words, others: [Adversaries.Behaviour] = []) throws(Diagnostic) {
     let name = try words.value("an adversary's name") { (text) throws(Diagnostic) in
-      guard Adversaries.named(text) == nil else { return text }
-      let names = Adversaries.all.map(\.name)
+      let names = (Adversaries.all + others).map(\.name)
+      guard !names.contains(text) else { return text }
       let guess = Suggestion.nearest(to: text, among: names).map { "did you mean \($0)?" }
       throw Diagnostic("isn't an adversary", remedy: guess ?? "give \(names.listed(by: "or"))")
     }
     try words.expect("on")
     self.init(name, machines: try words.nodes())
+    custom = others.first { $0.name == name }
     while !words.isAtEnd { try readCondition(&words) }
   }
 

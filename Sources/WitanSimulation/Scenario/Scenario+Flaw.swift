@@ -13,9 +13,9 @@ extension Scenario {
         ["weights"], "there \(verb) \(count) for \(replicas) replicas", remedy: "give one for each")
     }
     if let flaw = gossipFlaw { return flaw }
-    if judge != .none, application != .ledger {
+    if judge != .none, !application.hasClaims {
       return Diagnostic(
-        ["judge", "application"], "the \(application.rawValue) application has no claims",
+        ["judge", "application"], "the \(application.name) application has no claims",
         remedy: "set application ledger, or judge none")
     }
     let names = replicas + reserve

@@ -5,7 +5,19 @@ import WitanText
 
 extension Scenario {
   /// All settings, in the order of scenario files and help pages.
-  package static let settings: [Setting<Scenario>] =
+  package static func settings(in catalogue: Catalogue) -> [Setting<Scenario>] {
+    let own: [Setting<Scenario>] = .group("Cluster", [applicationSetting(in: catalogue)])
+    return plainSettings.map { $0.name == own[0].name ? own[0] : $0 }
+  }
+
+  private static func applicationSetting(in catalogue: Catalogue) -> Setting<Scenario> {
+    Setting(
+      "application", \.application, .oneOf(catalogue.applications) { $0.name },
+      "application that the replicas run")
+  }
+
+  /// The settings with the default catalogue. They can write and copy any scenario.
+  static let plainSettings: [Setting<Scenario>] =
     .group("Cluster", cluster) + .group("Load", load) + .group("Network", network)
     + .group("Gossip", gossip) + .group("Protocol", protocolSettings) + .group("Run", run)
 
@@ -16,7 +28,7 @@ extension Scenario {
       "weights", \.weights,
       .list(of: .integer(1...1_000_000_000), count: 1...4_096, example: "1,1,2"),
       "voting power of each replica, like 1,1,1,2; equal by default"),
-    Setting("application", \.application, .oneOf(), "application that the replicas run"),
+    applicationSetting(in: Catalogue()),
     Setting("judge", \.judge, .oneOf(), "how claims are checked: by Z3, by a model, or not at all"),
     Setting(
       "signatures", \.signatures, .oneOf(), "signature scheme: Ed25519, or a fast simulation"),

@@ -12,7 +12,7 @@ extension Scenario: CustomStringConvertible {
   public var description: String {
     var lines = story.map { $0.isEmpty ? "#" : "# \($0)" }
     let plain = Scenario()
-    for setting in Self.settings {
+    for setting in Self.plainSettings {
       if let value = setting.write(self), value != setting.write(plain) {
         lines.append("\(setting.name) \(value)")
       }
@@ -23,13 +23,14 @@ extension Scenario: CustomStringConvertible {
   }
 
   /// Parses a text. Throws if it is malformed or contradictory.
-  public init(parsing text: String) throws(Diagnostic) {
+  public init(parsing text: String, in catalogue: Catalogue) throws(Diagnostic) {
     self.init()
     guard text.utf8.count <= Self.textLimit else {
       throw Diagnostic(
         "the text has more than \(Self.textLimit) bytes", remedy: "shorten it",
         at: .init(line: 1, column: 1))
     }
+    let settings = Self.settings(in: catalogue)
     var places = Places()
     var isStory = true
     // Lines may end as on any system.
@@ -42,11 +43,15 @@ extension Scenario: CustomStringConvertible {
       isStory = false
       var words = Words(line, line: index + 1)
       if words.isAtEnd { continue }
-      try readStatement(&words, &places)
+      try readStatement(&words, &places, settings, catalogue)
       guard words.isAtEnd else {
         throw words.error(
           "\((words.peek ?? "").quoted) is unexpected", remedy: "end the statement before it")
       }
+    }
+    // A text without an application must not run the store in place of the caller's own.
+    if !catalogue.applications.contains(application) {
+      application = catalogue.applications.first ?? application
     }
     try check(places)
   }
@@ -59,11 +64,12 @@ extension Scenario: CustomStringConvertible {
   }
 
   private mutating func readStatement(
-    _ words: inout Words, _ places: inout Places
+    _ words: inout Words, _ places: inout Places, _ settings: [Setting<Scenario>],
+    _ catalogue: Catalogue
   ) throws(Diagnostic) {
     let start = words
     let first = try words.word("a statement")
-    if let setting = Self.settings.first(where: { $0.name == first }) {
+    if let setting = settings.first(where: { $0.name == first }) {
       guard places.settings.updateValue(start, forKey: first) == nil else {
         throw start.error("\(first) is given twice", remedy: "remove one of the two")
       }
@@ -73,13 +79,13 @@ extension Scenario: CustomStringConvertible {
       }
       self = copy
     } else if first == "adversary" {
-      adversaries.append(try AdversaryRole(&words))
+      adversaries.append(try AdversaryRole(&words, others: catalogue.adversaries))
       places.adversaries.append(start)
     } else if first.first?.isNumber == true {
       faults.append(try Self.readFault(start, &words))
       places.faults.append(start)
     } else {
-      let names = Self.settings.map(\.name) + ["adversary"]
+      let names = settings.map(\.name) + ["adversary"]
       let guess = Suggestion.nearest(to: first, among: names).map { "did you mean \($0)?" }
       throw start.error(
         "\(first.quoted) isn't a valid statement",

@@ -62,7 +62,7 @@ public struct Scenario: Hashable, Sendable {
   /// The number of nodes that follow the decisions without a vote.
   public var followers = 0
   /// The application of the replicas.
-  public var application = ReplicatedApplication.Kind.store
+  public var application = SimulatedApplication.store
   /// The judge of a ledger's claims.
   public var judge = ClaimJudge.none
   /// The time that applications need to validate a request or block; nil is none.
@@ -111,6 +111,11 @@ public struct Scenario: Hashable, Sendable {
   public var twins: [ReplicaID] {
     let named = adversaries.filter { $0.adversary == Twin.name }.flatMap { Array($0.machines) }
     return NodeSet(named.filter { $0 < replicas + reserve }).map { ReplicaID(UInt32($0)) }
+  }
+
+  /// The names that its text needs.
+  public var catalogue: Catalogue {
+    Catalogue(applications: [application], adversaries: adversaries.compactMap(\.custom))
   }
 
   /// The configuration of the cluster.

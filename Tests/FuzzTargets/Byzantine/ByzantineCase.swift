@@ -1,5 +1,6 @@
 import Witan
 import WitanDraw
+import WitanLedgerSimulation
 import WitanSimulation
 
 extension FuzzTarget {

@@ -1,4 +1,5 @@
 import Witan
+import WitanLedgerSimulation
 import WitanSimulation
 
 extension Format {

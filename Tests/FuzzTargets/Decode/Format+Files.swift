@@ -1,3 +1,4 @@
+import WitanLedgerSimulation
 import WitanText
 import Witan
 import WitanCrypto

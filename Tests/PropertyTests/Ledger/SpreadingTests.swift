@@ -1,6 +1,7 @@
 import PropertyKit
 import Testing
 import Witan
+import WitanLedgerSimulation
 import WitanSimulation
 
 /// The replicated ledger under faults and attacks.

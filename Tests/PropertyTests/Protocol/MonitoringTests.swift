@@ -4,6 +4,7 @@ import Witan
 import WitanDraw
 import WitanEvents
 import WitanLedger
+import WitanLedgerSimulation
 import WitanProofs
 import WitanSimulation
 

@@ -1,6 +1,7 @@
 import PropertyKit
 import Witan
 import WitanDraw
+import WitanLedgerSimulation
 import WitanSimulation
 
 extension Generator where Value == Scenario {

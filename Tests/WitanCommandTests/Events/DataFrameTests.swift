@@ -1,5 +1,6 @@
 import Foundation
 import Testing
+import WitanEventFiles
 import WitanEvents
 import WitanSimulation
 

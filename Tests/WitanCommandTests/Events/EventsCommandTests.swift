@@ -3,6 +3,7 @@
 import Foundation
 import Testing
 import Witan
+import WitanEventFiles
 import WitanEvents
 import WitanSimulation
 

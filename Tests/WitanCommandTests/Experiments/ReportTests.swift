@@ -1,5 +1,6 @@
 import Foundation
 import Testing
+import WitanEventFiles
 import WitanEvents
 
 @testable import WitanCommand

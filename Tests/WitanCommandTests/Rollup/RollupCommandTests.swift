@@ -1,6 +1,7 @@
 @testable import WitanText
 import Foundation
 import Testing
+import WitanEventFiles
 import WitanEvents
 import WitanSimulation
 

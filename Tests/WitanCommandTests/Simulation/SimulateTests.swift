@@ -1,6 +1,7 @@
 @testable import WitanText
 import Foundation
 import Testing
+import WitanLedgerSimulation
 
 @testable import Witan
 @testable import WitanCommand

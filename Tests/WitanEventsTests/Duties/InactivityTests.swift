@@ -1,6 +1,7 @@
 @testable import WitanText
 import Testing
 import Witan
+@testable import WitanEventFiles
 
 @testable import WitanEvents
 

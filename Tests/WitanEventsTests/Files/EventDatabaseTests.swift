@@ -3,6 +3,7 @@ import Foundation
 import Testing
 import Witan
 import WitanDraw
+@testable import WitanEventFiles
 
 @testable import WitanEvents
 

@@ -3,6 +3,7 @@ import Foundation
 import PropertyKit
 import Testing
 import Witan
+@testable import WitanEventFiles
 
 @testable import WitanEvents
 

@@ -2,6 +2,7 @@ import PropertyKit
 import Testing
 import Witan
 import WitanDraw
+@testable import WitanEventFiles
 
 @testable import WitanEvents
 

@@ -4,6 +4,7 @@ import PropertyKit
 import Testing
 import Witan
 import WitanCrypto
+import WitanEventFiles
 import WitanEvents
 import WitanLedger
 

@@ -2,6 +2,7 @@ import Foundation
 import Testing
 import Witan
 import WitanCrypto
+import WitanEventFiles
 import WitanEvents
 import WitanLedger
 import WitanProofs

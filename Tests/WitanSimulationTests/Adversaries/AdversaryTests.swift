@@ -1,5 +1,6 @@
 import Testing
 import Witan
+import WitanLedgerSimulation
 
 @testable import WitanSimulation
 

@@ -1,6 +1,7 @@
 import Testing
 import Witan
 import WitanCrypto
+import WitanLedgerSimulation
 
 @testable import WitanSimulation
 

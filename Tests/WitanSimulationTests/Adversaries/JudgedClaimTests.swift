@@ -1,6 +1,7 @@
 import Testing
 import Witan
 import WitanLedger
+import WitanLedgerSimulation
 import WitanProofs
 
 @testable import WitanSimulation

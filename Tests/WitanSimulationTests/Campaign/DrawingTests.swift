@@ -1,6 +1,7 @@
 import Testing
 import Witan
 import WitanDraw
+import WitanLedgerSimulation
 
 @testable import WitanSimulation
 
@@ -86,7 +87,7 @@ import WitanDraw
     var count = 0
     for seed in UInt64(1)...400 {
       var draw = Draw(seed: seed)
-      var draft = ScenarioDraft(.byzantine, &draw)
+      var draft = ScenarioDraft(.byzantine, .builtIn, &draw)
       draft.scenario.replicas = 13
       draft.drawFaultyReplicas(&draw)
       draft.drawTopology(&draw)

@@ -1,6 +1,7 @@
 import Testing
 import Witan
 import WitanDraw
+import WitanLedgerSimulation
 
 @testable import WitanSimulation
 

@@ -2,6 +2,7 @@ import Foundation
 import Testing
 import Witan
 import WitanDraw
+import WitanLedgerSimulation
 
 @testable import WitanSimulation
 

@@ -1,3 +1,4 @@
+import WitanLedgerSimulation
 import WitanNetwork
 import Testing
 import Witan

@@ -2,6 +2,7 @@ import Testing
 import Witan
 import WitanCrypto
 import WitanLedger
+import WitanLedgerSimulation
 import WitanSimulation
 
 /// The replicated ledger under load, observed by all checkers.

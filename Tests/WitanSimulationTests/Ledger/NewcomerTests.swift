@@ -1,6 +1,7 @@
 import Testing
 import Witan
 import WitanLedger
+import WitanLedgerSimulation
 import WitanSimulation
 
 /// A new replica fetches the state from several members.

@@ -1,6 +1,7 @@
 import Testing
 import WitanCrypto
 import WitanDraw
+import WitanLedgerSimulation
 
 @testable import Witan
 @testable import WitanSimulation

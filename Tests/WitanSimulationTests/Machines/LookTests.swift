@@ -1,5 +1,6 @@
 import Testing
 import WitanCrypto
+import WitanLedgerSimulation
 
 @testable import Witan
 @testable import WitanSimulation

@@ -1,6 +1,7 @@
 import Testing
 import Witan
 import WitanDraw
+import WitanLedgerSimulation
 import WitanSimulation
 
 @Suite("Scenario text") struct ScenarioTextTests {

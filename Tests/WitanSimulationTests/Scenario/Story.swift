@@ -1,5 +1,6 @@
 import Foundation
 import Witan
+import WitanLedgerSimulation
 
 @testable import WitanSimulation
 

@@ -1,0 +1,88 @@
+import WitanEvents
+import WitanText
+import Glibc
+import Witan
+
+/// Writes events to a file in any ``EventFormat``.
+///
+/// ```swift
+/// let writer = try EventWriter(path: "run.sqlite")
+/// try run.complete { writer.write($0) }
+/// try writer.finish()
+/// ```
+/// The first error is kept and thrown by ``finish()``, so that a simulation needn't stop for it.
+public final class EventWriter {
+  public private(set) var count = 0
+  /// The first error. Nothing is written after it.
+  public private(set) var failure: Diagnostic?
+  private let path: String
+  private let target: any EventTarget
+  private var latest: Micros = 0
+
+  /// Creates a file, replacing a file of events at the same path. Refuses to replace any other
+  /// file. The format follows from the extension unless it is given. `command` is recorded in a
+  /// database.
+  public init(
+    path: String, as format: EventFormat? = nil, command: String? = nil
+  ) throws(Diagnostic) {
+    self.path = path
+    let format = if let format { format } else { try EventFormat(of: path) }
+    try Self.check(path)
+    target =
+      switch format {
+      case .sqlite: try EventTableWriter(path, command: command)
+      case .jsonLines: try EventTextWriter(path, isJSON: true)
+      case .csv: try EventTextWriter(path, isJSON: false)
+      }
+  }
+
+  /// Refuses to overwrite a file that isn't a log of events.
+  private static func check(_ path: String) throws(Diagnostic) {
+    var status = stat()
+    guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG, status.st_size > 0,
+      try !DatabaseHeader(path).isOfEvents
+    else { return }
+    let lines = try LineReader(path)
+    _ = try lines.fill()
+    let first = String(decoding: lines.next() ?? lines.rest, as: UTF8.self)
+    guard first.contains(EventField.time.column), first.contains(EventField.kind.column) else {
+      throw Diagnostic(
+        path, problem: "it isn't a file of events", remedy: "give another name")
+    }
+  }
+
+  /// Appends events in the order of time.
+  public func write(_ events: ArraySlice<Event>) {
+    guard failure == nil else { return }
+    do throws(Diagnostic) {
+      for event in events {
+        guard event.time >= latest else {
+          throw Diagnostic(
+            path, problem: "an event at \(event.time) came after one at \(latest)",
+            remedy: "sort events before they are written")
+        }
+        latest = event.time
+      }
+      try target.write(events)
+      count += events.count
+    } catch { failure = error }
+  }
+
+  /// Writes buffered events, so that processes that follow the file see them.
+  public func flush() {
+    guard failure == nil else { return }
+    do throws(Diagnostic) { try target.flush() } catch { failure = error }
+  }
+
+  /// Writes buffered events and closes the file. Throws if an event couldn't be written.
+  public func finish() throws(Diagnostic) {
+    if let failure { throw failure }
+    try target.finish()
+  }
+}
+
+protocol EventTarget: AnyObject {
+  func write(_ events: ArraySlice<Event>) throws(Diagnostic)
+  func flush() throws(Diagnostic)
+  func finish() throws(Diagnostic)
+}

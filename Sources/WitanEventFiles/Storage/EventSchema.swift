@@ -1,0 +1,88 @@
+import CSQLite
+import Witan
+import WitanEvents
+
+/// The tables of a database of events. <doc:Files> describes them. Increase `version` with every
+/// change.
+enum EventSchema {
+  /// "WTNE", the application ID by which `file` and Witan recognise the database.
+  static let applicationID: Int64 = 0x5754_4e45
+  static let version: Int64 = 1
+
+  static func prepare(_ database: SQLite) throws(SQLite.Failure) {
+    try database.run("PRAGMA page_size = 8192")
+    try database.run("BEGIN IMMEDIATE")
+    try database.run("PRAGMA application_id = 1465142853")
+    try database.run("PRAGMA user_version = 1")
+    try database.run(
+      """
+      CREATE TABLE log (
+        id INTEGER PRIMARY KEY, time_us INTEGER NOT NULL, slot INTEGER, kind INTEGER NOT NULL,
+        actor INTEGER, subject INTEGER, value INTEGER, detail INTEGER, hops INTEGER)
+      """)
+    try database.run(
+      """
+      CREATE TABLE kinds (
+        kind INTEGER PRIMARY KEY, event_type TEXT NOT NULL, value TEXT, detail TEXT, hops TEXT)
+      """)
+    try database.run("CREATE TABLE recording (ended INTEGER, command TEXT)")
+    try database.run("INSERT INTO recording VALUES (NULL, NULL)")
+    try database.run(
+      // Messages are nine of ten events. Indexing them would take longer than writing them.
+      "CREATE INDEX by_kind ON log (kind) WHERE kind NOT IN (10, 12, 18, 79, 80)")
+    try database.run(
+      """
+      CREATE VIEW events AS
+      SELECT log.time_us / 1000.0 AS timestamp_ms, log.slot AS slot, kinds.event_type AS event_type,
+        log.actor AS actor, log.subject AS subject, log.value AS value, log.detail AS detail,
+        log.hops AS hops
+      FROM log JOIN kinds ON kinds.kind = log.kind ORDER BY log.id
+      """)
+    for kind in EventKind.allCases {
+      let layout = kind.layout
+      // Unnamed fields are NULL.
+      try database.run(
+        "INSERT INTO kinds VALUES (?1, ?2, nullif(?3, ''), nullif(?4, ''), nullif(?5, ''))",
+        [.integer(Int64(kind.rawValue)), .text(layout.name)]
+          + [layout.value, layout.detail, layout.hops].map { .text($0 ?? "") })
+    }
+    try database.run("COMMIT")
+    // In WAL mode, other processes can read while events are written.
+    try database.run("PRAGMA journal_mode = WAL")
+    try database.run("PRAGMA synchronous = NORMAL")
+    try database.run("PRAGMA wal_autocheckpoint = 4096")
+  }
+
+  /// An error for rows with impossible values.
+  static func unreadable(_ text: String) -> SQLite.Failure {
+    SQLite.Failure(code: SQLITE_MISMATCH, text: text)
+  }
+
+  /// Columns: `id, time_us, kind, slot, actor, subject, value, detail, hops`.
+  static func event(_ row: SQLite.Row) throws(SQLite.Failure) -> Event {
+    guard let time = row.whole(1), let code = row.whole(2) else {
+      throw unreadable("event \(row.integer(0)) has no time or no kind")
+    }
+    guard let kind = UInt8(exactly: code).flatMap(EventKind.init) else {
+      throw unreadable(
+        "event \(row.integer(0)) is of kind \(code), which this version of Witan doesn't know")
+    }
+    return Event(
+      kind, at: Micros(UInt64(bitPattern: time)), slot: try number(row, 3, or: Event.noSlot),
+      actor: NodeID(Int(try number(row, 4, or: NodeID.nobody.rawValue))),
+      subject: NodeID(Int(try number(row, 5, or: NodeID.nobody.rawValue))),
+      value: UInt64(bitPattern: try number(row, 6, or: Int64(0))),
+      detail: try number(row, 7, or: 0), hops: try number(row, 8, or: 0))
+  }
+
+  private static func number<Number: FixedWidthInteger>(
+    _ row: SQLite.Row, _ column: Int32, or nothing: Number
+  ) throws(SQLite.Failure) -> Number {
+    if row.isEmpty(column) { return nothing }
+    guard let number = row.whole(column).flatMap(Number.init(exactly:)) else {
+      let name = ["slot", "actor", "subject", "value", "detail", "hops"][Int(column) - 3]
+      throw unreadable("the \(name) of event \(row.integer(0)) can't be")
+    }
+    return number
+  }
+}

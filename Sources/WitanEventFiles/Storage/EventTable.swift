@@ -1,0 +1,201 @@
+import CSQLite
+import Witan
+import WitanEvents
+import WitanText
+
+/// A database of events, opened for reading. Another process may still write to it.
+final class EventTable {
+  /// An event with its row number; rows are numbered from one in the order of time.
+  struct Row {
+    let id: Int64
+    let event: Event
+  }
+
+  /// Whether the file is shorter than its header states.
+  let isCut: Bool
+  private let path: String
+  private let database: SQLite
+
+  init(_ path: String) throws(Diagnostic) {
+    self.path = path
+    let header = try DatabaseHeader(path)
+    guard header.isOfEvents else {
+      throw Diagnostic(
+        path, problem: "it isn't a database of events",
+        remedy: "give a file that witan wrote with --events")
+    }
+    isCut = header.isCutShort
+    do throws(SQLite.Failure) {
+      database =
+        isCut
+        ? try SQLite(remainsOf: path, byteCount: header.wholeBytes)
+        : try SQLite(path: path, isReadOnly: true)
+      var version: Int64 = 0
+      var tables = 0
+      try database.run("PRAGMA user_version") { version = $0.integer(0) }
+      guard version == EventSchema.version else {
+        throw EventSchema.unreadable("its format is version \(version), not \(EventSchema.version)")
+      }
+      // Refuse a view of the same name: a crafted one could produce rows without end.
+      try database.run(
+        "SELECT 1 FROM sqlite_schema WHERE name IN ('log', 'recording') AND rootpage > 0"
+      ) { _ in tables += 1 }
+      guard tables == 2 else { throw EventSchema.unreadable("it lacks the tables of events") }
+    } catch { throw Diagnostic(path, error) }
+  }
+
+  /// Runs a query, and adds the file's name to its error.
+  private func query<Answer>(
+    _ body: (SQLite) throws(SQLite.Failure) -> Answer
+  ) throws(Diagnostic) -> Answer {
+    do throws(SQLite.Failure) { return try body(database) } catch {
+      throw Diagnostic(path, error)
+    }
+  }
+
+  /// The integer that a statement returns, if any.
+  private func number(
+    _ statement: StaticString, _ value: Int64? = nil
+  ) throws(Diagnostic) -> Int64? {
+    try query { (database) throws(SQLite.Failure) in
+      var number: Int64?
+      try database.run(statement, value.map { [.integer($0)] } ?? []) { number = $0.whole(0) }
+      return number
+    }
+  }
+
+  /// The number of the last event; zero if there is none.
+  func lastID() throws(Diagnostic) -> Int64 { try number("SELECT max(id) FROM log") ?? 0 }
+
+  /// The number of events when the recording ended; nil if it hasn't.
+  func ended() throws(Diagnostic) -> Int64? { try number("SELECT ended FROM recording") }
+
+  /// The command that produces the same events again, if it was recorded.
+  var command: String? {
+    var command: String?
+    try? database.run("SELECT command FROM recording") { command = $0.text(0) }
+    return command
+  }
+
+  /// The time of the first event after an event.
+  func time(after id: Int64) throws(Diagnostic) -> Micros? {
+    try number("SELECT time_us FROM log WHERE id > ?1 ORDER BY id LIMIT 1", id).map {
+      Micros(UInt64(bitPattern: $0))
+    }
+  }
+
+  /// The number of the last event at or before a time; zero if there is none.
+  func lastID(at time: Micros) throws(Diagnostic) -> Int64 {
+    var (low, high) = (Int64(0), try lastID())
+    while low < high {
+      let middle = low + (high - low) / 2
+      if let next = try self.time(after: middle), next <= time {
+        low = middle + 1
+      } else {
+        high = middle
+      }
+    }
+    return low
+  }
+}
+
+extension EventTable {
+  /// Matching events among the next `count` ones after `id`, and the number of the last event that
+  /// was examined: where the file is damaged, the last readable one.
+  func events(
+    after id: Int64, count: Int64, matching filters: [EventFilter]
+  ) throws(Diagnostic) -> (events: [Row], last: Int64) {
+    var (end, receiver, isBounded) = (Int64.max, Int64?.none, false)
+    // A damaged file has no known end. Its events are read one by one, as far as they go.
+    if !isCut, let newest = try? lastID(),
+      let next = try number("SELECT id FROM log WHERE id > ?1 ORDER BY id LIMIT 1", id),
+      next <= newest
+    {
+      end = newest - next < count ? newest : next + count - 1
+      (receiver, isBounded) = (filters.receiver, true)
+    }
+    return try query { (database) throws(SQLite.Failure) in
+      let rows = try database.statement(
+        """
+        SELECT id, time_us, kind, slot, actor, subject, value, detail, hops FROM log
+        WHERE id > ?1 AND id <= ?2 AND (?3 IS NULL OR kind NOT IN (10, 12, 18, 79, 80)
+          OR subject = ?3 OR actor = ?3)
+        ORDER BY id LIMIT ?4
+        """)
+      // Ends the read transaction, so that the next query sees new events.
+      defer { rows.reset() }
+      for (place, value) in [id, end, receiver, count].enumerated() {
+        rows.bind(value, at: Int32(place + 1))
+      }
+      var (events, last) = ([Row](), id)
+      do throws(SQLite.Failure) {
+        while let row = try rows.next() {
+          let event = try EventSchema.event(row)
+          last = row.integer(0)
+          if filters.contains(event) { events.append(Row(id: last, event: event)) }
+        }
+      } catch {
+        guard error.isDamage, last > id else { throw error }
+        return (events, last)
+      }
+      return (events, isBounded ? end : last)
+    }
+  }
+
+  /// The events in a range that match any of the filters.
+  func events(
+    in range: ClosedRange<Int64>, matching filters: [EventFilter]
+  ) throws(Diagnostic) -> [Row] {
+    try events(after: range.lowerBound - 1, count: Int64(range.count), matching: filters).events
+      .filter { $0.id <= range.upperBound }
+  }
+
+  /// The events in a range that match a filter, looked up by kind. Messages aren't in that index.
+  func indexedEvents(
+    in range: ClosedRange<Int64>, matching filter: EventFilter, limit: Int = .max
+  ) throws(Diagnostic) -> [Row] {
+    var events: [Row] = []
+    for kind in EventKind.allCases where filter.kinds.contains(kind) {
+      events += try query { (database) throws(SQLite.Failure) in
+        let rows = try database.statement(
+          """
+          SELECT id, time_us, kind, slot, actor, subject, value, detail, hops FROM log
+          WHERE kind = ?1 AND kind NOT IN (10, 12, 18, 79, 80) AND id BETWEEN ?2 AND ?3
+          ORDER BY id DESC
+          """)
+        defer { rows.reset() }
+        rows.bind(Int64(kind.rawValue), at: 1)
+        rows.bind(range.lowerBound, at: 2)
+        rows.bind(range.upperBound, at: 3)
+        var found: [Row] = []
+        while found.count < limit, let row = try rows.next() {
+          let event = try EventSchema.event(row)
+          if filter.contains(event) { found.append(Row(id: row.integer(0), event: event)) }
+        }
+        return found
+      }
+    }
+    return events.sorted { $0.id < $1.id }
+  }
+
+  /// The last matching event up to an event.
+  func last(_ filter: EventFilter, upTo id: Int64) throws(Diagnostic) -> Row? {
+    guard id > 0 else { return nil }
+    return try indexedEvents(in: 1...id, matching: filter, limit: 1).last
+  }
+
+  /// Events that were found by several queries, in order and without duplicates.
+  static func merged(_ rows: [Row]) -> [Event] {
+    let rows = rows.sorted { $0.id < $1.id }
+    return rows.indices.filter { $0 == 0 || rows[$0].id != rows[$0 - 1].id }.map { rows[$0].event }
+  }
+}
+
+extension [EventFilter] {
+  /// The only receiver whose messages match: −1 if no messages match, nil if those of several do.
+  fileprivate var receiver: Int64? {
+    let receivers = Set(filter { !$0.kinds.intersection(.arrivals).isEmpty }.map(\.node))
+    guard let receiver = receivers.first else { return -1 }
+    return receivers.count == 1 ? receiver.map { Int64($0.rawValue) } : nil
+  }
+}

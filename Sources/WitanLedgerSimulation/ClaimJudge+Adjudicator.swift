@@ -1,0 +1,121 @@
+import Witan
+import WitanCrypto
+import WitanProofs
+import WitanSimulation
+
+extension ClaimJudge {
+  /// The proof rules in the genesis; nil without claims.
+  var rules: ProofRules? {
+    switch self {
+    case .none: nil
+    case .simulated: ProofRules(solver: SimulatedAdjudicator.name)
+    case .real: ProofRules()
+    }
+  }
+
+  /// A new adjudicator with an empty cache; nil without claims.
+  var adjudicator: CachingAdjudicator? {
+    switch self {
+    case .none: nil
+    case .simulated: CachingAdjudicator(SimulatedAdjudicator())
+    case .real: CachingAdjudicator(Judge())
+    }
+  }
+}
+
+/// Trusts the status that a claim's script declares in `(set-info :status …)`, and derives the
+/// difficulty from the claim's digest. It replaces Z3 where claims only need an outcome.
+public struct SimulatedAdjudicator: Adjudicator {
+  public init() {}
+
+  public var solver: String { Self.name }
+
+  static let name = "simulated"
+
+  public func rulings(on claims: [Claim]) -> [Ruling] { claims.map(ruling) }
+
+  private func ruling(on claim: Claim) -> Ruling {
+    let script: Script
+    do throws(ScriptRefusal) { script = try Script(claim.script) } catch {
+      return Ruling(.rejected(.script(error.description)))
+    }
+    let resources = 1_000 + UInt64(claim.digest.bytes[0]) * 100
+    guard resources <= UInt64(claim.budget) else {
+      return Ruling(.undecided(.overBudget), resources: UInt64(claim.budget))
+    }
+    let claimed: Script.Status = claim.expectation == .unsatisfiable ? .unsat : .sat
+    let outcome: Ruling.Outcome =
+      switch script.status {
+      case claimed: .proved
+      case .sat, .unsat: .refuted("it says so itself")
+      case .unknown, nil: .undecided(.incomplete)
+      }
+    return Ruling(outcome, resources: resources, size: claim.size)
+  }
+}
+
+/// Small claims of several kinds with the correct declared status.
+enum SampleClaims {
+  /// A valid claim. Every fourth spends something of its author.
+  static func claim(_ number: UInt64, by author: Signer, chain: Digest) -> SignedClaim? {
+    var spends: [Spend] = []
+    if number.isMultiple(of: 4) {
+      spends = [Spend(owner: author.publicKey, thing: SHA256.hash(number.encoded))]
+    }
+    return signed(
+      script(number), "claim \(number)", spends: spends, by: author, chain: chain)
+  }
+
+  /// A refuted claim.
+  static func falseClaim(_ number: UInt64, by author: Signer, chain: Digest) -> SignedClaim? {
+    signed(
+      "(set-info :status sat)(declare-const x Int)(assert (> x \(number)))", "lie \(number)",
+      by: author, chain: chain)
+  }
+
+  static func signed(
+    _ script: String, _ title: String, budget: UInt32 = 100_000, spends: [Spend] = [],
+    by author: Signer, chain: Digest
+  ) -> SignedClaim? {
+    let claim = try? Claim(title, script: Array(script.utf8), budget: budget, spends: spends)
+    return claim.map { SignedClaim($0, author: author, chain: chain) }
+  }
+
+  private static func script(_ number: UInt64) -> String {
+    switch number % 4 {
+    case 0:
+      """
+      (set-info :status unsat)
+      (declare-const alice Int)(declare-const bob Int)(declare-const amount Int)
+      (assert (> amount \(number)))(assert (>= alice amount))
+      (assert (not (= (+ (- alice amount) (+ bob amount)) (+ alice bob))))
+      """
+    case 1:
+      """
+      (set-info :status unsat)(set-logic QF_LIA)
+      (declare-const x Int)(declare-const y Int)
+      (assert (> x \(number)))(assert (< y x))(assert (> y (+ x 5)))
+      """
+    case 2:
+      """
+      (set-info :status unsat)(set-logic QF_ALIA)
+      (declare-const m (Array Int Int))(declare-const i Int)
+      (assert (not (= (select (store m i \(number)) i) \(number))))
+      """
+    default:
+      """
+      (set-info :status unsat)(set-logic QF_UF)
+      (declare-sort S 0)(declare-fun f (S) S)(declare-const a\(number) S)(declare-const b S)
+      (assert (= a\(number) b))(assert (not (= (f (f a\(number))) (f (f b)))))
+      """
+    }
+  }
+}
+
+extension UInt64 {
+  fileprivate var encoded: [UInt8] {
+    var writer = ByteWriter()
+    writer.write(self)
+    return writer.bytes
+  }
+}

@@ -1,0 +1,187 @@
+import Witan
+import WitanCrypto
+import WitanDraw
+import WitanLedger
+import WitanProofs
+import WitanSimulation
+
+/// Requests to the ledger: transfers, claims, settlements, evidence, and certified reads.
+extension Run {
+  /// The ledger of the most advanced correct machine; nil for another application.
+  public var bestLedger: Ledger? {
+    let machine = cluster.machines.indices.filter { !cluster.faulty.contains($0) }.max {
+      cluster.machines[$0].host.engine.replica.executed
+        < cluster.machines[$1].host.engine.replica.executed
+    }
+    return machine.flatMap { cluster.machines[$0].host.application.ledger }
+  }
+
+  /// The ledger after the agreed order, its height, its first state, and its transitions; nil for
+  /// another application.
+  public var ledgerHistory:
+    (ledger: Ledger, height: SequenceNumber, first: Ledger, transitions: [StateTransition])?
+  {
+    guard let ledger = oracle.state.reference.ledger, let first = cluster.application.ledger else {
+      return nil
+    }
+    let transitions = oracle.state.transitions.compactMap { $0 as? StateTransition }
+    return (ledger, oracle.state.frontier, first, transitions)
+  }
+
+  /// The proved votes for blocks with false claims.
+  public var falseVotes: [FalseVote] {
+    oracle.accountability.falseVotes.compactMap { $0 as? FalseVote }
+  }
+
+  /// Proved claims to settle.
+  private var unsettled: [Claim] {
+    get { workloadState as? [Claim] ?? [] }
+    set { workloadState = newValue }
+  }
+
+  /// The most advanced machine.
+  var bestInformed: Int {
+    cluster.machines.indices.max {
+      cluster.machines[$0].host.engine.replica.executed
+        < cluster.machines[$1].host.engine.replica.executed
+    } ?? 0
+  }
+
+  mutating func askLedger(_ ledger: Ledger, _ client: Int) {
+    let own = cluster.clients[client].signer.publicKey
+    let interval = cluster.configuration.parameters.checkpointInterval
+    // Before the first checkpoint there is no certified state, and the read would try every replica
+    // in vain.
+    guard draw.chance(load.reads), decidedFinally.rawValue > interval else {
+      let operations = operations(ledger, of: own)
+      return cluster.ask(client, .submit(tag: asked, operations: operations.map(\.encoded)))
+    }
+    let recent = decidedFinally.rawValue - min(decidedFinally.rawValue, 2 * interval)
+    let question = draw.chance(0.5) ? StateKey.account(own) : .validator(ReplicaID(UInt32(client)))
+    let read = ClientSession.Read.certified(since: SequenceNumber(recent))
+    cluster.ask(client, .read(tag: asked, question: question.encoded, read))
+  }
+
+  private mutating func operations(_ ledger: Ledger, of own: PublicKey) -> [LedgerOperation] {
+    if !docket.isEmpty, let charge = LedgerCharge(docket.removeFirst()) {
+      let isNews = (try? ledger.record(.offence(charge.offence.digest))) == .some(nil)
+      if isNews { return [charge.operation] }
+    }
+    if draw.chance(0.5), let settle = settlements(ledger) { return settle }
+    if cluster.configuration.judging != .none, draw.chance(0.75) { return proofs(by: own) }
+    let nonce = (try? ledger.account(of: own).nonce) ?? 0
+    let clients = cluster.clients.map(\.signer.publicKey)
+    return (0..<UInt64(max(1, load.operations))).map { index in
+      .transfer(
+        to: draw.pick(clients) ?? own, amount: Amount(draw.integer(in: 1...Amount.token)),
+        nonce: nonce + index)
+    }
+  }
+
+  private mutating func proofs(by own: PublicKey) -> [LedgerOperation] {
+    guard let author = cluster.clients.first(where: { $0.signer.publicKey == own })?.signer else {
+      return []
+    }
+    return (0..<UInt64(max(1, load.operations))).compactMap { index in
+      let number = asked << 10 | index
+      let claim = SampleClaims.claim(number, by: author, chain: cluster.genesis.digest)
+      if let claim, unsettled.count < 1_024 { unsettled.append(claim.claim) }
+      return claim.map(LedgerOperation.prove)
+    }
+  }
+
+  /// The outcome of a claim to settle: of a proved claim, or a made-up one if claims aren't
+  /// checked.
+  private mutating func finding(_ ledger: Ledger) -> ClaimOutcome? {
+    guard let examiner = ledger.network?.examiner else {
+      return ClaimOutcome(
+        claim: SHA256.hash(Array("claim \(asked)".utf8)), isProved: true,
+        difficulty: draw.integer(in: 1...2_000_000))
+    }
+    let index = unsettled.firstIndex { (try? ledger.record(.proof($0.digest))) != .some(nil) }
+    guard let index else { return nil }
+    let claim = unsettled.remove(at: index)
+    let ruling = examiner.adjudicator.rulings(on: [claim])[0]
+    return ClaimOutcome(
+      claim: claim.digest, isProved: ruling.isProved, difficulty: ruling.difficulty)
+  }
+
+  /// Operations that settle claims, as many as fit into a request.
+  private mutating func settlements(_ ledger: Ledger) -> [LedgerOperation]? {
+    guard cluster.configuration.judging != .none else { return settlement(ledger) }
+    let room = 256 / max(1, cluster.machines.count)
+    var operations: [LedgerOperation] = []
+    for _ in 0..<max(1, min(load.operations, room)) {
+      guard let settle = settlement(ledger) else { break }
+      operations += settle
+    }
+    return operations.isEmpty ? nil : operations
+  }
+
+  /// A claim with the verdicts of the validators in random order. `silent` ones give none;
+  /// `wrong-verdicts` ones sometimes give false ones, which are refuted at once.
+  private mutating func settlement(_ ledger: Ledger) -> [LedgerOperation]? {
+    guard let epochMembers = try? ledger.epochMembers(), let outcome = finding(ledger) else {
+      return nil
+    }
+    let denial = ClaimOutcome(claim: outcome.claim, isProved: false, difficulty: 0)
+    var verdicts: [SignedOutcome] = []
+    var lies: [LedgerOperation] = []
+    // As many as fit into a request, with room for other operations.
+    let limit = Int(cluster.configuration.parameters.requestByteLimit) - 4_096
+    for seat in draw.shuffled(epochMembers.seats).prefix(limit / SignedOutcome.encodedSize) {
+      guard
+        let machine = cluster.machines.indices.first(where: {
+          cluster.machines[$0].id == seat.id
+        }), cluster.machines[machine].isUp,
+        let stake = try? ledger.validator(seat.id)?.stake, stake >= ledger.economy.minimumStake
+      else { continue }
+      guard !isCast(machine, as: "silent") else { continue }
+      let isLie = isCast(machine, as: "wrong-verdicts") && draw.chance(0.5)
+      let verdict = SignedOutcome(
+        isLie ? denial : outcome, by: seat.id, with: cluster.machines[machine].signer,
+        chain: cluster.genesis.digest)
+      verdicts.append(verdict)
+      if isLie { lies.append(.refute(verdict)) }
+    }
+    guard !verdicts.isEmpty else { return nil }
+    return [.settle(VerdictCertificate(verdicts))] + lies
+  }
+
+  private func isCast(_ machine: Int, as role: String) -> Bool {
+    cluster.configuration.adversaryRoles.contains {
+      $0.adversary == role && $0.machines.contains(machine)
+    }
+  }
+}
+
+/// Evidence for the ledger.
+private enum LedgerCharge {
+  /// Evidence of equivocation.
+  case evidence(Evidence)
+  /// A vote for a block with false claims.
+  case falseVote(FalseVote)
+
+  init?(_ charge: Charge) {
+    switch charge {
+    case .evidence(let proof): self = .evidence(proof)
+    case .falseVote(let proof as FalseVote): self = .falseVote(proof)
+    case .falseVote: return nil
+    }
+  }
+
+  var offence: Offence {
+    switch self {
+    case .evidence(let proof): Offence(proof)
+    case .falseVote(let proof): Offence(proof)
+    }
+  }
+
+  /// The operation that submits it.
+  var operation: LedgerOperation {
+    switch self {
+    case .evidence(let proof): .convict(proof)
+    case .falseVote(let proof): .denounce(proof)
+    }
+  }
+}

@@ -1,0 +1,67 @@
+import Witan
+import WitanCrypto
+import WitanDraw
+
+/// The first state of an application, and the behaviour of its clients.
+package protocol Workload: Sendable {
+  /// The genesis, and the application in its first state.
+  func beginning(
+    _ configuration: Cluster.Configuration, members: [Member], clients: [PublicKey],
+    scheme: SignatureScheme
+  ) throws -> (Genesis, any StateMachine)
+  /// Sends a client's next request or read, with the tag `run.asked`.
+  func ask(_ client: Int, in run: inout Run)
+  /// Operations that a cluster at rest must execute.
+  func write(_ attempt: UInt8, by client: Int, in run: Run) -> [[UInt8]]
+  /// A query that a cluster at rest must answer with a proof; nil if there is none.
+  func question(by client: Int, in run: Run) -> [UInt8]?
+  var hasClaims: Bool { get }
+  func claimCount(of requests: [Request]) -> Int
+  func hasPaidClaim(in run: Run) throws -> Bool
+}
+
+extension Workload {
+  package var hasClaims: Bool { false }
+
+  package func claimCount(of requests: [Request]) -> Int { 0 }
+
+  package func hasPaidClaim(in run: Run) -> Bool { false }
+}
+
+extension Cluster.Configuration {
+  func genesis(of application: some StateMachine, members: [Member]) throws -> Genesis {
+    try Genesis(
+      name: "simulation", members: members, parameters: parameters,
+      applicationRoot: application.image.root)
+  }
+}
+
+/// Clients that only submit operations.
+struct OperationWorkload: Workload {
+  let application: any StateMachine
+  /// The operation with a number.
+  let operation: @Sendable (UInt64, inout Draw) -> [UInt8]?
+
+  func beginning(
+    _ configuration: Cluster.Configuration, members: [Member], clients: [PublicKey],
+    scheme: SignatureScheme
+  ) throws -> (Genesis, any StateMachine) {
+    (try configuration.genesis(of: application, members: members), application)
+  }
+
+  func ask(_ client: Int, in run: inout Run) {
+    let count = UInt64(max(1, run.load.operations))
+    let first = (run.asked - 1) * count
+    let operations = (first..<first + count).compactMap { operation($0, &run.draw) }
+    guard !operations.isEmpty else { return }
+    run.cluster.ask(client, .submit(tag: run.asked, operations: operations))
+  }
+
+  func write(_ attempt: UInt8, by client: Int, in run: Run) -> [[UInt8]] {
+    let number = UInt64(client) << 8 | UInt64(attempt)
+    var draw = run.draw.split("service", number)
+    return operation(number, &draw).map { [$0] } ?? []
+  }
+
+  func question(by client: Int, in run: Run) -> [UInt8]? { nil }
+}

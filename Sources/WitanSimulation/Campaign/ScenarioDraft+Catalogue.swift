@@ -1,0 +1,54 @@
+import WitanDraw
+
+extension ScenarioDraft {
+  /// Drawn last, so that all else is the same for each application. A ledger isn't reconfigured:
+  /// its members follow from the stakes.
+  mutating func drawApplication(_ draw: inout Draw) {
+    if let custom = draw.pick(catalogue.applications.filter { !$0.isBuiltIn }) {
+      scenario.application = custom
+      scenario.claims = draw.integer(in: 1...3)
+      return
+    }
+    guard draw.chance(profile.share(of: .ledger)), !has(.reconfiguration),
+      let ledger = catalogue.applications.first(where: \.hasClaims)
+    else {
+      if draw.chance(profile.share(of: .deposits)), catalogue.applications.contains(.deposits) {
+        scenario.application = .deposits
+      }
+      return
+    }
+    scenario.application = ledger
+    drawJudging(&draw)
+  }
+
+  /// Few scenarios check claims, and few of those with Z3, since each replica checks each claim.
+  /// Half of their adversaries attack claims.
+  private mutating func drawJudging(_ draw: inout Draw) {
+    let share = profile.share(of: .judgedClaims) / profile.share(of: .ledger)
+    guard scenario.replicas <= 7, draw.chance(share) else { return }
+    scenario.judge = .simulated
+    scenario.claims = 1
+    scenario.blocks = 10
+    if draw.chance(0.1) {
+      scenario.judge = .real
+      scenario.blocks = 4
+    }
+    let roles = ["invalid-blocks", "wrong-verdicts"].filter(profile.adversaries.contains)
+    guard !roles.isEmpty, scenario.twins.isEmpty else { return }
+    for index in scenario.adversaries.indices where draw.chance(0.5) {
+      // There may be more former members than members.
+      guard scenario.adversaries[index].adversary != FormerMember.name else { continue }
+      scenario.adversaries[index].adversary = draw.pick(roles) ?? roles[0]
+    }
+  }
+
+  /// Replaces half of the adversaries by those of the catalogue.
+  mutating func drawCustomAdversaries(_ draw: inout Draw) {
+    for (index, role) in scenario.adversaries.enumerated()
+    where role.adversary != Twin.name && role.adversary != FormerMember.name {
+      guard let custom = draw.pick(catalogue.adversaries), draw.chance(0.5) else { continue }
+      scenario.adversaries[index].adversary = custom.name
+      scenario.adversaries[index].custom = custom
+    }
+  }
+}

@@ -1,0 +1,56 @@
+#define _GNU_SOURCE
+#include "interception.h"
+
+#include <dlfcn.h>
+#include <sys/syscall.h>
+#include <sys/time.h>
+#include <time.h>
+#include <unistd.h>
+
+static _Thread_local int64_t frozen;
+static bool (*_Atomic sync_observer)(int);
+static int (*real_clock_gettime)(clockid_t, struct timespec *);
+
+// The C library's function is much faster than the system call.
+__attribute__((constructor)) static void find_clock(void) {
+  real_clock_gettime = dlsym(RTLD_NEXT, "clock_gettime");
+}
+
+void witan_freeze_clocks(int64_t nanoseconds) { frozen = nanoseconds; }
+
+int clock_gettime(clockid_t clock, struct timespec *now) {
+  bool is_processor_time =
+      clock < 0 || clock == CLOCK_THREAD_CPUTIME_ID || clock == CLOCK_PROCESS_CPUTIME_ID;
+  if (frozen && !is_processor_time) {
+    *now = (struct timespec){frozen / 1000000000, frozen % 1000000000};
+    return 0;
+  }
+  if (real_clock_gettime) return real_clock_gettime(clock, now);
+  return (int)syscall(SYS_clock_gettime, clock, now);
+}
+
+int gettimeofday(struct timeval *restrict now, void *restrict zone) {
+  struct timespec exact;
+  if (clock_gettime(CLOCK_REALTIME, &exact)) return -1;
+  *now = (struct timeval){exact.tv_sec, exact.tv_nsec / 1000};
+  if (zone) *(struct timezone *)zone = (struct timezone){0, 0};
+  return 0;
+}
+
+time_t time(time_t *now) {
+  struct timespec exact;
+  if (clock_gettime(CLOCK_REALTIME, &exact)) return -1;
+  if (now) *now = exact.tv_sec;
+  return exact.tv_sec;
+}
+
+void witan_observe_syncs(bool (*observer)(int)) { sync_observer = observer; }
+
+static int observed_sync(long call, int descriptor) {
+  bool (*observer)(int) = sync_observer;
+  return observer && observer(descriptor) ? 0 : (int)syscall(call, descriptor);
+}
+
+int fsync(int descriptor) { return observed_sync(SYS_fsync, descriptor); }
+
+int fdatasync(int descriptor) { return observed_sync(SYS_fdatasync, descriptor); }

@@ -1,0 +1,1 @@
+../SystemTests/Fixtures/Applications/Tests/ApplicationsTests/Applications.swift
