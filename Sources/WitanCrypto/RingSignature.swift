@@ -38,7 +38,7 @@ public struct RingSignature: Hashable, Sendable {
     guard let tag = context.base.times(scalar) else { return nil }
     let transcript = context.transcript(tag: tag)
     func hidden(_ index: Int) -> Scalar {
-      .hash([Array("witan/1n".utf8), scalar.bytes, transcript, [UInt8(index)]])
+      .hash([Array("witan/1N".utf8), scalar.bytes, transcript, [UInt8(index)]])
     }
     var responses = ring.indices.map(hidden)
     let nonce = hidden(ring.count)

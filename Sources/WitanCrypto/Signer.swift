@@ -52,3 +52,28 @@ public enum SignatureScheme: Sendable {
     }
   }
 }
+
+extension Signer {
+  /// Proves a random value that the key and the input determine: a ``VRF`` proof, or a simulated
+  /// signature, which is unique too. Nil only if libsodium can't start.
+  public func randomnessProof(of input: [UInt8]) -> [UInt8]? {
+    switch secret {
+    case .ed25519(let secret): VRF.prove(input, by: secret)?.proof.bytes
+    case .simulated: input.withUnsafeBytes { sign($0) }.bytes
+    }
+  }
+}
+
+extension SignatureScheme {
+  /// The value that a ``Signer/randomnessProof(of:)`` proves; nil if the proof is invalid.
+  public func randomness(provedBy proof: [UInt8], of input: [UInt8], by key: PublicKey) -> Digest? {
+    guard case .simulated = self else {
+      let output = VRF.Proof(bytes: proof).flatMap { VRF.verify($0, of: input, by: key) }
+      return output.map { SHA256.hash($0) }
+    }
+    guard let signature = Signature(bytes: proof),
+      input.withUnsafeBytes({ verifies(signature, of: $0, by: key) })
+    else { return nil }
+    return SHA256.hash(proof)
+  }
+}

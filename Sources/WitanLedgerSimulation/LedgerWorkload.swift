@@ -52,6 +52,7 @@ struct LedgerWorkload: Workload {
   /// would exceed the limit. Each client has a thousand tokens.
   private static func ledgerGenesis(of members: [Member], clients: [PublicKey]) -> LedgerGenesis {
     var ledgerGenesis = LedgerGenesis()
+    ledgerGenesis.economy.fees = .free
     let power = members.reduce(UInt64(1)) { $0 &+ $1.power.rawValue }
     let unit = min(Amount.tokens(10_000).units, Amount.limit.units / 4 / max(1, power))
     ledgerGenesis.economy.minimumStake = Amount(

@@ -102,8 +102,7 @@ extension Run {
     guard let index else { return nil }
     let claim = unsettled.remove(at: index)
     let ruling = examiner.adjudicator.rulings(on: [claim])[0]
-    return ClaimOutcome(
-      claim: claim.digest, isProved: ruling.isProved, difficulty: ruling.difficulty)
+    return ClaimOutcome(ruling, on: claim)
   }
 
   /// Operations that settle claims, as many as fit into a request.

@@ -14,8 +14,6 @@ struct ModelledL1: RollupL1 {
   /// The last blocks, which a reorganisation can drop.
   private var recent: [(block: L1Block, transactions: [L1Transaction], fees: UInt64)] = []
   private var draw: Draw
-  private let randomness: Dice
-  private var forks: UInt64 = 0
   private var fees: L1Fees
   private(set) var nextTime: Micros
   private(set) var feesPaid: Int128 = 0
@@ -28,7 +26,6 @@ struct ModelledL1: RollupL1 {
     reorganisation = scenario.l1Reorganisation
     self.draw = draw.split("l1")
     fees = L1Fees(draw)
-    randomness = Dice(draw.split("l1 randomness"))
     nextTime = interval
   }
 
@@ -63,7 +60,6 @@ struct ModelledL1: RollupL1 {
       let lost = recent.suffix(taken)
       feesPaid -= lost.reduce(0) { $0 + Int128($1.fees) }
       recent.removeLast(taken)
-      forks += 1
       for old in lost {
         observations.append(try append(at: old.block.time, old.transactions, takenBack: taken))
         taken = 0
@@ -94,10 +90,7 @@ struct ModelledL1: RollupL1 {
     at time: Micros, _ transactions: [L1Transaction], takenBack: Int
   ) throws -> L1Result {
     let height = chain.head.height.next
-    let word = randomness.narrowed(to: forks).word(height.rawValue)
-    let block = L1Block(
-      height: height, time: time,
-      randomness: withUnsafeBytes(of: word.littleEndian) { SHA256.hash($0) })
+    let block = L1Block(height: height, time: time)
     var outcomes: [L1Outcome] = []
     var gas: UInt64 = 0
     let price = fees.price

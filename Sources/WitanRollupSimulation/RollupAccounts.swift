@@ -44,7 +44,8 @@ struct RollupAccounts: Sendable {
     var rules = RollupRules(
       timetable: table, owners: [owner.publicKey], approvals: 1, slasher: owner.publicKey)
     rules.committeeSize = scenario.committee
-    rules.drawsByStake = scenario.stakes == .spread
+    // The time for execution limits the size of simulated blocks.
+    rules.transactionLimit = .max
     var least = rules.minimumStake
     if scenario.selection == .fernet {
       rules.proposerSelection = .fernet(uncles: scenario.uncles)

@@ -38,10 +38,16 @@ extension RollupRun {
   mutating func enterLottery(_ slot: SlotNumber, at time: Micros) {
     let epoch = table.epoch(of: slot)
     guard let seats = l1.contracts.committeeToBe(of: epoch) else { return }
+    var tickets: [Int: UInt8] = [:]
     for key in seats.members {
       guard let node = node(key), population.isOnline[node] else { continue }
-      record(.sequencerAvailable, at: time, actor: node, slot: slot)
-      guard let entry = Entry(for: slot, in: seats, by: secrets[node]) else { continue }
+      // A member enters one ticket for each of its seats.
+      let ticket = tickets[node, default: 0]
+      tickets[node] = ticket + 1
+      if ticket == 0 { record(.sequencerAvailable, at: time, actor: node, slot: slot) }
+      guard let entry = Entry(for: slot, in: seats, by: secrets[node], ticket: ticket) else {
+        continue
+      }
       let score = entry.score.prefix(8).reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
       record(.proposalCommitted, at: time, actor: node, value: score, slot: slot)
       // The slots of an epoch open with the epoch.

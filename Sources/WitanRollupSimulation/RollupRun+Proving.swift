@@ -22,10 +22,8 @@ struct ProverPool: Sendable {
     let job: ProverClient.Job
   }
 
-  /// Signs proofs.
-  let signer: Signer
   /// The provers' accounts on L1, which pay bonds.
-  private let accounts: [Signer]
+  let accounts: [Signer]
   let provers: Int
   let offline: Int
   let capacity: Int
@@ -37,7 +35,6 @@ struct ProverPool: Sendable {
   private var draw: Draw
 
   init(_ scenario: RollupScenario, _ people: RollupAccounts, draw: Draw) {
-    signer = people.owner
     accounts = people.provers
     provers = scenario.provers
     offline = scenario.offlineProvers
@@ -220,9 +217,10 @@ extension RollupRun {
       archive = block.archive
     }
     guard let last = headers.last else { return }
+    let signer = scenario.bonds ? proving.accounts[session.prover] : signers[coordinator]
     guard
       let proof = try? EpochProof(
-        EpochStatement(headers), archive: archive, at: now, by: proving.signer, chain: chainID)
+        EpochStatement(headers), archive: archive, at: now, by: signer, chain: chainID)
     else { return }
     let call = ContractCall.processProvenBlock(last.number, archive: archive, proof: proof)
     if scenario.bonds {

@@ -282,7 +282,12 @@ extension RollupRun {
   ) {
     guard let seats = committeeSeats else { return }
     let threshold = seats.threshold
+    let places = Dictionary(grouping: seats.members.indices) { seats.members[$0] }
+    // An attestation counts for each seat of its validator.
     let ordered = votes.sorted { $0.time == $1.time ? $0.node < $1.node : $0.time < $1.time }
+      .flatMap { vote in
+        places[keys[vote.node], default: []].map { (node: vote.node, time: vote.time, seat: $0) }
+      }
     let inTime = ordered.filter { $0.time <= block.deadline }
     guard inTime.count >= threshold else {
       let status: UInt8 = ordered.count >= threshold ? 1 : 2
@@ -307,13 +312,12 @@ extension RollupRun {
     metrics.collect.add(time - block.time)
     record(
       .l1Submission, at: time, actor: proposer, value: UInt64(threshold), detail: 0, slot: slot)
-    let signing = inTime.prefix(threshold).map(\.node)
+    var seen: Set<Int> = []
+    let signing = inTime.prefix(threshold).map(\.node).filter { seen.insert($0).inserted }
     let signed = RollupHeader.signedBytes(
       archive: block.header.archive, proposer: keys[proposer], chain: chainID)
-    let places = Dictionary(uniqueKeysWithValues: zip(committee, committee.indices))
-    let attestations = signing.compactMap { node -> Attestation? in
-      guard let seat = places[node] else { return nil }
-      return Attestation(
+    let attestations = inTime.prefix(threshold).map { node, _, seat in
+      Attestation(
         seat: UInt32(seat), signature: signed.withUnsafeBytes { signers[node].sign($0) })
     }.sorted { $0.seat < $1.seat }
     let calls =

@@ -42,7 +42,7 @@ public struct RollupRun: Sendable {
   var pool: TransactionPool
   var proving: ProverPool
   let dice: RunDice
-  /// The present committee, by seat.
+  /// The members of the present committee, each once.
   var committee: [Int] = []
   var committeeSeats: Committee?
   /// Blocks on their way to L1 or on it, by slot.
@@ -102,7 +102,7 @@ public struct RollupRun: Sendable {
     (signers, secrets) = (people.validators, people.secrets)
     keys = signers.map(\.publicKey)
     nodes = Dictionary(uniqueKeysWithValues: zip(keys, keys.indices))
-    chainID = SHA256.hash(Array("witan/1r".utf8) + keys.prefix(4).flatMap(\.bytes))
+    chainID = SHA256.hash(Array("witan/1R".utf8) + keys.prefix(4).flatMap(\.bytes))
     owner = people.owner
     let contracts = try people.contracts(scenario, table, chainID)
     switch scenario.l1 {
@@ -232,6 +232,7 @@ public struct RollupRun: Sendable {
         detail: population.profiles[node].rawValue, slot: slot)
     }
     declarePresence(epoch, at: start)
+    contributeToSeed(at: start)
     slashConvicts(at: start)
     if scenario.proving != .off { startEpoch(epoch, at: start) }
   }
@@ -239,7 +240,18 @@ public struct RollupRun: Sendable {
   /// Validators use the committee that L1 has, or will draw at the start of the epoch.
   mutating func seatCommittee(of epoch: Epoch) {
     committeeSeats = l1.contracts.committeeToBe(of: epoch)
-    committee = committeeSeats?.members.compactMap { nodes[$0] } ?? []
+    var seen: Set<Int> = []
+    committee = (committeeSeats?.members ?? []).compactMap { nodes[$0] }
+      .filter { seen.insert($0).inserted }
+  }
+
+  /// Online contributors send their part of the next seed.
+  private mutating func contributeToSeed(at time: Micros) {
+    for node in (committeeSeats?.contributors(table) ?? []).compactMap({ nodes[$0] })
+    where population.isOnline[node] {
+      guard let call = committeeSeats?.contribution(by: signers[node]) else { continue }
+      submit([call], by: node, for: slot, at: time, notBefore: time)
+    }
   }
 
   /// Online validators declare presence when blocks stop, or after being left out of a draw.

@@ -33,6 +33,12 @@ import Testing
     #expect(findings(.shortFunctions, wrapped.replacing("{ {", with: "{"), at: path).count == 1)
   }
 
+  @Test func `T13 a domain tag with two purposes is found`() {
+    let path = "Sources/Witan/A.swift"
+    #expect(findings(.domainTags, "f(\"witan/1a\")\ng(\"witan/1a\")", at: path).count == 1)
+    #expect(findings(.domainTags, "f(\"witan/1a\")\ng(\"witan/1A\")", at: path) == [])
+  }
+
   @Test func `long types and closures aren't functions`() {
     let body = String(repeating: "    work()\n", count: 80)
     for head in ["struct S", "protocol P", "let a = b", "extension A where B: C"] {

@@ -4,7 +4,7 @@ import Testing
 @Suite struct TidyTests {
   @Test(arguments: [
     Rule.shortFiles, .shortFunctions, .layers, .landingPages, .noMarks, .plainNames, .noFatalErrors,
-    .plainWords, .noHashOrder, .mutants,
+    .plainWords, .noHashOrder, .mutants, .domainTags,
   ])
   func `the repository follows the rule`(_ rule: Rule) {
     let findings = rule.check(.real)

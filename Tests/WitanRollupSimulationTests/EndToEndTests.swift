@@ -94,7 +94,10 @@ struct FinishedRun {
   }
 
   @Test func `D51 the network tolerates a sequencer submitting an invalid block`() throws {
-    let done = try FinishedRun { $0.invalidBlocks = 1 }
+    let done = try FinishedRun {
+      $0.invalidBlocks = 1
+      $0.epochs = 16
+    }
     let wrong = done.events(.blockProposed).filter { $0.detail == 1 }
     #expect(!wrong.isEmpty)
     let pending = Set(done.events(.pendingBlock).map(\.slot))
@@ -276,7 +279,9 @@ struct FinishedRun {
     #expect(
       free.events(.rewardPaid).allSatisfy { $0.detail != ContractEvent.RewardReason.fees.rawValue })
     #expect(
-      done.events(.rewardPaid).contains { $0.detail == ContractEvent.RewardReason.fees.rawValue })
+      try FinishedRun().events(.rewardPaid).contains {
+        $0.detail == ContractEvent.RewardReason.fees.rawValue
+      })
   }
 
   @Test func `invalid scenarios are refused with the rule and the values`() {

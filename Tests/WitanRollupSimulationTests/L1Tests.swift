@@ -119,7 +119,8 @@ import WitanRollup
     let paid = done.events(.l1FeePaid)
     #expect(paid.count >= done.events(.pendingBlock).count)
     #expect(done.run.result.l1Fees == paid.reduce(0) { $0 + $1.value })
-    #expect(Set(paid.map(\.value)).count > paid.count / 2)
+    // Equal calls cost the same within a block, but not in different ones.
+    #expect(Set(paid.map(\.value)).count >= Set(paid.map(\.time)).count)
     var fees = L1Fees(Draw(seed: 3))
     var prices: Set<UInt64> = []
     for _ in 0..<400 {

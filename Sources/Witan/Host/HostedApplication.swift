@@ -42,7 +42,7 @@ package struct HostedApplication<Application: StateMachine>: Sendable {
   package mutating func respond(to question: Question, timeOfDay: Micros) -> Response? {
     switch question {
     case .offer(let request):
-      guard latest.admits(request) else { return .declined(request.digest) }
+      guard latest.isPaid(request), latest.admits(request) else { return .declined(request.digest) }
       queue.append(request, weight: latest.weigh(request))
       return .admitted(request.digest)
     case .returned(let requests):

@@ -31,6 +31,12 @@ public protocol StateMachine: Sendable {
   /// others would suspect each of them.
   func admits(_ request: Request) -> Bool
 
+  /// Whether the client has paid for the work that its request causes. Called before `admits` when
+  /// a request arrives, but never for a block, so the result may depend on the state. Once it is
+  /// true for a request, it must be true in all later states: a leader that refused a request which
+  /// others hold would be suspected.
+  func isPaid(_ request: Request) -> Bool
+
   /// Whether replicas may agree on a block. Called before a replica votes for it, and before
   /// `admits` is called for its requests, so that an oversized block is refused early. A block of
   /// admitted requests may be refused only for what its proposer chose: their combination, their
@@ -98,6 +104,8 @@ extension StateMachine {
   public mutating func restore(chunks: [[UInt8]]) throws { try restore(chunks.concatenated) }
 
   public func admits(_ request: Request) -> Bool { true }
+
+  public func isPaid(_ request: Request) -> Bool { true }
 
   public func validate(_ block: Block) -> Verdict { .valid }
 

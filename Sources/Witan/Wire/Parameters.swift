@@ -17,7 +17,7 @@ public struct Parameters: Hashable, Sendable, Canonical {
   /// The maximum size of a reply. Longer results are replaced by a refusal.
   public var replyByteLimit: UInt32 = 1 << 12
   /// The maximum number of client sessions. New clients are refused until a session was idle for
-  /// `sessionHorizon`. In open networks, ``StateMachine/admits(_:)`` should refuse keys that cost
+  /// `sessionHorizon`. In open networks, ``StateMachine/isPaid(_:)`` should refuse keys that cost
   /// nothing.
   public var sessionLimit: UInt32 = 4_096
   /// The maximum number of sequences for which a request is valid. A session that is idle for

@@ -143,6 +143,7 @@ enum ProofBenchmarks {
     let authority = SimulatedAuthority(seed: 1)
     let client = authority.signer(1)
     var ledgerGenesis = LedgerGenesis()
+    ledgerGenesis.economy.fees = .free
     ledgerGenesis.seats = [
       .init(
         id: 0, key: authority.signer(0).publicKey, owner: client.publicKey, stake: .tokens(1_000))

@@ -70,7 +70,6 @@ enum RollupBenchmarks {
     let owner = authority.signer(0).publicKey
     guard let table = Timetable(slotLength: .seconds(12), slotsPerEpoch: 4) else { return 0 }
     var rules = RollupRules(timetable: table, owners: [owner], approvals: 1, slasher: owner)
-    rules.drawsByStake = true
     rules.committeeSize = 48
     var genesis = Contracts.Genesis()
     genesis.validators = (UInt64(0)..<10_000).map {

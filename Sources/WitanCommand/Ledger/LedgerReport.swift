@@ -20,7 +20,7 @@ struct LedgerReport {
     let staked = validators.reduce(UInt64(0)) { sum, validator in
       sum &+ validator.stake.units &+ validator.leaving.reduce(0) { $0 &+ $1.amount.units }
     }
-    let bound = staked &+ supply.burnt.units &+ supply.pool.units
+    let bound = staked &+ supply.burnt.units &+ supply.pool.units &+ supply.held.units
     func amount(_ key: String, _ title: String?, _ amount: Amount) -> Fact {
       Fact(key, .unsigned(amount.units), title, "\(amount)")
     }
@@ -31,7 +31,8 @@ struct LedgerReport {
       amount(
         "circulating", "in accounts",
         Amount(supply.issued.units &- min(bound, supply.issued.units))),
-      amount("pool", "reward pool", supply.pool), amount("burnt", "burnt", supply.burnt),
+      amount("pool", "reward pool", supply.pool), amount("held", "held", supply.held),
+      amount("burnt", "burnt", supply.burnt),
     ]
     let list = ValidatorList(validators, floor: ledger.economy.accuracyFloor)
     let allowance = ledger.economy.allowance(at: place.height)

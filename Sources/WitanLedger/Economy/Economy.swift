@@ -7,7 +7,7 @@ public struct Economy: Equatable, Sendable, Canonical {
   public struct Emission: Equatable, Sendable, Canonical {
     /// The first block to which this step applies.
     public let from: SequenceNumber
-    /// The amount by which each block raises the limit on issued rewards.
+    /// The most that a block can issue. The part that it doesn't use lapses.
     public let perBlock: Amount
 
     public init(from: SequenceNumber, perBlock: Amount) {
@@ -34,7 +34,7 @@ public struct Economy: Equatable, Sendable, Canonical {
     case redistributed = 1
   }
 
-  /// The reward of a block whose total difficulty is `difficultyUnit`.
+  /// The reward for a claim whose difficulty is `difficultyUnit`.
   public var baseReward: Amount = .tokens(10)
   public var difficultyUnit: UInt64 = 1_000_000
   /// The minimum stake of a member.
@@ -55,9 +55,14 @@ public struct Economy: Equatable, Sendable, Canonical {
   public var doubleSigningPenalty: UInt64 = 2_000
   /// The penalty for omitting a prepared certificate, in basis points of the stake.
   public var omissionPenalty: UInt64 = 2_000
-  /// The reporter's share of slashed stake, in basis points.
-  public var whistleblowerShare: UInt64 = 0
-  /// The use of the remaining slashed stake.
+  /// The reporter's bounty, in basis points of the penalty. The culprit pays it in addition.
+  public var whistleblowerShare: UInt64 = 1_000
+  /// The age in blocks that a reporter's deposit must have to earn the bounty.
+  public var reportDelay: UInt64 = 1_024
+  /// The number of blocks after a settlement in which missing verdicts can be added.
+  public var verdictPeriod: UInt64 = 1_024
+  public var fees = Fees()
+  /// The use of slashed stake.
   public var forfeit = Forfeit.burnt
   /// The number of recent verdicts over which accuracy is measured.
   public var accuracyWindow: UInt8 = 100
@@ -70,13 +75,15 @@ public struct Economy: Equatable, Sendable, Canonical {
   /// which leaves time to prove fraud before the stake is returned.
   public var trustingPeriod: Micros { unstakeDelay / 3 * 2 }
 
-  /// The reward for a block of this total difficulty, before the emission limit. It is monotone in
+  /// The reward for a claim of this difficulty, before the emission limit. It is monotone in
   /// the difficulty.
   public func reward(forDifficulty difficulty: UInt64) -> Amount {
-    let (high, low) = baseReward.units.multipliedFullWidth(by: difficulty)
-    let unit = max(1, difficultyUnit)
-    guard high < unit else { return .limit }
-    return min(Amount(unit.dividingFullWidth((high, low)).quotient), .limit)
+    baseReward.times(difficulty, over: difficultyUnit)
+  }
+
+  /// The most that the block at this height can issue.
+  public func emissionLimit(at height: SequenceNumber) -> Amount {
+    emission.last { $0.from <= height }?.perBlock ?? 0
   }
 
   /// The rewards that may have been issued up to and including a block.
@@ -123,6 +130,9 @@ public struct Economy: Equatable, Sendable, Canonical {
     writer.write(forfeit.rawValue)
     writer.write(accuracyWindow)
     writer.write(accuracyFloor)
+    writer.write(reportDelay)
+    writer.write(verdictPeriod)
+    writer.write(fees)
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
@@ -140,6 +150,9 @@ public struct Economy: Equatable, Sendable, Canonical {
     self.forfeit = forfeit
     accuracyWindow = try reader.readUInt8()
     accuracyFloor = try reader.readUInt64()
+    reportDelay = try reader.readUInt64()
+    verdictPeriod = try reader.readUInt64()
+    fees = try Fees(from: &reader)
     if let fault { throw .invalid(fault) }
   }
 }

@@ -1,32 +1,47 @@
 import Witan
 import WitanCrypto
 
-/// Anonymous attribution of claims by ring signatures.
+/// Anonymous attribution of theorems by ring signatures.
 extension Draft {
   /// Registers a ring. Any client may do so; being listed commits a key to nothing.
-  mutating func formRing(_ keys: [PublicKey]) throws(LedgerRefusal) {
+  mutating func formRing(_ keys: [PublicKey], in context: Context) throws(LedgerRefusal) {
     guard RingSignature.ringSizes.contains(keys.count),
       zip(keys, keys.dropFirst()).allSatisfy({ $0 < $1 })
     else { throw .badRing }
+    try charge(records: keys.count, in: context)
     try set(.ring(LedgerOperation.ringDigest(keys)), .ring(keys))
   }
 
-  /// Attributes a claim to an anonymous member of a ring, whose tag can't be used again in that
-  /// ring.
+  /// Attributes the client's theorem to an anonymous member of a ring, whose tag can't be used
+  /// again in that ring.
   mutating func attribute(
-    _ claim: Digest, to ring: Digest, _ signature: RingSignature, in context: Context
+    _ digest: Digest, to ring: Digest, _ signature: RingSignature, in context: Context
   ) throws(LedgerRefusal) {
     let network = try context.requireNetwork()
     guard case .ring(let keys)? = try record(.ring(ring)) else { throw .unknownRing }
-    guard case .claim(var settled)? = try record(.claim(claim)) else { throw .unknownClaim }
-    guard settled.ghost == nil else { throw .attributed }
+    guard var theorem = try record(.theorem(digest)).theorem else { throw .unproved }
+    guard theorem.author == context.client else { throw .notAuthor }
+    guard theorem.ghost == nil else { throw .attributed }
     let spent = StateKey.ringTag(ring: ring, tag: signature.tag)
     guard try record(spent) == nil else { throw .acted }
     let message = LedgerOperation.attribution(
-      claim: claim, ring: ring, chain: network.genesis.digest)
+      theorem: digest, ring: ring, chain: network.genesis.digest)
     guard signature.verifies(message, in: keys, scope: ring) else { throw .badSignature }
-    settled.ghost = .init(ring: ring, tag: signature.tag)
-    try set(.claim(claim), .claim(settled))
+    theorem.ghost = .init(ring: ring, tag: signature.tag)
+    try set(.theorem(digest), .theorem(theorem))
     try set(spent, .mark(context.height))
+  }
+}
+
+extension Ledger {
+  /// Sells places among the block's attributions. The fee is kept even if the request is refused,
+  /// and a client that can't pay takes no place.
+  mutating func reserveAttributions(_ count: Int, in context: Context) throws(LedgerRefusal) {
+    guard count > 0 else { return }
+    try attempt { (draft, progress) throws(LedgerRefusal) in
+      progress.attributions += count
+      guard progress.attributions <= BlockProgress.attributionLimit else { throw .crowded }
+      try draft.charge(context.economy.fees.attribution.times(UInt64(count)), in: context)
+    }
   }
 }

@@ -2,94 +2,120 @@ import Witan
 import WitanCrypto
 
 /// Claim settlement and rewards.
+///
+/// Settling a claim fixes its reward and each member's share of it. A share is paid for that
+/// member's verdict or not at all, so leaving out a verdict gains nothing.
 extension Draft {
-  /// Settles a claim with the outcome that a quorum signed. Validators that signed another outcome
-  /// lose accuracy.
+  /// Settles a claim with the outcome that a quorum signed, or adds verdicts to a settled one.
   mutating func settle(
     _ certificate: VerdictCertificate, _ progress: inout BlockProgress, in context: Context
   ) throws(LedgerRefusal) {
+    let verdicts = certificate.verdicts
+    guard let claim = verdicts.first?.outcome.claim else { throw .noQuorum }
+    guard verdicts.allSatisfy({ $0.outcome.claim == claim }) else { throw .malformed }
+    var members = try epochMembers()
+    if case .claim(let settled)? = try record(.claim(claim)) {
+      if settled.epoch != members.epoch {
+        members = try record(.formerMembers).epochMembers ?? members
+      }
+      let deadline = settled.height.advanced(by: context.economy.verdictPeriod)
+      guard settled.epoch == members.epoch, context.height <= deadline else { throw .settled }
+      _ = try tally(verdicts, of: members, in: context)
+      return try credit(verdicts, settled, among: members, &progress, in: context)
+    }
+    guard let outcome = try tally(verdicts, of: members, in: context) else { throw .noQuorum }
+    let difficulty = try closeDeposit(for: outcome, in: context) ? outcome.difficulty : 0
+    let settled = SettledClaim(
+      outcome: outcome, height: context.height, epoch: members.epoch,
+      reward: try issue(forDifficulty: difficulty, &progress, in: context))
+    try credit(verdicts, settled, among: members, &progress, in: context)
+  }
+
+  /// Verifies verdicts, and returns the outcome that has a quorum, if any.
+  private mutating func tally(
+    _ verdicts: [SignedOutcome], of members: EpochMembers, in context: Context
+  ) throws(LedgerRefusal) -> ClaimOutcome? {
     let network = try context.requireNetwork()
-    let epochMembers = try epochMembers()
-    let quorum = epochMembers.quorum
-    guard let claim = certificate.verdicts.first?.outcome.claim else { throw .noQuorum }
-    guard try record(.claim(claim)) == nil else { throw .settled }
     var powers: [ClaimOutcome: VotingPower] = [:]
     var seen: Set<ReplicaID> = []
-    for verdict in certificate.verdicts {
-      guard verdict.outcome.claim == claim else { throw .malformed }
+    for verdict in verdicts {
       guard seen.insert(verdict.signer).inserted else { throw .counted }
-      guard let power = epochMembers.power(of: verdict.signer) else { throw .notMember }
+      guard let power = members.power(of: verdict.signer) else { throw .notMember }
       let validator = try validator(verdict.signer)
       guard validator.stake >= context.economy.minimumStake else { throw .notMember }
       guard verdict.isSigned(by: validator.key, in: network) else { throw .badSignature }
       powers[verdict.outcome, default: 0] += power
     }
+    let quorum = members.quorum
     // any order: at most one outcome has a quorum.
-    guard let outcome = powers.first(where: { quorum.isReached(by: $0.value) })?.key else {
-      throw .noQuorum
-    }
-    let settled = SettledClaim(outcome: outcome, height: context.height, submitter: context.client)
-    try set(.claim(claim), .claim(settled))
-    progress.difficulty = min(progress.difficulty + outcome.difficulty, 1 << 62)
-    try credit(certificate.verdicts, outcome, &progress, in: context)
+    return powers.first { quorum.isReached(by: $0.value) }?.key
   }
 
-  /// Credits correct verdicts. The weight falls linearly from the first to nearly half for the
-  /// last, and is scaled by the validator's recent accuracy.
-  private mutating func credit(
-    _ verdicts: [SignedOutcome], _ outcome: ClaimOutcome, _ progress: inout BlockProgress,
-    in context: Context
-  ) throws(LedgerRefusal) {
-    let right = UInt64(verdicts.count { $0.outcome == outcome })
-    var place: UInt64 = 0
-    for verdict in verdicts {
-      var validator = try validator(verdict.signer)
-      let isRight = verdict.outcome == outcome
-      validator.accuracy.note(isCorrect: isRight, window: context.economy.accuracyWindow)
-      try set(.validator(validator.id), .validator(validator))
-      let accuracy = validator.accuracy.permille
-      if accuracy < context.economy.accuracyFloor {
-        progress.events.append(.inaccurate(validator.id, permille: accuracy))
-      }
-      guard isRight else {
-        progress.events.append(.outvoted(validator.id, claim: outcome.claim))
-        continue
-      }
-      let earliness = (2 * right - place) * 1_000 / right
-      place += 1
-      let (weight, overflow) = outcome.difficulty.multipliedReportingOverflow(
-        by: earliness * accuracy / 1_000)
-      progress.events.append(.confirmed(validator.id, claim: outcome.claim))
-      progress.credit(overflow ? .max : weight, to: validator.id)
+  /// Pays back a claim's deposit without its cost, and returns whether the claim earns a reward. A
+  /// network without proof rules records no claims: its validators choose what they sign.
+  private mutating func closeDeposit(
+    for outcome: ClaimOutcome, in context: Context
+  ) throws(LedgerRefusal) -> Bool {
+    guard case .proof(let proved)? = try record(.proof(outcome.claim)) else {
+      guard context.network?.genesis.application.isEmpty == true else { throw .unproved }
+      return true
     }
+    let cost = context.economy.fees.cost(ofDifficulty: outcome.difficulty, deposit: proved.deposit)
+    try release(
+      proved.deposit, to: proved.submitter, burning: outcome.isProved ? cost : proved.deposit)
+    return proved.isFirst
   }
 
-  /// Pays the block's reward within the emission limit. The shares add up to it exactly.
-  mutating func reward(
-    _ progress: inout BlockProgress, at height: SequenceNumber, by economy: Economy
-  ) throws(LedgerRefusal) {
-    guard progress.rewardWeights.contains(where: { $0.weight > 0 }) else { return }
+  /// Issues a reward within the block's emission limit, adds the pool, and holds the sum.
+  private mutating func issue(
+    forDifficulty difficulty: UInt64, _ progress: inout BlockProgress, in context: Context
+  ) throws(LedgerRefusal) -> Amount {
+    guard difficulty > 0 else { return 0 }
     var supply = try supply()
-    let allowed = economy.allowance(at: height)
-    let room = Amount(allowed.units - min(allowed.units, supply.rewarded.units))
-    let left = Amount(Amount.limit.units - supply.issued.units)
-    let issued = min(economy.reward(forDifficulty: progress.difficulty), room, left)
+    let room = try context.economy.emissionLimit(at: context.height).minus(progress.issued)
+    let left = try Amount.limit.minus(supply.issued)
+    let issued = min(context.economy.reward(forDifficulty: difficulty), room, left)
     let sum = try issued.plus(supply.pool)
-    guard sum > 0 else { return }
     supply.issued = try supply.issued.plus(issued)
     supply.rewarded = try supply.rewarded.plus(issued)
+    supply.held = try supply.held.plus(sum)
     supply.pool = 0
     try set(.supply, .supply(supply))
-    let shares = RewardShares.split(sum, by: progress.rewardWeights.map(\.weight))
-    for (entry, share) in zip(progress.rewardWeights, shares) where share > 0 {
-      var validator = try validator(entry.id)
+    progress.issued = try progress.issued.plus(issued)
+    if sum > 0 { progress.events.append(.rewarded(sum, difficulty: difficulty)) }
+    return sum
+  }
+
+  /// Pays each new correct verdict its share by voting power, scaled by the validator's recent
+  /// accuracy. Other verdicts lower the accuracy.
+  private mutating func credit(
+    _ verdicts: [SignedOutcome], _ before: SettledClaim, among members: EpochMembers,
+    _ progress: inout BlockProgress, in context: Context
+  ) throws(LedgerRefusal) {
+    var settled = before
+    let outcome = settled.outcome
+    let shares = RewardShares.split(settled.reward, by: members.seats.map(\.power.rawValue))
+    for verdict in verdicts {
+      guard let seat = members.index(of: verdict.signer), settled.count(seat: seat) else {
+        continue
+      }
+      var validator = try validator(verdict.signer)
+      let id = validator.id
+      let isRight = verdict.outcome == outcome
+      validator.accuracy.note(isCorrect: isRight, window: context.economy.accuracyWindow)
+      let accuracy = validator.accuracy.permille
+      let share = isRight ? shares[seat].share(accuracy, of: 1_000) : 0
       validator.earned = validator.earned.tallied(with: share)
-      try set(.validator(entry.id), .validator(validator))
-      try pay(share, to: validator.owner)
+      try set(.validator(id), .validator(validator))
+      try release(share, to: validator.owner)
+      if accuracy < context.economy.accuracyFloor {
+        progress.events.append(.inaccurate(id, permille: accuracy))
+      }
+      progress.events.append(
+        isRight ? .confirmed(id, claim: outcome.claim) : .outvoted(id, claim: outcome.claim))
+      if share > 0 { progress.events.append(.earned(id, share)) }
     }
-    progress.events += zip(progress.rewardWeights, shares).filter { $1 > 0 }.map {
-      .earned($0.id, $1)
-    }
-    progress.events.append(.rewarded(sum, difficulty: progress.difficulty))
+    guard settled != before else { throw .settled }
+    try set(.claim(outcome.claim), .claim(settled))
   }
 }

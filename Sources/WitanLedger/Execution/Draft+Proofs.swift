@@ -7,11 +7,24 @@ import WitanProofs
 /// Execution never runs a solver, so replicas that judged a block and replicas that fetched it
 /// later reach the same state.
 extension Draft {
-  /// Records a proved claim and marks its spends. Each claim can be proved once.
+  /// Records a proved claim and marks its spends, once. The oldest deposit determines the author of
+  /// its theorem, even if a copy of the claim ran first.
   mutating func prove(_ signed: SignedClaim, in context: Context) throws(LedgerRefusal) {
     let claim = signed.claim
-    guard try record(.proof(claim.digest)) == nil else { throw .proved }
-    try set(.proof(claim.digest), .mark(context.height))
+    let (since, deposit) = try useDeposit(for: .prove(signed), in: context)
+    let theorem = StateKey.theorem(claim.theorem)
+    let known = try record(theorem).theorem
+    let isOldest = known.map { since < $0.since } ?? true
+    if isOldest { try set(theorem, .theorem(Theorem(author: signed.author, since: since))) }
+    guard try record(.proof(claim.digest)) == nil else {
+      guard isOldest || deposit > 0 else { throw .proved }
+      let cost = context.economy.fees.cost(ofDifficulty: 0, deposit: deposit)
+      return try release(deposit, to: context.client, burning: cost)
+    }
+    let proved = ProvedClaim(
+      height: context.height, submitter: context.client, deposit: deposit, isFirst: known == nil)
+    try set(.proof(claim.digest), .proof(proved))
+    try charge(records: claim.spends.count, in: context)
     for spend in claim.spends {
       let digest = spend.encodedDigest
       guard try record(.spend(digest)) == nil else { throw .spent }
@@ -29,7 +42,7 @@ extension Draft {
     do throws(FalseVote.Fault) {
       try vote.verifyVote(key: key, chain: network.genesis.digest, scheme: network.scheme)
     } catch { throw .noOffence }
-    try punish(Offence(vote), &progress, in: context)
+    try report(Offence(vote), by: .denounce(vote), &progress, in: context)
   }
 }
 

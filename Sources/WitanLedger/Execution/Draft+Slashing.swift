@@ -93,7 +93,7 @@ extension Draft {
     do throws(EvidenceFault) {
       try evidence.verify(key: key, chain: network.genesis.digest, scheme: network.scheme)
     } catch { throw .noOffence }
-    try punish(Offence(evidence), &progress, in: context)
+    try report(Offence(evidence), by: .convict(evidence), &progress, in: context)
   }
 
   /// Slashes for a signed verdict that contradicts the settled outcome of a claim.
@@ -107,35 +107,71 @@ extension Draft {
     guard settled.outcome != verdict.outcome else { throw .noOffence }
     let validator = try validator(verdict.signer)
     guard verdict.isSigned(by: validator.key, in: network) else { throw .badSignature }
-    try punish(Offence(verdict), &progress, in: context)
+    try report(Offence(verdict), by: .refute(verdict), &progress, in: context)
   }
 
-  /// Slashes all of a validator's stake proportionally, including stake that is being withdrawn.
-  mutating func punish(
-    _ offence: Offence, _ progress: inout BlockProgress, in context: Context
+  /// Punishes an offence once, and pays its bounty once.
+  ///
+  /// The bounty needs a deposit that is older than the punishment and than the report delay, so a
+  /// copy of a report earns nothing. It is taken in addition to the penalty, so a culprit that
+  /// reports itself under another key still loses the whole penalty.
+  mutating func report(
+    _ offence: Offence, by operation: LedgerOperation, _ progress: inout BlockProgress,
+    in context: Context
   ) throws(LedgerRefusal) {
-    guard try record(.offence(offence.digest)) == nil else { throw .punished }
-    var validator = try validator(offence.culprit)
-    let penalty = context.economy.penalty(for: offence.kind)
-    var taken = validator.stake.share(penalty, of: 10_000)
+    let economy = context.economy
+    let (since, deposit) = try useDeposit(for: operation, in: context)
+    var punished: SequenceNumber?
+    if case .mark(let height)? = try record(.offence(offence.digest)) { punished = height }
+    let isInTime =
+      since < punished ?? context.height
+      && since.advanced(by: economy.reportDelay) <= context.height
+    let isOwner = try validator(offence.culprit).owner == context.client
+    let earnsBounty = try record(.bounty(offence.digest)) == nil && isInTime && !isOwner
+    guard punished == nil || earnsBounty else { throw .punished }
+    var taken = punished == nil ? try punish(offence, in: context) : 0
+    if earnsBounty {
+      let rate = economy.penalty(for: offence.kind) * economy.whistleblowerShare
+      let bounty = try slash(offence.culprit, rate, of: 10_000 * 10_000)
+      try pay(bounty, to: context.client)
+      try set(.bounty(offence.digest), .mark(context.height))
+      taken = try taken.plus(bounty)
+    }
+    // Offences of a validator without stake must not buy solver time or records.
+    try release(deposit, to: context.client, burning: try deposit.minus(min(deposit, taken)))
+    if taken < economy.fees.record { try charge(records: 1, in: context) }
+    progress.events.append(.slashed(offence.culprit, offence.kind, taken))
+  }
+
+  /// Takes the penalty for an offence, and returns it.
+  private mutating func punish(
+    _ offence: Offence, in context: Context
+  ) throws(LedgerRefusal) -> Amount {
+    let taken = try slash(offence.culprit, context.economy.penalty(for: offence.kind), of: 10_000)
+    try set(.offence(offence.digest), .mark(context.height))
+    var supply = try supply()
+    switch context.economy.forfeit {
+    case .burnt: supply.burnt = try supply.burnt.plus(taken)
+    case .redistributed: supply.pool = try supply.pool.plus(taken)
+    }
+    try set(.supply, .supply(supply))
+    return taken
+  }
+
+  /// Takes a share of all of a validator's stake, including stake that is being withdrawn.
+  private mutating func slash(
+    _ id: ReplicaID, _ share: UInt64, of whole: UInt64
+  ) throws(LedgerRefusal) -> Amount {
+    var validator = try validator(id)
+    var taken = validator.stake.share(share, of: whole)
     validator.stake = try validator.stake.minus(taken)
     for index in validator.leaving.indices {
-      let part = validator.leaving[index].amount.share(penalty, of: 10_000)
+      let part = validator.leaving[index].amount.share(share, of: whole)
       validator.leaving[index].amount = try validator.leaving[index].amount.minus(part)
       taken = try taken.plus(part)
     }
     validator.slashed = validator.slashed.tallied(with: taken)
-    try set(.validator(offence.culprit), .validator(validator))
-    try set(.offence(offence.digest), .mark(context.height))
-    let reward = taken.share(context.economy.whistleblowerShare, of: 10_000)
-    if reward > 0 { try pay(reward, to: context.client) }
-    var supply = try supply()
-    let rest = try taken.minus(reward)
-    switch context.economy.forfeit {
-    case .burnt: supply.burnt = try supply.burnt.plus(rest)
-    case .redistributed: supply.pool = try supply.pool.plus(rest)
-    }
-    try set(.supply, .supply(supply))
-    progress.events.append(.slashed(offence.culprit, offence.kind, taken))
+    try set(.validator(id), .validator(validator))
+    return taken
   }
 }

@@ -39,6 +39,7 @@ extension Draft {
       throw .badSignature
     }
     _ = try addValidator(id, key: key, owner: context.client)
+    try charge(records: 2, in: context)
   }
 
   mutating func stake(

@@ -12,7 +12,8 @@ extension Ledger {
     return operations
   }
 
-  /// Executes a block. Each request is executed completely or not at all.
+  /// Executes a block. Each request is executed completely or not at all, except for the fee of an
+  /// attribution.
   public mutating func execute(
     _ requests: [Request], in header: BlockHeader
   ) throws(LedgerRefusal) -> [LedgerReceipt] {
@@ -57,6 +58,7 @@ extension Ledger {
       nextMembers.map { EpochMembers(epoch: epoch, members: $0) }
       ?? EpochMembers(epoch: epoch, seats: epochMembers.seats)
     pending.updateValue(.epochMembers(next), forKey: StateKey.epochMembers.digest)
+    pending.updateValue(.epochMembers(epochMembers), forKey: StateKey.formerMembers.digest)
     for var validator in (try? validators()) ?? [] {
       let before = validator.leaving
       validator.release(
@@ -74,8 +76,7 @@ extension Ledger {
       let context = Context(
         client: request.client, height: header.height, timestamp: header.timestamp,
         economy: economy, network: network)
-      block.attributions += operations.count(where: \.isAttribution)
-      guard block.attributions <= BlockProgress.attributionLimit else { throw .crowded }
+      try reserveAttributions(operations.count(where: \.isAttribution), in: context)
       try attempt { (draft, progress) throws(LedgerRefusal) in
         for (index, operation) in operations.enumerated() {
           at = index
@@ -91,16 +92,11 @@ extension Ledger {
     } catch { return .refused(error, operation: at) }
   }
 
-  /// Pays the block's reward and commits all changes atomically; throws and commits nothing if the
-  /// state can't be read.
+  /// Commits all changes atomically; throws and commits nothing if the state can't be read.
   mutating func finish(_ header: BlockHeader) throws(LedgerRefusal) {
     defer {
       pending.removeAll(keepingCapacity: true)
       block = BlockProgress()
-    }
-    let economy = economy
-    try attempt { (draft, progress) throws(LedgerRefusal) in
-      try draft.reward(&progress, at: header.height, by: economy)
     }
     let before = tree
     let changes = try settle()
@@ -145,6 +141,9 @@ extension LedgerOperation {
     switch self {
     case .transfer(let receiver, let amount, let nonce):
       try draft.spend(amount, of: context.client, nonce: nonce)
+      if try draft.record(.account(receiver)) == nil {
+        try draft.charge(context.economy.fees.account, in: context)
+      }
       try draft.pay(amount, to: receiver)
     case .register(let id, let key, let signature):
       try draft.register(id, key: key, signature, in: context)
@@ -156,11 +155,13 @@ extension LedgerOperation {
     case .settle(let certificate): try draft.settle(certificate, &progress, in: context)
     case .convict(let evidence): try draft.convict(evidence, &progress, in: context)
     case .refute(let verdict): try draft.refute(verdict, &progress, in: context)
-    case .formRing(let keys): try draft.formRing(keys)
+    case .formRing(let keys): try draft.formRing(keys, in: context)
     case .prove(let claim): try draft.prove(claim, in: context)
     case .denounce(let vote): try draft.denounce(vote, &progress, in: context)
-    case .attribute(let claim, let ring, let signature):
-      try draft.attribute(claim, to: ring, signature, in: context)
+    case .deposit(let commitment, let amount):
+      try draft.deposit(amount, for: commitment, in: context)
+    case .attribute(let theorem, let ring, let signature):
+      try draft.attribute(theorem, to: ring, signature, in: context)
     }
   }
 }

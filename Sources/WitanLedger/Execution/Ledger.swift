@@ -49,13 +49,13 @@ public struct Ledger: Sendable {
     /// A validator's accuracy fell below the floor.
     case inaccurate(ReplicaID, permille: UInt64)
     case slashed(ReplicaID, Offence.Kind, Amount)
-    /// A block's reward was distributed.
+    /// A claim's reward was issued.
     case rewarded(Amount, difficulty: UInt64)
     /// A validator's verdict contradicted the quorum's.
     case outvoted(ReplicaID, claim: Digest)
     /// A validator's verdict matched the quorum's.
     case confirmed(ReplicaID, claim: Digest)
-    /// A validator received its share of a block's reward.
+    /// A validator received its share of a claim's reward.
     case earned(ReplicaID, Amount)
     /// An account used one nonce twice within a block; both operations were refused.
     case doubleSpent(PublicKey, nonce: UInt64)
@@ -155,31 +155,18 @@ public struct Ledger: Sendable {
 /// Totals of the current block.
 struct BlockProgress: Sendable {
   /// The maximum number of attributions in a block. Verifying one takes as long as hundreds of
-  /// signatures, and refused ones cost the sender nothing.
+  /// signatures.
   static let attributionLimit = 16
   /// Includes refused attributions.
   var attributions = 0
   /// Nonces that the block uses for two different operations.
   var conflicts: Set<AccountNonce> = []
-  /// Reward weights by validator, ordered by first verdict.
-  private(set) var rewardWeights: [(id: ReplicaID, weight: UInt64)] = []
-  private var places: [ReplicaID: Int] = [:]
-  /// The total difficulty of settled claims.
-  var difficulty: UInt64 = 0
+  /// The rewards issued so far.
+  var issued: Amount = 0
   var events: [Ledger.Event] = []
 
   struct AccountNonce: Hashable, Sendable {
     let account: PublicKey
     let nonce: UInt64
-  }
-
-  mutating func credit(_ weight: UInt64, to id: ReplicaID) {
-    if let place = places[id] {
-      let (sum, overflow) = rewardWeights[place].weight.addingReportingOverflow(weight)
-      rewardWeights[place].weight = overflow ? .max : sum
-    } else {
-      places[id] = rewardWeights.count
-      rewardWeights.append((id, weight))
-    }
   }
 }

@@ -51,6 +51,8 @@ extension Ledger {
       for seat in ledgerGenesis.seats {
         var validator = try draft.addValidator(seat.id, key: seat.key, owner: seat.owner)
         validator.stake = seat.stake
+        // An owner needs an account to send requests.
+        try draft.pay(0, to: seat.owner)
         supply.issued = try supply.issued.plus(seat.stake)
         try draft.set(.validator(seat.id), .validator(validator))
       }

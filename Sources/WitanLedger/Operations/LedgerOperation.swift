@@ -14,7 +14,7 @@ public enum LedgerOperation: Equatable, Sendable {
   case unstake(ReplicaID, amount: Amount)
   /// Pays out unstaked value whose delay has passed.
   case withdraw(ReplicaID)
-  /// Settles a claim with a quorum's verdicts.
+  /// Settles a claim with a quorum's verdicts, or adds missing verdicts to a settled one.
   case settle(VerdictCertificate)
   /// Submits evidence of a protocol violation.
   case convict(Evidence)
@@ -22,12 +22,15 @@ public enum LedgerOperation: Equatable, Sendable {
   case refute(SignedOutcome)
   /// Registers a ring of keys for anonymous attributions.
   case formRing([PublicKey])
-  /// Attributes a claim to an anonymous member of a ring.
-  case attribute(claim: Digest, ring: Digest, signature: RingSignature)
+  /// Attributes the client's theorem to an anonymous member of a ring.
+  case attribute(theorem: Digest, ring: Digest, signature: RingSignature)
   /// Records a claim as proved. Every replica judges it before voting for the block.
   indirect case prove(SignedClaim)
   /// Submits a vote for an invalid block. Every replica judges that block before voting.
   indirect case denounce(FalseVote)
+  /// Pays in advance for a claim or a report without revealing it: see ``Ledger/deposit(for:by:)``.
+  /// Only that operation can return the amount.
+  case deposit(commitment: Digest, amount: Amount)
 
   static let provingTag: UInt8 = 11
   static let denouncingTag: UInt8 = 12
@@ -41,9 +44,14 @@ public enum LedgerOperation: Equatable, Sendable {
     Array("witan/1v".utf8) + chain.bytes + owner.bytes + id.encoded
   }
 
-  /// The bytes that a ring member signs to attribute a claim.
-  public static func attribution(claim: Digest, ring: Digest, chain: Digest) -> [UInt8] {
-    Array("witan/1a".utf8) + chain.bytes + claim.bytes + ring.bytes
+  /// The bytes that a ring member signs to attribute a theorem.
+  public static func attribution(theorem: Digest, ring: Digest, chain: Digest) -> [UInt8] {
+    Array("witan/1A".utf8) + chain.bytes + theorem.bytes + ring.bytes
+  }
+
+  /// Commits a client to this operation. A copy of the commitment is useless to other clients.
+  public func commitment(by client: PublicKey) -> Digest {
+    SHA256.hash(Array("witan/1D".utf8) + client.bytes + encoded)
   }
 
   /// The identity of a ring.
@@ -95,15 +103,18 @@ extension LedgerOperation: Canonical {
     case .formRing(let keys):
       writer.write(UInt8(9))
       writer.write(keys)
-    case .attribute(let claim, let ring, let signature):
+    case .attribute(let theorem, let ring, let signature):
       writer.write(UInt8(10))
-      writer.write(claim)
+      writer.write(theorem)
       writer.write(ring)
       writer.write(signature.tag)
       writer.write(signature.challenge)
       writer.write(signature.responses)
     case .prove(let claim): writer.write(tag: Self.provingTag, claim)
     case .denounce(let vote): writer.write(tag: Self.denouncingTag, vote)
+    case .deposit(let commitment, let amount):
+      writer.write(tag: 13, commitment)
+      writer.write(amount)
     }
   }
 
@@ -134,19 +145,20 @@ extension LedgerOperation: Canonical {
     case 10: self = try Self.attribution(from: &reader)
     case Self.provingTag: self = .prove(try SignedClaim(from: &reader))
     case Self.denouncingTag: self = .denounce(try FalseVote(from: &reader))
+    case 13: self = .deposit(commitment: try reader.readFixed(), amount: try Amount(from: &reader))
     case let tag: throw .unknownTag(tag, of: "ledger operation")
     }
   }
 
   private static func attribution(from reader: inout ByteReader) throws(Malformed) -> Self {
-    let claim: Digest = try reader.readFixed()
+    let theorem: Digest = try reader.readFixed()
     let ring: Digest = try reader.readFixed()
     let tag: PublicKey = try reader.readFixed()
     let challenge: Scalar = try reader.readFixed()
     let responses: [Scalar] = try reader.readFixedArray(
       "answers of a ring", limit: RingSignature.ringSizes.upperBound)
     return .attribute(
-      claim: claim, ring: ring,
+      theorem: theorem, ring: ring,
       signature: RingSignature(tag: tag, challenge: challenge, responses: responses))
   }
 }

@@ -28,6 +28,10 @@ public enum LedgerRefusal: UInt8, Error, Sendable, CaseIterable, CustomStringCon
   case noNetwork = 26
   case proved = 27
   case spent = 28
+  case noDeposit = 29
+  case depositUsed = 30
+  case unproved = 31
+  case notAuthor = 32
 
   public var description: String {
     switch self {
@@ -53,11 +57,15 @@ public enum LedgerRefusal: UInt8, Error, Sendable, CaseIterable, CustomStringCon
     case .badRing: "a ring must have 3 to 100 different keys in ascending order"
     case .unknownRing: "the ring isn't registered"
     case .acted: "this member has already acted in the ring"
-    case .attributed: "the claim is already attributed"
+    case .attributed: "the theorem is already attributed"
     case .unbalanced: "the total value would change"
     case .unreadable: "the state can't be read"
     case .proved: "the claim is already proved"
     case .spent: "an item of the claim is already spent"
+    case .noDeposit: "the operation needs a deposit that covers the budgets of its claims"
+    case .depositUsed: "the deposit's operation has already run"
+    case .unproved: "the claim or theorem isn't recorded as proved"
+    case .notAuthor: "only the theorem's author can do this"
     case .noNetwork: "the ledger has no network for which to verify signatures"
     }
   }

@@ -20,7 +20,7 @@ public struct Account: Equatable, Sendable, Canonical {
   }
 }
 
-/// Token totals. Accounts, stakes, the pool and burnt tokens always add up to `issued`.
+/// Token totals. Accounts, stakes, the pool, and held and burnt tokens add up to `issued`.
 public struct Supply: Equatable, Sendable, Canonical {
   /// All tokens ever issued, including the initial balances.
   public var issued: Amount = 0
@@ -29,6 +29,8 @@ public struct Supply: Equatable, Sendable, Canonical {
   public var burnt: Amount = 0
   /// Slashed tokens that are added to the next reward.
   public var pool: Amount = 0
+  /// Deposits that weren't returned, and shares of rewards that weren't earned.
+  public var held: Amount = 0
 
   public init() {}
 
@@ -37,6 +39,7 @@ public struct Supply: Equatable, Sendable, Canonical {
     writer.write(rewarded)
     writer.write(burnt)
     writer.write(pool)
+    writer.write(held)
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
@@ -44,6 +47,7 @@ public struct Supply: Equatable, Sendable, Canonical {
     rewarded = try Amount(from: &reader)
     burnt = try Amount(from: &reader)
     pool = try Amount(from: &reader)
+    held = try Amount(from: &reader)
   }
 }
 
@@ -85,13 +89,16 @@ public struct EpochMembers: Equatable, Sendable, Canonical {
   }
 
   /// A member's voting power; nil for other validators.
-  func power(of id: ReplicaID) -> VotingPower? {
+  func power(of id: ReplicaID) -> VotingPower? { index(of: id).map { seats[$0].power } }
+
+  /// A member's index in `seats`; nil for other validators.
+  func index(of id: ReplicaID) -> Int? {
     var (low, high) = (0, seats.count)
     while low < high {
       let middle = (low + high) / 2
       if seats[middle].id < id { low = middle + 1 } else { high = middle }
     }
-    return low < seats.count && seats[low].id == id ? seats[low].power : nil
+    return low < seats.count && seats[low].id == id ? low : nil
   }
 
   public func encode(to writer: inout ByteWriter) {

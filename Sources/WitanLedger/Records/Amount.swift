@@ -53,6 +53,12 @@ public struct Amount: Hashable, Comparable, Sendable, Canonical, ExpressibleByIn
     return Amount(whole.dividingFullWidth((high, low)).quotient)
   }
 
+  /// The amount × `factor` / `divisor`, rounded down and clamped to ``limit``.
+  public func times(_ factor: UInt64, over divisor: UInt64 = 1) -> Amount {
+    let product = UInt128(units) * UInt128(factor) / UInt128(Swift.max(1, divisor))
+    return Swift.min(Amount(UInt64(clamping: product)), .limit)
+  }
+
   public var description: String {
     let fraction = units % Self.token
     guard fraction > 0 else { return "\(units / Self.token)" }

@@ -20,6 +20,9 @@ public enum Record: Equatable, Sendable {
   case mark(SequenceNumber)
   /// The keys of a ring.
   case ring([PublicKey])
+  case deposit(Deposit)
+  indirect case proof(ProvedClaim)
+  indirect case theorem(Theorem)
 
   static let rosterLimit = 4_096
 
@@ -31,8 +34,10 @@ public enum Record: Equatable, Sendable {
     case .validator(let validator):
       validator.leaving.reduce(Int128(validator.stake.units)) { $0 + Int128($1.amount.units) }
     case .supply(let supply):
-      Int128(supply.burnt.units) + Int128(supply.pool.units) - Int128(supply.issued.units)
-    case .name, .roster, .epochMembers, .economy, .claim, .mark, .ring: 0
+      Int128(supply.burnt.units) + Int128(supply.pool.units) + Int128(supply.held.units)
+        - Int128(supply.issued.units)
+    case .name, .roster, .epochMembers, .economy, .claim, .mark, .ring, .deposit, .proof, .theorem:
+      0
     }
   }
 }
@@ -54,6 +59,9 @@ extension Record: Canonical {
     case .ring(let keys):
       writer.write(UInt8(10))
       writer.write(keys)
+    case .deposit(let deposit): writer.write(tag: 11, deposit)
+    case .proof(let claim): writer.write(tag: 12, claim)
+    case .theorem(let theorem): writer.write(tag: 13, theorem)
     }
   }
 
@@ -72,6 +80,9 @@ extension Record: Canonical {
     case 10:
       self = .ring(
         try reader.readFixedArray("keys of a ring", limit: RingSignature.ringSizes.upperBound))
+    case 11: self = .deposit(try Deposit(from: &reader))
+    case 12: self = .proof(try ProvedClaim(from: &reader))
+    case 13: self = .theorem(try Theorem(from: &reader))
     case let tag: throw .unknownTag(tag, of: "record")
     }
   }
@@ -87,5 +98,7 @@ extension Record? {
   var epochMembers: EpochMembers? {
     if case .epochMembers(let epochMembers) = self { epochMembers } else { nil }
   }
+  var deposit: Deposit? { if case .deposit(let deposit) = self { deposit } else { nil } }
+  var theorem: Theorem? { if case .theorem(let theorem) = self { theorem } else { nil } }
   var supply: Supply { if case .supply(let supply) = self { supply } else { Supply() } }
 }

@@ -25,6 +25,14 @@ public enum StateKey: Hashable, Sendable {
   case proof(Digest)
   /// A ``Spend`` of a proved claim, by its digest.
   case spend(Digest)
+  /// A client's deposit, by ``LedgerOperation/commitment(by:)``.
+  case deposit(PublicKey, commitment: Digest)
+  /// A statement, by `Claim.theorem`.
+  case theorem(Digest)
+  /// The paid bounty for an ``Offence``.
+  case bounty(Digest)
+  /// The members before the current ones.
+  case formerMembers
 
   /// The key in the tree.
   public var digest: Digest {
@@ -53,6 +61,12 @@ extension StateKey: Canonical {
       writer.write(tag)
     case .proof(let digest): writer.write(tag: 12, digest)
     case .spend(let digest): writer.write(tag: 13, digest)
+    case .deposit(let client, let commitment):
+      writer.write(tag: 14, client)
+      writer.write(commitment)
+    case .theorem(let digest): writer.write(tag: 15, digest)
+    case .bounty(let digest): writer.write(tag: 16, digest)
+    case .formerMembers: writer.write(UInt8(17))
     }
   }
 
@@ -73,6 +87,10 @@ extension StateKey: Canonical {
       self = .ringTag(ring: ring, tag: try reader.readFixed())
     case 12: self = .proof(try reader.readFixed())
     case 13: self = .spend(try reader.readFixed())
+    case 14: self = .deposit(try reader.readFixed(), commitment: try reader.readFixed())
+    case 15: self = .theorem(try reader.readFixed())
+    case 16: self = .bounty(try reader.readFixed())
+    case 17: self = .formerMembers
     case let tag: throw .unknownTag(tag, of: "state key")
     }
   }

@@ -82,10 +82,11 @@ public struct StateTransition: Equatable, Sendable {
     return supply
   }
 
-  /// Throws if more rewards were issued than the schedule allows.
-  func check(_ economy: Economy) throws(TransitionFault) {
+  /// Throws if more rewards were issued than the schedule allows, in total or in this block.
+  func check(_ economy: Economy, after old: Supply?) throws(TransitionFault) {
     guard let rewarded = nextSupply?.rewarded else { return }
-    let allowed = economy.allowance(at: height)
+    let limit = (old?.rewarded ?? 0).tallied(with: economy.emissionLimit(at: height))
+    let allowed = min(economy.allowance(at: height), limit)
     if rewarded > allowed { throw .overIssued(rewarded, allowed: allowed) }
   }
 
@@ -210,7 +211,8 @@ extension MerkleTree {
     if let record = try? Ledger.record(StateKey.economy.digest, in: self),
       case .economy(let economy) = record
     {
-      try transition.check(economy)
+      try transition.check(
+        economy, after: try? Ledger.record(StateKey.supply.digest, in: self).supply)
     }
     self = next
   }
@@ -239,7 +241,7 @@ public struct LedgerHistory: Sendable {
       throw .stale(before: transition.before, present: root)
     }
     try transition.check(on: chain)
-    try transition.check(economy)
+    try transition.check(economy, after: transition.supplies?.before)
     (height, root) = (transition.height, transition.after)
   }
 }

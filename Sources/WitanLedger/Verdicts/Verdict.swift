@@ -1,5 +1,6 @@
 import Witan
 import WitanCrypto
+import WitanProofs
 
 /// The result of checking a claim. It depends only on the claim, so all correct validators find the
 /// same.
@@ -18,6 +19,13 @@ public struct ClaimOutcome: Hashable, Sendable, Canonical {
     self.claim = claim
     self.isProved = isProved
     self.difficulty = isProved ? min(difficulty, Self.difficultyLimit) : 0
+  }
+
+  /// The outcome that a validator signs; nil if other machines may rule differently, because a
+  /// signature could then cost stake.
+  public init?(_ ruling: Ruling, on claim: Claim) {
+    guard ruling.isReproducible else { return nil }
+    self.init(claim: claim.digest, isProved: ruling.isProved, difficulty: ruling.difficulty)
   }
 
   public func encode(to writer: inout ByteWriter) {
@@ -83,8 +91,7 @@ public struct SignedOutcome: Hashable, Sendable, Canonical {
   }
 }
 
-/// Verdicts on one claim in order of arrival. The order is fixed by the block that contains them,
-/// not by a clock.
+/// Verdicts on one claim. Their order and their submitter affect no reward.
 public struct VerdictCertificate: Equatable, Sendable, Canonical {
   /// All verdicts, including dissenting ones.
   public let verdicts: [SignedOutcome]
@@ -104,50 +111,41 @@ public struct SettledClaim: Equatable, Sendable, Canonical {
   public let outcome: ClaimOutcome
   /// The block in which it was settled.
   public let height: SequenceNumber
-  /// The client that submitted the verdicts.
-  public let submitter: PublicKey
-  /// The anonymous ring member to which the claim is attributed, if any.
-  public var ghost: Ghost?
+  /// The epoch whose members share the reward.
+  public let epoch: Epoch
+  /// The reward for all members together.
+  public let reward: Amount
+  /// A bit for each member whose verdict was counted.
+  private var counted: [UInt8] = []
 
-  /// An anonymous member of a ring.
-  public struct Ghost: Equatable, Sendable, Canonical {
-    public let ring: Digest
-    /// The member's tag in this ring.
-    public let tag: PublicKey
-
-    public init(ring: Digest, tag: PublicKey) {
-      self.ring = ring
-      self.tag = tag
-    }
-
-    public func encode(to writer: inout ByteWriter) {
-      writer.write(ring)
-      writer.write(tag)
-    }
-
-    public init(from reader: inout ByteReader) throws(Malformed) {
-      ring = try reader.readFixed()
-      tag = try reader.readFixed()
-    }
-  }
-
-  public init(outcome: ClaimOutcome, height: SequenceNumber, submitter: PublicKey) {
+  init(outcome: ClaimOutcome, height: SequenceNumber, epoch: Epoch, reward: Amount) {
     self.outcome = outcome
     self.height = height
-    self.submitter = submitter
+    self.epoch = epoch
+    self.reward = reward
+  }
+
+  /// Marks a member's verdict as counted. Returns false if it already was.
+  mutating func count(seat: Int) -> Bool {
+    while counted.count <= seat / 8 { counted.append(0) }
+    let bit = UInt8(1) << (seat % 8)
+    defer { counted[seat / 8] |= bit }
+    return counted[seat / 8] & bit == 0
   }
 
   public func encode(to writer: inout ByteWriter) {
     writer.write(outcome)
     writer.write(height)
-    writer.write(submitter)
-    writer.write(ghost)
+    writer.write(epoch)
+    writer.write(reward)
+    writer.write(bytes: counted)
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
     outcome = try ClaimOutcome(from: &reader)
     height = try SequenceNumber(from: &reader)
-    submitter = try reader.readFixed()
-    ghost = try reader.readOptional("attribution")
+    epoch = try Epoch(from: &reader)
+    reward = try Amount(from: &reader)
+    counted = try reader.readBytes("bytes of counted verdicts", limit: EpochMembers.limit / 8)
   }
 }

@@ -18,7 +18,9 @@ enum Confinement {
     var usage = rusage()
     getrusage(RUSAGE_SELF.rawValue, &usage)
     let used = UInt(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) + 1
-    var bound = rlimit(rlim_cur: used + seconds, rlim_max: .max)
+    var bound = rlimit()
+    getrlimit(__rlimit_resource_t(RLIMIT_CPU.rawValue), &bound)
+    bound.rlim_cur = min(used + seconds, bound.rlim_max)
     setrlimit(__rlimit_resource_t(RLIMIT_CPU.rawValue), &bound)
   }
 

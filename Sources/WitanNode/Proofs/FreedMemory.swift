@@ -17,5 +17,7 @@ public enum FreedMemory {
     for (option, bytes) in [(-1, 256 << 20), (-2, 16 << 20), (-3, 32 << 20)] as [(Int32, Int32)] {
       _ = mallopt(option, bytes)
     }
+    // M_ARENA_MAX: the arenas of further threads return memory regardless of these settings.
+    _ = mallopt(-8, 1)
   }
 }

@@ -31,9 +31,6 @@ public final class ProofPool: Adjudicator {
   /// The threads of the lanes. They start with the first claim.
   private let threads = Mutex<[SystemThread]>([])
 
-  /// The solver is recursive, and the default stack of further threads may be too small.
-  private static let stackBytes = 64 << 20
-
   /// The number of claims after which a worker is replaced: the solver never forgets a name.
   static let claimsPerWorker = 10_000
 
@@ -87,7 +84,10 @@ public final class ProofPool: Adjudicator {
       memory.keep(rulings, on: claims)
       for (measuredRuling, claim) in zip(measuredRulings, claims)
       where isOffer || measuredRuling.wasQuick(for: claim) {
-        offerMemory.keep([measuredRuling.ruling], on: [claim])
+        // A deposit pays for one attempt, so an offer that exceeded a limit isn't judged again.
+        offerMemory.keep([measuredRuling.ruling], on: [claim]) { ruling in
+          if case .rejected(.unavailable) = ruling.outcome { false } else { true }
+        }
       }
       completion(rulings)
     }
@@ -130,7 +130,7 @@ public final class ProofPool: Adjudicator {
     threads.withLock { threads in
       guard threads.isEmpty else { return true }
       threads = lanes.compactMap { [queue] lane in
-        try? SystemThread(stackBytes: Self.stackBytes) { lane.serve(queue) }
+        try? SystemThread(stackBytes: ProofWorker.Limit.stackBytes) { lane.serve(queue) }
       }
       return !threads.isEmpty
     }

@@ -11,6 +11,8 @@ public enum ProofWorker {
     static let solverMegabytes: UInt32 = 1_024
     /// Address space of the process, for the solver, the program and its libraries.
     static let addressBytes: UInt = 3 << 30
+    /// The stack of a thread that runs the solver, which is recursive.
+    static let stackBytes = 64 << 20
     /// Processor time to prepare for the next claim, in seconds.
     static let preparationSeconds: UInt = 3
 
@@ -29,12 +31,26 @@ public enum ProofWorker {
     // the kernel, mapping and zeroing it again would take several times as long.
     FreedMemory.keep()
     SolverContext.limitMemory(megabytes: Limit.solverMegabytes)
-    var judge = PreparedJudge()
     // Load and initialise everything before the restrictions apply.
     if let trial = try? Claim("trial", script: Array("(assert false)".utf8)) {
-      _ = judge.measuredRuling(on: trial)
+      _ = Judge().ruling(on: trial)
+    }
+    // The size of the main thread's stack depends on `ulimit -s`, and rulings must not.
+    let isConfined = ConditionLock(false)
+    let thread = try? SystemThread(stackBytes: Limit.stackBytes) {
+      isConfined.wait { $0 ? () : nil }
+      answer(on: socket)
     }
     Confinement.apply(addressBytes: Limit.addressBytes)
+    isConfined.enter { $0 = true }
+    thread?.join()
+    exit(1)
+  }
+
+  private static func answer(on socket: Int32) -> Never {
+    // A filter of system calls applies to one thread.
+    Confinement.apply(addressBytes: Limit.addressBytes)
+    var judge = PreparedJudge()
     while let bytes = try? WorkerFrame.receive(from: socket),
       let command = try? WorkerCommand(decoding: bytes)
     {

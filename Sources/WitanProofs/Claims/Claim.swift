@@ -66,7 +66,7 @@ public struct Claim: Hashable, Sendable {
   /// The identity of the claim, independent of its author.
   public var digest: Digest { SHA256.hash(encoded) }
 
-  /// The number of bytes that the solver has to read.
+  /// The number of bytes of script and witness.
   public var size: Int {
     if case .satisfiable(let witness) = expectation { return script.count + witness.count }
     return script.count

@@ -51,14 +51,14 @@ public struct ProofBlock: Hashable, Sendable, Canonical {
   }
 
   private static func signedBytes(_ digest: Digest, chain: Digest) -> [UInt8] {
-    Array("witan/1q".utf8) + chain.bytes + digest.bytes
+    Array("witan/1Q".utf8) + chain.bytes + digest.bytes
   }
 
   private static func digest(
     previous: Digest, proposer: PublicKey, timestamp: Micros, claims: [SignedClaim]
   ) -> Digest {
     var writer = ByteWriter()
-    writer.write(bytes: Array("witan/1p".utf8))
+    writer.write(bytes: Array("witan/1P".utf8))
     writer.write(previous)
     writer.write(proposer)
     writer.write(timestamp)

@@ -43,7 +43,7 @@ public struct SignedClaim: Hashable, Sendable, Canonical {
   /// The bytes that the author and parties sign.
   static func signedBytes(of claim: Claim, author: PublicKey, chain: Digest) -> [UInt8] {
     var writer = ByteWriter()
-    writer.write(bytes: Array("witan/1c".utf8))
+    writer.write(bytes: Array("witan/1C".utf8))
     writer.write(chain)
     writer.write(author)
     writer.write(claim)

@@ -117,6 +117,6 @@ extension Judge {
       default: outcome = .undecided(.incomplete)
       }
     }
-    return Ruling(outcome, resources: counter.resources, size: claim.size)
+    return Ruling(outcome, resources: counter.resources, size: claim.tokenCount)
   }
 }

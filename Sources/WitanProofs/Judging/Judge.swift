@@ -102,7 +102,7 @@ public struct Judge: Adjudicator {
     case .overBudget: outcome = .undecided(.overBudget)
     case .unknown: outcome = .undecided(.incomplete)
     }
-    return Ruling(outcome, resources: solver.resources, size: claim.size)
+    return Ruling(outcome, resources: solver.resources, size: claim.tokenCount)
   }
 
   private func counterexample(from solver: borrowing Solver) throws(SolverFault) -> String {

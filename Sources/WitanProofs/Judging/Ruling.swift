@@ -42,8 +42,8 @@ public struct Ruling: Hashable, Sendable {
   /// The difficulty, which determines the reward; zero unless the claim is proved.
   public let difficulty: UInt64
 
-  /// Creates a ruling on a claim of `size` bytes. The difficulty is the solver's work plus one unit
-  /// per byte, so that a large script alone earns little and no claim is free.
+  /// Creates a ruling on a claim of `size` tokens. The difficulty is the solver's work plus one unit
+  /// per token, so that a large script alone earns little and no claim is free.
   public init(_ outcome: Outcome, resources: UInt64 = 0, size: Int = 0) {
     self.outcome = outcome
     self.resources = resources

@@ -4,8 +4,8 @@ import WitanCrypto
 
 /// A bounded, thread-safe cache of rulings. Keys include the solver's version.
 ///
-/// Only reproducible rulings are cached, so that claims which failed because of the machine are
-/// tried again.
+/// By default only reproducible rulings are cached, so that claims which failed because of the
+/// machine are tried again.
 public final class RulingCache: Sendable {
   private struct Contents {
     var rulings: [Digest: Ruling] = [:]
@@ -43,9 +43,11 @@ public final class RulingCache: Sendable {
     return contents.withLock { contents in keys.map { contents.rulings[$0] } }
   }
 
-  /// Caches all reproducible rulings.
-  public func keep(_ rulings: [Ruling], on claims: [Claim]) {
-    for (ruling, claim) in zip(rulings, claims) where ruling.isReproducible {
+  /// Caches all reproducible rulings, or those that another condition selects.
+  public func keep(
+    _ rulings: [Ruling], on claims: [Claim], where isKept: (Ruling) -> Bool = \.isReproducible
+  ) {
+    for (ruling, claim) in zip(rulings, claims) where isKept(ruling) {
       let key = key(of: claim)
       contents.withLock { contents in
         guard contents.rulings.updateValue(ruling, forKey: key) == nil else { return }

@@ -23,9 +23,7 @@ public final class SolverContext {
     // Without this, Z3 rounds a real where an integer is expected, and proves the claim for the
     // rounded value.
     Z3_set_param_value(configuration, "smtlib2_compliant", "true")
-    guard let raw = Z3_mk_context_rc(configuration) else {
-      throw .failed("it gives no context")
-    }
+    guard let raw = Z3_mk_context_rc(configuration) else { throw .outOfMemory }
     self.raw = raw
     // Errors are checked after each call; a C callback couldn't throw.
     Z3_set_error_handler(raw) { _, _ in }

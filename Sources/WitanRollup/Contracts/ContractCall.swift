@@ -25,6 +25,8 @@ public enum ContractCall: Hashable, Sendable {
   case removeValidator(PublicKey)
   /// Declares the sender present while no blocks are accepted.
   case declarePresence
+  /// Contributes to the seed of the next committee: see ``Committee/contribution(by:)``.
+  case contribute(Epoch, proof: [UInt8])
 
   // Rollup
   /// Publishes data on L1.
@@ -117,6 +119,9 @@ extension ContractCall: Canonical {
       writer.write(header)
       writer.write(bytes: effects)
     case .postBond(let epoch): writer.write(tag: 18, epoch)
+    case .contribute(let epoch, let proof):
+      writer.write(tag: 19, epoch)
+      writer.write(bytes: proof)
     }
   }
 
@@ -162,6 +167,10 @@ extension ContractCall: Canonical {
       self = .reveal(
         header, effects: try reader.readBytes("published bytes", limit: Self.publishLimit))
     case 18: self = .postBond(try Epoch(from: &reader))
+    case 19:
+      let epoch = try Epoch(from: &reader)
+      self = .contribute(
+        epoch, proof: try reader.readBytes("bytes of a proof", limit: VRF.Proof.byteCount))
     case let tag: throw .unknownTag(tag, of: "contract call")
     }
   }

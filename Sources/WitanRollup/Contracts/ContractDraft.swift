@@ -130,6 +130,7 @@ extension ContractDraft {
   mutating func head() throws(ContractRefusal) -> ChainHead { try required(.head) }
   mutating func treasury() throws(ContractRefusal) -> Treasury { try required(.treasury) }
   mutating func registry() throws(ContractRefusal) -> Registry { try required(.registry) }
+  mutating func nextSeed() throws(ContractRefusal) -> NextSeed { try required(.seed) }
 
   private mutating func required<Value: Canonical>(
     _ key: ContractKey

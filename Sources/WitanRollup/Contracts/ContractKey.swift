@@ -13,15 +13,16 @@ enum ContractKey: Hashable, Sendable {
   case seat(UInt64)
   case committee(Epoch)
   case block(BlockNumber)
-  case available(Digest)
+  case publications(PublicKey)
   case round(SlotNumber)
   case proposal(UInt64)
   case bond(Epoch)
+  case seed
 
   /// The key in the tree.
   var digest: Digest {
     var writer = ByteWriter()
-    for byte in "witan/1c".utf8 { writer.write(byte) }
+    for byte in "witan/1K".utf8 { writer.write(byte) }
     switch self {
     case .clock: writer.write(UInt8(1))
     case .head: writer.write(UInt8(2))
@@ -34,12 +35,13 @@ enum ContractKey: Hashable, Sendable {
       writer.write(index)
     case .committee(let epoch): writer.write(tag: 8, epoch)
     case .block(let number): writer.write(tag: 9, number)
-    case .available(let digest): writer.write(tag: 10, digest)
+    case .publications(let key): writer.write(tag: 10, key)
     case .round(let slot): writer.write(tag: 11, slot)
     case .proposal(let id):
       writer.write(UInt8(12))
       writer.write(id)
     case .bond(let epoch): writer.write(tag: 13, epoch)
+    case .seed: writer.write(UInt8(14))
     }
     return writer.withBytes { SHA256.hash($0) }
   }

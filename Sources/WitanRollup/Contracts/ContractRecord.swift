@@ -7,25 +7,20 @@ import WitanProofs
 public struct L1Block: Hashable, Sendable, Canonical {
   public var height: L1Height
   public var time: Micros
-  /// Unpredictable data that seeds the committee lottery.
-  public var randomness: Digest
 
-  public init(height: L1Height, time: Micros, randomness: Digest) {
+  public init(height: L1Height, time: Micros) {
     self.height = height
     self.time = time
-    self.randomness = randomness
   }
 
   public func encode(to writer: inout ByteWriter) {
     writer.write(height)
     writer.write(time)
-    writer.write(randomness)
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
     height = try L1Height(from: &reader)
     time = try Micros(from: &reader)
-    randomness = try reader.readFixed()
   }
 }
 
@@ -119,6 +114,8 @@ public struct StakeRecord: Equatable, Sendable, Canonical {
   public var state: State
   /// The last epoch in which the validator was known to be online.
   public var lastSeen: Epoch
+  /// The first epoch in which it has tickets.
+  public var firstEpoch: Epoch = 0
 
   init(amount: Amount, state: State, lastSeen: Epoch) {
     self.amount = amount
@@ -129,6 +126,7 @@ public struct StakeRecord: Equatable, Sendable, Canonical {
   public func encode(to writer: inout ByteWriter) {
     writer.write(amount)
     writer.write(lastSeen)
+    writer.write(firstEpoch)
     switch state {
     case .queued: writer.write(UInt8(0))
     case .active(let place):
@@ -143,6 +141,7 @@ public struct StakeRecord: Equatable, Sendable, Canonical {
   public init(from reader: inout ByteReader) throws(Malformed) {
     amount = try Amount(from: &reader)
     lastSeen = try Epoch(from: &reader)
+    firstEpoch = try Epoch(from: &reader)
     switch try reader.readUInt8() {
     case 0: state = .queued
     case 1: state = .active(place: try reader.readUInt64())
@@ -178,7 +177,7 @@ public struct Treasury: Equatable, Sendable, Canonical {
   public var free: Amount = 0
   /// Tokens from which the rollup pays rewards.
   public var rewards: Amount = 0
-  /// Tokens deposited by the rollup's users, equal to the value in its state.
+  /// Tokens deposited by the rollup's users, equal to the value in its proven state.
   public var deposits: Amount = 0
   public var burnt: Amount = 0
 
@@ -198,6 +197,21 @@ public struct Treasury: Equatable, Sendable, Canonical {
     rewards = try Amount(from: &reader)
     deposits = try Amount(from: &reader)
     burnt = try Amount(from: &reader)
+  }
+}
+
+/// The digests of a validator's latest publications, oldest first.
+struct Publications: Equatable, Sendable, Canonical {
+  static let limit = 16
+
+  var digests: [Digest] = []
+
+  init() {}
+
+  func encode(to writer: inout ByteWriter) { writer.write(digests) }
+
+  init(from reader: inout ByteReader) throws(Malformed) {
+    digests = try reader.readFixedArray("publications", limit: Self.limit)
   }
 }
 

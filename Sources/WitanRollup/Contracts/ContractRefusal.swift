@@ -15,6 +15,7 @@ public enum ContractRefusal: UInt8, Error, Sendable, CaseIterable, CustomStringC
   case effectsUnavailable = 11
   case wrongArchive = 12
   case unbalancedBlock = 13
+  case excessiveFees = 14
   // The proven chain
   case epochRunning = 20
   case notPending = 21
@@ -22,7 +23,11 @@ public enum ContractRefusal: UInt8, Error, Sendable, CaseIterable, CustomStringC
   case epochIncomplete = 23
   case notCoordinator = 24
   case badProof = 25
+  case notProver = 26
   // The lottery
+  case notContributor = 27
+  case badContribution = 28
+  case noTicket = 29
   case noLottery = 30
   case slotClosed = 31
   case badScore = 32
@@ -42,6 +47,7 @@ public enum ContractRefusal: UInt8, Error, Sendable, CaseIterable, CustomStringC
   case notActive = 45
   case leavingAlready = 46
   case graceRunning = 47
+  case aboveMaximum = 48
   // Governance
   case notOwner = 50
   case notGovernance = 51
@@ -74,10 +80,11 @@ public enum ContractRefusal: UInt8, Error, Sendable, CaseIterable, CustomStringC
     case .malformedSignatures: "signatures must be from different members, in the order of seats"
     case .tooFewSignatures: "more than two thirds of the committee must have signed"
     case .badSignature: "every signature must be valid for this block"
-    case .headerUnavailable: "the header must have been published"
-    case .effectsUnavailable: "the effects must have been published"
+    case .headerUnavailable: "the proposer must have published the header"
+    case .effectsUnavailable: "the proposer must have published the effects"
     case .wrongArchive: "the archive must match the header"
     case .unbalancedBlock: "a block must not change the total value"
+    case .excessiveFees: "a block's fees must not exceed those of its transactions"
     case .epochRunning: "an epoch can be proven only after it has ended"
     case .notPending: "the block must be in the pending chain"
     case .provenAlready: "the block is already proven"
@@ -85,6 +92,10 @@ public enum ContractRefusal: UInt8, Error, Sendable, CaseIterable, CustomStringC
     case .notCoordinator:
       "the sender must be the coordinator or bonded prover of the epoch, or of a later one"
     case .badProof: "the proof must be valid for these blocks and signed by its prover"
+    case .notProver: "the sender must have signed the proof"
+    case .notContributor: "only the committee's contributors can add to the seed, once each"
+    case .badContribution: "the contribution must be the sender's for this epoch"
+    case .noTicket: "the sequencer doesn't hold this ticket in this epoch"
     case .noLottery: "proposers aren't selected by lottery"
     case .slotClosed: "a slot can be entered only during the slot before and the slot itself"
     case .badScore: "the score must be the sequencer's for this slot"
@@ -97,6 +108,7 @@ public enum ContractRefusal: UInt8, Error, Sendable, CaseIterable, CustomStringC
     case .notYourKey: "only the owner of the key can do this"
     case .stakedAlready: "the key already has a stake"
     case .belowMinimum: "the stake must be at least the minimum"
+    case .aboveMaximum: "the stake of one key must be at most 255 times the minimum"
     case .notStaked: "the key has no stake"
     case .activeAlready: "the validator is already active"
     case .notActive: "the key must belong to an active validator"

@@ -23,7 +23,9 @@ extension ContractDraft {
     let epoch = rules.timetable.epoch(of: slot)
     guard let committee: Committee = try read(.committee(epoch)) else { throw .noCommittee }
     var round: SlotRound = try read(.round(slot)) ?? SlotRound()
-    guard !round.entries.contains(where: { $0.sequencer == sender }) else { throw .enteredAlready }
+    guard entry.ticket < rules.tickets(of: stake, in: epoch) else { throw .noTicket }
+    guard !round.entries.contains(where: { $0.sequencer == sender && $0.ticket == entry.ticket })
+    else { throw .enteredAlready }
     // Ignore an entry that can't win a place, before verifying its score.
     if round.entries.count > uncles, let last = round.entries.last, !entry.leads(last) { return }
     let question = SHA256.hash(entry.encoded + committee.randomness(of: slot))
@@ -48,8 +50,8 @@ extension ContractDraft {
     else { throw .notProposer }
     guard try slot() <= header.slot.advanced(by: rules.revealSlots) else { throw .roundOver }
     guard SHA256.hash(effects) == header.effects else { throw .otherEffects }
-    try publish(header.encoded)
-    try publish(effects)
+    try publish(header.encoded, from: sender)
+    try publish(effects, from: sender)
     guard !round.revealed.contains(sender) else { return }
     round.revealed.append(sender)
     try write(round, to: .round(header.slot))
@@ -81,7 +83,10 @@ extension ContractDraft {
     round.isFilled = true
     if !round.revealed.contains(sender) { round.revealed.append(sender) }
     try write(round, to: .round(slot))
-    return round.entries.dropFirst().map(\.sequencer).filter { $0 != sender }
+    let used = round.entries.firstIndex { $0.sequencer == sender }
+    return round.entries.indices.dropFirst().filter { $0 != used }.map {
+      round.entries[$0].sequencer
+    }
   }
 
   /// Settles rounds whose deadlines have passed. L1 knows who entered and who revealed, so no

@@ -10,6 +10,7 @@ extension ContractDraft {
     guard key == sender else { throw .notYourKey }
     guard try !has(.stake(key)) else { throw .stakedAlready }
     guard amount >= rules.minimumStake else { throw .belowMinimum }
+    guard amount <= rules.maximumStake else { throw .aboveMaximum }
     var account = try account(sender)
     account.balance = try account.balance.taking(amount)
     try write(account, to: .account(sender))
@@ -31,6 +32,7 @@ extension ContractDraft {
       try !isCoordinating(key)
     else { throw .graceRunning }
     try erase(.stake(key), StakeRecord.self)
+    try erase(.publications(key))
     try pay(stake.amount, to: key)
     events.append(.withdrawn(key, stake.amount))
   }
@@ -47,6 +49,8 @@ extension ContractDraft {
     guard stake.amount >= rules.minimumStake else { throw .belowMinimum }
     var registry = try registry()
     stake.state = .active(place: registry.active)
+    // The next epoch's seed may be known already, and the key chosen to win with it.
+    stake.firstEpoch = try epoch().advanced(by: 2)
     stake.lastSeen = try epoch()
     try write(stake, to: .stake(key))
     try write(StoredKey(key), to: .seat(registry.active))
@@ -134,7 +138,8 @@ extension ContractDraft {
     if members.isEmpty { members = try drawn(epoch, from: count, seenSince: 0) }
     head.nextEpoch = epoch.next
     try write(head, to: .head)
-    let committee = Committee(epoch: epoch, seed: try clock().randomness, members: members)
+    let committee = Committee(epoch: epoch, seed: try nextSeed().value, members: members)
+    try write(NextSeed(value: SHA256.hash(committee.seedInput)), to: .seed)
     try write(committee, to: .committee(epoch))
     events.append(.committeeDrawn(epoch, size: members.count))
   }
@@ -142,28 +147,17 @@ extension ContractDraft {
   private mutating func drawn(
     _ epoch: Epoch, from count: UInt64, seenSince: Epoch
   ) throws(ContractRefusal) -> [PublicKey] {
-    var lottery = Lottery(
-      seed: try clock().randomness, purpose: "witan/1d", number: epoch.rawValue)
-    let size = rules.committeeSize
-    // With equal weights and no restriction, only the drawn validators must be read.
-    guard seenSince > 0 || rules.drawsByStake else {
-      var members: [PublicKey] = []
-      for place in lottery.draw(size, below: Int(count)) {
-        members.append(try validator(at: UInt64(place)))
-      }
-      return members
-    }
-    var candidates: [(key: PublicKey, stake: UInt64)] = []
+    var lottery = Lottery(seed: try nextSeed().value, size: rules.committeeSize)
     for place in 0..<count {
       let key = try validator(at: place)
       guard let stake: StakeRecord = try peek(.stake(key)) else { throw .unreadable }
-      if stake.lastSeen >= seenSince { candidates.append((key, stake.amount.units)) }
+      if stake.lastSeen >= seenSince { lottery.add(rules.tickets(of: stake, in: epoch), of: key) }
     }
-    let places =
-      rules.drawsByStake
-      ? lottery.draw(size, byWeight: candidates.map(\.stake))
-      : lottery.draw(size, below: candidates.count)
-    return places.map { candidates[$0].key }
+    // The best ticket gets the seat of the first slot. If slots began at any other rank, a
+    // coalition could move its tickets into them by withdrawing better ones.
+    let winners = lottery.winners
+    let first = Int(rules.timetable.firstSlot(of: epoch).rawValue % UInt64(max(1, winners.count)))
+    return Array(winners.suffix(first) + winners.dropLast(first))
   }
 
   private func validator(at place: UInt64) throws(ContractRefusal) -> PublicKey {

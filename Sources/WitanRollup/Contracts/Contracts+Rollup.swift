@@ -4,10 +4,15 @@ import WitanLedger
 
 /// The pending and proven chains. Each guard enforces a confirmation rule.
 extension ContractDraft {
-  mutating func publish(_ bytes: [UInt8]) throws(ContractRefusal) {
+  /// The data remains in L1's blocks. The state records only the latest publications of keys with a
+  /// stake, so publishing can't grow it.
+  mutating func publish(_ bytes: [UInt8], from sender: PublicKey) throws(ContractRefusal) {
     let digest = SHA256.hash(bytes)
-    try write(try clock().height, to: .available(digest))
     events.append(.published(digest))
+    guard try has(.stake(sender)) else { return }
+    var published: Publications = try read(.publications(sender)) ?? Publications()
+    published.digests = published.digests.suffix(Publications.limit - 1) + [digest]
+    try write(published, to: .publications(sender))
   }
 
   mutating func processPendingBlock(
@@ -26,10 +31,11 @@ extension ContractDraft {
     try checkProposer(sender, to: header.slot, of: committee)
     guard archive == header.archive else { throw .wrongArchive }
     try check(signatures, on: archive, from: sender, by: committee)
-    let published = ContractKey.available(SHA256.hash(header.encoded))
-    guard try has(published) else { throw .headerUnavailable }
-    let effects = ContractKey.available(header.effects)
-    guard try has(effects) else { throw .effectsUnavailable }
+    let published = try read(.publications(sender), as: Publications.self)?.digests ?? []
+    guard published.contains(SHA256.hash(header.encoded)) else { throw .headerUnavailable }
+    guard published.contains(header.effects) else { throw .effectsUnavailable }
+    let charged = UInt64(min(header.transactions, rules.transactionLimit))
+    guard header.fees <= rules.transactionFee.times(charged) else { throw .excessiveFees }
     let spent = try header.valueAfter.adding(header.fees)
     guard header.valueBefore == head.value, spent == header.valueBefore else {
       throw .unbalancedBlock
@@ -42,13 +48,9 @@ extension ContractDraft {
     try write(head, to: .head)
     try write(
       PendingBlock(header: header, archive: archive, proposer: sender), to: .block(header.number))
-    // The data remains in L1's blocks; only the record of its publication is deleted.
-    try erase(published)
-    try erase(effects)
     events.append(
       .pendingBlockProcessed(header.number, slot: header.slot, proposer: sender))
     try rewardPending(sender, uncles: try fill(header.slot, by: sender))
-    try payFees(header.fees, to: sender)
   }
 
   private func check(
@@ -88,6 +90,7 @@ extension ContractDraft {
       throw .epochIncomplete
     }
     guard try canProve(sender, epoch) else { throw .notCoordinator }
+    guard proof.block.proposer == sender else { throw .notProver }
     var blocks: [PendingBlock] = []
     for number in head.proven.next.rawValue...last.rawValue {
       guard let block: PendingBlock = try peek(.block(BlockNumber(number))) else {
@@ -103,6 +106,7 @@ extension ContractDraft {
     try write(head, to: .head)
     events.append(.provenBlockProcessed(last, coordinator: sender))
     try rewardProven(blocks, by: sender)
+    for block in blocks { try payFees(block.header.fees, to: block.proposer) }
   }
 
   /// Whether a sender can prove an epoch: as its coordinator or bonded prover, or as that of a

@@ -4,9 +4,7 @@ import WitanLedger
 
 /// The contracts as a replicated application, which makes a cluster an L1 chain.
 ///
-/// Cluster blocks are L1 blocks, and requests are transactions of their signers. A block's digest
-/// is its randomness: it is unpredictable before the block is complete, but the proposer could
-/// choose among several candidates.
+/// Cluster blocks are L1 blocks, and requests are transactions of their signers.
 extension Contracts: StateMachine {
   public mutating func begin(_ requests: [Request], in header: BlockHeader) {
     _ = try? begin(L1Block(header))
@@ -51,6 +49,6 @@ extension Contracts: StateMachine {
 extension L1Block {
   public init(_ header: BlockHeader) {
     self.init(
-      height: L1Height(header.height.rawValue), time: header.timestamp, randomness: header.digest)
+      height: L1Height(header.height.rawValue), time: header.timestamp)
   }
 }

@@ -6,7 +6,7 @@ import WitanLedger
 extension Contracts {
   /// The last known block of L1.
   public var clock: L1Block {
-    read(.clock) ?? L1Block(height: 0, time: 0, randomness: .zero)
+    read(.clock) ?? L1Block(height: 0, time: 0)
   }
 
   public var head: ChainHead { read(.head) ?? ChainHead() }

@@ -77,12 +77,13 @@ public struct Contracts: Sendable {
     guard Set(genesis.validators.map(\.key)).count == genesis.validators.count,
       Set(genesis.balances.map(\.key)).count == genesis.balances.count
     else { throw .duplicateKey }
-    let clock = L1Block(height: 0, time: 0, randomness: genesis.randomness)
+    let clock = L1Block(height: 0, time: 0)
     // Bypass the draft, whose linear search is slow for many records.
     var changes: [MerkleTree.Change] = [
       .put(ContractKey.clock.digest, clock.encoded), .put(ContractKey.head.digest, head.encoded),
       .put(ContractKey.treasury.digest, treasury.encoded),
       .put(ContractKey.registry.digest, registry.encoded),
+      .put(ContractKey.seed.digest, NextSeed(value: genesis.randomness).encoded),
     ]
     for (key, amount) in genesis.balances {
       var account = L1Account()
@@ -91,13 +92,14 @@ public struct Contracts: Sendable {
     }
     for (place, (key, stake)) in genesis.validators.enumerated() {
       guard stake >= rules.minimumStake else { throw .belowMinimum }
+      guard stake <= rules.maximumStake else { throw .aboveMaximum }
       let record = StakeRecord(
         amount: stake, state: .active(place: UInt64(place)), lastSeen: 0)
       changes.append(.put(ContractKey.stake(key).digest, record.encoded))
       changes.append(.put(ContractKey.seat(UInt64(place)).digest, key.bytes))
     }
     do { try tree.apply(changes) } catch { throw .unreadable }
-    try begin(L1Block(height: 0, time: 0, randomness: genesis.randomness))
+    try begin(L1Block(height: 0, time: 0))
   }
 
   public var root: Digest { tree.root }
@@ -166,7 +168,8 @@ extension ContractDraft {
     case .addValidator(let key): try addValidator(key, from: sender)
     case .removeValidator(let key): try removeValidator(key, from: sender)
     case .declarePresence: try declarePresence(of: sender)
-    case .publish(let bytes): try publish(bytes)
+    case .publish(let bytes): try publish(bytes, from: sender)
+    case .contribute(let epoch, let proof): try contribute(proof, in: epoch, from: sender)
     case .enter(let slot, let entry): try enter(slot, entry, from: sender)
     case .processPendingBlock(let header, let archive, let signatures):
       try processPendingBlock(header, archive, signatures, from: sender)

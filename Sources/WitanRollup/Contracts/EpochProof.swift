@@ -75,7 +75,7 @@ public struct EpochStatement: Hashable, Sendable {
 /// A proof of an epoch: a ``ProofBlock`` that claims the conservation of value for its blocks.
 ///
 /// It refers to the archive of the last block, so it can't be reused for other blocks with the same
-/// amounts. The contract accepts it only if the adjudicator proves all claims.
+/// amounts. The contract refuses it if the adjudicator finds a reproducible fault.
 public struct EpochProof: Hashable, Sendable, Canonical {
   /// The claims, signed by the prover.
   public let block: ProofBlock
@@ -101,7 +101,9 @@ public struct EpochProof: Hashable, Sendable, Canonical {
       block.claims.map(\.claim) == claims,
       block.claims.allSatisfy({ $0.author == block.proposer })
     else { return false }
-    return examiner.examine(block).fault == nil
+    // This runs during execution, where a crash of one machine's solver must not change the
+    // result. The signatures were verified before the solver ran, and `holds` decides the same.
+    return examiner.examine(block).fault?.isReproducible != true
   }
 
   public func encode(to writer: inout ByteWriter) { writer.write(block) }

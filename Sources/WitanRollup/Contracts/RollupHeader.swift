@@ -13,7 +13,7 @@ public struct RollupHeader: Hashable, Sendable, Canonical {
   /// The digest of the block's effects.
   public var effects: Digest
   public var transactions: UInt32
-  /// The transaction fees, which leave the rollup and go to the proposer.
+  /// The transaction fees, which leave the rollup and go to the proposer once the block is proven.
   public var fees: Amount
   /// The total value in the rollup's state before the block.
   public var valueBefore: Amount
@@ -43,7 +43,7 @@ public struct RollupHeader: Hashable, Sendable, Canonical {
   public static func signedBytes(
     archive: Digest, proposer: PublicKey, chain: Digest
   ) -> [UInt8] {
-    Array("witan/1b".utf8) + chain.bytes + proposer.bytes + archive.bytes
+    Array("witan/1B".utf8) + chain.bytes + proposer.bytes + archive.bytes
   }
 
   public func encode(to writer: inout ByteWriter) {

@@ -34,8 +34,6 @@ public struct RollupRules: Equatable, Sendable {
   public var timetable: Timetable
   /// The maximum size of a committee.
   public var committeeSize = 48
-  /// Whether validators are drawn in proportion to their stakes.
-  public var drawsByStake = false
   public var proposerSelection = SelectionRule.shuffle
   /// The governance's owners.
   public var owners: [PublicKey]
@@ -43,6 +41,7 @@ public struct RollupRules: Equatable, Sendable {
   public var approvals: Int
   /// The key that can slash validators.
   public var slasher: PublicKey
+  /// The smallest stake, and the stake for each ticket in lotteries.
   public var minimumStake: Amount = .tokens(100)
   /// The amount above the minimum to which a slashed stake is topped up.
   public var spareStake: Amount = .tokens(2)
@@ -62,6 +61,10 @@ public struct RollupRules: Equatable, Sendable {
   public var pendingReward: Amount = .tokens(1)
   /// The reward when a block is proven.
   public var provenReward: Amount = .tokens(1)
+  /// The most that a block can charge for each of its transactions.
+  public var transactionFee: Amount = 1_000
+  /// The most transactions for which a block can charge.
+  public var transactionLimit: UInt32 = 10_000
   /// The penalty for validators reported by the slasher, in basis points of the stake.
   public var slashShare: UInt64 = 1_000
 
@@ -74,13 +77,22 @@ public struct RollupRules: Equatable, Sendable {
     self.slasher = slasher
   }
 
+  /// The largest stake of one key, which bounds the work of a draw.
+  public var maximumStake: Amount { minimumStake.times(UInt64(UInt8.max)) }
+
+  /// The number of an active validator's tickets in an epoch.
+  public func tickets(of stake: StakeRecord, in epoch: Epoch) -> UInt8 {
+    guard stake.firstEpoch <= epoch else { return 0 }
+    return UInt8(clamping: stake.amount.units / max(1, minimumStake.units))
+  }
+
   /// The maximum length of an epoch, whose blocks are all proven together.
   static let slotLimit: UInt64 = 10_000
   /// The maximum length of deadlines in slots, which bounds the search for unsettled rounds.
   private static let spanLimit: UInt64 = 1_000
 
   /// The governance's own account, for which no key exists.
-  public static let governance = account("witan/1g")
+  public static let governance = account("witan/1G")
   /// The rollup contract's account.
   public static let rollup = account("witan/1u")
 

@@ -7,6 +7,7 @@ public struct Committee: Hashable, Sendable, Canonical {
   public let epoch: Epoch
   /// The randomness from which the committee was drawn.
   public let seed: Digest
+  /// The holder of each seat. A validator with several tickets can have several seats.
   public let members: [PublicKey]
 
   /// The maximum size, limited by the size of a record.
@@ -22,6 +23,24 @@ public struct Committee: Hashable, Sendable, Canonical {
   public var threshold: Int { Self.threshold(of: members.count) }
 
   public static func threshold(of size: Int) -> Int { 2 * size / 3 + 1 }
+
+  /// The most contributions to a seed. Leaving some out gives a choice of at most 2⁸ seeds.
+  public static let contributorLimit = 8
+
+  /// The members that contribute to the next seed: the holders of the best tickets.
+  public func contributors(_ timetable: Timetable) -> [PublicKey] {
+    let first = Int(timetable.firstSlot(of: epoch).rawValue % UInt64(max(1, members.count)))
+    var seen: Set<PublicKey> = []
+    return (members[first...] + members[..<first]).prefix(Self.contributorLimit)
+      .filter { seen.insert($0).inserted }
+  }
+
+  /// A contributor's call; nil only if libsodium can't start.
+  public func contribution(by signer: Signer) -> ContractCall? {
+    signer.randomnessProof(of: seedInput).map { .contribute(epoch, proof: $0) }
+  }
+
+  var seedInput: [UInt8] { Array("witan/1e".utf8) + seed.bytes }
 
   /// The unpredictable input of the slot's lottery.
   public func randomness(of slot: SlotNumber) -> [UInt8] {

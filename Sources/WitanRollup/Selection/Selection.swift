@@ -14,16 +14,20 @@ public protocol Selection: Sendable {
 /// A sequencer's entry for a slot's lottery.
 public struct Entry: Hashable, Sendable, Canonical {
   public let sequencer: PublicKey
-  /// A verifiable random output of 64 bytes, determined by the key and the slot.
+  /// The number of one of the sequencer's tickets.
+  public let ticket: UInt8
+  /// A verifiable random output of 64 bytes, determined by the key, the ticket and the slot.
   public let score: [UInt8]
   public let proof: VRF.Proof
 
   /// Creates an entry; nil only if libsodium can't start.
   public init?(
-    for slot: SlotNumber, in committee: Committee, by secret: Ed25519.SecretKey
+    for slot: SlotNumber, in committee: Committee, by secret: Ed25519.SecretKey, ticket: UInt8 = 0
   ) {
-    guard let made = VRF.prove(committee.randomness(of: slot), by: secret) else { return nil }
+    let input = committee.randomness(of: slot) + [ticket]
+    guard let made = VRF.prove(input, by: secret) else { return nil }
     sequencer = secret.publicKey
+    self.ticket = ticket
     score = made.output
     proof = made.proof
   }
@@ -36,12 +40,14 @@ public struct Entry: Hashable, Sendable, Canonical {
 
   public func encode(to writer: inout ByteWriter) {
     writer.write(sequencer)
+    writer.write(ticket)
     writer.write(bytes: score)
     writer.write(bytes: proof.bytes)
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
     sequencer = try reader.readFixed()
+    ticket = try reader.readUInt8()
     score = try reader.readBytes("bytes of a score", limit: 64)
     let bytes = try reader.readBytes("bytes of a proof", limit: VRF.Proof.byteCount)
     guard score.count == 64 else { throw .invalid("score") }
@@ -83,7 +89,7 @@ public struct FernetSelection: Selection {
   /// Whether the score belongs to the sequencer and the slot. Eligibility is checked by the
   /// registry.
   public func verify(_ entry: Entry, for slot: SlotNumber, in committee: Committee) -> Bool {
-    let input = committee.randomness(of: slot)
+    let input = committee.randomness(of: slot) + [entry.ticket]
     return VRF.verify(entry.proof, of: input, by: entry.sequencer) == entry.score
   }
 }

@@ -55,6 +55,7 @@ public struct ReplicatedApplication: StateMachine {
   }
 
   public func admits(_ request: Request) -> Bool { machine.admits(request) }
+  public func isPaid(_ request: Request) -> Bool { machine.isPaid(request) }
   public func validate(_ block: Block) -> Verdict { machine.validate(block) }
   public func answer(_ query: [UInt8]) -> [UInt8] { machine.answer(query) }
   public var snapshot: [UInt8] { machine.snapshot }

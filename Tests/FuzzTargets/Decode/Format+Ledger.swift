@@ -22,7 +22,7 @@ extension Format {
       ]),
     Format(Record.self, examples: try Example.entries),
     Format(VerdictCertificate.self, examples: [Example.verdicts]),
-    Format(SettledClaim.self, examples: [Example.settled]),
+    Format(SettledClaim.self, examples: [try Example.settled]),
     Format(Economy.self, examples: [Economy()]),
     Format(Account.self, examples: [try Example.ledger.account(of: Example.payer.publicKey)]),
     Format(Validator.self, examples: [try Example.ledger.validator(0)]),
@@ -46,15 +46,13 @@ extension Example {
         by: ReplicaID(UInt32(seat)), with: network.signers[seat], chain: network.chain)
     })
 
-  /// A claim that was attributed to its author.
-  static var settled: SettledClaim {
-    var claim = SettledClaim(
-      outcome: verdicts.verdicts[0].outcome, height: 1, submitter: payer.publicKey)
-    claim.ghost = .init(ring: network.chain, tag: payee)
-    return claim
+  static var settled: SettledClaim? {
+    get throws {
+      if case .claim(let claim)? = try ledger.record(.claim(network.chain)) { claim } else { nil }
+    }
   }
 
-  /// A ledger after a block with a transfer, a withdrawal of stake and a settled claim.
+  /// A ledger after a block with a transfer, a withdrawal of stake, and two claims.
   static var ledger: Ledger {
     get throws {
       var ledgerGenesis = LedgerGenesis()
@@ -68,7 +66,8 @@ extension Example {
       ledger.leavesTransitions = true
       let operations: [LedgerOperation] = [
         .transfer(to: payee, amount: .tokens(1), nonce: 0), .unstake(0, amount: .tokens(10)),
-        .settle(verdicts),
+        .settle(verdicts), ledger.deposit(for: .prove(try claim), by: payer.publicKey),
+        .prove(try claim),
       ]
       let request = Request(
         number: 1, expiry: 9, operations: operations.map(\.encoded), signer: payer,
@@ -96,7 +95,7 @@ extension Example {
           signature: registration.withUnsafeBytes { newcomer.sign($0) }),
         .settle(verdicts), .convict(evidence[1]), .refute(verdicts.verdicts[0]),
         .formRing(secrets.map(\.publicKey)), attribution, .prove(try claim),
-        .denounce(falseVote),
+        .denounce(falseVote), .deposit(commitment: network.chain, amount: 5),
       ]
     }
   }
@@ -106,9 +105,9 @@ extension Example {
     let keys = secrets.map(\.publicKey)
     let ring = LedgerOperation.ringDigest(keys)
     let message = LedgerOperation.attribution(
-      claim: network.chain, ring: ring, chain: network.chain)
+      theorem: network.chain, ring: ring, chain: network.chain)
     return RingSignature(message, by: secrets[0], in: keys, scope: ring).map {
-      .attribute(claim: network.chain, ring: ring, signature: $0)
+      .attribute(theorem: network.chain, ring: ring, signature: $0)
     }
   }
 
@@ -116,10 +115,15 @@ extension Example {
   static var entries: [Record?] {
     get throws {
       let ledger = try ledger
+      let commitment = try LedgerOperation.prove(claim).commitment(by: payer.publicKey)
       return [
         .account(try ledger.account(of: payee)), try ledger.validator(0).map { .validator($0) },
         .name(1), try ledger.record(.roster), try ledger.record(.epochMembers),
-        try ledger.record(.supply), try ledger.record(.economy), .claim(settled), .mark(9),
+        try ledger.record(.supply), try ledger.record(.economy), try settled.map { .claim($0) },
+        .mark(9),
+        try ledger.record(.proof(claim.claim.digest)),
+        try ledger.record(.theorem(claim.claim.theorem)),
+        try ledger.record(.deposit(payer.publicKey, commitment: commitment)),
         .ring(secrets.map(\.publicKey)),
       ]
     }

@@ -31,11 +31,16 @@ import WitanLedger
       let endowed = try fixture.ledger.supply().issued
       var isSpent = false
       for _ in 0..<draw.integer(in: 1...4) {
+        let before = try fixture.ledger.supply().rewarded
         try fixture.live(&draw, blocks: 1)
         let supply = try fixture.ledger.supply()
         #expect(supply.rewarded <= economy.allowance(at: fixture.height))
         #expect(supply.issued.units == endowed.units + supply.rewarded.units)
-        isSpent = supply.rewarded > 0 && supply.rewarded == economy.allowance(at: fixture.height)
+        let (issued, limit) = (
+          try supply.rewarded.minus(before), economy.emissionLimit(at: fixture.height)
+        )
+        #expect(issued <= limit)
+        isSpent = issued > 0 && issued == limit
       }
       draw.cover(atLeast: 0.05, "all that the schedule allows is issued", when: isSpent)
     }
@@ -122,7 +127,8 @@ import WitanLedger
     case .validator(let validator):
       validator.leaving.reduce(Int128(validator.stake.units)) { $0 + Int128($1.amount.units) }
     case .supply(let supply):
-      Int128(supply.burnt.units) + Int128(supply.pool.units) - Int128(supply.issued.units)
+      Int128(supply.burnt.units) + Int128(supply.pool.units) + Int128(supply.held.units)
+        - Int128(supply.issued.units)
     default: 0
     }
   }

@@ -3,6 +3,7 @@ import Testing
 import Witan
 import WitanCrypto
 import WitanLedger
+import WitanProofs
 
 /// Members of a ring act anonymously.
 @Suite struct GhostTests {
@@ -17,29 +18,30 @@ import WitanLedger
       let keys = members.map(\.publicKey)
       let ring = LedgerOperation.ringDigest(keys)
       var fixture = try LedgerFixture(stakes: Array(repeating: .tokens(1_000), count: 4))
-      let outcome = ClaimOutcome(claim: fixture.newClaim(), isProved: true, difficulty: 1)
-      let verdicts = fixture.verdicts(outcome, by: Array(0..<4))
+      let claim = try Claim("claim", script: Array("(assert false)".utf8))
+      let signed = SignedClaim(claim, author: LedgerFixture.person(1), chain: fixture.chain)
       try fixture.block([
-        (LedgerFixture.person(0), [.formRing(keys), .settle(VerdictCertificate(verdicts))])
+        (LedgerFixture.person(0), [.formRing(keys), .prove(signed)])
       ])
       let message = LedgerOperation.attribution(
-        claim: outcome.claim, ring: ring, chain: fixture.chain)
+        theorem: claim.theorem, ring: ring, chain: fixture.chain)
       // The effects of two members differ only in values that look random.
       let pair = draw.shuffled(members).prefix(2)
-      var left: [SettledClaim] = []
+      var left: [Theorem] = []
       var sizes: [Int] = []
       for member in pair {
         var fixture = fixture
         let signature = try #require(
           RingSignature(message, by: member, in: keys, scope: ring))
         let operation = LedgerOperation.attribute(
-          claim: outcome.claim, ring: ring, signature: signature)
+          theorem: claim.theorem, ring: ring, signature: signature)
         #expect(try fixture.ask(LedgerFixture.person(1), operation) == .done)
-        guard case .claim(let settled)? = try fixture.ledger.record(.claim(outcome.claim)) else {
+        guard case .theorem(let theorem)? = try fixture.ledger.record(.theorem(claim.theorem))
+        else {
           Issue.record("the claim is gone")
           return
         }
-        left.append(settled)
+        left.append(theorem)
         sizes.append(operation.encoded.count)
         // The signature contains no member's key, and nothing that links it to another scope.
         let parts =
@@ -51,7 +53,7 @@ import WitanLedger
         #expect(Set(parts).isDisjoint(with: elsewhere.responses.map(\.bytes)))
         // Each member can act once.
         #expect(
-          try fixture.ask(LedgerFixture.person(2), operation)
+          try fixture.ask(LedgerFixture.person(1), operation)
             == .refused(.attributed, operation: 0))
       }
       #expect(sizes[0] == sizes[1])

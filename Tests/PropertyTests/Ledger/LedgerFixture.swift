@@ -28,6 +28,7 @@ struct LedgerFixture {
   init(stakes: [Amount], economy: Economy = Economy(), purse: Amount = .tokens(5_000)) throws {
     var ledgerGenesis = LedgerGenesis()
     ledgerGenesis.economy = economy
+    ledgerGenesis.economy.fees = .free
     ledgerGenesis.balances = (0..<Self.people).map { (Self.person($0).publicKey, purse) }
     ledgerGenesis.seats = stakes.enumerated().map { index, stake in
       LedgerGenesis.Seat(

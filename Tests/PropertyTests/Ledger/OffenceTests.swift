@@ -45,6 +45,7 @@ import WitanLedger
       var economy = Economy()
       economy.falseVerdictPenalty = draw.integer(in: 1...10_000)
       economy.whistleblowerShare = draw.integer(in: 0...10_000)
+      economy.reportDelay = 1
       economy.forfeit = draw.chance(0.5) ? .burnt : .redistributed
       var fixture = try LedgerFixture(
         stakes: (0..<4).map { _ in
@@ -57,14 +58,17 @@ import WitanLedger
       #expect(
         try fixture.ask(LedgerFixture.person(0), .settle(VerdictCertificate(verdicts))) == .done)
       let (stake, purse) = (try fixture.validator(liar).stake, try fixture.balance(informer))
+      _ = try fixture.ask(
+        informer, fixture.ledger.deposit(for: .refute(verdicts[liar]), by: informer.publicKey))
       #expect(try fixture.ask(informer, .refute(verdicts[liar])) == .done)
       let taken = stake.share(economy.falseVerdictPenalty, of: 10_000)
-      #expect(try fixture.validator(liar).stake == stake.minus(taken))
-      #expect(try fixture.validator(liar).slashed == taken)
-      let share = taken.share(economy.whistleblowerShare, of: 10_000)
+      let rate = economy.falseVerdictPenalty * economy.whistleblowerShare
+      let share = try stake.minus(taken).share(rate, of: 100_000_000)
+      #expect(try fixture.validator(liar).stake == stake.minus(taken).minus(share))
+      #expect(try fixture.validator(liar).slashed == taken.plus(share))
       #expect(try fixture.balance(informer) == purse.plus(share))
       let supply = try fixture.ledger.supply()
-      #expect(try supply.burnt.plus(supply.pool) == taken.minus(share))
+      #expect(try supply.burnt.plus(supply.pool) == taken)
       // A second report has no effect.
       #expect(
         try fixture.ask(LedgerFixture.person(2), .refute(verdicts[liar]))

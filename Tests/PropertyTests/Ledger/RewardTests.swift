@@ -28,7 +28,7 @@ import WitanLedger
   }
 
   @Test(.cases(150))
-  func `P3 shares of a proof's reward sum to it and follow speed and correctness`() {
+  func `P3 shares of a proof's reward sum to it and follow stake and correctness`() {
     property { draw in
       let count = draw.integer(in: 4...10)
       var fixture = try LedgerFixture(stakes: Array(repeating: .tokens(1_000), count: count))
@@ -41,11 +41,12 @@ import WitanLedger
         try fixture.ask(LedgerFixture.person(0), .settle(VerdictCertificate(verdicts))) == .done)
       let shares = try order.map { try fixture.validator($0).earned }
       let reward = fixture.first.economy.reward(forDifficulty: outcome.difficulty)
-      #expect(shares.reduce(UInt64(0)) { $0 + $1.units } == reward.units)
-      let right = zip(order, shares).filter { !liars.contains($0.0) }.map(\.1)
-      // Because of rounding, a later share may be larger by one unit.
-      for (earlier, later) in zip(right, right.dropFirst()) {
-        #expect(later.units <= earlier.units + 1)
+      let unpaid = try fixture.ledger.supply().held
+      #expect(shares.reduce(unpaid.units) { $0 + $1.units } == reward.units)
+      #expect((unpaid == 0) == liars.isEmpty)
+      let due = reward.units / UInt64(count)
+      for (validator, share) in zip(order, shares) where !liars.contains(validator) {
+        #expect((due...due + 1).contains(share.units))
       }
       for (validator, share) in zip(order, shares) where liars.contains(validator) {
         #expect(share == 0)
@@ -68,18 +69,21 @@ import WitanLedger
           let verdicts = fixture.verdicts($0, by: Array(0..<fixture.seats))
           return (LedgerFixture.person(0), [.settle(VerdictCertificate(verdicts))])
         })
-      guard case .rewarded(let sum, let difficulty)? = fixture.ledger.events.last else { return }
+      var (sum, difficulty) = (Amount(0), UInt64(0))
+      for case .rewarded(let reward, let work) in fixture.ledger.events {
+        (sum, difficulty) = (try sum.plus(reward), difficulty + work)
+      }
       draw.cover(atLeast: 0.3, "something was paid", when: sum > 0)
       let economy = fixture.first.economy
       let (old, new) = (try before.ledger.supply(), try fixture.ledger.supply())
-      let room = economy.allowance(at: fixture.height).units - old.rewarded.units
+      let room = economy.emissionLimit(at: fixture.height).units
       #expect(
         sum.units == min(economy.reward(forDifficulty: difficulty).units, room) + old.pool.units)
       let paid = try (0..<fixture.seats).reduce(UInt64(0)) { total, index in
         let owner = LedgerFixture.owner(index)
         return total + (try fixture.balance(owner).units) - (try before.balance(owner).units)
       }
-      #expect(paid == sum.units)
+      #expect(paid + new.held.units - old.held.units == sum.units)
       #expect(new.rewarded.units - old.rewarded.units == sum.units - old.pool.units)
     }
   }
@@ -126,7 +130,8 @@ import WitanLedger
         }
         #expect(validator.earned.units == owed[index])
       }
-      #expect(owed.reduce(0, +) == (try fixture.ledger.supply().rewarded.units))
+      let supply = try fixture.ledger.supply()
+      #expect(owed.reduce(0, +) + supply.held.units == supply.rewarded.units)
       draw.cover(atLeast: 0.3, "somebody earned", when: owed.contains { $0 > 0 })
     }
   }

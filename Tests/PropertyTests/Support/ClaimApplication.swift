@@ -41,6 +41,7 @@ struct ClaimApplication {
   init() throws {
     let authority = authority
     var ledgerGenesis = LedgerGenesis()
+    ledgerGenesis.economy.fees = .free
     ledgerGenesis.seats = (0..<4).map { index in
       let key = authority.signer(UInt64(index)).publicKey
       return .init(id: ReplicaID(UInt32(index)), key: key, owner: key, stake: .tokens(10_000))

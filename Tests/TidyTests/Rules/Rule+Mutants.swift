@@ -42,7 +42,7 @@ private struct Mutant {
 
   static func problems(in file: SourceFile, of repository: Repository) -> [String] {
     var problems: [String] = []
-    if (file.lines.first ?? "").wholeMatch(of: /[SLV] [A-DFP]\d+: \S.*[^.]/) == nil {
+    if (file.lines.first ?? "").wholeMatch(of: /[SLV] [A-DFPT]\d+: \S.*[^.]/) == nil {
       problems.append(
         "the first line should contain class and fault, such as S F1: what goes wrong")
     }

@@ -40,6 +40,24 @@ extension Rule {
     }
   }
 
+  /// A signature or digest of one kind must never be valid as another kind.
+  static let domainTags = Rule("each domain tag belongs to one purpose") { repository in
+    var owners: [Substring: String] = [:]
+    var findings: [Finding] = []
+    for file in repository.files
+    where file.isSwift && file.module != nil && file.text.holds("witan/1") {
+      for (index, line) in file.lines.enumerated() where line.holds("witan/1") {
+        // Comments count only where they spell a tag that is written as a number.
+        guard !line.holds("///") || line.holds("little-endian"),
+          let tag = line.firstMatch(of: #/"witan/1\w/#)?.0.dropFirst(),
+          let other = owners.updateValue(file.path, forKey: tag)
+        else { continue }
+        findings.append(Finding(path: file.path, line: index + 1, problem: "\(other) uses \(tag)"))
+      }
+    }
+    return findings
+  }
+
   static let plainWords = Rule("comments and articles are plain technical English") { repository in
     repository.files.filter { $0.module != nil }.flatMap { file in
       let text = file.lines.map { line in

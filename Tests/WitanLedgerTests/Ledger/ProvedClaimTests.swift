@@ -6,16 +6,7 @@ import WitanProofs
 
 @Suite("Proved claims")
 struct ProvedClaimTests {
-  private func bank() throws -> Bank {
-    var bank = try Bank()
-    let network = try #require(bank.ledger.network)
-    let genesis = try Genesis(
-      name: "bank", members: network.genesis.members.members, applicationRoot: bank.ledger.root,
-      application: ProofRules().encoded)
-    bank.ledger.network = try Ledger.Network(
-      genesis: genesis, scheme: network.scheme, adjudicator: Judge())
-    return bank
-  }
+  private func bank() throws -> Bank { try Bank().judging() }
 
   private func claim(
     _ bank: Bank, _ title: String, _ script: String = "(assert false)", budget: UInt32 = 1_000,
@@ -51,7 +42,8 @@ struct ProvedClaimTests {
     let coin = Spend(owner: Bank.key(0), thing: SHA256.hash([1]))
     let first = try claim(bank, "a", spends: [coin])
     #expect(try bank.ask(1, .prove(first)) == .done)
-    #expect(try bank.ledger.record(.proof(first.claim.digest)) == .mark(1))
+    #expect(try bank.ledger.record(.proof(first.claim.digest)) != nil)
+    #expect(try bank.theorem(first.claim.theorem)?.author == Bank.key(0))
     #expect(try bank.ledger.record(.spend(coin.encodedDigest)) == .mark(1))
     #expect(try bank.ask(2, .prove(first)) == .refused(.proved, operation: 0))
     let second = try claim(bank, "b", spends: [coin])
@@ -176,6 +168,23 @@ struct ProvedClaimTests {
         return
       }
       #expect(digests.count == 1)
+    }
+  }
+
+  @Test("T10: a denunciation needs a deposit, which is returned up to the culprit's loss")
+  func denunciationDeposit() throws {
+    var bank = try Bank(fees: Fees()).judging()
+    let lie = try claim(bank, "c", "(assert true)")
+    try bank.ask(5, bank.registration(9, owner: 5))
+    // Validator 9 has no stake, so its offences cost it nothing.
+    for (culprit, client, cost) in [(2, 1, 10_000), (9, 2, 2_525_065)] as [(UInt32, Int, Amount)] {
+      let report = denunciation(bank, of: culprit, for: [lie])
+      let request = bank.request(client, [report])
+      #expect(!bank.ledger.isPaid(request))
+      try bank.announce(client, report)
+      #expect(bank.ledger.isPaid(request))
+      #expect(try bank.ask(client, report) == .done)
+      #expect(try bank.balance(client).plus(cost) == .tokens(1_000))
     }
   }
 

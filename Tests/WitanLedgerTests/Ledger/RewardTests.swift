@@ -32,15 +32,13 @@ struct RewardTests {
     }
   }
 
-  @Test("1.3, 4.1, 4.5: correct verdicts share the reward within the block, earlier ones get more")
+  @Test("1.3, 4.1, 4.5: correct verdicts share the reward within the block, by stake")
   func paid() throws {
-    var bank = try Bank()
+    var bank = try Bank(stakes: (1...4).map { .tokens($0 * 1_000) })
     #expect(try bank.ask(0, bank.settle(bank.outcome(1), by: [2, 0, 3, 1])) == .done)
     let earned = try (0..<4).map { try bank.earned($0) }
     #expect(earned.reduce(UInt64(0)) { $0 + $1.units } == Amount.tokens(10).units)
-    #expect(earned[2] > earned[0])
-    #expect(earned[0] > earned[3])
-    #expect(earned[3] > earned[1])
+    #expect(earned == (1...4).map { .tokens($0) })
     #expect(try (0..<4).map { try bank.balance(100 + $0) } == earned)
     #expect(bank.ledger.events.contains(.rewarded(.tokens(10), difficulty: 1_000_000)))
   }
@@ -60,10 +58,11 @@ struct RewardTests {
     let before = try (0..<4).map { try bank.earned($0) }
     #expect(try bank.ask(0, bank.settle(bank.outcome(2), by: [0, 1, 2, 3])) == .done)
     let gained = try (0..<4).map { try bank.earned($0).units - before[$0].units }
-    #expect(gained[0] < gained[3], "first, but with a low accuracy")
+    #expect(gained[0] < gained[3], "it has a low accuracy")
     #expect(gained[0] > 0)
     let earned = try bank.ledger.validators().map(\.earned.units)
-    #expect(earned.reduce(0, +) == (try bank.ledger.supply().rewarded.units))
+    let supply = try bank.ledger.supply()
+    #expect(earned.reduce(0, +) + supply.held.units == supply.rewarded.units)
   }
 
   @Test("2.3: without a quorum for one outcome nothing is settled or paid")

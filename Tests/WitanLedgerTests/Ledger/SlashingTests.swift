@@ -3,6 +3,7 @@ import Testing
 import Witan
 import WitanCrypto
 import WitanLedger
+import WitanProofs
 
 @Suite("Slashing")
 struct SlashingTests {
@@ -78,15 +79,16 @@ struct SlashingTests {
   @Test("Slashed stake can go to the reporter and to later rewards, if the rules say so")
   func redistributed() throws {
     var economy = Economy()
-    economy.whistleblowerShare = 1_000
+    economy.reportDelay = 1
     economy.forfeit = .redistributed
     var bank = try Bank(economy: economy)
+    try bank.announce(0, bank.doubleSigning(1))
     #expect(try bank.ask(0, bank.doubleSigning(1)) == .done)
-    #expect(try bank.balance(0) == .tokens(1_200))
-    #expect(try bank.ledger.supply().pool == .tokens(1_800))
-    #expect(try bank.ask(0, bank.settle(bank.outcome(1), by: [0, 2, 3])) == .done)
+    #expect(try bank.balance(0) == .tokens(1_160))
+    #expect(try bank.ledger.supply().pool == .tokens(2_000))
+    #expect(try bank.ask(0, bank.settle(bank.outcome(1), by: [0, 1, 2, 3])) == .done)
     let earned = try (0..<4).map { try bank.earned($0).units }
-    #expect(earned.reduce(0, +) == Amount.tokens(1_810).units)
+    #expect(earned.reduce(0, +) == Amount.tokens(2_010).units)
     #expect(try bank.ledger.supply().pool == 0)
     #expect(try bank.total() == 0)
   }
@@ -128,29 +130,32 @@ struct AttributionTests {
   }.sorted { $0.publicKey < $1.publicKey }
   private let keys = secrets.map(\.publicKey)
 
+  private func claim(_ number: Int) throws -> Claim {
+    try Claim("claim", script: Array("(assert (< \(number) 0))".utf8))
+  }
+
   private func attribute(
     _ claim: Digest, _ secret: Ed25519.SecretKey, in bank: Bank, chain: Digest? = nil
   ) throws -> LedgerOperation {
     let ring = LedgerOperation.ringDigest(keys)
     let message = LedgerOperation.attribution(
-      claim: claim, ring: ring, chain: chain ?? bank.chain)
+      theorem: claim, ring: ring, chain: chain ?? bank.chain)
     let signature = try #require(RingSignature(message, by: secret, in: keys, scope: ring))
-    return .attribute(claim: claim, ring: ring, signature: signature)
+    return .attribute(theorem: claim, ring: ring, signature: signature)
   }
 
   @Test("5.3: a claim is attributed to a ring member, and the state doesn't reveal which")
   func attributes() throws {
     var bank = try Bank()
     try bank.ask(0, .formRing(keys))
-    try bank.ask(0, bank.settle(bank.outcome(1), by: [0, 1, 2]))
-    let operation = try attribute(bank.claim(1), Self.secrets[3], in: bank)
+    try bank.ask(0, bank.proof(of: claim(1), by: 5))
+    let operation = try attribute(claim(1).theorem, Self.secrets[3], in: bank)
     #expect(try bank.ask(5, operation) == .done)
-    guard case .claim(let claim)? = try bank.ledger.record(.claim(bank.claim(1))) else { return }
-    let ghost = try #require(claim.ghost)
+    let ghost = try #require(try bank.theorem(claim(1).theorem)?.ghost)
     #expect(!keys.contains(ghost.tag))
     // With another member, the state would differ only in the tag.
     for other in Self.secrets where other.publicKey != Self.secrets[3].publicKey {
-      guard case .attribute(_, _, let signature) = try attribute(bank.claim(1), other, in: bank)
+      guard case .attribute(_, _, let signature) = try attribute(claim(1).theorem, other, in: bank)
       else { return }
       #expect(signature.tag != ghost.tag)
       #expect(signature.responses.count == 5)
@@ -162,30 +167,44 @@ struct AttributionTests {
     var bank = try Bank()
     let ring = LedgerOperation.ringDigest(keys)
     try bank.ask(
-      0, bank.settle(bank.outcome(1), by: [0, 1, 2]), bank.settle(bank.outcome(2), by: [0, 1, 2]))
-    let first = try attribute(bank.claim(1), Self.secrets[0], in: bank)
+      0, bank.proof(of: claim(1), by: 0), bank.proof(of: claim(2), by: 0))
+    let first = try attribute(claim(1).theorem, Self.secrets[0], in: bank)
     #expect(try bank.ask(0, first) == .refused(.unknownRing, operation: 0))
     #expect(try bank.ask(0, .formRing(keys.reversed())) == .refused(.badRing, operation: 0))
     #expect(try bank.ask(0, .formRing(Array(keys[..<2]))) == .refused(.badRing, operation: 0))
     #expect(try bank.ask(0, .formRing(keys)) == .done)
     #expect(try bank.ask(0, first) == .done)
-    let again = try attribute(bank.claim(2), Self.secrets[0], in: bank)
+    let again = try attribute(claim(2).theorem, Self.secrets[0], in: bank)
     #expect(try bank.ask(0, again) == .refused(.acted, operation: 0))
-    let taken = try attribute(bank.claim(1), Self.secrets[1], in: bank)
+    let taken = try attribute(claim(1).theorem, Self.secrets[1], in: bank)
     #expect(try bank.ask(0, taken) == .refused(.attributed, operation: 0))
-    let unknown = try attribute(bank.claim(9), Self.secrets[1], in: bank)
-    #expect(try bank.ask(0, unknown) == .refused(.unknownClaim, operation: 0))
+    let unknown = try attribute(claim(9).theorem, Self.secrets[1], in: bank)
+    #expect(try bank.ask(0, unknown) == .refused(.unproved, operation: 0))
     guard case .attribute(_, _, let signature) = taken else { return }
-    let stolen = LedgerOperation.attribute(claim: bank.claim(2), ring: ring, signature: signature)
+    let stolen = try LedgerOperation.attribute(
+      theorem: claim(2).theorem, ring: ring, signature: signature)
     #expect(try bank.ask(0, stolen) == .refused(.badSignature, operation: 0))
   }
+
+  @Test("T8, T9: other keys can neither attribute a theorem nor delay its author for free")
+  func strangers() throws {
+    var bank = try Bank(fees: Fees())
+    let proof = try bank.proof(of: claim(1), by: 3)
+    try bank.announce(3, proof)
+    try bank.ask(3, proof, .formRing(keys))
+    let valid = try attribute(claim(1).theorem, Self.secrets[0], in: bank)
+    #expect(try bank.ask(2, valid) == .refused(.notAuthor, operation: 0))
+    #expect(try bank.balance(2) == .tokens(999))
+    #expect(try bank.block((50..<70).map { ($0, [valid]) } + [(3, [valid])]).last == .done)
+  }
+
   @Test("A block verifies a limited number of attributions, including invalid ones")
   func limit() throws {
     var bank = try Bank()
-    try bank.block([(0, [.formRing(keys)]), (1, [bank.settle(bank.outcome(1), by: [0, 1, 2])])])
-    let invalid = try attribute(bank.claim(1), Self.secrets[0], in: bank, chain: .zero)
-    let valid = try attribute(bank.claim(1), Self.secrets[0], in: bank)
-    let receipts = try bank.block(Array(repeating: (2, [invalid]), count: 20) + [(3, [valid])])
+    try bank.block([(0, [.formRing(keys)]), (1, [bank.proof(of: claim(1), by: 3)])])
+    let invalid = try attribute(claim(1).theorem, Self.secrets[0], in: bank, chain: .zero)
+    let valid = try attribute(claim(1).theorem, Self.secrets[0], in: bank)
+    let receipts = try bank.block(Array(repeating: (3, [invalid]), count: 20) + [(3, [valid])])
     #expect(receipts.count { $0 == .refused(.badSignature, operation: 0) } == 16)
     #expect(receipts.last == .refused(.crowded, operation: 0))
     #expect(try bank.ask(3, valid) == .done, "the next block has a new limit")

@@ -9,11 +9,8 @@ struct StakeTests {
   /// Registers a validator and stakes for it; its key is that of `Bank.validatorSigner(index)`.
   private func join(_ bank: inout Bank, _ index: Int, owner: Int, stake: Amount) throws {
     let id = ReplicaID(UInt32(index))
-    let signed = LedgerOperation.registration(id, owner: Bank.key(owner), chain: bank.chain)
-    let signer = Bank.validatorSigner(index)
-    let signature = signed.withUnsafeBytes { signer.sign($0) }
     let receipt = try bank.ask(
-      owner, .register(id, key: signer.publicKey, signature: signature),
+      owner, bank.registration(index, owner: owner),
       .stake(id, amount: stake, nonce: try bank.nonce(owner)))
     try #require(receipt == .done)
   }

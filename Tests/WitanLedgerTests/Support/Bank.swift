@@ -2,6 +2,7 @@ import Testing
 import Witan
 import WitanCrypto
 import WitanLedger
+import WitanProofs
 
 /// A ledger with validators and clients, and the blocks executed on it.
 struct Bank {
@@ -18,10 +19,11 @@ struct Bank {
   init(
     validators: Int = 4, stakes: [Amount]? = nil, economy: Economy = Economy(),
     balance: Amount = .tokens(1_000), unstakeDelay: Micros? = nil,
-    parameters: Parameters = Parameters()
+    parameters: Parameters = Parameters(), fees: Fees = .free
   ) throws {
     var ledgerGenesis = LedgerGenesis()
     ledgerGenesis.economy = economy
+    ledgerGenesis.economy.fees = fees
     if let unstakeDelay { ledgerGenesis.economy.unstakeDelay = unstakeDelay }
     ledgerGenesis.balances = (0..<6).map { (Self.signer($0).publicKey, balance) }
     ledgerGenesis.seats = (0..<validators).map { index in
@@ -45,6 +47,39 @@ struct Bank {
   static func owner(_ index: Int) -> PublicKey { signer(100 + index).publicKey }
 
   var chain: Digest { ledger.network?.genesis.digest ?? .zero }
+
+  /// The same bank on a network whose replicas judge claims.
+  func judging(by adjudicator: some Adjudicator = Judge()) throws -> Bank {
+    var bank = self
+    let network = try #require(ledger.network)
+    let genesis = try Genesis(
+      name: "bank", members: network.genesis.members.members, applicationRoot: ledger.root,
+      application: ProofRules().encoded)
+    bank.ledger.network = try Ledger.Network(
+      genesis: genesis, scheme: network.scheme, adjudicator: adjudicator)
+    return bank
+  }
+
+  func proof(of claim: Claim, by author: Int) -> LedgerOperation {
+    .prove(SignedClaim(claim, author: Self.signer(author), chain: chain))
+  }
+
+  /// Pays the deposit for an operation.
+  @discardableResult
+  mutating func announce(_ client: Int, _ operation: LedgerOperation) throws -> LedgerReceipt {
+    try ask(client, ledger.deposit(for: operation, by: Self.key(client)))
+  }
+
+  func theorem(_ digest: Digest) throws -> Theorem? {
+    if case .theorem(let theorem)? = try ledger.record(.theorem(digest)) { theorem } else { nil }
+  }
+
+  func registration(_ index: Int, owner: Int) -> LedgerOperation {
+    let (id, signer) = (ReplicaID(UInt32(index)), Self.validatorSigner(index))
+    let signed = LedgerOperation.registration(id, owner: Self.key(owner), chain: chain)
+    return .register(
+      id, key: signer.publicKey, signature: signed.withUnsafeBytes { signer.sign($0) })
+  }
 
   /// An empty history from the initial state.
   func history() -> LedgerHistory {
@@ -138,6 +173,7 @@ struct Bank {
         for part in validator.leaving { sum += Int128(part.amount.units) }
       case .supply(let supply):
         sum += Int128(supply.burnt.units) + Int128(supply.pool.units) - Int128(supply.issued.units)
+        sum += Int128(supply.held.units)
       default: break
       }
     }

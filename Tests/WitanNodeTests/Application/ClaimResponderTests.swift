@@ -13,6 +13,7 @@ import WitanProofs
 
   init() throws {
     var ledgerGenesis = LedgerGenesis()
+    ledgerGenesis.economy.fees = .free
     ledgerGenesis.seats = (0..<4).map { index in
       let key = SimulatedAuthority(seed: 6).signer(UInt64(index)).publicKey
       return .init(id: ReplicaID(UInt32(index)), key: key, owner: key, stake: .tokens(10_000))

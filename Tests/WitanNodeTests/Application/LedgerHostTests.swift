@@ -141,4 +141,16 @@ import WitanProofs
     try node.ask(node.transfer(22, nonce: 0))
     #expect(node.replies == [20: .done, 22: .done])
   }
+
+  @Test func `T10 a claim reaches the solver only after its deposit`() throws {
+    let folder = try Folder()
+    var node = try TestNode(path: folder.path + "/ledger", fees: Fees())
+    let request = try node.proof(20, TestNode.holds)
+    try node.deliver(request)
+    #expect(node.host.waiting == 0 && node.replies.isEmpty)
+    let operation = try LedgerOperation(decoding: request.operations[0])
+    try node.ask(node.request(19, node.host.ledger.deposit(for: operation, by: request.client)))
+    try node.ask(request)
+    #expect(node.replies == [19: .done, 20: .done])
+  }
 }

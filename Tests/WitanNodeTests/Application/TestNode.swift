@@ -32,9 +32,10 @@ struct TestNode {
 
   var replica: Replica { host.host.replica }
 
-  init(path: String, isolation: ProofPool.Isolation = .none) throws {
+  init(path: String, isolation: ProofPool.Isolation = .none, fees: Fees = .free) throws {
     let signer = Self.authority.signer(0)
     var ledgerGenesis = LedgerGenesis()
+    ledgerGenesis.economy.fees = fees
     ledgerGenesis.balances = [Self.client, Self.other].map { ($0.publicKey, .tokens(1_000)) }
     ledgerGenesis.seats = [
       .init(id: 0, key: signer.publicKey, owner: signer.publicKey, stake: .tokens(1_000))

@@ -51,6 +51,25 @@ struct ProofPoolTests {
     #expect(Set(here.map(\.outcome.word)) == ["proved", "refuted", "rejected", "undecided"])
   }
 
+  @Test(arguments: ["ulimit -s 128", "ulimit -t 50", "export LC_ALL=tr_TR.UTF-8 OMP_NUM_THREADS=7"])
+  func `T11 a worker's environment changes no ruling`(setting: String) throws {
+    func nested(_ name: String, _ depth: Int, _ core: String) -> String {
+      String(repeating: "(\(name) ", count: depth) + core + String(repeating: ")", count: depth)
+    }
+    let deep = try claim(
+      0,
+      """
+      (declare-fun f (Int) Int)(declare-const p Bool)(declare-const q Bool)
+      (define-fun g ((z Int)) Int \(nested("f", 400, "z")))(assert (= 3 \(nested("g", 4, "0"))))
+      (assert (xor p q))(assert (or p (not q)))(assert (or (not p) q))
+      """)
+    let command = "\(setting); exec \(try #require(Built.witan)) judge-worker"
+    let pool = ProofPool(.processes(executable: "/bin/sh", arguments: ["-c", command]), lanes: 1)
+    let rulings = pool.rulings(on: [deep])
+    #expect(rulings.map(\.outcome) == [.proved])
+    #expect(rulings == ProofPool(.none, lanes: 1).rulings(on: [deep]))
+  }
+
   @Test func `killing workers changes no ruling`() throws {
     let claims = try (0..<60).map { try work($0) }
     let here = ProofPool(.none, lanes: 2).rulings(on: claims)
@@ -109,6 +128,8 @@ struct ProofPoolTests {
     pool.judge([endless], isOffer: true) { rulings in results.enter { $0 = rulings } }
     let rulings = results.wait { $0 }
     #expect(rulings.map(\.isReproducible) == [false], "\(rulings)")
+    #expect(pool.knownRulings(on: [endless], isOffer: true) == rulings, "an offer is tried once")
+    #expect(pool.knownRulings(on: [endless]) == [nil], "a block gets its own attempt")
     let seconds = [true, false].map {
       ProofWorker.Limit.processorSeconds(for: endless, isOffer: $0)
     }

@@ -181,8 +181,8 @@ import WitanCrypto
 /// Digests of the sample in the first version of the format.
 private enum Golden {
   static let claim = "4ebf28cf63b3b7929e5a6d3446e179d77c8787b24af1f70a38901e6c3de157f9"
-  static let signedClaim = "86e893565e0e5eef43cdced2130cbec8b7cc97067c5395e7418f1e948a109b86"
-  static let block = "55e53a055179ad761c66b5475d3f7bf8e17248700981d2a12025e814ae176c07"
-  static let blockBytes = "535a56f89bf7d217d3b2baa940ece4c8d2725cbdf6b210f6b38cf759b1a85789"
-  static let file = "85aa160e5c30af2b4ee21cfeb76854912dbd89633ec2fbe73e77725cd0d3fc68"
+  static let signedClaim = "6eaa46d2b9d7801a2fb9cf0b8a8488b39049fe38de4097eb92429f8a06dc1954"
+  static let block = "a3cef4f5540471a724931b1eed92df1af2ff9ceb810082ce2f430d40239cd5f8"
+  static let blockBytes = "9a1c4b34ad512048950b8507210eba7aa18ac907eedc498fae5d135376e5a9b0"
+  static let file = "0d7ce7d42d9111fd260525ed99216bd5e6600d2410cecedbedb3aad20e24627b"
 }

@@ -101,7 +101,7 @@ import WitanDraw
       let claim = try Claim("pigeons", script: Array(text.utf8))
       let ruling = Judge().ruling(on: claim)
       #expect(ruling.isProved)
-      #expect(ruling.difficulty == ruling.resources + UInt64(text.utf8.count))
+      #expect(ruling.difficulty == ruling.resources + UInt64(claim.tokenCount))
       return ruling
     }
     let rulings = try (2...5).map(pigeons)

@@ -20,7 +20,7 @@ import Witan
     let ruling = try ruling("(declare-const x Int)(assert (> x 2))(assert (< x 2))")
     #expect(ruling.isProved)
     #expect(ruling.resources > 0)
-    #expect(ruling.difficulty == ruling.resources + 53)
+    #expect(ruling.difficulty == ruling.resources + 21)
   }
 
   @Test func `E6 a hundred proofs take less than a second of one core`() throws {

@@ -43,12 +43,11 @@ import WitanLedger
       var chain = L1Chain(rollup.contracts, finality: draw.integer(in: 1...6))
       var finalised: [BlockNumber: Digest] = [:]
       var slot: UInt64 = 0
-      for step in 0..<30 {
+      for _ in 0..<30 {
         if draw.chance(0.3) { chain.reorganise(draw.integer(in: 0...7)) }
         slot = max(slot + 1, chain.contracts.currentSlot.rawValue + 1)
         let block = L1Block(
-          height: chain.head.height.next, time: rollup.timetable.start(of: SlotNumber(slot)),
-          randomness: SHA256.hash([UInt8(step), draw.integer(in: 0...255)]))
+          height: chain.head.height.next, time: rollup.timetable.start(of: SlotNumber(slot)))
         let (proposes, proves) = (draw.chance(0.7), draw.chance(0.5))
         rollup.contracts = chain.contracts
         try chain.append(block) { (contracts) throws(ContractRefusal) in
@@ -95,8 +94,7 @@ import WitanLedger
     guard let last = ended.map(BlockNumber.init(_:)), last > rollup.contracts.head.proven,
       !committee.members.isEmpty
     else { return }
-    let call = try rollup.proof(upTo: last)
-    _ = try rollup.contracts.perform([call], from: rollup.coordinator(of: epoch.previous))
+    try rollup.prove(upTo: last, from: rollup.coordinator(of: epoch.previous))
   }
 
   /// Replaces the state after the last block.
@@ -112,7 +110,7 @@ import WitanLedger
     var chain = L1Chain(try TestRollup().contracts, finality: 3)
     for height in 1...10 {
       let block = L1Block(
-        height: L1Height(UInt64(height)), time: .seconds(12 * UInt64(height)), randomness: .zero)
+        height: L1Height(UInt64(height)), time: .seconds(12 * UInt64(height)))
       try chain.append(block) { (contracts) throws(ContractRefusal) in try contracts.begin(block) }
     }
     #expect(chain.revocable == 3)

@@ -75,7 +75,8 @@ import WitanLedger
           #expect(rollup.contracts.root == before.root)
         }
         #expect(rollup.contracts.treasury.issued == issued)
-        #expect(rollup.contracts.treasury.deposits == rollup.contracts.head.value)
+        let proven = rollup.contracts.block(rollup.contracts.head.proven)?.header.valueAfter
+        #expect(rollup.contracts.treasury.deposits == proven ?? .tokens(1_000))
       }
       draw.cover(atLeast: 0.2, "blocks come", when: rollup.contracts.head.pending > 1)
     }
@@ -148,14 +149,5 @@ import WitanLedger
     var bonds = RollupRules.Bonds()
     change(&bonds)
     return bonds
-  }
-
-  @Test func `a committee can be drawn by stake`() throws {
-    let rollup = try TestRollup(validators: 600) {
-      $0.drawsByStake = true
-      $0.committeeSize = 48
-    }
-    let committee = try #require(rollup.contracts.committeeToBe(of: 3))
-    #expect(committee.members.count == 48 && Set(committee.members).count == 48)
   }
 }

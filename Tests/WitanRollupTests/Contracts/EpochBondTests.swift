@@ -58,7 +58,7 @@ import WitanLedger
     expectRefusal(.notCoordinator, rollup, [proof], from: TestRollup.slasher)
     try rollup.reach(14)
     expectRefusal(.notCoordinator, rollup, [proof], from: TestRollup.slasher)
-    try rollup.perform([proof], from: prover)
+    try rollup.prove(upTo: 2, from: prover)
     #expect(rollup.contracts.head.proven == 2)
     // The prover gets 30 % of two tokens.
     #expect(rollup.contracts.account(prover).claimable == Amount(600_000))
@@ -77,7 +77,7 @@ import WitanLedger
     #expect(rollup.contracts.treasury.burnt == .tokens(50))
     // B12: the proven chain doesn't advance until another prover submits a proof.
     #expect(rollup.contracts.head.proven == 0)
-    try rollup.perform([try rollup.proof(upTo: 2)], from: TestRollup.slasher)
+    try rollup.prove(upTo: 2, from: TestRollup.slasher)
     #expect(rollup.contracts.head.proven == 2)
   }
 
@@ -94,7 +94,7 @@ import WitanLedger
     try rollup.reach(400)
     let proof = try rollup.proof(upTo: 2)
     expectRefusal(.notCoordinator, rollup, [proof], from: TestRollup.slasher)
-    try rollup.perform([proof], from: prover)
+    try rollup.prove(upTo: 2, from: prover)
     #expect(rollup.contracts.head.proven == 2)
   }
 
@@ -109,7 +109,7 @@ import WitanLedger
     let events = try rollup.reach(7)
     #expect(events.contains(.slashed(coordinator, .tokens(8), .noProver)))
     #expect(events.contains(.raceOpened(0)))
-    try rollup.perform([proof], from: prover)
+    try rollup.prove(upTo: 2, from: prover)
     // The winner of a race gets the full reward.
     #expect(rollup.contracts.account(prover).claimable == .tokens(2))
   }
@@ -147,7 +147,7 @@ import WitanLedger
     try rollup.propose(in: 5)
     // Epoch 0 is reserved for its prover until slot 14; the deadline for bonds of epoch 1 has passed.
     try rollup.reach(11)
-    let events = try rollup.perform([try rollup.proof(upTo: 3)], from: TestRollup.slasher)
+    let events = try rollup.prove(upTo: 3, from: TestRollup.slasher)
     #expect(rollup.contracts.account(TestRollup.slasher).claimable == Amount(1_600_000))
     for proposer in proposers {
       #expect(events.contains(.rewarded(proposer, Amount(700_000), .proven)))
@@ -160,7 +160,7 @@ import WitanLedger
     #expect(!events.contains(.raceOpened(0)))
     let proof = try rollup.proof(upTo: 2)
     expectRefusal(.notCoordinator, rollup, [proof], from: prover)
-    try rollup.perform([proof], from: try rollup.coordinator(of: 0))
+    try rollup.prove(upTo: 2, from: try rollup.coordinator(of: 0))
     #expect(rollup.contracts.head.proven == 2)
   }
 
@@ -182,7 +182,7 @@ import WitanLedger
     var rollup = try rollup(isBound: false) { $0.isRace = false }
     try rollup.perform([.postBond(1)], from: prover)
     try rollup.reach(8)
-    try rollup.perform([try rollup.proof(upTo: 2)], from: prover)
+    try rollup.prove(upTo: 2, from: prover)
     #expect(rollup.contracts.head.proven == 2)
   }
 }

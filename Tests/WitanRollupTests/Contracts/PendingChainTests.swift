@@ -103,9 +103,9 @@ import WitanLedger
     let calls = try rollup.submission(of: rollup.header(in: 0), seats: 0..<5)
     expectRefusal(.headerUnavailable, rollup, [calls[1], calls[2]], from: proposer)
     expectRefusal(.effectsUnavailable, rollup, [calls[0], calls[2]], from: proposer)
-    // Any account can publish them at any earlier time.
+    // The proposer can publish them earlier.
     var early = rollup
-    try early.perform([calls[0], calls[1]], from: TestRollup.user)
+    try early.perform([calls[0], calls[1]], from: proposer)
     try early.perform([calls[2]], from: proposer)
     #expect(early.contracts.head.pending == 1)
   }
@@ -140,20 +140,20 @@ import WitanLedger
   }
 
   @Test
-  func `D27 the proposer of a pending block gets the fees and a reward, limited by the funds`()
+  func `D27 the proposer of a pending block gets a reward, limited by the funds`()
     throws
   {
     var rollup = try TestRollup { $0.pendingReward = .tokens(60) }
     try rollup.reach(3)
     let (first, second) = (try rollup.proposer(of: 0), try rollup.proposer(of: 1))
     try rollup.propose(in: 0, fees: 7)
-    #expect(rollup.contracts.account(first).claimable == Amount(60_000_007))
+    #expect(rollup.contracts.account(first).claimable == .tokens(60))
     try rollup.propose(in: 1)
     #expect(rollup.contracts.account(second).claimable == .tokens(40))
     #expect(rollup.contracts.treasury.rewards == 0)
     let events = try rollup.perform([.pullRewards], from: first)
-    #expect(events == [.pulled(first, Amount(60_000_007))])
-    #expect(rollup.contracts.account(first).balance == Amount(60_000_007))
+    #expect(events == [.pulled(first, .tokens(60))])
+    #expect(rollup.contracts.account(first).balance == .tokens(60))
     expectRefusal(.nothingToPull, rollup, [.pullRewards], from: first)
   }
 }

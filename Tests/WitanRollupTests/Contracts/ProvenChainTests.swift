@@ -49,10 +49,10 @@ import WitanProofs
     try rollup.reach(8)
     let next = try rollup.coordinator(of: 1)
     var late = rollup
-    try late.perform([call], from: next)
+    try late.prove(upTo: 2, from: next)
     #expect(late.contracts.head.proven == 2)
     // Both epochs can be proven at once.
-    try rollup.perform([try rollup.proof(upTo: 3)], from: next)
+    try rollup.prove(upTo: 3, from: next)
     #expect(rollup.contracts.head.proven == 3)
   }
 
@@ -94,21 +94,22 @@ import WitanProofs
       try #require(rollup.contracts.block(BlockNumber(UInt64($0)))).header
     }
     let statement = EpochStatement(headers)
+    let prover = rollup.signer(of: coordinator)
     func made(
-      on archive: Digest = archive, of claims: [Claim]? = nil, author: Signer = TestRollup.prover,
+      on archive: Digest = archive, of claims: [Claim]? = nil, author: Signer? = nil,
       chain: Digest = TestRollup.chain
     ) throws -> EpochProof {
       EpochProof(
         ProofBlock(
           previous: archive, timestamp: 0,
           claims: try (claims ?? statement.claims).map {
-            SignedClaim($0, author: author, chain: chain)
-          }, proposer: TestRollup.prover, chain: chain))
+            SignedClaim($0, author: author ?? prover, chain: chain)
+          }, proposer: prover, chain: chain))
     }
     let claim = try #require(try statement.claims.first)
     let bent = [
       wrong, try made(on: other), try made(of: []), try made(of: [claim, claim]),
-      try made(of: try EpochStatement([headers[0]]).claims), try made(author: TestRollup.signer(1)),
+      try made(of: try EpochStatement([headers[0]]).claims), try made(author: TestRollup.prover),
       try made(chain: .zero),
     ]
     for proof in bent {
@@ -155,6 +156,10 @@ import WitanProofs
         try contracts.perform([call], from: coordinator)
       }
     }
+    // T11: a replica whose solver crashes reaches the same state as the others.
+    var crashing = try contracts(StubAdjudicator(.rejected(.crashed(signal: 11))))
+    _ = try crashing.perform([call], from: coordinator)
+    #expect(crashing.head.proven == 2)
     let stub = StubAdjudicator(.proved)
     let before = try contracts(CachingAdjudicator(stub))
     for _ in 0..<3 {

@@ -27,25 +27,26 @@ import WitanLedger
     contracts.begin([wish], in: header)
     #expect(contracts.apply(wish, in: header) == [0])
     contracts.end(header)
-    #expect(contracts.clock == L1Block(height: 3, time: .seconds(50), randomness: header.digest))
+    #expect(contracts.clock == L1Block(height: 3, time: .seconds(50)))
     #expect(contracts.currentSlot == 4)
     #expect(contracts.stake(of: TestRollup.user)?.state == .queued)
   }
 
-  @Test func `D4 each change to the last block results in another committee`()
+  @Test func `T2 no change to the last block results in another committee`()
     throws
   {
     let contracts = try TestRollup(validators: 20).contracts
     // Vary the content of the last block before the epoch.
     let committees = (UInt8(0)..<20).map { word in
       let header = BlockHeader(
-        height: 3, previous: .zero, proposer: 0, timestamp: .seconds(40), epoch: 0,
+        height: 3, previous: .zero, proposer: 0, timestamp: .seconds(40) + Micros(UInt64(word)),
+        epoch: 0,
         payload: SHA256.hash([word]))
       var contracts = contracts
       contracts.begin([], in: header)
       return contracts.committeeToBe(of: 1)?.members
     }
-    #expect(Set(committees).count == 20)
+    #expect(Set(committees).count == 1)
   }
 
   @Test func `a refused request changes nothing and returns the rule's number`() throws {

@@ -78,7 +78,7 @@ import WitanLedger
       let earned = ranked.map { rollup.contracts.account($0).claimable.units }
       let each = uncles == 0 ? 0 : 1_000_001 * UInt64(share) / 10_000 / UInt64(uncles)
       #expect(
-        earned == [1_000_008 - each * UInt64(uncles)] + (1...2).map { $0 > uncles ? 0 : each })
+        earned == [1_000_001 - each * UInt64(uncles)] + (1...2).map { $0 > uncles ? 0 : each })
       #expect(rollup.contracts.head.pending == 1)
     }
   }
@@ -191,7 +191,7 @@ import WitanLedger
 
   @Test func `B11 exactly the silent leaders are slashed, once each`() {
     property(cases: 20) { draw in
-      var rollup = try TestRollup(validators: 4, stake: .tokens(100_000)) {
+      var rollup = try TestRollup(validators: 4, stake: .tokens(1_000)) {
         $0.proposerSelection = .fernet(uncles: draw.integer(in: 0...2))
         $0.revealSlots = draw.integer(in: UInt64(3)...6)
       }

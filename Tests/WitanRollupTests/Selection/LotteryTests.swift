@@ -16,152 +16,50 @@ private func excess(_ counts: [Int], _ expected: [Double]) -> Double {
 }
 
 @Suite struct LotteryTests {
-  private func lottery(_ number: UInt64) -> Lottery {
-    Lottery(seed: SHA256.hash([1]), purpose: "test", number: number)
+  private static let keys = (0..<20).map(TestRollup.key)
+
+  private func winners(_ size: Int, of tickets: [UInt8], seed: UInt64) -> [Int] {
+    var lottery = Lottery(seed: SHA256.hash(Epoch(seed).encoded), size: size)
+    for (count, key) in zip(tickets, Self.keys) { lottery.add(count, of: key) }
+    return lottery.winners.compactMap { Self.keys.firstIndex(of: $0) }
   }
 
-  @Test func `draws are distinct, in range and reproducible`() {
-    property(cases: 200) { draw in
-      let count = draw.integer(in: 0...200)
-      let size = draw.integer(in: 0...220)
-      let number = draw.next()
-      var lottery = Lottery(seed: SHA256.hash([2]), purpose: "test", number: number)
-      let drawn = lottery.draw(size, below: count)
-      #expect(drawn.count == min(size, count))
-      #expect(Set(drawn).count == drawn.count)
-      #expect(drawn.allSatisfy { (0..<count).contains($0) })
-      var again = Lottery(seed: SHA256.hash([2]), purpose: "test", number: number)
-      #expect(again.draw(size, below: count) == drawn)
+  @Test func `a draw is the start of an order that contains each ticket once`() {
+    property(cases: 100) { draw in
+      let tickets = (0..<draw.integer(in: 0...12)).map { _ in draw.integer(in: UInt8(0)...4) }
+      let (size, seed) = (draw.integer(in: 0...30), draw.next())
+      let all = winners(100, of: tickets, seed: seed)
+      #expect(tickets.indices.map { holder in UInt8(all.count { $0 == holder }) } == tickets)
+      #expect(winners(size, of: tickets, seed: seed) == Array(all.prefix(size)))
     }
   }
 
-  @Test func `all orders are equally likely`() {
+  @Test func `D4 all orders are equally likely`() {
     var counts: [[Int]: Int] = [:]
-    for number in 0..<UInt64(12_000) {
-      var lottery = lottery(number)
-      counts[lottery.draw(4, below: 4), default: 0] += 1
+    for seed in 0..<UInt64(6_000) {
+      counts[winners(4, of: [1, 1, 1, 1], seed: seed), default: 0] += 1
     }
     #expect(counts.count == 24)
-    #expect(excess(Array(counts.values), Array(repeating: 500, count: 24)) < 5)
+    #expect(excess(Array(counts.values), Array(repeating: 250, count: 24)) < 5)
   }
 
-  @Test func `all validators are equally likely in each seat`() {
-    var members = [Int](repeating: 0, count: 20)
-    var leaders = members
-    for number in 0..<UInt64(6_000) {
-      var lottery = lottery(number)
-      let drawn = lottery.draw(5, below: 20)
-      for place in drawn { members[place] += 1 }
+  @Test func `seats and the first seat are won in proportion to tickets`() {
+    var (members, leaders) = ([0, 0, 0, 0], [0, 0, 0, 0])
+    for seed in 0..<UInt64(2_000) {
+      let drawn = winners(5, of: [1, 3, 10, 6], seed: seed)
+      for holder in drawn { members[holder] += 1 }
       leaders[drawn[0]] += 1
     }
-    #expect(excess(members, Array(repeating: 1_500, count: 20)) < 5)
-    #expect(excess(leaders, Array(repeating: 300, count: 20)) < 5)
-  }
-
-  @Test func `by weight, the first seat is drawn in proportion to weight`() {
-    let weights: [UInt64] = [1, 0, 3, 10, 6]
-    var counts = [Int](repeating: 0, count: 5)
-    for number in 0..<UInt64(10_000) {
-      var lottery = lottery(number)
-      counts[lottery.draw(1, byWeight: weights)[0]] += 1
-    }
-    #expect(counts.remove(at: 1) == 0)
-    #expect(excess(counts, [500, 1_500, 5_000, 3_000]) < 5)
-  }
-
-  @Test func `by weight, draws are distinct and exclude zero weights`() {
-    property(cases: 200) { draw in
-      let count = draw.integer(in: 0...60)
-      let weights = (0..<count).map { _ in draw.integer(in: UInt64(0)...9) }
-      let size = draw.integer(in: 0...70)
-      var lottery = Lottery(seed: SHA256.hash([3]), purpose: "test", number: draw.next())
-      let drawn = lottery.draw(size, byWeight: weights)
-      #expect(drawn.count == min(size, weights.count { $0 > 0 }))
-      #expect(Set(drawn).count == drawn.count)
-      #expect(drawn.allSatisfy { weights[$0] > 0 })
-    }
-  }
-
-  @Test func `prefix sums find the same index as a linear search`() throws {
-    let weights: [UInt64] = [3, 0, 1, 4, 0, 0, 2, 7]
-    let sums = PrefixSums(weights)
-    let places = weights.indices.flatMap { Array(repeating: $0, count: Int(weights[$0])) }
-    #expect(sums.total == UInt64(places.count))
-    try withEvery("number", in: 0..<places.count) { number in
-      try PropertyKit.expect(sums.place(of: UInt64(number)) == places[number])
-    }
-  }
-
-  @Test func `numbers are uniform for any bound`() {
-    // With 3/4 of the range, a plain remainder would draw a third of the numbers twice as often.
-    let bound: UInt64 = 3 << 62
-    var counts = [0, 0, 0]
-    var lottery = lottery(1)
-    for _ in 0..<6_000 { counts[Int(lottery.number(below: bound) % 3)] += 1 }
-    #expect(excess(counts, Array(repeating: 2_000, count: 3)) < 5)
-  }
-
-  @Test func `each seed, purpose and number gives different words`() {
-    var one = lottery(1)
-    var two = lottery(2)
-    var other = Lottery(seed: SHA256.hash([1]), purpose: "tset", number: 1)
-    var third = Lottery(seed: SHA256.hash([2]), purpose: "test", number: 1)
-    let words = [one.next(), two.next(), other.next(), third.next(), one.next()]
-    #expect(Set(words).count == words.count)
-  }
-}
-
-@Suite struct CommitteeDrawingTests {
-  /// A rollup two L1 blocks before epoch 2.
-  private func rollup() throws -> TestRollup {
-    var rollup = try TestRollup(validators: 20)
-    for slot in UInt8(1)..<7 { try next(&rollup, [slot]) }
-    return rollup
-  }
-
-  /// Starts the next L1 block with this randomness.
-  private func next(_ rollup: inout TestRollup, _ word: [UInt8]) throws {
-    let height = rollup.contracts.clock.height.next
-    try rollup.contracts.begin(
-      L1Block(
-        height: height, time: rollup.timetable.start(of: SlotNumber(height.rawValue)),
-        randomness: SHA256.hash(word)))
-  }
-
-  @Test
-  func `the past doesn't determine a committee`()
-    throws
-  {
-    // Only the last block's randomness differs.
-    let history = try rollup()
-    var leaders = [Int](repeating: 0, count: 20)
-    var members = leaders
-    var committees: Set<[PublicKey]> = []
-    for word in 0..<600 {
-      var rollup = history
-      try next(&rollup, [UInt8(word / 256), UInt8(word % 256)])
-      let committee = try #require(rollup.contracts.committeeToBe(of: 2))
-      committees.insert(committee.members)
-      for (seat, key) in committee.members.enumerated() {
-        let index = try #require(TestRollup.index(of: key, below: 20))
-        members[index] += 1
-        if seat == 0 { leaders[index] += 1 }
-      }
-    }
-    #expect(committees.count == 600)
-    #expect(excess(leaders, Array(repeating: 30, count: 20)) < 5)
-    #expect(excess(members, Array(repeating: 180, count: 20)) < 5)
+    #expect(excess(members, [500, 1_500, 5_000, 3_000]) < 5)
+    #expect(excess(leaders, [100, 300, 1_000, 600]) < 5)
   }
 
   @Test func `a committee can be reproduced from its seed`() throws {
-    var rollup = try rollup()
-    try next(&rollup, [9])
-    var lottery = Lottery(seed: SHA256.hash([9]), purpose: "witan/1d", number: 2)
-    let expected = lottery.draw(6, below: 20).map(TestRollup.key)
-    #expect(rollup.contracts.committeeToBe(of: 2)?.members == expected)
-    var later = rollup
-    try later.reach(8)
-    #expect(later.contracts.committee(of: 2)?.members == expected)
+    var rollup = try TestRollup(validators: 20)
+    try rollup.reach(4)
+    var lottery = Lottery(seed: try need(rollup.contracts.committee(of: 1)).seed, size: 4)
+    for key in Self.keys { lottery.add(1, of: key) }
+    #expect(try (4..<8).map { try rollup.proposer(of: SlotNumber($0)) } == lottery.winners)
   }
 }
 

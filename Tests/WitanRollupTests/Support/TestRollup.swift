@@ -40,6 +40,7 @@ struct TestRollup {
 
   init(
     validators: Int = 8, slotsPerEpoch: UInt64 = 4, stake: Amount = .tokens(100),
+    firstStake: Amount? = nil,
     _ change: (inout RollupRules) -> Void = { _ in }
   ) throws {
     let timetable = try need(
@@ -58,6 +59,7 @@ struct TestRollup {
       signers = (0..<validators).map(Self.signer)
     }
     genesis.validators = signers.map { ($0.publicKey, stake) }
+    if let firstStake { genesis.validators[0].stake = firstStake }
     genesis.treasury = .tokens(500)
     genesis.rewards = .tokens(100)
     genesis.deposits = .tokens(1_000)
@@ -80,8 +82,7 @@ struct TestRollup {
     let height = contracts.clock.height.next
     let events = try contracts.begin(
       L1Block(
-        height: height, time: timetable.start(of: slot),
-        randomness: SHA256.hash(height.encoded + [5])))
+        height: height, time: timetable.start(of: slot)))
     try checkValue()
     return events
   }
@@ -149,8 +150,26 @@ struct TestRollup {
     return try perform(calls, from: proposer(of: slot))
   }
 
-  /// Proves all pending blocks up to this one.
-  func proof(upTo last: BlockNumber) throws -> ContractCall {
+  func signer(of key: PublicKey) -> Signer {
+    signers.first { $0.publicKey == key } ?? Self.authority.signer(for: key)
+  }
+
+  /// The current committee's contributions to the next seed.
+  func contributions() throws -> [(call: ContractCall, sender: PublicKey)] {
+    let committee = try need(contracts.committee(of: contracts.currentEpoch))
+    return try committee.contributors(timetable).map {
+      (try need(committee.contribution(by: signer(of: $0))), $0)
+    }
+  }
+
+  /// Submits the sender's own proof.
+  @discardableResult
+  mutating func prove(upTo last: BlockNumber, from sender: PublicKey) throws -> [ContractEvent] {
+    try perform([proof(upTo: last, by: sender)], from: sender)
+  }
+
+  /// Proves all pending blocks up to this one, by default as the first epoch's coordinator.
+  func proof(upTo last: BlockNumber, by prover: PublicKey? = nil) throws -> ContractCall {
     let first = contracts.head.proven.next.rawValue
     guard first <= last.rawValue else { throw Missing() }
     let headers = try (first...last.rawValue).map {
@@ -160,7 +179,8 @@ struct TestRollup {
     return .processProvenBlock(
       last, archive: archive,
       proof: try EpochProof(
-        EpochStatement(headers), archive: archive, at: contracts.clock.time, by: Self.prover,
+        EpochStatement(headers), archive: archive, at: contracts.clock.time,
+        by: signer(of: prover ?? coordinator(of: 0)),
         chain: Self.chain))
   }
 

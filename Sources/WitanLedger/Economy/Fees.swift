@@ -1,0 +1,52 @@
+import Witan
+import WitanProofs
+
+/// The prices of solver work and of permanent state. Fees are burnt, so that a leader can't pay
+/// them to itself.
+public struct Fees: Equatable, Sendable, Canonical {
+  /// The price of a million units of difficulty. With half the reward for that difficulty, holders
+  /// of less than half of the stake lose by submitting claims for the sake of the reward.
+  public var work: Amount = .tokens(5)
+  /// The price of a new account, paid by the sender of its first transfer.
+  public var account: Amount = .tokens(1)
+  /// The price of a deposit, a spend, a validator's name or key, or a key of a ring.
+  public var record = Amount(Amount.token / 100)
+  /// The price of verifying a ring signature, valid or not.
+  public var attribution: Amount = .tokens(1)
+
+  public init() {}
+
+  /// No fees and no required deposits, for networks that trust their clients.
+  public static var free: Fees {
+    var fees = Fees()
+    (fees.work, fees.account, fees.record, fees.attribution) = (0, 0, 0, 0)
+    return fees
+  }
+
+  /// The difficulty that corresponds to the first second, which a claim gets with any budget.
+  private static let baseDifficulty: UInt64 = 500_000
+
+  /// The deposit for judging claims: the price of the most work that they can cause.
+  public func deposit(for claims: [Claim]) -> Amount {
+    price(of: claims.reduce(0) { $0 + Self.baseDifficulty + UInt64($1.budget) + UInt64($1.size) })
+  }
+
+  /// The part of a deposit that a proved claim costs: the price of its difficulty, but at least a
+  /// tenth, because Z3 doesn't count all of its work.
+  func cost(ofDifficulty difficulty: UInt64, deposit: Amount) -> Amount {
+    min(deposit, max(price(of: difficulty), deposit.share(1, of: 10)))
+  }
+
+  private func price(of difficulty: UInt64) -> Amount { work.times(difficulty, over: 1_000_000) }
+
+  public func encode(to writer: inout ByteWriter) {
+    for fee in [work, account, record, attribution] { writer.write(fee) }
+  }
+
+  public init(from reader: inout ByteReader) throws(Malformed) {
+    work = try Amount(from: &reader)
+    account = try Amount(from: &reader)
+    record = try Amount(from: &reader)
+    attribution = try Amount(from: &reader)
+  }
+}

@@ -1,0 +1,44 @@
+import Witan
+import WitanCrypto
+
+/// The seed of the next committee, while its contributions are collected.
+///
+/// A contribution is determined by its key and the current seed, and contributions commute. The
+/// only choice of a validator or of L1's leader is to leave one out.
+struct NextSeed: Equatable, Sendable {
+  var value: Digest
+  var contributors: [PublicKey] = []
+}
+
+extension NextSeed: Canonical {
+  func encode(to writer: inout ByteWriter) {
+    writer.write(value)
+    writer.write(contributors)
+  }
+
+  init(from reader: inout ByteReader) throws(Malformed) {
+    value = try reader.readFixed()
+    contributors = try reader.readFixedArray("contributors", limit: Committee.contributorLimit)
+  }
+}
+
+extension ContractDraft {
+  /// Adds a contribution to the next seed. One that arrives after its epoch is ignored.
+  mutating func contribute(
+    _ proof: [UInt8], in epoch: Epoch, from sender: PublicKey
+  ) throws(ContractRefusal) {
+    guard epoch >= (try self.epoch()) else { return }
+    guard let committee: Committee = try read(.committee(epoch)) else { throw .noCommittee }
+    var seed = try nextSeed()
+    guard committee.contributors(rules.timetable).contains(sender),
+      !seed.contributors.contains(sender)
+    else { throw .notContributor }
+    guard
+      let output = network.scheme.randomness(provedBy: proof, of: committee.seedInput, by: sender),
+      let value = Digest(bytes: zip(seed.value.bytes, output.bytes).map { $0 ^ $1 })
+    else { throw .badContribution }
+    seed.value = value
+    seed.contributors.append(sender)
+    try write(seed, to: .seed)
+  }
+}
