@@ -109,7 +109,7 @@ struct FinishedRun {
       let attested = done.events(.attestationCreated).filter { $0.slot == event.slot }
       #expect(attested.allSatisfy { $0.actor == event.actor })
     }
-    #expect(pending.count >= 16 - wrong.count - 1)
+    #expect(pending.count >= 64 - wrong.count - 1)
     #expect(done.run.result.tips.finalised == done.run.result.tips.pending)
   }
 }
