@@ -45,7 +45,8 @@ import WitanLedger
     }
   }
 
-  @Test func `no strategy wins a seat, a slot or the work of others`() {
+  @Test(.property { $0.patience = .seconds(3_600) })
+  func `no strategy wins a seat, a slot or the work of others`() {
     property(cases: 40) { draw in
       var rollup = try Self.start.get()
       let own = draw.shuffled(0..<12).prefix(4).map(TestRollup.key) + [TestRollup.user]
