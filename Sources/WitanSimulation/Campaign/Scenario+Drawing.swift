@@ -234,7 +234,7 @@ struct ScenarioDraft {
   // MARK: Unreliable replicas
 
   mutating func drawFaultyReplicas(_ draw: inout Draw) {
-    draw.beginSpan("liars")
+    draw.beginSpan("attackers")
     defer { draw.endSpan() }
     guard has(.adversary) || has(.death) || has(.flip) else { return }
     let all = Array(0..<scenario.replicas)

@@ -41,10 +41,10 @@ public struct ClusterRecorder: Sendable {
     replicas.now = cluster.now
     replicas.record(.simulationStart, value: UInt64(count))
     replicas.began(cluster.genesis, powerOfOne: cluster.powerOfOne)
-    let liars = cluster.faulty
+    let attackers = cluster.faulty
     for machine in 0..<count {
       let party = NodeID(machine)
-      replicas.present(party, as: cluster.name(of: machine), lies: liars.contains(machine))
+      replicas.present(party, as: cluster.name(of: machine), lies: attackers.contains(machine))
       if cluster.standing(of: machine) == .down {
         replicas.record(.machineDied, actor: party, detail: DownCause.notStarted.rawValue)
       }

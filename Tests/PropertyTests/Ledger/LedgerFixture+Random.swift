@@ -60,8 +60,8 @@ extension LedgerFixture {
       }
       return validator.stake >= first.economy.minimumStake
     }
-    let liars: Set<Int> = draw.chance(0.4) ? Set(able.filter { _ in draw.chance(0.2) }) : []
-    let verdicts = verdicts(outcome, by: draw.shuffled(able), liars: liars)
+    let attackers: Set<Int> = draw.chance(0.4) ? Set(able.filter { _ in draw.chance(0.2) }) : []
+    let verdicts = verdicts(outcome, by: draw.shuffled(able), attackers: attackers)
     lies += verdicts.filter { $0.outcome != outcome }
     return [.settle(VerdictCertificate(verdicts))]
   }

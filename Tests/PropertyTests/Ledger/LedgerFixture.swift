@@ -100,10 +100,10 @@ struct LedgerFixture {
 
   /// The validators' verdicts on a claim, in order. Faulty ones deny the proof.
   func verdicts(
-    _ outcome: ClaimOutcome, by validators: [Int], liars: Set<Int> = []
+    _ outcome: ClaimOutcome, by validators: [Int], attackers: Set<Int> = []
   ) -> [SignedOutcome] {
     let denial = ClaimOutcome(claim: outcome.claim, isProved: false, difficulty: 0)
-    return validators.map { verdict($0, liars.contains($0) ? denial : outcome) }
+    return validators.map { verdict($0, attackers.contains($0) ? denial : outcome) }
   }
 
   /// Two conflicting prepares of a validator.

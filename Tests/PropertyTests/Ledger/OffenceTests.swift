@@ -10,20 +10,20 @@ import WitanLedger
     property { draw in
       var fixture = try LedgerFixture(stakes: Array(repeating: .tokens(2_000), count: 7))
       let order = draw.shuffled(Array(0..<7))
-      let liars = Set(draw.shuffled(order).prefix(draw.integer(in: 1...5)))
+      let attackers = Set(draw.shuffled(order).prefix(draw.integer(in: 1...5)))
       let outcome = ClaimOutcome(
         claim: fixture.newClaim(), isProved: true, difficulty: draw.integer(in: 1...1_000_000))
-      let verdicts = fixture.verdicts(outcome, by: order, liars: liars)
+      let verdicts = fixture.verdicts(outcome, by: order, attackers: attackers)
       let before = fixture.ledger
       let receipt = try fixture.ask(
         LedgerFixture.person(0), .settle(VerdictCertificate(verdicts)))
-      draw.cover(atLeast: 0.2, "the liars are outvoted", when: liars.count <= 2)
-      draw.cover(atLeast: 0.2, "nobody has a quorum", when: (3...4).contains(liars.count))
-      guard liars.count < 5 else {
+      draw.cover(atLeast: 0.2, "the attackers are outvoted", when: attackers.count <= 2)
+      draw.cover(atLeast: 0.2, "nobody has a quorum", when: (3...4).contains(attackers.count))
+      guard attackers.count < 5 else {
         // Five of seven are a quorum, which is beyond the fault bound.
         return #expect(receipt == .done)
       }
-      guard liars.count <= 2 else {
+      guard attackers.count <= 2 else {
         #expect(receipt == .refused(.noQuorum, operation: 0))
         return #expect(fixture.ledger.root == before.root)
       }
@@ -32,10 +32,10 @@ import WitanLedger
         return
       }
       #expect(settled.outcome == outcome)
-      for liar in liars {
-        let id = ReplicaID(UInt32(liar))
+      for attacker in attackers {
+        let id = ReplicaID(UInt32(attacker))
         #expect(fixture.events.contains(.outvoted(id, claim: outcome.claim)))
-        #expect(try fixture.validator(liar).accuracy.correct == 0)
+        #expect(try fixture.validator(attacker).accuracy.correct == 0)
       }
     }
   }
@@ -51,27 +51,27 @@ import WitanLedger
         stakes: (0..<4).map { _ in
           Amount(draw.integer(in: 1_000_000_000...1_300_000_000))
         }, economy: economy)
-      let liar = draw.integer(in: 0...3)
+      let attacker = draw.integer(in: 0...3)
       let outcome = ClaimOutcome(claim: fixture.newClaim(), isProved: true, difficulty: 1)
-      let verdicts = fixture.verdicts(outcome, by: Array(0..<4), liars: [liar])
+      let verdicts = fixture.verdicts(outcome, by: Array(0..<4), attackers: [attacker])
       let informer = LedgerFixture.person(1)
       #expect(
         try fixture.ask(LedgerFixture.person(0), .settle(VerdictCertificate(verdicts))) == .done)
-      let (stake, purse) = (try fixture.validator(liar).stake, try fixture.balance(informer))
+      let (stake, purse) = (try fixture.validator(attacker).stake, try fixture.balance(informer))
       _ = try fixture.ask(
-        informer, fixture.ledger.deposit(for: .refute(verdicts[liar]), by: informer.publicKey))
-      #expect(try fixture.ask(informer, .refute(verdicts[liar])) == .done)
+        informer, fixture.ledger.deposit(for: .refute(verdicts[attacker]), by: informer.publicKey))
+      #expect(try fixture.ask(informer, .refute(verdicts[attacker])) == .done)
       let taken = stake.share(economy.falseVerdictPenalty, of: 10_000)
       let rate = economy.falseVerdictPenalty * economy.whistleblowerShare
       let share = try stake.minus(taken).share(rate, of: 100_000_000)
-      #expect(try fixture.validator(liar).stake == stake.minus(taken).minus(share))
-      #expect(try fixture.validator(liar).slashed == taken.plus(share))
+      #expect(try fixture.validator(attacker).stake == stake.minus(taken).minus(share))
+      #expect(try fixture.validator(attacker).slashed == taken.plus(share))
       #expect(try fixture.balance(informer) == purse.plus(share))
       let supply = try fixture.ledger.supply()
       #expect(try supply.burnt.plus(supply.pool) == taken)
       // A second report has no effect.
       #expect(
-        try fixture.ask(LedgerFixture.person(2), .refute(verdicts[liar]))
+        try fixture.ask(LedgerFixture.person(2), .refute(verdicts[attacker]))
           == .refused(.punished, operation: 0))
       #expect(try fixture.imbalance() == 0)
     }
@@ -175,7 +175,7 @@ import WitanLedger
         verdicts.append(isRight)
         let outcome = ClaimOutcome(claim: fixture.newClaim(), isProved: true, difficulty: 1)
         let certificate = VerdictCertificate(
-          fixture.verdicts(outcome, by: Array(0..<4), liars: isRight ? [] : [2]))
+          fixture.verdicts(outcome, by: Array(0..<4), attackers: isRight ? [] : [2]))
         _ = try fixture.ask(LedgerFixture.person(0), .settle(certificate))
         let window = verdicts.suffix(Int(economy.accuracyWindow))
         let permille = UInt64(window.count { $0 }) * 1_000 / UInt64(window.count)

@@ -33,25 +33,25 @@ import WitanLedger
       let count = draw.integer(in: 4...10)
       var fixture = try LedgerFixture(stakes: Array(repeating: .tokens(1_000), count: count))
       let order = draw.shuffled(Array(0..<count))
-      let liars = Set(draw.shuffled(order).prefix(draw.integer(in: 0...(count - 1) / 3)))
+      let attackers = Set(draw.shuffled(order).prefix(draw.integer(in: 0...(count - 1) / 3)))
       let outcome = ClaimOutcome(
         claim: fixture.newClaim(), isProved: true, difficulty: draw.integer(in: 1...5_000_000))
-      let verdicts = fixture.verdicts(outcome, by: order, liars: liars)
+      let verdicts = fixture.verdicts(outcome, by: order, attackers: attackers)
       #expect(
         try fixture.ask(LedgerFixture.person(0), .settle(VerdictCertificate(verdicts))) == .done)
       let shares = try order.map { try fixture.validator($0).earned }
       let reward = fixture.first.economy.reward(forDifficulty: outcome.difficulty)
       let unpaid = try fixture.ledger.supply().held
       #expect(shares.reduce(unpaid.units) { $0 + $1.units } == reward.units)
-      #expect((unpaid == 0) == liars.isEmpty)
+      #expect((unpaid == 0) == attackers.isEmpty)
       let due = reward.units / UInt64(count)
-      for (validator, share) in zip(order, shares) where !liars.contains(validator) {
+      for (validator, share) in zip(order, shares) where !attackers.contains(validator) {
         #expect((due...due + 1).contains(share.units))
       }
-      for (validator, share) in zip(order, shares) where liars.contains(validator) {
+      for (validator, share) in zip(order, shares) where attackers.contains(validator) {
         #expect(share == 0)
       }
-      draw.cover(atLeast: 0.2, "somebody lies", when: !liars.isEmpty)
+      draw.cover(atLeast: 0.2, "somebody lies", when: !attackers.isEmpty)
     }
   }
 

@@ -120,8 +120,8 @@ import WitanSimulation
     property { draw in
       var scenario = Self.ledger(&draw)
       scenario.blocks = draw.integer(in: 8...12)
-      let liar = draw.integer(in: 0...3)
-      scenario.adversaries = [AdversaryRole("wrong-verdicts", machines: [liar])]
+      let attacker = draw.integer(in: 0...3)
+      scenario.adversaries = [AdversaryRole("wrong-verdicts", machines: [attacker])]
       var watched = try Watched(scenario)
       _ = watched.complete(scenario)
       let monitor = watched.monitor
@@ -146,14 +146,14 @@ import WitanSimulation
       var scenario = Self.ledger(&draw)
       scenario.replicas = draw.integer(in: 4...7)
       scenario.patience = .milliseconds(300)
-      let liar = draw.integer(in: 0...scenario.replicas - 1)
+      let attacker = draw.integer(in: 0...scenario.replicas - 1)
       let name = draw.pick(names) ?? names[0]
-      scenario.adversaries = [AdversaryRole(name, machines: [liar])]
+      scenario.adversaries = [AdversaryRole(name, machines: [attacker])]
       var watched = try Watched(scenario)
       _ = watched.complete(scenario)
       let context = watched.run.oracle.context
       for incident in watched.monitor.incidents {
-        #expect(incident.culprit == ReplicaID(UInt32(liar)))
+        #expect(incident.culprit == ReplicaID(UInt32(attacker)))
         #expect(incident.time > 0 && !incident.proof.isEmpty)
         if incident.fault == .falseVote {
           let proof = try FalseVote(decoding: incident.proof)

@@ -23,7 +23,8 @@ import WitanSimulation
       shortened.limit = .seconds(2)
       let result = try ScenarioResult(shortened)
       draw.cover(
-        atLeast: 0.2, "a liar voted for what others found invalid", when: result.falseApprovals > 0)
+        atLeast: 0.2, "an attacker voted for what others found invalid",
+        when: result.falseApprovals > 0)
       #expect(result.violations([.invalid, .unvouched]) == [])
     }
   }

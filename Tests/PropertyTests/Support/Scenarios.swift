@@ -30,12 +30,13 @@ extension Generator where Value == Scenario {
       let count = draw.integer(in: least...max(least, most))
       // Only leaders can propose invalid blocks, so the adversaries are usually the first leaders.
       let all = Array(0..<scenario.replicas)
-      let liars = (draw.chance(0.2) ? draw.shuffled(all) : all).prefix(count).sorted()
+      let attackers = (draw.chance(0.2) ? draw.shuffled(all) : all).prefix(count).sorted()
       var roles = ["invalid-blocks", "wrong-verdicts"]
       if count == 1, draw.chance(0.5) { roles.reverse() }
-      scenario.adversaries = [AdversaryRole(roles[0], machines: NodeSet(liars.prefix(1)))]
+      scenario.adversaries = [AdversaryRole(roles[0], machines: NodeSet(attackers.prefix(1)))]
       if count > 1 {
-        scenario.adversaries.append(AdversaryRole(roles[1], machines: NodeSet(liars.dropFirst())))
+        scenario.adversaries.append(
+          AdversaryRole(roles[1], machines: NodeSet(attackers.dropFirst())))
       }
       scenario.seed = 1 + draw.choice(upTo: 999_999)
       return scenario

@@ -8,24 +8,24 @@ struct DiscoveryCluster {
   static let network = SHA256.hash([1])
 
   /// The answer of a Byzantine node.
-  typealias Lie = (_ cluster: DiscoveryCluster, _ liar: Int) -> [PeerRecord]
+  typealias Lie = (_ cluster: DiscoveryCluster, _ attacker: Int) -> [PeerRecord]
 
   let authority = SimulatedAuthority(seed: 1)
   var nodes: [Discovery] = []
   var now: Micros = .seconds(100)
   var silent: Set<Int> = []
   private(set) var refused: [(by: Int, Discovery.Refusal, from: NodeIndex)] = []
-  private let liars: Range<Int>
+  private let attackers: Range<Int>
   private let lie: Lie
 
   init(
-    honest: Int, liars: Int = 0, bootstrap: [NodeIndex] = [0], seed: UInt64 = 1,
+    honest: Int, attackers: Int = 0, bootstrap: [NodeIndex] = [0], seed: UInt64 = 1,
     parameters: Discovery.Parameters = .init(), lie: @escaping Lie = { _, _ in [] }
   ) {
-    self.liars = honest..<honest + liars
+    self.attackers = honest..<honest + attackers
     self.lie = lie
     let draw = Draw(seed: seed)
-    nodes = (0..<honest + liars).map { node in
+    nodes = (0..<honest + attackers).map { node in
       Discovery(
         signer: authority.signer(UInt64(node)), scheme: .simulated(authority),
         network: Self.network, address: NodeIndex(node), isDialable: true, bootstrap: bootstrap,
@@ -55,7 +55,7 @@ struct DiscoveryCluster {
           continue
         }
         var message = message
-        if case .found(_, let answerer) = message, liars.contains(node) {
+        if case .found(_, let answerer) = message, attackers.contains(node) {
           message = .found(lie(self, node), answerer: answerer)
         }
         give(.received(message, from: here), to: machine.offset)

@@ -67,31 +67,32 @@ import WitanDraw
 
   @Test func `Byzantine nodes are isolated, and their forged records don't spread`() {
     let honest = 30
-    var cluster = DiscoveryCluster(honest: honest, liars: 15) { cluster, liar in
+    var cluster = DiscoveryCluster(honest: honest, attackers: 15) { cluster, attacker in
       (0..<16).map { index in
         // Some generate keys and never forge records, so they can't be detected.
-        let kind = liar % 2 == 0 ? 1 + index % 2 : index % 4
-        let victim = cluster.nodes[(liar * 7 + index) % honest].record
+        let kind = attacker % 2 == 0 ? 1 + index % 2 : index % 4
+        let victim = cluster.nodes[(attacker * 7 + index) % honest].record
         switch kind {
         // A correct node's record with a changed address and the old signature.
         case 0:
           return PeerRecord(
-            subject: victim.subject, address: NodeIndex(liar), sequence: victim.sequence + 1,
+            subject: victim.subject, address: NodeIndex(attacker), sequence: victim.sequence + 1,
             isDialable: true, signature: victim.signature)
         // The Byzantine node's own key at a correct machine.
         case 1:
           return PeerRecord(
-            signedBy: cluster.signer(1_000 * liar + index), network: DiscoveryCluster.network,
+            signedBy: cluster.signer(1_000 * attacker + index), network: DiscoveryCluster.network,
             address: victim.address, sequence: 9, isDialable: index % 8 < 4)
         // The Byzantine node's own key at an unused address.
         case 2:
           return PeerRecord(
-            signedBy: cluster.signer(1_000 * liar + index), network: DiscoveryCluster.network,
+            signedBy: cluster.signer(1_000 * attacker + index), network: DiscoveryCluster.network,
             address: NodeIndex(5_000 + index), sequence: 9, isDialable: index % 8 < 4)
         // A valid record of another network.
         default:
           return PeerRecord(
-            signedBy: cluster.signer(liar), network: SHA256.hash([2]), address: NodeIndex(liar),
+            signedBy: cluster.signer(attacker), network: SHA256.hash([2]),
+            address: NodeIndex(attacker),
             sequence: 9, isDialable: true)
         }
       }

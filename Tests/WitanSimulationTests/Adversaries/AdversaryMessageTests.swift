@@ -59,13 +59,13 @@ import WitanLedgerSimulation
 
   @Test func `a false state server swaps chunks`() throws {
     var context = try Self.context()
-    var liar = FalseStateServer()
+    var attacker = FalseStateServer()
     var isSwapped = false
     for index in 0..<UInt32(40) {
       let chunk = StateChunk(
         address: .application(index % 2), bytes: [UInt8(index % 2), 7, 7], proof: [.zero])
       let message = Message.chunk(try #require(context.seal(.chunk, chunk)))
-      liar.send(message, to: .one(3), &context)
+      attacker.send(message, to: .one(3), &context)
     }
     for case .chunk(let sent) in Self.messages(context) {
       guard case .application(let index) = sent.body.address else { continue }
@@ -81,8 +81,9 @@ import WitanLedgerSimulation
     let signer = try #require(context.signer(of: context.id))
     let reply = Reply.signed(
       [body], epoch: 0, view: 0, sequence: 3, by: context.id, with: signer, chain: context.chain)[0]
-    var liar = FalseReplier()
-    let sent = (0..<40).compactMap { _ in liar.replaceReply(reply, &context)?.statement.sequence }
+    var attacker = FalseReplier()
+    let sent = (0..<40).compactMap { _ in attacker.replaceReply(reply, &context)?.statement.sequence
+    }
     #expect(sent.contains(3) && sent.contains { $0 > 3 })
   }
 

@@ -9,13 +9,13 @@ import WitanProofs
 /// Replicas check claims before they vote.
 @Suite struct JudgedClaimTests {
   private func scenario(
-    _ judge: ClaimJudge, liars: [(String, NodeSet)] = [], replicas: Int = 4, seed: UInt64 = 1
+    _ judge: ClaimJudge, attackers: [(String, NodeSet)] = [], replicas: Int = 4, seed: UInt64 = 1
   ) -> Scenario {
     var scenario = Scenario()
     (scenario.application, scenario.judge) = (.ledger, judge)
     (scenario.replicas, scenario.blocks, scenario.claims) = (replicas, 4, 1)
     scenario.patience = .milliseconds(300)
-    scenario.adversaries = liars.map { AdversaryRole($0.0, machines: $0.1) }
+    scenario.adversaries = attackers.map { AdversaryRole($0.0, machines: $0.1) }
     scenario.seed = seed
     return scenario
   }
@@ -58,7 +58,7 @@ import WitanProofs
     // Z3 checks the first few; the simulated adjudicator gives the same rulings.
     for seed in UInt64(1)...12 {
       let scenario = scenario(
-        seed <= 2 ? .real : .simulated, liars: [("invalid-blocks", [0])], seed: seed)
+        seed <= 2 ? .real : .simulated, attackers: [("invalid-blocks", [0])], seed: seed)
       var run = try Run(scenario)
       let outcome = run.complete(
         scenario,
@@ -81,7 +81,8 @@ import WitanProofs
 
   @Test func `a vote for an invalid block is evidence for slashing`() throws {
     let scenario = scenario(
-      .simulated, liars: [("invalid-blocks", [0]), ("wrong-verdicts", [1])], replicas: 7, seed: 5)
+      .simulated, attackers: [("invalid-blocks", [0]), ("wrong-verdicts", [1])], replicas: 7,
+      seed: 5)
     var slashed: Set<ReplicaID> = []
     for seed in UInt64(1)...8 {
       var drawn = scenario

@@ -124,7 +124,8 @@ import WitanCrypto
     #expect(recording.findings(after: [(0, event)]).map(\.kind) == [.falseEvidence])
     #expect(recording.findings(faulty: [2], after: [(0, event)]) == [])
     #expect(
-      recording.findings(faulty: [2, 0], after: [(0, event)]) == [], "what liars report counts not")
+      recording.findings(faulty: [2, 0], after: [(0, event)]) == [],
+      "what attackers report counts not")
   }
 
   @Test func `invalid evidence is detected`() {

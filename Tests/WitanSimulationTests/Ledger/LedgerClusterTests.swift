@@ -99,8 +99,8 @@ import WitanSimulation
     let ledger = try #require(run.bestLedger)
     let epochMembers = try #require(try ledger.epochMembers())
     #expect(epochMembers.epoch > 0)
-    let liar = try #require(try ledger.validator(1))
-    #expect(liar.slashed > 0)
+    let attacker = try #require(try ledger.validator(1))
+    #expect(attacker.slashed > 0)
     let power = epochMembers.seats.first { $0.id == 1 }?.power ?? 0
     #expect(power.rawValue < Amount.tokens(10_000).units)
     #expect(epochMembers.seats.first { $0.id == 4 }?.power.rawValue == Amount.tokens(30_000).units)

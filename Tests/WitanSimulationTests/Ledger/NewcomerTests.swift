@@ -32,16 +32,16 @@ import WitanSimulation
     // Enough chunks to fetch them from several members.
     #expect(cluster.ledgers[3].image.count > 8)
     #expect(cluster.now - begins < .seconds(20))
-    var liars: Set<ReplicaID> = []
+    var attackers: Set<ReplicaID> = []
     var sources = 0
     for observation in cluster.takeObservations() where observation.node == 3 {
       switch observation.event {
-      case .report(.invalidChunk(let peer)): liars.insert(peer)
+      case .report(.invalidChunk(let peer)): attackers.insert(peer)
       case .report(.transferEnded): sources += 1
       default: break
       }
     }
-    #expect(liars == [2])
+    #expect(attackers == [2])
     #expect(sources == 1)
   }
 

@@ -153,11 +153,11 @@ import WitanSimulation
     // Each neighbour detects them after a while.
     for number in 0..<210 { try network[number % 7].broadcast([UInt8(number), 78], on: "news") }
     network.run(for: .seconds(20))
-    for liar in 7..<10 {
+    for attacker in 7..<10 {
       // A false neighbour with a single peer has nothing to change.
-      let fooled = network.prefix(7).filter { $0.neighbours.contains { $0.index == liar } }
-      #expect(fooled.count <= 1, "node \(liar) has neighbours \(fooled.map(\.index))")
-      #expect(network.cluster.misbehaviour(of: liar).fabricated >= 60)
+      let fooled = network.prefix(7).filter { $0.neighbours.contains { $0.index == attacker } }
+      #expect(fooled.count <= 1, "node \(attacker) has neighbours \(fooled.map(\.index))")
+      #expect(network.cluster.misbehaviour(of: attacker).fabricated >= 60)
     }
   }
 

@@ -22,8 +22,8 @@ import Witan
     #expect(story.run.violations.first?.kind == .fork)
     let verdict = try #require(story.run.oracle.accountability.verdict)
     #expect(verdict.culprits.count >= bound + 1)
-    let liars = Set((0...bound).map { ReplicaID(UInt32($0)) })
-    #expect(liars.isSuperset(of: verdict.culprits))
+    let attackers = Set((0...bound).map { ReplicaID(UInt32($0)) })
+    #expect(attackers.isSuperset(of: verdict.culprits))
     // The evidence can be verified with the genesis alone.
     #expect(Set(story.run.proofs.map(\.culprit)).isSuperset(of: verdict.culprits))
     for proof in story.run.proofs {

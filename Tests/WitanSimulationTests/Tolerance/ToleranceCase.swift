@@ -75,9 +75,11 @@ struct ToleranceCase: Hashable, Sendable {
     scenario.seed = draw.next()
     // False neighbours need gossip.
     if adversaries.contains("false-neighbour") { scenario.topology = .gossip }
-    let liars = liars(&draw)
+    let attackers = attackers(&draw)
     for (place, name) in adversaries.enumerated() {
-      let machines = stride(from: place, to: liars.count, by: adversaries.count).map { liars[$0] }
+      let machines = stride(from: place, to: attackers.count, by: adversaries.count).map {
+        attackers[$0]
+      }
       var role = AdversaryRole(name, machines: NodeSet(machines))
       // An endless flood costs thousands of times as much; a quarter of the bursts is enough.
       if name == "flooding-peer" { role.trigger = Trigger(until: .seconds(3), chance: 0.25) }
@@ -94,15 +96,15 @@ struct ToleranceCase: Hashable, Sendable {
   }
 
   /// Random machines up to the fault bound, at least one for each adversary.
-  private func liars(_ draw: inout Draw) -> [Int] {
+  private func attackers(_ draw: inout Draw) -> [Int] {
     let bound = Self.faultBound(weights)
     while true {
-      var (liars, power): ([Int], UInt64) = ([], 0)
+      var (attackers, power): ([Int], UInt64) = ([], 0)
       for machine in draw.shuffled(weights.indices) where power + weights[machine] <= bound {
         power += weights[machine]
-        liars.append(machine)
+        attackers.append(machine)
       }
-      if liars.count >= adversaries.count { return liars }
+      if attackers.count >= adversaries.count { return attackers }
     }
   }
 }
