@@ -104,4 +104,20 @@ struct SilenceTests {
     }
     #expect(cluster[6].silence == nil)
   }
+
+  // Red if less than a quorum is enough, or if members count that are ahead.
+  @Test("The limit of a silence is set only after the replica has reached a quorum's positions")
+  func limit() throws {
+    let network = try Network()
+    var silence = Silence()
+    // r0 is Byzantine, and reports that nothing has happened.
+    let reports = [network.status(by: 0)] + [1, 2].map { network.status(view: 5, at: 40, by: $0) }
+    for case (let member, .status(let status)) in reports.enumerated() {
+      silence.note(status, seat: Seat(member), members: network.members)
+    }
+    let found = ([(36, 5), (40, 4), (40, 5)] as [(SequenceNumber, View)]).map { stable, view in
+      silence.findLimit(stable: stable, view: view, epoch: 0, members: network.members, window: 16)
+    }
+    #expect(found == [false, false, true] && silence.limit?.sequence == 56)
+  }
 }
