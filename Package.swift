@@ -11,6 +11,7 @@ let package = Package(
     .library(name: "WitanRollup", targets: ["WitanRollup"]),
     .library(name: "WitanEvents", targets: ["WitanEvents", "WitanEventFiles"]),
     .library(name: "WitanNode", targets: ["WitanNode"]),
+    .library(name: "WitanService", targets: ["WitanService"]),
     .library(name: "WitanSimulation", targets: ["WitanSimulation", "WitanDraw"]),
     .library(name: "WitanLedgerSimulation", targets: ["WitanLedgerSimulation"]),
     .library(name: "PropertyKit", targets: ["PropertyKit"]),
@@ -34,6 +35,7 @@ let package = Package(
     // No pkgConfig: SwiftPM would warn about missing libraries that a user's targets don't need.
     // The headers name the package to install instead.
     .systemLibrary(name: "CCrypto"),
+    .systemLibrary(name: "CMicroHTTPD"),
     .systemLibrary(name: "CSodium"),
     .systemLibrary(name: "CSQLite"),
     .systemLibrary(name: "CTransport"),
@@ -80,12 +82,20 @@ let package = Package(
           name: "ServiceLifecycle", package: "swift-service-lifecycle",
           condition: .when(traits: ["ServiceLifecycle"])),
       ]),
+    .target(name: "CDashboard", exclude: ["Assets"]),
+    .target(
+      name: "WitanService",
+      dependencies: [
+        "CDashboard", "CMicroHTTPD", "Witan", "WitanCrypto", "WitanEventFiles", "WitanEvents",
+        "WitanLedger", "WitanNode", "WitanProofs", "WitanReport", "WitanRollup", "WitanText",
+      ]),
     .executableTarget(
       name: "WitanCommand",
       dependencies: [
         "CSodium", "CZ3", "Witan", "WitanCrypto", "WitanDraw", "WitanEventFiles", "WitanEvents",
         "WitanLedger", "WitanLedgerSimulation", "WitanNetwork", "WitanNode", "WitanProofs",
-        "WitanReport", "WitanRollup", "WitanRollupSimulation", "WitanSimulation", "WitanText",
+        "WitanReport", "WitanRollup", "WitanRollupSimulation", "WitanService", "WitanSimulation",
+        "WitanText",
       ]),
     .target(name: "PropertyKit", dependencies: ["WitanDraw"], path: "Tests/PropertyKit"),
     .target(name: "CInterception", path: "Tests/CInterception"),
@@ -163,6 +173,9 @@ let package = Package(
         "WitanEventFiles", "WitanEvents", "WitanLedger", "WitanProofs",
       ]),
     .testTarget(
+      name: "WitanServiceTests",
+      dependencies: ["WitanEvents", "WitanLedger", "WitanNode", "WitanService", "WitanText"]),
+    .testTarget(
       name: "WitanCommandTests",
       dependencies: [
         "WitanCommand", "Witan", "WitanCrypto", "WitanDraw", "WitanEventFiles", "WitanEvents",
@@ -177,7 +190,7 @@ let package = Package(
         "WitanSimulation",
         "WitanText",
       ],
-      exclude: ["client.py", "Faults", "Fixtures"]),
+      exclude: ["client.py", "Faults", "Fixtures", "Service"]),
     .testTarget(
       name: "PropertyTests",
       dependencies: [

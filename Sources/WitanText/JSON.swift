@@ -111,5 +111,9 @@ extension JSON: ExpressibleByNilLiteral, ExpressibleByBooleanLiteral, Expressibl
     Int64(exactly: value).map(JSON.integer) ?? .unsigned(UInt64(clamping: value))
   }
 
+  package static func list<Element>(_ elements: [Element], _ make: (Element) -> JSON) -> JSON {
+    .array(elements.map(make))
+  }
+
   package static func strings(_ values: [String]) -> JSON { .array(values.map(JSON.string)) }
 }

@@ -96,6 +96,7 @@ public struct Host<Application: StateMachine>: Sendable {
   public var alarm: Micros? { engine.alarm }
   public var waitingRequests: Int { engine.mempool.count }
   public func waitingRequests(of client: PublicKey) -> Int { engine.mempool.count(of: client) }
+  package func oldestWaitingRequests(_ count: Int) -> [Request] { engine.mempool.oldest(count) }
 
   /// The application's state at a checkpoint, while the host keeps it.
   public func state(at sequence: SequenceNumber) -> Application? {

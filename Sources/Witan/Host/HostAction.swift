@@ -108,6 +108,11 @@ public struct Checked: Sendable {
   let source: Inbox<[UInt8]>.Source
   let result: Result
 
+  /// The message of a replica, if the frame has a valid one.
+  package var message: Message? {
+    if case .message(let message) = result { message.value } else { nil }
+  }
+
   /// The client whose signature is in the frame, and the connection that delivered it. Replies can
   /// be sent back over this connection. Any client can replay another one's frame, so that a key
   /// may have several connections.

@@ -206,6 +206,10 @@ struct Mempool: Sendable {
     return (overdue, void)
   }
 
+  func oldest(_ count: Int) -> [Request] {
+    Array(entries[head...].lazy.compactMap { $0?.request }.prefix(count))
+  }
+
   var oldest: Request? { head < entries.count ? entries[head]?.request : nil }
 
   mutating func removeVoid(_ isVoid: (Request) -> Bool) -> [Digest] {

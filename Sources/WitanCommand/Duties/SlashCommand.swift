@@ -4,12 +4,13 @@ import WitanCrypto
 import WitanEvents
 import WitanNode
 import WitanRollup
-import WitanSimulation
+import WitanService
 
 /// `witan slash`: one call of the slasher contract for several validators.
 enum SlashCommand {
   struct Options: Sendable {
-    var url: String?
+    var node: RPCClient?
+    var tokenFile: String?
     var slasher: String?
     var key: String?
     var isDry = false
@@ -17,46 +18,127 @@ enum SlashCommand {
   }
 
   static let command: Command = Command(
-    "slash", .run, "create the contract call that slashes validators",
+    "slash", .run, "slash validators with one transaction",
     discussion: [
-      "Prints the payload for the slasher contract: the byte 16, the number of addresses in four bytes, "
-        + "little-endian, and 32 bytes for each. Only the slasher's key may send it.",
-      "Nodes don't accept transactions over HTTP yet, so --dry-run is required.",
+      "Signs one call of the slasher contract, sends it to a node that runs the application rollup, waits "
+        + "for its block, and prints the outcome for each address. Exits with 1 if the call was refused.",
+      "The payload is the byte 16, the number of addresses in four bytes, little-endian, and 32 bytes for each.",
     ],
     options: Options(),
     parameters: [
       .operands(
         \.addresses, .text("ADDRESS"), atLeastOne: true,
-        "addresses of validators, from witan inactivity --json"),
+        "addresses of validators, from node_getSlashable"),
+      .option("rpc", \.node, .url, "a node's JSON-RPC interface"),
+      .option("token-file", \.tokenFile, .file, "file with that node's bearer token"),
+      .option("private-key", \.key, .file, "key file of the slasher, from witan keygen"),
+      .option("slasher", \.slasher, .text("ADDRESS"), "the slasher's address, to check the key"),
       .flag("dry-run", \.isDry, "print the payload without sending it"),
-      .option("slasher", \.slasher, .text("ADDRESS"), "the slasher's address"),
-      .option(
-        "private-key", \.key, .file,
-        "key file of the slasher, from witan keygen"),
-      .option("rpc", \.url, .text("URL"), "URL of a node (not supported yet)"),
     ],
     examples: [
-      Example("witan slash --dry-run KEY KEY", "prints the call that slashes two validators"),
       Example(
-        "witan slash --dry-run --slasher KEY --private-key slasher.key KEY",
-        "check that the key is the slasher's"),
+        "witan slash --rpc http://127.0.0.1:8600 --token-file net/token --private-key net/owner.key KEY",
+        "slashes a validator of witan cluster --application rollup"),
+      Example("witan slash --dry-run KEY KEY", "prints the call that slashes two validators"),
     ]
   ) { options, output in
     let addresses = try options.addresses.map(address)
     let slasher = try options.slasher.map(address)
-    try checkKey(options.key, of: slasher)
-    let payload = "0x" + Hex.encode(try call(slashing: addresses))
-    guard options.isDry else {
-      throw Diagnostic(
-        "nodes don't accept transactions over HTTP yet, so nothing was sent",
-        remedy: "give --dry-run, and send the payload with the slasher's key")
+    let key = try key(options.key, of: slasher)
+    let call = try call(slashing: addresses)
+    guard !options.isDry else {
+      output.line("0x" + Hex.encode(call))
+      output.record([
+        "contract": "slasher", "slasher": .optional(slasher) { .hex($0.bytes) },
+        "addresses": .list(addresses) { .hex($0.bytes) }, "payload": .hex(call),
+      ])
+      return .success
     }
-    output.line(payload)
+    guard var node = options.node, let key else {
+      throw Diagnostic(
+        "\(options.node == nil ? "--rpc" : "--private-key") is missing",
+        remedy: "give it, or --dry-run to print the payload")
+    }
+    node.token = try options.tokenFile.map(ServiceOptions.token)
+    do { return try send(call, addresses, as: key, to: node, output) } catch let failure
+      as JSONRPC.Failure
+    {
+      guard failure.code == JSONRPC.Failure.unauthorisedCode else {
+        throw Diagnostic.environment(
+          "\(node) answered: \(failure.detail.harmless)", remedy: "try another node")
+      }
+      throw Diagnostic(
+        "\(node) takes transactions only with its token", remedy: "give the node's --token-file")
+    }
+  }
+
+  private static func send(
+    _ call: [UInt8], _ addresses: [PublicKey], as key: Ed25519.SecretKey, to node: RPCClient,
+    _ output: Output
+  ) throws -> ExitCode {
+    let status = try node.call("node_getStatus")
+    guard status["application"] == "rollup", let chain = Digest(bytes: status["chain"]?.bytes ?? [])
+    else {
+      throw Diagnostic(
+        "\(node) has no slasher contract",
+        remedy: "give a node of a network with --application rollup")
+    }
+    let lifetime = (status["requestLifetime"]?.unsigned ?? 0) / 2
+    let request = Request(
+      number: SystemClock.timeOfDay.rawValue,
+      expiry: SequenceNumber(status["executed"]?.unsigned ?? 0).advanced(by: lifetime),
+      operations: [call], signer: Signer(key), chain: chain)
+    func stakes() throws -> [JSON] {
+      try node.call("rollup_getStakes", [.list(addresses) { .hex($0.bytes) }]).array ?? []
+    }
+    let before = try stakes()
+    _ = try node.call("node_sendTransaction", [.hex(request.encoded)])
+    let outcome = try outcome(of: request, at: node)
+    let refusal =
+      outcome["reason"]?.string?.harmless
+      ?? outcome["result"]?.bytes?.first.flatMap(ContractRefusal.init)?.description
+    let records = zip(addresses, zip(before, try stakes())).map { address, stakes in
+      facts(address, before: stakes.0, after: stakes.1, isRefused: refusal != nil)
+    }
+    output.table(Table(records: records))
+    output.line()
+    output.line(
+      refusal.map { "The transaction was refused: \($0)." }
+        ?? "Block \(outcome["block"]?.unsigned ?? 0) executed transaction 0x\(request.digest.hex).")
     output.record([
-      "contract": "slasher", "slasher": .optional(slasher) { .string("0x" + $0.hex) },
-      "addresses": .strings(addresses.map { "0x" + $0.hex }), "payload": .string(payload),
+      "transaction": .hex(request.digest.bytes), "block": outcome["block"] ?? nil,
+      "refusal": .optional(refusal, JSON.string), "validators": .list(records, \.json),
     ])
-    return .success
+    return refusal == nil ? .success : .bad
+  }
+
+  private static func outcome(of request: Request, at node: RPCClient) throws -> JSON {
+    let deadline = SystemClock.uptime + .seconds(30)
+    while SystemClock.uptime < deadline {
+      let outcome = try node.call("node_getTransaction", [.hex(request.digest.bytes)])
+      if outcome["status"] == "executed" || outcome["status"] == "refused" { return outcome }
+      SystemClock.sleep(for: .milliseconds(50))
+    }
+    throw Diagnostic.environment(
+      "transaction 0x\(request.digest.hex) isn't executed after 30 s, and still may be",
+      remedy: "ask node_getTransaction before you slash again")
+  }
+
+  private static func facts(_ address: PublicKey, before: JSON, after: JSON, isRefused: Bool)
+    -> [Fact]
+  {
+    let isRemoved = before["state"] == "active" && after["state"] == "leaving"
+    let outcome =
+      before == .null
+      ? "no stake" : isRefused ? "unchanged" : isRemoved ? "slashed and removed" : "slashed"
+    func stake(_ key: String, _ title: String, _ record: JSON) -> Fact {
+      Fact(key, record["stake"] ?? nil, title, record["stake"]?.string?.harmless ?? "-")
+    }
+    return [
+      Fact("address", .hex(address.bytes), "address", "0x\(address.hex.prefix(16))…"),
+      Fact("outcome", .string(outcome), "outcome"), stake("stakeBefore", "stake before", before),
+      stake("stakeAfter", "stake after", after),
+    ]
   }
 
   private static func address(_ text: String) throws(Diagnostic) -> PublicKey {
@@ -69,13 +151,15 @@ enum SlashCommand {
         : "give a public key: 0x and 64 hexadecimal digits")
   }
 
-  private static func checkKey(_ file: String?, of slasher: PublicKey?) throws(Diagnostic) {
-    guard let file else { return }
+  private static func key(_ file: String?, of slasher: PublicKey?) throws(Diagnostic) -> Ed25519
+    .SecretKey?
+  {
+    guard let file else { return nil }
     let secret: Ed25519.SecretKey
     do throws(KeyFile.Failure) { secret = try KeyFile.read(from: file) } catch {
       throw Diagnostic("\(error)", remedy: "give a key that witan keygen wrote")
     }
-    guard let slasher, slasher != secret.publicKey else { return }
+    guard let slasher, slasher != secret.publicKey else { return secret }
     throw Diagnostic(
       "--private-key \(file.quotedPath) is the key of 0x\(secret.publicKey.hex)",
       remedy: "give that of --slasher 0x\(slasher.hex)")

@@ -158,17 +158,9 @@ extension ValueKind where Value == ClosedRange<UInt32> {
 
 extension ValueKind where Value == EventKind {
   fileprivate static var eventKind: ValueKind {
-    let names = EventKind.allCases.map(\.name)
-    return ValueKind(
-      placeholder: "KIND", candidates: .words(names.map { Candidate($0) }),
-      parse: { (text) throws(Diagnostic) in
-        if let kind = EventKind.allCases.first(where: { $0.name == text.uppercased() }) {
-          return kind
-        }
-        let guess = Suggestion.nearest(to: text, among: names)
-        throw Diagnostic(
-          "isn't a kind of event", remedy: "did you mean \(guess ?? "BLOCK_PROPOSED")?")
-      },
+    ValueKind(
+      placeholder: "KIND", candidates: .words(EventKind.allCases.map { Candidate($0.name) }),
+      parse: { (text) throws(Diagnostic) in try EventKind(named: text) },
       format: { $0.name })
   }
 }

@@ -7,15 +7,17 @@ final class ChildProcess {
   private var status: Int32?
 
   /// Runs this program unless another `executable` is given. Everything that it prints is appended to
-  /// a file.
-  init(_ arguments: [String], executable: String = "/proc/self/exe", log: String) throws {
+  /// `log`, unless there is another file for its standard `output`.
+  init(
+    _ arguments: [String], executable: String = "/proc/self/exe", log: String, output: String? = nil
+  ) throws {
     var actions = posix_spawn_file_actions_t()
     posix_spawn_file_actions_init(&actions)
     defer { posix_spawn_file_actions_destroy(&actions) }
     posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0)
-    posix_spawn_file_actions_addopen(
-      &actions, STDOUT_FILENO, log, O_WRONLY | O_CREAT | O_APPEND, 0o644)
-    posix_spawn_file_actions_adddup2(&actions, STDOUT_FILENO, STDERR_FILENO)
+    for (stream, file) in [(STDOUT_FILENO, output ?? log), (STDERR_FILENO, log)] {
+      posix_spawn_file_actions_addopen(&actions, stream, file, O_WRONLY | O_CREAT | O_APPEND, 0o644)
+    }
     var attributes = posix_spawnattr_t()
     posix_spawnattr_init(&attributes)
     defer { posix_spawnattr_destroy(&attributes) }

@@ -2,10 +2,11 @@ import Glibc
 import Synchronization
 import Witan
 import WitanCrypto
+import WitanLedger
 import WitanNode
 import WitanText
 
-/// `witan client`: a client of a key-value store.
+/// `witan client`: a client of the nodes that `witan node` runs.
 enum ClientCommand {
   struct Options: Sendable {
     var words: [String] = []
@@ -30,6 +31,8 @@ enum ClientCommand {
         + "it needs only the genesis.",
       "members prints the members. From the next epoch on, members add 4=KEY adds one, members replace 2=KEY "
         + "gives one another key, and members remove 3 removes one.",
+      "prove FILE has a ledger check a claim, and pays its validators. The key needs tokens; with --cluster it is "
+        + "by default the owner's.",
       "No single replica is trusted: a result needs equal answers of a quorum, or a proof.",
     ],
     options: Options(),
@@ -69,7 +72,11 @@ enum ClientCommand {
           "\(options.words[0]) has \(words.count.counted("value"))", remedy: "give \(names)")
       }
     }
+    try options.checkApplication()
     switch options.words[0] {
+    case "prove":
+      try expect(1, "the FILE of a claim")
+      return try ClaimSubmission(options).run(words[1], output)
     case "submit":
       try expect(2, "KEY VALUE")
       return try submit(key: words[1], value: words[2], options, output)
@@ -94,6 +101,7 @@ enum ClientCommand {
 
   private static let actions = [
     Candidate("submit", meaning: "set a value"), Candidate("read", meaning: "print a value"),
+    Candidate("prove", meaning: "have a ledger check a claim"),
     Candidate("status", meaning: "print the replicas' states"),
     Candidate("members", meaning: "print or change the members"),
     Candidate("load", meaning: "measure the throughput"),
@@ -208,8 +216,21 @@ extension ClientCommand.Options {
     return (try Genesis(file: genesis), addresses)
   }
 
-  func client() throws -> Client {
-    let (genesis, peers) = try network()
+  /// Refuses an action that the network's application doesn't have.
+  fileprivate func checkApplication() throws {
+    let needs: [String: NodeApplication] = [
+      "submit": .store, "read": .store, "members": .store, "load": .store, "prove": .ledger,
+    ]
+    guard let needed = needs[words[0]], let genesis = try? network().genesis,
+      let running = try? NodeApplication(of: genesis), running != needed
+    else { return }
+    throw Diagnostic(
+      "\(words[0]) needs a \(needed), and this network runs a \(running)",
+      remedy: "create one with --application \(needed)")
+  }
+
+  /// The key of --key, or a new one.
+  func secret() throws -> Ed25519.SecretKey {
     var secret = Ed25519.SecretKey.random()
     if let key {
       do { secret = try KeyFile.read(from: key) } catch {
@@ -220,10 +241,16 @@ extension ClientCommand.Options {
       throw Diagnostic.environment(
         "the system provides no random numbers", remedy: "check /dev/urandom")
     }
+    return secret
+  }
+
+  func client() throws -> Client {
+    let (genesis, peers) = try network()
+    let kind: any StateMachine.Type = genesis.application.isEmpty ? KeyValueStore.self : Ledger.self
     return try Client(
-      genesis: genesis, peers: peers, key: secret,
+      genesis: genesis, peers: peers, key: secret(),
       proving: { (question, answer, proof, state) throws(Unproved) in
-        try KeyValueStore.check(query: question, answer: answer, proof: proof, under: state)
+        try kind.check(query: question, answer: answer, proof: proof, under: state)
       })
   }
 }

@@ -9,7 +9,9 @@ enum ClusterCommand {
     var replicas: Int?
     var data: String?
     var port: UInt16 = 7600
+    var httpBase: UInt16?
     var epochLength: UInt64 = 0
+    var application: NodeApplication?
   }
 
   static let command: Command = Command(
@@ -22,7 +24,12 @@ enum ClusterCommand {
     parameters: [
       .option("replicas", \.replicas, .integer(1...64), "number of nodes (default: 4)"),
       .option("data", \.data, .text("FOLDER", .files), "folder for everything; required"),
-      .option("port", \.port, .integer(1...65_000), "port of the first node"),
+      .option("port", \.port, .integer(1...64_000), "port of the first node"),
+      .option(
+        "http-base", \.httpBase, .integer(1...65_000),
+        "port of the first node's JSON-RPC, metrics and dashboard (default: --port plus 1000)"),
+      .option(
+        "application", \.application, .oneOf(), "application that the nodes run (default: store)"),
       .option(
         "epoch-length", \.epochLength, .integer(0...(1 << 40)),
         "number of blocks after which members can change, 0 for never"),
@@ -38,24 +45,30 @@ enum ClusterCommand {
     let folder = try folder(path, options)
     var signals = Signals()
     var nodes: [(peer: Peer, process: ChildProcess)] = []
+    let base = Int(options.httpBase ?? (folder.peers.first?.address.port ?? options.port) &+ 1_000)
+    func http(_ peer: Peer) -> String { "127.0.0.1:\(base + Int(peer.replica.rawValue))" }
     // Also if one of them can't start.
     defer { for node in nodes { node.process.stop() } }
     for peer in folder.peers {
       let place = "\(path)/\(peer.replica)"
-      nodes.append(
-        (peer, try ChildProcess(["node", "--config", "\(place)/config"], log: "\(place)/log")))
+      let arguments = [
+        "node", "--config", "\(place)/config", "--http", http(peer), "--token-file",
+        try folder.tokenFile(),
+      ]
+      nodes.append((peer, try ChildProcess(arguments, log: "\(place)/log")))
     }
     output.show(
       nodes.map { peer, process in
         [
           Fact("replica", .count(peer.replica.rawValue), "replica", "\(peer.replica)"),
           Fact("address", .string(peer.address.description), "address"),
+          Fact("http", "http://\(http(peer))", "dashboard and RPC"),
           Fact("process", .count(process.id), "process", "\(process.id)"),
           Fact("log", .string("\(path)/\(peer.replica)/log"), "log"),
         ]
       })
     output.line()
-    output.line("Try: witan client --cluster \(path.quotedPath) submit colour blue")
+    output.line("Try: \(try suggestion(for: folder, at: folder.peers.first.map(http) ?? ""))")
     output.line("Ctrl-C stops the nodes.")
     while signals.next() == SIGCHLD {
       for index in nodes.indices.reversed() {
@@ -69,13 +82,26 @@ enum ClusterCommand {
     return .success
   }
 
+  private static func suggestion(for folder: ClusterFolder, at http: String) throws -> String {
+    switch try NodeApplication(of: folder.genesis) {
+    case .store: "witan client --cluster \(folder.path.quotedPath) submit colour blue"
+    case .ledger: "witan client --cluster \(folder.path.quotedPath) prove CLAIM.smt2"
+    case .rollup: "curl http://\(http) -d '{\"method\": \"node_getSlashable\"}'"
+    }
+  }
+
   private static func folder(_ path: String, _ options: Options) throws -> ClusterFolder {
     guard ClusterFolder.exists(path) else {
       return try ClusterFolder(
         creating: path, replicas: options.replicas ?? 4, port: options.port,
-        epochLength: options.epochLength)
+        epochLength: options.epochLength, application: options.application ?? .store)
     }
     let folder = try ClusterFolder(path)
+    if let wanted = options.application, try wanted != NodeApplication(of: folder.genesis) {
+      throw Diagnostic(
+        "--application \(wanted) differs from the one in \(path.quotedPath)",
+        remedy: "leave it out, or give another folder")
+    }
     guard let count = options.replicas, count != folder.peers.count else { return folder }
     throw Diagnostic(
       "--replicas \(count) differs from the \(folder.peers.count) in \(path.quotedPath)",

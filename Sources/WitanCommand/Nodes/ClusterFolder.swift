@@ -9,6 +9,8 @@ import WitanText
 /// ```
 /// genesis
 /// peers          0=127.0.0.1:7600,1=127.0.0.1:7601,…
+/// token          the bearer token for JSON-RPC
+/// owner.key      the key with a ledger's tokens, or a rollup's slasher
 /// r0/key         the replica's key
 /// r0/config      the settings of its node
 /// r0/data        its data
@@ -32,7 +34,10 @@ struct ClusterFolder: Sendable {
   static func exists(_ path: String) -> Bool { access("\(path)/genesis", F_OK) == 0 }
 
   /// Creates keys, a genesis and configurations.
-  init(creating path: String, replicas: Int, port: UInt16, epochLength: UInt64 = 0) throws {
+  init(
+    creating path: String, replicas: Int, port: UInt16, epochLength: UInt64 = 0,
+    application: NodeApplication = .store
+  ) throws {
     try TextFile.makeFolder(path)
     self.path = path
     peers = (0..<replicas).map {
@@ -45,14 +50,7 @@ struct ClusterFolder: Sendable {
     for peer in peers {
       let folder = "\(path)/\(peer.replica)"
       try TextFile.makeFolder(folder)
-      guard let key = Ed25519.SecretKey.random() else {
-        throw Diagnostic.environment(
-          "the system provides no random numbers", remedy: "check /dev/urandom")
-      }
-      do throws(KeyFile.Failure) { try KeyFile.write(key, to: "\(folder)/key") } catch {
-        throw Diagnostic("\(error)", remedy: "give --data a new folder")
-      }
-      keys.append(key.publicKey)
+      keys.append(try Self.makeKey("\(folder)/key"))
       try DataFolder.create("\(folder)/data")
       try TextFile.write(
         """
@@ -65,25 +63,45 @@ struct ClusterFolder: Sendable {
         """, to: "\(folder)/config")
     }
     try TextFile.write("\(list)\n", to: "\(path)/peers")
+    let owner = application == .store ? nil : try Self.makeKey("\(path)/owner.key")
     // Written last: it marks a complete folder.
-    genesis = try GenesisCommand.make(keys, name: "cluster", epochLength: epochLength)
+    genesis = try GenesisCommand.make(
+      keys, name: "cluster", epochLength: epochLength, application: application, owner: owner)
     try TextFile.write(genesis.encoded, to: "\(path)/genesis")
   }
 
   /// Creates a cluster in a new folder below `parent`, for a benchmark or a test.
-  init(below parent: String, replicas: Int, port: UInt16, epochLength: UInt64 = 0) throws {
-    var template = Array("\(parent)/witan-XXXXXX".utf8CString)
-    guard mkdtemp(&template) != nil else {
-      throw Diagnostic.environment(
-        "can't create a folder in \(parent)", remedy: "check its permissions")
-    }
-    let path = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
-    try self.init(creating: path, replicas: replicas, port: port, epochLength: epochLength)
+  init(
+    below parent: String, replicas: Int, port: UInt16, epochLength: UInt64 = 0,
+    application: NodeApplication = .store
+  ) throws {
+    try self.init(
+      creating: TextFile.makeFolder(below: parent), replicas: replicas, port: port,
+      epochLength: epochLength, application: application)
   }
 
-  func delete() {
-    try? ChildProcess(["-rf", path], executable: "/bin/rm", log: "/dev/null").wait()
+  private static func makeKey(_ file: String? = nil) throws -> PublicKey {
+    guard let key = Ed25519.SecretKey.random() else {
+      throw Diagnostic.environment(
+        "the system provides no random numbers", remedy: "check /dev/urandom")
+    }
+    do throws(KeyFile.Failure) { if let file { try KeyFile.write(key, to: file) } } catch {
+      throw Diagnostic("\(error)", remedy: "give --data a new folder")
+    }
+    return key.publicKey
   }
+
+  /// The file with the bearer token of all nodes. It is created if it is missing.
+  func tokenFile() throws -> String {
+    let file = "\(path)/token"
+    let descriptor = open(file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
+    guard descriptor >= 0 else { return file }
+    close(descriptor)
+    try TextFile.write("\(Self.makeKey().hex)\n", to: file)
+    return file
+  }
+
+  func delete() { TextFile.deleteFolder(path) }
 
   var addresses: [ReplicaID: Address] {
     Dictionary(peers.map { ($0.replica, $0.address) }) { _, last in last }

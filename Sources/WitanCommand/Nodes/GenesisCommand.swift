@@ -10,6 +10,8 @@ enum GenesisCommand {
     var keys: [String]?
     var name = "witan"
     var epochLength: UInt64 = 0
+    var application = NodeApplication.store
+    var owner: String?
     var out: String?
   }
 
@@ -18,7 +20,8 @@ enum GenesisCommand {
     discussion: [
       "All nodes and clients of a network start with the same genesis. The members are numbered from 0 in "
         + "the order of their keys. 3f + 1 members tolerate f faulty ones.",
-      "The application is a key-value store.",
+      "The application is a key-value store; a ledger with claims and rewards, whose first tokens belong to "
+        + "--owner; or the L1 contracts of a rollup, with the members as validators and --owner as slasher.",
     ],
     options: Options(),
     parameters: [
@@ -29,6 +32,9 @@ enum GenesisCommand {
       .option(
         "epoch-length", \.epochLength, .integer(0...(1 << 40)),
         "number of blocks after which members can change, 0 for never"),
+      .option("application", \.application, .oneOf(), "application that the nodes run"),
+      .option(
+        "owner", \.owner, .text("KEY"), "key file or public key; required for ledger and rollup"),
       .option("out", \.out, .file, "new file for the genesis; required"),
     ],
     examples: [
@@ -45,8 +51,15 @@ enum GenesisCommand {
         "\(options.keys == nil ? "--keys" : "--out") is missing",
         remedy: "give the members' keys and a new file")
     }
+    guard (options.owner == nil) == (options.application == .store) else {
+      throw options.owner == nil
+        ? Diagnostic("--owner is missing", remedy: "give a key from witan keygen")
+        : Diagnostic(
+          "a store has no --owner", remedy: "leave it out, or give another --application")
+    }
     let genesis = try make(
-      keys.map(publicKey), name: options.name, epochLength: options.epochLength)
+      keys.map { try publicKey($0) }, name: options.name, epochLength: options.epochLength,
+      application: options.application, owner: options.owner.map { try publicKey($0, "--owner") })
     try TextFile.write(genesis.encoded, to: out)
     output.show([
       Fact("network", .string(genesis.digest.hex), "network"),
@@ -59,25 +72,31 @@ enum GenesisCommand {
     return .success
   }
 
-  static func make(_ keys: [PublicKey], name: String, epochLength: UInt64 = 0) throws -> Genesis {
+  static func make(
+    _ keys: [PublicKey], name: String, epochLength: UInt64 = 0,
+    application: NodeApplication = .store, owner: PublicKey? = nil
+  ) throws -> Genesis {
     var parameters = Parameters()
     parameters.epochLength = epochLength
     parameters.batchDelay = .milliseconds(20)
     do {
+      let members = keys.enumerated().map {
+        Member(id: ReplicaID(UInt32($0)), key: $1, power: application.power)
+      }
+      let founding = owner.map { NodeApplication.Founding(owner: $0) }
       return try Genesis(
-        name: name,
-        members: keys.enumerated().map { Member(id: ReplicaID(UInt32($0)), key: $1) },
-        parameters: parameters, applicationRoot: KeyValueStore().root,
+        name: name, members: members, parameters: parameters,
+        applicationRoot: application.root(members, founding), application: founding?.encoded ?? [],
         timestamp: Micros(UInt64(time(nil)) * 1_000_000))
     } catch {
       throw Diagnostic("no network can start with this: \(error)", remedy: "change it")
     }
   }
 
-  static func publicKey(_ text: String) throws -> PublicKey {
+  static func publicKey(_ text: String, _ option: String = "--keys") throws -> PublicKey {
     if let key = PublicKey(hex: text) { return key }
     do { return try KeyFile.read(from: text).publicKey } catch {
-      throw Diagnostic("--keys: \(error)", remedy: "give a public key or a key file")
+      throw Diagnostic("\(option): \(error)", remedy: "give a public key or a key file")
     }
   }
 }

@@ -1,9 +1,10 @@
 import Witan
 import WitanCrypto
 import WitanNode
+import WitanService
 import WitanText
 
-/// `witan node`: a replica of a key-value store on this machine.
+/// `witan node`: a replica on this machine.
 enum NodeCommand {
   struct Options: Sendable {
     var genesis: String?
@@ -14,6 +15,7 @@ enum NodeCommand {
     var peers: [Peer]?
     var replica: UInt32?
     var log: LogLevel?
+    var service = ServiceOptions()
   }
 
   private struct Call: Sendable {
@@ -25,22 +27,23 @@ enum NodeCommand {
     var like: PublishedBenchmark?
   }
 
-  static let parameters: [Parameter<Options>] = [
-    .option("genesis", \.genesis, .file, "the network's genesis"),
-    .option("key", \.key, .file, "the replica's key file"),
-    .option("data", \.data, .text("FOLDER", .files), "folder for the node's data"),
-    .option("listen", \.listen, .address, "address for other nodes and clients"),
-    .option(
-      "advertise", \.advertise, .address,
-      "address at which others reach this node (default: --listen)"),
-    .option("peers", \.peers, .peers, "some other replicas; the rest is found through them"),
-    .option(
-      "replica", \.replica, .integer(0...UInt32.max),
-      "the replica's number (default: that of the genesis' member with its key)"),
-    .option(
-      "log", \.log, .oneOf(placeholder: "LEVEL"),
-      "the least important messages to print (default: info)"),
-  ]
+  static let parameters: [Parameter<Options>] =
+    [
+      .option("genesis", \.genesis, .file, "the network's genesis"),
+      .option("key", \.key, .file, "the replica's key file"),
+      .option("data", \.data, .text("FOLDER", .files), "folder for the node's data"),
+      .option("listen", \.listen, .address, "address for other nodes and clients"),
+      .option(
+        "advertise", \.advertise, .address,
+        "address at which others reach this node (default: --listen)"),
+      .option("peers", \.peers, .peers, "some other replicas; the rest is found through them"),
+      .option(
+        "replica", \.replica, .integer(0...UInt32.max),
+        "the replica's number (default: that of the genesis' member with its key)"),
+      .option(
+        "log", \.log, .oneOf(placeholder: "LEVEL"),
+        "the least important messages to print (default: info)"),
+    ] + ServiceOptions.parameters(default: "none").map { $0.lifted(into: \.service) }
 
   static let command: Command = Command(
     "node", .run, "run a replica on this machine",
@@ -66,6 +69,9 @@ enum NodeCommand {
     examples: [
       Example("witan node --config r0/config", "runs a node of a cluster"),
       Example(
+        "witan node --config r0/config --http 8600",
+        "also serves JSON-RPC, metrics and the dashboard"),
+      Example(
         "WITAN_LOG=debug witan node --config r0/config --print-config",
         "shows where each setting comes from"),
     ]
@@ -89,9 +95,20 @@ enum NodeCommand {
         try configuration.makeTransport(), adversary, configuration)
     }
     var signals = Signals()
-    let node = try Node(KeyValueStore(), configuration)
-    try signals.run { try await node.run() }
+    let http = try options.service.http.map(options.service.configuration)
+    let application = try NodeApplication.firstState(of: configuration.genesis)
+    try signals.run { [configuration] in try await run(application, configuration, http) }
     return .success
+  }
+
+  private static func run(
+    _ application: some StateMachine, _ configuration: NodeConfiguration,
+    _ http: ServiceConfiguration?
+  ) async throws {
+    guard let http else { return try await Node(application, configuration).run() }
+    let lab = Lab()
+    defer { lab.close() }
+    try await NodeService(application, configuration, http).run(adding: lab.offer)
   }
 
   private static func configuration(_ options: Options) throws -> NodeConfiguration {

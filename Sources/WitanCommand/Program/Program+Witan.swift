@@ -19,6 +19,7 @@ extension Program {
       EventsCommand.command,
       InactivityCommand.command,
       SlashingCommand.command,
+      DashboardCommand.command,
       ClusterCommand.command,
       ClientCommand.command,
       NodeCommand.command,

@@ -218,8 +218,6 @@ struct Percentiles {
 }
 
 extension JSON {
-  static func millis(_ span: Micros) -> JSON { .number(Double(span.rawValue) / 1e3) }
-
   static func percentiles(_ percentiles: Percentiles?) -> JSON {
     [
       "p50": .optional(percentiles?.p50, JSON.millis),

@@ -94,6 +94,21 @@ enum TextFile {
     guard access("\(path)/", W_OK | X_OK) == 0 else { throw failure("write to", path) }
   }
 
+  /// Creates a folder with a new name below `parent`, and returns its path.
+  static func makeFolder(below parent: String) throws -> String {
+    var template = Array("\(parent)/witan-XXXXXX".utf8CString)
+    guard mkdtemp(&template) != nil else {
+      throw Diagnostic.environment(
+        "can't create a folder in \(parent)", remedy: "check its permissions")
+    }
+    return String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
+  }
+
+  /// Deletes a folder with everything in it.
+  static func deleteFolder(_ path: String) {
+    try? ChildProcess(["-rf", path], executable: "/bin/rm", log: "/dev/null").wait()
+  }
+
   static func isFolder(_ path: String) -> Bool {
     var status = stat()
     return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR

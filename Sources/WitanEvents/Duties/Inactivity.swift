@@ -98,6 +98,9 @@ public struct InactivityWatch: Sendable {
     for event in log { take(event) }
   }
 
+  /// Finishes the present epoch now, because all of its attestations have been taken.
+  public mutating func finishEpoch() { book.take(Event(.simulationEnd, at: 0)) }
+
   /// The inactive validators after the last finished epoch. `window` is the number of epochs for
   /// rates.
   public func report(window: Int = usualWindow) -> Inactivity {

@@ -38,3 +38,7 @@ extension Human {
     time(nanoseconds: Double(span.rawValue) * 1e3)
   }
 }
+
+extension JSON {
+  package static func millis(_ span: Micros) -> JSON { .number(Double(span.rawValue) / 1e3) }
+}

@@ -2,13 +2,13 @@ import WitanText
 import Witan
 
 /// Metrics in Prometheus' text format.
-struct MetricsPage {
+package struct MetricsPage {
   /// A metric with its samples.
-  struct Family {
+  package struct Family {
     let name: String
     fileprivate(set) var text = ""
 
-    mutating func sample(_ value: UInt64, _ labels: [(name: String, value: String)] = []) {
+    package mutating func sample(_ value: UInt64, _ labels: [(name: String, value: String)] = []) {
       add("\(value)", labels)
     }
 
@@ -35,13 +35,15 @@ struct MetricsPage {
     }
   }
 
-  private(set) var text = ""
+  package private(set) var text = ""
 
-  mutating func counter(_ name: String, _ help: String, _ body: (inout Family) -> Void) {
+  package init() {}
+
+  package mutating func counter(_ name: String, _ help: String, _ body: (inout Family) -> Void) {
     add("counter", name, help, body)
   }
 
-  mutating func gauge(_ name: String, _ help: String, _ body: (inout Family) -> Void) {
+  package mutating func gauge(_ name: String, _ help: String, _ body: (inout Family) -> Void) {
     add("gauge", name, help, body)
   }
 

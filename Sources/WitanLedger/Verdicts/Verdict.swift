@@ -65,8 +65,12 @@ public struct SignedOutcome: Hashable, Sendable, Canonical {
   }
 
   func isSigned(by key: PublicKey, in network: Ledger.Network) -> Bool {
-    Self.signedBytes(outcome, chain: network.genesis.digest).withUnsafeBytes {
-      network.scheme.verifies(signature, of: $0, by: key)
+    isSigned(by: key, chain: network.genesis.digest, scheme: network.scheme)
+  }
+
+  package func isSigned(by key: PublicKey, chain: Digest, scheme: SignatureScheme) -> Bool {
+    Self.signedBytes(outcome, chain: chain).withUnsafeBytes {
+      scheme.verifies(signature, of: $0, by: key)
     }
   }
 

@@ -1,6 +1,7 @@
 import Synchronization
 import Witan
 import WitanCrypto
+import WitanLedger
 import WitanText
 
 /// A client of a network. It trusts no single replica, and none can block it.
@@ -12,6 +13,7 @@ import WitanText
 public final class Client: Sendable {
   private let loop: EventLoop
   private let engine: ClientEngine
+  private let chain: Digest
   private let isStarted = Mutex(false)
   private let lastTag = Atomic<UInt64>(0)
   /// One signature covers the replies of a block to all clients of this process.
@@ -29,7 +31,7 @@ public final class Client: Sendable {
       throw .noCheck
     }
   ) throws(Diagnostic) {
-    loop = try EventLoop()
+    (loop, chain) = (try EventLoop(), genesis.digest)
     let now = SystemClock.timeOfDay
     let session = ClientSession(
       genesis: genesis, from: checkpoint, signer: Signer(key), timeOfDay: now,
@@ -77,6 +79,26 @@ public final class Client: Sendable {
       else { return false }
       found.withLock { $0 = receipt }
       return true
+    }
+    return found.withLock { $0 }
+  }
+
+  /// The verdicts of a ledger's validators on a claim that a recent block has proved, as far as they
+  /// arrive within this time. `LedgerOperation.settle` submits them.
+  public func verdicts(on claim: Digest, within time: Micros = .seconds(2)) async -> [SignedOutcome]
+  {
+    let (members, chain) = (members, chain)
+    let found = Mutex<[SignedOutcome]>([])
+    await ask(.verdict(claim), within: time) { replica, result in
+      // A single invalid verdict would spoil the whole certificate.
+      if let bytes = result.string.flatMap({ Hex.decode($0) }),
+        let verdict = try? SignedOutcome(decoding: bytes), verdict.signer == replica,
+        verdict.outcome.claim == claim, let seat = members.seat(of: replica),
+        verdict.isSigned(by: members[seat].key, chain: chain, scheme: .ed25519)
+      {
+        found.withLock { $0.append(verdict) }
+      }
+      return false
     }
     return found.withLock { $0 }
   }

@@ -28,6 +28,7 @@ public struct NodeConfiguration: Sendable {
   public var log: LogHandler = { _, _ in }
   /// Most requests arrive twice: from their client, and in a block.
   package var verified = VerificationCache(capacity: 1 << 16)
+  package var observer: (any NodeObserver)?
 
   /// The node stores its data in `folder`, which no other node may use. Create it once for each key
   /// with ``DataFolder/create(_:)``.
@@ -42,7 +43,7 @@ public struct NodeConfiguration: Sendable {
 
 extension NodeConfiguration {
   /// The replica's ID. Throws if the genesis has no member with its key.
-  var id: ReplicaID {
+  package var id: ReplicaID {
     get throws(Diagnostic) {
       let member = genesis.members.members.first { $0.key == key.publicKey }
       guard let id = identity ?? member?.id else {

@@ -6,6 +6,10 @@ final class Mailbox: Sendable {
     case received([TransportEvent])
     case host(HostEvent)
     case checked([Checked])
+    /// A signed request that didn't come over a connection.
+    case submitted(Verified<Request>)
+    /// A ruling or an inspection is ready.
+    case wake
     /// A write to the disk failed, and the node has to end.
     case failed(any Error)
     case stop

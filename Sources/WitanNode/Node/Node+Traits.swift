@@ -21,12 +21,12 @@
     func reportMetrics(dimensions: [(String, String)]) async {
       var reported: [String: UInt64] = [:]
       func report(_ status: NodeStatus) {
-        for (name, value) in status.counters {
+        for (name, _, value) in status.counters {
           let earlier = reported.updateValue(value, forKey: name) ?? 0
           Metrics.Counter(label: "witan_\(name)_total", dimensions: dimensions)
             .increment(by: value - earlier)
         }
-        for (name, value) in status.gauges {
+        for (name, _, value) in status.gauges {
           Gauge(label: "witan_\(name)", dimensions: dimensions).record(Double(value))
         }
       }
@@ -34,26 +34,6 @@
         try? await Task.sleep(for: .seconds(1))
         report(status)
       }
-    }
-  }
-
-  extension NodeStatus {
-    fileprivate var counters: KeyValuePairs<String, UInt64> {
-      [
-        "executed_blocks": metrics.executedBlocks, "executed_requests": metrics.executedRequests,
-        "received_frames": metrics.receivedFrames, "sent_frames": metrics.sentFrames,
-        "refused_frames": metrics.refusedFrames, "dropped_frames": metrics.droppedFrames,
-        "view_changes": metrics.viewChanges, "journal_writes": metrics.journalWrites,
-        "journal_microseconds": metrics.journalTime.rawValue,
-      ]
-    }
-
-    fileprivate var gauges: KeyValuePairs<String, UInt64> {
-      [
-        "epoch": epoch.rawValue, "view": view.rawValue, "last_block": executed.rawValue,
-        "connected_replicas": UInt64(connected.count), "waiting_requests": UInt64(waitingRequests),
-        "votes": isFollowing || isDiskFull ? 0 : 1,
-      ]
     }
   }
 #endif

@@ -15,6 +15,7 @@ public final class Node<Application: StateMachine>: Sendable {
   let identity: ReplicaID
   private let mailbox = Mailbox()
   private let published = PublishedState()
+  private let inspections = Inspections<Application>()
 
   /// Throws if the configuration can't work. `application` is in its first state, as named by the
   /// genesis.
@@ -71,7 +72,8 @@ public final class Node<Application: StateMachine>: Sendable {
     configuration.log(.notice, "\(identity) of \(configuration.genesis.name) listens at \(address)")
     published.update { $0.address = address }
     let loop = try ReplicaLoop(
-      host, configuration, transport: transport, mailbox: mailbox, published: published)
+      host, configuration, transport: transport, mailbox: mailbox, published: published,
+      inspections: inspections)
     try loop.run(replacingJournal: recovered == nil)
   }
 
@@ -116,4 +118,19 @@ public final class Node<Application: StateMachine>: Sendable {
   public func reports(buffering count: Int = 1_024) -> AsyncStream<Report> {
     published.reports.stream(buffering: count)
   }
+
+  /// Runs `body` on the replica's thread, and waits for its result. Nil if that thread doesn't
+  /// answer in time. Votes wait meanwhile, so `body` should only copy values.
+  package func inspect<Value: Sendable>(
+    within time: Micros = .seconds(2), _ body: @escaping @Sendable (Host<Application>) -> Value
+  ) -> Value? {
+    let result = ConditionLock<Value?>(nil)
+    guard status.isRunning, inspections.append({ host in result.enter { $0 = body(host) } })
+    else { return nil }
+    mailbox.append(.wake)
+    return result.wait(until: SystemClock.uptime + time) { $0 }
+  }
+
+  /// Passes a request to this replica and to all others, as its client would.
+  package func submit(_ request: Verified<Request>) { mailbox.append(.submitted(request)) }
 }

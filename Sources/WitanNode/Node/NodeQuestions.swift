@@ -8,11 +8,14 @@ import WitanText
 /// ```
 /// {"id": 1, "method": "status"}
 /// {"id": 2, "method": "receipt", "sequence": 17, "request": "9f86d081…"}
+/// {"id": 3, "method": "verdict", "claim": "60303ae2…"}
 /// ```
 enum NodeQuestion {
   case status
   /// Proof that this block contains the request with this digest.
   case receipt(SequenceNumber, Digest)
+  /// The node's signed verdict on the executed claim with this digest.
+  case verdict(Digest)
 
   /// The maximum size of a question.
   private static let sizeLimit = 1_024
@@ -28,6 +31,8 @@ enum NodeQuestion {
           "id": .unsigned(id), "method": "receipt", "sequence": .unsigned(sequence.rawValue),
           "request": .string(request.hex),
         ]
+      case .verdict(let claim):
+        ["id": .unsigned(id), "method": "verdict", "claim": .string(claim.hex)]
       }
     return Array(json.text.utf8)
   }
@@ -45,6 +50,8 @@ enum NodeQuestion {
         let request = json["request"]?.string.flatMap({ Digest(hex: $0) })
       else { return nil }
       return (id, .receipt(SequenceNumber(sequence), request))
+    case "verdict":
+      return json["claim"]?.string.flatMap { Digest(hex: $0) }.map { (id, .verdict($0)) }
     default: return nil
     }
   }
@@ -52,7 +59,9 @@ enum NodeQuestion {
 
 extension Host {
   /// The node's answer to a question, as a frame.
-  func answer(_ question: NodeQuestion, id: UInt64, status: NodeStatus) -> [UInt8] {
+  func answer(_ question: NodeQuestion, id: UInt64, status: NodeStatus, claims: NodeClaims?)
+    -> [UInt8]
+  {
     let result: JSON
     switch question {
     case .status: result = status.json
@@ -61,11 +70,14 @@ extension Host {
         Receipt(for: request, in: decision, lineage: lineage(to: decision.certificate.epoch))
       }
       result = .optional(receipt) { .string(Hex.encode($0.encoded)) }
+    case .verdict(let claim):
+      result = .optional(claims?.verdict(on: claim)) { .string(Hex.encode($0.encoded)) }
     }
     return Array((["id": .unsigned(id), "result": result] as JSON).text.utf8)
   }
 
-  private func lineage(to epoch: Epoch) -> [EpochChange] {
+  /// The changes of members from the genesis to an epoch.
+  package func lineage(to epoch: Epoch) -> [EpochChange] {
     guard epoch > 0 else { return [] }
     return (1...epoch.rawValue).compactMap { replica.change(to: Epoch($0)) }
   }
@@ -79,7 +91,7 @@ extension NodeStatus {
       "leader": .optional(leader) { .count($0.rawValue) },
       "executed": .unsigned(executed.rawValue), "stable": .unsigned(stable.rawValue),
       "connected": .array(connected.sorted().map { .count($0.rawValue) }),
-      "waitingRequests": .count(waitingRequests), "votes": .bool(!isFollowing && !isDiskFull),
+      "waitingRequests": .count(waitingRequests), "votes": .bool(votes),
       "executedRequests": .unsigned(metrics.executedRequests),
       "viewChanges": .unsigned(metrics.viewChanges),
       "journalWrites": .unsigned(metrics.journalWrites),

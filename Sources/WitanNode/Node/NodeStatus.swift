@@ -40,6 +40,38 @@ public struct NodeMetrics: Hashable, Sendable {
   public internal(set) var journalTime: Micros = 0
 }
 
+extension NodeStatus {
+  package typealias Metric = (name: String, help: String, value: UInt64)
+
+  /// Whether the replica takes part in the agreement.
+  public var votes: Bool { isRunning && !isFollowing && !isDiskFull }
+
+  package var counters: [Metric] {
+    [
+      ("executed_blocks", "Blocks executed.", metrics.executedBlocks),
+      ("executed_requests", "Requests executed.", metrics.executedRequests),
+      ("received_frames", "Frames received.", metrics.receivedFrames),
+      ("sent_frames", "Frames sent.", metrics.sentFrames),
+      ("refused_frames", "Frames refused.", metrics.refusedFrames),
+      ("dropped_frames", "Frames dropped from a full queue.", metrics.droppedFrames),
+      ("view_changes", "Views entered, including regular turns.", metrics.viewChanges),
+      ("journal_writes", "Synced writes to the journal.", metrics.journalWrites),
+      ("journal_microseconds", "Duration of these writes.", metrics.journalTime.rawValue),
+    ]
+  }
+
+  package var gauges: [Metric] {
+    [
+      ("epoch", "The present epoch.", epoch.rawValue),
+      ("view", "The present view.", view.rawValue),
+      ("last_block", "The last executed block.", executed.rawValue),
+      ("connected_replicas", "Other replicas with a connection.", UInt64(connected.count)),
+      ("waiting_requests", "Requests in the mempool.", UInt64(waitingRequests)),
+      ("votes", "Whether the replica votes.", votes ? 1 : 0),
+    ]
+  }
+}
+
 /// The part of a running node that other threads can see.
 final class PublishedState: Sendable {
   private let state = Mutex((status: NodeStatus(), hasRun: false))

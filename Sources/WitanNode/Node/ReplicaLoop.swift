@@ -11,6 +11,10 @@ final class ReplicaLoop<Application: StateMachine> {
   private let transport: any Transport
   private let mailbox: Mailbox
   private let published: PublishedState
+  private let inspections: Inspections<Application>
+  private let observer: (any NodeObserver)?
+  /// Nil unless the application is a ledger with claims.
+  private var claims: NodeClaims?
   /// Writes to the journal and the archive, in order.
   private let journal: WorkerPool
   /// Saves and deletes states, which may take longer than a vote can wait.
@@ -34,11 +38,16 @@ final class ReplicaLoop<Application: StateMachine> {
 
   init(
     _ host: Host<Application>, _ configuration: NodeConfiguration, transport: any Transport,
-    mailbox: Mailbox, published: PublishedState
+    mailbox: Mailbox, published: PublishedState, inspections: Inspections<Application>
   ) throws(Diagnostic) {
     self.host = host
     (storage, log) = (configuration.storage, configuration.log)
     (self.transport, self.mailbox, self.published) = (transport, mailbox, published)
+    (self.inspections, observer) = (inspections, configuration.observer)
+    claims = NodeClaims(
+      for: host.application, of: host.replica.id, Signer(configuration.key)
+    ) { mailbox.append(.wake) }
+    if claims != nil || observer != nil { self.host.delegated = .all }
     checkerCount = max(1, configuration.checkingThreads ?? SystemThread.processors)
     journal = try WorkerPool(threads: 1)
     states = try WorkerPool(threads: 1)
@@ -63,6 +72,10 @@ final class ReplicaLoop<Application: StateMachine> {
         case .received(let events): for event in events { handle(event) }
         case .host(let event): handle(event)
         case .checked(let frames): for frame in frames { handle(frame) }
+        case .submitted(let request):
+          host.handle(.request(request), at: SystemClock.now)
+          send(.request(request.value), to: nil)
+        case .wake: resume()
         case .failed(let error): throw error
         case .stop: return
         }
@@ -72,6 +85,13 @@ final class ReplicaLoop<Application: StateMachine> {
       }
       performActions()
     }
+  }
+
+  private func resume() {
+    for response in claims?.responder.resume({ host.respond(to: $0) }) ?? [] {
+      host.handle(.response(response), at: SystemClock.now)
+    }
+    for inspect in inspections.take() { inspect(host) }
   }
 
   private func handle(_ event: HostEvent) {
@@ -86,6 +106,7 @@ final class ReplicaLoop<Application: StateMachine> {
 
   private func handle(_ checked: Checked) {
     if let (key, connection) = checked.client { clients.add(connection, of: key) }
+    if let observer, let message = checked.message { observer.received(message) }
     host.handle(.checked(checked), at: SystemClock.now)
   }
 
@@ -94,7 +115,7 @@ final class ReplicaLoop<Application: StateMachine> {
     case .frame(let frame, .client(let connection)) where NodeQuestion.isQuestion(frame):
       guard questions.take(at: SystemClock.uptime), let (id, question) = NodeQuestion.read(frame)
       else { return }
-      let answer = host.answer(question, id: id, status: published.status)
+      let answer = host.answer(question, id: id, status: published.status, claims: claims)
       outgoing.append(OutgoingFrame(answer, to: .client(connection)))
     case .frame(let frame, let source):
       metrics.receivedFrames += 1
@@ -170,6 +191,7 @@ final class ReplicaLoop<Application: StateMachine> {
 
   private func perform(_ action: HostAction) {
     let storage = storage
+    observer?.performs(action)
     switch action {
     case .write(let records) where !isJournalStale:
       write { .written(journalSize: try storage.append(records.map(\.encoded))) }
@@ -196,12 +218,22 @@ final class ReplicaLoop<Application: StateMachine> {
     case .reply(let reply): send(reply.encoded, to: reply.body.client)
     case .answer(let answer): send(answer.encoded, to: answer.body.client)
     case .check(let frame): unchecked.append(frame)
-    case .ask(let question):
-      if let response = host.respond(to: question) {
-        host.handle(.response(response), at: SystemClock.now)
-      }
+    case .ask(let question): ask(question)
     case .report(let report): note(report)
     }
+  }
+
+  private func ask(_ question: Question) {
+    let response =
+      claims == nil
+      ? host.respond(to: question)
+      : claims?.responder.respond(to: question) { host.respond(to: $0) }
+    guard let response else { return }
+    if case .execute(let execution) = question, case .executed(let result) = response {
+      claims?.note(execution)
+      observer?.executed(execution, with: result.results, on: host)
+    }
+    host.handle(.response(response), at: SystemClock.now)
   }
 
   private func write(_ work: @escaping @Sendable () throws -> HostEvent) {

@@ -52,7 +52,7 @@ package final class ConditionLock<State>: @unchecked Sendable {
   }
 
   /// Waits until the closure returns a result, or returns nil when the time has come.
-  func wait<Result>(until uptime: Micros, for body: (inout State) -> Result?) -> Result? {
+  package func wait<Result>(until uptime: Micros, for body: (inout State) -> Result?) -> Result? {
     var deadline = timespec(
       tv_sec: Int(clamping: uptime.rawValue / 1_000_000),
       tv_nsec: Int(uptime.rawValue % 1_000_000) * 1_000)

@@ -2,13 +2,15 @@ import Glibc
 import Witan
 
 /// The clocks of this machine.
-enum SystemClock {
+package enum SystemClock {
   /// Never goes back.
-  static var uptime: Micros { time(CLOCK_MONOTONIC) }
-  static var timeOfDay: Micros { time(CLOCK_REALTIME) }
+  package static var uptime: Micros { time(CLOCK_MONOTONIC) }
+  package static var timeOfDay: Micros { time(CLOCK_REALTIME) }
   static var now: Moment { Moment(uptime: uptime, timeOfDay: timeOfDay) }
 
-  static func sleep(for duration: Micros) { usleep(useconds_t(clamping: duration.rawValue)) }
+  package static func sleep(for duration: Micros) {
+    usleep(useconds_t(clamping: duration.rawValue))
+  }
 
   private static func time(_ clock: clockid_t) -> Micros {
     var time = timespec()

@@ -26,7 +26,7 @@ public struct Address: Hashable, Sendable, CustomStringConvertible {
   public var description: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
 
   /// The form that the system needs. Waits for the name server if the host isn't numeric.
-  func resolved() throws(ConnectionFailure) -> SocketAddress {
+  package func resolved() throws(ConnectionFailure) -> SocketAddress {
     var hints = addrinfo()
     hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
     hints.ai_flags = AI_NUMERICSERV | AI_PASSIVE
@@ -43,7 +43,7 @@ public struct Address: Hashable, Sendable, CustomStringConvertible {
   var isWildcard: Bool { host == "0.0.0.0" || host == "::" }
 
   /// Whether the host is an IP address, which needs no name server.
-  var isNumeric: Bool {
+  package var isNumeric: Bool {
     var bytes = in6_addr()
     return inet_pton(AF_INET, host, &bytes) == 1 || inet_pton(AF_INET6, host, &bytes) == 1
   }
@@ -63,11 +63,11 @@ extension Address: Canonical {
 }
 
 /// An IP address with a port, as the system stores it.
-struct SocketAddress: Sendable {
+package struct SocketAddress: Sendable {
   private var storage = sockaddr_storage()
   private var length = socklen_t(MemoryLayout<sockaddr_storage>.size)
 
-  init(_ address: UnsafePointer<sockaddr>, _ length: socklen_t) {
+  package init(_ address: UnsafePointer<sockaddr>, _ length: socklen_t) {
     withUnsafeMutableBytes(of: &storage) {
       $0.copyMemory(from: UnsafeRawBufferPointer(start: address, count: Int(length)))
     }
@@ -84,13 +84,38 @@ struct SocketAddress: Sendable {
     self.length = length
   }
 
-  func use<Result>(_ body: (UnsafePointer<sockaddr>, socklen_t) -> Result) -> Result {
+  package func use<Result>(_ body: (UnsafePointer<sockaddr>, socklen_t) -> Result) -> Result {
     withUnsafePointer(to: storage) {
       $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { body($0, length) }
     }
   }
 
-  var family: Int32 { Int32(storage.ss_family) }
+  package var family: Int32 { Int32(storage.ss_family) }
+
+  /// Whether only this machine can reach the address.
+  package var isLoopback: Bool {
+    withUnsafeBytes(of: storage) { bytes in
+      family == AF_INET
+        ? bytes[4] == 127
+        : bytes[8..<24].elementsEqual([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1])
+    }
+  }
+
+  /// Opens a socket that accepts connections and never blocks. The system chooses the port if this
+  /// one is 0.
+  package func listen() throws(ConnectionFailure) -> (socket: Int32, port: UInt16) {
+    let kind = Int32(SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue)
+    let socket = Glibc.socket(family, kind, 0)
+    var yes: Int32 = 1
+    setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &yes, socklen_t(MemoryLayout<Int32>.size))
+    guard socket >= 0, use({ bind(socket, $0, $1) }) == 0, Glibc.listen(socket, 1_024) == 0,
+      let bound = SocketAddress({ getsockname(socket, $0, $1) })
+    else {
+      defer { close(socket) }
+      throw ConnectionFailure(String(cString: strerror(errno)))
+    }
+    return (socket, bound.port)
+  }
 
   var port: UInt16 {
     // At the same place for both families.
@@ -99,7 +124,7 @@ struct SocketAddress: Sendable {
 
   /// The bytes that identify the machine: an IPv4 address, or the first 64 bits of an IPv6 address,
   /// since a single customer has all addresses below them.
-  var origin: UInt64 {
+  package var origin: UInt64 {
     withUnsafeBytes(of: storage) { bytes in
       if family == AF_INET { return UInt64(bytes.load(fromByteOffset: 4, as: UInt32.self)) }
       let network = bytes.load(fromByteOffset: 8, as: UInt64.self)

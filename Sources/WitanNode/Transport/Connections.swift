@@ -69,17 +69,7 @@ final class Connections {
   func listen(
     at address: SocketAddress, _ accept: @escaping (Int32, SocketAddress) -> Void
   ) throws(ConnectionFailure) -> UInt16 {
-    let kind = Int32(SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue)
-    let socket = Glibc.socket(address.family, kind, 0)
-    guard socket >= 0 else { throw Self.failure("open a socket") }
-    setOption(SOL_SOCKET, SO_REUSEADDR, of: socket)
-    guard address.use({ bind(socket, $0, $1) }) == 0, Glibc.listen(socket, 1_024) == 0,
-      let bound = SocketAddress({ getsockname(socket, $0, $1) })
-    else {
-      let failure = Self.failure("listen")
-      Glibc.close(socket)
-      throw failure
-    }
+    let (socket, port) = try address.listen()
     listener = socket
     loop.watch(socket, for: .readable) { [unowned self] _ in
       // Bounded, so that a flood of connections doesn't delay others.
@@ -99,7 +89,7 @@ final class Connections {
         accept(accepted, peer)
       }
     }
-    return bound.port
+    return port
   }
 
   /// The system has no file descriptor left. Trying at once again would only keep it busy.

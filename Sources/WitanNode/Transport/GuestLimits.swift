@@ -1,18 +1,18 @@
 import Witan
 
 /// A number of actions per second, with some at once after a pause.
-struct Allowance: Sendable {
+package struct Allowance: Sendable {
   let burst: Double
   let perSecond: Double
   private var left: Double
   private var since: Micros = 0
 
-  init(burst: Double, perSecond: Double) {
+  package init(burst: Double, perSecond: Double) {
     (self.burst, self.perSecond, left) = (burst, perSecond, burst)
   }
 
   /// Whether another action is allowed now.
-  mutating func take(at now: Micros) -> Bool {
+  package mutating func take(at now: Micros) -> Bool {
     refill(at: now)
     guard left >= 1 else { return false }
     left -= 1
@@ -20,7 +20,7 @@ struct Allowance: Sendable {
   }
 
   /// Takes an amount even if less is left. Returns the time until the debt is paid.
-  mutating func charge(_ amount: Int, at now: Micros) -> Micros {
+  package mutating func charge(_ amount: Int, at now: Micros) -> Micros {
     refill(at: now)
     left -= Double(amount)
     return Micros(UInt64(max(0, -left) / perSecond * 1e6))
@@ -32,7 +32,7 @@ struct Allowance: Sendable {
   }
 
   /// Whether everything since the last action is allowed again.
-  func isWhole(at now: Micros) -> Bool {
+  package func isWhole(at now: Micros) -> Bool {
     left + Double((now - since).rawValue) / 1e6 * perSecond >= burst
   }
 }

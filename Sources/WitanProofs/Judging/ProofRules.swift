@@ -38,13 +38,17 @@ public struct ProofRules: Hashable, Sendable, Canonical {
       solver: solver, claimBudget: try reader.readUInt32(), blockBudget: try reader.readUInt64())
   }
 
-  /// Reads the rules from a genesis; throws if the adjudicator uses another solver version.
+  /// Reads the rules from the start of a genesis' application data. Throws if the adjudicator uses
+  /// another solver version.
   public init(
     of genesis: Genesis, judgedBy adjudicator: some Adjudicator = Judge()
   ) throws(ProofRulesFault) {
-    do throws(Malformed) { self = try ProofRules(decoding: genesis.application) } catch {
-      throw .malformed(error)
-    }
+    do throws(Malformed) {
+      self = try genesis.application.withUnsafeBufferPointer { (bytes) throws(Malformed) in
+        var reader = ByteReader(UnsafeRawBufferPointer(bytes))
+        return try ProofRules(from: &reader)
+      }
+    } catch { throw .malformed(error) }
     guard solver == adjudicator.solver else {
       throw .otherSolver(network: solver, here: adjudicator.solver)
     }

@@ -1,8 +1,9 @@
-/// The script for sliders and tooltips. Charts are complete without it.
+/// The script for sliders and tooltips of the charts below the element `root`. Charts are complete
+/// without it.
 package enum ChartScript {
   package static let javaScript = """
     // A slider above a network selects the time whose partitions are shown.
-    for (const svg of document.querySelectorAll('svg[data-network]')) {
+    for (const svg of root.querySelectorAll('svg[data-network]')) {
       const dots = [...svg.querySelectorAll('circle')]
       const place = dot => dot.getAttribute('cx') + ' ' + dot.getAttribute('cy')
       const links = svg.dataset.links.split(',').filter(Boolean).map(l => l.split(' ').map(Number))
@@ -38,14 +39,14 @@ package enum ChartScript {
       slider.oninput()
     }
     // Show the value of a heat map's cell beside the pointer.
-    for (const svg of document.querySelectorAll('svg[data-heat]')) {
+    for (const svg of root.querySelectorAll('svg[data-heat]')) {
       const [left, top, width, height] = svg.dataset.heat.split(' ').map(Number)
       const [rows, columns] = [svg.dataset.rows.split('|'), svg.dataset.columns.split('|')]
       const [low, high, form] = svg.dataset.range.split(' ')
       const tip = document.createElement('div')
       tip.className = 'tip'
       tip.hidden = true
-      document.body.append(tip)
+      svg.parentNode.after(tip)
       svg.onpointerleave = () => { tip.hidden = true }
       svg.onpointermove = event => {
         const pointer = new DOMPoint(event.clientX, event.clientY)

@@ -68,14 +68,7 @@ package struct ClusterReport: EventReport {
     let rounds = monitor.rounds.filter { $0.duration != nil }
       .sorted { ($0.duration ?? 0, $0.sequence) < ($1.duration ?? 0, $1.sequence) }
     if !rounds.isEmpty {
-      let round = rounds[rounds.count / 2]
-      // The proposal was sent before the first replica received it.
-      let span = round.duration ?? 0
-      flows.append(
-        MessageFlow(
-          title: "Messages for block \(round.sequence)",
-          times: round.decidedAt - span * 2...round.decidedAt + span, sequence: round.sequence,
-          among: monitor.roster, about: round.proposer))
+      flows.append(flow(of: rounds[rounds.count / 2]))
     }
     let changes = viewTimeline.changes.filter { $0.opened != nil }
     if let change = changes.first(where: { $0.decided != nil }) ?? changes.first,
@@ -88,6 +81,27 @@ package struct ClusterReport: EventReport {
           about: change.leader))
     }
     return flows.map { EventFilter(times: $0.times) }
+  }
+
+  private func flow(of round: Monitor.Round) -> MessageFlow {
+    // The proposal was sent before the first replica received it.
+    let span = round.duration ?? 0
+    return MessageFlow(
+      title: "Messages for block \(round.sequence)",
+      times: round.decidedAt - span * 2...round.decidedAt + span, sequence: round.sequence,
+      among: monitor.roster, about: round.proposer)
+  }
+
+  /// The messages that decided a block, or nil if there are none. `read` returns the events of the
+  /// run that match a filter.
+  package func diagram(
+    of block: SequenceNumber, reading read: (EventFilter) throws -> [Event]
+  ) rethrows -> SequenceDiagram? {
+    guard let round = monitor.rounds.first(where: { $0.sequence == block }) else { return nil }
+    var flow = flow(of: round)
+    let slot = Event.slot(block)
+    flow.take(contentsOf: try read(EventFilter(slots: slot...slot, times: flow.times)))
+    return flow.diagram
   }
 
   package mutating func lookCloser(at event: Event) {

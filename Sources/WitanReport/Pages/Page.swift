@@ -34,6 +34,7 @@ package struct Page: Sendable {
     <main>
     \(body)</main>
     <script>
+    const root = document
     \(ChartScript.javaScript)\(Self.script)</script></body></html>
 
     """

@@ -1,0 +1,54 @@
+// Shows the page that the address names. Each page is a module whose default export fills an element.
+import { capital, fill, h } from './dom.js'
+import { call, isUnknownMethod } from './rpc.js'
+import { empty } from './widgets.js'
+
+const pages = ['simulate', 'explore', 'scenarios', 'watch']
+
+async function firstPage() {
+  const [node, runs] = await Promise.allSettled([call('node_getStatus'), call('lab_getRuns')])
+  if (node.status == 'fulfilled' || !isUnknownMethod(node.reason)) return 'watch'
+  return runs.value?.some(run => run.model == 'file') ? 'explore' : 'simulate'
+}
+
+async function route() {
+  const [, path, query] = location.hash.match(/^#\/([a-z]*)\??(.*)/) ?? []
+  const name = pages.includes(path) ? path : await firstPage()
+  document.title = `${capital(name)} · Witan`
+  for (const link of document.querySelectorAll('.top nav a')) {
+    link.ariaCurrent = link.hash == `#/${name}` ? 'page' : null
+  }
+  // A page stops its work when its element leaves the document.
+  const root = h('div')
+  fill(document.querySelector('main'), root)
+  try {
+    await (await import(`./${name}.js`)).default(root, new URLSearchParams(query))
+  } catch (error) {
+    fill(root, isUnknownMethod(error)
+      ? empty('This node runs no simulations', 'Start witan dashboard for this page.')
+      : empty("The page can't be shown", error.message))
+  }
+}
+
+function setUpTheme() {
+  const button = document.getElementById('theme')
+  const darkColours = [...document.getElementById('chart-style').sheet.cssRules]
+    .filter(rule => rule.conditionText?.includes('dark'))
+  const system = matchMedia('(prefers-color-scheme: dark)')
+  const isDark = () => localStorage.theme ? localStorage.theme == 'dark' : system.matches
+  const apply = () => {
+    for (const rule of darkColours) rule.media.mediaText = isDark() ? 'all' : 'not all'
+    document.documentElement.style.colorScheme = isDark() ? 'dark' : 'light'
+    button.ariaPressed = isDark()
+  }
+  button.onclick = () => {
+    localStorage.theme = isDark() ? 'light' : 'dark'
+    apply()
+  }
+  system.onchange = apply
+  apply()
+}
+
+setUpTheme()
+addEventListener('hashchange', route)
+route()

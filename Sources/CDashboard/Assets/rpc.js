@@ -1,0 +1,59 @@
+// Calls the service. Asks the user for its token when a call needs it.
+
+const unauthorised = -32001
+
+async function send(path, options) {
+  const token = sessionStorage.token
+  let response
+  try {
+    response = await fetch(path, { ...options, headers: token ? { Authorization: `Bearer ${token}` } : {} })
+  } catch {
+    throw new Error("The service doesn't answer. Is it still running?")
+  }
+  if (response.ok) return response.json()
+  throw Object.assign(new Error(await response.text()), { code: response.status == 401 && unauthorised })
+}
+
+function askForToken(reason) {
+  const dialog = document.getElementById('token')
+  const input = dialog.querySelector('input')
+  dialog.querySelector('p').textContent = sessionStorage.token ? `The last one was refused: ${reason}` : ''
+  dialog.returnValue = input.value = ''
+  dialog.showModal()
+  return new Promise(resolve => {
+    dialog.onclose = () => resolve(dialog.returnValue == 'use' && (sessionStorage.token = input.value.trim()))
+  })
+}
+
+async function withToken(request) {
+  for (;;) {
+    try {
+      return await request()
+    } catch (error) {
+      const canHelp = error.code == unauthorised && !error.message.includes('--token-file')
+      if (!canHelp || !await askForToken(error.message)) throw error
+    }
+  }
+}
+
+/** Sends [method, parameters] pairs as one batch, and returns their results. */
+export function calls(...list) {
+  const body = JSON.stringify(list.map(([method, params = []], id) => ({ jsonrpc: '2.0', id, method, params })))
+  return withToken(async () => {
+    const answers = [await send('.', { method: 'POST', body })].flat()
+    const failure = answers.find(answer => answer.error)?.error
+    if (failure) throw Object.assign(new Error(failure.data), { code: failure.code })
+    return answers.map(answer => answer.result)
+  })
+}
+
+export const call = async (method, parameters) => (await calls([method, parameters]))[0]
+
+export const upload = file =>
+  withToken(() => send(`lab/events?${new URLSearchParams({ name: file.name })}`, { method: 'PUT', body: file }))
+
+export const isUnknownMethod = error => error.code == -32601
+
+let known
+/** The settings of the simulations, which never change. */
+export const settings = async () => known ??= await call('lab_getSettings')

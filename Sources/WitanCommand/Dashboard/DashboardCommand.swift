@@ -1,0 +1,68 @@
+import Glibc
+import WitanEvents
+import WitanNode
+import WitanService
+import WitanText
+
+/// `witan dashboard`: the dashboard without a node.
+enum DashboardCommand {
+  struct Options: Sendable {
+    var service = ServiceOptions()
+    var events: String?
+    var node: RPCClient?
+  }
+
+  private static let usualAddress = Address(host: "127.0.0.1", port: 8700)
+
+  static let command: Command = Command(
+    "dashboard", .run, "simulate, explore and watch in a browser",
+    discussion: [
+      "Serves until it is interrupted. Simulations run as processes of witan, and give the same results as "
+        + "the commands that the page shows. Their files are deleted at the end.",
+      "With --events, node_getSlashable answers from that file. Each node of witan cluster serves the same "
+        + "pages by itself.",
+    ],
+    options: Options(),
+    parameters: [
+      .option("events", \.events, .file, "events to explore"),
+      .option("node", \.node, .url, "a node to watch"),
+    ] + ServiceOptions.parameters(default: "\(usualAddress)").map { $0.lifted(into: \.service) },
+    examples: [
+      Example("witan dashboard", "serves the pages at http://127.0.0.1:8700"),
+      Example("witan dashboard --events run.sqlite", "also opens a recording"),
+      Example("witan dashboard --node http://127.0.0.1:8600", "also watches a node"),
+    ]
+  ) { options, output in
+    var signals = Signals()
+    let configuration = try options.service.configuration(at: options.service.http ?? usualAddress)
+    let lab = Lab()
+    defer { lab.close() }
+    let service = Service(try offer(of: lab, options), configuration)
+    let server = try service.start()
+    output.line("The dashboard is at http://\(server.address); Ctrl-C stops it.")
+    output.record(["url": "http://\(server.address)"])
+    while signals.next() == SIGCHLD {}
+    withExtendedLifetime(server) {}
+    return .success
+  }
+
+  private static func offer(of lab: Lab, _ options: Options) throws -> Service.Offer {
+    var offer = lab.offer
+    offer.trustsLoopback = true
+    if let file = options.events {
+      try lab.open(file, named: file)
+      offer.methods.append(
+        .getSlashable(memory: 1_000) { try lab.ask(["inactivity", file, "--window", "\($0)"]) })
+    }
+    if let node = options.node {
+      // The token isn't passed on, so calls can only read.
+      offer.fallback = { call in
+        guard ["node_", "ledger_", "rollup_"].contains(where: call.method.hasPrefix) else {
+          return nil
+        }
+        return try node.call(call.method, call.parameters ?? [])
+      }
+    }
+    return offer
+  }
+}

@@ -1,0 +1,298 @@
+import Glibc
+import Witan
+import WitanEventFiles
+import WitanEvents
+import WitanLedgerSimulation
+import WitanReport
+import WitanService
+import WitanSimulation
+import WitanText
+
+/// The methods behind the pages Simulate, Explore and Scenarios.
+extension Lab {
+  var offer: Service.Offer {
+    var offer = Service.Offer()
+    offer.methods = [getSettings, checkScenario] + runMethods + eventMethods
+    offer.routes = [export, upload]
+    return offer
+  }
+
+  private static let id = RPCMethod.Parameter("run", .count, "the number of a run")
+
+  private func run(_ arguments: RPCMethod.Arguments) throws -> LabRun {
+    try run(arguments.count("run"))
+  }
+
+  // MARK: Settings and scenarios
+
+  private var getSettings: RPCMethod {
+    RPCMethod(
+      "lab_getSettings",
+      "The simulations with their settings and presets, and the scenario language.",
+      returns: ["models": [.any], "faults": [.any], "kinds": [.text]], cost: .high
+    ) { _ in Self.settings }
+  }
+
+  private static let settings: JSON = [
+    "models": [LabModel.rollup.json, LabModel.cluster.json],
+    "faults": .list(FaultForm.all) {
+      ["name": .string($0.name), "example": .string($0.usage), "help": .string($0.help)]
+    },
+    "kinds": .strings(EventKind.allCases.map(\.name)),
+  ]
+
+  private var checkScenario: RPCMethod {
+    let error: Schema = ["line": .count, "column": .count, "problem": .text, "remedy": .text]
+    let span: Schema = [
+      "text": .text, "kind": .text, "replicas": [.count], "fromMillis": .number,
+      "untilMillis": .optional(.number),
+    ]
+    return RPCMethod(
+      "lab_checkScenario",
+      "The first error of a scenario, or its faults and adversaries over time.",
+      [.init("text", .text, "the scenario; see witan help scenario")],
+      returns: ["error": .optional(error), "replicas": .count, "spans": [span]]
+    ) { arguments in
+      do throws(Diagnostic) {
+        let scenario = try Scenario(parsing: arguments.text("text"))
+        return [
+          "error": nil, "replicas": .count(scenario.replicas + scenario.reserve),
+          "spans": scenario.spans,
+        ]
+      } catch {
+        let found: JSON = [
+          "line": .count(error.location?.line ?? 1), "column": .count(error.location?.column ?? 1),
+          "problem": .string(error.problem), "remedy": .string(error.remedy),
+        ]
+        return ["error": found, "replicas": 0, "spans": []]
+      }
+    }
+  }
+
+  // MARK: Runs
+
+  private var runMethods: [RPCMethod] {
+    [
+      RPCMethod(
+        "lab_startRun", "Starts a simulation, and returns its number.",
+        [
+          .init(
+            "model", .text, "rollup or simulate, with settings; scenario or shrink, with a text"),
+          .init("settings", .any, default: [:], "values by the names of lab_getSettings"),
+          .init("text", .text, default: "", "a scenario"),
+        ], returns: .count, cost: .high, needsToken: true
+      ) { [self] arguments in .count(try start { (try Self.plan(arguments, in: $0), nil) }.id) },
+      RPCMethod("lab_getRuns", "All runs, oldest first.", returns: [LabRun.schema]) { [self] _ in
+        .list(runs) { $0.json($0.state) }
+      },
+      RPCMethod(
+        "lab_getRun", "A run with its report so far. Charts in it are SVG.", [Self.id],
+        returns: ["run": LabRun.schema, "result": .any, "heights": [[.number]], "report": .any],
+        cost: .high
+      ) { [self] arguments in
+        let run = try run(arguments)
+        let state = run.state
+        let kept = stride(
+          from: state.heights.count - 1, through: 0, by: -1 - state.heights.count / 300)
+        return [
+          "run": run.json(state), "result": state.result,
+          "heights": .list(kept.reversed()) {
+            [.millis(state.heights[$0].time), .unsigned(state.heights[$0].number)]
+          },
+          "report": state.page ?? .optional(state.report, LabRun.page),
+        ]
+      },
+      RPCMethod(
+        "lab_cancelRun", "Stops a run, and keeps its events so far.", [Self.id], returns: .flag,
+        needsToken: true
+      ) { [self] arguments in
+        try run(arguments).cancel()
+        return true
+      },
+      RPCMethod("lab_deleteRun", "Removes a run.", [Self.id], returns: .flag, needsToken: true) {
+        [self] arguments in
+        delete(try run(arguments))
+        return true
+      },
+    ]
+  }
+
+  private static func plan(_ arguments: RPCMethod.Arguments, in folder: String) throws
+    -> LabRun.Plan
+  {
+    switch arguments.text("model") {
+    case "rollup": return try LabModel.rollup.plan(arguments["settings"])
+    case "simulate": return try LabModel.cluster.plan(arguments["settings"])
+    case let model where model == "scenario" || model == "shrink":
+      let (scenario, file) = (
+        try Scenario(parsing: arguments.text("text")), "\(folder)/run.scenario"
+      )
+      try TextFile.write(arguments.text("text"), to: file)
+      return LabRun.Plan(
+        model: model, title: String(scenario.story.first?.prefix(80) ?? "Scenario"),
+        arguments: model == "shrink" ? ["shrink", file] : ["simulate", "--scenario", file],
+        length: model == "shrink" ? 0 : scenario.blocks)
+    case let model:
+      throw Diagnostic(
+        "\(model.quoted) isn't a model", remedy: "give rollup, simulate, scenario or shrink")
+    }
+  }
+
+  // MARK: Events
+
+  private var eventMethods: [RPCMethod] {
+    [
+      getEvents,
+      RPCMethod(
+        "lab_getView",
+        "The state of a validator or replica, as witan events view --json prints it.",
+        [
+          Self.id, .init("node", .count, "the number of a validator or replica"),
+          .init("atMillis", .count, "the time since the start"),
+        ], returns: .any, cost: .high
+      ) { [self] arguments in
+        try ask([
+          "events", run(arguments).events, "view", "--validator", "\(arguments.count("node"))",
+          "--at",
+          "\(arguments.count("atMillis"))ms",
+        ])
+      },
+      RPCMethod(
+        "lab_getRound", "The sequence diagram of a block of a PBFT cluster; null without one.",
+        [Self.id, .init("block", .count, "the block's number")],
+        returns: .optional(["chart": .text]),
+        cost: .high
+      ) { [self] arguments in
+        let (run, block) = (try run(arguments), SequenceNumber(arguments["block"].unsigned ?? 0))
+        let diagram = try (run.state.report as? ClusterReport)?.diagram(of: block) {
+          try run.read([$0])
+        }
+        return .optional(diagram) { Page.Block.chart($0).json }
+      },
+      RPCMethod(
+        "lab_getSlashable", "The result of node_getSlashable at the end of a rollup's run.",
+        [Self.id],
+        returns: .any, cost: .high
+      ) { [self] arguments in try ask(["inactivity", run(arguments).events]) },
+    ]
+  }
+
+  private var getEvents: RPCMethod {
+    let event: Schema = [
+      "timeMillis": .number, "slot": .optional(.count), "kind": .text, "nodes": .text,
+      "details": .text,
+    ]
+    return RPCMethod(
+      "lab_getEvents", "A page of a run's events.",
+      [
+        Self.id,
+        .init("filter", .any, default: [:], "kind, slot and validator, as for witan events"),
+        .init("offset", .count, default: 0, "matching events to skip"),
+        .init("limit", .integer(1...1_000), default: 100, "most events to return"),
+      ], returns: [event], cost: .high
+    ) { [self] arguments in
+      let given = arguments["filter"].members.map { ($0.key, $0.value.string ?? $0.value.text) }
+      let events = try run(arguments).read(
+        [Self.filter(given)], skipping: arguments.count("offset"), limit: arguments.count("limit"))
+      return .list(events) { event in
+        [
+          "timeMillis": .millis(event.time),
+          "slot": event.slot == Event.noSlot ? nil : .count(event.slot),
+          "kind": .string(event.kind.name), "nodes": .string(event.parties),
+          "details": .string(event.particulars),
+        ]
+      }
+    }
+  }
+
+  private static let filters = ["kind", "slot", "validator"]
+
+  private static func filter(_ given: [(name: String, text: String)]) throws -> EventFilter {
+    var options = EventsOptions()
+    for (name, text) in given where filters.contains(name) && !text.isEmpty {
+      do throws(Diagnostic) {
+        try EventsOptions.parameters.first { $0.syntax.name == name }?.apply(&options, text)
+      } catch { throw Diagnostic("\(name) \(text.quoted) \(error.problem)", remedy: error.remedy) }
+    }
+    return options.filter
+  }
+
+  /// `GET /lab/events?run=1&format=csv&kind=DECIDED`
+  private var export: Service.Route {
+    Service.Route("GET", "/lab/events", cost: .high) { [self] request in
+      let run = try run(request.query["run"].flatMap { Int($0) } ?? 0)
+      let format = try ValueKind<EventFormat>.oneOf().parse(request.query["format"] ?? "csv")
+      let folder = try TextFile.makeFolder(below: run.folder)
+      // The open descriptor keeps the file until it is sent.
+      defer { TextFile.deleteFolder(folder) }
+      let file = "\(folder)/export.\(format.rawValue)"
+      let options = Self.filters.flatMap { name in
+        request.query[name].flatMap { $0.isEmpty ? nil : ["--\(name)", $0] } ?? []
+      }
+      _ = try ask(["events", run.events, "export", "--out", file] + options)
+      let descriptor = Glibc.open(file, O_RDONLY | O_CLOEXEC)
+      let size = UInt64(clamping: lseek(descriptor, 0, SEEK_END))
+      return HTTPResponse(
+        .file(descriptor: descriptor, size: size), type: "application/octet-stream"
+      )
+      .with("Content-Disposition", "attachment; filename=run-\(run.id).\(format.rawValue)")
+    }
+  }
+
+  /// `PUT /lab/events?name=run.sqlite`, with the file as the body.
+  private var upload: Service.Route {
+    Service.Route("PUT", "/lab/events", cost: .high, bodyLimit: 256 << 20) { [self] request in
+      let name = request.query["name"] ?? ""
+      return .json(.count(try open(name, named: String(name.prefix(80)), bytes: request.body).id))
+    }
+  }
+}
+
+extension LabRun {
+  fileprivate static let schema: Schema = [
+    "id": .count, "model": .text, "title": .text, "settings": .any, "command": .text,
+    "state": .text,
+    "progress": .optional(.number), "problem": .optional(.text), "cluster": .flag,
+    "endMillis": .number,
+  ]
+
+  fileprivate func json(_ state: State) -> JSON {
+    let words = plan.arguments.map { $0.replacing("\(folder)/", with: "").shellWord }
+    return [
+      "id": .count(id), "model": .string(plan.model), "title": .string(plan.title),
+      "settings": plan.settings,
+      "command": .string(words.isEmpty ? "" : (["witan"] + words).joined(separator: " ")),
+      "state": .string(state.phase.rawValue),
+      "progress": plan.length == 0
+        ? nil : .number(min(1, Double(state.slots) / Double(plan.length))),
+      "problem": .optional(state.problem, JSON.string),
+      "cluster": .bool(state.report is ClusterReport),
+      "endMillis": .millis(state.end),
+    ]
+  }
+}
+
+extension Scenario {
+  /// The faults and adversaries on a timeline. A momentary fault ends where it begins.
+  fileprivate var spans: JSON {
+    func span(_ text: String, _ kind: String, _ replicas: NodeSet, _ from: Micros, _ until: Micros?)
+      -> JSON
+    {
+      [
+        "text": .string(text), "kind": .string(kind),
+        "replicas": .list(Array(replicas), JSON.count),
+        "fromMillis": .millis(from), "untilMillis": .optional(until, JSON.millis),
+      ]
+    }
+    let roles = adversaries.map {
+      span("\($0)", "Byzantine", $0.machines, $0.trigger.from, $0.trigger.until)
+    }
+    let planned = faults.map { fault in
+      span(
+        "\(fault)", String("\(fault.effect)".prefix { $0 != " " }), fault.effect.machines,
+        fault.begins,
+        fault.effect.isMomentary ? fault.begins : fault.ends)
+    }
+    return .array(Array((roles + planned).prefix(200)))
+  }
+}

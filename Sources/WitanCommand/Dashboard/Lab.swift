@@ -1,0 +1,104 @@
+import Glibc
+import Synchronization
+import WitanEventFiles
+import WitanEvents
+import WitanNode
+import WitanService
+import WitanText
+
+/// The runs of a dashboard, with their files in a temporary folder.
+final class Lab: Sendable {
+  private struct State {
+    var runs: [(run: LabRun, thread: SystemThread)] = []
+    var last = 0
+    var folder: String?
+  }
+
+  private let executable: String
+  private let state = Mutex(State())
+  /// A question may load all events of a file, so only one is answered at a time.
+  private let turn = Mutex(())
+
+  /// The oldest run is deleted to make room for a new one.
+  private static let limit = (kept: 24, running: 2)
+
+  init(executable: String = "/proc/self/exe") { self.executable = executable }
+
+  /// Stops all runs, and deletes their files.
+  func close() {
+    for run in runs { delete(run) }
+    if let folder = state.withLock({ $0.folder }) { TextFile.deleteFolder(folder) }
+  }
+
+  var runs: [LabRun] { state.withLock { $0.runs.map(\.run) } }
+
+  func run(_ id: Int) throws(Diagnostic) -> LabRun {
+    guard let run = runs.first(where: { $0.id == id }) else {
+      throw Diagnostic("there is no run \(id)", remedy: "start it again")
+    }
+    return run
+  }
+
+  /// Starts a run. `prepare` receives its folder, and returns its plan and any existing events.
+  @discardableResult
+  func start(_ prepare: (String) throws -> (plan: LabRun.Plan, events: String?)) throws -> LabRun {
+    let old = runs.dropLast(Self.limit.kept - 1)
+    // The operator's own file stays.
+    for run in old where run.events.hasPrefix(run.folder) { delete(run) }
+    return try state.withLock { state in
+      guard state.runs.count(where: { $0.run.state.phase == .running }) < Self.limit.running else {
+        throw Diagnostic.environment(
+          "\(Self.limit.running) runs are in progress", remedy: "wait for one, or cancel it")
+      }
+      let temporary = getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
+      let parent = try state.folder ?? TextFile.makeFolder(below: temporary)
+      state.folder = parent
+      let folder = try TextFile.makeFolder(below: parent)
+      do {
+        let (plan, events) = try prepare(folder)
+        let run = LabRun(state.last + 1, plan, in: folder, events: events)
+        state.runs.append((run, try SystemThread { [executable] in run.perform(with: executable) }))
+        state.last += 1
+        return run
+      } catch {
+        TextFile.deleteFolder(folder)
+        throw error
+      }
+    }
+  }
+
+  /// Reads a file of events. Given `bytes`, they are its content.
+  @discardableResult
+  func open(_ path: String, named title: String, bytes: [UInt8]? = nil) throws -> LabRun {
+    let format = try EventFormat(of: path)
+    return try start { folder in
+      let file = bytes == nil ? path : "\(folder)/events.\(format.rawValue)"
+      if let bytes { try TextFile.write(bytes, to: file) }
+      do throws(Diagnostic) { _ = try EventReader(path: file).next() } catch {
+        throw Diagnostic(error.problem, remedy: error.remedy, in: title)
+      }
+      return (LabRun.Plan(model: "file", title: title), file)
+    }
+  }
+
+  func delete(_ run: LabRun) {
+    run.cancel()
+    let thread = state.withLock { state in
+      state.runs.firstIndex { $0.run === run }.map { state.runs.remove(at: $0).thread }
+    }
+    thread?.join()
+    TextFile.deleteFolder(run.folder)
+  }
+
+  /// Runs a short command of `witan` in this process, and returns its JSON.
+  func ask(_ arguments: [String]) throws -> JSON {
+    try turn.withLock { _ in
+      var path = ["witan"]
+      let call = try Program.witan.resolve(arguments + ["--json"], &path)
+      let sink = MemorySink()
+      let environment = Environment(output: sink, errors: MemorySink())
+      _ = try call.body(Output(of: path.joined(separator: " "), call.shared, in: environment))
+      return try JSON(parsing: sink.text)
+    }
+  }
+}

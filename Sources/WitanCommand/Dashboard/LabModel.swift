@@ -1,0 +1,133 @@
+import WitanRollupSimulation
+import WitanSimulation
+import WitanText
+
+/// A simulation that the dashboard offers. Its controls are the options of its command.
+struct LabModel<Options: Sendable>: Sendable {
+  struct Preset: Sendable {
+    let title: String
+    let settings: KeyValuePairs<String, String>
+
+    init(_ title: String, _ settings: KeyValuePairs<String, String>) {
+      (self.title, self.settings) = (title, settings)
+    }
+  }
+
+  /// The name of the command.
+  let name: String
+  let title: String
+  let presets: [Preset]
+  private let initial: Options
+  private let parameters: [Parameter<Options>]
+  /// Checks the options together, and returns the number of slots or blocks of the run.
+  private let length: @Sendable (Options) throws -> UInt64
+
+  /// Options that name files are left out, since they would come from a browser.
+  private init(
+    _ name: String, _ title: String, _ initial: Options, _ parameters: [Parameter<Options>],
+    presets: [Preset], length: @escaping @Sendable (Options) throws -> UInt64
+  ) {
+    (self.name, self.title, self.initial, self.presets) = (name, title, initial, presets)
+    self.length = length
+    let offered = parameters.filter { $0.syntax.takesValue && $0.syntax.candidates != .files }
+    let isGeneral = { (parameter: Parameter<Options>) in parameter.syntax.group == "Options" }
+    self.parameters = offered.filter { !isGeneral($0) } + offered.filter(isGeneral)
+  }
+
+  /// The run for an object of settings. A repeatable setting has its values between spaces.
+  func plan(_ settings: JSON) throws -> LabRun.Plan {
+    var (options, arguments) = (initial, [name])
+    for (key, value) in settings.members.map({ ($0.key, $0.value.string ?? $0.value.text) }) {
+      guard let parameter = parameters.first(where: { $0.syntax.name == key }) else {
+        throw Diagnostic("\(key.quoted) isn't a setting of \(name)", remedy: "leave it out")
+      }
+      let isList = parameter.syntax.role == .repeatableOption
+      for text in isList ? value.split(separator: " ").map(String.init) : [value] {
+        do { try parameter.apply(&options, text) } catch {
+          throw Diagnostic("--\(key) \(text.quotedIfNeeded) \(error.problem)", remedy: error.remedy)
+        }
+        arguments += ["--\(key)", text]
+      }
+    }
+    return LabRun.Plan(
+      model: name, title: title, arguments: arguments, settings: settings,
+      length: try length(options))
+  }
+
+  var json: JSON {
+    let presets = JSON.list(presets) { preset in
+      let settings = preset.settings.map { JSON.Member(key: $0.key, value: .string($0.value)) }
+      return ["title": .string(preset.title), "settings": .object(settings)]
+    }
+    return [
+      "name": .string(name), "title": .string(title), "presets": presets,
+      "settings": .list(parameters, control),
+    ]
+  }
+
+  private func control(_ parameter: Parameter<Options>) -> JSON {
+    let (syntax, usual) = (parameter.syntax, parameter.defaultText(initial))
+    // A slider offers those round values that the setting accepts.
+    let stops = LabStops.of(syntax.placeholder).filter { text in
+      var options = initial
+      return (try? parameter.apply(&options, text)) != nil
+    }
+    let choices = syntax.candidates.words.map(\.word).filter { $0 != "list" }
+    return [
+      "name": .string(syntax.name),
+      "group": .string(syntax.group == "Options" ? "Faults" : syntax.group),
+      "help": .string(syntax.help), "form": .string(syntax.placeholder),
+      "default": .string(usual ?? ""), "choices": .strings(choices),
+      "stops": .strings(syntax.name == "seed" ? [] : stops),
+    ]
+  }
+}
+
+/// The positions of sliders, by the placeholder of their values.
+private enum LabStops {
+  private static let counts =
+    Array(0...10) + [12, 13, 16, 20, 24, 32, 40, 48, 64, 80, 100, 128, 150, 200, 256, 500, 1_000]
+  private static let times =
+    [0, 1, 2, 5, 10, 20, 50, 100, 200, 300, 500, 750].map { "\($0)ms" }
+    + [1, 2, 3, 4, 5, 6, 8, 10, 12, 18, 24, 36, 60, 120, 300].map { "\($0)s" }
+
+  static func of(_ placeholder: String) -> [String] {
+    switch placeholder {
+    case "N", "N[:BURST]": counts.map(String.init)
+    case "P", "H,L,B": (0...100).map { (Double($0) / 100).shortDescription }
+    case "TIME", "DIST": times
+    case "SIZE": [16, 64, 256].map { "\($0)KiB" } + [1, 4, 16, 64].map { "\($0)MiB" }
+    default: []
+    }
+  }
+}
+
+extension LabModel<RollupOptions> {
+  static let rollup = LabModel(
+    "rollup", "Rollup validators", RollupOptions(),
+    RollupOptions.parameters.filter { $0.syntax.name != "cluster" },
+    presets: [
+      Preset("Public network", [:]),
+      Preset("Many lazy validators", ["honest": "0.6", "lazy": "0.35", "epochs": "16"]),
+      Preset("Network split", ["partition": "120s..240s:0.4"]),
+      Preset("Offline sequencers", ["offline-sequencers": "15", "epochs": "16"]),
+      Preset("Fernet lottery", ["selection": "fernet", "validators": "48"]),
+    ]
+  ) {
+    let scenario = try $0.scenario()
+    return scenario.epochs * scenario.slotsPerEpoch
+  }
+}
+
+extension LabModel<SimulateOptions> {
+  static let cluster = LabModel(
+    "simulate", "PBFT cluster", SimulateOptions(), SimulateOptions.parameters,
+    presets: [
+      Preset("Four replicas", [:]),
+      Preset("Leader crashes", ["crash": "0@1s..4s", "blocks": "40"]),
+      Preset("Lossy links", ["replicas": "7", "loss": "0.1", "blocks": "40"]),
+      Preset("Equivocating leader", ["adversary": "equivocating-leader"]),
+      Preset("Fork", ["faulty": "2", "adversary": "equivocating-leader"]),
+    ]
+  ) { try ScenarioRequest($0).scenario.blocks }
+}

@@ -1,0 +1,173 @@
+import Glibc
+import Synchronization
+import Witan
+import WitanEventFiles
+import WitanEvents
+import WitanNode
+import WitanReport
+import WitanText
+
+/// A run of the dashboard: a process of `witan` whose events are read while it writes them, or a
+/// file of events. In its own process a simulation can be stopped, and can't harm a node.
+final class LabRun: Sendable {
+  struct Plan: Sendable {
+    /// `rollup`, `simulate`, `scenario`, `shrink` or `file`.
+    let model: String
+    let title: String
+    /// Empty for a file.
+    var arguments: [String] = []
+    var settings: JSON = [:]
+    /// The expected number of slots or blocks; 0 if it is unknown.
+    var length: UInt64 = 0
+  }
+
+  enum Phase: String {
+    case running, done, cancelled, failed
+  }
+
+  struct State: Sendable {
+    var phase = Phase.running
+    var problem: String?
+    /// The JSON that the command printed.
+    var result: JSON = nil
+    var report: (any EventReport)?
+    var slots: UInt64 = 0
+    /// The time and number of each new block.
+    var heights: [(time: Micros, number: UInt64)] = []
+    var end: Micros = 0
+    /// The page of a run that has ended.
+    var page: JSON?
+  }
+
+  let id: Int
+  let plan: Plan
+  /// Has all files of the run, except for events that the operator named.
+  let folder: String
+  let events: String
+  private let shared = Mutex(State())
+  private let isCancelled = Atomic(false)
+
+  /// The limit of a simulation's memory, and of its file.
+  private static let byteLimit = 2 << 30
+
+  init(_ id: Int, _ plan: Plan, in folder: String, events: String?) {
+    (self.id, self.plan, self.folder) = (id, plan, folder)
+    self.events = events ?? "\(folder)/events.sqlite"
+  }
+
+  var state: State { shared.withLock { $0 } }
+
+  func cancel() { isCancelled.store(true, ordering: .relaxed) }
+
+  /// Returns when the run has ended.
+  func perform(with executable: String) {
+    var problem: String?
+    do { try follow(plan.arguments.isEmpty ? nil : start(executable)) } catch {
+      problem = "\(error)"
+    }
+    let wasCancelled = isCancelled.load(ordering: .relaxed)
+    let report = state.report.map { report in (try? completed(report)) ?? report }
+    let page = report.map(Self.page)
+    shared.withLock { state in
+      (state.report, state.page, state.problem) = (report, page, problem)
+      state.phase = wasCancelled ? .cancelled : problem == nil ? .done : .failed
+    }
+  }
+
+  private func start(_ executable: String) throws -> ChildProcess {
+    let recording = plan.model == "shrink" ? [] : ["--events", events]
+    let process = try ChildProcess(
+      plan.arguments + ["--json"] + recording, executable: executable, log: "\(folder)/log",
+      output: "\(folder)/result")
+    // A node on the same machine comes first.
+    setpriority(__priority_which_t(PRIO_PROCESS.rawValue), id_t(process.id), 10)
+    return process
+  }
+
+  private func follow(_ process: ChildProcess?) throws {
+    defer { process?.kill() }
+    var reader = process == nil ? try EventReader(path: events) : nil
+    while !isCancelled.load(ordering: .relaxed) {
+      let isOver = process == nil || process?.exitCode != nil
+      if let process, !isOver { try checkSize(of: process) }
+      reader = reader ?? (try? EventReader(path: events))
+      let batch = try reader?.next() ?? []
+      if !batch.isEmpty {
+        take(batch)
+      } else if isOver {
+        return try process.map(finish) ?? ()
+      } else {
+        usleep(20_000)
+      }
+    }
+  }
+
+  private func checkSize(of process: ChildProcess) throws(Diagnostic) {
+    var file = stat()
+    let usage = (try? TextFile.read("/proc/\(process.id)/statm", limit: 256)) ?? ""
+    let pages = usage.split(separator: " ").dropFirst().first.flatMap { Int($0) } ?? 0
+    let size = stat(events, &file) == 0 ? Int(file.st_size) : 0
+    guard max(size, pages * Int(getpagesize())) > Self.byteLimit else { return }
+    throw Diagnostic(
+      "the run needs more than \(Human.bytes(Self.byteLimit))",
+      remedy: "make it smaller, or run its command in a terminal")
+  }
+
+  /// A violation of safety or liveness is a result, too.
+  private func finish(_ process: ChildProcess) throws {
+    guard let result = try? JSON(parsing: TextFile.read("\(folder)/result", limit: 1 << 24)) else {
+      let log = try TextFile.read("\(folder)/log", limit: 1 << 20).replacing("\(folder)/", with: "")
+      throw Failure(
+        description: log.split(separator: "\n").last { !$0.hasPrefix("try ") }.map(String.init)
+          ?? "witan ended with code \(process.exitCode ?? 0)")
+    }
+    shared.withLock { $0.result = result }
+  }
+
+  private struct Failure: Error, CustomStringConvertible { let description: String }
+
+  private func take(_ batch: [Event]) {
+    shared.withLock { state in
+      if state.report == nil {
+        state.report =
+          batch.contains(where: \.kind.isOfReplicas) ? ClusterReport() : ValidatorNetworkReport()
+      }
+      state.report?.take(contentsOf: batch)
+      for event in batch
+      where event.kind == .slotEnd || event.kind == .decided || event.kind == .pendingBlock {
+        if event.kind != .pendingBlock { state.slots = max(state.slots, UInt64(event.slot)) }
+        let number = event.kind == .decided ? UInt64(event.slot) : event.value
+        if event.kind != .slotEnd, number > state.heights.last?.number ?? 0 {
+          state.heights.append((event.time, number))
+        }
+      }
+      state.end = batch.last?.time ?? state.end
+    }
+  }
+
+  /// The report after its second pass.
+  private func completed(_ report: some EventReport) throws -> any EventReport {
+    var report = report
+    let filters = report.beginCloserLook()
+    guard !filters.isEmpty else { return report }
+    for event in try read(filters) { report.lookCloser(at: event) }
+    return report
+  }
+
+  /// The events that match any filter.
+  func read(_ filters: [EventFilter], skipping offset: Int = 0, limit: Int = 1 << 20) throws
+    -> [Event]
+  {
+    let reader = try EventReader(path: events, matching: filters)
+    var (found, skipped) = ([Event](), 0)
+    while found.count < limit, case let batch = try reader.next(), !batch.isEmpty {
+      found += batch.dropFirst(offset - skipped)
+      skipped = min(offset, skipped + batch.count)
+    }
+    return Array(found.prefix(limit))
+  }
+
+  static func page(of report: any EventReport) -> JSON {
+    ["summary": .string(report.summary), "blocks": .list(report.blocks, \.json)]
+  }
+}

@@ -1,0 +1,66 @@
+import WitanNode
+import WitanService
+import WitanText
+
+/// The options of commands that serve HTTP.
+struct ServiceOptions: Sendable {
+  var http: Address?
+  var tokenFile: String?
+  var origins: [String]?
+  var rate: Int?
+
+  static func parameters(default address: String) -> [Parameter<ServiceOptions>] {
+    [
+      .option(
+        "http", \.http, .portOrAddress,
+        "address for JSON-RPC and the dashboard; a port alone means 127.0.0.1 (default: \(address))"
+      ),
+      .option(
+        "token-file", \.tokenFile, .file, "file with the bearer token for calls that change state"),
+      .option(
+        "cors", \.origins,
+        .list(of: .text("ORIGIN"), count: 1...64, example: "https://example.org"),
+        "origins of other sites that may call the service (default: none)"),
+      .option(
+        "http-rate", \.rate, .integer(1...1_000_000_000),
+        "cost per second and machine; a call costs 1 to 500 (default: \(ServiceConfiguration().rate))"
+      ),
+    ]
+  }
+
+  func configuration(at address: Address) throws -> ServiceConfiguration {
+    var configuration = ServiceConfiguration(address: address)
+    configuration.token = try tokenFile.map(Self.token)
+    configuration.origins = origins ?? []
+    configuration.rate = rate ?? configuration.rate
+    return configuration
+  }
+
+  static func token(in file: String) throws -> String {
+    let words = try TextFile.read(file, limit: 1 << 12).split { $0.isWhitespace }
+    guard words.count == 1, words[0].count >= 16, words[0].allSatisfy(\.isASCII) else {
+      throw Diagnostic(
+        "it isn't a token of at least 16 characters",
+        remedy: "create one with: openssl rand -hex 32 > FILE", in: file)
+    }
+    return String(words[0])
+  }
+}
+
+extension ValueKind where Value == Address {
+  fileprivate static var portOrAddress: ValueKind {
+    var kind = address
+    kind.parse = { (text) throws(Diagnostic) in
+      try address.parse(text.isWholeNumber ? "127.0.0.1:\(text)" : text)
+    }
+    return kind
+  }
+}
+
+extension ValueKind where Value == RPCClient {
+  static var url: ValueKind {
+    ValueKind(
+      placeholder: "URL", parse: { (text) throws(Diagnostic) in try RPCClient(url: text) },
+      format: \.description)
+  }
+}

@@ -1,0 +1,72 @@
+import Witan
+import WitanCrypto
+import WitanLedger
+import WitanNode
+import WitanProofs
+import WitanText
+
+/// `witan client prove`: the deposit for a claim, the claim, and the verdicts that settle it.
+struct ClaimSubmission {
+  private var options: ClientCommand.Options
+
+  init(_ options: ClientCommand.Options) throws(Diagnostic) {
+    self.options = options
+    self.options.key = options.key ?? options.cluster.map { "\($0)/owner.key" }
+    guard self.options.key != nil else {
+      throw Diagnostic("--key is missing", remedy: "give the key of an account with tokens")
+    }
+  }
+
+  func run(_ path: String, _ output: Output) throws -> ExitCode {
+    let genesis = try options.network().genesis
+    let (claim, ruling) = try judged(path)
+    // The deposit of a claim that isn't proved would be lost.
+    guard let claim, ruling.isProved else {
+      output.warning(
+        "the claim isn't proved, so nothing was sent; see witan judge \(path.shellWord)")
+      return .bad
+    }
+    let (client, signer) = (try options.client(), Signer(try options.secret()))
+    let prove = LedgerOperation.prove(SignedClaim(claim, author: signer, chain: genesis.digest))
+    let deposit = try Ledger(LedgerGenesis()).deposit(for: prove, by: signer.publicKey)
+    let (proved, settled, verdicts) = try ClientCommand.wait {
+      try await Self.submit(deposit, "deposit", with: client)
+      let proved = try await Self.submit(prove, "claim", with: client)
+      let verdicts = await client.verdicts(on: claim.digest)
+      let settle = LedgerOperation.settle(VerdictCertificate(verdicts))
+      return (proved, try await Self.submit(settle, "settlement", with: client), verdicts.count)
+    }
+    output.show([
+      Fact("claim", .string(claim.digest.hex), "claim"),
+      Fact("difficulty", .unsigned(ruling.difficulty), "difficulty"),
+      Fact("block", .unsigned(proved.rawValue), "proved in block"),
+      Fact("settled", .unsigned(settled.rawValue), "settled in block"),
+      Fact("verdicts", .count(verdicts), "validators paid"),
+    ])
+    return .success
+  }
+
+  private func judged(_ path: String) throws -> (Claim?, Ruling) {
+    let pool = ProofPool.ownWorkers(1)
+    do {
+      switch try GivenClaim.read(path, budget: Claim.defaultBudget).completed(by: pool) {
+      case .claim(let claim): return (claim, pool.rulings(on: [claim])[0])
+      case .ruling(let ruling): return (nil, ruling)
+      }
+    } catch let error as GivenClaim.Unreadable {
+      throw Diagnostic(error.fault, remedy: "correct the claim", in: path)
+    }
+  }
+
+  @discardableResult
+  private static func submit(
+    _ operation: LedgerOperation, _ name: String, with client: Client
+  ) async throws -> SequenceNumber {
+    let reply = try await client.submit([operation.encoded])
+    guard case .refused(let refusal, _)? = LedgerReceipt(reply.result) else {
+      return reply.sequence
+    }
+    throw Diagnostic(
+      "the ledger refused the \(name): \(refusal)", remedy: "give another claim or key")
+  }
+}

@@ -1,0 +1,97 @@
+import Witan
+import WitanCrypto
+import WitanLedger
+import WitanNode
+import WitanProofs
+import WitanRollup
+import WitanText
+
+/// The applications that `witan node` can run. The first state of each follows from the genesis.
+enum NodeApplication: String, CaseIterable, Sendable {
+  case store
+  /// Each member stakes its voting power, and the owner has all other tokens.
+  case ledger
+  /// The L1 contracts. The members are the first validators; the owner governs and slashes.
+  case rollup
+
+  /// The application data in the genesis of a ledger or a rollup.
+  struct Founding: Canonical {
+    var rules = ProofRules()
+    let owner: PublicKey
+
+    init(owner: PublicKey) { self.owner = owner }
+
+    func encode(to writer: inout ByteWriter) {
+      writer.write(rules)
+      writer.write(owner)
+    }
+
+    init(from reader: inout ByteReader) throws(Malformed) {
+      (rules, owner) = (try ProofRules(from: &reader), try reader.readFixed())
+    }
+  }
+
+  /// The voting power of each first member.
+  var power: VotingPower { self == .ledger ? VotingPower(Amount.tokens(10_000).units) : 1 }
+
+  /// Recognises the application by the root of its first state.
+  init(of genesis: Genesis) throws(Diagnostic) {
+    let founding = try? Founding(decoding: genesis.application)
+    let match = Self.allCases.first {
+      (try? $0.root(genesis.members.members, founding)) == genesis.applicationRoot
+    }
+    guard let match else {
+      throw Diagnostic(
+        "the genesis names an application that witan doesn't have",
+        remedy: "run the program that created it")
+    }
+    self = match
+  }
+
+  func root(_ members: [Member], _ founding: Founding?) throws -> Digest {
+    guard self != .store, let owner = founding?.owner else { return KeyValueStore().root }
+    return self == .rollup
+      ? try Self.contracts(members, owner, .init(chain: .zero, scheme: .ed25519)).root
+      : try Self.ledger(members, owner).root
+  }
+
+  /// The first state, with worker processes for its claims.
+  static func firstState(of genesis: Genesis) throws -> any StateMachine {
+    let (kind, members) = (try Self(of: genesis), genesis.members.members)
+    guard kind != .store else { return KeyValueStore() }
+    let (owner, pool) = (try Founding(decoding: genesis.application).owner, ProofPool.ownWorkers())
+    do throws(ProofRulesFault) { _ = try ProofRules(of: genesis, judgedBy: pool) } catch {
+      throw Diagnostic.environment("\(error)", remedy: "install the network's version of Z3")
+    }
+    guard kind == .ledger else {
+      return try contracts(
+        members, owner, .init(chain: genesis.digest, scheme: .ed25519, adjudicator: pool))
+    }
+    var ledger = try ledger(members, owner)
+    ledger.network = try Ledger.Network(genesis: genesis, adjudicator: PendingRulings(pool))
+    return ledger
+  }
+
+  private static func ledger(_ members: [Member], _ owner: PublicKey) throws -> Ledger {
+    var genesis = LedgerGenesis()
+    genesis.balances = [(owner, .tokens(1_000_000))]
+    genesis.seats = members.map {
+      LedgerGenesis.Seat(id: $0.id, key: $0.key, owner: $0.key, stake: Amount($0.power.rawValue))
+    }
+    return try Ledger(genesis)
+  }
+
+  private static func contracts(
+    _ members: [Member], _ owner: PublicKey, _ network: Contracts.Network
+  ) throws -> Contracts {
+    guard let timetable = Timetable(slotLength: .seconds(12), slotsPerEpoch: 32) else {
+      throw ContractRefusal.malformed
+    }
+    let rules = RollupRules(timetable: timetable, owners: [owner], approvals: 1, slasher: owner)
+    var genesis = Contracts.Genesis()
+    // With the minimum stake, one penalty removes a validator.
+    genesis.validators = members.map { ($0.key, rules.minimumStake) }
+    (genesis.treasury, genesis.rewards) = (.tokens(1_000_000), .tokens(1_000_000))
+    return try Contracts(rules, genesis: genesis, network: network)
+  }
+}

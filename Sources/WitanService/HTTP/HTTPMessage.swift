@@ -1,0 +1,48 @@
+import WitanText
+
+/// An HTTP request, with the headers that the service uses.
+package struct HTTPRequest: Sendable {
+  package var method: String
+  package var path: String
+  /// The machine that sent it: an IPv4 address, or an IPv6 network of 64 bits.
+  var sender: UInt64 = 0
+  var host: String?
+  var origin: String?
+  var authorization: String?
+  /// The announced size of the body.
+  var length = 0
+  package var query: [String: String] = [:]
+  package var body: [UInt8] = []
+}
+
+package struct HTTPResponse: Error, Sendable {
+  package enum Body: Sendable {
+    case bytes([UInt8])
+    /// An open file, which the server closes.
+    case file(descriptor: Int32, size: UInt64)
+  }
+
+  package var status: UInt32
+  package var body: Body
+  package var headers: [(name: String, value: String)]
+
+  package init(_ body: Body, type: String, status: UInt32 = 200) {
+    (self.status, self.body, headers) = (status, body, [("Content-Type", type)])
+  }
+
+  /// A line of plain text.
+  package static func text(_ text: String, status: UInt32 = 200) -> HTTPResponse {
+    HTTPResponse(
+      .bytes(Array((text + "\n").utf8)), type: "text/plain; charset=utf-8", status: status)
+  }
+
+  package static func json(_ value: JSON) -> HTTPResponse {
+    HTTPResponse(.bytes(Array(value.text.utf8)), type: "application/json")
+  }
+
+  package func with(_ name: String, _ value: String) -> HTTPResponse {
+    var response = self
+    response.headers.append((name, value))
+    return response
+  }
+}

@@ -1,0 +1,154 @@
+import CMicroHTTPD
+import Glibc
+import WitanNode
+import WitanText
+
+/// The application of an ``HTTPServer``. It is called on many threads.
+protocol HTTPHandler: AnyObject, Sendable {
+  /// Looks at a request before its body is read. Returns the most bytes that the body may have.
+  func admit(_ request: HTTPRequest) throws(HTTPResponse) -> Int
+  func respond(to request: HTTPRequest) -> HTTPResponse
+}
+
+/// An HTTP/1.1 server on libmicrohttpd. Each connection has a thread, so a slow request delays no
+/// other.
+package final class HTTPServer {
+  /// The address with the port that the system chose.
+  package let address: Address
+  private let daemon: OpaquePointer
+  private let context: Context
+
+  private final class Context {
+    let handler: any HTTPHandler
+
+    init(_ handler: any HTTPHandler) { self.handler = handler }
+  }
+
+  /// A request whose body is being read.
+  private final class Upload {
+    var request: HTTPRequest
+    let limit: Int
+
+    init(_ request: HTTPRequest, limit: Int) { (self.request, self.limit) = (request, limit) }
+  }
+
+  private static let idleSeconds: UInt32 = 15
+
+  /// A single machine gets half of the connections.
+  init(at address: Address, connections: Int, _ handler: any HTTPHandler) throws(Diagnostic) {
+    let listener: (socket: Int32, port: UInt16)
+    do { listener = try address.resolved().listen() } catch {
+      throw Diagnostic.environment(
+        "can't serve HTTP at \(address): \(error)",
+        remedy: "stop the program that uses the port, or choose another, like \(address.port &+ 1)")
+    }
+    self.address = Address(host: address.host, port: listener.port)
+    context = Context(handler)
+    let ended: MHD_RequestCompletedCallback = { _, _, state, _ in
+      if let upload = state?.pointee { Unmanaged<Upload>.fromOpaque(upload).release() }
+      state?.pointee = nil
+    }
+    let options: [any CVarArg] = [
+      MHD_OPTION.LISTEN_SOCKET.rawValue, listener.socket,
+      MHD_OPTION.CONNECTION_LIMIT.rawValue, UInt32(clamping: connections),
+      MHD_OPTION.PER_IP_CONNECTION_LIMIT.rawValue, UInt32(clamping: (connections + 1) / 2),
+      MHD_OPTION.CONNECTION_TIMEOUT.rawValue, Self.idleSeconds,
+      MHD_OPTION.THREAD_STACK_SIZE.rawValue, 16 << 20,
+      MHD_OPTION.NOTIFY_COMPLETED.rawValue, unsafeBitCast(ended, to: OpaquePointer.self), 0,
+      MHD_OPTION.END.rawValue,
+    ]
+    let flags = [
+      MHD_USE_THREAD_PER_CONNECTION, MHD_USE_INTERNAL_POLLING_THREAD, MHD_USE_POLL, MHD_USE_ITC,
+    ].reduce(0) { $0 | $1.rawValue }
+    let handle: MHD_AccessHandlerCallback = {
+      context, connection, path, method, _, data, size, state in
+      guard let context, let connection, let path, let method, let size, let state else {
+        return .NO
+      }
+      let handler = Unmanaged<Context>.fromOpaque(context).takeUnretainedValue().handler
+      guard let upload = state.pointee else {
+        let request = HTTPRequest(String(cString: method), String(cString: path), on: connection)
+        return HTTPServer.begin(request, on: connection, handler, state)
+      }
+      return HTTPServer.read(
+        UnsafeRawBufferPointer(start: data, count: exchange(&size.pointee, with: 0)),
+        of: Unmanaged<Upload>.fromOpaque(upload).takeUnretainedValue(), on: connection, handler)
+    }
+    let pointer = Unmanaged.passUnretained(context).toOpaque()
+    guard
+      let daemon = withVaList(
+        options, { MHD_start_daemon_va(flags, 0, nil, nil, handle, pointer, $0) })
+    else {
+      throw Diagnostic.environment("can't start the HTTP server", remedy: "end other programs")
+    }
+    self.daemon = daemon
+  }
+
+  /// Waits for the requests in progress, and closes all connections.
+  deinit { withExtendedLifetime(context) { MHD_stop_daemon(daemon) } }
+
+  private static func begin(
+    _ request: HTTPRequest, on connection: OpaquePointer, _ handler: any HTTPHandler,
+    _ state: UnsafeMutablePointer<UnsafeMutableRawPointer?>
+  ) -> MHD_Result {
+    do {
+      let upload = Upload(request, limit: try handler.admit(request))
+      state.pointee = Unmanaged.passRetained(upload).toOpaque()
+      return .YES
+    } catch { return send(error, over: connection) }
+  }
+
+  /// Takes a part of the body. An empty part ends it.
+  private static func read(
+    _ part: UnsafeRawBufferPointer, of upload: Upload, on connection: OpaquePointer,
+    _ handler: any HTTPHandler
+  ) -> MHD_Result {
+    guard !part.isEmpty else { return send(handler.respond(to: upload.request), over: connection) }
+    // A body in chunks announces no size. The library can't respond before its end.
+    guard upload.request.body.count + part.count <= upload.limit else { return .NO }
+    upload.request.body += part
+    return .YES
+  }
+
+  private static func send(_ response: HTTPResponse, over connection: OpaquePointer) -> MHD_Result {
+    let made: OpaquePointer? =
+      switch response.body {
+      case .bytes(let bytes):
+        bytes.withUnsafeBytes {
+          MHD_create_response_from_buffer(
+            $0.count, UnsafeMutableRawPointer(mutating: $0.baseAddress), .RESPMEM_MUST_COPY)
+        }
+      case .file(let descriptor, let size): MHD_create_response_from_fd64(size, descriptor)
+      }
+    guard let made else { return .NO }
+    defer { MHD_destroy_response(made) }
+    for (name, value) in response.headers { MHD_add_response_header(made, name, value) }
+    return MHD_queue_response(connection, response.status, made)
+  }
+}
+
+extension HTTPRequest {
+  fileprivate init(_ method: String, _ path: String, on connection: OpaquePointer) {
+    func header(_ name: String) -> String? {
+      MHD_lookup_connection_value(connection, .HEADER_KIND, name).map { String(cString: $0) }
+    }
+    self.init(method: method, path: path)
+    (host, origin, authorization) = (header("Host"), header("Origin"), header("Authorization"))
+    length = header("Content-Length").map { Int($0) ?? .max } ?? 0
+    if let address = witan_client_address(connection) {
+      let size =
+        address.pointee.sa_family == AF_INET
+        ? MemoryLayout<sockaddr_in>.size : MemoryLayout<sockaddr_in6>.size
+      sender = SocketAddress(address, socklen_t(size)).origin
+    }
+    withUnsafeMutablePointer(to: &query) { query in
+      let add: MHD_KeyValueIterator = { query, _, name, value in
+        guard let query, let name, let value else { return .YES }
+        query.assumingMemoryBound(to: [String: String].self).pointee[String(cString: name)] =
+          String(cString: value)
+        return .YES
+      }
+      _ = MHD_get_connection_values(connection, .GET_ARGUMENT_KIND, add, query)
+    }
+  }
+}

@@ -1,0 +1,117 @@
+import Witan
+import WitanLedger
+import WitanNode
+import WitanText
+
+/// A node's condition, as of the last check, and the alerts that follow from it.
+struct NodeHealth: Sendable {
+  struct Alert: Sendable {
+    let name: String
+    /// The condition under which it fires.
+    let rule: String
+    /// The problem; nil unless the alert fires.
+    let problem: String?
+  }
+
+  /// The state that only the replica's thread can read.
+  struct Inspection: Sendable {
+    let members: Membership
+    let evidence: [Evidence]
+    /// Empty unless the application is a ledger.
+    var validators: [Validator] = []
+  }
+
+  private(set) var inspection: Inspection
+  private(set) var status: NodeStatus
+  /// Whether the replica's thread answered the last check.
+  private(set) var isResponsive = false
+  /// Nil for a storage that isn't a folder.
+  private(set) var disk: (free: UInt64, total: UInt64)?
+  private var now: Micros = 0
+  /// The last time at which a block was executed, or no request waited.
+  private var progressed: Micros = 0
+  private var evidenceArrived: Micros?
+
+  private static let stallLimit: Micros = .seconds(10)
+
+  init(_ genesis: Genesis, _ status: NodeStatus) {
+    inspection = Inspection(members: genesis.members, evidence: [])
+    self.status = status
+  }
+
+  mutating func update(
+    at now: Micros, _ status: NodeStatus, _ new: Inspection?, disk: (free: UInt64, total: UInt64)?
+  ) {
+    if status.executed != self.status.executed || status.waitingRequests == 0 || self.now == 0 {
+      progressed = now
+    }
+    if let new, new.evidence.contains(where: { !inspection.evidence.contains($0) }) {
+      evidenceArrived = now
+    }
+    (self.now, self.status, self.disk, isResponsive) = (now, status, disk, new != nil)
+    inspection = new ?? inspection
+  }
+
+  /// The reason why clients shouldn't use this node now, or nil if they may.
+  var obstacle: String? {
+    if !isResponsive { return "the replica doesn't run" }
+    if status.isDiskFull { return "the disk is full" }
+    if status.isFollowing { return "the replica lost its journal, and doesn't vote yet" }
+    return missingQuorum ?? stall
+  }
+
+  var alerts: [Alert] {
+    [
+      Alert(
+        name: "low_accuracy", rule: "Less than 95 % of a validator's latest verdicts were right.",
+        problem: inaccuracy),
+      Alert(
+        name: "no_progress", rule: "Requests wait, and no block was executed for 10 seconds.",
+        problem: stall),
+      Alert(
+        name: "no_quorum", rule: "The connected members can't form a quorum.",
+        problem: missingQuorum),
+      Alert(
+        name: "new_evidence", rule: "A member was proven faulty within the last hour.",
+        problem: conviction),
+      Alert(
+        name: "low_disk_space", rule: "Less than 1 GiB or 5 % of the data folder's disk is free.",
+        problem: shortage),
+    ]
+  }
+
+  private var inaccuracy: String? {
+    let low = inspection.validators.filter { $0.accuracy.permille < 950 }
+    let texts = low.map { "\($0.id) has an accuracy of \($0.accuracy.permille / 10) %" }
+    return texts.isEmpty ? nil : texts.joined(separator: "; ")
+  }
+
+  private var stall: String? {
+    guard now - progressed >= Self.stallLimit else { return nil }
+    return "requests wait, and no block was executed for \(Human.time(now - progressed))"
+  }
+
+  private var missingQuorum: String? {
+    let members = inspection.members
+    let missing = members.members.filter {
+      $0.id != status.replica && !status.connected.contains($0.id)
+    }
+    let lost = missing.reduce(0) { $0 + $1.power.rawValue }
+    guard !members.quorum.isReached(by: VotingPower(members.quorum.total.rawValue - lost)) else {
+      return nil
+    }
+    return "no connection to \(missing.prefix(16).map { "\($0.id)" }.listed(by: "and"))"
+  }
+
+  private var conviction: String? {
+    guard let evidenceArrived, now - evidenceArrived < .seconds(3_600) else { return nil }
+    let culprits = Set(inspection.evidence.map(\.culprit)).sorted()
+    return "there is evidence against \(culprits.map { "\($0)" }.listed(by: "and"))"
+  }
+
+  private var shortage: String? {
+    if status.isDiskFull { return "the disk is full" }
+    guard let disk, disk.free < max(1 << 30, disk.total / 20) else { return nil }
+    return "only \(Human.bytes(disk.free)) of \(Human.bytes(disk.total)) are free"
+  }
+}

@@ -1,0 +1,148 @@
+import Synchronization
+import Witan
+import WitanCrypto
+import WitanEvents
+import WitanLedger
+import WitanNode
+
+/// Collects a node's work on the replica's thread. Other threads take it and do all the rest.
+final class NodeRecorder: NodeObserver {
+  /// The work since the last call of ``take()``.
+  struct Batch {
+    var events: [Event] = []
+    var blocks: [ExecutedBlock] = []
+    var refusals: [ReplyBody] = []
+    /// Leaders that proposed nothing in time, with the last block before.
+    var silences: [(leader: ReplicaID, after: SequenceNumber)] = []
+  }
+
+  private struct State {
+    var recorder = ReplicaRecorder()
+    var batch = Batch()
+    var executed: SequenceNumber = 0
+  }
+
+  private let node: NodeID
+  private let state: Mutex<State>
+  /// The time of day at uptime zero. The times of events must not go back when the clock is set.
+  private let boot = SystemClock.timeOfDay - SystemClock.uptime
+
+  /// Limits the memory if no batch is taken for long.
+  private static let eventLimit = 1 << 18
+
+  init(of replica: ReplicaID, in genesis: Genesis) {
+    node = NodeID(replica)
+    var first = State()
+    first.recorder.now = SystemClock.timeOfDay
+    first.recorder.began(genesis)
+    first.recorder.present(node, as: replica)
+    state = Mutex(first)
+  }
+
+  var now: Micros { boot + SystemClock.uptime }
+
+  private func record(_ body: (inout State) -> Void) {
+    state.withLock { state in
+      guard state.recorder.events.count < Self.eventLimit else { return }
+      state.recorder.now = max(state.recorder.now, now)
+      body(&state)
+    }
+  }
+
+  func take() -> Batch {
+    state.withLock { state in
+      state.batch.events = state.recorder.events
+      state.recorder.removeAll()
+      return exchange(&state.batch, with: Batch())
+    }
+  }
+
+  func note(waiting: Int) { record { $0.recorder.note(ReplicaGauges(waiting: waiting), by: node) } }
+
+  func received(_ message: Message) {
+    record { $0.recorder.received(message, by: node, from: .nobody) }
+  }
+
+  func performs(_ action: HostAction) {
+    switch action {
+    case .reply(let reply):
+      guard case .refused = reply.body.outcome else { return }
+      record { $0.batch.refusals.append(reply.body) }
+    case .send, .report:
+      record { state in
+        state.recorder.note(action, by: node)
+        guard case .report(.suspected(let leader, _, let reason)) = action else { return }
+        switch reason {
+        case .noProgress, .viewNeverOpened: state.batch.silences.append((leader, state.executed))
+        default: break
+        }
+      }
+    default: break
+    }
+  }
+
+  func executed(_ execution: Execution, with results: [[UInt8]], on host: Host<some StateMachine>) {
+    guard let decision = host.replica.decision(at: execution.sequence),
+      let members = host.verifier.members(of: decision.certificate.epoch)
+    else { return }
+    let ledger = type(of: host.application) == Ledger.self ? host.application as? Ledger : nil
+    record { state in
+      state.executed = execution.sequence
+      state.batch.blocks.append(
+        ExecutedBlock(
+          decision: decision, members: members, requests: execution.requests, results: results,
+          time: state.recorder.now))
+      if let ledger { note(ledger, after: execution, in: &state.recorder) }
+    }
+  }
+
+  private func note(
+    _ ledger: Ledger, after execution: Execution, in recorder: inout ReplicaRecorder
+  ) {
+    func record(_ kind: EventKind, _ id: ReplicaID, _ value: UInt64, _ detail: UInt8 = 0) {
+      recorder.record(
+        kind, slot: execution.sequence, actor: node, subject: NodeID(id), value: value,
+        detail: detail)
+    }
+    for event in ledger.events {
+      switch event {
+      case .confirmed(let id, let claim): record(.verdictGiven, id, claim.mark, 1)
+      case .outvoted(let id, let claim): record(.verdictGiven, id, claim.mark)
+      case .earned(let id, let amount): record(.rewardPaid, id, amount.units)
+      case .slashed(let id, let offence, let amount):
+        record(.slashed, id, amount.units, offence.rawValue)
+      case .inaccurate, .rewarded, .doubleSpent: break
+      }
+    }
+    guard let examiner = ledger.network?.examiner,
+      let claims = try? examiner.claims(of: execution.requests), !claims.isEmpty
+    else { return }
+    let rulings = examiner.adjudicator.rulings(on: claims.map(\.claim))
+    recorder.record(
+      .claimsProved, slot: execution.sequence, actor: node,
+      value: rulings.reduce(0) { $0 &+ $1.difficulty }, hops: claims.count)
+  }
+}
+
+/// A block that the node has executed.
+struct ExecutedBlock: Sendable {
+  let decision: Decision
+  let members: Membership
+  /// The requests that ran, and their results.
+  let requests: [Request]
+  let results: [[UInt8]]
+  let time: Micros
+
+  var header: BlockHeader { decision.block.header }
+
+  /// The members whose commits are in the certificate.
+  var signers: [ReplicaID] { decision.certificate.commits.seats.map { members[$0].id } }
+
+  /// An estimate of its memory.
+  var footprint: Int {
+    let requests = decision.block.requests.reduce(0) {
+      $0 + 400 + $1.operationBytes + 48 * $1.operations.count
+    }
+    return 64 * members.count + requests + results.reduce(0) { $0 + $1.count }
+  }
+}

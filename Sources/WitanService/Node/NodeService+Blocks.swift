@@ -1,0 +1,208 @@
+import Witan
+import WitanCrypto
+import WitanEvents
+import WitanNode
+import WitanText
+
+/// Methods about blocks and transactions. A transaction is a signed `Request`.
+extension NodeService {
+  var blockMethods: [RPCMethod] {
+    [
+      getBlocks, getBlock, getCertificate, sendTransaction, getTransaction, getReceipt, getMempool,
+      query,
+    ]
+  }
+
+  private var height: RPCMethod.Parameter {
+    .init("height", .count, default: .null, "the block's number; by default the latest")
+  }
+
+  private var digest: RPCMethod.Parameter { .init("digest", .digest, "the transaction's digest") }
+
+  private func block(_ arguments: RPCMethod.Arguments) -> ExecutedBlock? {
+    let height = arguments["height"].unsigned
+    return history { history in height.map(history.block) ?? history.blocks.last }
+  }
+
+  private var getBlocks: RPCMethod {
+    RPCMethod(
+      "node_getBlocks", "The headers of the latest blocks, newest first.",
+      [.init("count", .integer(1...100), default: 20, "number of blocks")],
+      returns: [ExecutedBlock.schema]
+    ) { [self] arguments in
+      .list(history { Array($0.blocks.suffix(arguments.count("count"))) }.reversed(), \.json)
+    }
+  }
+
+  private var getBlock: RPCMethod {
+    RPCMethod(
+      "node_getBlock", "A block with its transactions; null unless it is among the latest.",
+      [height],
+      returns: .optional(["header": ExecutedBlock.schema, "transactions": [Request.schema]]),
+      cost: .high
+    ) { [self] arguments in
+      .optional(block(arguments)) {
+        ["header": $0.json, "transactions": .list($0.decision.block.requests, \.json)]
+      }
+    }
+  }
+
+  private var getCertificate: RPCMethod {
+    let result: Schema = [
+      "height": .count, "digest": .digest, "epoch": .count, "view": .count, "signers": [.count],
+      "certificate": .encoded,
+    ]
+    return RPCMethod(
+      "node_getCertificate",
+      "The commits that decided a block; null unless it is among the latest.",
+      [height], returns: .optional(result)
+    ) { [self] arguments in
+      .optional(block(arguments)) { block in
+        let certificate = block.decision.certificate
+        return [
+          "height": .unsigned(certificate.sequence.rawValue),
+          "digest": .hex(certificate.digest.bytes),
+          "epoch": .unsigned(certificate.epoch.rawValue),
+          "view": .unsigned(certificate.view.rawValue),
+          "signers": .list(block.signers) { .count($0.rawValue) },
+          "certificate": .hex(certificate.encoded),
+        ]
+      }
+    }
+  }
+
+  private var sendTransaction: RPCMethod {
+    RPCMethod(
+      "node_sendTransaction", "Passes a signed transaction to all members, and returns its digest.",
+      [.init("transaction", .encoded, "the encoded request")], returns: .digest, needsToken: true
+    ) { [self] arguments in
+      let verifier = try inspect { $0.verifier }
+      let verified: Verified<Request>
+      do { verified = try verifier.verify(Request(decoding: arguments.bytes("transaction"))) } catch
+      {
+        throw JSONRPC.Failure.parameters("the transaction isn't valid on this network: \(error)")
+      }
+      let request = verified.value
+      history {
+        $0.submissions.append(
+          .init(digest: request.digest, client: request.client, number: request.number))
+      }
+      node.submit(verified)
+      return .hex(request.digest.bytes)
+    }
+  }
+
+  private var getTransaction: RPCMethod {
+    let result: Schema = [
+      "status": .text, "block": .optional(.count), "result": .optional(.encoded),
+      "reason": .optional(.text),
+    ]
+    return RPCMethod(
+      "node_getTransaction",
+      "The status of a recent transaction: executed, pending or refused; null if it is unknown.",
+      [digest], returns: .optional(result)
+    ) { [self] arguments in
+      guard let digest = Digest(bytes: arguments.bytes("digest")) else { return nil }
+      return history { history -> JSON in
+        if let (block, place) = history.execution(of: digest) {
+          return [
+            "status": "executed", "block": .unsigned(block.header.height.rawValue),
+            "result": .hex(block.results[place]), "reason": nil,
+          ]
+        }
+        return .optional(history.submissions.last { $0.digest == digest }) { submission in
+          [
+            "status": submission.refusal == nil ? "pending" : "refused", "block": nil,
+            "result": nil,
+            "reason": .optional(submission.refusal) { .string($0.description) },
+          ]
+        }
+      }
+    }
+  }
+
+  private var getReceipt: RPCMethod {
+    RPCMethod(
+      "node_getReceipt", "Proof that a recent block has a transaction, for witan client verify.",
+      [digest], returns: .optional(["block": .count, "receipt": .encoded]), cost: .high
+    ) { [self] arguments in
+      guard let digest = Digest(bytes: arguments.bytes("digest")),
+        let decision = history({ $0.execution(of: digest)?.block.decision })
+      else { return nil }
+      let lineage = try inspect { $0.lineage(to: decision.certificate.epoch) }
+      return .optional(Receipt(for: digest, in: decision, lineage: lineage)) {
+        ["block": .unsigned($0.header.height.rawValue), "receipt": .hex($0.encoded)]
+      }
+    }
+  }
+
+  private var getMempool: RPCMethod {
+    let entry: Schema = [
+      "digest": .digest, "client": .digest, "operations": .count, "bytes": .count,
+    ]
+    return RPCMethod(
+      "node_getMempool", "The transactions that wait at this node, oldest first.",
+      [.init("limit", .integer(0...100), default: 20, "most transactions to list")],
+      returns: ["count": .count, "capacity": .count, "transactions": [entry]]
+    ) { [self] arguments in
+      let limit = arguments.count("limit")
+      let (count, requests) = try inspect { ($0.waitingRequests, $0.oldestWaitingRequests(limit)) }
+      let entries = JSON.list(requests) { request in
+        [
+          "digest": .hex(request.digest.bytes), "client": .hex(request.client.bytes),
+          "operations": .count(request.operations.count), "bytes": .count(request.operationBytes),
+        ]
+      }
+      return [
+        "count": .count(count), "capacity": .count(Replica.waitingLimit), "transactions": entries,
+      ]
+    }
+  }
+
+  private var query: RPCMethod {
+    RPCMethod(
+      "node_query", "The application's answer to a query, from this node's latest state.",
+      [.init("query", .encoded, "the query; for the store, a key")],
+      returns: ["block": .count, "answer": .encoded]
+    ) { [self] arguments in
+      let query = arguments.bytes("query")
+      guard query.count <= Bounds.queryBytes else {
+        throw JSONRPC.Failure.parameters("a query has \(Bounds.queryBytes) bytes at most")
+      }
+      let (block, answer) = try inspect { ($0.replica.executed, $0.application.answer(query)) }
+      return ["block": .unsigned(block.rawValue), "answer": .hex(answer)]
+    }
+  }
+}
+
+extension ExecutedBlock {
+  fileprivate static let schema: Schema = [
+    "height": .count, "digest": .digest, "previous": .digest, "proposer": .count, "epoch": .count,
+    "view": .count, "timeMillis": .number, "transactions": .count, "signers": [.count],
+  ]
+
+  fileprivate var json: JSON {
+    [
+      "height": .unsigned(header.height.rawValue), "digest": .hex(header.digest.bytes),
+      "previous": .hex(header.previous.bytes), "proposer": .count(header.proposer.rawValue),
+      "epoch": .unsigned(header.epoch.rawValue),
+      "view": .unsigned(decision.certificate.view.rawValue),
+      "timeMillis": .millis(header.timestamp),
+      "transactions": .count(decision.block.requests.count),
+      "signers": .list(signers) { .count($0.rawValue) },
+    ]
+  }
+}
+
+extension Request {
+  fileprivate static let schema: Schema = [
+    "digest": .digest, "client": .digest, "number": .count, "operations": [.encoded],
+  ]
+
+  fileprivate var json: JSON {
+    [
+      "digest": .hex(digest.bytes), "client": .hex(client.bytes), "number": .unsigned(number),
+      "operations": .list(operations, JSON.hex),
+    ]
+  }
+}

@@ -1,0 +1,193 @@
+import Witan
+import WitanCrypto
+import WitanEventFiles
+import WitanEvents
+import WitanLedger
+import WitanNode
+import WitanRollup
+import WitanText
+
+/// Methods about the node and its members.
+extension NodeService {
+  var nodeMethods: [RPCMethod] { [getStatus, getPeers, getValidators, getEvidence, getSlashable] }
+
+  var monitoringMethods: [RPCMethod] { [getMetrics, getAlerts, getEvents] }
+
+  private var getStatus: RPCMethod {
+    let genesis = configuration.genesis
+    let kinds: [(type: Any.Type, name: String)] = [
+      (KeyValueStore.self, "store"), (Ledger.self, "ledger"), (Contracts.self, "rollup"),
+    ]
+    let application = kinds.first { $0.type == Application.self }?.name ?? "\(Application.self)"
+    let constants: JSON = [
+      "network": .string(genesis.name), "chain": .hex(genesis.digest.bytes),
+      "application": .string(application),
+      "requestLifetime": .unsigned(genesis.parameters.sessionHorizon),
+    ]
+    let result: Schema = [
+      "network": .text, "chain": .digest, "application": .text, "requestLifetime": .count,
+      "replica": .optional(.count), "epoch": .count, "view": .count, "leader": .optional(.count),
+      "executed": .count, "stable": .count, "connected": [.count], "waitingRequests": .count,
+      "votes": .flag, "executedRequests": .count, "viewChanges": .count, "journalWrites": .count,
+      "journalMillis": .number,
+    ]
+    return RPCMethod(
+      "node_getStatus", "The network, the view, the leader and the last block.", returns: result,
+      cost: .low
+    ) { [node] _ in .object(constants.members + node.status.json.members) }
+  }
+
+  private var getPeers: RPCMethod {
+    RPCMethod(
+      "node_getPeers", "The other members, with their configured addresses and their connections.",
+      returns: [["replica": .count, "address": .optional(.text), "connected": .flag]], cost: .low
+    ) { [self] _ in
+      let status = node.status
+      return .list(health.inspection.members.members.filter { $0.id != status.replica }) { member in
+        [
+          "replica": .count(member.id.rawValue),
+          "address": .optional(configuration.peers[member.id]) { .string($0.description) },
+          "connected": .bool(status.connected.contains(member.id)),
+        ]
+      }
+    }
+  }
+
+  private var getValidators: RPCMethod {
+    RPCMethod(
+      "node_getValidators", "The members of the present epoch.",
+      returns: [["replica": .count, "name": .text, "address": .digest, "power": .count]]
+    ) { [self] _ in
+      .list(try inspect { $0.replica.currentMembers }.members) { member in
+        [
+          "replica": .count(member.id.rawValue), "name": "\(member.id)",
+          "address": .hex(member.key.bytes), "power": .unsigned(member.power.rawValue),
+        ]
+      }
+    }
+  }
+
+  private var getEvidence: RPCMethod {
+    RPCMethod(
+      "node_getEvidence", "Proofs of faults, which the genesis alone is enough to check.",
+      returns: [["replica": .count, "fault": .text, "proof": .encoded]], cost: .high
+    ) { [self] _ in
+      .list(try inspect { $0.replica.gatheredEvidence }) { proof in
+        [
+          "replica": .count(proof.culprit.rawValue), "fault": .string(proof.words),
+          "proof": .hex(proof.encoded),
+        ]
+      }
+    }
+  }
+
+  private var getSlashable: RPCMethod {
+    .getSlashable(memory: history { $0.duties.watch.memory }) { [self] window in
+      history { $0.duties.watch }.report(window: window).json
+    }
+  }
+
+  private var getMetrics: RPCMethod {
+    let sample: Schema = [
+      "timeMillis": .number, "blocks": .count, "requests": .count, "waiting": .count,
+      "latencyMillis": .optional(["p50": .number, "p99": .number]),
+    ]
+    return RPCMethod(
+      "node_getMetrics", "The counters of /metrics, and a sample for each recent second.",
+      [.init("seconds", .integer(0...300), default: 60, "number of samples")],
+      returns: ["counters": .any, "samples": [sample]]
+    ) { [self] arguments in
+      let status = node.status
+      let samples = history { Array($0.samples.suffix(arguments.count("seconds"))) }
+      let counters = (status.counters + status.gauges).map {
+        JSON.Member(key: $0.name, value: .unsigned($0.value))
+      }
+      return ["counters": .object(counters), "samples": .list(samples, \.json)]
+    }
+  }
+
+  private var getAlerts: RPCMethod {
+    RPCMethod(
+      "node_getAlerts", "All alerts, with the problem of those that fire.",
+      returns: [["name": .text, "rule": .text, "firing": .flag, "problem": .optional(.text)]]
+    ) { [self] _ in
+      .list(health.alerts) { alert in
+        [
+          "name": .string(alert.name), "rule": .string(alert.rule),
+          "firing": .bool(alert.problem != nil), "problem": .optional(alert.problem, JSON.string),
+        ]
+      }
+    }
+  }
+
+  private var getEvents: RPCMethod {
+    RPCMethod(
+      "node_getEvents",
+      "Events from a cursor on. missed counts those that the node has forgotten in between.",
+      [
+        .init("cursor", .count, default: 0, "the cursor of the last result"),
+        .init("limit", .integer(1...1_000), default: 100, "most events to return"),
+        .init("kinds", [.text], default: [], "kinds to return, like DECIDED; empty for all"),
+      ], returns: ["events": [.any], "cursor": .count, "missed": .count], cost: .high
+    ) { [self] arguments in
+      let kinds = try (arguments["kinds"].array ?? []).map { name in
+        do throws(Diagnostic) { return try EventKind(named: name.string ?? "") } catch {
+          throw JSONRPC.Failure.parameters("\((name.string ?? "").quoted) \(error)")
+        }
+      }
+      let (wanted, limit) = (
+        kinds.isEmpty ? EventKinds.all : EventKinds(kinds), arguments.count("limit")
+      )
+      let given = arguments["cursor"].unsigned ?? 0
+      let (events, cursor, missed) = history { history in
+        let oldest = history.events.total - UInt64(history.events.count)
+        // A cursor from before a restart may be too large.
+        let first = given > history.events.total ? oldest : max(given, oldest)
+        var (found, cursor) = ([Event](), first)
+        for event in history.events.dropFirst(Int(first - oldest)) where found.count < limit {
+          if wanted.contains(event.kind) { found.append(event) }
+          cursor += 1
+        }
+        return (found, cursor, first - min(first, given))
+      }
+      return [
+        "events": .list(events, \.json), "cursor": .unsigned(cursor), "missed": .unsigned(missed),
+      ]
+    }
+  }
+}
+
+extension RPCMethod {
+  /// `node_getSlashable`, for windows of up to `memory` epochs.
+  package static func getSlashable(
+    memory: Int, _ report: @escaping @Sendable (_ window: Int) throws -> JSON
+  ) -> RPCMethod {
+    let validator: Schema = [
+      "address": .encoded, "lastBlockProposedAt": .optional(.text),
+      "lastBlockAttestedAt": .optional(.text), "missedAttestationsStreak": .count,
+      "missedProposalsStreak": .count, "missedProposalsRate": .number,
+      "missedAttestationsRate": .number, "joinedAt": .text,
+      "why": [["slot": .count, "missed": .text, "event": .any]],
+    ]
+    let synched: Schema = [
+      "l1Block": .optional(.count), "l2Block": .count, "l2BlockHash": .optional(.digest),
+    ]
+    let window = Parameter(
+      "window", .integer(1...UInt64(memory)), default: .count(InactivityWatch.usualWindow),
+      "number of epochs for rates")
+    return RPCMethod(
+      "node_getSlashable", "Validators that missed duties since they were last active, and why.",
+      [window], returns: ["synchedTo": synched, "validators": [validator]], cost: .high
+    ) { try report($0.count("window")) }
+  }
+}
+
+extension NodeHistory.Sample {
+  fileprivate var json: JSON {
+    [
+      "timeMillis": .millis(time), "blocks": .count(blocks), "requests": .count(requests),
+      "waiting": .count(waiting),
+      "latencyMillis": .optional(latency) { ["p50": .millis($0.p50), "p99": .millis($0.p99)] },
+    ]
+  }
+}

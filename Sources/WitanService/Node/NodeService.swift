@@ -1,0 +1,165 @@
+import Glibc
+import Synchronization
+import Witan
+import WitanEvents
+import WitanLedger
+import WitanNode
+import WitanRollup
+import WitanText
+
+/// A node with JSON-RPC, metrics, health checks and the dashboard over HTTP.
+///
+/// ```swift
+/// let service = try NodeService(Guestbook(), configuration, ServiceConfiguration())
+/// try await service.run()  // runs the node, too, until the task is cancelled
+/// ```
+public final class NodeService<Application: StateMachine>: Sendable {
+  public let node: Node<Application>
+  let configuration: NodeConfiguration
+  private let http: ServiceConfiguration
+  private let recorder: NodeRecorder
+  private let past: Mutex<NodeHistory>
+  private let checked: Mutex<NodeHealth>
+  private let bound = Mutex<Address?>(nil)
+
+  /// Has no side effects. Throws if the node's configuration can't work.
+  public init(
+    _ application: Application, _ configuration: NodeConfiguration, _ http: ServiceConfiguration
+  ) throws(Diagnostic) {
+    let replica = try configuration.id
+    var observed = configuration
+    recorder = NodeRecorder(of: replica, in: configuration.genesis)
+    observed.observer = recorder
+    node = try Node(application, observed)
+    (self.configuration, self.http) = (configuration, http)
+    past = Mutex(NodeHistory(of: replica, in: configuration.genesis))
+    checked = Mutex(NodeHealth(configuration.genesis, node.status))
+  }
+
+  /// The address at which the service listens, while it does.
+  public var address: Address? { bound.withLock { $0 } }
+
+  /// Runs the node and serves HTTP until the task is cancelled. Throws as `Node.run()` does, and if
+  /// the address is in use.
+  public func run() async throws { try await run(adding: Service.Offer()) }
+
+  package func run(adding extra: Service.Offer) async throws {
+    var offer = extra
+    offer.methods = methods + extra.methods
+    offer.routes += routes
+    let server = try Service(offer, http).start()
+    let isOver = ConditionLock(false)
+    let checker = try SystemThread { [self] in checkRegularly(until: isOver) }
+    bound.withLock { $0 = server.address }
+    defer {
+      bound.withLock { $0 = nil }
+      isOver.enter { $0 = true }
+      withExtendedLifetime(server) { checker.join() }
+    }
+    configuration.log(
+      .notice, "serves JSON-RPC, metrics and the dashboard at http://\(server.address)")
+    try await node.run()
+  }
+
+  var methods: [RPCMethod] {
+    var methods = nodeMethods + blockMethods + monitoringMethods
+    if let service = self as? NodeService<Ledger> { methods += service.ledgerMethods }
+    if let service = self as? NodeService<Contracts> { methods += service.rollupMethods }
+    return methods
+  }
+
+  // MARK: State
+
+  /// Uses the history, up to the latest event.
+  func history<Value: Sendable>(_ body: (inout NodeHistory) -> Value) -> Value {
+    past.withLock { history in
+      history.take(recorder.take())
+      return body(&history)
+    }
+  }
+
+  var health: NodeHealth { checked.withLock { $0 } }
+
+  /// Copies values from the host.
+  func inspect<Value: Sendable>(
+    _ body: @escaping @Sendable (Host<Application>) -> Value
+  ) throws(JSONRPC.Failure) -> Value {
+    guard let value = node.inspect(body) else {
+      throw .unavailable("the replica doesn't answer; it may be starting")
+    }
+    return value
+  }
+
+  /// Takes the recorder's events ten times per second, and a sample once.
+  private func checkRegularly(until isOver: ConditionLock<Bool>) {
+    var due = recorder.now
+    repeat {
+      let (now, status) = (recorder.now, node.status)
+      recorder.note(waiting: status.waitingRequests)
+      let isDue = now >= due
+      history { if isDue { $0.sample(at: now, waiting: status.waitingRequests) } }
+      if isDue { due = max(due + .seconds(1), now + .milliseconds(500)) }
+      if isDue || health.obstacle != nil { check(at: now) }
+    } while isOver.wait(until: SystemClock.uptime + .milliseconds(100), for: { $0 ? () : nil })
+      == nil
+  }
+
+  private func check(at now: Micros) {
+    let found = node.inspect { host in
+      let replica = host.replica
+      let ledger = Application.self == Ledger.self ? host.application as? Ledger : nil
+      return (replica.currentMembers, replica.gatheredEvidence, ledger)
+    }
+    let inspection = found.map { members, evidence, ledger in
+      NodeHealth.Inspection(
+        members: members, evidence: evidence, validators: (try? ledger?.validators()) ?? [])
+    }
+    var space = statvfs()
+    let isFolder = (configuration.storage as? DataFolder).map { statvfs($0.path, &space) == 0 }
+    let unit = UInt64(space.f_frsize)
+    let disk =
+      isFolder == true ? (UInt64(space.f_bavail) * unit, UInt64(space.f_blocks) * unit) : nil
+    checked.withLock { $0.update(at: now, node.status, inspection, disk: disk) }
+  }
+
+  // MARK: Paths
+
+  private var routes: [Service.Route] {
+    [
+      Service.Route("GET", "/metrics") { [self] _ in
+        HTTPResponse(.bytes(Array(metrics.utf8)), type: "text/plain; version=0.0.4; charset=utf-8")
+      },
+      Service.Route("GET", "/healthz", cost: .low) { [self] _ in
+        health.isResponsive ? .text("ok") : .text("the replica doesn't run", status: 503)
+      },
+      Service.Route("GET", "/readyz", cost: .low) { [self] _ in
+        health.obstacle.map { .text($0, status: 503) } ?? .text("ok")
+      },
+    ]
+  }
+
+  private var metrics: String {
+    let (status, health) = (node.status, health)
+    var page = MetricsPage()
+    for (name, help, value) in status.counters {
+      page.counter("witan_\(name)_total", help) { $0.sample(value) }
+    }
+    for (name, help, value) in status.gauges {
+      page.gauge("witan_\(name)", help) { $0.sample(value) }
+    }
+    page.gauge("witan_ready", "Whether /readyz succeeds.") {
+      $0.sample(health.obstacle == nil ? 1 : 0)
+    }
+    if let disk = health.disk {
+      page.gauge("witan_disk_free_bytes", "Free space for the data folder.") {
+        $0.sample(disk.free)
+      }
+    }
+    page.gauge("witan_alert", "Whether an alert of node_getAlerts fires.") { family in
+      for alert in health.alerts {
+        family.sample(alert.problem == nil ? 0 : 1, [("name", alert.name)])
+      }
+    }
+    return page.text + history { $0.monitor.metrics }
+  }
+}

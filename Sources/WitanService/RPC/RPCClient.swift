@@ -1,0 +1,92 @@
+import Glibc
+import Witan
+import WitanEvents
+import WitanNode
+import WitanText
+
+/// A JSON-RPC client over plain HTTP. Each call opens a connection and waits for its answer.
+package struct RPCClient: Sendable, CustomStringConvertible {
+  package let address: Address
+  private let path: String
+  package var token: String?
+
+  private static let answerLimit = 32 << 20
+  private static let patience: Micros = .seconds(10)
+
+  /// Takes a URL like `http://127.0.0.1:8600`.
+  package init(url: String) throws(Diagnostic) {
+    guard !url.hasPrefix("https://") else {
+      throw Diagnostic(
+        "uses TLS, which nodes don't serve",
+        remedy: "give the node's own http:// address, through an SSH tunnel if it is remote")
+    }
+    let rest = url.trimmingPrefix("http://")
+    let host = rest.prefix { $0 != "/" }
+    guard let address = (try? Address(String(host))) ?? (try? Address("\(host):80")),
+      rest.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F })
+    else { throw Diagnostic("is not a URL", remedy: "give one like http://127.0.0.1:8600") }
+    self.address = address
+    path = host.count == rest.count ? "/" : String(rest.dropFirst(host.count))
+  }
+
+  package var description: String { "http://\(address)\(path == "/" ? "" : path)" }
+
+  /// Throws a `JSONRPC.Failure` if the server returns one, and a `Diagnostic` without an answer.
+  package func call(_ method: String, _ parameters: JSON = []) throws -> JSON {
+    let body: JSON = ["jsonrpc": "2.0", "id": 1, "method": .string(method), "params": parameters]
+    let text = try post(body.text)
+    let answer = try? JSON(parsing: text)
+    if let result = answer?["result"] { return result }
+    guard let error = answer?["error"], case .integer(let code)? = error["code"] else {
+      throw failure("it answered \(String(text.prefix { !$0.isNewline }).quoted)")
+    }
+    throw JSONRPC.Failure(
+      code: Int(code), message: error["message"]?.string ?? "", detail: error["data"]?.string ?? "")
+  }
+
+  private func failure(_ reason: String) -> Diagnostic {
+    .environment("can't call \(self): \(reason)", remedy: "check that a node serves HTTP there")
+  }
+
+  /// Returns the body of the response. With HTTP/1.0 it ends where the connection does.
+  private func post(_ body: String) throws(Diagnostic) -> String {
+    let socket = try connect()
+    defer { close(socket) }
+    let head = [
+      "POST \(path) HTTP/1.0", "Host: \(address)", "Content-Type: application/json",
+      "Content-Length: \(body.utf8.count)", token.map { "Authorization: Bearer \($0)" },
+    ]
+    let request = Array(
+      (head.compactMap(\.self).joined(separator: "\r\n") + "\r\n\r\n" + body).utf8)
+    guard send(socket, request, request.count, Int32(MSG_NOSIGNAL)) == request.count else {
+      throw failure(String(cString: strerror(errno)))
+    }
+    var response: [UInt8] = []
+    var buffer = [UInt8](repeating: 0, count: 1 << 16)
+    let deadline = SystemClock.uptime + Self.patience
+    while case let count = recv(socket, &buffer, buffer.count, 0), count != 0 {
+      guard count > 0, SystemClock.uptime < deadline else { throw failure("it doesn't answer") }
+      guard response.count < Self.answerLimit else { throw failure("its answer is too long") }
+      response += buffer[..<count]
+    }
+    guard let gap = response.firstRange(of: Array("\r\n\r\n".utf8)) else {
+      throw failure("its answer isn't HTTP")
+    }
+    return String(decoding: response[gap.upperBound...], as: UTF8.self)
+  }
+
+  private func connect() throws(Diagnostic) -> Int32 {
+    let peer: SocketAddress
+    do { peer = try address.resolved() } catch { throw failure("\(error)") }
+    let socket = socket(peer.family, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+    var limit = timeval(tv_sec: Int(Self.patience.rawValue / 1_000_000), tv_usec: 0)
+    for option in [SO_SNDTIMEO, SO_RCVTIMEO] {
+      setsockopt(socket, SOL_SOCKET, option, &limit, socklen_t(MemoryLayout<timeval>.size))
+    }
+    guard peer.use({ Glibc.connect(socket, $0, $1) }) == 0 else {
+      defer { close(socket) }
+      throw failure(String(cString: strerror(errno)))
+    }
+    return socket
+  }
+}

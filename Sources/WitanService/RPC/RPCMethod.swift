@@ -1,0 +1,129 @@
+import WitanEvents
+import WitanText
+
+/// A JSON-RPC method: its description and its handler.
+package struct RPCMethod: Sendable {
+  package struct Parameter: Sendable {
+    let name: String
+    let schema: Schema
+    let help: String
+    /// The value if none is given; nil if one is required.
+    let fallback: JSON?
+
+    package init(_ name: String, _ schema: Schema, default fallback: JSON? = nil, _ help: String) {
+      (self.name, self.schema, self.help, self.fallback) = (name, schema, help, fallback)
+    }
+  }
+
+  /// The share of ``ServiceConfiguration/rate`` that a call uses.
+  package enum Cost: Int, Sendable {
+    /// Reads a few counters.
+    case low = 1
+    /// Asks the replica's thread, or returns a block.
+    case medium = 50
+    /// Reads a history or a file.
+    case high = 500
+  }
+
+  /// The parameters of a call by name. Each has been checked against its schema.
+  package struct Arguments {
+    fileprivate var values: [String: JSON] = [:]
+
+    package subscript(name: String) -> JSON { values[name] ?? .null }
+    package func count(_ name: String) -> Int { Int(clamping: self[name].unsigned ?? 0) }
+    package func text(_ name: String) -> String { self[name].string ?? "" }
+    package func bytes(_ name: String) -> [UInt8] { self[name].bytes ?? [] }
+  }
+
+  package let name: String
+  package let result: Schema
+  let summary: String
+  let parameters: [Parameter]
+  let cost: Cost
+  let needsToken: Bool
+  /// May throw a `JSONRPC.Failure`, or a `Diagnostic` about the parameters.
+  private let handler: @Sendable (Arguments) throws -> JSON
+
+  package init(
+    _ name: String, _ summary: String, _ parameters: [Parameter] = [], returns result: Schema,
+    cost: Cost = .medium, needsToken: Bool = false,
+    _ handler: @escaping @Sendable (Arguments) throws -> JSON
+  ) {
+    (self.name, self.summary, self.parameters, self.result) = (name, summary, parameters, result)
+    (self.cost, self.needsToken, self.handler) = (cost, needsToken, handler)
+  }
+
+  package func call(_ given: JSON?) throws(JSONRPC.Failure) -> JSON {
+    let arguments = try arguments(given ?? [])
+    return try JSONRPC.Failure.catching { try handler(arguments) }
+  }
+
+  private func arguments(_ given: JSON) throws(JSONRPC.Failure) -> Arguments {
+    let names = parameters.map(\.name)
+    let isKnown =
+      given.array.map { $0.count <= names.count }
+      ?? (given.isObject && given.members.allSatisfy { names.contains($0.key) })
+    guard isKnown else {
+      throw .parameters(
+        "\(name) takes \(names.isEmpty ? "no parameters" : names.listed(by: "and"))")
+    }
+    var arguments = Arguments()
+    for (index, parameter) in parameters.enumerated() {
+      let value = given.array.map { $0.dropFirst(index).first } ?? given[parameter.name]
+      if let value, value != .null {
+        guard parameter.schema.accepts(value) else {
+          throw .parameters("\(parameter.name) must be \(parameter.schema.words)")
+        }
+        arguments.values[parameter.name] = value
+      } else if let fallback = parameter.fallback {
+        arguments.values[parameter.name] = fallback
+      } else {
+        throw .parameters("\(parameter.name) is missing; give \(parameter.schema.words)")
+      }
+    }
+    return arguments
+  }
+
+  /// The method in an OpenRPC document.
+  var description: JSON {
+    let parameters = parameters.map { parameter -> JSON in
+      let usual = parameter.fallback.flatMap { $0 == .null ? nil : " (default: \($0.text))" }
+      return [
+        "name": .string(parameter.name), "summary": .string(parameter.help + (usual ?? "")),
+        "required": .bool(parameter.fallback == nil), "schema": parameter.schema.json,
+      ]
+    }
+    return [
+      "name": .string(name), "summary": .string(summary), "params": .array(parameters),
+      "result": ["name": "result", "schema": result.json], "x-cost": .count(cost.rawValue),
+      "x-needs-token": .bool(needsToken),
+    ]
+  }
+}
+
+extension JSON {
+  fileprivate var isObject: Bool { if case .object = self { true } else { false } }
+}
+
+extension JSONRPC.Failure {
+  package static let unauthorisedCode = -32_001
+
+  static func unauthorised(_ detail: String) -> Self {
+    Self(code: unauthorisedCode, message: "Unauthorised", detail: detail)
+  }
+
+  package static func unavailable(_ detail: String) -> Self {
+    Self(code: -32_002, message: "Unavailable", detail: detail)
+  }
+
+  static let overRate = Self(code: -32_005, message: "Too many calls", detail: "wait a second")
+
+  /// Runs a handler, and turns its error into a response.
+  static func catching(_ body: () throws -> JSON) throws(Self) -> JSON {
+    do { return try body() } catch let failure as Self {
+      throw failure
+    } catch let error as Diagnostic {
+      throw error.cause == .environment ? .unavailable("\(error)") : .parameters("\(error)")
+    } catch { throw Self(code: -32_603, message: "Internal error", detail: "\(error)") }
+  }
+}

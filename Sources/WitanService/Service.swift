@@ -1,0 +1,226 @@
+import CDashboard
+import Synchronization
+import WitanCrypto
+import WitanEvents
+import WitanNode
+import WitanReport
+import WitanText
+
+/// JSON-RPC methods, other paths and the dashboard's files, behind one set of limits.
+///
+/// ```
+///   headers ─▶ host, origin, rate, token, size ─▶ body ─┬─ POST /  ─▶ JSONRPC ─▶ RPCMethod
+///                                                       ├─ a route ─▶ its handler
+///                                                       └─ GET     ─▶ an embedded file
+/// ```
+package final class Service: HTTPHandler {
+  /// A path that isn't JSON-RPC.
+  package struct Route: Sendable {
+    let method: String
+    let path: String
+    let cost: RPCMethod.Cost
+    /// Routes with a body need the token.
+    let bodyLimit: Int
+    let handler: @Sendable (HTTPRequest) throws -> HTTPResponse
+
+    package init(
+      _ method: String, _ path: String, cost: RPCMethod.Cost = .medium, bodyLimit: Int = 0,
+      _ handler: @escaping @Sendable (HTTPRequest) throws -> HTTPResponse
+    ) {
+      (self.method, self.path, self.cost) = (method, path, cost)
+      (self.bodyLimit, self.handler) = (bodyLimit, handler)
+    }
+  }
+
+  /// Everything that a service offers.
+  package struct Offer: Sendable {
+    package var methods: [RPCMethod] = []
+    package var routes: [Route] = []
+    /// Answers calls of other methods; returns nil if it doesn't know them either.
+    package var fallback: (@Sendable (JSONRPC.Call) throws -> JSON?)?
+    /// Whether users of this machine may call everything while there is no token.
+    package var trustsLoopback = false
+
+    package init() {}
+  }
+
+  private let configuration: ServiceConfiguration
+  private let offer: Offer
+  private let methods: [String: RPCMethod]
+  private let isLoopback: Bool
+  private let rpc = JSONRPC()
+  private let allowances = Mutex<[UInt64: Allowance]>([:])
+
+  package init(_ offer: Offer, _ configuration: ServiceConfiguration) {
+    var offer = offer
+    let document = Self.openRPC(offer.methods)
+    offer.methods.append(
+      RPCMethod("rpc.discover", "This description.", returns: .any, cost: .high) { _ in document })
+    offer.routes.append(Route("GET", "/openrpc.json", cost: .high) { _ in .json(document) })
+    (self.offer, self.configuration) = (offer, configuration)
+    methods = Dictionary(offer.methods.map { ($0.name, $0) }) { first, _ in first }
+    isLoopback = (try? configuration.address.resolved().isLoopback) ?? false
+  }
+
+  /// Serves until the server is released.
+  package func start() throws(Diagnostic) -> HTTPServer {
+    try HTTPServer(at: configuration.address, connections: configuration.connections, self)
+  }
+
+  private static func openRPC(_ methods: [RPCMethod]) -> JSON {
+    [
+      "openrpc": "1.3.2", "info": ["title": "Witan", "version": "0.1.0"],
+      "methods": .array(methods.map(\.description)),
+    ]
+  }
+
+  // MARK: Admission
+
+  func admit(_ request: HTTPRequest) throws(HTTPResponse) -> Int {
+    // A hostile page can make its own name resolve to this machine.
+    if isLoopback, let host = request.host, !Self.isLocal(host), !isListed(host: host) {
+      throw .text("unknown host; open the service by its address, or add --cors", status: 403)
+    }
+    if let origin = request.origin, origin != "http://\(request.host ?? "")",
+      !configuration.origins.contains(origin)
+    {
+      throw .text("pages of other sites can't call this service; see --cors", status: 403)
+    }
+    let route = route(of: request)
+    guard spend(route?.cost ?? .low, of: request) else {
+      throw shared(.text("too many requests", status: 429).with("Retry-After", "1"), request)
+    }
+    if let route, route.bodyLimit > 0, let objection = objection(to: request) {
+      throw shared(.text(objection, status: 401).with("WWW-Authenticate", "Bearer"), request)
+    }
+    let limit = route?.bodyLimit ?? rpc.bodyLimit
+    guard request.length <= limit else {
+      throw shared(.text("the body may have \(Human.bytes(limit)) at most", status: 413), request)
+    }
+    return limit
+  }
+
+  private static func isLocal(_ host: String) -> Bool {
+    guard let address = (try? Address(host)) ?? (try? Address("\(host):80")) else { return false }
+    return address.host == "localhost" || address.isNumeric
+  }
+
+  private func isListed(host: String) -> Bool {
+    configuration.origins.contains { $0.hasSuffix("://\(host)") }
+  }
+
+  /// The reason why the sender may not change state, or nil if it may.
+  private func objection(to request: HTTPRequest) -> String? {
+    guard let token = configuration.token else {
+      return offer.trustsLoopback && isLoopback
+        ? nil : "this needs a token, and the service has none; start it with --token-file"
+    }
+    // Comparing digests takes a time that reveals nothing about the token.
+    let digests = [request.authorization ?? "", "Bearer \(token)"].map {
+      SHA256.hash(Array($0.utf8))
+    }
+    return digests[0] == digests[1]
+      ? nil : "send the service's token as Authorization: Bearer TOKEN"
+  }
+
+  /// Returns false if the sender has used up its rate. The last call may overdraw it.
+  private func spend(_ cost: RPCMethod.Cost, of request: HTTPRequest) -> Bool {
+    let (now, rate) = (SystemClock.uptime, Double(max(1, configuration.rate)))
+    return allowances.withLock { allowances in
+      if allowances.count >= 4_096, allowances[request.sender] == nil {
+        allowances = allowances.filter { !$0.value.isWhole(at: now) }
+        guard allowances.count < 4_096 else { return false }
+      }
+      var allowance = allowances[request.sender] ?? Allowance(burst: rate, perSecond: rate)
+      defer { allowances[request.sender] = allowance }
+      guard allowance.take(at: now) else { return false }
+      _ = allowance.charge(cost.rawValue - 1, at: now)
+      return true
+    }
+  }
+
+  // MARK: Responses
+
+  func respond(to request: HTTPRequest) -> HTTPResponse { shared(response(to: request), request) }
+
+  /// Lets a listed site read the response.
+  private func shared(_ response: HTTPResponse, _ request: HTTPRequest) -> HTTPResponse {
+    guard let origin = request.origin, configuration.origins.contains(origin) else {
+      return response
+    }
+    return response.with("Access-Control-Allow-Origin", origin).with("Vary", "Origin")
+  }
+
+  private func route(of request: HTTPRequest) -> Route? {
+    let method = request.method == "HEAD" ? "GET" : request.method
+    return offer.routes.first { $0.path == request.path && $0.method == method }
+  }
+
+  private func response(to request: HTTPRequest) -> HTTPResponse {
+    if request.method == "POST", request.path == "/" { return answer(request) }
+    if let route = route(of: request) {
+      do { return try route.handler(request) } catch {
+        return .text("\(error)", status: (error as? Diagnostic)?.cause == .environment ? 503 : 400)
+      }
+    }
+    switch request.method {
+    case "GET", "HEAD": return Self.asset(request.path) ?? .text("not found", status: 404)
+    case "OPTIONS":
+      return HTTPResponse.text("").with(
+        "Access-Control-Allow-Headers", "Authorization, Content-Type")
+    default:
+      return HTTPResponse.text("POST JSON-RPC calls to /", status: 405).with("Allow", "GET, HEAD")
+    }
+  }
+
+  private func answer(_ request: HTTPRequest) -> HTTPResponse {
+    // Parsing a large body is work, even if it holds no valid call.
+    for _ in 0..<request.body.count >> 14 { _ = spend(.medium, of: request) }
+    let answer = rpc.answer(request.body) { (call) throws(JSONRPC.Failure) in
+      let method = methods[call.method]
+      guard spend(method?.cost ?? .medium, of: request) else { throw .overRate }
+      guard let method else { return try answerUnknown(call) }
+      if method.needsToken, let objection = objection(to: request) {
+        throw .unauthorised(objection)
+      }
+      return try method.call(call.parameters)
+    }
+    return HTTPResponse(
+      .bytes(answer ?? []), type: "application/json", status: answer == nil ? 204 : 200)
+  }
+
+  private func answerUnknown(_ call: JSONRPC.Call) throws(JSONRPC.Failure) -> JSON {
+    try JSONRPC.Failure.catching {
+      if let answer = try offer.fallback?(call) { return answer }
+      throw JSONRPC.Failure.unknown(call.method, among: offer.methods.map(\.name))
+    }
+  }
+
+  // MARK: Files
+
+  private static let types = [
+    "html": "text/html", "css": "text/css", "js": "text/javascript", "svg": "image/svg+xml",
+    "json": "application/json", "yml": "application/yaml",
+  ]
+
+  /// Only the dashboard's own files may run, even if markup from data got into a page.
+  private static let policy =
+    "default-src 'self'; object-src 'none'; base-uri 'none'; form-action 'none'; "
+    + "frame-ancestors 'none'"
+
+  private static func asset(_ path: String) -> HTTPResponse? {
+    let name = path == "/" ? "index.html" : String(path.dropFirst())
+    let text: String? =
+      switch name {
+      case "charts.css": ChartStyle.css
+      case "charts.js": "export function animate(root) {\n\(ChartScript.javaScript)}\n"
+      default: witan_asset(name).map { String(cString: $0) }
+      }
+    guard let text, let type = types[String(name.split(separator: ".").last ?? "")] else {
+      return nil
+    }
+    return HTTPResponse(.bytes(Array(text.utf8)), type: "\(type); charset=utf-8")
+      .with("Content-Security-Policy", policy).with("X-Content-Type-Options", "nosniff")
+      .with("Cache-Control", "no-cache")
+  }
+}

@@ -1,0 +1,17 @@
+import WitanNode
+
+/// The settings of an HTTP service.
+public struct ServiceConfiguration: Sendable {
+  /// The service has no TLS. To reach it from other machines, use a tunnel or a reverse proxy.
+  public var address: Address
+  /// The bearer token for methods that change state. Without one, a node refuses them.
+  public var token: String?
+  /// The origins of other sites whose pages may call the service, like `https://example.org`.
+  public var origins: [String] = []
+  /// The cost that one machine may cause per second. A call costs 1, 50 or 500.
+  public var rate = 100_000
+  /// The maximum number of connections. One machine gets half of them.
+  public var connections = 256
+
+  public init(address: Address = Address(host: "127.0.0.1", port: 8600)) { self.address = address }
+}

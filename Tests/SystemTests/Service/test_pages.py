@@ -1,0 +1,270 @@
+"""The dashboard in Chromium: each task from start to finish, found by the labels that a person sees.
+
+With WITAN_SCREENSHOTS set to a folder, each inspected page is saved there.
+"""
+import http.server
+import json
+import os
+import re
+import shutil
+import threading
+import unittest
+from pathlib import Path
+
+from playwright.sync_api import expect, sync_playwright
+from processes import CLAIMS, Network, Server, folder, witan
+
+HOSTILE = "<img src=x onerror=window.hit=1><script>window.hit=1</script>"
+expect.set_options(timeout=40_000)
+
+# Returns controls without a name, texts with a contrast below 4.5, and a page that is too wide.
+INSPECT = """() => {
+  const found = []
+  const shown = [...document.querySelectorAll('body *')].filter(element => element.checkVisibility() && !element.closest('svg'))
+  for (const control of shown.filter(element => element.matches('input, select, textarea, button, progress')))
+    if (!control.ariaLabel && !control.labels.length && !(control.matches('button') && control.textContent)) found.push('no name: ' + control.outerHTML)
+  const parts = colour => colour.match(/[\\d.]+/g).map(Number)
+  const light = colour => parts(colour).slice(0, 3).map(part => part / 255)
+    .reduce((sum, part, index) => sum + [.2126, .7152, .0722][index] * (part <= .04045 ? part / 12.92 : ((part + .055) / 1.055) ** 2.4), .05)
+  const ground = element => parts(getComputedStyle(element).backgroundColor)[3] == 0 ? ground(element.parentElement) : getComputedStyle(element).backgroundColor
+  for (const element of shown.filter(element => [...element.childNodes].some(node => node.nodeType == 3 && node.data.trim()))) {
+    const ratio = light(getComputedStyle(element).color) / light(ground(element))
+    if (Math.max(ratio, 1 / ratio) < 4.5) found.push('low contrast: ' + element.outerHTML.slice(0, 80))
+  }
+  if (document.documentElement.scrollWidth > innerWidth) found.push('wider than the screen')
+  return found
+}"""
+
+
+class Pages(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        playwright = sync_playwright().start()
+        cls.addClassCleanup(playwright.stop)
+        cls.browser = playwright.chromium.launch(executable_path=shutil.which("chromium"))
+
+    def open(self, url):
+        context = self.browser.new_context(viewport={"width": 1440, "height": 900})
+        self.page, errors = context.new_page(), []
+        self.page.set_default_timeout(60_000)
+        self.page.on("console", lambda message: message.type in ["error", "warning"] and errors.append(message.text))
+        self.page.on("pageerror", lambda error: errors.append(str(error)))
+        self.addCleanup(lambda: (context.close(), self.assertEqual(errors, [])))
+        self.page.goto(url)
+        return self.page
+
+    def dashboard(self, *options, page=""):
+        return self.open(Server(self.addCleanup, "dashboard", *options).url + "/" + page)
+
+    def button(self, name):
+        return self.page.get_by_role("button", name=name, exact=True)
+
+    def tab(self, name):
+        self.page.get_by_role("tab", name=name, exact=True).click()
+
+    def tile(self, meaning):
+        return self.page.locator(".tiles div").filter(has=self.page.get_by_text(meaning, exact=True)).locator("dd")
+
+    def rows(self, table):
+        return self.page.get_by_role("region", name=table).locator("tbody tr")
+
+    def chart(self, title):
+        return self.page.get_by_role("img", name=re.compile(title, re.IGNORECASE))
+
+    def expect_run(self, number, state="done"):
+        expect(self.page.locator(".row").filter(has=self.page.get_by_role("heading", name=f"Run {number}:")).get_by_role("status")).to_have_text(state)
+
+    def saved(self, control):
+        with self.page.expect_download() as download:
+            control.click()
+        return Path(download.value.path()).read_text()
+
+    def inspect(self, name):
+        """Checks the page on a small screen in the dark theme, and on a large one in the light theme."""
+        for width, theme in [(390, "dark"), (1440, "light")]:
+            self.page.set_viewport_size({"width": width, "height": 900})
+            self.button("Dark theme").click()
+            expect(self.page.locator("body")).to_have_css("background-color", re.compile(r"rgb\(\d\d," if theme == "dark" else r"rgb\(2\d\d,"))
+            if place := os.environ.get("WITAN_SCREENSHOTS"):
+                self.page.screenshot(path=f"{place}/{name}-{theme}.png", full_page=True)
+            self.assertEqual(self.page.evaluate(INSPECT), [], f"{name}, {theme}")
+
+    def test_simulate_and_compare(self):
+        page = self.dashboard()
+        page.get_by_label("Validators", exact=True).fill("20")
+        page.get_by_label("Validators slider").press("ArrowRight")
+        page.get_by_label("Epochs", exact=True).fill("0")
+        self.button("Run").click()
+        expect(page.get_by_role("alert").first).to_contain_text("--epochs 0 is out of range")
+        expect(page.get_by_label("Epochs", exact=True)).to_be_focused()
+        page.keyboard.press("Control+A")
+        page.keyboard.type("3\n")
+        self.expect_run(1)
+        expected = witan("rollup", "--validators", 24, "--epochs", 3)
+        expect(self.tile("blocks on L1")).to_have_text(str(expected["pending"]))
+
+        # The address has the settings. The shares of validators keep adding up to one.
+        page.reload()
+        expect(page.get_by_label("Validators", exact=True)).to_have_value("24")
+        page.get_by_label("Find a setting").fill("miss duties")
+        page.get_by_label("Lazy", exact=True).fill("0.5")
+        expect(page).to_have_url(re.compile("honest=0.45"))
+        self.button("Run").click()
+        self.expect_run(2)
+        page.get_by_label("Compare run 1").check()
+        page.get_by_label("Compare run 2").check()
+        expect(self.rows("Comparison").filter(has_text="--lazy")).to_have_text("--lazy0.10.5")
+        expect(self.chart("Blocks over time")).to_be_visible()
+        page.get_by_label("Find a setting").fill("")
+        page.locator("summary", has_text=re.compile("^Validators")).click()
+        self.inspect("simulate")
+
+    def test_results_appear_before_a_run_is_cancelled(self):
+        page = self.dashboard(page="#/simulate?model=simulate&application=store&blocks=1000000&limit=10000m")
+        self.button("Run").click()
+        expect(self.tile("blocks decided")).to_have_text(re.compile("[1-9]"))
+        self.assertTrue(0 < page.get_by_label("Progress").evaluate("bar => bar.value") < 1)
+        self.button("Cancel").click()
+        self.expect_run(1, "cancelled")
+        self.button("Fork").click()
+        self.button("Run").click()
+        expect(page.get_by_text("Safety was violated.")).to_be_visible()
+
+    def test_explore_100_000_events(self):
+        file = folder(self.addCleanup) / "run.sqlite"
+        self.assertGreater(witan("rollup", "--partition", "120s..240s:0.4", "--offline-sequencers", 5, "--events", file)["eventCount"], 100_000)
+        page = self.dashboard("--events", file)
+        page.evaluate("""() => { window.pauses = [0]
+            new PerformanceObserver(list => pauses.push(...list.getEntries().map(task => task.duration))).observe({ type: 'longtask', buffered: true }) }""")
+        self.expect_run(1)
+        self.tab("Attestations")
+        self.chart("by validator and slot").hover()
+        expect(self.chart("received by the proposer")).to_contain_text("deadline")
+        self.tab("Network")
+        page.get_by_label("moment").fill("12")
+        expect(page.locator("svg[data-network] circle.p1").first).to_be_visible()
+        page.get_by_label("moment").fill("30")
+        expect(page.locator("svg[data-network] circle.p1")).to_have_count(0)
+        self.tab("Slashing")
+        expect(self.chart("Votes by")).to_be_visible()
+        expect(self.rows("Slashing").nth(2)).to_be_visible()
+        self.tab("Slots")
+        page.get_by_label("Filter Slots").fill("too few")
+        self.assertEqual(len(self.saved(page.get_by_label("Export Slots as CSV")).splitlines()), 1 + self.rows("Slots").count())
+        self.assertTrue(0 < self.rows("Slots").count() < 40)
+        self.tab("A validator's view")
+        page.get_by_label("Validator", exact=True).fill("12")
+        page.get_by_role("slider", name="Time").fill("180000")
+        expect(self.tile("parts of the network")).not_to_have_text("1")
+        page.get_by_role("tab", name="A validator's view").press("ArrowRight")
+        expect(self.rows("Slashable validators")).to_have_count(len(witan("inactivity", file)["validators"]))
+        self.tab("Events")
+        self.button("Later").click()
+        expect(page.get_by_role("heading", name="Events 101 to 200")).to_be_visible()
+        page.get_by_label("Kind").select_option("SLOT_START")
+        expect(self.rows("Events 1 to 40")).to_have_count(40)
+        self.assertEqual(len(self.saved(page.get_by_role("link", name="Export .csv")).splitlines()), 41)
+        pause = page.evaluate("Math.max(...pauses)")
+        print(f"\nthe page was busy for at most {pause:.0f} ms at a time")
+        self.assertLess(pause, 200 if os.environ.get("WITAN_SPEED") else 2_000)
+        for name in ["Events", "Attestations", "Network", "Slashing", "A validator's view"]:
+            self.tab(name)
+            expect(page.get_by_role("tabpanel").locator("figure, table").first).to_be_visible()
+            self.inspect("explore-" + name.split()[-1].lower())
+
+    def test_explore_a_file_of_a_cluster(self):
+        place = folder(self.addCleanup)
+        witan("simulate", "--application", "store", "--crash", "0@1s..4s", "--events", place / "run.jsonl")
+        page = self.dashboard(page="#/explore")
+        page.get_by_label("Open a file of events").set_input_files(place / "run.jsonl")
+        self.tab("A replica's view")
+        page.get_by_role("slider", name="Time").fill("2000")
+        expect(self.tile("state")).to_have_text("down")
+        self.tab("Consensus round")
+        page.get_by_label("Block", exact=True).fill("3")
+        expect(self.chart("Messages for block 3")).to_contain_text("decided")
+        self.inspect("explore-round")
+
+    def test_write_run_shrink_and_save_a_scenario(self):
+        page = self.dashboard(page="#/scenarios")
+        text = page.get_by_role("textbox", name="Scenario")
+        text.fill("replicas 4\n1s..2s crsh 0\n")
+        expect(page.get_by_text("Line 2, column 8: 'crsh' isn't a fault; did you mean crash?")).to_be_visible()
+        expect(self.button("Run")).to_be_disabled()
+        self.button("Fork to shrink").click()
+        expect(self.chart("Timeline of faults")).to_contain_text("Byzantine")
+        text.press("Control+Enter")
+        expect(page.get_by_text("Safety was violated.")).to_be_visible()
+        self.button("Shrink").click()
+        expect(page.get_by_text("Shrunk from")).to_be_visible()
+        self.inspect("scenarios")
+        file = folder(self.addCleanup) / "small.scenario"
+        file.write_text(self.saved(self.button("Save")))
+        self.assertNotIn("pause", file.read_text())
+        self.assertFalse(witan("simulate", "--scenario", file, code=3)["safe"])
+
+    def test_watch_a_cluster_with_a_byzantine_member(self):
+        network = Network(self.addCleanup, "ledger", name=HOSTILE, options={3: ["--adversary", "equivocating"]})
+        page = self.open(network.nodes[0].url)
+        expect(page.get_by_role("heading", level=1)).to_have_text(f"{HOSTILE}: r0")
+        for claim in CLAIMS[:2]:
+            network.prove(claim)
+        expect(self.tile("last block")).to_have_text("6")
+        expect(self.tile("median commit latency")).to_contain_text("s")
+        expect(self.rows("Rewards").first).to_contain_text("0.00")
+        expect(self.rows("Evidence").first).to_contain_text("r3")
+        expect(page.get_by_text("New evidence: there is evidence against r3")).to_be_visible()
+        network.nodes[3].stop()
+        expect(self.tile("peers connected")).to_have_text("2 of 3")
+        self.inspect("watch")
+
+        # A node runs simulations only for its operator.
+        page.get_by_role("link", name="Scenarios").click()
+        page.get_by_role("textbox", name="Scenario").fill(f"# {HOSTILE}\nblocks 2\n")
+        self.button("Run").click()
+        for token in ["wrong", Network.token]:
+            page.get_by_role("dialog").get_by_label("Token").fill(token)
+            page.keyboard.press("Enter")
+            if token == "wrong":
+                expect(page.get_by_text("The last one was refused")).to_be_visible()
+        expect(page.get_by_role("heading", name=HOSTILE)).to_be_visible()
+        self.assertIsNone(page.evaluate("window.hit"))
+
+    def test_a_script_in_a_validators_name_does_not_run(self):
+        node = Network(self.addCleanup, "ledger", replicas=1).nodes[0]
+
+        def poisoned(value):
+            if isinstance(value, dict):
+                return {key: poisoned(member) for key, member in value.items()}
+            return [poisoned(entry) for entry in value] if isinstance(value, list) else HOSTILE if isinstance(value, str) else value
+
+        class HostileNode(http.server.BaseHTTPRequestHandler):
+            def do_POST(self):
+                call = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+                result = poisoned(node.call(call["method"], *call["params"]))
+                self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\n" + json.dumps({"result": result}).encode())
+
+        hostile = http.server.ThreadingHTTPServer(("127.0.0.1", 0), HostileNode)
+        threading.Thread(target=hostile.serve_forever, daemon=True).start()
+        self.addCleanup(hostile.server_close)
+        page = self.dashboard("--node", f"http://127.0.0.1:{hostile.server_port}")
+        expect(self.rows("Validators").first).to_contain_text(HOSTILE)
+        expect(page.locator("main img, main script")).to_have_count(0)
+        self.assertIsNone(page.evaluate("window.hit"))
+
+    def test_the_first_view_is_small_and_quick(self):
+        url = Server(self.addCleanup, "dashboard").url
+        times = []
+        for _ in range(3):
+            page = self.open("about:blank")
+            page.add_init_script("""new MutationObserver(() => {
+              if (document.querySelector('.setting')) window.shown ??= new Promise(done => requestAnimationFrame(() => setTimeout(() => done(performance.now()))))
+            }).observe(document, { childList: true, subtree: true })""")
+            page.goto(url)
+            expect(self.button("Run")).to_be_visible()
+            times.append(page.evaluate("shown"))
+        size = page.evaluate("performance.getEntries().reduce((sum, entry) => sum + (entry.transferSize ?? 0), 0)")
+        print(f"\nfirst view with an empty cache: {size / 1000:.0f} kB, after {', '.join(f'{time:.0f}' for time in times)} ms")
+        self.assertTrue(30_000 < size < 300_000)
+        if os.environ.get("WITAN_SPEED"):
+            self.assertLess(sorted(times)[1], 300)
