@@ -4,7 +4,6 @@ import Witan
 extension Script {
   /// Replaces the script's declarations with the definitions of a witness.
   func substituting(_ witness: Script) throws(WitnessFault) -> String {
-    guard !isRecursive else { throw .recursive }
     var definitions: [String: (command: Script.Command, signature: Script.Declaration)] = [:]
     for command in witness.commands {
       if case .definition(let declaration) = command.kind {
@@ -23,7 +22,7 @@ extension Script {
     let sorts = commands.filter { $0.kind == .sort || $0.kind == .setLogic }
     let rest = commands.filter {
       switch $0.kind {
-      case .definition, .recursiveDefinitions, .assertion: true
+      case .definition, .assertion: true
       case .setLogic, .sort, .declaration: false
       }
     }
@@ -67,14 +66,12 @@ enum WitnessFault: Error, Hashable, Sendable, CustomStringConvertible {
   case missing(String)
   case otherSort(String)
   case undeclared
-  case recursive
 
   var description: String {
     switch self {
     case .missing(let name): "it gives no value for \(name)"
     case .otherSort(let name): "its \(name) has another sort than declared"
     case .undeclared: "it defines functions that aren't declared"
-    case .recursive: "scripts with recursive functions can't have a witness"
     }
   }
 }

@@ -69,17 +69,12 @@ public struct Judge: Adjudicator {
     }
   }
 
-  /// Detects sort errors that Z3 would miss, such as reals in place of integers. Uses separate
-  /// contexts, because a context's history affects its results.
+  /// Detects sort errors that Z3 would miss, such as reals in place of integers. Uses a separate
+  /// context, because a context's history affects its results.
   private func checkSorts(in script: Script) throws(SolverFault) {
     do throws(SolverFault) {
       if let text = script.declaredText {
         try SolverContext().forEachAssertion(of: text) { (_) throws(SolverFault) in }
-      }
-      if let text = script.assertedText {
-        try SolverContext().forEachAssertion(of: text, isSearched: true) {
-          (_) throws(SolverFault) in
-        }
       }
     } catch { throw script.placing(error) }
   }

@@ -19,16 +19,6 @@ extension Script {
     }.joined(separator: "\n")
   }
 
-  /// The script with each recursive definition repeated in an assertion; nil if there is none. Z3
-  /// keeps recursive definitions apart, where ``SortBounds`` wouldn't see them.
-  var assertedText: String? {
-    guard isRecursive else { return nil }
-    return commands.map { command in
-      guard case .recursiveDefinitions(let equations) = command.kind else { return command.text }
-      return ([command.text] + equations.map { "(assert \($0))" }).joined(separator: " ")
-    }.joined(separator: "\n")
-  }
-
   /// Whether the script may convert reals to integers, judging by its words: it has functions,
   /// integers and reals.
   private var mayRound: Bool {
@@ -36,7 +26,7 @@ extension Script {
       switch command.kind {
       // A witness defines declared functions.
       case .declaration(let function), .definition(let function): !function.parameters.isEmpty
-      case .setLogic, .sort, .recursiveDefinitions, .assertion: false
+      case .setLogic, .sort, .assertion: false
       }
     }
     return hasFunctions && has("Int") && has("Real", "real", ".", "/")

@@ -34,8 +34,6 @@ public struct Script: Hashable, Sendable {
       case sort
       case declaration(Declaration)
       case definition(Declaration)
-      /// Contains a trivially true equation with the body of each function.
-      case recursiveDefinitions([String])
       case assertion
     }
 
@@ -57,10 +55,6 @@ public struct Script: Hashable, Sendable {
 
   /// Whether the script has both quantifiers and arrays, judging by its words.
   var quantifiesOverArrays: Bool { has("forall", "exists") && has("Array") }
-
-  var isRecursive: Bool {
-    commands.contains { if case .recursiveDefinitions = $0.kind { true } else { false } }
-  }
 
   /// Whether the script contains any of these words, even as part of a token.
   func has(_ words: String...) -> Bool {

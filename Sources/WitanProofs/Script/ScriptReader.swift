@@ -62,6 +62,7 @@ struct ScriptReader {
     try checkPlace(of: name)
     position += 1
     var kind: Script.Command.Kind?
+    var written: [Written] = []
     switch name {
     case "set-logic": kind = try setLogic()
     case "set-info": try setInfo()
@@ -70,10 +71,8 @@ struct ScriptReader {
     case "declare-const": kind = .declaration(try constant())
     case "declare-fun": kind = .declaration(try function())
     case "define-fun": kind = .definition(try definition())
-    case "define-fun-rec":
-      let parameters = try signature()
-      kind = .recursiveDefinitions([try equation(for: parameters)])
-    case "define-funs-rec": kind = .recursiveDefinitions(try recursiveDefinitions())
+    case "define-fun-rec": written = try axioms(of: [try signature()])
+    case "define-funs-rec": written = try recursiveDefinitions()
     case "assert":
       try term()
       isAsserted = true
@@ -85,12 +84,12 @@ struct ScriptReader {
       throw refusal(.command(shown(word)))
     }
     try close()
-    guard let kind else { return }
+    if let kind { written = [(kind, text(start..<position))] }
     // Commands are in order, so newlines are counted once.
     let place = tokens[start].start
     line += bytes[counted..<place].count { $0 == UInt8(ascii: "\n") }
     counted = place
-    commands.append(Script.Command(kind: kind, text: text(start..<position), line: line))
+    commands += written.map { Script.Command(kind: $0.kind, text: $0.text, line: line) }
   }
 
   private func checkPlace(of name: String) throws(ScriptRefusal) {
@@ -174,31 +173,37 @@ struct ScriptReader {
   /// Definitions are expanded at each use.
   private mutating func definition() throws(ScriptRefusal) -> Script.Declaration {
     let name = try newName()
-    let parameters = try self.parameters()
+    let parameters = try self.parameters().map(\.sort)
     let result = try sort()
     sizes[self.name(name)] = try term()
     return Script.Declaration(
       name: self.name(name), spelling: text(name), parameters: parameters, result: result)
   }
 
-  private mutating func parameters() throws(ScriptRefusal) -> [String] {
+  private mutating func parameters() throws(ScriptRefusal) -> [(name: String, sort: String)] {
     let list = position
     try open()
-    var sorts: [String] = []
+    var parameters: [(name: String, sort: String)] = []
     while current?.kind != .close {
       try open()
+      let start = position
       try boundName(in: list)
-      sorts.append(try sort())
+      parameters.append((text(start..<position), try sort()))
       try close()
     }
     try close()
-    return sorts
+    return parameters
   }
 
+  // MARK: Recursive functions
+
+  private typealias Written = (kind: Script.Command.Kind, text: String)
+  private typealias Signature = (function: Script.Declaration, variables: [String])
+
   /// All signatures, followed by all bodies.
-  private mutating func recursiveDefinitions() throws(ScriptRefusal) -> [String] {
+  private mutating func recursiveDefinitions() throws(ScriptRefusal) -> [Written] {
     try open()
-    var signatures: [String] = []
+    var signatures: [Signature] = []
     while current?.kind != .close {
       try open()
       signatures.append(try signature())
@@ -206,28 +211,41 @@ struct ScriptReader {
     }
     try close()
     try open()
-    var equations: [String] = []
-    for parameters in signatures { equations.append(try equation(for: parameters)) }
+    let written = try axioms(of: signatures)
     try close()
-    return equations
+    return written
   }
 
-  /// The signature of a recursive function. Returns its parameters as normalised text.
-  private mutating func signature() throws(ScriptRefusal) -> String {
-    _ = try newName()
-    let start = position
-    _ = try parameters()
-    let parameters = text(start..<position)
-    _ = try sort()
-    return parameters
+  private mutating func signature() throws(ScriptRefusal) -> Signature {
+    let name = try newName()
+    let parameters = try parameters()
+    let function = Script.Declaration(
+      name: self.name(name), spelling: text(name), parameters: parameters.map(\.sort),
+      result: try sort())
+    return (function, parameters.map(\.name))
   }
 
-  /// Parses the body of a recursive function and returns it in a trivially true equation.
-  private mutating func equation(for parameters: String) throws(ScriptRefusal) -> String {
-    let start = position
-    try term()
-    let value = text(start..<position)
-    let equation = "(= \(value) \(value))"
-    return parameters == "()" ? equation : "(forall \(parameters) \(equation))"
+  /// Parses the bodies, and returns declarations and equations, which is how SMT-LIB defines
+  /// recursion. Z3's own recursive functions ignore the budget.
+  private mutating func axioms(of signatures: [Signature]) throws(ScriptRefusal) -> [Written] {
+    var written: [Written] = signatures.map { function, _ in
+      let sorts = function.parameters.joined(separator: " ")
+      return (
+        .declaration(function), "(declare-fun \(function.spelling) (\(sorts)) \(function.result))"
+      )
+    }
+    for (function, variables) in signatures {
+      let start = position
+      try term()
+      let body = text(start..<position)
+      let call = "(\(function.spelling) \(variables.joined(separator: " ")))"
+      let bound = zip(variables, function.parameters).map { "(\($0) \($1))" }.joined(separator: " ")
+      let axiom =
+        variables.isEmpty
+        ? "(= \(function.spelling) \(body))"
+        : "(forall (\(bound)) (! (= \(call) \(body)) :pattern (\(call))))"
+      written.append((.assertion, "(assert \(axiom))"))
+    }
+    return written
   }
 }

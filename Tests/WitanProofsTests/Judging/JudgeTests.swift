@@ -213,6 +213,13 @@ import Witan
     #expect(try ruling(sum).isProved)
   }
 
+  @Test(arguments: ["(f x)", "(ite (<= x 0) 0 (+ 1 (f (- x 1))))", "(+ 1 (f (+ x 1)))"])
+  func `the budget bounds recursion`(_ body: String) throws {
+    let script = "(define-fun-rec f ((x Int)) Int \(body))(assert (= (f 1000000000) 5))"
+    let ruling = try ruling(script, budget: 10_000)
+    #expect(!ruling.isProved && ruling.resources < 20_000)
+  }
+
   @Test func `deeply nested let expressions are supported`() throws {
     let script =
       "(assert (let ((a (_ bv3 64))) " + String(repeating: "(let ((a (bvmul a a))) ", count: 40)
@@ -220,7 +227,7 @@ import Witan
     #expect(try ruling(script, budget: 10_000).isProved)
   }
 
-  @Test func `a script with recursive functions can't have a witness`() throws {
+  @Test func `a witness must satisfy recursive definitions`() throws {
     let script = "(define-fun-rec f () Int (+ f 1))(declare-const x Int)(assert (>= (* x f) 0))"
     guard case .rejected = try ruling(script, witness: "(define-fun x () Int 0)").outcome else {
       Issue.record("the witness is accepted")
