@@ -136,7 +136,7 @@ extension EventKind {
     Layout("SLOT_END", detail: "block_proposed"),
     Layout("COMMITTEE_SELECTED", value: "epoch", hops: "size"),
     Layout("COMMITTEE_MEMBER", value: "seat", detail: "profile"),
-    Layout("PROPOSER_ASSIGNED"),
+    Layout("PROPOSER_ASSIGNED", value: "deadline_us"),
     Layout("BLOCK_PROPOSED", value: "transactions", detail: "fault"),
     Layout("BLOCK_RECEIVED_P2P", value: "relayed_by", hops: "hops"),
     Layout("ATTESTATION_CREATED", value: "delay_us"),

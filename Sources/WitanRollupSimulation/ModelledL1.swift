@@ -8,6 +8,7 @@ struct ModelledL1: RollupL1 {
   private(set) var chain: L1Chain
   private let interval: Micros
   private let inclusion: Micros
+  private let transactionSize: UInt64
   private let missed: Double
   private let reorganisation: Double
   private var waiting: [L1Transaction] = []
@@ -22,6 +23,7 @@ struct ModelledL1: RollupL1 {
     chain = L1Chain(contracts, finality: scenario.l1Finality)
     interval = scenario.l1Interval
     inclusion = scenario.l1Inclusion
+    transactionSize = scenario.transactionSize
     missed = scenario.l1Missed
     reorganisation = scenario.l1Reorganisation
     self.draw = draw.split("l1")
@@ -104,7 +106,7 @@ struct ModelledL1: RollupL1 {
             try contracts.perform(transaction.calls, from: transaction.signer.publicKey))
         } catch { result = .failure(error) }
         // Refused transactions are charged as well.
-        let used = L1Fees.gas(of: transaction)
+        let used = L1Fees.gas(of: transaction, size: transactionSize)
         gas += used
         outcomes.append(L1Outcome(transaction: transaction, result: result, fee: used * price))
       }

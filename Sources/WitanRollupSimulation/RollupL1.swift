@@ -100,14 +100,15 @@ struct L1Fees: Sendable {
 
   init(_ draw: Draw) { self.draw = draw.split("l1 fees") }
 
-  /// The gas for a transaction, its bytes and its signatures.
-  static func gas(of transaction: L1Transaction) -> UInt64 {
+  /// The gas for a transaction, its bytes and its signatures. The `size` bytes of each user
+  /// transaction are blob data, at one gas per byte.
+  static func gas(of transaction: L1Transaction, size: UInt64) -> UInt64 {
     var gas: UInt64 = 21_000
     for call in transaction.calls {
       switch call {
       case .publish(let bytes), .reveal(_, effects: let bytes): gas += 16 * UInt64(bytes.count)
-      case .processPendingBlock(_, _, let signatures):
-        gas += 60_000 + 4_000 * UInt64(signatures.count)
+      case .processPendingBlock(let header, _, let signatures):
+        gas += 60_000 + 4_000 * UInt64(signatures.count) + UInt64(header.transactions) * size
       case .processProvenBlock: gas += 400_000
       default: gas += 50_000
       }

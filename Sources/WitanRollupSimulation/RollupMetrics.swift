@@ -46,6 +46,8 @@ public struct RollupMetrics: Sendable {
   public var fullBlocks = 0
 
   public var proposed = 0
+  /// Proposed blocks with a wrong state root.
+  public var invalid = 0
   /// Blocks with enough attestations in time.
   public var submitted = 0
   /// Attestations to all blocks.

@@ -32,6 +32,7 @@ extension RollupRun {
       return true
     }
     let isWrong = population.isWrong[proposer]
+    if isWrong { metrics.invalid += 1 }
     record(
       .blockProposed, at: block.time, actor: proposer, value: UInt64(block.header.transactions),
       detail: isWrong ? 1 : 0, slot: slot)
@@ -54,7 +55,9 @@ extension RollupRun {
     var effects: [UInt8]
     let time: Micros
     let transactions: [TransactionPool.Waiting]
-    /// The end of attestations: half a slot after its proposer could begin.
+    /// The time until which members attest.
+    let closing: Micros
+    /// The time until which attestations count. An uncle's wait is added to both.
     let deadline: Micros
     /// The earliest time at which L1 can process it.
     let opening: Micros
@@ -86,7 +89,8 @@ extension RollupRun {
     for (rank, key) in candidates.enumerated() {
       guard let node = node(key) else { continue }
       if rank == 0 {
-        record(.proposerAssigned, at: start, subject: node, slot: slot)
+        record(
+          .proposerAssigned, at: start, subject: node, value: scenario.deadline.rawValue, slot: slot)
         if scenario.selection == .fernet {
           record(.leaderSelected, at: start, subject: node, hops: candidates.count, slot: slot)
         }
@@ -157,7 +161,7 @@ extension RollupRun {
     // half a slot. A proposer that builds ahead started during the slot before.
     let room = max(1, Int((scenario.slot / 8).rawValue / max(1, scenario.execution.rawValue)))
     var transactions: [TransactionPool.Waiting] = []
-    var count = 100
+    var count = scenario.blockTransactions
     if pool.isFed {
       spread(from: proposer, tenths: 7)
       transactions = pool.take(room, knownTo: proposer, by: begin) {
@@ -191,7 +195,8 @@ extension RollupRun {
     if population.isWrong[proposer] { header.stateRoot = .zero }
     return Prepared(
       header: header, effects: writer.bytes, time: time, transactions: transactions,
-      deadline: table.start(of: slot) + scenario.slot / 2 + patience(of: rank), opening: opening)
+      closing: table.start(of: slot) + scenario.window + patience(of: rank),
+      deadline: table.start(of: slot) + scenario.deadline + patience(of: rank), opening: opening)
   }
 
   /// Lets the committee verify and attest; returns the arrivals at the proposer, its own
@@ -203,8 +208,10 @@ extension RollupRun {
     let start = table.start(of: slot)
     var votes: [(node: Int, time: Micros)] = []
     if committee.contains(proposer) {
-      let own = block.time + .milliseconds(100)
-      record(.attestationCreated, at: own, actor: proposer, value: 100_000, slot: slot)
+      let own = block.time + scenario.attestationFloor
+      record(
+        .attestationCreated, at: own, actor: proposer, value: scenario.attestationFloor.rawValue,
+        slot: slot)
       votes.append((proposer, own))
       _ = gossip(attestationOf: proposer, at: own, slot, to: proposer)
     }
@@ -229,8 +236,8 @@ extension RollupRun {
   ) -> Micros? {
     let profile = population.profiles[node]
     // Members with less than half a second left don't start.
-    guard arrival + .milliseconds(500) < block.deadline else { return nil }
-    let left = block.deadline - arrival
+    guard arrival + .milliseconds(500) < block.closing else { return nil }
+    let left = block.closing - arrival
     var zeal = 1.0
     if profile == .byzantine {
       // Byzantine members ignore some proposers.
@@ -246,7 +253,7 @@ extension RollupRun {
       dice.responding.narrowed(to: slot.rawValue).word(UInt64(node)))
     let making = scenario.attestation.sample(
       dice.making.narrowed(to: slot.rawValue).word(UInt64(node)))
-    let verified = max(arrival, syncedAt[node]) + Micros(max(50_000, response)) + work
+    let verified = max(arrival, syncedAt[node]) + max(scenario.responseFloor, Micros(response)) + work
     if profile != .byzantine {
       let isEqual = !population.isWrong[proposer]
       if pool.isFed || !isEqual {
@@ -258,7 +265,7 @@ extension RollupRun {
       // Members attest only to state roots that they can reproduce.
       guard isEqual else { return nil }
     }
-    return verified + Micros(max(100_000, making))
+    return verified + max(scenario.attestationFloor, Micros(making))
   }
 
   /// Spreads an attestation; returns its arrival at the proposer, if it arrives.

@@ -24,7 +24,31 @@ extension RollupScenario {
         ["mesh"], "D_low \(mesh.low), D \(mesh.degree) and D_high \(mesh.high) are out of order",
         remedy: "give D_low ≤ D ≤ D_high, and D_low at least 1")
     }
-    return faultFlaw ?? l1Flaw
+    return sizeFlaw ?? timeFlaw ?? faultFlaw ?? l1Flaw
+  }
+
+  /// Each attestation reaches each validator, and the events of a slot are sorted in memory.
+  private static let mostArrivals = 10_000_000
+
+  private var sizeFlaw: Diagnostic? {
+    guard validators * committee > Self.mostArrivals else { return nil }
+    return Diagnostic(
+      ["committee", "validators"],
+      "\(Human.count(validators * committee)) attestations would arrive in each slot, and "
+        + "\(Human.count(Self.mostArrivals)) are the limit",
+      remedy: "give a committee of \(Self.mostArrivals / validators) at most")
+  }
+
+  private var timeFlaw: Diagnostic? {
+    let times = [
+      ("attestation-window", attestationWindow), ("submission-deadline", submissionDeadline),
+    ]
+    for case (let name, let time?) in times where time > slot {
+      return Diagnostic(
+        [name, "slot"], "\(time) is after the end of a slot of \(slot)",
+        remedy: "give \(slot) at most")
+    }
+    return nil
   }
 
   private var faultFlaw: Diagnostic? {

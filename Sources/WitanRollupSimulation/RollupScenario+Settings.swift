@@ -8,7 +8,7 @@ extension RollupScenario {
   /// All settings in the order of help pages.
   package static let settings: [Setting<RollupScenario>] =
     .group("Network of validators", size) + .group("Validators", validatorSettings)
-    + .group("Links", links) + .group("L1", l1Settings) + .group("Load and proofs", load)
+    + .group("Attestations", attestations) + .group("Links", links) + .group("L1", l1Settings) + .group("Load and proofs", load)
     + .group("Faults", faults)
 
   private static let size: [Setting<RollupScenario>] = [
@@ -32,26 +32,43 @@ extension RollupScenario {
   ]
 
   private static let validatorSettings: [Setting<RollupScenario>] = [
-    Setting("honest", \.shares.honest, .probability, "share of honest validators"),
+    Setting("honest", \.shares.honest, .probability, "share of honest validators; by default the rest"),
     Setting("lazy", \.shares.lazy, .probability, "share of validators that often miss duties"),
     Setting("byzantine", \.shares.byzantine, .probability, "share of Byzantine validators"),
     Setting(
       "nat", \.nat, .byProfile, "probability that a validator of each kind can't be dialled"),
+    Setting(
+      "proposal-rate", \.proposing, .byProfile,
+      "probability that one of each kind proposes in its turn"),
+    Setting(
+      "attestation-rate", \.attesting, .byProfile, "probability that one of each kind attests"),
     Setting("response", \.response, .byProfile, "response time of each kind"),
+    Setting("min-response", \.responseFloor, .duration(shortSpans), "shortest response time"),
     Setting(
       "downtime", \.downtime, .byProfile, "probability that one of each kind fails in a slot"),
     Setting("recovery", \.recovery, .byProfile, "probability that it recovers in a slot"),
   ]
 
+  private static let shortSpans: ClosedRange<Micros> = 0...Micros.seconds(60)
+  private static let slotSpans: ClosedRange<Micros> = .milliseconds(1)...Micros.seconds(3_600)
+
+  private static let attestations: [Setting<RollupScenario>] = [
+    Setting("attestation-time", \.attestation, .distribution, "time to create an attestation"),
+    Setting(
+      "min-attestation-time", \.attestationFloor, .duration(shortSpans),
+      "shortest time to create an attestation"),
+    Setting(
+      "attestation-window", \.attestationWindow, .duration(slotSpans),
+      "time into a slot until which members attest; default: half of the slot"),
+    Setting(
+      "submission-deadline", \.submissionDeadline, .duration(slotSpans),
+      "latest time into a slot to send its block to L1; default: two thirds of the slot"),
+  ]
+
   private static let links: [Setting<RollupScenario>] = [
     Setting("mesh", \.mesh, .mesh, "mesh sizes: D, D_low, D_high and D_lazy"),
-    Setting(
-      "latency", .distribution, "latency of a link; at least 50ms by default",
-      get: { $0.latency },
-      set: {
-        $0.latency = $1
-        $0.latencyFloor = 1
-      }),
+    Setting("latency", \.latency, .distribution, "latency of a link, at least --min-latency"),
+    Setting("min-latency", \.latencyFloor, .duration(shortSpans), "lowest latency of a link"),
     Setting("loss", \.loss, .probability, "probability that a message over a link is lost"),
     Setting("p2p", \.p2p, .onOff, "gossip, or direct messages to all"),
   ]
@@ -76,8 +93,14 @@ extension RollupScenario {
 
   private static let load: [Setting<RollupScenario>] = [
     Setting(
-      "tps", .load, "transactions per second, and the factor of bursts; 0: 100 per block",
+      "tps", .load, "transactions per second, and the factor of bursts; 0: no users",
       get: { ($0.tps, $0.burst) }, set: { ($0.tps, $0.burst) = $1 }),
+    Setting(
+      "block-transactions", \.blockTransactions, .integer(0...10_000),
+      "transactions in a block, with --tps 0"),
+    Setting(
+      "transaction-size", \.transactionSize, .size(0...(1 << 20)),
+      "data of a transaction on L1, at one gas per byte"),
     Setting("proving", \.proving, .oneOf(), "epochs are proved by Z3, by a model, or not at all"),
     Setting("bonds", \.bonds, .onOff, "provers stake a bond on an epoch and lose it if late"),
     Setting("race", \.race, .onOff, "any prover may prove an epoch without a bond"),
@@ -87,6 +110,9 @@ extension RollupScenario {
       "share of transactions that only the next proposer receives"),
     Setting(
       "execution", \.execution, .duration(1...Micros.seconds(10)), "time to execute a transaction"),
+    Setting(
+      "apply", \.application, .duration(1...Micros.seconds(10)),
+      "time to apply the effects of a transaction"),
     Setting("proof", \.proof, .distribution, "time to prove a transaction"),
     Setting(
       "prover-capacity", \.proverCapacity, .integer(1...1_000_000),

@@ -97,13 +97,19 @@ public struct RollupScenario: Equatable, Sendable {
   public var downtime = ByProfile(0.001, 0.15, 0.25)
   /// Probability of coming back, per slot.
   public var recovery = ByProfile(0.9, 0.3, 0.05)
-  /// Response time, at least 50 ms.
+  /// The time until a validator reacts to a block.
   public var response = ByProfile(
     Distribution.normal(mean: 500_000, deviation: 100_000),
     .normal(mean: 3_000_000, deviation: 1_500_000),
     .normal(mean: 15_000_000, deviation: 5_000_000))
-  /// The time to create an attestation, at least 100 ms.
+  public var responseFloor: Micros = .milliseconds(50)
+  /// The time to create an attestation.
   public var attestation = Distribution.normal(mean: 1_000_000, deviation: 500_000)
+  public var attestationFloor: Micros = .milliseconds(100)
+  /// The time into a slot until which members attest; nil for half of the slot.
+  public var attestationWindow: Micros?
+  /// The latest time into a slot at which its block is sent to L1; nil for two thirds of the slot.
+  public var submissionDeadline: Micros?
 
   public var mesh = Scenario.Mesh()
   /// The latency of a link.
@@ -135,8 +141,11 @@ public struct RollupScenario: Equatable, Sendable {
   /// Whether any prover may prove an epoch without a bond.
   public var race = true
   public var fees = true
-  /// Transactions per second; 0 for blocks of a hundred transactions without users.
+  /// Transactions per second; 0 for blocks of ``blockTransactions`` without users.
   public var tps: UInt64 = 10
+  public var blockTransactions = 100
+  /// The bytes that a transaction adds to the data on L1.
+  public var transactionSize: UInt64 = 2_048
   /// The factor of the load in one of ten seconds.
   public var burst: UInt64 = 1
   /// The share of transactions sent only to the next proposer.
@@ -162,6 +171,12 @@ public struct RollupScenario: Equatable, Sendable {
   public var partitions: [Partition] = []
 
   public init() {}
+
+  /// The time into a slot until which members attest.
+  var window: Micros { attestationWindow ?? slot / 2 }
+
+  /// The time into a slot until which attestations count.
+  var deadline: Micros { min(window, submissionDeadline ?? slot * 2 / 3) }
 }
 
 /// The reliability of a validator.

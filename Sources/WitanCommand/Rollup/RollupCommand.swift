@@ -2,6 +2,7 @@ import WitanEventFiles
 import WitanRollupSimulation
 import Witan
 import WitanCrypto
+import WitanDraw
 import WitanEvents
 import WitanSimulation
 
@@ -32,6 +33,9 @@ enum RollupCommand {
     subcommands: [StressCommand.command]
   ) { options, output in
     let scenario = try options.scenario()
+    if Micros(scenario.latency.sample(.max / 2 + .max / 100)) < scenario.latencyFloor {
+      output.note("most links have the --min-latency of \(scenario.latencyFloor), not --latency")
+    }
     let file = try options.events.map { try EventWriter(path: $0, command: options.command) }
     let report = try run(scenario, events: file, output: output)
     report.print(to: output)

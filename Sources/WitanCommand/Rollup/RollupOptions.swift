@@ -15,6 +15,9 @@ struct RollupOptions: Sendable {
     if !changes.contains(where: { $0.name == "committee" }) {
       scenario.committee = min(scenario.committee, scenario.validators)
     }
+    // By default, all validators that aren't lazy or Byzantine are honest.
+    let rest = 1 - scenario.shares.lazy - scenario.shares.byzantine
+    if !changes.contains(where: { $0.name == "honest" }) { scenario.shares.honest = max(0, rest) }
     if let flaw = scenario.flaw {
       let given = changes.filter { flaw.subject.contains($0.name) }.map(\.spelling)
       let subject = given.isEmpty ? "--cluster \(cluster.rawValue)" : given.joined(separator: " ")

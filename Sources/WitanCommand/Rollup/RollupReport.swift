@@ -89,6 +89,9 @@ struct RollupReport {
         "proposed", .count(metrics.proposed), "blocks",
         "\(metrics.proposed) proposed, \(tips.pending) pending, \(tips.proven) proven, "
           + "\(tips.finalised) final"),
+      Fact(
+        "invalid", .count(metrics.invalid), scenario.invalidBlocks > 0 ? "invalid blocks" : nil,
+        "\(metrics.invalid) proposed"),
       Fact("pending", .unsigned(tips.pending.rawValue)),
       Fact("proven", .unsigned(tips.proven.rawValue)),
       Fact("finalised", .unsigned(tips.finalised.rawValue)),
@@ -107,7 +110,7 @@ struct RollupReport {
       Fact(
         "failedRuns",
         .object(result.failedRuns.map { .init(key: "\($0.length)", value: .count($0.count)) }),
-        "empty slots in a row", runs.isEmpty ? "none" : runs),
+        "slots in a row without a block", runs.isEmpty ? "none" : runs),
       Fact(
         "attestationsPerBlock", .number(attestationsPerBlock), "attestations",
         "\(Human.decimal(attestationsPerBlock, places: 1)) per block"),

@@ -20,6 +20,8 @@ public struct SlotResult: Hashable, Sendable {
   public internal(set) var epoch: UInt64?
   public internal(set) var start: Micros?
   public internal(set) var duration: Micros = 0
+  /// The time into the slot until which attestations count; half of it unless it was recorded.
+  public internal(set) var deadline: Micros = 0
   /// The number of members.
   public internal(set) var committee = 0
   public internal(set) var proposer: NodeID = .nobody
@@ -29,7 +31,7 @@ public struct SlotResult: Hashable, Sendable {
   public internal(set) var made = 0
   /// The number of attestations that the proposer received, its own included.
   public internal(set) var received = 0
-  /// The number of them that arrived in the first half of the slot, before the deadline.
+  /// The number of them that arrived before the deadline.
   public internal(set) var receivedInTime = 0
   /// The time at which the proposer sent the block to L1 or gave up.
   public internal(set) var submittedAt: Micros?
@@ -61,8 +63,13 @@ public struct SlotResults: EventView {
       change(event) {
         $0.start = event.time
         $0.duration = Micros(event.value)
+        $0.deadline = $0.duration / 2
       }
-    case .proposerAssigned: change(event) { $0.proposer = event.subject }
+    case .proposerAssigned:
+      change(event) {
+        $0.proposer = event.subject
+        if event.value > 0 { $0.deadline = min(Micros(event.value), $0.duration) }
+      }
     case .blockProposed:
       change(event) {
         $0.proposer = event.actor
@@ -117,6 +124,6 @@ public struct SlotResults: EventView {
 extension SlotResult {
   fileprivate mutating func receive(at time: Micros) {
     received += 1
-    if let start, time <= start + duration / 2 { receivedInTime += 1 }
+    if let start, time <= start + deadline { receivedInTime += 1 }
   }
 }

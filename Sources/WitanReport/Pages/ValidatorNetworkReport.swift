@@ -159,7 +159,6 @@ package struct ValidatorNetworkReport: EventReport {
     }
     return LineChart(
       title: "Attestations received by the proposer",
-      note: "The deadline is half of the slot.",
       x: Axis("seconds since the slot began"), y: Axis("attestations"),
       lines: [
         .init(
@@ -173,7 +172,7 @@ package struct ValidatorNetworkReport: EventReport {
       ],
       limits: [
         .height("required", Double(slots.map(\.record.threshold).max() ?? 0)),
-        .place("deadline", length / 2),
+        .place("deadline", seconds(slots.first?.result.deadline ?? 0)),
       ])
   }
 

@@ -53,6 +53,8 @@ import WitanSimulation
     ),
     ("--mesh 8,9,12,6", "--mesh 8,9,12,6: D_low 9, D 8 and D_high 12 are out of order"),
     ("--mesh 8,6,7,6", "--mesh 8,6,7,6: D_low 6, D 8 and D_high 7 are out of order"),
+    ("--attestation-window 13s", "--attestation-window 13s: 13s is after the end of a slot"),
+    ("--validators 100000 --committee 1000", "--validators 100000 --committee 1000: 100,000,000 "),
     ("--offline-provers 3", "--offline-provers 3: 3 provers can't be offline of 1"),
     ("--slots-per-epoch 0", "--slots-per-epoch 0 "), ("--slot 0s", "--slot 0s "),
     ("--tps 1:2:3", "--tps 1:2:3 has too many parts"), ("--p2p maybe", "--p2p maybe is neither"),
@@ -92,7 +94,7 @@ import WitanSimulation
 
   @Test func `runs of empty slots are counted by length`() {
     let session = Session(line: "rollup --cluster local --offline-sequencers 4 --epochs 2")
-    #expect(session.output.contains("\nempty slots in a row  8 (1×)\n"))
+    #expect(session.output.contains("\nslots in a row without a block  8 (1×)\n"))
   }
 
   @Test func `--events writes one event per line`() throws {
