@@ -9,6 +9,9 @@ enum EntryPoint {
   static func main() {
     let arguments = Array(CommandLine.arguments.dropFirst())
     if arguments == workerArguments { ProofWorker.serve() }
-    exit(Program.witan.run(arguments, in: .ofProcess()).rawValue)
+    let environment = Environment.ofProcess()
+    let code = Program.witan.run(arguments, in: environment)
+    Interrupt.pass(on: environment.errors)
+    exit(code.rawValue)
   }
 }

@@ -2,13 +2,22 @@ import WitanText
 
 /// A key figure of a run, such as the share of failed blocks.
 package struct Figure: Hashable, Sendable {
-  package enum Unit: String, Sendable {
+  /// A unit as it is written on an axis: `ms`, or the things that are counted.
+  package struct Unit: RawRepresentable, Hashable, Sendable, ExpressibleByStringLiteral {
+    package let rawValue: String
+
+    package init(rawValue: String) { self.rawValue = rawValue }
+    package init(stringLiteral name: String) { rawValue = name }
+
     /// From 0 to 1.
-    case share
-    case count
-    case millis
-    /// Transactions per second.
-    case tps
+    package static let share: Unit = "share"
+    package static let count: Unit = "count"
+    package static let millis: Unit = "ms"
+    package static let seconds: Unit = "seconds"
+    package static let tps: Unit = "transactions per second"
+    package static let tokens: Unit = "tokens"
+    /// The only unit with negative values.
+    package static let gain: Unit = "tokens gained"
   }
 
   /// The name in JSON and CSV.
@@ -25,9 +34,10 @@ package struct Figure: Hashable, Sendable {
     guard let value else { return "–" }
     switch unit {
     case .share: return NumberForm.percent.text(value)
-    case .count: return NumberForm.plain.text(value)
-    case .millis: return Human.time(nanoseconds: value * 1e6)
+    case .millis: return value == 0 ? "0 ms" : Human.time(nanoseconds: value * 1e6)
+    case .seconds: return "\(NumberForm.plain.text(value)) s"
     case .tps: return "\(Human.decimal(value, places: 1)) TPS"
+    default: return NumberForm.plain.text(value)
     }
   }
 }

@@ -95,7 +95,7 @@ struct ModelledL1: RollupL1 {
     let block = L1Block(height: height, time: time)
     var outcomes: [L1Outcome] = []
     var gas: UInt64 = 0
-    let price = fees.price
+    let (price, size) = (fees.price, transactionSize)
     var events: [ContractEvent] = []
     try chain.append(block) { (contracts) throws(ContractRefusal) in
       events = try contracts.begin(block)
@@ -106,7 +106,7 @@ struct ModelledL1: RollupL1 {
             try contracts.perform(transaction.calls, from: transaction.signer.publicKey))
         } catch { result = .failure(error) }
         // Refused transactions are charged as well.
-        let used = L1Fees.gas(of: transaction, size: transactionSize)
+        let used = L1Fees.gas(of: transaction, size: size)
         gas += used
         outcomes.append(L1Outcome(transaction: transaction, result: result, fee: used * price))
       }

@@ -21,7 +21,7 @@ extension RollupMetrics {
       millis("verifyMillis", "to verify a block", verify),
       millis("submitMillis", "to submit a block to L1", submit),
       .init(
-        Figure("simultaneousProofs", "transactions proved at once", .count),
+        Figure("simultaneousProofs", "transactions proved at once", "transactions"),
         Double(simultaneousProofs)),
       rate("sequencerTPS", "sequencer simulation", executed.transactions, executed.time),
       rate("pendingTPS", "pending chain", result.pendingTransactions, slots),

@@ -90,7 +90,8 @@ extension RollupRun {
       guard let node = node(key) else { continue }
       if rank == 0 {
         record(
-          .proposerAssigned, at: start, subject: node, value: scenario.deadline.rawValue, slot: slot)
+          .proposerAssigned, at: start, subject: node, value: scenario.deadline.rawValue, slot: slot
+        )
         if scenario.selection == .fernet {
           record(.leaderSelected, at: start, subject: node, hops: candidates.count, slot: slot)
         }
@@ -253,7 +254,8 @@ extension RollupRun {
       dice.responding.narrowed(to: slot.rawValue).word(UInt64(node)))
     let making = scenario.attestation.sample(
       dice.making.narrowed(to: slot.rawValue).word(UInt64(node)))
-    let verified = max(arrival, syncedAt[node]) + max(scenario.responseFloor, Micros(response)) + work
+    let verified =
+      max(arrival, syncedAt[node]) + max(scenario.responseFloor, Micros(response)) + work
     if profile != .byzantine {
       let isEqual = !population.isWrong[proposer]
       if pool.isFed || !isEqual {

@@ -8,7 +8,8 @@ extension RollupScenario {
   /// All settings in the order of help pages.
   package static let settings: [Setting<RollupScenario>] =
     .group("Network of validators", size) + .group("Validators", validatorSettings)
-    + .group("Attestations", attestations) + .group("Links", links) + .group("L1", l1Settings) + .group("Load and proofs", load)
+    + .group("Attestations", attestations) + .group("Links", links) + .group("L1", l1Settings)
+    + .group("Load and proofs", load)
     + .group("Faults", faults)
 
   private static let size: [Setting<RollupScenario>] = [
@@ -32,7 +33,8 @@ extension RollupScenario {
   ]
 
   private static let validatorSettings: [Setting<RollupScenario>] = [
-    Setting("honest", \.shares.honest, .probability, "share of honest validators; by default the rest"),
+    Setting(
+      "honest", \.shares.honest, .probability, "share of honest validators; by default the rest"),
     Setting("lazy", \.shares.lazy, .probability, "share of validators that often miss duties"),
     Setting("byzantine", \.shares.byzantine, .probability, "share of Byzantine validators"),
     Setting(

@@ -170,9 +170,10 @@ extension ValueKind where Value: Sendable {
       parse: { (text) throws(Diagnostic) in
         if let index = words.firstIndex(of: text) { return values[index] }
         let guess = Suggestion.nearest(to: text, among: words).map { "did you mean \($0)?" }
-        throw Diagnostic(
-          "is not one of \(words.joined(separator: ", "))",
-          remedy: guess ?? "give \(words.listed(by: "or"))")
+        if let guess {
+          throw Diagnostic("is not one of \(words.joined(separator: ", "))", remedy: guess)
+        }
+        throw Diagnostic("is unknown", remedy: "give \(words.listed(by: "or"))")
       },
       format: name)
   }

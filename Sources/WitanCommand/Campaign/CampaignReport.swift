@@ -85,6 +85,7 @@ struct CampaignReport {
     ]
     var table = Table(
       ["reached", "drawn", "adversary", "replicas"].flatMap { [.init($0), .init("", .right)] })
+    table.keys = 0
     for index in 0..<(columns.map(\.count).max() ?? 0) {
       table.append(columns.flatMap { index < $0.count ? $0[index] : ["", ""] })
     }

@@ -1,4 +1,5 @@
 import Glibc
+import WitanEvents
 import WitanText
 
 /// A file of lines that is read once, and then appended to.
@@ -17,9 +18,14 @@ final class LineFile {
       throw Diagnostic(
         "can't open it: \(String(cString: strerror(errno)))", remedy: "check the path", in: path)
     }
+    guard !isWritable || Descriptor.claim(descriptor) else { throw Diagnostic(busy: path) }
   }
 
-  deinit { if descriptor >= 0 { close(descriptor) } }
+  deinit {
+    guard descriptor >= 0 else { return }
+    Descriptor.release(descriptor)
+    close(descriptor)
+  }
 
   /// Reads all complete lines, numbered from one. `take` returns false for a damaged line.
   ///

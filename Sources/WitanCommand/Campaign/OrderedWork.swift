@@ -37,7 +37,7 @@ struct WorkRange {
 
 extension OrderedWork {
   /// Runs tasks like ``run(_:by:deliver:)``, with a progress bar that shows the speed and the
-  /// remaining time.
+  /// remaining time. After ctrl-C, tasks that have begun are still delivered.
   func run<Task: Sendable, Result: Sendable>(
     _ title: String, _ range: WorkRange, _ output: Output, _ tasks: @escaping () -> Task?,
     by body: @escaping @Sendable (Task) -> Result, deliver: (Task, Result) throws -> Bool
@@ -45,9 +45,9 @@ extension OrderedWork {
     let start = Clock.wall.nanoseconds
     let progress = output.progress(title)
     var done = range.done
-    try run(
-      { range.deadline.map { Clock.wall.nanoseconds < $0 } ?? true ? tasks() : nil }, by: body
-    ) { task, result in
+    let (deadline, isInterrupted) = (range.deadline ?? .max, output.isInterrupted)
+    try run({ Clock.wall.nanoseconds < deadline && !isInterrupted() ? tasks() : nil }, by: body) {
+      task, result in
       done += 1
       let now = Clock.wall.nanoseconds
       let speed = Double(done - range.done) / max(1e-9, Double(now - start) / 1e9)

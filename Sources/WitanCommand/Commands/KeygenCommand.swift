@@ -1,4 +1,5 @@
 import WitanCrypto
+import WitanEvents
 import WitanNode
 import WitanText
 
@@ -26,6 +27,9 @@ enum KeygenCommand {
         "the system provides no random numbers", remedy: "check /dev/urandom")
     }
     do throws(KeyFile.Failure) { try KeyFile.write(key, to: out) } catch {
+      if case .system(let step, let path, let code) = error {
+        throw Diagnostic(path, cannot: step, code: code)
+      }
       throw Diagnostic("\(error)", remedy: "give --out a new file")
     }
     output.line("\(key.publicKey.hex)")

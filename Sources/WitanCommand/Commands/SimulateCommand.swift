@@ -70,10 +70,13 @@ enum SimulateCommand {
 }
 
 extension Scenario {
-  /// The text of a scenario file, with a comment if it has none.
+  /// The text of a scenario file, with a comment if it has none, and the version whose defaults
+  /// it leaves out.
   fileprivate var fileText: String {
     var scenario = self
     if story.isEmpty { scenario.story = ["A scenario for witan replay."] }
-    return scenario.description
+    let seed = seed == Scenario().seed ? "seed \(seed)\n" : ""
+    return
+      "\(scenario)\(seed)# Other settings have the defaults of witan \(Program.witan.version).\n"
   }
 }

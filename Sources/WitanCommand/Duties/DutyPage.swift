@@ -18,7 +18,7 @@ struct DutyPage {
       return
     }
     var table = Table([
-      .init("validator", .right), .init("address"), .init("last active", .right),
+      .init("validator", .right), .init("address"), .init("last active at", .right),
       .init("attestations", .right), .init("rate", .right), .init("in slots"),
       .init("proposals", .right), .init("rate", .right), .init("in slots"),
     ])

@@ -62,7 +62,7 @@ enum SlashingCommand {
       trusting: node,
       comparedWith: Array(listeners.filter { $0 != node }.prefix(options.others)))
     trial.take(log)
-    SlashingReport(trial.outcomes, node: node).show(output)
+    SlashingReport(trial.outcomes, node: node, slots: trial.slots).show(output)
     return .success
   }
 
@@ -106,14 +106,15 @@ extension ValueKind where Value == SlashingCommand.Choice {
       })
   }
 
-  private static func check(_ text: String) throws(Diagnostic) {
+  /// Throws unless the text names a model, with a valid number if it has one.
+  static func check(_ text: String) throws(Diagnostic) {
     let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
     let name = String(parts.first ?? "")
     guard let item = NamedModel.all.first(where: { $0.name == name }) else {
       let guess = Suggestion.nearest(to: name, among: NamedModel.all.map(\.name))
       throw Diagnostic(
         "has \(name.quoted), which isn't a model",
-        remedy: guess.map { "did you mean \($0)?" } ?? "see --model list")
+        remedy: guess.map { "did you mean \($0)?" } ?? "see witan slashing --model list")
     }
     guard parts.count == 2 else { return }
     guard let number = item.number else {

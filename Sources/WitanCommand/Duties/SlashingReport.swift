@@ -6,10 +6,11 @@ import WitanEvents
 struct SlashingReport {
   private let outcomes: [SlashingOutcome]
   private let node: NodeID
+  /// The length of the run.
+  private let slots: Int
 
-  init(_ outcomes: [SlashingOutcome], node: NodeID) {
-    self.outcomes = outcomes
-    self.node = node
+  init(_ outcomes: [SlashingOutcome], node: NodeID, slots: Int) {
+    (self.outcomes, self.node, self.slots) = (outcomes, node, slots)
   }
 
   func show(_ output: Output) {
@@ -42,6 +43,12 @@ struct SlashingReport {
     output.line()
     output.line(output.paint("Votes by \(outcome.model)", .strong))
     output.table(table)
+    guard let last = outcome.rounds.last, slots < (Int(last.number) + 1) * last.length else {
+      return
+    }
+    output.line(
+      "Round \(last.number) isn't over: it had \(slots % last.length) of \(last.length) slots, and a payload "
+        + "needs \(last.length / 2 + 1) votes.")
   }
 
   private func facts(of outcome: SlashingOutcome) -> [Fact] {

@@ -38,6 +38,7 @@ enum EventsCommand {
   ) { options, output in
     guard let file = options.file, let question = options.question else { return .usage }
     try options.check()
+    try checkSubjects(options, in: file)
     switch question {
     case .key where try isOfReplicas(file):
       try RoundPage(file: file, options: options).print(to: output)
@@ -50,6 +51,25 @@ enum EventsCommand {
     case .export: try Export(file: file, options: options).run(output)
     }
     return .success
+  }
+
+  /// Refuses validators and epochs that a network of validators doesn't have.
+  private static func checkSubjects(_ options: EventsOptions, in file: String) throws {
+    let named = [options.node, options.comparison].compactMap(\.self).filter { $0 != .nobody }
+    guard !named.isEmpty, TextFile.hasContent(file),
+      let start = try EventReader(path: file).next().first(where: { $0.kind == .simulationStart })
+    else { return }
+    for node in named where node.rawValue >= start.value {
+      throw Diagnostic(
+        "it has no validator \(node)", remedy: "give one from 0 to \(max(1, start.value) - 1)",
+        in: file)
+    }
+    guard let epoch = options.epoch else { return }
+    let reader = try EventReader(path: file, matching: [EventFilter([.epochStart])])
+    while case let events = try reader.next(), !events.isEmpty {
+      if events.contains(where: { $0.value == epoch }) { return }
+    }
+    throw Diagnostic("it has no epoch \(epoch)", remedy: "leave out --epoch to see all", in: file)
   }
 
   /// Whether the file is of a PBFT cluster, and not of a network of validators.

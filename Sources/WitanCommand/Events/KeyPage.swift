@@ -31,8 +31,7 @@ struct KeyPage {
       return true
     }
     guard let result = results[slot] else {
-      output.line("The recording has no slot \(slot).")
-      return
+      throw Diagnostic("it has no slot \(slot)", remedy: "leave out --slot to list all", in: file)
     }
     output.record((result.facts + [Fact("events", .array(steps.map(\.json)))]).json)
     let place = result.epoch.map { ", in epoch \($0)" } ?? ""

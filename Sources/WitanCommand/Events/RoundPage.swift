@@ -22,6 +22,9 @@ struct RoundPage {
       if event.slot == slot, EventKinds.key.contains(event.kind) { steps.append(event) }
       return true
     }
+    if let slot, steps.isEmpty {
+      throw Diagnostic("it has no block \(slot)", remedy: "leave out --slot to list all", in: file)
+    }
     var page = PageCounter(options, output)
     let rounds = monitor.rounds.filter { _ in page.next() == .within }
     if slot == nil {

@@ -15,8 +15,8 @@ enum ExperimentCommand {
     "experiment", .study, "compare runs over ranges of settings",
     discussion: [
       "A JSON file names the settings to fix and to vary, and the number of seeds for each "
-        + "combination. Settings are the options of witan rollup, or of witan simulate with "
-        + "\"subject\": \"simulate\":",
+        + "combination. Settings are the options of witan rollup, or of the command that "
+        + "\"subject\" names, simulate or fernet:",
       "{\"fixed\": {\"epochs\": 4}, \"vary\": {\"provers\": [1, 2, 4]}, \"seeds\": 8}",
       "\"compare\" names variants that run with the same seeds. \"design\" is grid, or random with "
         + "\"points\".",

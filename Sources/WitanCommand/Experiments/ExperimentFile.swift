@@ -60,7 +60,7 @@ struct ExperimentFile {
   func task(_ run: Experiment.Run) throws -> ExperimentTask {
     let settings = experiment.settings(of: run)
     do {
-      return try ExperimentTask(settings, of: experiment.subject, seed: experiment.seed(of: run))
+      return try ExperimentTask(settings, of: experiment, seed: experiment.seed(of: run))
     } catch let error as Diagnostic where !error.subject.isEmpty {
       throw self.error(error)
     } catch let error as Diagnostic where error.location == nil {
@@ -69,6 +69,12 @@ struct ExperimentFile {
         Diagnostic(
           settings.last?.path ?? [], "isn't possible: \(error.problem)", remedy: error.remedy))
     }
+  }
+
+  func page(of summary: ExperimentSummary) -> String {
+    ExperimentPage(
+      summary, content: content, meanings: ExperimentTask.meanings(of: experiment.subject)
+    ).html
   }
 
   /// An error with its place in the file.

@@ -60,8 +60,7 @@ struct ExperimentFolder {
         "can't write it: \(error)", remedy: "check the disk",
         at: Diagnostic.Location(file: database))
     }
-    let page = ExperimentPage(report.summary, content: experiment)
-    try TextFile.write(page.html, to: file(.page))
+    try TextFile.write(report.file.page(of: report.summary), to: file(.page))
   }
 
   /// Writes merged results as a journal.

@@ -18,13 +18,8 @@ struct ExperimentReport {
 
   /// The code of the worst run.
   var exitCode: ExitCode {
-    ExitCode(isSafe: failures(of: "safe").isEmpty, isLive: failures(of: "live").isEmpty)
-  }
-
-  /// The runs in which this figure is zero.
-  private func failures(of key: String) -> [Experiment.Run] {
-    guard let figure = figures.firstIndex(where: { $0.key == key }) else { return [] }
-    return summary.results.runs.filter { summary.results.number(figure, of: $0) == 0 }
+    let violations = summary.violations
+    return ExitCode(isSafe: !violations.contains(where: \.isSafety), isLive: violations.isEmpty)
   }
 
   // MARK: Text
@@ -33,37 +28,20 @@ struct ExperimentReport {
   private static let (mostColumns, mostRows) = (6, 40)
 
   func print(to output: Output) {
-    printFailures(to: output)
+    for (_, text) in summary.violations { output.line(output.paint(text.onOneLine, .bad)) }
+    if exitCode != .success { output.line() }
     let shown = Array(summary.shown.prefix(Self.mostColumns))
-    output.table(points(shown))
+    output.table(points(shown), limit: Table.readableWidth)
     let hidden = experiment.points.count * experiment.arms.count - Self.mostRows
     if hidden > 0 { output.line(output.paint("⋮  \(Human.count(hidden)) more rows", .faint)) }
     if hasVariants {
       output.line()
-      output.table(differences)
+      output.table(differences, limit: Table.readableWidth)
     }
     if !experiment.dimensions.isEmpty {
       output.line()
-      output.table(influences(shown))
+      output.table(influences(shown), limit: Table.readableWidth)
     }
-  }
-
-  private func printFailures(to output: Output) {
-    for (key, property) in [("safe", "safety"), ("live", "liveness")] {
-      let runs = failures(of: key)
-      guard let first = runs.first else { continue }
-      let text = "\(runs.count.counted("run")) violated \(property); the first: \(name(of: first))"
-      output.line(output.paint(text.onOneLine, .bad))
-    }
-    if exitCode != .success { output.line() }
-  }
-
-  /// `faulty 2, seed 1`
-  private func name(of run: Experiment.Run) -> String {
-    let levels = zip(experiment.dimensions, experiment.points[run.point].levels)
-    let variant = hasVariants ? [experiment.arms[run.arm].name] : []
-    return (levels.map { "\($0.name) \($1.name)" } + variant + ["seed \(experiment.seed(of: run))"])
-      .joined(separator: ", ")
   }
 
   /// The mean of each figure at each point.
@@ -71,7 +49,8 @@ struct ExperimentReport {
     var table = Table(
       experiment.dimensions.map { .init($0.name, $0.isOrdered ? .right : .left) }
         + (hasVariants ? [.init("variant")] : []) + [.init("runs", .right)]
-        + shown.map { .init(figures[$0].title, .right) })
+        + shown.map { .init(figures[$0].label, .right) })
+    table.keys = experiment.dimensions.count + (hasVariants ? 1 : 0)
     let rows = experiment.points.indices.lazy.flatMap { point in
       experiment.arms.indices.map { (point, $0) }
     }
@@ -96,9 +75,9 @@ struct ExperimentReport {
       let differences = names.indices.dropFirst().map { arm -> Table.Cell in
         let estimate = summary.overallDifference(index, arm: arm)
         let isClear = estimate?.margin.map { abs(estimate?.mean ?? 0) > $0 } ?? false
-        return .init(figure.text(estimate), isClear ? .strong : .faint)
+        return .init(figure.text(estimate, isDifference: true), isClear ? .strong : .faint)
       }
-      table.append([.init(figure.title)] + means.map { .init($0) } + differences)
+      table.append([.init(figure.label)] + means.map { .init($0) } + differences)
     }
     return table
   }

@@ -8,8 +8,10 @@ import WitanSimulation
 
 /// One run of an experiment: a scenario, configured by the options of its command.
 enum ExperimentTask: Sendable {
-  case rollup(RollupScenario)
+  /// With the names of the slashing models to apply.
+  case rollup(RollupScenario, slashing: [String])
   case simulate(Scenario)
+  case fernet(FernetScenario)
 
   /// Options that write files, or that the experiment sets itself.
   private static let refused = [
@@ -17,22 +19,56 @@ enum ExperimentTask: Sendable {
   ]
 
   init(
-    _ settings: [Experiment.Setting], of subject: Experiment.Subject, seed: UInt64
+    _ settings: [Experiment.Setting], of experiment: Experiment, seed: UInt64
   ) throws {
+    let subject = experiment.subject
+    try Self.checkModels(of: experiment)
     switch subject {
     case .rollup:
       var options = RollupOptions()
       try Self.apply(settings, RollupOptions.parameters, of: subject, to: &options)
       var scenario = try options.scenario()
       scenario.seed = seed
-      self = .rollup(scenario)
+      self = .rollup(scenario, slashing: experiment.slashing)
     case .simulate:
       var options = SimulateOptions()
       try Self.apply(settings, SimulateOptions.parameters, of: subject, to: &options)
       var scenario = try ScenarioRequest(options).scenario
       scenario.seed = seed
       self = .simulate(scenario)
+    case .fernet:
+      var options = FernetOptions()
+      try Self.apply(settings, FernetOptions.parameters, of: subject, to: &options)
+      var scenario = try options.scenario()
+      scenario.seed = seed
+      self = .fernet(scenario)
     }
+  }
+
+  private static func checkModels(of experiment: Experiment) throws(Diagnostic) {
+    guard experiment.slashing.isEmpty || experiment.subject == .rollup else {
+      throw Diagnostic(["slashing"], "needs the subject rollup", remedy: "leave it out")
+    }
+    for (index, name) in experiment.slashing.enumerated() {
+      let path = ["slashing", "\(index)"]
+      guard !experiment.slashing[..<index].contains(name) else {
+        throw Diagnostic(path, "is there twice", remedy: "leave one out")
+      }
+      do throws(Diagnostic) { try ValueKind<SlashingCommand.Choice>.check(name) } catch {
+        throw Diagnostic(path, error.problem, remedy: error.remedy)
+      }
+    }
+  }
+
+  /// The help of each option.
+  static func meanings(of subject: Experiment.Subject) -> [String: String] {
+    let options =
+      switch subject {
+      case .rollup: RollupOptions.parameters.map(\.syntax)
+      case .simulate: SimulateOptions.parameters.map(\.syntax)
+      case .fernet: FernetOptions.parameters.map(\.syntax)
+      }
+    return Dictionary(options.map { ($0.name, $0.help) }) { first, _ in first }
   }
 
   private static func apply<Options>(
@@ -75,15 +111,26 @@ enum ExperimentTask: Sendable {
     }
     return takes(RollupOptions.parameters, RollupOptions())
       || takes(SimulateOptions.parameters, SimulateOptions())
+      || takes(FernetOptions.parameters, FernetOptions())
   }
 
   func run() throws -> RunFigures {
     switch self {
-    case .rollup(let scenario):
+    case .fernet(let scenario):
+      var run = try FernetRun(scenario)
+      run.complete()
+      return run.figures
+    case .rollup(let scenario, let names):
       var run = try RollupRun(scenario)
       var history = SlotHistory()
-      try run.complete { history.take(contentsOf: $0) }
+      let models = names.compactMap { name in NamedModel.model(called: name).map { (name, $0) } }
+      var trial = SlashingTrial(models, trusting: NodeID(0))
+      try run.complete { events in
+        history.take(contentsOf: events)
+        if !models.isEmpty { trial.take(events) }
+      }
       var figures = history.figures
+      figures.values.insert(contentsOf: trial.outcomes.flatMap(\.figures), at: 0)
       figures.values += run.metrics.figures(of: scenario, run.result)
       return figures
     case .simulate(let scenario):
@@ -94,31 +141,42 @@ enum ExperimentTask: Sendable {
   }
 }
 
+extension SlashingOutcome {
+  fileprivate var figures: [RunFigures.Value] {
+    [("honest", wronglySlashed), ("faulty", rightlySlashed)].map { kind, slashed in
+      .init(
+        Figure("\(kind)Slashed.\(model)", "\(kind) validators slashed by \(model)", "validators"),
+        Double(slashed.count))
+    }
+  }
+}
+
 extension RunFigures {
   fileprivate init(of run: WitanSimulation.Run, _ judgement: WitanSimulation.Run.Judgement) {
-    let finality = Percentiles(run.finalities)
-    let seconds = Double(run.cluster.now.rawValue) / 1e6
-    let blocks = Double(run.decided.rawValue)
-    func millis(_ span: Micros?) -> Double? { span.map { Double($0.rawValue) / 1e3 } }
-    func perBlock(_ count: UInt64) -> Double? { blocks > 0 ? Double(count) / blocks : nil }
+    let (latency, finality) = (Percentiles(run.waits.latencies), Percentiles(run.finalities))
+    let (blocks, account) = (Double(run.decided.rawValue), run.cluster.account)
+    func time(_ key: String, _ title: String, _ span: Micros?) -> Value {
+      Value(Figure(key, title, .millis), span.map { Double($0.rawValue) / 1e3 })
+    }
     self.init(
       values: [
-        .init(Figure("finalityMedianMillis", "finality, median", .millis), millis(finality?.p50)),
-        .init(
-          Figure("finalityP99Millis", "finality, 99th percentile", .millis), millis(finality?.p99)),
-        .init(Figure("finalityMaxMillis", "finality, maximum", .millis), millis(finality?.max)),
-        .init(
-          Figure("blocksPerSecond", "blocks per second", .count),
-          seconds > 0 ? blocks / seconds : nil
-        ),
-        .init(Figure("viewChanges", "view changes", .count), Double(run.viewChanges.count)),
-        .init(
-          Figure("messagesPerBlock", "messages per block", .count),
-          perBlock(run.cluster.account.messages)),
-        .init(
-          Figure("bytesPerBlock", "bytes per block", .count), perBlock(run.cluster.account.bytes)),
-        .init(Figure("safe", "safe runs", .share), judgement.isSafe ? 1 : 0),
-        .init(Figure("live", "live runs", .share), judgement.isLive ? 1 : 0),
+        time(
+          "longestStallMillis", "longest time without a decision",
+          run.waits.longestStall(until: run.cluster.now)),
+        time("latencyMedianMillis", "client latency, median", latency?.p50),
+        time("latencyP99Millis", "client latency, 99th percentile", latency?.p99),
+        time("latencyMaxMillis", "client latency, maximum", latency?.max),
+        Value(Figure("blocksPerSecond", "throughput", "blocks per second"), run.blocksPerSecond),
+        Value(Figure("viewChanges", "view changes", "view changes"), Double(run.viewChanges.count)),
+        time("finalityMedianMillis", "proposal to decision, median", finality?.p50),
+        time("finalityP99Millis", "proposal to decision, 99th percentile", finality?.p99),
+        time("finalityMaxMillis", "proposal to decision, maximum", finality?.max),
+        Value(
+          Figure("messagesPerBlock", "messages per block", "messages"),
+          Double(account.messages) / blocks),
+        Value(Figure("bytesPerBlock", "bytes per block", "bytes"), Double(account.bytes) / blocks),
+        Value(Figure("safe", "safe runs", .share), judgement.isSafe ? 1 : 0),
+        Value(Figure("live", "live runs", .share), judgement.isLive ? 1 : 0),
       ])
   }
 }

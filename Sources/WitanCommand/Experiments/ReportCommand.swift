@@ -47,8 +47,7 @@ enum ReportCommand {
     let record = try ResultJournal<ExperimentRecord>.read(ExperimentFolder(folder).journal)
     let file = try ExperimentFile(record.experiment, from: folder)
     try file.check(record.results, in: folder)
-    let summary = ExperimentSummary(file.experiment, record.results)
-    return ExperimentPage(summary, content: record.experiment).html
+    return file.page(of: ExperimentSummary(file.experiment, record.results))
   }
 
   private static func events(_ path: String, _ output: Output) throws -> String {

@@ -88,7 +88,12 @@ struct LedgerPlace {
   }
 
   private static func failure(_ fault: TreeFault, in folder: String) -> Diagnostic {
-    Diagnostic("\(fault)", remedy: "check the folder", in: folder)
+    // SQLite reports "database or disk is full", or "disk I/O error".
+    guard case .unreadable(let text) = fault, text.contains("or disk") || text.contains("I/O")
+    else {
+      return Diagnostic("\(fault)", remedy: "check the folder", in: folder)
+    }
+    return .environment(text, remedy: "check the disk, and try again", at: .init(file: folder))
   }
 }
 

@@ -8,6 +8,10 @@ struct Environment {
   var errorsAreTerminal = false
   /// Whether `NO_COLOR` is set, or the terminal is dumb.
   var refusesColor = false
+  /// The width of the terminal; nil if there is no limit.
+  var columns: Int?
+  /// Whether the user has asked the command to stop.
+  var isInterrupted: @Sendable () -> Bool = { false }
   /// A monotonic clock in nanoseconds.
   var now: () -> UInt64 = { 0 }
 
@@ -19,7 +23,14 @@ struct Environment {
       errors: DescriptorSink(STDERR_FILENO, named: "standard error"),
       outputIsTerminal: isatty(STDOUT_FILENO) == 1, errorsAreTerminal: isatty(STDERR_FILENO) == 1,
       refusesColor: variable("NO_COLOR")?.isEmpty == false || variable("TERM") == "dumb",
-      now: { Clock.wall.nanoseconds })
+      columns: variable("COLUMNS").flatMap { Int($0) } ?? terminalWidth,
+      isInterrupted: { Interrupt.poll() }, now: { Clock.wall.nanoseconds })
+  }
+
+  private static var terminalWidth: Int? {
+    var size = winsize()
+    return ioctl(STDOUT_FILENO, UInt(TIOCGWINSZ), &size) == 0 && size.ws_col > 0
+      ? Int(size.ws_col) : nil
   }
 
   func allowsColor(_ choice: ColorChoice, terminal: Bool) -> Bool {

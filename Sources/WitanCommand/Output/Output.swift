@@ -2,7 +2,7 @@ import WitanText
 
 /// The output of a command.
 ///
-/// Text goes to standard output with ``line(_:)`` and ``table(_:indent:)``; with `--json` only
+/// Text goes to standard output with ``line(_:)`` and ``table(_:indent:limit:)``; with `--json` only
 /// ``record(_:)`` prints. A command calls both and needn't know which is wanted. Progress, notes
 /// and warnings go to standard error.
 final class Output {
@@ -37,9 +37,18 @@ final class Output {
     if environment.outputIsTerminal { environment.output.flush() }
   }
 
-  func table(_ table: Table, indent: Int = 0) {
-    for text in table.lines(palette, indent: indent) { line(text) }
+  /// Prints a table that fits the terminal. `limit` is the width if there is no terminal.
+  func table(_ table: Table, indent: Int = 0, limit: Int = .max) {
+    guard !printsJSON else { return }
+    let width = max(20, environment.columns ?? limit) - indent
+    for (index, part) in table.fitted(to: width).enumerated() {
+      if index > 0 { line() }
+      for text in part.lines(palette, indent: indent) { line(text) }
+    }
   }
+
+  /// Returns whether the user pressed ctrl-C. A command that calls this must then end soon.
+  var isInterrupted: @Sendable () -> Bool { environment.isInterrupted }
 
   func paint(_ text: String, _ style: TextStyle?) -> String { palette.paint(text, style) }
 

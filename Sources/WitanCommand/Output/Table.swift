@@ -35,6 +35,10 @@ struct Table: Sendable {
   }
 
   var columns: [Column]
+  /// The number of columns that identify a row. Each part of a table that is too wide has them.
+  var keys = 1
+  /// The lines of the heading, if it is wrapped.
+  var heading: [[Cell]]?
   /// Missing cells are empty.
   private(set) var rows: [[Cell]] = []
 
@@ -44,8 +48,8 @@ struct Table: Sendable {
   mutating func append(_ cells: [Cell]) { rows.append(cells) }
 
   func lines(_ palette: Palette = Palette(isColored: false), indent: Int = 0) -> [String] {
-    let headings = columns.map { Cell($0.title, .strong) }
-    let all = columns.allSatisfy(\.title.isEmpty) ? rows : [headings] + rows
+    let headings = heading ?? [columns.map { Cell($0.title, .strong) }]
+    let all = columns.allSatisfy(\.title.isEmpty) ? rows : headings + rows
     let widths = columns.indices.map { column in
       all.map { column < $0.count ? $0[column].text.displayWidth : 0 }.max() ?? 0
     }

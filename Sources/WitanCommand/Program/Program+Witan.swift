@@ -16,6 +16,7 @@ extension Program {
       ExperimentCommand.command,
       ReportCommand.command,
       RollupCommand.command,
+      FernetCommand.command,
       EventsCommand.command,
       InactivityCommand.command,
       SlashingCommand.command,

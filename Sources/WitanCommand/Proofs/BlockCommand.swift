@@ -38,7 +38,7 @@ enum BlockCommand {
     parameters: [
       .repeatable("claims", \.claims, .file, "a claim; unsigned claims are signed with --key"),
       .option("key", \.key, .file, "the proposer's key, from witan keygen; required"),
-      .option("out", \.out, .file, "file for the block; required"),
+      .option("out", \.out, .file, "new file for the block; required"),
       .option("previous", \.previous, .hexadecimal("HEX"), "digest of the previous block"),
       .operands(\.claims, .file, atLeastOne: false, "claims"),
     ],
@@ -54,6 +54,9 @@ enum BlockCommand {
     let key = try required(options.key, "--key")
     let out = try required(options.out, "--out")
     _ = try required(options.claims.first, "--claims")
+    guard !TextFile.hasContent(out) else {
+      throw Diagnostic("it exists", remedy: "remove it, or give --out a new file", in: out)
+    }
     let signer: Signer
     do { signer = Signer(try KeyFile.read(from: key)) } catch {
       throw Diagnostic("\(error)", remedy: "give --key a file that witan keygen wrote")

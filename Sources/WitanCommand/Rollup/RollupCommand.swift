@@ -55,7 +55,7 @@ enum RollupCommand {
     }
     let progress = output.progress("rolling up")
     let total = Int(scenario.epochs * scenario.slotsPerEpoch)
-    while !run.isOver {
+    while !run.isOver, !output.isInterrupted() {
       try run.step(into: take)
       if let failure = file?.failure { throw failure }
       progress.update(Int(run.progress), of: total, detail: "slots")

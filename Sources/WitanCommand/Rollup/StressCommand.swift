@@ -94,10 +94,10 @@ enum StressCommand {
 
   private static func run(_ options: Options, _ output: Output) throws -> [Outcome] {
     var outcomes: [Outcome] = []
-    for slot in options.slots {
-      for provers in options.provers {
-        for sequencers in options.sequencers {
-          for strain in Strain.allCases {
+    for strain in Strain.allCases where !output.isInterrupted() {
+      for slot in options.slots {
+        for provers in options.provers {
+          for sequencers in options.sequencers where !output.isInterrupted() {
             var scenario = RollupScenario()
             scenario.seed = options.seed
             scenario.validators = sequencers
@@ -114,22 +114,25 @@ enum StressCommand {
           }
         }
       }
+      if strain != Strain.allCases.first { output.line() }
+      output.line(output.paint(strain.rawValue.capitalised, .strong))
+      output.table(
+        table(outcomes.filter { $0.strain == strain }), indent: 2, limit: Table.readableWidth)
     }
-    output.table(table(outcomes))
     return outcomes
   }
 
   private static func table(_ outcomes: [Outcome]) -> Table {
     let titles = outcomes.first?.report.table.map(\.figure.title) ?? []
     var table = Table(
-      [.init("slot"), .init("provers", .right), .init("sequencers", .right), .init("strain")]
+      [.init("slot"), .init("provers", .right), .init("sequencers", .right)]
         + titles.map { .init($0, .right) })
+    table.keys = 3
     for outcome in outcomes {
       let scenario = outcome.report.scenario
       table.append(
         [
           .init("\(scenario.slot)"), .init("\(scenario.provers)"), .init("\(scenario.validators)"),
-          .init(outcome.strain.rawValue),
         ] + outcome.report.table.map { .init($0.text) })
     }
     return table

@@ -2,6 +2,7 @@ import WitanReport
 import WitanRollupSimulation
 import WitanEvents
 import WitanSimulation
+import WitanText
 
 /// The results of the stress tests by number of validators, as HTML.
 struct StressPage {
@@ -19,11 +20,22 @@ struct StressPage {
         let here = outcomes.filter {
           $0.report.scenario.slot == slot && $0.report.scenario.provers == provers
         }
-        page.append(contentsOf: charts(here).map { .chart($0) })
-        page.append(.table(findings(here)))
+        page.append(contentsOf: blocks(here))
       }
     }
     return page.html
+  }
+
+  /// Figures that are the same for all sizes and strains get a sentence instead of a chart.
+  private func blocks(_ outcomes: [StressCommand.Outcome]) -> [Page.Block] {
+    let (figures, charts) = (outcomes.first?.report.table.map(\.figure) ?? [], charts(outcomes))
+    let constants = zip(figures, charts).compactMap { figure, chart in
+      chart.constant.map { "\(figure.title): \(figure.text($0))" }
+    }
+    let sentence =
+      "The same for all sizes and strains. \(constants.joined(separator: "; ").capitalised)."
+    return charts.filter { $0.constant == nil }.map { .chart($0) }
+      + (constants.isEmpty ? [] : [.text(sentence)]) + [.table(findings(outcomes))]
   }
 
   private func charts(_ outcomes: [StressCommand.Outcome]) -> [LineChart] {

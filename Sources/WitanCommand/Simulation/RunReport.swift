@@ -12,6 +12,8 @@ struct RunReport {
   let run: Run
   let judgement: Run.Judgement
   let wallMillis: Double
+  /// Whether the user ended the run, which leaves its liveness open.
+  var isInterrupted = false
 
   var exitCode: ExitCode { ExitCode(isSafe: judgement.isSafe, isLive: judgement.isLive) }
 
@@ -26,6 +28,7 @@ struct RunReport {
     output.table(messages)
     if let validators {
       output.line()
+      if !judgement.isSafe { output.line("The ledger of the correct replica that executed most:") }
       output.table(validators.table)
     }
     if !faulty.isEmpty {
@@ -52,7 +55,9 @@ struct RunReport {
       Fact("judge", .string(scenario.judge.rawValue)),
       Fact("claims", .count(run.claims), scenario.judge == .none ? nil : "claims", claims),
       verdict("safe", judgement.isSafe, safetyProblem),
-      verdict("live", judgement.isLive, livenessProblem),
+      isInterrupted
+        ? Fact("live", nil, "live", "unknown: interrupted", .doubtful)
+        : verdict("live", judgement.isLive, livenessProblem),
       Fact("reasons", .strings(reasons)),
       Fact("views", .count(run.viewChanges.count + 1), "views", views),
       Fact("viewChanges", .count(run.viewChanges.count)),
@@ -68,9 +73,7 @@ struct RunReport {
             ]
             return .init(key: kind.name, value: counts)
           })),
-      Fact(
-        "finalityMillis", .percentiles(finality), "finality",
-        finality?.text ?? "none: no quorum of correct replicas executed the same block"),
+    ] + timing + [
       Fact(
         "gossiped", .unsigned(cluster.gossiped), scenario.topology == .gossip ? "gossip" : nil,
         "\(Human.count(cluster.gossiped)) messages forwarded"),
@@ -88,6 +91,26 @@ struct RunReport {
       Fact("culprits", .array(run.culprits.map { facts(of: $0).json })),
       Fact("violations", .array(judgement.violations.map(json))),
       Fact("evidence", .array(evidence.map(\.json))),
+    ]
+  }
+
+  private var timing: [Fact] {
+    let latency = Percentiles(run.waits.latencies)
+    let stall = run.waits.longestStall(until: run.cluster.now)
+    return [
+      Fact(
+        "latencyMillis", .percentiles(latency), "latency",
+        latency.map { "\($0.text), from request to reply" } ?? "none: no request was answered"),
+      Fact(
+        "finalityMillis", .percentiles(finality), "finality",
+        finality.map { "\($0.text), from proposal to decision" }
+          ?? "none: too few correct replicas executed a block"),
+      Fact(
+        "longestStallMillis", .millis(stall), "longest stall",
+        "\(Human.time(stall)) without a decision"),
+      Fact(
+        "blocksPerSecond", .optional(run.blocksPerSecond, JSON.number), "throughput",
+        "\(Human.number(run.blocksPerSecond ?? 0)) blocks per second"),
     ]
   }
 
@@ -135,7 +158,7 @@ struct RunReport {
 
   /// The reasons for missing progress. Violations have their own list.
   private var reasons: [String] {
-    guard !outcome.isLive else { return [] }
+    guard !outcome.isLive, !isInterrupted else { return [] }
     var sentences: [String] = []
     if case .tooManyFaulty(let power, let bound) = outcome.noProgressReason {
       let (faulty, tolerated) = (run.cluster.text(of: power), run.cluster.text(of: bound))

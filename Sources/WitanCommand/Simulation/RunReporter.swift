@@ -34,13 +34,15 @@ struct RunReporter {
       onObservations: {
         recorder?.note($0, output)
         log.update($0)
-      })
+      }, unless: output.isInterrupted)
     log.finish()
     let recording = Result { try recorder?.finish(&run) }
     let judgement = Run.Judgement(of: run, scenario, outcome)
     let wall = Double(Clock.wall.nanoseconds - start) / 1e6
     if traces { output.line() }
-    let report = RunReport(scenario: scenario, run: run, judgement: judgement, wallMillis: wall)
+    let report = RunReport(
+      scenario: scenario, run: run, judgement: judgement, wallMillis: wall,
+      isInterrupted: outcome.decidedAt == nil && output.isInterrupted())
     report.print(to: output)
     if let decidedAt = outcome.decidedAt,
       let idle = scenario.faults.first(where: { $0.begins >= decidedAt })

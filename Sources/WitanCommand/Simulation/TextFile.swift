@@ -94,6 +94,12 @@ enum TextFile {
     guard access("\(path)/", W_OK | X_OK) == 0 else { throw failure("write to", path) }
   }
 
+  /// Whether a path names a regular file that isn't empty.
+  static func hasContent(_ path: String) -> Bool {
+    var status = stat()
+    return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFREG && status.st_size > 0
+  }
+
   static func isFolder(_ path: String) -> Bool {
     var status = stat()
     return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR

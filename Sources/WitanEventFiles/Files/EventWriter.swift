@@ -1,6 +1,5 @@
 import WitanEvents
 import WitanText
-import Glibc
 import Witan
 
 /// Writes events to a file in any ``EventFormat``.
@@ -16,32 +15,30 @@ public final class EventWriter {
   /// The first error. Nothing is written after it.
   public private(set) var failure: Diagnostic?
   private let path: String
-  private let target: any EventTarget
+  /// Nil after the end.
+  private var target: (any EventTarget)?
   private var latest: Micros = 0
 
   /// Creates a file, replacing a file of events at the same path. Refuses to replace any other
-  /// file. The format follows from the extension unless it is given. `command` is recorded in a
+  /// file, and one that is being written. The format follows from the extension unless it is given. `command` is recorded in a
   /// database.
   public init(
     path: String, as format: EventFormat? = nil, command: String? = nil
   ) throws(Diagnostic) {
     self.path = path
     let format = if let format { format } else { try EventFormat(of: path) }
-    try Self.check(path)
+    let file = try ClaimedFile(path) { () throws(Diagnostic) in try Self.check(path) }
     target =
       switch format {
-      case .sqlite: try EventTableWriter(path, command: command)
-      case .jsonLines: try EventTextWriter(path, isJSON: true)
-      case .csv: try EventTextWriter(path, isJSON: false)
+      case .sqlite: try EventTableWriter(file, command: command)
+      case .jsonLines: EventTextWriter(file, isJSON: true)
+      case .csv: EventTextWriter(file, isJSON: false)
       }
   }
 
   /// Refuses to overwrite a file that isn't a log of events.
   private static func check(_ path: String) throws(Diagnostic) {
-    var status = stat()
-    guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG, status.st_size > 0,
-      try !DatabaseHeader(path).isOfEvents
-    else { return }
+    guard try !DatabaseHeader(path).isOfEvents else { return }
     let lines = try LineReader(path)
     _ = try lines.fill()
     let first = String(decoding: lines.next() ?? lines.rest, as: UTF8.self)
@@ -63,7 +60,7 @@ public final class EventWriter {
         }
         latest = event.time
       }
-      try target.write(events)
+      try target?.write(events)
       count += events.count
     } catch { failure = error }
   }
@@ -71,13 +68,14 @@ public final class EventWriter {
   /// Writes buffered events, so that processes that follow the file see them.
   public func flush() {
     guard failure == nil else { return }
-    do throws(Diagnostic) { try target.flush() } catch { failure = error }
+    do throws(Diagnostic) { try target?.flush() } catch { failure = error }
   }
 
   /// Writes buffered events and closes the file. Throws if an event couldn't be written.
   public func finish() throws(Diagnostic) {
     if let failure { throw failure }
-    try target.finish()
+    defer { target = nil }
+    try target?.finish()
   }
 }
 

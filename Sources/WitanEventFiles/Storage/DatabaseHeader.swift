@@ -24,9 +24,7 @@ struct DatabaseHeader {
       && number(68..<72) == Int(EventSchema.applicationID)
     let pageSize = number(16..<18) == 1 ? 1 << 16 : max(512, number(16..<18))
     wholeBytes = size - size % pageSize
-    // While the database is written to, the last pages may be in the WAL file.
-    var status = stat()
-    let hasLog = stat(path + "-wal", &status) == 0 && status.st_size > 0
-    isCutShort = !hasLog && (wholeBytes < size || number(28..<32) * pageSize > size)
+    // While the database is written to, the file has more pages than its header states.
+    isCutShort = number(28..<32) * pageSize > size
   }
 }

@@ -9,8 +9,12 @@ enum EventSchema {
   static let applicationID: Int64 = 0x5754_4e45
   static let version: Int64 = 1
 
-  static func prepare(_ database: SQLite) throws(SQLite.Failure) {
+  static func prepare(_ database: SQLite, command: String?) throws(SQLite.Failure) {
     try database.run("PRAGMA page_size = 8192")
+    try database.run("PRAGMA auto_vacuum = NONE")
+    // Like the text formats, the file isn't synced: its command makes it again.
+    try database.run("PRAGMA synchronous = OFF")
+    try database.run("PRAGMA journal_mode = MEMORY")
     try database.run("BEGIN IMMEDIATE")
     try database.run("PRAGMA application_id = 1465142853")
     try database.run("PRAGMA user_version = 1")
@@ -26,10 +30,8 @@ enum EventSchema {
         kind INTEGER PRIMARY KEY, event_type TEXT NOT NULL, value TEXT, detail TEXT, hops TEXT)
       """)
     try database.run("CREATE TABLE recording (ended INTEGER, command TEXT)")
-    try database.run("INSERT INTO recording VALUES (NULL, NULL)")
     try database.run(
-      // Messages are nine of ten events. Indexing them would take longer than writing them.
-      "CREATE INDEX by_kind ON log (kind) WHERE kind NOT IN (10, 12, 18, 79, 80)")
+      "INSERT INTO recording VALUES (NULL, ?1)", [command.map(SQLite.Value.text) ?? .null])
     try database.run(
       """
       CREATE VIEW events AS
@@ -47,10 +49,32 @@ enum EventSchema {
           + [layout.value, layout.detail, layout.hops].map { .text($0 ?? "") })
     }
     try database.run("COMMIT")
-    // In WAL mode, other processes can read while events are written.
-    try database.run("PRAGMA journal_mode = WAL")
-    try database.run("PRAGMA synchronous = NORMAL")
-    try database.run("PRAGMA wal_autocheckpoint = 4096")
+  }
+
+  /// Messages are nine of ten events, and aren't worth an index.
+  @inline(__always)
+  static func isIndexed(_ kind: EventKind) -> Bool {
+    switch kind {
+    case .blockReceived, .attestationReceived, .messageDropped, .messageReceived, .messageLost:
+      false
+    default: true
+    }
+  }
+
+  /// Ends a recording, and registers the index at its root page. `CREATE INDEX` would read all rows
+  /// again.
+  static func complete(_ database: SQLite, events: UInt64, index: UInt32) throws(SQLite.Failure) {
+    try database.run("PRAGMA writable_schema = ON")
+    try database.run("BEGIN EXCLUSIVE")
+    try database.run("UPDATE recording SET ended = ?1", [.integer(Int64(events))])
+    try database.run(
+      """
+      INSERT INTO sqlite_master VALUES ('index', 'by_kind', 'log', ?1,
+        'CREATE INDEX by_kind ON log (kind) WHERE kind NOT IN (10, 12, 18, 79, 80)')
+      """, [.integer(Int64(index))])
+    // Any new number makes open connections read the schema again.
+    try database.run("PRAGMA schema_version = 100")
+    try database.run("COMMIT")
   }
 
   /// An error for rows with impossible values.

@@ -33,9 +33,9 @@ public struct EpochView: Sendable {
     public internal(set) var proposalsMissed = 0
     public internal(set) var attestationsDue = 0
     public internal(set) var attestationsMissed = 0
-    /// The number of attestations that the node made or received from peers.
+    /// The number of due attestations that the node made or received from peers.
     public internal(set) var seenByGossip = 0
-    /// The number of attestations on L1.
+    /// The number of due attestations on L1.
     public internal(set) var seenOnL1 = 0
 
     /// Whether the validator attested or proposed.
@@ -101,12 +101,12 @@ public struct EpochView: Sendable {
       }
       let isHeard = slot.attested.contains(seat, in: view.row)
       let isOnL1 = slot.attested.contains(seat, in: SlotDuties.onL1)
-      if isHeard { members[seat].seenByGossip += 1 }
-      if isOnL1 { members[seat].seenOnL1 += 1 }
       if isHeard || isOnL1 { result.insert(.attested) }
       if view.asksForAttestations, validator != slot.author {
         result.insert(.attestationDue)
         members[seat].attestationsDue += 1
+        if isHeard { members[seat].seenByGossip += 1 }
+        if isOnL1 { members[seat].seenOnL1 += 1 }
         if !result.contains(.attested) {
           result.insert(.missedAttestation)
           members[seat].attestationsMissed += 1

@@ -10,6 +10,12 @@ extension Diagnostic {
     self.cause = cause
   }
 
+  /// A file that has another writer.
+  package init(busy file: String) {
+    self.init(
+      file, problem: "another process is writing it", remedy: "wait for it, or give another name")
+  }
+
   /// A failed system call. A wrong path is an input error; a full disk isn't.
   package init(_ file: String, cannot verb: String, code: Int32) {
     let isInput = [ENOENT, ENOTDIR, EISDIR, EACCES, EPERM, ENAMETOOLONG, ELOOP].contains(code)

@@ -33,11 +33,11 @@ public struct NamedModel: Sendable {
 
   public static let all: [NamedModel] = [
     NamedModel(
-      "streak", "who missed so many duties in a row",
+      "streak", "validators that missed this number of duties in a row",
       Number(unit: "duties", range: 1...100_000, usual: 8)
     ) { StreakModel(limit: $0) },
     NamedModel(
-      "rate", "who missed so much of what was due in the last 50 epochs",
+      "rate", "validators that missed this share of their duties in the last 50 epochs",
       Number(unit: "percent", range: 1...100, usual: 50)
     ) { RateModel(percent: $0) },
     NamedModel(
@@ -46,19 +46,19 @@ public struct NamedModel: Sendable {
     NamedModel(
       "payload-supported", "by votes in rounds: a large slash that others support", round
     ) { PayloadModel(.bestSupported, roundLength: $0) },
-    NamedModel("equivocation", "who proposed two blocks in a slot") { _ in
+    NamedModel("equivocation", "proposers of two blocks in a slot") { _ in
       OffenceModel(.equivocation)
     },
-    NamedModel("double-attestation", "who attested to two blocks in a slot") { _ in
+    NamedModel("double-attestation", "attesters of two blocks in a slot") { _ in
       OffenceModel(.doubleAttestation)
     },
-    NamedModel("withholding", "who kept the effects of its block to itself") { _ in
+    NamedModel("withholding", "proposers that withheld the effects of a block") { _ in
       OffenceModel(.withheldData)
     },
-    NamedModel("leak", "who is absent while no blocks come, by the square of the time", half) {
+    NamedModel("leak", "absent validators while no blocks come, by the square of the time", half) {
       LeakModel(halving: UInt64($0))
     },
-    NamedModel("steady-leak", "who is absent, by the square of the time, whatever comes", half) {
+    NamedModel("steady-leak", "absent validators at all times, by the square of the time", half) {
       LeakModel(halving: UInt64($0), isSteady: true)
     },
   ]

@@ -63,7 +63,7 @@ public struct PayloadModel: SlashingModel {
 
   private mutating func beginRound(_ number: UInt32) {
     guard rounds.last?.number != number else { return }
-    rounds.append(VotingRound(number: number))
+    rounds.append(VotingRound(number: number, length: roundLength))
     for place in payloads.indices { payloads[place].votes = 0 }
   }
 

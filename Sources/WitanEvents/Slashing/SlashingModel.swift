@@ -54,6 +54,8 @@ public struct VotingRound: Hashable, Sendable {
 
   /// Rounds are counted from slot 0.
   public let number: UInt32
+  /// The number of slots in a round. More than half of them must vote for a payload.
+  public let length: Int
   /// In the order of their first votes.
   public internal(set) var ballots: [Ballot] = []
 }

@@ -31,6 +31,9 @@ public struct SlashingTrial: Sendable {
   private var cases: [Case]
   private var truth = GroundTruth()
   private var heard = 0
+  /// The number of slots that have ended, and the time of the last end.
+  public private(set) var slots = 0
+  public private(set) var end: Micros = 0
 
   public init(
     _ models: KeyValuePairs<String, any SlashingModel>, trusting node: NodeID,
@@ -59,9 +62,11 @@ public struct SlashingTrial: Sendable {
     case .epochStart:
       while book.isCrowded(by: PayloadModel.lookBack) { book.forgetEpoch() }
     case .slotEnd:
+      (slots, end) = (slots + 1, event.time)
       judge(at: event.time)
       vote(in: event.slot, at: event.time)
-    case .simulationEnd: judge(at: event.time)
+    // The recording goes on until L1 is final, long after the last epoch.
+    case .simulationEnd: judge(at: end)
     default: break
     }
   }

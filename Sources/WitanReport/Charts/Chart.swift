@@ -27,6 +27,8 @@ package struct KeyEntry: Hashable, Sendable {
   package enum Sign: Hashable, Sendable {
     /// A line with its markers.
     case series(Int)
+    /// A line of a ``LineChart``.
+    case line(Int)
     case area(String)
     /// A colour ramp: the prefix of its styles and their number.
     case shades(String, Int)
@@ -73,6 +75,10 @@ extension KeyEntry {
     case .series(let number):
       canvas.line(1, 7, 23, 7, Series.line(number))
       canvas.path(Series.dot(number, 12, 7), Series.fill(number))
+    case .line(let number):
+      width = 40
+      canvas.line(1, 7, 39, 7, Series.patternedLine(number))
+      canvas.path(Series.dot(number, 20, 7), Series.fill(number))
     case .area(let style):
       width = 14
       canvas.box(1, 1, 12, 12, style)
@@ -93,6 +99,9 @@ enum Series {
   static func line(_ number: Int) -> String {
     "line s\(number % colors)" + (number / colors % 2 == 1 ? " dashed" : "")
   }
+
+  /// Lines that run together for a while show through each other's gaps.
+  static func patternedLine(_ number: Int) -> String { "line s\(number % colors) d\(number % 5)" }
 
   static func fill(_ number: Int) -> String { "fill s\(number % colors)" }
 

@@ -10,7 +10,7 @@ package enum ChartStyle {
       --s2: #2ba287; --s3: #a668e8; --s4: #741841; --s5: #0c6e88; --s6: #765814; --q0: #e8ecf8;
       --q1: #c9d2f0; --q2: #a6b4e5; --q3: #8192d7; --q4: #5d6ec5; --q5: #4049ae; --q6: #262a86;
       --v0: #d9520c; --v1: #ee8a55; --v2: #f6c3a5; --v3: #e6e3e1; --v4: #b3bde6; --v5: #7584cf;
-      --v6: #3a41ab; --on: #fff; --under: #1b2027;
+      --v6: #3a41ab; --on: #fff; --under: #1b2027; --alarm: #b3261e;
     }
     @media (prefers-color-scheme: dark) {
       :root {
@@ -19,7 +19,7 @@ package enum ChartStyle {
         --s4: #a86a8b; --s5: #8fe7fd; --s6: #fedb72; --q0: #232a45; --q1: #2e3966; --q2: #3c4b8a;
         --q3: #5063b0; --q4: #6d81d2; --q5: #95a6ea; --q6: #c8d2fb; --v0: #f58a3c; --v1: #c06a33;
         --v2: #7b4a2c; --v3: #3a3d44; --v4: #3f4a80; --v5: #5a6cc0; --v6: #8c9df5; --on: #0f1216;
-        --under: #e8ebef;
+        --under: #e8ebef; --alarm: #ff8a80;
       }
     }
     figure {
@@ -48,6 +48,10 @@ package enum ChartStyle {
     .line { fill: none; stroke: currentColor; stroke-width: 2; stroke-linejoin: round }
     .thin { stroke-width: 1.3 }
     .dashed { stroke-dasharray: 7 4 }
+    .d1 { stroke-dasharray: 8 4 }
+    .d2 { stroke-dasharray: 3 3 }
+    .d3 { stroke-dasharray: 11 4 2 4 }
+    .d4 { stroke-dasharray: 5 6 }
     .lost { stroke-dasharray: 2 3 }
     .fill { fill: currentColor }
     .whisker { stroke: currentColor; stroke-width: 1.5; opacity: .55 }

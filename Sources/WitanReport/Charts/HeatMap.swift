@@ -41,6 +41,9 @@ package struct HeatMap: Chart {
   }
 
   package var key: [KeyEntry] {
+    if colors == .verdict, values.allSatisfy({ $0 == nil || $0 == 0 || $0 == 1 }) {
+      return [KeyEntry(.area("v\(Self.shades - 1)"), "yes"), KeyEntry(.area("v0"), "no")]
+    }
     let (low, high) = (form.text(range.lowerBound), form.text(range.upperBound))
     return [KeyEntry(.shades(colors.style, Self.shades), "\(low) to \(high)")]
   }
@@ -48,7 +51,9 @@ package struct HeatMap: Chart {
   private var cell: (width: Double, height: Double) {
     let width = (960 - left - 8) / Double(max(1, columns.count))
     let height = 320 / Double(max(1, rows.count))
-    return (min(width, 90), min(max(height, 4), 26))
+    return (
+      min(width, max(90, 10 + (columns.map(Canvas.width(of:)).max() ?? 0))), min(max(height, 4), 26)
+    )
   }
 
   private var left: Double { 14 + (rows.map(Canvas.width(of:)).max() ?? 0) }

@@ -1,4 +1,5 @@
-/// A line chart with optional confidence intervals, bands and limits.
+/// A line chart with optional confidence intervals, bands and limits. No line hides another: equal
+/// lines are drawn once and named together, and the others have different dashes.
 package struct LineChart: Chart {
   package struct Point: Hashable, Sendable {
     package var x: Double
@@ -70,8 +71,33 @@ package struct LineChart: Chart {
 
   package var key: [KeyEntry] {
     guard lines.count + bands.count > 1 else { return [] }
-    return lines.enumerated().map { KeyEntry(.series($0), $1.name) }
-      + bands.map { KeyEntry(.area("area s0"), $0.name) }
+    return distinctLines.map { number, equals in
+      let names = equals.map(\.name).joined(separator: " ≈ ")
+      return KeyEntry(
+        .line(number), equals.count == lines.count && bands.isEmpty ? "all alike: \(names)" : names)
+    } + bands.map { KeyEntry(.area("area s0"), $0.name) }
+  }
+
+  /// The lines, grouped with those that would hide them. A group is drawn as its first line.
+  private var distinctLines: [(number: Int, equals: [Line])] {
+    let frame = frame
+    var groups: [(number: Int, equals: [Line])] = []
+    for (number, line) in lines.enumerated() {
+      let place = groups.firstIndex { _, equals in
+        equals[0].points.elementsEqual(line.points) {
+          $0.x == $1.x && abs(frame.up($0.y) - frame.up($1.y)) < 2.5
+        }
+      }
+      if let place { groups[place].equals.append(line) } else { groups.append((number, [line])) }
+    }
+    return groups
+  }
+
+  /// The only height in the chart, if all lines are the same horizontal one.
+  package var constant: Double? {
+    let (frame, heights) = (frame, lines.flatMap(\.points).map(\.y))
+    guard let low = heights.min(), let high = heights.max() else { return nil }
+    return frame.up(low) - frame.up(high) < 2.5 ? (low + high) / 2 : nil
   }
 
   package func draw(on canvas: inout Canvas) {
@@ -79,7 +105,13 @@ package struct LineChart: Chart {
     frame.draw(on: &canvas, x: x, y: y)
     for band in bands { draw(band, in: frame, on: &canvas) }
     for limit in limits { draw(limit, in: frame, on: &canvas) }
-    for (number, line) in lines.enumerated() { draw(line, number, in: frame, on: &canvas) }
+    let groups = distinctLines
+    let hasWhiskers = lines.contains { $0.points.contains { $0.range != nil } }
+    for (place, (number, equals)) in groups.enumerated() {
+      // Whiskers at the same place stand side by side.
+      let shift = hasWhiskers ? 3.5 * (Double(place) - Double(groups.count - 1) / 2) : 0
+      draw(equals[0], number, shiftedBy: shift, in: frame, on: &canvas)
+    }
   }
 
   private var frame: Frame {
@@ -126,21 +158,26 @@ package struct LineChart: Chart {
     }
   }
 
-  private func draw(_ line: Line, _ number: Int, in frame: Frame, on canvas: inout Canvas) {
+  private func draw(
+    _ line: Line, _ number: Int, shiftedBy shift: Double, in frame: Frame, on canvas: inout Canvas
+  ) {
     let points = line.points.filter { $0.x.isFinite && $0.y.isFinite }
     var outline = SVGPath()
     var height = 0.0
     for (index, point) in points.enumerated() {
-      let place = frame.across(point.x)
+      let place = frame.across(point.x) + shift
       if line.connection == .stepped, index > 0 { outline.line(place, height) }
       height = frame.up(point.y)
       outline.line(place, height)
     }
-    if line.connection != .none { canvas.path(outline, Series.line(number)) }
-    guard points.count <= Self.mostDots else { return }
+    if line.connection != .none { canvas.path(outline, Series.patternedLine(number)) }
+    guard points.count <= Self.mostDots, line.connection != .stepped || points.count == 1 else {
+      return
+    }
     for point in points {
-      let (place, height) = (frame.across(point.x), frame.up(point.y))
-      var text = "\(x.form.text(point.x)): \(y.form.text(point.y))"
+      let (place, height) = (frame.across(point.x) + shift, frame.up(point.y))
+      let category = x.names.indices.first { Double($0) == point.x }.map { x.names[$0] }
+      var text = "\(category ?? x.form.text(point.x)): \(y.form.text(point.y))"
       if let range = point.range, range.lowerBound < range.upperBound {
         let (low, high) = (range.lowerBound, range.upperBound)
         canvas.line(place, frame.up(low), place, frame.up(high), "whisker s\(number % 7)")

@@ -43,7 +43,7 @@ package struct SequenceDiagram: Chart {
   }
 
   package var key: [KeyEntry] { kinds.enumerated().map { KeyEntry(.series($0), $1) } }
-  package var size: (width: Double, height: Double) { (960, 460) }
+  package var size: (width: Double, height: Double) { (960, 476) }
 
   package func draw(on canvas: inout Canvas) {
     let times = messages.flatMap { [$0.sent, $0.arrived ?? $0.sent] } + marks.map(\.time)
@@ -62,8 +62,15 @@ package struct SequenceDiagram: Chart {
       canvas.line(place(number), top - 8, place(number), bottom, "axis")
       canvas.text(name, place(number), top - 14, "strong", .middle)
     }
+    var kindsOnPath: [[Double]: [Int]] = [:]
     for message in messages where message.from != message.to {
-      let (x, y) = (place(message.from), height(message.sent))
+      // Messages of several kinds that travel together are drawn below each other.
+      let path = [Double(message.from), Double(message.to), height(message.sent).rounded()]
+      if kindsOnPath[path]?.contains(message.kind) != true {
+        kindsOnPath[path, default: []].append(message.kind)
+      }
+      let shift = 5 * Double(kindsOnPath[path]?.firstIndex(of: message.kind) ?? 0)
+      let (x, y) = (place(message.from), height(message.sent) + shift)
       guard let arrived = message.arrived else {
         // Lost messages end after a third of the distance, with a cross.
         let end = x + (place(message.to) - x) / 3
@@ -71,11 +78,14 @@ package struct SequenceDiagram: Chart {
         canvas.text("×", end, y + 8, "label", .middle)
         continue
       }
-      arrow(x, y, place(message.to), height(arrived), message.kind, on: &canvas)
+      arrow(x, y, place(message.to), height(arrived) + shift, message.kind, on: &canvas)
     }
+    var free: [Int: Double] = [:]
     for mark in marks {
+      let line = max(height(mark.time) + 4, free[mark.who] ?? 0)
+      free[mark.who] = line + 13
       canvas.dot(place(mark.who), height(mark.time), radius: 4, "mark", tip: mark.text)
-      canvas.text(mark.text, place(mark.who) + 8, height(mark.time) + 4, "label halo")
+      canvas.text(mark.text, place(mark.who) + 8, line, "label halo")
     }
   }
 

@@ -13,7 +13,9 @@ package struct Estimate: Hashable, Sendable {
   package init?(_ values: [Double]) {
     guard !values.isEmpty else { return nil }
     count = values.count
-    let mean = values.reduce(0, +) / Double(values.count)
+    // The sum of equal values is rounded, and would have a deviation.
+    let isConstant = values.allSatisfy { $0 == values[0] }
+    let mean = isConstant ? values[0] : values.reduce(0, +) / Double(values.count)
     self.mean = mean
     guard values.count > 1 else {
       (deviation, margin) = (0, nil)
@@ -44,14 +46,21 @@ package struct Estimate: Hashable, Sendable {
 }
 
 extension Figure {
-  /// The mean with its margin.
-  package func text(_ estimate: Estimate?) -> String {
-    guard let margin = estimate?.margin, margin > 0 else { return text(estimate?.mean) }
-    return "\(text(estimate?.mean)) ± \(text(margin))"
+  /// The mean with its margin, or with its interval if the margin exceeds the possible values.
+  package func text(_ estimate: Estimate?, isDifference: Bool = false) -> String {
+    guard let estimate, let margin = estimate.margin, margin > 1e-9 else {
+      return text(estimate?.mean)
+    }
+    let range = possible(estimate.range, isDifference: isDifference)
+    return range == estimate.range
+      ? "\(text(estimate.mean)) ± \(text(margin))"
+      : "\(text(estimate.mean)) (\(text(range.lowerBound)) to \(text(range.upperBound)))"
   }
 
-  /// Clamps an interval to possible values: no figure is negative, and no share above 1.
-  func possible(_ range: ClosedRange<Double>) -> ClosedRange<Double> {
-    range.clamped(to: 0...(unit == .share ? 1 : .greatestFiniteMagnitude))
+  /// Clamps an interval to possible values: only gains and differences are negative, and no share
+  /// is above 1.
+  func possible(_ range: ClosedRange<Double>, isDifference: Bool = false) -> ClosedRange<Double> {
+    let most = unit == .share ? 1 : Double.greatestFiniteMagnitude
+    return range.clamped(to: (isDifference || unit == .gain ? -most : 0)...most)
   }
 }

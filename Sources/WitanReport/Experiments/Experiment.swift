@@ -13,6 +13,8 @@ package struct Experiment: Sendable {
     case rollup
     /// `witan simulate`.
     case simulate
+    /// `witan fernet`.
+    case fernet
   }
 
   /// An option of a run.
@@ -37,6 +39,8 @@ package struct Experiment: Sendable {
     package let name: String
     /// Whether its values are numbers.
     package let isOrdered: Bool
+    /// The unit of the places of its levels, if their names have one: `ms`.
+    package var unit = ""
   }
 
   /// One combination of settings.
@@ -75,6 +79,8 @@ package struct Experiment: Sendable {
   package var seed: UInt64 = 1
   /// The figures to print; empty for a default selection.
   package var figures: [String] = []
+  /// The slashing models to apply to each run of a rollup, like `streak:4`.
+  package var slashing: [String] = []
   /// Whether points were chosen at random.
   package var isDrawn = false
 

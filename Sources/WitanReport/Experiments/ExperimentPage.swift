@@ -5,9 +5,11 @@ import WitanEvents
 package struct ExperimentPage {
   private let summary: ExperimentSummary
   private let content: JSON
+  private let meanings: [String: String]
 
-  package init(_ summary: ExperimentSummary, content: JSON) {
-    (self.summary, self.content) = (summary, content)
+  /// `meanings` describes settings by their names, for the titles of axes.
+  package init(_ summary: ExperimentSummary, content: JSON, meanings: [String: String] = [:]) {
+    (self.summary, self.content, self.meanings) = (summary, content, meanings)
   }
 
   private var experiment: Experiment { summary.experiment }
@@ -20,20 +22,18 @@ package struct ExperimentPage {
   package var html: String {
     let title = experiment.title.isEmpty ? "Experiment" : experiment.title
     var page = Page(title: title, summary: experiment.about)
+    page.append(contentsOf: summary.violations.map { .alarm($0.text + ".") })
     page.append(.figures(figures))
+    page.append(.text(extent))
+    if !experiment.dimensions.isEmpty { page.append(contentsOf: sweeps) }
     if experiment.arms.count > 1 {
       page.append(.heading("Variants"))
       page.append(contentsOf: comparison)
     }
-    if !experiment.dimensions.isEmpty {
-      page.append(.heading("Results"))
-      page.append(.text("Whiskers are 95 % confidence intervals."))
-      page.append(contentsOf: summary.shown.prefix(Self.mostCharts).map { .chart(chart(of: $0)) })
-      page.append(.heading("Influence of settings"))
-      page.append(.chart(influences))
+    let distributions = distributions
+    if !distributions.isEmpty {
+      page.append(contentsOf: [.heading("Distributions")] + distributions)
     }
-    page.append(.heading("Distributions"))
-    page.append(contentsOf: distributions)
     page.append(.heading("All points"))
     page.append(.table(table))
     page.append(.heading("Reproduce"))
@@ -44,14 +44,28 @@ package struct ExperimentPage {
     return page.html
   }
 
+  /// The first figures, from the lowest to the highest mean of a point.
   private var figures: [(value: String, meaning: String)] {
-    let points = experiment.points.count
+    summary.shown.prefix(4).map { index in
+      let (figure, means) = (
+        results.figures[index], summary.estimates(of: index).map(\.estimate.mean)
+      )
+      let (low, high) = (figure.text(means.min()), figure.text(means.max()))
+      return (low == high ? low : "\(low) to \(high)", figure.label)
+    }
+  }
+
+  private var extent: String {
     let seeds = results.runs.reduce(0) { max($0, $1.trial + 1) }
-    return [
-      (Human.count(results.numbers.count), "runs"),
-      (Human.count(points), points == 1 ? "point" : "points"),
-      (Human.count(seeds), "seeds for each"),
+    let factors = [
+      (experiment.points.count, "points"), (experiment.arms.count, "variants"), (seeds, "seeds"),
     ]
+    let product = factors.filter { $0.0 > 1 }.map { "\(Human.count($0)) \($1)" }.joined(
+      separator: " × ")
+    guard !product.isEmpty else { return "One run of witan \(experiment.subject.rawValue)." }
+    return
+      "\(Human.count(results.numbers.count)) runs of witan \(experiment.subject.rawValue): \(product). "
+      + "Figures are means over the seeds; whiskers and margins are 95 % confidence intervals."
   }
 
   // MARK: Variants
@@ -59,14 +73,17 @@ package struct ExperimentPage {
   /// A comparison with the first variant over all points. Variants ran with the same seeds.
   private var comparison: [Page.Block] {
     let names = experiment.arms.map(\.name)
-    var table = DataTable(["figure"] + names + names.dropFirst().map { "\($0) less \(names[0])" })
-    for (index, figure) in results.figures.enumerated() {
+    var table = DataTable(["figure"] + names + names.dropFirst().map { "\($0) − \(names[0])" })
+    for index in summary.shown {
+      let figure = results.figures[index]
       let means = names.indices.map { arm in summary.overall(index, arm: arm) }
       let differences = names.indices.dropFirst().map { summary.overallDifference(index, arm: $0) }
       table.append(
-        [.init(figure.title)]
+        [.init(figure.label)]
           + means.map { .init(figure.text($0?.mean), value: $0?.mean ?? -.infinity) }
-          + differences.map { .init(figure.text($0), value: $0?.mean ?? -.infinity) })
+          + differences.map {
+            .init(figure.text($0, isDifference: true), value: $0?.mean ?? -.infinity)
+          })
     }
     return [
       .text(
@@ -77,6 +94,23 @@ package struct ExperimentPage {
   }
 
   // MARK: Sweeps
+
+  /// Figures that no setting changes get a sentence instead of a chart.
+  private var sweeps: [Page.Block] {
+    let affected = summary.shown.filter(summary.isAffected)
+    var blocks: [Page.Block] = [.heading("Results")]
+    blocks += affected.prefix(Self.mostCharts).map { .chart(chart(of: $0)) }
+    let others = summary.shown.filter { !affected.contains($0) }.map { index in
+      "\(results.figures[index].label): \(results.figures[index].text(summary.overall(index, arm: 0)?.mean))"
+    }
+    if !others.isEmpty {
+      blocks.append(
+        .text(
+          "No setting has a clear effect on these. \(others.joined(separator: "; ").capitalised)."))
+    }
+    guard !affected.isEmpty else { return blocks }
+    return blocks + [.heading("Influence of settings"), .chart(influences(on: affected))]
+  }
 
   /// A chart of a figure over the only dimension; over the first of two, with a line for each
   /// value of the second; or over the most influential one.
@@ -111,7 +145,10 @@ package struct ExperimentPage {
     }
     return LineChart(
       title: figure.title,
-      note: "Over \(dimensions[strongest].name), which matters most here.",
+      note: dimensions.count == 1
+        ? ""
+        : "Averaged over the other settings"
+          + (shares[strongest] < 0.05 ? "." : "; \(dimensions[strongest].name) explains most."),
       x: axis(strongest), y: figure.axis, lines: courses)
   }
 
@@ -138,7 +175,12 @@ package struct ExperimentPage {
   }
 
   private func axis(_ dimension: Int) -> Axis {
-    var axis = Axis(experiment.dimensions[dimension].name, nil)
+    let (name, unit) = (
+      experiment.dimensions[dimension].name, experiment.dimensions[dimension].unit
+    )
+    let meaning =
+      unit.isEmpty ? meanings[name].map { $0.prefix { !",;:".contains($0) } } : Substring(unit)
+    var axis = Axis(meaning.map { "\(name) (\($0))" } ?? name, nil)
     let levels = Set(experiment.points.map { $0.levels[dimension] }).sorted { $0.place < $1.place }
     guard !experiment.dimensions[dimension].isOrdered else {
       // Label all values if there are few.
@@ -149,12 +191,11 @@ package struct ExperimentPage {
     return axis
   }
 
-  private var influences: HeatMap {
-    let rows = summary.shown
-    let shares = rows.map { summary.influences(on: $0).map(\.share) }
+  private func influences(on rows: [Int]) -> HeatMap {
+    let shares = rows.map { summary.influences(on: $0).map { ($0.share * 100).rounded() / 100 } }
     return HeatMap(
-      title: "Which share of what differs each setting explains by itself",
-      note: "What is left goes with several settings together, or is chance.",
+      title: "Share of the variance that each setting explains",
+      note: "The rest is due to combinations of settings, and to chance.",
       axes: ("figure", "setting"), rows: rows.map { results.figures[$0].title },
       columns: summary.influences, values: shares.flatMap { $0 }, as: .percent)
   }
@@ -176,7 +217,7 @@ package struct ExperimentPage {
     }
     let counted = results.distributions.enumerated().map { index, figure in
       Histogram(
-        title: figure.title, x: Axis(""), sharesOf: "all",
+        title: figure.title, x: figure.axis, sharesOf: "cases",
         groups: groups.map {
           .init(name: $0.name, values: summary.counts(index, where: $0.isMeant))
         })
@@ -195,7 +236,9 @@ package struct ExperimentPage {
           return .init(name: group.name, values: values.map { ($0, 1) })
         })
     }
-    return (counted + measured).map { .chart($0) }
+    // A single value isn't a distribution.
+    return (counted + measured).filter { Set($0.groups.flatMap(\.values).map(\.value)).count > 1 }
+      .map { .chart($0) }
   }
 
   private var table: DataTable {
@@ -203,7 +246,7 @@ package struct ExperimentPage {
     let isCompared = experiment.arms.count > 1
     var table = DataTable(
       experiment.dimensions.map(\.name) + (isCompared ? ["variant"] : []) + ["runs"]
-        + shown.map { results.figures[$0].title })
+        + shown.map { results.figures[$0].label })
     for (point, levels) in experiment.points.map(\.levels).enumerated().prefix(Self.mostRows) {
       for (arm, variant) in experiment.arms.enumerated() {
         let estimates = shown.map { summary.estimate($0, at: point, arm: arm) }

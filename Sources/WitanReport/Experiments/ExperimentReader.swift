@@ -12,7 +12,7 @@ extension Experiment {
       file, at: [],
       among: [
         "title", "about", "subject", "fixed", "vary", "design", "points", "compare", "seeds",
-        "seed", "figures",
+        "seed", "figures", "slashing",
       ])
     title = try reader.text("title") ?? ""
     about = try reader.text("about") ?? ""
@@ -24,13 +24,8 @@ extension Experiment {
     fixed = try reader.settings(file["fixed"] ?? .object([]), at: ["fixed"])
     try reader.readPoints(into: &self)
     if let arms = file["compare"] { self.arms = try reader.arms(arms) }
-    if let names = file["figures"] {
-      guard let texts = names.array?.compactMap(\.string), texts.count == names.array?.count else {
-        throw Diagnostic(
-          ["figures"], "isn't a list of names", remedy: "give [\"failedBlocks\"]")
-      }
-      figures = texts
-    }
+    figures = try reader.names("figures", like: "failedBlocks")
+    slashing = try reader.names("slashing", like: "streak")
     let runs = Double(points.count) * Double(arms.count) * Double(seeds)
     guard runs <= Double(Self.mostRuns) else {
       throw Diagnostic(
@@ -81,6 +76,14 @@ private struct ExperimentReader {
       throw Diagnostic([key], "isn't a text", remedy: "put it between quotation marks")
     }
     return text
+  }
+
+  func names(_ key: String, like example: String) throws(Diagnostic) -> [String] {
+    guard let list = file[key] else { return [] }
+    guard let names = list.array?.compactMap(\.string), names.count == list.array?.count else {
+      throw Diagnostic([key], "isn't a list of names", remedy: "give [\"\(example)\"]")
+    }
+    return names
   }
 
   func count(_ key: String, in range: ClosedRange<Int>) throws(Diagnostic) -> Int? {
@@ -180,7 +183,7 @@ extension ExperimentReader {
     for member in try members(file["vary"] ?? .object([]), at: ["vary"]) {
       let span = try span(member.value, of: member.key)
       spans.append(span)
-      experiment.dimensions.append(.init(name: member.key, isOrdered: span.isOrdered))
+      experiment.dimensions.append(span.dimension(member.key))
     }
     guard design != "grid" else {
       guard file["points"] == nil else {
@@ -239,9 +242,7 @@ extension ExperimentReader {
         remedy: "set \(names.joined(separator: ", ")), in this order")
     }
     let columns = names.indices.map { column in Span.levels(of: rows.map { [$0[column]] }) }
-    experiment.dimensions = zip(names, columns).map {
-      .init(name: $0, isOrdered: Span.list($1).isOrdered)
-    }
+    experiment.dimensions = zip(names, columns).map { Span.list($1).dimension($0) }
     experiment.points = rows.indices.map { row in .init(levels: columns.map { $0[row] }) }
   }
 
@@ -308,10 +309,14 @@ extension ExperimentReader {
 }
 
 extension ExperimentReader.Span {
-  fileprivate var isOrdered: Bool {
+  fileprivate func dimension(_ name: String) -> Experiment.Dimension {
     switch self {
-    case .range: true
-    case .list(let levels): levels.allSatisfy { Double($0.name) != nil }
+    case .range(let parts, _):
+      let ends = [0, UInt64.max].compactMap { parts.first?.values.value(at: $0).text }
+      return .init(name: name, isOrdered: true, unit: Interpolation.axis(of: ends)?.unit ?? "")
+    case .list(let levels):
+      let axis = Interpolation.axis(of: levels.map(\.name))
+      return .init(name: name, isOrdered: axis != nil, unit: axis?.unit ?? "")
     }
   }
 
@@ -322,9 +327,9 @@ extension ExperimentReader.Span {
         ? settings[0].values.joined(separator: ",")
         : settings.map { "\($0.name) \($0.values.joined(separator: ","))" }.joined(separator: ", ")
     }
-    let numbers = names.compactMap(Double.init)
+    let numbers = Interpolation.axis(of: names)?.places
     return choices.indices.map { index in
-      let place = numbers.count == names.count ? numbers[index] : Double(index)
+      let place = numbers?[index] ?? Double(index)
       return .init(name: names[index], place: place, settings: choices[index])
     }
   }

@@ -1,4 +1,5 @@
 import WitanEvents
+import WitanText
 
 /// Statistics of an experiment: estimates for each point, differences between variants, and the
 /// influence of each dimension.
@@ -23,7 +24,7 @@ package struct ExperimentSummary: Sendable {
     }
     if experiment.arms.count > 1 {
       groupings.append(
-        ("what is compared", Grouping(results.runs.map { Double($0.arm) }, isOrdered: false)))
+        ("variant", Grouping(results.runs.map { Double($0.arm) }, isOrdered: false)))
     }
     self.groupings = groupings
   }
@@ -67,6 +68,48 @@ package struct ExperimentSummary: Sendable {
   package func influences(on figure: Int) -> [Grouping.Influence] {
     let values = runs.map { results.number(figure, of: $0) }
     return groupings.map { $0.grouping.influence(on: values) }
+  }
+
+  /// Whether any setting changes a figure: it explains a twentieth of the variance, or two points
+  /// have intervals that don't overlap.
+  package func isAffected(_ figure: Int) -> Bool {
+    if influences(on: figure).contains(where: { $0.share >= 0.05 }) { return true }
+    guard !experiment.isDrawn else { return false }
+    let ranges = estimates(of: figure).map(\.estimate.range)
+    return ranges.map(\.lowerBound).max() ?? 0 > ranges.map(\.upperBound).min() ?? 0
+  }
+
+  /// The estimates of a figure for each point and variant that has one.
+  package func estimates(of figure: Int) -> [(point: Int, arm: Int, estimate: Estimate)] {
+    experiment.points.indices.flatMap { point in
+      experiment.arms.indices.compactMap { arm in
+        estimate(figure, at: point, arm: arm).map { (point, arm, $0) }
+      }
+    }
+  }
+
+  /// `loss 0.1, latency fixed:20ms, with uncles`
+  package func name(of point: Int, arm: Int) -> String {
+    let levels = zip(experiment.dimensions, experiment.points[point].levels).map {
+      "\($0.name) \($1.name)"
+    }
+    return (levels + (experiment.arms.count > 1 ? [experiment.arms[arm].name] : [])).joined(
+      separator: ", ")
+  }
+
+  /// A sentence for each of safety and liveness, if runs violated it.
+  package var violations: [(isSafety: Bool, text: String)] {
+    [("safe", "safety"), ("live", "liveness")].compactMap { key, property -> (Bool, String)? in
+      guard let figure = results.figures.firstIndex(where: { $0.key == key }) else { return nil }
+      let failed = runs.filter { results.number(figure, of: $0) == 0 }
+      guard let first = failed.first else { return nil }
+      let place = [name(of: first.point, arm: first.arm), "seed \(experiment.seed(of: first))"]
+      let list = place.filter { !$0.isEmpty }.joined(separator: ", ")
+      return (
+        key == "safe",
+        "\(Human.count(failed.count)) \(failed.count == 1 ? "run" : "runs") violated \(property); the first: \(list)"
+      )
+    }
   }
 
   /// The mean of a figure by the value of a dimension, over all values of the others.

@@ -92,6 +92,28 @@ package struct Interpolation: Hashable, Sendable {
     return parts
   }
 
+  /// The first number in which texts differ, and the unit after it: 20, 200 and `ms` for
+  /// `fixed:20ms` and `fixed:200ms`. Nil unless the texts are numbers, or durations that this number
+  /// tells apart.
+  static func axis(of texts: [String]) -> (places: [Double], unit: String)? {
+    let numbers = texts.compactMap(Double.init)
+    if numbers.count == texts.count { return (numbers, "") }
+    let rows = texts.map(split)
+    guard let first = rows.first, rows.allSatisfy({ $0.count == first.count }) else { return nil }
+    let differing = first.indices.filter { column in rows.contains { $0[column] != first[column] } }
+    // Numbers are at odd places.
+    guard let column = differing.first, column + 1 < first.count,
+      differing.allSatisfy({ $0 % 2 == 1 })
+    else { return nil }
+    let (places, unit) = (
+      rows.compactMap { Double($0[column]) }, String(first[column + 1].prefix(while: \.isLetter))
+    )
+    guard !unit.isEmpty, places.count == texts.count, Set(places).count == Set(texts).count else {
+      return nil
+    }
+    return (places, unit == "m" ? "minutes" : unit)
+  }
+
   /// The text at `word` / 2⁶⁴ of the range, and the first number in it that differs between both
   /// ends.
   package func value(at word: UInt64) -> (text: String, number: Double) {

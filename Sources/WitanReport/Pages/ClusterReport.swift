@@ -7,6 +7,7 @@ package struct ClusterReport: EventReport {
   private var monitor: Monitor
   private var viewTimeline = ViewTimeline()
   private var waiting = MempoolHistory()
+  private var waits = ClientWaits()
   private var flows: [MessageFlow] = []
   /// By kind: sent, received, lost.
   private var messages = [SIMD3<UInt64>](repeating: .zero, count: 256)
@@ -28,8 +29,12 @@ package struct ClusterReport: EventReport {
     case .messageSent: messages[Int(event.detail)].x += 1
     case .messageReceived: messages[Int(event.detail)].y += 1
     case .messageLost: messages[Int(event.detail)].z += 1
+    case .requestSent: waits.noteRequest(of: Int(event.actor.rawValue), at: event.time)
+    case .askingEnded: waits.noteEnd(of: Int(event.actor.rawValue), at: event.time)
     default:
+      let rounds = monitor.rounds.total
       monitor.note(event)
+      if monitor.rounds.total > rounds { waits.noteDecision(at: event.time) }
       viewTimeline.take(event)
       waiting.take(event)
     }
@@ -38,7 +43,8 @@ package struct ClusterReport: EventReport {
   package let title = "PBFT cluster"
 
   package var summary: String {
-    "\(monitor.machines.count) replicas decided \(Human.count(monitor.rounds.total)) blocks in "
+    "\(monitor.machines.count) replicas decided \(Human.count(monitor.rounds.total)) blocks with "
+      + "\(Human.count(monitor.totals.requests)) requests and \(Human.count(monitor.totals.claims)) claims in "
       + "\(Human.time(monitor.now)); \(Human.count(events)) events."
   }
 
@@ -46,10 +52,13 @@ package struct ClusterReport: EventReport {
     guard !monitor.machines.isEmpty else {
       return [.text("The events don't name any replica.")]
     }
-    var blocks: [Page.Block] = [
-      .figures(figures), .heading("Decisions"), .chart(finality), .chart(durations),
-      .chart(difficulty), .chart(waiting.chart), .heading("Views"),
-      .chart(viewTimeline.chart(monitor.roster)),
+    var blocks: [Page.Block] = [.figures(figures), .heading("Progress"), .chart(progress)]
+    if !waits.requests.isEmpty { blocks.append(.chart(latencies)) }
+    let finality = finality
+    if finality.constant == nil, !spans.isEmpty { blocks += [.chart(finality), .chart(durations)] }
+    if monitor.totals.claims > 0 { blocks.append(.chart(difficulty)) }
+    blocks += [
+      .chart(waiting.chart), .heading("Views"), .chart(viewTimeline.chart(monitor.roster)),
       .heading("Messages"),
     ]
     blocks += flows.compactMap(\.diagram).map { .chart($0) }
@@ -99,29 +108,62 @@ package struct ClusterReport: EventReport {
   private var spans: [Micros] { monitor.rounds.compactMap(\.duration) }
 
   private var figures: [(value: String, meaning: String)] {
-    let spans = spans.sorted()
-    func quantile(_ hundredths: Int) -> String {
+    let (spans, latencies) = (spans.sorted(), waits.latencies.sorted())
+    func quantile(_ hundredths: Int, of spans: [Micros]) -> String {
       spans.isEmpty ? "–" : Human.time(spans[min(spans.count * hundredths / 100, spans.count - 1)])
     }
     return [
-      (Human.count(monitor.rounds.total), "blocks decided"),
-      (quantile(50), "median commit latency"),
-      (quantile(99), "99th percentile of commit latency"),
-      (Human.count(monitor.totals.requests), "requests executed"),
-      (Human.count(monitor.totals.claims), "claims proved"),
+      (Human.time(waits.longestStall(until: monitor.now)), "longest time without a decision"),
+      (quantile(100, of: latencies), "longest wait of a client"),
+      (quantile(50, of: latencies), "median from request to reply"),
+      (quantile(50, of: spans), "median from proposal to decision"),
       (Human.count(monitor.failures), "view changes"),
       (Human.count(Set(monitor.incidents.map(\.culprit)).count), "replicas convicted"),
     ]
   }
 
+  private var progress: LineChart {
+    let rounds = Array(monitor.rounds)
+    let every = max(1, rounds.count / 240)
+    let points = rounds.indices.filter { $0 % every == 0 }.map {
+      LineChart.Point(
+        x: Double(rounds[$0].decidedAt.rawValue) / 1e6, y: Double(rounds[$0].sequence.rawValue))
+    }
+    let end = LineChart.Point(
+      x: Double(monitor.now.rawValue) / 1e6, y: Double(rounds.last?.sequence.rawValue ?? 0))
+    return LineChart(
+      title: "Decided blocks", x: Axis("seconds since the start"), y: Axis("blocks"),
+      lines: [.init(name: "", points: [.init(x: 0, y: 0)] + points + [end], .stepped)])
+  }
+
+  /// Of many requests, the slowest of each group: a median would hide a view change.
+  private var latencies: LineChart {
+    let requests = waits.requests.sorted { $0.sent < $1.sent }
+    let every = (requests.count + 239) / 240
+    let points = stride(from: 0, to: requests.count, by: every).compactMap { start in
+      requests[start...].prefix(every).max { $0.latency < $1.latency }
+    }
+    return LineChart(
+      title: "Latency from request to reply",
+      note: every == 1 ? "" : "Each point is the slowest of \(every) requests.",
+      x: Axis("seconds since the start, when it was sent"), y: Axis("ms"),
+      lines: [
+        .init(
+          name: "",
+          points: points.map {
+            .init(x: Double($0.sent.rawValue) / 1e6, y: Double($0.latency.rawValue) / 1e3)
+          })
+      ])
+  }
+
   private var finality: LineChart {
-    line("commit latency", Axis("ms")) { round in
+    line("time from proposal to decision", Axis("ms")) { round in
       round.duration.map { Double($0.rawValue) / 1e3 }
     }
   }
 
   private var difficulty: LineChart {
-    line("difficulty of proved claims", Axis("difficulty")) { Double($0.difficulty) }
+    line("difficulty of proved claims", Axis("solver steps")) { Double($0.difficulty) }
   }
 
   /// A value per block; of many blocks, the median and the central 80 % of each group.
@@ -154,13 +196,15 @@ package struct ClusterReport: EventReport {
 
   private var durations: Histogram {
     Histogram(
-      title: "Distribution of commit latency", x: Axis("ms"), sharesOf: "blocks",
+      title: "Distribution of the time from proposal to decision", x: Axis("ms"),
+      sharesOf: "blocks",
       groups: [.init(name: "", values: spans.map { (Double($0.rawValue) / 1e3, 1) })])
   }
 
   private var roundTable: DataTable {
     var table = DataTable([
-      "block", "view", "proposer", "decided after", "latency", "commits", "requests", "claims",
+      "block", "view", "proposer", "decided at", "after its proposal", "commits", "requests",
+      "claims",
       "difficulty",
     ])
     // If there are many blocks, list the slowest ones.

@@ -8,6 +8,7 @@ package struct DataTable: Sendable {
     package var value: Double?
     /// The length of a bar behind the text, from 0 to 1.
     package var share: Double?
+    package var isAlarming = false
 
     package init(_ text: String, value: Double? = nil, share: Double? = nil) {
       (self.text, self.value, self.share) = (text, value, share)
@@ -46,6 +47,8 @@ package struct DataTable: Sendable {
     }
     return "<div class=\"table\"><table><thead><tr>\(heads.joined())</tr></thead>"
       + "<tbody>\n\(lines.joined())</tbody></table></div>"
+      + (rows.count > 14
+        ? "<p class=\"rows\">\(Human.count(rows.count)) rows; the table scrolls.</p>" : "")
   }
 
   private func html(_ cell: Cell, isNumber: Bool) -> String {
@@ -56,6 +59,7 @@ package struct DataTable: Sendable {
     if let share = cell.share {
       attributes += " style=\"--bar:\(Canvas.number(100 * min(max(share, 0), 1)))%\""
     }
-    return "<td\(attributes)>\(cell.text.markup)</td>"
+    let text = cell.isAlarming ? "<b class=\"alarm\">\(cell.text.markup)</b>" : cell.text.markup
+    return "<td\(attributes)>\(text)</td>"
   }
 }

@@ -4,6 +4,8 @@ package struct Page: Sendable {
     /// Headings are listed in the table of contents.
     case heading(String)
     case text(String)
+    /// A finding that the reader must not miss.
+    case alarm(String)
     /// Key figures with their labels.
     case figures([(value: String, meaning: String)])
     /// Narrow charts are placed side by side.
@@ -68,6 +70,7 @@ package struct Page: Sendable {
     switch block {
     case .heading(let text): return "<h2 id=\"part\(part)\">\(text.markup)</h2>"
     case .text(let text): return "<p>\(text.markup)</p>"
+    case .alarm(let text): return "<p class=\"alarm\">\(text.markup)</p>"
     case .figures(let figures):
       let tiles = figures.map {
         "<div><dd>\($0.value.markup)</dd><dt>\($0.meaning.markup)</dt></div>"
@@ -89,6 +92,12 @@ package struct Page: Sendable {
     h2 { font-size: 1.3rem; margin: 2.6rem 0 .6rem }
     header p { color: var(--soft); max-width: 48rem; margin: 0 }
     main>p { max-width: 48rem }
+    .alarm { color: var(--alarm); font-weight: 650 }
+    main>.alarm {
+      max-width: none; margin: 1.2rem 0 0; padding: .7rem 1rem; background: var(--paper);
+      border: 1px solid var(--alarm); border-left-width: 6px; border-radius: 10px;
+    }
+    .rows { margin: -.6rem 0 1rem; color: var(--soft); font-size: .8125rem }
     nav {
       display: flex; flex-wrap: wrap; gap: .3rem 1.2rem; margin-top: 1rem; font-size: .9375rem;
     }
@@ -128,6 +137,7 @@ package struct Page: Sendable {
     th[aria-sort=ascending] button::after { content: " ↑" }
     th[aria-sort=descending] button::after { content: " ↓" }
     .n { text-align: right; font-variant-numeric: tabular-nums }
+    th { white-space: normal; vertical-align: bottom }
     td[style] {
       background: linear-gradient(to right,var(--q1) var(--bar),transparent var(--bar));
     }
@@ -139,6 +149,7 @@ package struct Page: Sendable {
     @media print {
       body { background: none }
       .table { max-height: none }
+      .rows { display: none }
       figure, .figures { break-inside: avoid }
     }
 

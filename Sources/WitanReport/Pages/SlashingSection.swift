@@ -9,28 +9,53 @@ struct SlashingSection: EventView {
 
   mutating func take(_ event: Event) { trial.take(event) }
 
-  var blocks: [Page.Block] {
-    let outcomes = trial.outcomes
-    let active = outcomes.filter { !$0.slashed.isEmpty }
-    var blocks: [Page.Block] = [
-      .text(
-        "Models use the view of validator 0, or votes. Penalties are correct if the simulation knows of a fault. "
-          + "witan slashing has more options.")
-    ]
-    if !active.isEmpty { blocks.append(.chart(chart(active))) }
-    if let outcome = outcomes.first(where: { !$0.rounds.isEmpty }) {
-      blocks.append(.chart(votes(in: outcome)))
-    }
-    return blocks + [.table(table(outcomes))]
+  /// The models that slash honest validators; nil if there is none.
+  var alarm: Page.Block? {
+    let counts = trial.outcomes.map { ($0.model, $0.wronglySlashed.count) }.filter { $0.1 > 0 }
+    guard !counts.isEmpty else { return nil }
+    let list = counts.sorted { $0.1 > $1.1 }.map { "\(Human.count($1)) by \($0)" }.listed(by: "and")
+    return .alarm("Honest validators would be slashed: \(list).")
   }
 
-  private func chart(_ outcomes: [SlashingOutcome]) -> LineChart {
+  var figure: (value: String, meaning: String) {
+    let outcomes = trial.outcomes
+    return (
+      Human.count(outcomes.map(\.wronglySlashed.count).max() ?? 0),
+      "honest validators slashed by the harshest of \(outcomes.count) models"
+    )
+  }
+
+  var blocks: [Page.Block] {
+    let outcomes = trial.outcomes
+    var blocks: [Page.Block] = [
+      .text(
+        "Models use the view of validator 0, or votes. A validator is faulty if the simulation made it "
+          + "lazy, Byzantine, absent or an offender. witan slashing has more options."),
+      .table(table(outcomes)),
+    ]
+    let charts = [
+      chart("Honest validators slashed", outcomes, \.wronglySlashed),
+      chart("Faulty validators slashed", outcomes, \.rightlySlashed),
+    ]
+    blocks += charts.filter { !$0.lines.isEmpty }.map { .chart($0) }
+    if let outcome = outcomes.first(where: { $0.rounds.contains { !$0.ballots.isEmpty } }) {
+      blocks.append(.chart(votes(in: outcome)))
+    }
+    return blocks
+  }
+
+  private func chart(
+    _ title: String, _ outcomes: [SlashingOutcome],
+    _ slashed: (SlashingOutcome) -> [SlashingOutcome.SlashedValidator]
+  ) -> LineChart {
     LineChart(
-      title: "Slashed validators over time", x: Axis("seconds since the start"),
+      title: title, note: "Models without a line slash none.", x: Axis("seconds since the start"),
       y: Axis("validators"),
-      lines: outcomes.map { outcome in
-        let times = outcome.slashed.map { Double($0.slashedAt.rawValue) / 1e6 }.sorted()
-        let points = times.enumerated().map { LineChart.Point(x: $1, y: Double($0 + 1)) }
+      lines: outcomes.filter { !slashed($0).isEmpty }.map { outcome in
+        let times = slashed(outcome).map(\.slashedAt)
+        let points = Set(times + [0, trial.end]).sorted().map { time in
+          LineChart.Point(x: Double(time.rawValue) / 1e6, y: Double(times.count { $0 <= time }))
+        }
         return .init(name: outcome.model, points: points, .stepped)
       })
   }
@@ -50,20 +75,23 @@ struct SlashingSection: EventView {
             + "payload \(ballot.payload) against \(ballot.members.count)",
           points: ballot.slots.enumerated().map { .init(x: Double($1), y: Double($0 + 1)) },
           .stepped)
-      })
+      },
+      limits: outcome.rounds.prefix(1).map { .height("quorum", Double($0.length / 2 + 1)) })
   }
 
   private static let mostBallots = 5
 
   private func table(_ outcomes: [SlashingOutcome]) -> DataTable {
     var table = DataTable([
-      "model", "correctly slashed", "wrongly slashed", "missed",
+      "model", "honest slashed", "faulty slashed", "faulty not slashed",
       "median detection time", "stakes lost",
     ])
     for outcome in outcomes {
+      var honest = DataTable.Cell.count(outcome.wronglySlashed.count)
+      honest.isAlarming = !outcome.wronglySlashed.isEmpty
       table.append([
-        .init(outcome.model), .count(outcome.rightlySlashed.count),
-        .count(outcome.wronglySlashed.count), .count(outcome.missed.count),
+        .init(outcome.model), honest, .count(outcome.rightlySlashed.count),
+        .count(outcome.missed.count),
         outcome.detection.map { .init(Human.time($0), value: Double($0.rawValue)) } ?? .number(nil),
         .number(Double(outcome.loss) / 1e6),
       ])

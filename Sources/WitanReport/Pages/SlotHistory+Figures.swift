@@ -34,6 +34,11 @@ extension SlotHistory {
     return Self.tally(runs)
   }
 
+  /// The length of the longest run of slots without a block on L1.
+  package var longestGap: Micros {
+    (slots.first?.result.duration ?? 0) * UInt64(failedRuns.last?.value ?? 0)
+  }
+
   /// Online members of the committee per slot.
   package var sessions: Tally { Self.tally(slots.map(\.record.session)) }
 
@@ -67,25 +72,34 @@ extension SlotHistory {
     let runs = failedRuns
     let failures = runs.reduce(0) { $0 + $1.value * $1.count }
     let rows = runs.reduce(0) { $0 + $1.count }
-    func distribution(_ key: String, _ title: String, _ tally: Tally) -> RunFigures.Distribution {
+    func distribution(_ key: String, _ title: String, _ unit: Figure.Unit, _ tally: Tally)
+      -> RunFigures.Distribution
+    {
       .init(
-        Figure(key, title, .count),
+        Figure(key, title, unit),
         Dictionary(uniqueKeysWithValues: tally.map { ($0.value, $0.count) }))
     }
     return RunFigures(
       values: [
-        .init(Figure("sequencersAvailable", "sequencers online", .count), meanAvailable),
-        .init(Figure("sequencersPerSession", "committee members online", .count), meanSession),
+        .init(Figure("sequencersAvailable", "sequencers online", "validators"), meanAvailable),
+        .init(
+          Figure("sequencersPerSession", "committee members online", "validators"), meanSession),
         .init(Figure("failedBlocks", "slots without a block", .share), failureRate),
         .init(
-          Figure("failedRunLength", "failed slots in a row", .count),
+          Figure("failedRunLength", "failed slots in a row", "slots"),
           rows > 0 ? failures / rows : nil),
         .init(Figure("emptySlots", "slots without a proposal", .share), emptyRate),
-        .init(Figure("attestationsPerBlock", "attestations per block", .count), meanAttestations),
+        .init(
+          Figure("attestationsPerBlock", "attestations per block", "attestations"), meanAttestations
+        ),
+        .init(
+          Figure("longestGapSeconds", "longest time without a block", .seconds),
+          Double(longestGap.rawValue) / 1e6),
       ],
       distributions: [
-        distribution("sequencersPerSession", "committee members online per slot", sessions),
-        distribution("failedRuns", "slots in a row without a block", runs),
+        distribution(
+          "sequencersPerSession", "committee members online per slot", "validators", sessions),
+        distribution("failedRuns", "slots in a row without a block", "slots", runs),
       ])
   }
 }

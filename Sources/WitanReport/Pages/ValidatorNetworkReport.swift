@@ -32,8 +32,9 @@ package struct ValidatorNetworkReport: EventReport {
     guard !history.slots.isEmpty else {
       return [.text("The events have no slots.")]
     }
-    var blocks: [Page.Block] = [.figures(figures), .heading("Blocks"), .chart(fates)]
-    blocks += [.chart(chains), .chart(failedRuns)]
+    var blocks = slashing.alarm.map { [$0] } ?? []
+    blocks += [.figures(figures), .heading("Blocks"), .chart(fates), .chart(chains)]
+    if history.failures > 0 { blocks.append(.chart(failedRuns)) }
     blocks += [
       .heading("Attestations"), .chart(attestations), .chart(arrivals), .chart(collecting),
     ]
@@ -53,11 +54,13 @@ package struct ValidatorNetworkReport: EventReport {
     let number = { (value: Double?) in value.map { Human.decimal($0, places: 1) } ?? "–" }
     let onL1 = history.slots.count - history.failures
     return [
-      (Human.count(onL1), "blocks on L1"),
-      (Human.count(history.proven.last?.number ?? 0), "blocks proven"),
-      (Human.count(history.finalised.last?.number ?? 0), "blocks final"),
+      slashing.figure,
+      ("\(NumberForm.plain.text(seconds(history.longestGap))) s", "longest time without a block"),
       (percent(history.failureRate), "slots without a block"),
-      (number(history.meanAvailable), "validators online on average"),
+      (
+        Human.count(onL1),
+        "blocks on L1, \(Human.count(history.finalised.last?.number ?? 0)) of them final"
+      ),
       (number(history.meanAttestations), "attestations per block"),
       (
         history.meanCollecting.map { Human.time(nanoseconds: $0 * 1e6) } ?? "–",
@@ -78,13 +81,16 @@ package struct ValidatorNetworkReport: EventReport {
   /// Slots in a row with the same outcome are one entry.
   private var fates: LaneChart {
     var entries: [LaneChart.Entry] = []
-    for (place, slot) in history.slots.enumerated() {
+    let slots = history.slots
+    let lanes = Self.outcomes.filter { outcome in slots.contains { $0.result.outcome == outcome } }
+    for (place, slot) in slots.enumerated() {
       let fate = Self.outcomes.firstIndex(of: slot.result.outcome) ?? 0
+      let lane = lanes.firstIndex(of: slot.result.outcome) ?? 0
       if let last = entries.last, last.kind == fate {
         entries[entries.count - 1].until = Double(place + 1)
       } else {
         entries.append(
-          .init(lane: fate, from: Double(place), until: Double(place + 1), kind: fate))
+          .init(lane: lane, from: Double(place), until: Double(place + 1), kind: fate))
       }
     }
     for index in entries.indices {
@@ -99,7 +105,8 @@ package struct ValidatorNetworkReport: EventReport {
       title: "Slot results",
       note: entries.count > most ? "Shows the first \(Human.count(most)) changes." : "",
       x: Axis("slot", covering: [0, Double(history.slots.count)]),
-      lanes: Self.outcomes.map(\.rawValue), kinds: [], entries: Array(entries.prefix(most)))
+      lanes: lanes.map { $0 == .pending ? "on L1" : $0 == .missed ? "no proposal" : $0.rawValue },
+      kinds: [], entries: Array(entries.prefix(most)))
   }
 
   private var chains: LineChart {
@@ -109,7 +116,8 @@ package struct ValidatorNetworkReport: EventReport {
         $0.offset % every == 0 || $0.offset == tips.count - 1
       }
       .map { LineChart.Point(x: seconds($0.element.time), y: Double($0.element.number)) }
-      return .init(name: name, points: points, .stepped)
+      let end = LineChart.Point(x: seconds(history.end), y: points.last?.y ?? 0)
+      return .init(name: name, points: [.init(x: 0, y: 0)] + points + [end], .stepped)
     }
     return LineChart(
       title: "Blocks by state", x: Axis("seconds since the start"),

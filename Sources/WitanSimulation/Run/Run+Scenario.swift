@@ -41,6 +41,14 @@ extension Run {
       + audited.filter { proof in !reported.contains { $0.culprit == proof.culprit } }
   }
 
+  /// The throughput until the target was decided, or until now if it wasn't. The wait for planned
+  /// faults to end doesn't count.
+  public var blocksPerSecond: Double? {
+    let span = targetDecidedAt ?? cluster.now
+    return span > 0
+      ? Double(min(decidedFinally, target).rawValue) * 1e6 / Double(span.rawValue) : nil
+  }
+
   /// Stops the clients.
   public mutating func stopAsking() { isAsking = false }
 
@@ -50,9 +58,11 @@ extension Run {
   /// Faults that end after the limit, or never, stay in place.
   public mutating func complete(
     _ scenario: Scenario, onDecision: (DecidedBlock) -> Void = { _ in },
-    onObservations: ([Observation]) -> Void = { _ in }
+    onObservations: ([Observation]) -> Void = { _ in }, unless isCancelled: () -> Bool = { false }
   ) -> Outcome {
-    run(until: scenario.limit, onDecision: onDecision, onObservations: onObservations)
+    run(
+      until: scenario.limit, onDecision: onDecision, onObservations: onObservations,
+      unless: isCancelled)
     guard isDone else {
       oracle.look(at: cluster)
       return Outcome(

@@ -1,6 +1,7 @@
 import Witan
 import WitanCrypto
 import WitanDraw
+import WitanEvents
 
 /// A cluster under load, observed by all checkers. Clients send requests until every correct
 /// machine has executed enough blocks, or the time is up.
@@ -90,6 +91,10 @@ public struct Run: Sendable {
   public private(set) var suspicions: Set<EpochView> = []
   /// The time from each block's proposal to its execution by a quorum of correct members.
   public private(set) var finalities: [Micros] = []
+  /// The latencies of requests, and the times without progress.
+  public private(set) var waits = ClientWaits()
+  /// The time at which a quorum had executed the target.
+  public private(set) var targetDecidedAt: Micros?
   /// The milestones reached; nil if they aren't needed.
   var milestones: MilestoneWatch?
   /// The postures reached; nil if they aren't needed.
@@ -188,11 +193,11 @@ public struct Run: Sendable {
   /// and all observations.
   public mutating func run(
     until limit: Micros, onDecision: (DecidedBlock) -> Void = { _ in },
-    onObservations: ([Observation]) -> Void = { _ in }
+    onObservations: ([Observation]) -> Void = { _ in }, unless isCancelled: () -> Bool = { false }
   ) {
     defer { takeStock(onDecision: onDecision, onObservations: onObservations) }
     mayBeDone = true
-    while !hasFound {
+    while !hasFound, !isCancelled() {
       if mayBeDone {
         mayBeDone = false
         if isDone { return }
@@ -265,7 +270,9 @@ public struct Run: Sendable {
 
   private mutating func note(_ observation: Observation, _ onDecision: (DecidedBlock) -> Void) {
     switch observation.event {
+    case .asked: waits.noteRequest(of: observation.node, at: observation.time)
     case .finished(let finished):
+      waits.noteEnd(of: observation.node, at: observation.time)
       guard isAsking else { return }
       if load.rest == 0 || finished.client == 0 { return askNext(finished.client) }
       resting.append((finished.client, decidedFinally))
@@ -350,10 +357,10 @@ public struct Run: Sendable {
       pending[sequence, default: Progress()].executedBy.insert(name).inserted
     else { return }
     pending[sequence]?.power += members[seat].power
-    guard let progress = pending[sequence], members.quorum.isReached(by: progress.power) else {
-      return
-    }
+    guard let progress = pending[sequence], isFinal(progress) else { return }
     (decidedFinally, lastDecision) = (sequence, observation.time)
+    waits.noteDecision(at: observation.time)
+    if sequence >= target, targetDecidedAt == nil { targetDecidedAt = observation.time }
     pending[sequence] = nil
     wakeRested()
     let header = execution.header
@@ -367,6 +374,15 @@ public struct Run: Sendable {
         sequence: sequence, digest: header.digest, proposer: header.proposer, view: progress.view,
         time: observation.time, finality: finality, requests: execution.requests.count,
         voters: progress.voters))
+  }
+
+  /// Beyond the fault bound the correct members aren't a quorum, and all of them must do.
+  private func isFinal(_ progress: Progress) -> Bool {
+    if members.quorum.isReached(by: progress.power) { return true }
+    guard progress.executedBy.count + culprits.count >= members.count else { return false }
+    return members.members.allSatisfy { member in
+      progress.executedBy.contains(member.id) || culprits.contains { $0.name == member.id }
+    }
   }
 
   /// Removes abandoned proposals, and sequence numbers that some machines skipped.

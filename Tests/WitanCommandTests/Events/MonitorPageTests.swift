@@ -90,7 +90,7 @@ import WitanEvents
     #expect(steps["sequence"] == 2)
     let names = steps["events"]?.array?.compactMap { $0["event_type"]?.string } ?? []
     #expect(names.first == "PROPOSAL_ACCEPTED" && names.filter { $0 == "EXECUTED" }.count == 4)
-    #expect(ask("key --slot 999").output == "Nothing matches.\n")
+    #expect(ask("key --slot 999").code == .usage)
   }
 
   @Test func `a replica's timeline has received messages, the common one sent messages`() throws {

@@ -11,6 +11,31 @@ import Testing
     return table
   }
 
+  @Test func `a wide table wraps its heading and is split, with its keys in each part`() {
+    var table = Table([
+      .init("run"), .init("median latency", .right), .init("longest stall", .right),
+    ])
+    table.append("a", "10", "20")
+    #expect(table.fitted(to: 34).map { $0.lines() } == [table.lines()])
+    #expect(
+      table.fitted(to: 21).map { $0.lines() } == [
+        ["      median  longest", "run  latency    stall", "a         10       20"]
+      ])
+    #expect(
+      table.fitted(to: 20).map { $0.lines() } == [
+        ["      median", "run  latency", "a         10"],
+        ["     longest", "run    stall", "a         20"],
+      ])
+  }
+
+  @Test func `long text in the last column is wrapped`() {
+    let table = [Fact.text("live", "no: blocks are missing at the limit of 60s")].table
+    #expect(
+      table.fitted(to: 30).flatMap { $0.lines() } == [
+        "live  no: blocks are missing", "      at the limit of 60s",
+      ])
+  }
+
   @Test func `columns are aligned to the left or right`() {
     #expect(
       table.lines() == [

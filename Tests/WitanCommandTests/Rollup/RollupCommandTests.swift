@@ -71,8 +71,8 @@ import WitanSimulation
     ("--partition 60s..9s:0.5", "--partition 60s..9s:0.5 ends before it begins"),
     ("--partition 60s:0.5", "--partition 60s:0.5 has no duration"),
     ("--partition 60s..90s:2", "--partition 60s..90s:2 "),
-    ("--proving maybe", "--proving maybe is not one of on, modelled, off"),
-    ("--cluster moon", "--cluster moon is not one of local, sprtn, devnet"),
+    ("--proving maybe", "--proving maybe is unknown; give on, modelled or off"),
+    ("--cluster moon", "--cluster moon is unknown; give local, sprtn or devnet"),
     ("--epochs 1 --events out.xml", "out.xml: its extension isn't a format"),
   ])
   func `invalid options are refused with the rule and exit code 2`(

@@ -30,7 +30,7 @@ import Testing
     ("--crash x@1s", "--crash x@1s "),
     ("--followers 5", "--followers 5: "),
     ("--gst 5", "--gst 5 has no unit; add one of us, ms, s or m, like 20ms"),
-    ("--topology mesh", "--topology mesh is not one of full, gossip; give full or gossip"),
+    ("--topology mesh", "--topology mesh is unknown; give full or gossip"),
     ("--scenario /no/such", "/no/such: can't open it: No such file or directory; check the path"),
     ("--scenario /", "/: can't read it: Is a directory; check the path"),
     (

@@ -37,6 +37,55 @@ import WitanDraw
     #expect(count == events.count)
   }
 
+  private func integrity(of path: String) throws -> [String?] {
+    var findings: [String?] = []
+    try SQLite(path: path, isReadOnly: true).run("PRAGMA integrity_check") {
+      findings.append($0.text(0))
+    }
+    return findings
+  }
+
+  /// A batch ends its leaf, so that small batches make a tree of three levels.
+  @Test(arguments: [(0, 1), (1, 1), (400, 400), (450, 1), (3_000, 3), (3_000, 3_000)])
+  func `SQLite accepts the written pages`(count: Int, batch: Int) throws {
+    var draw = Draw(seed: UInt64(count))
+    let events = (0..<count).map { number in
+      let bits = UInt64.max >> (number % 64)
+      return Event(
+        draw.pick(EventKind.allCases) ?? .slotEnd, at: Micros(UInt64(number) << 40),
+        slot: UInt32(truncatingIfNeeded: bits), actor: NodeID(number), value: bits,
+        detail: UInt8(truncatingIfNeeded: number), hops: UInt16(truncatingIfNeeded: bits))
+    }
+    let path = folder.path("pages.sqlite")
+    let writer = try EventWriter(path: path)
+    let follower = try EventReader(path: path)
+    var followed: [Event] = []
+    for start in stride(from: 0, to: count, by: batch) {
+      writer.write(events[start..<start + batch])
+      writer.flush()
+      while case let part = try follower.next(), !part.isEmpty { followed += part }
+      try #require(followed.count == start + batch)
+    }
+    #expect(try integrity(of: path) == ["ok"])
+    try writer.finish()
+    #expect(try integrity(of: path) == ["ok"])
+    #expect(followed == events && follower.isOver)
+    #expect(try Array(EventLog(contentsOf: path)) == events)
+  }
+
+  @Test(arguments: ["sqlite", "jsonl", "csv"])
+  func `a second writer is refused`(ending: String) throws {
+    let path = folder.path("shared.\(ending)")
+    let first = try EventWriter(path: path)
+    first.write(events[...])
+    first.flush()
+    let error = #expect(throws: Diagnostic.self) { try EventWriter(path: path) }
+    #expect(error?.problem == "another process is writing it")
+    try first.finish()
+    #expect(try Array(EventLog(contentsOf: path)) == events)
+    try EventWriter(path: path).finish()
+  }
+
   @Test func `an interrupted run leaves its written events`() throws {
     let path = folder.path("killed.sqlite")
     do {

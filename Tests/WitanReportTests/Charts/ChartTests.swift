@@ -48,6 +48,22 @@ enum ChartSample {
     chart.svg.split(separator: "<").count { $0.contains(mark) }
   }
 
+  @Test func `equal lines are drawn once and named together`() {
+    let lines = [("a", 5.0), ("b", 9), ("c", 5.01)].map { name, height in
+      LineChart.Line(name: name, points: [.init(x: 0, y: 1), .init(x: 1, y: height)])
+    }
+    let chart = LineChart(title: "", x: Axis("s"), y: Axis("ms"), lines: lines)
+    #expect(chart.key.map(\.meaning) == ["a ≈ c", "b"])
+    #expect(chart.svg.contains("line s1 d1") && !chart.svg.contains("line s2"))
+  }
+
+  @Test func `an interval has only possible values`() {
+    let share = Figure("failed", "failed", .share)
+    #expect(share.text(Estimate([0, 0.625])) == "31.3 % (0 % to 100 %)")
+    #expect(share.text(Estimate(Array(repeating: 0.01, count: 7))) == "1.00 %")
+    #expect(Figure("profit", "profit", .gain).text(Estimate([-1, -3])) == "-2 ± 12.7")
+  }
+
   @Test func `a line chart has markers, confidence intervals and limits`() {
     let chart = ChartSample.line
     #expect(count("class=\"fill s0\"", in: chart) == 2)

@@ -1,0 +1,135 @@
+import WitanEvents
+import WitanRollupSimulation
+import WitanText
+
+/// The options of `witan fernet`.
+struct FernetOptions: Sendable {
+  var changes: [SettingChange<FernetScenario>] = []
+  var traces = false
+
+  /// Throws if the settings contradict each other.
+  func scenario() throws(Diagnostic) -> FernetScenario {
+    var scenario = FernetScenario()
+    for change in changes { try change.apply(to: &scenario) }
+    guard let flaw = scenario.flaw else { return scenario }
+    let given = changes.filter { flaw.subject.contains($0.name) }.map(\.spelling)
+    throw Diagnostic("\(given.joined(separator: " ")): \(flaw.problem)", remedy: flaw.remedy)
+  }
+
+  static let parameters: [Parameter<FernetOptions>] =
+    [.flag("trace", \.traces, "print every phase with its transfers")]
+    + FernetScenario.settings.map { .setting($0, of: FernetScenario(), \.changes) }
+}
+
+/// `witan fernet`: the economic model of sequencer selection.
+enum FernetCommand {
+  static let command: Command = Command(
+    "fernet", .rollUp, "simulate the economy of sequencers and provers",
+    discussion: [
+      "In each round sequencers propose, the best score leads, a prover posts a bond, the leader "
+        + "reveals its block, and the prover proves it. Each step costs gas and has a deadline. Agents "
+        + "act always, with a probability, or if they expect a profit.",
+      "For sweeps and comparisons, use witan experiment with \"subject\": \"fernet\".",
+    ],
+    options: FernetOptions(),
+    parameters: FernetOptions.parameters,
+    examples: [
+      Example("witan fernet", "ten sequencers and ten provers for 1,000 blocks of L1"),
+      Example(
+        "witan fernet --propose profit --post-bond profit --gas-pattern shock",
+        "agents that seek profit, while gas is expensive"),
+      Example(
+        "witan fernet --timesteps 20 --reveal 0.5 --uncles 1 --trace",
+        "a few rounds, phase by phase"),
+    ]
+  ) { options, output in
+    var run = try FernetRun(try options.scenario())
+    while !output.isInterrupted(), let step = run.step() {
+      if options.traces { print(step, of: run, to: output) }
+    }
+    for (index, group) in run.figureGroups.enumerated() {
+      var table = Table([.init(group.name), .init("", .right), .init("")])
+      for value in group.values {
+        let unit =
+          value.figure.unit == .share || value.number == nil ? "" : value.figure.unit.rawValue
+        table.append(.init(value.figure.title), .init(value.text), .init(unit, .faint))
+      }
+      if index > 0 || options.traces { output.line() }
+      output.table(table)
+    }
+    let figures = run.figures.values.map { Fact($0.figure.key, .optional($0.number, JSON.number)) }
+    output.record(([Fact("seed", .unsigned(run.scenario.seed))] + figures).json)
+    return .success
+  }
+
+  private static func print(_ step: FernetRun.Step, of run: FernetRun, to output: Output) {
+    let isSettlement = step.phase == .settlement
+    let failure = isSettlement ? "no block" : "expired"
+    let parts = [
+      step.isSuccess ? (isSettlement ? "block \(run.height)" : nil) : output.paint(failure, .bad),
+      step.leader.map { "leader \(run.name(of: $0))" },
+      step.prover.map { "prover \(run.name(of: $0))" },
+    ]
+    let span = "L1 \(step.start)" + (step.end > step.start ? "–\(step.end)" : "")
+    output.line(
+      "round \(step.round)  \(output.paint(step.phase.rawValue.padded(to: 12), .strong))  "
+        + ([span] + parts.compactMap(\.self)).joined(separator: ", "))
+    for transfer in step.transfers {
+      let amount = Human.decimal(transfer.units.tokens, places: 6).padded(to: 14, .right)
+      let text =
+        "\(run.name(of: transfer.from)) → \(run.name(of: transfer.to)): \(transfer.reason.text)"
+      output.line(output.paint("\(amount)  \(text)", .faint))
+    }
+    if output.printsJSON { output.record(json(step, of: run)) }
+  }
+
+  private static func json(_ step: FernetRun.Step, of run: FernetRun) -> JSON {
+    let supply = run.ledger.supply
+    let tokens: JSON = [
+      "circulating": .number(supply.circulating.tokens), "staked": .number(supply.staked.tokens),
+      "burnt": .number(supply.burnt.tokens), "issued": .number(supply.issued.tokens),
+    ]
+    let transfers = step.transfers.map { transfer -> JSON in
+      [
+        "from": .string(run.name(of: transfer.from)), "to": .string(run.name(of: transfer.to)),
+        "tokens": .number(transfer.units.tokens), "reason": .string(transfer.reason.text),
+      ]
+    }
+    return [
+      Fact("round", .count(step.round)), Fact("phase", .string(step.phase.rawValue)),
+      Fact("start", .count(step.start)), Fact("end", .count(step.end)),
+      Fact("success", .bool(step.isSuccess)), Fact("height", .count(run.height)),
+      Fact("leader", .optional(step.leader.map(run.name), JSON.string)),
+      Fact("prover", .optional(step.prover.map(run.name), JSON.string)),
+      Fact("gasPrice", .number(run.l1.gasPrice)), Fact("supply", tokens),
+      Fact("transfers", .array(transfers)),
+    ].json
+  }
+}
+
+extension FernetRun {
+  /// `s3` for a sequencer, `p0` for a prover.
+  fileprivate func name(of agent: Int) -> String {
+    agent < scenario.sequencers ? "s\(agent)" : "p\(agent - scenario.sequencers)"
+  }
+
+  fileprivate func name(of account: FernetLedger.Account) -> String {
+    switch account {
+    case .balance(let agent): name(of: agent)
+    case .stake(let agent): "stake of \(name(of: agent))"
+    default: "\(account)"
+    }
+  }
+}
+
+extension FernetLedger.Reason {
+  fileprivate var text: String {
+    switch self {
+    case .reward(let role): "reward as \(role)"
+    case .fees(let role): "fees as \(role)"
+    case .slash(let offence): "slashed for \(offence.rawValue)"
+    case .feeBurn: "fees"
+    default: "\(self)"
+    }
+  }
+}

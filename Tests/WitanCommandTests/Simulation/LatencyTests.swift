@@ -1,0 +1,39 @@
+import Testing
+import WitanText
+
+@testable import WitanCommand
+
+@Suite struct LatencyTests {
+  private func run(_ options: String) throws -> JSON {
+    try JSON(parsing: Session(line: "simulate --application store --json \(options)").output)
+  }
+
+  @Test func `clients wait for a view change, which finality doesn't show`() throws {
+    let (backup, leader) = (try run("--crash 3@300ms..4s"), try run("--crash 0@300ms..4s"))
+    // Request, pre-prepare, prepare, commit and reply take 20 ms each.
+    #expect(backup["latencyMillis"]?["max"]?.real == 100)
+    #expect(leader["finalityMillis"]?["p50"]?.real == 60)
+    #expect(try #require(leader["latencyMillis"]?["max"]?.real) > 1_000)
+    #expect(try #require(leader["longestStallMillis"]?.real) > 1_000)
+    #expect(try #require(backup["longestStallMillis"]?.real) < 300)
+    #expect(
+      try #require(leader["blocksPerSecond"]?.real) < #require(backup["blocksPerSecond"]?.real))
+  }
+
+  @Test func `a stall that never ends lasts until the limit`() throws {
+    let stuck = try run("--crash 0,1@300ms --limit 5s")
+    #expect(try #require(stuck["longestStallMillis"]?.real) > 4_500)
+  }
+
+  @Test func `a report begins with the stall and the latency of its run`() throws {
+    let folder = try TemporaryFolder()
+    let (events, page) = (folder.path("run.sqlite"), folder.path("run.html"))
+    let result = try run("--crash 0@300ms..4s --events \(events)")
+    #expect(Session("report", events, "--out", page).code == .success)
+    func time(_ millis: JSON?) -> String { Human.time(nanoseconds: (millis?.real ?? 0) * 1e6) }
+    let tiles =
+      "<dd>\(time(result["longestStallMillis"]))</dd><dt>longest time without a decision</dt></div>"
+      + "<div><dd>\(time(result["latencyMillis"]?["max"]))</dd>"
+    #expect(try folder.text("run.html").contains(tiles))
+  }
+}
