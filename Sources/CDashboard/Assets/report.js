@@ -20,6 +20,7 @@ function elements(blocks, heading) {
       if (!result.at(-1)?.matches('.charts')) result.push(h('div.charts'))
       result.at(-1).append(chart(block.chart))
     } else if (block.figures) result.push(tiles(block.figures))
+    else if (block.alarm) result.push(h('p.notice.bad', {}, block.alarm))
     else if (block.rows) result.push(table(heading, block.columns, block.rows))
     else result.push(block.code ? h('pre', {}, block.code) : h('p.soft', {}, block.text))
   }

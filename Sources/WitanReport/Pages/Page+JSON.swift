@@ -6,6 +6,7 @@ extension Page.Block {
     switch self {
     case .heading(let text): ["heading": .string(text)]
     case .text(let text): ["text": .string(text)]
+    case .alarm(let text): ["alarm": .string(text)]
     case .code(let text): ["code": .string(text)]
     case .figures(let figures):
       ["figures": .list(figures) { ["value": .string($0.value), "meaning": .string($0.meaning)] }]
@@ -18,6 +19,7 @@ extension Page.Block {
 
 extension DataTable.Cell {
   fileprivate var json: JSON {
-    value.map { ["text": .string(text), "value": .number($0)] } ?? .string(text)
+    guard let value else { return .string(text) }
+    return ["text": .string(text), "value": .number(value), "alarm": .bool(isAlarming)]
   }
 }

@@ -22,10 +22,10 @@ import WitanNode
     #expect(try ContractCall(decoding: bytes) == .slash(keys))
   }
 
-  @Test func `slash without --dry-run fails and sends nothing`() {
+  @Test func `slash without a key sends nothing`() {
     let session = Session(line: "slash --rpc http://127.0.0.1:1 \(Self.address(1))")
     #expect(session.code == .usage && session.output == "")
-    #expect(session.errors.contains("nodes don't accept transactions over HTTP yet"))
+    #expect(session.errors.contains("--private-key is missing"))
   }
 
   @Test func `the key must be the slasher's`() throws {
