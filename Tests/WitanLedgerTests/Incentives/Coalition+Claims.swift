@@ -111,4 +111,23 @@ extension Coalition {
     let author = try bank.theorem(copied.theorem)?.author
     try expect(author == Bank.key(Self.honest), "the coalition is the author")
   }
+
+  mutating func takeCredit() throws {
+    let claim = try Self.claim(step)
+    let proof = bank.proof(of: claim, by: Self.honest)
+    try bank.announce(Self.honest, proof)
+    try bank.ask(Self.honest, proof)
+    let secrets = (0..<3).compactMap {
+      Ed25519.SecretKey(seed: SHA256.hash([UInt8(step), $0]).bytes)
+    }
+    let keys = secrets.map(\.publicKey).sorted()
+    let ring = LedgerOperation.ringDigest(keys)
+    let message = LedgerOperation.attribution(theorem: claim.theorem, ring: ring, chain: bank.chain)
+    let signature = try #require(RingSignature(message, by: secrets[0], in: keys, scope: ring))
+    try expect(try bank.ask(Self.puppet, .formRing(keys)) == .done)
+    try bank.ask(Self.puppet, .attribute(theorem: claim.theorem, ring: ring, signature: signature))
+    owe(Self.fees.record, times: keys.count)
+    owe(Self.fees.attribution)
+    try expect(try bank.theorem(claim.theorem)?.ghost == nil, "the coalition has the attribution")
+  }
 }

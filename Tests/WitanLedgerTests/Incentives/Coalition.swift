@@ -82,6 +82,7 @@ struct Coalition {
     case .claim(let disguise, let isHard): try claim(disguise, isHard: isHard)
     case .bluff(let paysDeposit): try bluff(paysDeposit: paysDeposit)
     case .copyClaim(let disguise): try copyClaim(disguise)
+    case .takeCredit: try takeCredit()
     case .copyReport: try copyReport()
     case .denounceSelf(let name): try denounce(names[name % names.count])
     case .flood: try flood()

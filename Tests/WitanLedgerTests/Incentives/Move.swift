@@ -24,6 +24,8 @@ enum Move: Sendable {
   case bluff(paysDeposit: Bool)
   /// Delays an honest claim, and submits it first.
   case copyClaim(Disguise)
+  /// Attributes an honest client's theorem to a ring of the coalition.
+  case takeCredit
   /// Delays an honest report, and submits it first.
   case copyReport
   /// Equivocates, and reports that under another key.
@@ -35,7 +37,7 @@ enum Move: Sendable {
 
   init(_ draw: inout Draw) {
     let (name, flag) = (draw.integer(in: 0...3), draw.chance(0.5))
-    switch draw.integer(in: 0...17) {
+    switch draw.integer(in: 0...18) {
     case 0, 1: self = .nextEpoch
     case 2: self = .split(names: name + 1)
     case 3: self = .merge(name: name)
@@ -49,6 +51,7 @@ enum Move: Sendable {
     case 14: self = .copyReport
     case 15: self = .denounceSelf(name: name)
     case 16: self = .flood
+    case 17: self = .takeCredit
     default: self = .litter
     }
   }

@@ -73,6 +73,24 @@ import WitanLedger
     }
   }
 
+  /// The committee is large enough for all tickets, so chance plays no part.
+  @Test func `no strategy of splitting a stake wins a seat`() {
+    property(cases: 20) { draw in
+      let keys = try draw("keys of the coalition", .integers(in: 1...6))
+      let own = Amount.tokens(UInt64(try draw("tokens of each", .integers(in: 100...500))))
+      let honest = Amount.tokens(100 * UInt64(try draw("honest tickets", .integers(in: 1...12))))
+      let rollup = try TestRollup(validators: 1 + keys, stake: own, firstStake: honest) {
+        $0.committeeSize = 100
+      }
+      let seats = try need(rollup.contracts.committee(of: 0)).members
+      let won = seats.count { $0 != TestRollup.key(0) }
+      let stake = own.units * UInt64(keys)
+      try expect(
+        UInt64(won) * (stake + honest.units) <= stake * UInt64(seats.count),
+        "the coalition has \(won) of \(seats.count) seats")
+    }
+  }
+
   @Test func `T2 timestamps win no seat`() throws {
     let rollup = try TestRollup(validators: 20) { $0.committeeSize = 9 }
     let own = (0..<6).map(TestRollup.key)
