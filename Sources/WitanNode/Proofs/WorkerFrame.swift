@@ -28,9 +28,9 @@ struct WorkerQuestion: Canonical, Sendable {
   }
 
   func answer(by judge: inout PreparedJudge) -> MeasuredRuling {
-    let start = MonotonicClock.nanoseconds
+    let start = SystemClock.uptime
     let measuredRuling = judge.measuredRuling(on: claim, statistics: wantsStatistics)
-    let wall = Micros((MonotonicClock.nanoseconds - start) / 1_000)
+    let wall = SystemClock.uptime - start
     return MeasuredRuling(measuredRuling.ruling, statistics: measuredRuling.statistics, wall: wall)
   }
 }
@@ -86,8 +86,8 @@ enum WorkerFrame {
     guard sent == bytes.count else { throw .closed }
   }
 
-  /// Receives a value's bytes. The deadline is a time of the monotonic clock.
-  static func receive(from socket: Int32, by deadline: UInt64? = nil) throws(Failure) -> [UInt8] {
+  /// Receives a value's bytes. The deadline is an uptime.
+  static func receive(from socket: Int32, by deadline: Micros? = nil) throws(Failure) -> [UInt8] {
     let head = try read(4, from: socket, by: deadline)
     let count = head.enumerated().reduce(0) { $0 | Int($1.element) << (8 * $1.offset) }
     guard count <= limit else { throw .closed }
@@ -95,7 +95,7 @@ enum WorkerFrame {
   }
 
   private static func read(
-    _ count: Int, from socket: Int32, by deadline: UInt64?
+    _ count: Int, from socket: Int32, by deadline: Micros?
   ) throws(Failure) -> [UInt8] {
     var bytes = [UInt8](repeating: 0, count: count)
     let received = try transfer(count) { (offset) throws(Failure) in
@@ -108,21 +108,13 @@ enum WorkerFrame {
     return bytes
   }
 
-  private static func wait(for socket: Int32, by deadline: UInt64) throws(Failure) {
+  private static func wait(for socket: Int32, by deadline: Micros) throws(Failure) {
     while true {
-      let now = MonotonicClock.nanoseconds
+      let now = SystemClock.uptime
       guard now < deadline else { throw .timedOut }
       var interest = pollfd(fd: socket, events: Int16(POLLIN), revents: 0)
-      let left = Int32(clamping: (deadline - now) / 1_000_000 + 1)
+      let left = Int32(clamping: (deadline - now).rawValue / 1_000 + 1)
       if poll(&interest, 1, left) > 0 { return }
     }
-  }
-}
-
-enum MonotonicClock {
-  static var nanoseconds: UInt64 {
-    var time = timespec()
-    clock_gettime(CLOCK_MONOTONIC, &time)
-    return UInt64(time.tv_sec) * 1_000_000_000 + UInt64(time.tv_nsec)
   }
 }

@@ -73,7 +73,7 @@ struct WorkerProcess: ~Copyable {
       ProofWorker.Limit.processorSeconds(for: question.claim, isOffer: question.isOffer))
     // The worker's own limit counts processor time. This deadline is for a worker that isn't
     // scheduled, on a busy machine.
-    let deadline = MonotonicClock.nanoseconds + (10 + 4 * seconds) * 1_000_000_000
+    let deadline = SystemClock.uptime + .seconds(10 + 4 * seconds)
     do throws(WorkerFrame.Failure) {
       try WorkerFrame.send(WorkerCommand.answer(question), to: socket)
       let bytes = try WorkerFrame.receive(from: socket, by: deadline)
