@@ -19,16 +19,17 @@ package final class Service: HTTPHandler {
     let method: String
     let path: String
     let cost: RPCMethod.Cost
-    /// Routes with a body need the token.
+    let needsToken: Bool
     let bodyLimit: Int
     let handler: @Sendable (HTTPRequest) throws -> HTTPResponse
 
     package init(
-      _ method: String, _ path: String, cost: RPCMethod.Cost = .medium, bodyLimit: Int = 0,
+      _ method: String, _ path: String, cost: RPCMethod.Cost = .medium, needsToken: Bool = false,
+      bodyLimit: Int = 0,
       _ handler: @escaping @Sendable (HTTPRequest) throws -> HTTPResponse
     ) {
       (self.method, self.path, self.cost) = (method, path, cost)
-      (self.bodyLimit, self.handler) = (bodyLimit, handler)
+      (self.needsToken, self.bodyLimit, self.handler) = (needsToken, bodyLimit, handler)
     }
   }
 
@@ -50,6 +51,9 @@ package final class Service: HTTPHandler {
   private let isLoopback: Bool
   private let rpc = JSONRPC()
   private let allowances = Mutex<[UInt64: Allowance]>([:])
+
+  /// Large requests and answers use the rate, too.
+  private static let bytesPerPoint = 256
 
   package init(_ offer: Offer, _ configuration: ServiceConfiguration) {
     var offer = offer
@@ -86,11 +90,11 @@ package final class Service: HTTPHandler {
     {
       throw .text("pages of other sites can't call this service; see --cors", status: 403)
     }
-    let route = route(of: request)
-    guard spend(route?.cost ?? .low, of: request) else {
+    let (route, size) = (route(of: request), min(request.length, rpc.bodyLimit))
+    guard spend((route?.cost ?? .low).rawValue + size / Self.bytesPerPoint, of: request) else {
       throw shared(.text("too many requests", status: 429).with("Retry-After", "1"), request)
     }
-    if let route, route.bodyLimit > 0, let objection = objection(to: request) {
+    if let route, route.needsToken, let objection = objection(to: request) {
       throw shared(.text(objection, status: 401).with("WWW-Authenticate", "Bearer"), request)
     }
     let limit = route?.bodyLimit ?? rpc.bodyLimit
@@ -112,7 +116,8 @@ package final class Service: HTTPHandler {
   /// The reason why the sender may not change state, or nil if it may.
   private func objection(to request: HTTPRequest) -> String? {
     guard let token = configuration.token else {
-      return offer.trustsLoopback && isLoopback
+      // A listed origin means a proxy, or the pages of others.
+      return offer.trustsLoopback && isLoopback && configuration.origins.isEmpty
         ? nil : "this needs a token, and the service has none; start it with --token-file"
     }
     // Comparing digests takes a time that reveals nothing about the token.
@@ -124,7 +129,7 @@ package final class Service: HTTPHandler {
   }
 
   /// Returns false if the sender has used up its rate. The last call may overdraw it.
-  private func spend(_ cost: RPCMethod.Cost, of request: HTTPRequest) -> Bool {
+  private func spend(_ points: Int, of request: HTTPRequest) -> Bool {
     let (now, rate) = (SystemClock.uptime, Double(max(1, configuration.rate)))
     return allowances.withLock { allowances in
       if allowances.count >= 4_096, allowances[request.sender] == nil {
@@ -134,7 +139,7 @@ package final class Service: HTTPHandler {
       var allowance = allowances[request.sender] ?? Allowance(burst: rate, perSecond: rate)
       defer { allowances[request.sender] = allowance }
       guard allowance.take(at: now) else { return false }
-      _ = allowance.charge(cost.rawValue - 1, at: now)
+      _ = allowance.charge(points - 1, at: now)
       return true
     }
   }
@@ -174,16 +179,19 @@ package final class Service: HTTPHandler {
   }
 
   private func answer(_ request: HTTPRequest) -> HTTPResponse {
-    // Parsing a large body is work, even if it holds no valid call.
-    for _ in 0..<request.body.count >> 14 { _ = spend(.medium, of: request) }
+    // A body in chunks hasn't announced its size.
+    if request.length == 0 { _ = spend(request.body.count / Self.bytesPerPoint, of: request) }
     let answer = rpc.answer(request.body) { (call) throws(JSONRPC.Failure) in
       let method = methods[call.method]
-      guard spend(method?.cost ?? .medium, of: request) else { throw .overRate }
+      guard spend((method?.cost ?? .medium).rawValue, of: request) else { throw .overRate }
       guard let method else { return try answerUnknown(call) }
       if method.needsToken, let objection = objection(to: request) {
         throw .unauthorised(objection)
       }
       return try method.call(call.parameters)
+    }
+    if let size = answer?.count, size > 4 * Self.bytesPerPoint {
+      _ = spend(size / Self.bytesPerPoint, of: request)
     }
     return HTTPResponse(
       .bytes(answer ?? []), type: "application/json", status: answer == nil ? 204 : 200)

@@ -6,9 +6,8 @@ import { empty } from './widgets.js'
 const pages = ['simulate', 'explore', 'scenarios', 'watch']
 
 async function firstPage() {
-  const [node, runs] = await Promise.allSettled([call('node_getStatus'), call('lab_getRuns')])
-  if (node.status == 'fulfilled' || !isUnknownMethod(node.reason)) return 'watch'
-  return runs.value?.some(run => run.model == 'file') ? 'explore' : 'simulate'
+  if (!await call('node_getStatus').then(() => false, isUnknownMethod)) return 'watch'
+  return (await call('lab_getRuns').catch(() => [])).some(run => run.model == 'file') ? 'explore' : 'simulate'
 }
 
 async function route() {

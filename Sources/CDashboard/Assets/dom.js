@@ -25,8 +25,8 @@ export function svg(tag, attributes = {}, ...children) {
   return build(document.createElementNS('http://www.w3.org/2000/svg', tag), attributes, children)
 }
 
-export function download(name, text) {
-  const href = URL.createObjectURL(new Blob([text]))
+export function download(name, content) {
+  const href = URL.createObjectURL(new Blob([content]))
   h('a', { href, download: name }).click()
   setTimeout(() => URL.revokeObjectURL(href), 10_000)
 }

@@ -1,7 +1,7 @@
 // Explore: the report of a run or a file, and questions about its events.
-import { duration, fill, h, number, percent, remember } from './dom.js'
+import { download, duration, fill, h, number, percent, remember } from './dom.js'
 import { chart, runName, showRun } from './report.js'
-import { call, settings, upload } from './rpc.js'
+import { call, exported, settings, upload } from './rpc.js'
 import { slashable } from './watch.js'
 import { empty, problems, table, tiles } from './widgets.js'
 
@@ -21,7 +21,7 @@ function question(inputs, answer) {
     timer = setTimeout(ask, 150)
   }
   ask()
-  return Object.assign([inputs.length > 0 && h('div.card.row.fields', { oninput }, inputs), problem, place], { ask })
+  return Object.assign([inputs.length > 0 && h('div.card.row.fields', { oninput }, inputs), problem, place], { ask, guard: problem.guard })
 }
 
 const facts = pairs => tiles(pairs.map(([meaning, value]) => ({ meaning, value: typeof value == 'number' ? number(value) : value })))
@@ -75,16 +75,16 @@ function events(run, kinds) {
   }
   const turn = (title, step) => h('button', { onclick: () => { offset += step; parts.ask() } }, title)
   const [earlier, later] = [turn('Earlier', -size), turn('Later', size)]
-  const links = ['csv', 'jsonl', 'sqlite'].map(format => h('a.button', { download: true, 'data-format': format }, `Export .${format}`))
+  const filter = () => Object.fromEntries(Object.entries(inputs).map(([name, input]) => [name, input.value]))
+  const save = format => parts.guard(async () => download(`run-${run.id}.${format}`, await exported({ run: run.id, format, ...filter() })))
+  const exports = ['csv', 'jsonl', 'sqlite'].map(format => h('button', { onclick: () => save(format) }, `Export .${format}`))
   const parts = question([
     field('Kind', inputs.kind), field(run.cluster ? 'Block' : 'Slot', inputs.slot), field('Node', inputs.validator),
-    earlier, later, h('span.grow'), links,
+    earlier, later, h('span.grow'), exports,
   ], async () => {
-    const filter = Object.fromEntries(Object.entries(inputs).map(([name, input]) => [name, input.value]))
-    const found = await call('lab_getEvents', { run: run.id, filter, offset, limit: size + 1 })
+    const found = await call('lab_getEvents', { run: run.id, filter: filter(), offset, limit: size + 1 })
     earlier.disabled = offset == 0
     later.disabled = found.length <= size
-    for (const link of links) link.href = `lab/events?${new URLSearchParams({ run: run.id, format: link.dataset.format, ...filter })}`
     const rows = found.slice(0, size).map(event => [
       { text: `${(event.timeMillis / 1000).toFixed(3)} s`, value: event.timeMillis }, event.slot, { text: event.kind, mono: true }, event.nodes, event.details])
     return table(rows.length ? `Events ${number(offset + 1)} to ${number(offset + rows.length)}` : 'Events',

@@ -41,7 +41,8 @@ function parts(blocks = []) {
 function verdict(result) {
   if (result?.safe == null) return null
   if (result.safe && result.live) return h('p.notice.good', {}, 'Safe and live: no checker found a violation.')
-  const details = result.violations.slice(0, 3).map(violation => `\n${capital(violation.kind)}: ${violation.detail}`)
+  const details = [...Map.groupBy(result.violations, violation => violation.kind)].map(([kind, [first, ...others]]) =>
+    `\n${capital(kind)}: ${first.detail}${others.length ? ` (and ${others.length} more)` : ''}`)
   return h('p.notice.bad', {}, h('strong', {}, result.safe ? 'Liveness was violated.' : 'Safety was violated.'), details)
 }
 

@@ -10,18 +10,24 @@ async function send(path, options) {
   } catch {
     throw new Error("The service doesn't answer. Is it still running?")
   }
-  if (response.ok) return response.json()
+  if (response.ok) return response
   throw Object.assign(new Error(await response.text()), { code: response.status == 401 && unauthorised })
 }
 
+let asking
+
 function askForToken(reason) {
+  if (asking) return asking
   const dialog = document.getElementById('token')
   const input = dialog.querySelector('input')
   dialog.querySelector('p').textContent = sessionStorage.token ? `The last one was refused: ${reason}` : ''
   dialog.returnValue = input.value = ''
   dialog.showModal()
-  return new Promise(resolve => {
-    dialog.onclose = () => resolve(dialog.returnValue == 'use' && (sessionStorage.token = input.value.trim()))
+  return asking = new Promise(resolve => {
+    dialog.onclose = () => {
+      asking = null
+      resolve(dialog.returnValue == 'use' && (sessionStorage.token = input.value.trim()))
+    }
   })
 }
 
@@ -40,7 +46,7 @@ async function withToken(request) {
 export function calls(...list) {
   const body = JSON.stringify(list.map(([method, params = []], id) => ({ jsonrpc: '2.0', id, method, params })))
   return withToken(async () => {
-    const answers = [await send('.', { method: 'POST', body })].flat()
+    const answers = [await (await send('.', { method: 'POST', body })).json()].flat()
     const failure = answers.find(answer => answer.error)?.error
     if (failure) throw Object.assign(new Error(failure.data), { code: failure.code })
     return answers.map(answer => answer.result)
@@ -50,7 +56,9 @@ export function calls(...list) {
 export const call = async (method, parameters) => (await calls([method, parameters]))[0]
 
 export const upload = file =>
-  withToken(() => send(`lab/events?${new URLSearchParams({ name: file.name })}`, { method: 'PUT', body: file }))
+  withToken(async () => (await send(`lab/events?${new URLSearchParams({ name: file.name })}`, { method: 'PUT', body: file })).json())
+
+export const exported = selection => withToken(async () => (await send(`lab/events?${new URLSearchParams(selection)}`)).blob())
 
 export const isUnknownMethod = error => error.code == -32601
 

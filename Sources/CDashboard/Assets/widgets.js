@@ -121,7 +121,7 @@ export function lineChart(title, xTitle, lines, { from, width = 420 } = {}) {
     xs.map(value => svg('text', { x: x(value), y: bottom + 16, 'text-anchor': 'middle' }, number(Math.abs(value)))),
     svg('text', { x: (left + right) / 2, y: bottom + 34, 'text-anchor': 'middle' }, xTitle),
     // Later lines are dashed, so that they don't hide the first.
-    lines.map((line, index) => svg('path', { d: path(line.points), class: `line s${index % 7}${index % 2 ? ' dashed' : ''}`, 'stroke-linecap': 'round' })))
+    lines.map((line, index) => svg('path', { d: path(line.points), class: `line s${index % 7}`, 'stroke-linecap': 'round', 'stroke-dasharray': index % 2 ? '4 7' : null })))
 }
 
 // Tabs

@@ -50,7 +50,7 @@ enum DashboardCommand {
     var offer = lab.offer
     offer.trustsLoopback = true
     if let file = options.events {
-      try lab.open(file, named: file)
+      try lab.open(file, named: String(file.split(separator: "/").last ?? ""))
       offer.methods.append(
         .getSlashable(memory: 1_000) { try lab.ask(["inactivity", file, "--window", "\($0)"]) })
     }

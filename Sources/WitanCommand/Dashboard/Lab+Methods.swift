@@ -12,7 +12,10 @@ import WitanText
 extension Lab {
   var offer: Service.Offer {
     var offer = Service.Offer()
-    offer.methods = [getSettings, checkScenario] + runMethods + eventMethods
+    offer.methods = [checkScenario] + runMethods + eventMethods
+    // Even reading a run can take seconds, which strangers must not take from a node.
+    for index in offer.methods.indices { offer.methods[index].needsToken = true }
+    offer.methods.append(getSettings)
     offer.routes = [export, upload]
     return offer
   }
@@ -80,7 +83,7 @@ extension Lab {
             "model", .text, "rollup or simulate, with settings; scenario or shrink, with a text"),
           .init("settings", .any, default: [:], "values by the names of lab_getSettings"),
           .init("text", .text, default: "", "a scenario"),
-        ], returns: .count, cost: .high, needsToken: true
+        ], returns: .count, cost: .high
       ) { [self] arguments in .count(try start { (try Self.plan(arguments, in: $0), nil) }.id) },
       RPCMethod("lab_getRuns", "All runs, oldest first.", returns: [LabRun.schema]) { [self] _ in
         .list(runs) { $0.json($0.state) }
@@ -103,13 +106,12 @@ extension Lab {
         ]
       },
       RPCMethod(
-        "lab_cancelRun", "Stops a run, and keeps its events so far.", [Self.id], returns: .flag,
-        needsToken: true
+        "lab_cancelRun", "Stops a run, and keeps its events so far.", [Self.id], returns: .flag
       ) { [self] arguments in
         try run(arguments).cancel()
         return true
       },
-      RPCMethod("lab_deleteRun", "Removes a run.", [Self.id], returns: .flag, needsToken: true) {
+      RPCMethod("lab_deleteRun", "Removes a run.", [Self.id], returns: .flag) {
         [self] arguments in
         delete(try run(arguments))
         return true
@@ -219,7 +221,7 @@ extension Lab {
 
   /// `GET /lab/events?run=1&format=csv&kind=DECIDED`
   private var export: Service.Route {
-    Service.Route("GET", "/lab/events", cost: .high) { [self] request in
+    Service.Route("GET", "/lab/events", cost: .high, needsToken: true) { [self] request in
       let run = try run(request.query["run"].flatMap { Int($0) } ?? 0)
       let format = try ValueKind<EventFormat>.oneOf().parse(request.query["format"] ?? "csv")
       let folder = try TextFile.makeFolder(below: run.folder)
@@ -235,13 +237,13 @@ extension Lab {
       return HTTPResponse(
         .file(descriptor: descriptor, size: size), type: "application/octet-stream"
       )
-      .with("Content-Disposition", "attachment; filename=run-\(run.id).\(format.rawValue)")
     }
   }
 
   /// `PUT /lab/events?name=run.sqlite`, with the file as the body.
   private var upload: Service.Route {
-    Service.Route("PUT", "/lab/events", cost: .high, bodyLimit: 256 << 20) { [self] request in
+    Service.Route("PUT", "/lab/events", cost: .high, needsToken: true, bodyLimit: 256 << 20) {
+      [self] request in
       let name = request.query["name"] ?? ""
       return .json(.count(try open(name, named: String(name.prefix(80)), bytes: request.body).id))
     }
@@ -280,19 +282,19 @@ extension Scenario {
     {
       [
         "text": .string(text), "kind": .string(kind),
-        "replicas": .list(Array(replicas), JSON.count),
+        "replicas": .list(Array(replicas.prefix(64)), JSON.count),
         "fromMillis": .millis(from), "untilMillis": .optional(until, JSON.millis),
       ]
     }
-    let roles = adversaries.map {
+    let roles = adversaries.prefix(100).map {
       span("\($0)", "Byzantine", $0.machines, $0.trigger.from, $0.trigger.until)
     }
-    let planned = faults.map { fault in
+    let planned = faults.prefix(100).map { fault in
       span(
         "\(fault)", String("\(fault.effect)".prefix { $0 != " " }), fault.effect.machines,
         fault.begins,
         fault.effect.isMomentary ? fault.begins : fault.ends)
     }
-    return .array(Array((roles + planned).prefix(200)))
+    return .array(roles + planned)
   }
 }

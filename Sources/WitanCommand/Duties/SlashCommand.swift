@@ -37,7 +37,7 @@ enum SlashCommand {
     ],
     examples: [
       Example(
-        "witan slash --rpc http://127.0.0.1:8600 --token-file net/token --private-key net/owner.key KEY",
+        "witan slash --rpc URL --token-file net/token --private-key net/owner.key KEY",
         "slashes a validator of witan cluster --application rollup"),
       Example("witan slash --dry-run KEY KEY", "prints the call that slashes two validators"),
     ]

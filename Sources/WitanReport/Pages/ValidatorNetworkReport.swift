@@ -57,10 +57,8 @@ package struct ValidatorNetworkReport: EventReport {
       slashing.figure,
       ("\(NumberForm.plain.text(seconds(history.longestGap))) s", "longest time without a block"),
       (percent(history.failureRate), "slots without a block"),
-      (
-        Human.count(onL1),
-        "blocks on L1, \(Human.count(history.finalised.last?.number ?? 0)) of them final"
-      ),
+      (Human.count(onL1), "blocks on L1"),
+      (Human.count(history.finalised.last?.number ?? 0), "blocks final"),
       (number(history.meanAttestations), "attestations per block"),
       (
         history.meanCollecting.map { Human.time(nanoseconds: $0 * 1e6) } ?? "–",

@@ -40,7 +40,7 @@ package struct RPCMethod: Sendable {
   let summary: String
   let parameters: [Parameter]
   let cost: Cost
-  let needsToken: Bool
+  package var needsToken: Bool
   /// May throw a `JSONRPC.Failure`, or a `Diagnostic` about the parameters.
   private let handler: @Sendable (Arguments) throws -> JSON
 

@@ -1,4 +1,5 @@
 """Nodes and dashboards as real processes, for the tests of the HTTP service. `.ci/service` runs them."""
+import contextlib
 import http.client
 import json
 import os
@@ -58,10 +59,10 @@ class Server:
 
     def request(self, method, path, body=None, **headers):
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=60)
-        connection.request(method, path, body, headers)
-        response = connection.getresponse()
-        response.text = response.read().decode()
-        connection.close()
+        with contextlib.closing(connection):
+            connection.request(method, path, body, headers)
+            response = connection.getresponse()
+            response.text = response.read().decode()
         return response
 
     def answer(self, method, *parameters, token=None):

@@ -122,7 +122,7 @@ class Pages(unittest.TestCase):
     def test_results_appear_before_a_run_is_cancelled(self):
         page = self.dashboard(page="#/simulate?model=simulate&application=store&blocks=1000000&limit=10000m")
         self.button("Run").click()
-        expect(self.tile("blocks decided")).to_have_text(re.compile("[1-9]"))
+        expect(page.get_by_text(re.compile("replicas decided [1-9]"))).to_be_visible()
         self.assertTrue(0 < page.get_by_label("Progress").evaluate("bar => bar.value") < 1)
         self.button("Cancel").click()
         self.expect_run(1, "cancelled")
@@ -163,7 +163,7 @@ class Pages(unittest.TestCase):
         expect(page.get_by_role("heading", name="Events 101 to 200")).to_be_visible()
         page.get_by_label("Kind").select_option("SLOT_START")
         expect(self.rows("Events 1 to 40")).to_have_count(40)
-        self.assertEqual(len(self.saved(page.get_by_role("link", name="Export .csv")).splitlines()), 41)
+        self.assertEqual(len(self.saved(self.button("Export .csv")).splitlines()), 41)
         pause = page.evaluate("Math.max(...pauses)")
         print(f"\nthe page was busy for at most {pause:.0f} ms at a time")
         self.assertLess(pause, 200 if os.environ.get("WITAN_SPEED") else 2_000)
@@ -220,13 +220,14 @@ class Pages(unittest.TestCase):
 
         # A node runs simulations only for its operator.
         page.get_by_role("link", name="Scenarios").click()
-        page.get_by_role("textbox", name="Scenario").fill(f"# {HOSTILE}\nblocks 2\n")
-        self.button("Run").click()
         for token in ["wrong", Network.token]:
             page.get_by_role("dialog").get_by_label("Token").fill(token)
             page.keyboard.press("Enter")
             if token == "wrong":
                 expect(page.get_by_text("The last one was refused")).to_be_visible()
+        expect(self.chart("Timeline of faults")).to_be_visible()
+        page.get_by_role("textbox", name="Scenario").fill(f"# {HOSTILE}\nblocks 2\n")
+        self.button("Run").click()
         expect(page.get_by_role("heading", name=HOSTILE)).to_be_visible()
         self.assertIsNone(page.evaluate("window.hit"))
 

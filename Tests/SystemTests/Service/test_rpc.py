@@ -54,7 +54,7 @@ class Ledger(unittest.TestCase):
     def test_methods_of_the_dashboard_match_their_description(self):
         runs = [self.node.call("lab_startRun", model, settings, token=Network.token) for model, settings in
                 [("simulate", {"blocks": 3, "application": "store"}), ("rollup", {"validators": 8, "epochs": 2})]]
-        wait_for(lambda: [run["state"] for run in self.node.call("lab_getRuns")] == ["done", "done"])
+        wait_for(lambda: [run["state"] for run in self.node.call("lab_getRuns", token=Network.token)] == ["done", "done"])
         check_description(self, self.node, {
             "lab_checkScenario": ["1s..2s crash 0"], "lab_startRun": ["scenario", {}, "blocks 1"], "lab_getRun": runs[:1],
             "lab_cancelRun": runs[:1], "lab_deleteRun": [runs[1] + 1], "lab_getEvents": runs[:1], "lab_getView": [runs[0], 1, 100],
