@@ -1,4 +1,5 @@
 import CDashboard
+import Glibc
 import Synchronization
 import WitanCrypto
 import WitanEvents
@@ -52,8 +53,9 @@ package final class Service: HTTPHandler {
   private let rpc = JSONRPC()
   private let allowances = Mutex<[UInt64: Allowance]>([:])
 
-  /// Large requests and answers use the rate, too.
+  /// Large requests and answers, and slow calls, use the rate, too.
   private static let bytesPerPoint = 256
+  private static let microsPerPoint = 10
 
   package init(_ offer: Offer, _ configuration: ServiceConfiguration) {
     var offer = offer
@@ -85,13 +87,15 @@ package final class Service: HTTPHandler {
     if isLoopback, let host = request.host, !Self.isLocal(host), !isListed(host: host) {
       throw .text("unknown host; open the service by its address, or add --cors", status: 403)
     }
-    if let origin = request.origin, origin != "http://\(request.host ?? "")",
-      !configuration.origins.contains(origin)
-    {
+    if isForeign(request) {
       throw .text("pages of other sites can't call this service; see --cors", status: 403)
     }
     let (route, size) = (route(of: request), min(request.length, rpc.bodyLimit))
-    guard spend((route?.cost ?? .low).rawValue + size / Self.bytesPerPoint, of: request) else {
+    // Other clients at a proxy's address must not make the node look dead.
+    guard
+      route?.cost == .low
+        || spend((route?.cost ?? .low).rawValue + size / Self.bytesPerPoint, of: request)
+    else {
       throw shared(.text("too many requests", status: 429).with("Retry-After", "1"), request)
     }
     if let route, route.needsToken, let objection = objection(to: request) {
@@ -102,6 +106,14 @@ package final class Service: HTTPHandler {
       throw shared(.text("the body may have \(Human.bytes(limit)) at most", status: 413), request)
     }
     return limit
+  }
+
+  /// Whether a page of another site sent the request. Browsers name no origin for images and links.
+  private func isForeign(_ request: HTTPRequest) -> Bool {
+    guard let origin = request.origin else {
+      return ["cross-site", "same-site"].contains(request.site) && request.path != "/"
+    }
+    return origin != "http://\(request.host ?? "")" && !configuration.origins.contains(origin)
   }
 
   private static func isLocal(_ host: String) -> Bool {
@@ -188,6 +200,13 @@ package final class Service: HTTPHandler {
       if method.needsToken, let objection = objection(to: request) {
         throw .unauthorised(objection)
       }
+      guard method.cost != .low, !method.needsToken else { return try method.call(call.parameters) }
+      // The work for a block or a history varies with its size.
+      let began = Self.threadTime
+      defer {
+        let points = (Self.threadTime - began) / Self.microsPerPoint - method.cost.rawValue
+        if points > 0 { _ = spend(min(points, configuration.rate), of: request) }
+      }
       return try method.call(call.parameters)
     }
     if let size = answer?.count, size > 4 * Self.bytesPerPoint {
@@ -195,6 +214,13 @@ package final class Service: HTTPHandler {
     }
     return HTTPResponse(
       .bytes(answer ?? []), type: "application/json", status: answer == nil ? 204 : 200)
+  }
+
+  /// The processor time of this thread, in microseconds.
+  private static var threadTime: Int {
+    var time = timespec()
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
+    return time.tv_sec * 1_000_000 + time.tv_nsec / 1_000
   }
 
   private func answerUnknown(_ call: JSONRPC.Call) throws(JSONRPC.Failure) -> JSON {

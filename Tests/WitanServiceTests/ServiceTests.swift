@@ -81,6 +81,9 @@ import WitanText
     #expect(status(plain) { $0.host = "localhost:9" } == 200)
     #expect(status(plain) { $0.origin = "http://127.0.0.1:8601" } == 403)
     #expect(status(plain) { ($0.host, $0.origin) = ("evil.example", "http://evil.example") } == 403)
+    #expect(status(plain) { ($0.site, $0.path) = ("cross-site", "/openrpc.json") } == 403)
+    // A link to the dashboard works.
+    #expect(status(plain) { $0.site = "cross-site" } == 200)
     let listing = service { configuration, _ in configuration.origins = ["https://a.example"] }
     #expect(status(listing) { ($0.host, $0.origin) = ("a.example", "https://a.example") } == 200)
   }

@@ -11,6 +11,7 @@ async function send(path, options) {
     throw new Error("The service doesn't answer. Is it still running?")
   }
   if (response.ok) return response
+  if (response.status == 405) throw new Error('A node opens no files. Use witan dashboard for that.')
   throw Object.assign(new Error(await response.text()), { code: response.status == 401 && unauthorised })
 }
 

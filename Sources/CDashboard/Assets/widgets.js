@@ -36,7 +36,7 @@ export const state = (text, tone) => ({ text, element: badge(text, tone) })
 
 function csv(columns, rows) {
   // Spreadsheets would run a text that starts like a formula.
-  const field = cell => cell.value ?? `"${cell.text.replace(/^[=+\-@\t\r]/, "'$&").replaceAll('"', '""')}"`
+  const field = cell => typeof cell.value == 'number' ? cell.value : `"${cell.text.replace(/^[=+\-@\t\r]/, "'$&").replaceAll('"', '""')}"`
   return [columns.map(cellOf), ...rows].map(row => row.map(field).join(',') + '\n').join('')
 }
 

@@ -19,7 +19,7 @@ enum DashboardCommand {
     discussion: [
       "Serves until it is interrupted. Simulations run as processes of witan, and give the same results as "
         + "the commands that the page shows. Their files are deleted at the end.",
-      "With --events, node_getSlashable answers from that file. Each node of witan cluster serves the same "
+      "node_getSlashable answers from --node, or else from --events. Each node of witan cluster serves the same "
         + "pages by itself.",
     ],
     options: Options(),
@@ -49,8 +49,11 @@ enum DashboardCommand {
   private static func offer(of lab: Lab, _ options: Options) throws -> Service.Offer {
     var offer = lab.offer
     offer.trustsLoopback = true
+    offer.routes.append(lab.upload)
     if let file = options.events {
       try lab.open(file, named: String(file.split(separator: "/").last ?? ""))
+    }
+    if let file = options.events, options.node == nil {
       offer.methods.append(
         .getSlashable(memory: 1_000) { try lab.ask(["inactivity", file, "--window", "\($0)"]) })
     }

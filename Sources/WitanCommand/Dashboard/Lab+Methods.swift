@@ -16,7 +16,7 @@ extension Lab {
     // Even reading a run can take seconds, which strangers must not take from a node.
     for index in offer.methods.indices { offer.methods[index].needsToken = true }
     offer.methods.append(getSettings)
-    offer.routes = [export, upload]
+    offer.routes = [export]
     return offer
   }
 
@@ -240,8 +240,9 @@ extension Lab {
     }
   }
 
-  /// `PUT /lab/events?name=run.sqlite`, with the file as the body.
-  private var upload: Service.Route {
+  /// `PUT /lab/events?name=run.sqlite`, with the file as the body. Nodes don't offer this: they would
+  /// read a stranger's file in the replica's process.
+  var upload: Service.Route {
     Service.Route("PUT", "/lab/events", cost: .high, needsToken: true, bodyLimit: 256 << 20) {
       [self] request in
       let name = request.query["name"] ?? ""

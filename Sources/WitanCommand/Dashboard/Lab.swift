@@ -14,15 +14,12 @@ final class Lab: Sendable {
     var folder: String?
   }
 
-  private let executable: String
   private let state = Mutex(State())
   /// A question may load all events of a file, so only one is answered at a time.
   private let turn = Mutex(())
 
   /// The oldest run is deleted to make room for a new one.
   private static let limit = (kept: 24, running: 2)
-
-  init(executable: String = "/proc/self/exe") { self.executable = executable }
 
   /// Stops all runs, and deletes their files.
   func close() {
@@ -57,7 +54,7 @@ final class Lab: Sendable {
       do {
         let (plan, events) = try prepare(folder)
         let run = LabRun(state.last + 1, plan, in: folder, events: events)
-        state.runs.append((run, try SystemThread { [executable] in run.perform(with: executable) }))
+        state.runs.append((run, try SystemThread { run.perform() }))
         state.last += 1
         return run
       } catch {

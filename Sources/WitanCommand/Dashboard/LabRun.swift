@@ -8,7 +8,7 @@ import WitanReport
 import WitanText
 
 /// A run of the dashboard: a process of `witan` whose events are read while it writes them, or a
-/// file of events. In its own process a simulation can be stopped, and can't harm a node.
+/// file of events. In its own process a simulation can be stopped at any time.
 final class LabRun: Sendable {
   struct Plan: Sendable {
     /// `rollup`, `simulate`, `scenario`, `shrink` or `file`.
@@ -60,25 +60,26 @@ final class LabRun: Sendable {
   func cancel() { isCancelled.store(true, ordering: .relaxed) }
 
   /// Returns when the run has ended.
-  func perform(with executable: String) {
+  func perform() {
     var problem: String?
-    do { try follow(plan.arguments.isEmpty ? nil : start(executable)) } catch {
+    do { try follow(plan.arguments.isEmpty ? nil : start()) } catch {
       problem = "\(error)"
     }
     let wasCancelled = isCancelled.load(ordering: .relaxed)
-    let report = state.report.map { report in (try? completed(report)) ?? report }
-    let page = report.map(Self.page)
+    let report = state.report.map { wasCancelled ? $0 : (try? completed($0)) ?? $0 }
+    let page = wasCancelled ? nil : report.map(Self.page)
     shared.withLock { state in
       (state.report, state.page, state.problem) = (report, page, problem)
       state.phase = wasCancelled ? .cancelled : problem == nil ? .done : .failed
     }
   }
 
-  private func start(_ executable: String) throws -> ChildProcess {
+  private func start() throws -> ChildProcess {
     let recording = plan.model == "shrink" ? [] : ["--events", events]
+    // The process must end with this one, which enforces its limits.
     let process = try ChildProcess(
-      plan.arguments + ["--json"] + recording, executable: executable, log: "\(folder)/log",
-      output: "\(folder)/result")
+      ["--pdeathsig", "KILL", "/proc/\(getpid())/exe"] + plan.arguments + ["--json"] + recording,
+      executable: "/usr/bin/setpriv", log: "\(folder)/log", output: "\(folder)/result")
     // A node on the same machine comes first.
     setpriority(__priority_which_t(PRIO_PROCESS.rawValue), id_t(process.id), 10)
     return process
@@ -126,23 +127,23 @@ final class LabRun: Sendable {
 
   private struct Failure: Error, CustomStringConvertible { let description: String }
 
+  /// Works on a copy, so that requests needn't wait. Only this thread changes the state.
   private func take(_ batch: [Event]) {
-    shared.withLock { state in
-      if state.report == nil {
-        state.report =
-          batch.contains(where: \.kind.isOfReplicas) ? ClusterReport() : ValidatorNetworkReport()
+    var state = state
+    let isCluster = batch.contains(where: \.kind.isOfReplicas)
+    state.report = state.report ?? (isCluster ? ClusterReport() : ValidatorNetworkReport())
+    // A single event of a hostile file can take long.
+    for event in batch where !isCancelled.load(ordering: .relaxed) {
+      state.report?.take(event)
+      state.end = event.time
+      if event.kind == .slotEnd || event.kind == .decided {
+        state.slots = max(state.slots, UInt64(event.slot))
       }
-      state.report?.take(contentsOf: batch)
-      for event in batch
-      where event.kind == .slotEnd || event.kind == .decided || event.kind == .pendingBlock {
-        if event.kind != .pendingBlock { state.slots = max(state.slots, UInt64(event.slot)) }
-        let number = event.kind == .decided ? UInt64(event.slot) : event.value
-        if event.kind != .slotEnd, number > state.heights.last?.number ?? 0 {
-          state.heights.append((event.time, number))
-        }
-      }
-      state.end = batch.last?.time ?? state.end
+      let number =
+        event.kind == .decided ? UInt64(event.slot) : event.kind == .pendingBlock ? event.value : 0
+      if number > state.heights.last?.number ?? 0 { state.heights.append((event.time, number)) }
     }
+    shared.withLock { [state] in $0 = state }
   }
 
   /// The report after its second pass.

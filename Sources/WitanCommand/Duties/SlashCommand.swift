@@ -13,6 +13,7 @@ enum SlashCommand {
     var tokenFile: String?
     var slasher: String?
     var key: String?
+    var slashesLeaving = false
     var isDry = false
     var addresses: [String] = []
   }
@@ -33,6 +34,7 @@ enum SlashCommand {
       .option("token-file", \.tokenFile, .file, "file with that node's bearer token"),
       .option("private-key", \.key, .file, "key file of the slasher, from witan keygen"),
       .option("slasher", \.slasher, .text("ADDRESS"), "the slasher's address, to check the key"),
+      .flag("leaving", \.slashesLeaving, "also slash validators that have left or were removed"),
       .flag("dry-run", \.isDry, "print the payload without sending it"),
     ],
     examples: [
@@ -60,9 +62,9 @@ enum SlashCommand {
         remedy: "give it, or --dry-run to print the payload")
     }
     node.token = try options.tokenFile.map(ServiceOptions.token)
-    do { return try send(call, addresses, as: key, to: node, output) } catch let failure
-      as JSONRPC.Failure
-    {
+    do {
+      return try slash(addresses, as: key, at: node, options, output)
+    } catch let failure as JSONRPC.Failure {
       guard failure.code == JSONRPC.Failure.unauthorisedCode else {
         throw Diagnostic.environment(
           "\(node) answered: \(failure.detail.harmless)", remedy: "try another node")
@@ -72,8 +74,8 @@ enum SlashCommand {
     }
   }
 
-  private static func send(
-    _ call: [UInt8], _ addresses: [PublicKey], as key: Ed25519.SecretKey, to node: RPCClient,
+  private static func slash(
+    _ addresses: [PublicKey], as key: Ed25519.SecretKey, at node: RPCClient, _ options: Options,
     _ output: Output
   ) throws -> ExitCode {
     let status = try node.call("node_getStatus")
@@ -83,36 +85,44 @@ enum SlashCommand {
         "\(node) has no slasher contract",
         remedy: "give a node of a network with --application rollup")
     }
-    let lifetime = (status["requestLifetime"]?.unsigned ?? 0) / 2
-    let request = Request(
-      number: SystemClock.timeOfDay.rawValue,
-      expiry: SequenceNumber(status["executed"]?.unsigned ?? 0).advanced(by: lifetime),
-      operations: [call], signer: Signer(key), chain: chain)
     func stakes() throws -> [JSON] {
       try node.call("rollup_getStakes", [.list(addresses) { .hex($0.bytes) }]).array ?? []
     }
     let before = try stakes()
-    _ = try node.call("node_sendTransaction", [.hex(request.encoded)])
-    let outcome = try outcome(of: request, at: node)
+    // A removed validator stays inactive, and a script would slash it again with each run.
+    let named = zip(addresses, before).filter { options.slashesLeaving || $1["state"] != "leaving" }
+      .map(\.0)
+    let lifetime = (status["requestLifetime"]?.unsigned ?? 0) / 2
+    let request = Request(
+      number: SystemClock.timeOfDay.rawValue,
+      expiry: SequenceNumber(status["executed"]?.unsigned ?? 0).advanced(by: lifetime),
+      operations: [try call(slashing: named)], signer: Signer(key), chain: chain)
+    let outcome: JSON? = named.isEmpty ? .none : try send(request, to: node)
     let refusal =
-      outcome["reason"]?.string?.harmless
-      ?? outcome["result"]?.bytes?.first.flatMap(ContractRefusal.init)?.description
+      outcome?["reason"]?.string?.harmless
+      ?? outcome?["result"]?.bytes?.first.flatMap(ContractRefusal.init)?.description
     let records = zip(addresses, zip(before, try stakes())).map { address, stakes in
-      facts(address, before: stakes.0, after: stakes.1, isRefused: refusal != nil)
+      let skipped = !named.contains(address) ? "skipped: leaving" : refusal.map { _ in "unchanged" }
+      return facts(address, before: stakes.0, after: stakes.1, skipped: skipped)
+    }
+    let executed = outcome?["block"]?.unsigned.map {
+      "Block \($0) executed transaction 0x\(request.digest.hex)."
     }
     output.table(Table(records: records))
     output.line()
     output.line(
-      refusal.map { "The transaction was refused: \($0)." }
-        ?? "Block \(outcome["block"]?.unsigned ?? 0) executed transaction 0x\(request.digest.hex).")
+      refusal.map { "The transaction was refused: \($0)." } ?? executed ?? "Nothing was sent.")
     output.record([
-      "transaction": .hex(request.digest.bytes), "block": outcome["block"] ?? nil,
+      "transaction": named.isEmpty ? nil : .hex(request.digest.bytes),
+      "block": outcome?["block"] ?? nil,
       "refusal": .optional(refusal, JSON.string), "validators": .list(records, \.json),
     ])
     return refusal == nil ? .success : .bad
   }
 
-  private static func outcome(of request: Request, at node: RPCClient) throws -> JSON {
+  /// Returns the transaction's final status.
+  private static func send(_ request: Request, to node: RPCClient) throws -> JSON {
+    _ = try node.call("node_sendTransaction", [.hex(request.encoded)])
     let deadline = SystemClock.uptime + .seconds(30)
     while SystemClock.uptime < deadline {
       let outcome = try node.call("node_getTransaction", [.hex(request.digest.bytes)])
@@ -124,13 +134,12 @@ enum SlashCommand {
       remedy: "ask node_getTransaction before you slash again")
   }
 
-  private static func facts(_ address: PublicKey, before: JSON, after: JSON, isRefused: Bool)
+  private static func facts(_ address: PublicKey, before: JSON, after: JSON, skipped: String?)
     -> [Fact]
   {
     let isRemoved = before["state"] == "active" && after["state"] == "leaving"
     let outcome =
-      before == .null
-      ? "no stake" : isRefused ? "unchanged" : isRemoved ? "slashed and removed" : "slashed"
+      before == .null ? "no stake" : skipped ?? (isRemoved ? "slashed and removed" : "slashed")
     func stake(_ key: String, _ title: String, _ record: JSON) -> Fact {
       Fact(key, record["stake"] ?? nil, title, record["stake"]?.string?.harmless ?? "-")
     }

@@ -294,7 +294,7 @@ final class ReplicaLoop<Application: StateMachine> {
       metrics.executedBlocks += 1
       metrics.executedRequests += UInt64(execution.requests.count)
       published.executions.send(execution)
-    case .enteredView: metrics.viewChanges += 1
+    case .enteredView(_, let view, _) where view > 0: metrics.viewChanges += 1
     case .rejected: metrics.refusedFrames += 1
     default: break
     }

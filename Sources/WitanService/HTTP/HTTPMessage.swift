@@ -8,6 +8,8 @@ package struct HTTPRequest: Sendable {
   var sender: UInt64 = 0
   var host: String?
   var origin: String?
+  /// The header `Sec-Fetch-Site`.
+  var site: String?
   var authorization: String?
   /// The announced size of the body.
   var length = 0

@@ -134,6 +134,7 @@ extension HTTPRequest {
     }
     self.init(method: method, path: path)
     (host, origin, authorization) = (header("Host"), header("Origin"), header("Authorization"))
+    site = header("Sec-Fetch-Site")
     length = header("Content-Length").map { Int($0) ?? .max } ?? 0
     if let address = witan_client_address(connection) {
       let size =

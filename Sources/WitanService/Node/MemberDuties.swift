@@ -13,6 +13,10 @@ import WitanNode
 /// | attestation on L1 | a commit in the block's certificate |
 /// | missed proposal | a leader that was replaced after a time-out, and whose block wasn't decided |
 /// | epoch | 128 blocks, or fewer after five seconds |
+///
+/// A Byzantine leader can keep its proposals from a correct member, which then can't vote. So a
+/// member that is connected to this node is excused until it has missed blocks of proposers with
+/// more than f voting power, one of which is correct.
 struct MemberDuties {
   /// The events of a block that isn't judged yet.
   private struct Round {
@@ -37,6 +41,8 @@ struct MemberDuties {
   private var last: UInt32 = 0
   private var epoch: OpenEpoch?
   private var epochs: UInt64 = 0
+  /// For each member, the proposers of the blocks that it has missed since its last vote.
+  private var missed: [ReplicaID: Set<ReplicaID>] = [:]
 
   private struct Summary {
     let header: BlockHeader
@@ -74,9 +80,9 @@ struct MemberDuties {
   }
 
   /// Judges the blocks whose votes have had time to arrive.
-  mutating func advance(to now: Micros) {
+  mutating func advance(to now: Micros, connected: Set<ReplicaID>) {
     let due = waiting.prefix { $0.time + Self.grace <= now }
-    for block in due { judge(block) }
+    for block in due { judge(block, connected) }
     waiting.removeFirst(due.count)
     let first = waiting.first.map { Event.slot($0.header.height) } ?? last &+ 1
     rounds = rounds.filter { $0.key >= first }
@@ -95,7 +101,14 @@ struct MemberDuties {
     }
   }
 
-  private mutating func judge(_ block: Summary) {
+  private mutating func hasMissedCorrectProposer(_ member: ReplicaID, in block: Summary) -> Bool {
+    missed[member, default: []].insert(block.header.proposer)
+    var seats = SeatSet()
+    for seat in missed[member, default: []].compactMap(block.members.seat) { seats.insert(seat) }
+    return block.members.quorum.includesCorrect(block.members.power(of: seats))
+  }
+
+  private mutating func judge(_ block: Summary, _ connected: Set<ReplicaID>) {
     let slot = Event.slot(block.header.height)
     guard let round = rounds[slot], round.isWitnessed, slot < Event.noSlot else { return }
     func note(_ kind: EventKind, by actor: NodeID = .nobody, to subject: NodeID = .nobody) {
@@ -122,8 +135,13 @@ struct MemberDuties {
     note(.proposerAssigned, to: round.silentLeader.map { NodeID($0) } ?? proposer)
     note(.blockReceived, by: proposer, to: node)
     note(.attestationCreated, by: node)
-    for voter in round.voters.sorted() where voter != node {
-      note(.attestationReceived, by: voter, to: node)
+    for member in block.members.members.map(\.id) where NodeID(member) != node {
+      if round.voters.contains(NodeID(member)) || block.signers.contains(member) {
+        missed[member] = nil
+      } else if hasMissedCorrectProposer(member, in: block) || !connected.contains(member) {
+        continue
+      }
+      note(.attestationReceived, by: NodeID(member), to: node)
     }
     for signer in block.signers { note(.attestationOnL1, by: NodeID(signer)) }
     note(.l1Block)

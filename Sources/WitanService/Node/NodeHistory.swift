@@ -11,6 +11,8 @@ struct NodeHistory {
     let client: PublicKey
     let number: UInt64
     var refusal: Refusal?
+    /// Set when its block is forgotten, or may have been skipped.
+    var isForgotten = false
   }
 
   /// The work of one second.
@@ -56,6 +58,10 @@ struct NodeHistory {
   }
 
   private mutating func keep(_ new: [ExecutedBlock]) {
+    if let first = new.first, let last = blocks.last, first.header.height != last.header.height.next
+    {
+      for index in submissions.indices { submissions[index].isForgotten = true }
+    }
     blocks += new
     blockBytes += new.reduce(0) { $0 + $1.footprint }
     var dropped = 0
@@ -63,21 +69,27 @@ struct NodeHistory {
       blockBytes -= blocks[dropped].footprint
       dropped += 1
     }
+    if dropped > 0, submissions.contains(where: { !$0.isForgotten }) {
+      let gone = Set(blocks[..<dropped].flatMap { $0.requests.map(\.digest) })
+      for index in submissions.indices where gone.contains(submissions[index].digest) {
+        submissions[index].isForgotten = true
+      }
+    }
     blocks.removeFirst(dropped)
   }
 
   /// Call this once per second.
-  mutating func sample(at now: Micros, waiting: Int) {
+  mutating func sample(at now: Micros, _ status: NodeStatus) {
     // Any event sets the monitor's clock, so that its rates fall on an idle network.
     monitor.note(Event(.timerFired, at: now))
-    duties.advance(to: now)
+    duties.advance(to: now, connected: status.connected)
     let count = Int(clamping: monitor.rounds.total - sampled.rounds)
     let spans = monitor.rounds.suffix(count).compactMap(\.duration).sorted()
     samples.append(
       Sample(
         time: now, blocks: count,
         requests: Int(clamping: monitor.totals.requests - sampled.requests),
-        waiting: waiting,
+        waiting: status.waitingRequests,
         latency: spans.isEmpty ? nil : (spans[spans.count / 2], spans[spans.count * 99 / 100])))
     sampled = (monitor.rounds.total, monitor.totals.requests)
   }

@@ -110,7 +110,8 @@ extension NodeService {
             "result": .hex(block.results[place]), "reason": nil,
           ]
         }
-        return .optional(history.submissions.last { $0.digest == digest }) { submission in
+        return .optional(history.submissions.last { $0.digest == digest && !$0.isForgotten }) {
+          submission in
           [
             "status": submission.refusal == nil ? "pending" : "refused", "block": nil,
             "result": nil,

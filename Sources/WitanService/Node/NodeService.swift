@@ -97,7 +97,7 @@ public final class NodeService<Application: StateMachine>: Sendable {
       let (now, status) = (recorder.now, node.status)
       recorder.note(waiting: status.waitingRequests)
       let isDue = now >= due
-      history { if isDue { $0.sample(at: now, waiting: status.waitingRequests) } }
+      history { if isDue { $0.sample(at: now, status) } }
       if isDue { due = max(due + .seconds(1), now + .milliseconds(500)) }
       if isDue || health.obstacle != nil { check(at: now) }
     } while isOver.wait(until: SystemClock.uptime + .milliseconds(100), for: { $0 ? () : nil })

@@ -45,11 +45,12 @@ def free_port():
 class Server:
     """A process that serves HTTP. `cleanup` receives the function that ends it."""
 
-    def __init__(self, cleanup, *arguments):
+    def __init__(self, cleanup, *arguments, **variables):
         self.port = free_port()
         self.url = f"http://127.0.0.1:{self.port}"
         self.process = subprocess.Popen(
-            [WITAN, *map(str, arguments), "--http", str(self.port)], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+            [WITAN, *map(str, arguments), "--http", str(self.port)], env=os.environ | variables,
+            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         cleanup(self.stop)
         wait_for(lambda: self.request("GET", "/").status == 200)
 

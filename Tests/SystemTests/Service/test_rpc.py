@@ -7,6 +7,7 @@ import re
 import socket
 import subprocess
 import unittest
+from pathlib import Path
 
 import jsonschema
 from processes import CLAIMS, WITAN, Network, Server, folder, wait_for, witan
@@ -100,10 +101,11 @@ class Ledger(unittest.TestCase):
 
     def test_sizes_rates_and_connections_are_limited(self):
         self.assertEqual(self.node.request("POST", "/", **{"Content-Length": str(2**20 + 1)}).status, 413)
-        self.assertEqual(self.node.request("PUT", "/lab/events?name=a.csv", "a").status, 401)
+        self.assertEqual(self.node.request("GET", "/lab/events?run=1").status, 401)
         with self.assertRaises(ConnectionError):
             self.node.request("POST", "/", (b" " * 2**16 for _ in range(64)))
         self.assertIn(429, [self.network.nodes[2].request("GET", "/metrics").status for _ in range(20)])
+        self.assertEqual(self.network.nodes[2].request("GET", "/healthz").status, 200)
         crowded = self.network.nodes[1]
         connections = [socket.create_connection(("127.0.0.1", crowded.port)) for _ in range(128)]
         with self.assertRaises(ConnectionError):
@@ -159,6 +161,8 @@ class Slashing(unittest.TestCase):
         self.assertEqual((entry["address"], entry["missedAttestationsStreak"], entry["why"][0]["slot"]), (absent, 1, 1))
         done = witan(*slash, network.owner, absent, stranger)
         self.assertEqual([(entry["outcome"], entry["stakeAfter"]) for entry in done["validators"]], [("slashed and removed", "90"), ("no stake", None)])
+        again = witan(*slash, network.owner, absent)
+        self.assertEqual((again["transaction"], again["validators"][0]["stakeAfter"]), (None, "90"))
         self.assertEqual(node.call("rollup_getContracts")["validators"], 3)
         check_description(self, node, {
             "rollup_getStakes": [[absent, stranger]], "node_getTransaction": [done["transaction"]], "node_getReceipt": [done["transaction"]],
@@ -166,7 +170,7 @@ class Slashing(unittest.TestCase):
 
         # Without a quorum, a transaction stays in the mempool.
         network.nodes[2].stop()
-        waiting = subprocess.Popen([WITAN, *map(str, slash), network.owner, absent], stderr=subprocess.DEVNULL)
+        waiting = subprocess.Popen([WITAN, *map(str, slash), network.owner, "--leaving", absent], stderr=subprocess.DEVNULL)
         wait_for(lambda: node.firing() == {"no_quorum", "no_progress"})
         waiting.kill()
         waiting.wait()
@@ -179,6 +183,18 @@ class Slashing(unittest.TestCase):
         answer = Server(self.addCleanup, "dashboard", "--events", file).call("node_getSlashable")
         self.assertEqual(answer, witan("inactivity", file))
         self.assertGreaterEqual(len(answer["validators"]), 2)
+
+
+class Simulations(unittest.TestCase):
+    def test_a_simulation_ends_with_its_service(self):
+        server = Server(lambda stop: None, "dashboard", TMPDIR=folder(self.addCleanup))
+        server.call("lab_startRun", "rollup", {"epochs": 100_000})
+        wait_for(lambda: server.call("lab_getRuns")[0]["progress"])
+        child = subprocess.check_output(["pgrep", "--parent", str(server.process.pid)], text=True).strip()
+        command = Path(f"/proc/{child}/cmdline")
+        server.process.kill()
+        server.process.wait()
+        wait_for(lambda: not command.exists() or not command.read_text(), 10)
 
 
 @unittest.skipUnless(os.environ.get("WITAN_SPEED"), "needs an optimised build and an idle machine")
