@@ -143,8 +143,11 @@ async function comparison(ids, models) {
     .map(name => [`--${name}`, ...answers.map(({ run }) => run.settings[name] ?? (usual(run, name) || null))])
     .filter(row => new Set(row.slice(1)).size > 1)
   const results = [...new Set(figures.flatMap(map => [...map.keys()]))].map(meaning => [capital(meaning), ...figures.map(map => map.get(meaning))])
-  const lines = answers.map(({ run, heights }) => ({ name: `run ${run.id}`, points: heights.map(([millis, block]) => [millis / 1000, block]) }))
-  return h('div.halves', {},
+  const lines = answers.map(({ run, heights }) => ({
+    name: `run ${run.id}`,
+    points: [[0, 0], ...heights, ...heights.length ? [] : [[run.endMillis, 0]]].map(([millis, block]) => [millis / 1000, block]),
+  }))
+  return h('div.halves.wrapping', {},
     table('Comparison', ['setting or figure', ...ids.map(id => `run ${id}`)], [...settings, ...results]),
     lineChart('Blocks over time', 'seconds since the start', lines, { width: 480 }))
 }
@@ -152,7 +155,7 @@ async function comparison(ids, models) {
 export default async function (root, query) {
   const { models } = await settings()
   const [result, compared, problem] = [h('div'), h('div.stack'), problems()]
-  const list = table('Runs', ['compare', 'run', 'settings', 'state', 'actions'], [], { tools: false })
+  const list = table('Runs', ['compare', 'name', 'settings', 'state', 'actions'], [], { tools: false })
   const chosen = new Set()
   const compare = () => problem.guard(async () => fill(compared, chosen.size > 1 && await comparison([...chosen].sort((a, b) => a - b), models)))
 

@@ -86,6 +86,7 @@ class Pages(unittest.TestCase):
             self.button("Dark theme").click()
             expect(self.page.locator("body")).to_have_css("background-color", re.compile(r"rgb\(\d\d," if theme == "dark" else r"rgb\(2\d\d,"))
             if place := os.environ.get("WITAN_SCREENSHOTS"):
+                self.page.evaluate("scrollTo(0, 0)")
                 self.page.screenshot(path=f"{place}/{name}-{theme}.png", full_page=True)
             self.assertEqual(self.page.evaluate(INSPECT), [], f"{name}, {theme}")
 
@@ -123,7 +124,7 @@ class Pages(unittest.TestCase):
         page = self.dashboard(page="#/simulate?model=simulate&application=store&blocks=1000000&limit=10000m")
         self.button("Run").click()
         expect(page.get_by_text(re.compile("replicas decided [1-9]"))).to_be_visible()
-        self.assertTrue(0 < page.get_by_label("Progress").evaluate("bar => bar.value") < 1)
+        self.assertTrue(0 < page.get_by_role("progressbar").evaluate("bar => bar.value") < 1)
         self.button("Cancel").click()
         self.expect_run(1, "cancelled")
         self.button("Fork").click()
