@@ -152,7 +152,7 @@ package struct ClusterReport: EventReport {
           name: "",
           points: points.map {
             .init(x: Double($0.sent.rawValue) / 1e6, y: Double($0.latency.rawValue) / 1e3)
-          })
+          }, .stepped)
       ])
   }
 

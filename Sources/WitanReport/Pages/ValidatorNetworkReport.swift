@@ -139,7 +139,7 @@ package struct ValidatorNetworkReport: EventReport {
   private var attestations: HeatMap {
     let duties = DutyTable(duties.views(seenBy: nil))
     return HeatMap(
-      title: "Attestations by validator and slot",
+      title: "Attestations made, by validator and slot",
       note:
         "Blank where no attestation was due: the validator wasn't in the committee, or there was "
         + "no single valid block." + duties.note,

@@ -182,8 +182,14 @@ extension FernetRun {
     let (leader, bond) = (round.candidates[0], scenario.bond.units)
     let solvent = market.first { ledger[.balance($0)] >= bond + bondBill.gas.units }
     let prover = (word(.market) < UInt64(share: scenario.market) ? solvent : nil) ?? leader
+    // A leader that seeks profit doesn't wait to be slashed if the prover declines.
+    return postBond(by: prover) || (scenario.bonding == .profit && postBond(by: leader))
+  }
+
+  private mutating func postBond(by prover: Int) -> Bool {
+    let bond = scenario.bond.units
     var (gain, cost) = (income * scenario.proverShare, (bondBill + proofBill).total)
-    if prover == leader {
+    if prover == round.candidates[0] {
       gain += income * scenario.sequencerShare + scenario.bondSlash
       cost += revealBill.total
     }

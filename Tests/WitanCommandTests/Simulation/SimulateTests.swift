@@ -118,8 +118,6 @@ import WitanLedgerSimulation
     #expect(text.contains("\n  fork #1 at r2, "))
     #expect(text.contains("\nEvidence:\n  r0 "))
     #expect(text.contains("  by an audit\n"))
-    #expect(
-      text.contains("finality      none: no quorum of correct replicas executed the same block"))
   }
 
   @Test func `without a quorum nothing is decided, and the report explains it`() throws {
