@@ -106,7 +106,7 @@ struct RunReport {
         finality.map { "\($0.text), from proposal to decision" }
           ?? "none: too few correct replicas executed a block"),
       Fact(
-        "longestStallMillis", .millis(stall), "longest stall",
+        "longestStallMillis", .millis(stall), "max stall",
         "\(Human.time(stall)) without a decision"),
       Fact(
         "blocksPerSecond", .optional(run.blocksPerSecond, JSON.number), "throughput",

@@ -95,7 +95,8 @@ package struct LineChart: Chart {
 
   /// The only height in the chart, if all lines are the same horizontal one.
   package var constant: Double? {
-    let (frame, heights) = (frame, lines.flatMap(\.points).map(\.y))
+    let edges = bands.flatMap(\.points).flatMap { [$0.range.lowerBound, $0.range.upperBound] }
+    let (frame, heights) = (frame, lines.flatMap(\.points).map(\.y) + edges)
     guard let low = heights.min(), let high = heights.max() else { return nil }
     return frame.up(low) - frame.up(high) < 2.5 ? (low + high) / 2 : nil
   }

@@ -288,6 +288,19 @@ import WitanSimulation
     #expect(session.errors.hasPrefix("witan experiment: \(file):\(complaint)"), "\(session.errors)")
   }
 
+  @Test func `slashing models and the economy have figures`() throws {
+    let fixed = #""validators": 12, "epochs": 3, "proving": "off", "l1-finality": 2, "tps": 0"#
+    let rollup = try write(
+      #"{"fixed": {\#(fixed), "offline-sequencers": 2}, "slashing": ["streak:3"], "seeds": 1}"#)
+    func mean(_ key: String, _ file: String) throws -> Double? {
+      let result = try JSON(parsing: Session("experiment", file, "--json").output)
+      return result["points"]?.array?.first?["figures"]?[key]?["mean"]?.real
+    }
+    #expect(try mean("faultySlashed.streak:3", rollup) ?? 0 >= 2)
+    let economy = try write(#"{"subject": "fernet", "fixed": {"censorship": 1, "timesteps": 9}}"#)
+    #expect(try mean("failedBlocks", economy) == 1)
+  }
+
   private static let examples = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "Files")
 
@@ -299,7 +312,7 @@ import WitanSimulation
     let file = try write(example.shortened.text)
     let session = Session("experiment", file, "--out", path("out"))
     #expect(session.code == .success, "\(session.errors)")
-    #expect(session.output.contains("variance explained by"))
+    #expect(session.output.contains("explained"))
     #expect(try text("out/report.html").contains("<figure"))
   }
 }

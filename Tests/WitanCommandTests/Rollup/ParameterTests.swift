@@ -23,7 +23,7 @@ import WitanText
 
   private static let fernet: [(requirement: String, option: String)] =
     [
-      ("B14", "min-stake 60"), ("B14 ticket", "ticket-stake 1"), ("B14 cooldown", "cooldown 5"),
+      ("B14", "min-stake 60"), ("B14 ticket", "ticket-stake 24.9"), ("B14 cooldown", "cooldown 5"),
       ("B14 activation", "activation 5"), ("B15", "gas-price 90"), ("B15 blobs", "blob-price 90"),
       ("B15 surges", "gas-pattern waves"), ("B15 fees", "fee 0.1"),
       ("B15 censors", "censorship 0.5"),
@@ -50,7 +50,8 @@ import WitanText
     "validators 12", "epochs 1", "l1-finality 2", "proving modelled", "tps 0", "downtime 0.1",
   ]
   private static let economy = [
-    "timesteps 150", "sequencers 4", "provers 2", "staking 0.98", "reveal 0.5", "propose 0.9",
+    "timesteps 150", "sequencers 4", "provers 2", "staking 0.95", "cooldown 10", "reveal 0.5",
+    "propose 0.9", "prove 0.8",
   ]
   private static let usual = (result(of: "rollup", network), result(of: "fernet", economy))
 

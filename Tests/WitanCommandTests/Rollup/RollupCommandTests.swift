@@ -97,6 +97,22 @@ import WitanSimulation
     #expect(session.output.contains("\nslots in a row without a block  8 (1×)\n"))
   }
 
+  @Test func `queries refuse what a recording doesn't have`() throws {
+    let folder = try TemporaryFolder()
+    let file = folder.path("run.sqlite")
+    _ = Session(line: "rollup --cluster local --epochs 2 --offline-sequencers 1 --events \(file)")
+    for (query, complaint) in [
+      ("view --validator 4", "validator 4"), ("key --slot 8", "slot 8"),
+      ("summary --validator 3 --epoch 2", "epoch 2"),
+    ] {
+      let session = Session(line: "events \(file) \(query)")
+      #expect(session.code == .usage && session.errors.contains("it has no \(complaint)"))
+    }
+    // The last epoch ends after 96 s, and the recording much later.
+    let late = Session(line: "slashing \(file) --model streak:7 --json")
+    #expect(late.output.contains("\"slashedAtMillis\":96000"), "\(late.output)")
+  }
+
   @Test func `--events writes one event per line`() throws {
     let folder = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
     try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)

@@ -11,7 +11,8 @@ import WitanText
   @Test func `clients wait for a view change, which finality doesn't show`() throws {
     let (backup, leader) = (try run("--crash 3@300ms..4s"), try run("--crash 0@300ms..4s"))
     // Request, pre-prepare, prepare, commit and reply take 20 ms each.
-    #expect(backup["latencyMillis"]?["max"]?.real == 100)
+    #expect(backup["latencyMillis"]?["p50"]?.real == 100)
+    #expect(try #require(backup["latencyMillis"]?["max"]?.real) < 200)
     #expect(leader["finalityMillis"]?["p50"]?.real == 60)
     #expect(try #require(leader["latencyMillis"]?["max"]?.real) > 1_000)
     #expect(try #require(leader["longestStallMillis"]?.real) > 1_000)

@@ -103,8 +103,9 @@ import WitanDraw
     let epoch = try #require(book.views(seenBy: NodeID(0)).first)
     #expect(epoch.blocks == 2)
     #expect(epoch.members.map(\.attestationsDue) == [2, 1, 1])
-    #expect(epoch.members.map(\.seenByGossip) == [1, 0, 1])
-    #expect(epoch.members.map(\.seenOnL1) == [0, 1, 0])
+    // A proposer's own attestation isn't due, and doesn't count as seen.
+    #expect(epoch.members.map(\.seenByGossip) == [1, 0, 0])
+    #expect(epoch.members.map(\.seenOnL1) == [0, 0, 0])
     #expect(epoch.members.map(\.attestationsMissed) == [1, 1, 1])
     #expect([epoch].totals.map(\.validator) == [NodeID(1), NodeID(2), NodeID(0)])
   }

@@ -67,7 +67,7 @@ enum ChartSample {
   @Test func `a line chart has markers, confidence intervals and limits`() {
     let chart = ChartSample.line
     #expect(count("class=\"fill s0\"", in: chart) == 2)
-    #expect(count("class=\"line s0\"", in: chart) == 1)
+    #expect(count("class=\"line s0 d0\"", in: chart) == 1)
     #expect(count("class=\"whisker s0\"", in: chart) == 1)
     #expect(count("class=\"limit\"", in: chart) == 2)
     // The axis ends with a round value above the maximum, and starts with zero.

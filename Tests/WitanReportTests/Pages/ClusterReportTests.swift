@@ -53,7 +53,7 @@ import Witan
 
   @Test func `the diagram of a decision has an arrow for each received message`() throws {
     let page = html(story(events(replicas: 4, blocks: 5)))
-    #expect(page.contains("4 replicas decided 5 blocks in "))
+    #expect(page.contains("4 replicas decided 5 blocks with "))
     let drawing = try #require(page.components(separatedBy: "<h3>Messages for block ").last)
     let figure = drawing.components(separatedBy: "</figure>")[0]
     #expect(figure.components(separatedBy: "class=\"line s0 thin\"").count - 1 == 11)
