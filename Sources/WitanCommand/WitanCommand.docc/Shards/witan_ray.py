@@ -146,6 +146,8 @@ def run_missing(options, plan, journals):
 
 def main():
     options = parse_options()
+    # Ray prints its warnings to standard output, which is for the report of witan alone.
+    sys.stdout = sys.stderr
     plan = make_plan(options)
     parts = {index: options.out / "shards" / str(index) for index in range(1, options.shards + 1)}
     if options.command == "experiment":
