@@ -37,7 +37,7 @@ package enum ChartStyle {
       padding: 0; font-size: .8125rem; color: var(--soft);
     }
     .key li { display: flex; align-items: center; gap: .4rem }
-    .key svg { height: 14px }
+    .key svg { height: 14px; flex: none }
     svg text { font: 12px system-ui,sans-serif; fill: var(--soft) }
     svg .title { font-weight: 600 }
     svg .strong { font-weight: 600; fill: var(--ink) }

@@ -45,6 +45,8 @@ struct Frame: Sendable {
   let right: Double
   let top: Double
   let bottom: Double
+  /// The distance of the first and the last value from the ends of the horizontal axis.
+  var inset = 0.0
 
   init(_ size: (width: Double, height: Double), x: Scale, y: Scale) {
     (self.x, self.y) = (x, y)
@@ -54,7 +56,9 @@ struct Frame: Sendable {
     bottom = size.height - 38
   }
 
-  func across(_ value: Double) -> Double { left + (right - left) * x.position(value) }
+  func across(_ value: Double) -> Double {
+    left + inset + (right - left - 2 * inset) * x.position(value)
+  }
   func up(_ value: Double) -> Double { bottom - (bottom - top) * y.position(value) }
 
   func draw(on canvas: inout Canvas, x across: Axis, y up: Axis, ticksAcross: Bool = true) {

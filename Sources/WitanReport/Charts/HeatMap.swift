@@ -52,7 +52,7 @@ package struct HeatMap: Chart {
     let width = (960 - left - 8) / Double(max(1, columns.count))
     let height = 320 / Double(max(1, rows.count))
     return (
-      min(width, max(90, 10 + (columns.map(Canvas.width(of:)).max() ?? 0))), min(max(height, 4), 26)
+      min(width, max(70, 10 + (columns.map(Canvas.width(of:)).max() ?? 0))), min(max(height, 4), 26)
     )
   }
 

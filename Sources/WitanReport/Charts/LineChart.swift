@@ -129,7 +129,9 @@ package struct LineChart: Chart {
       case .place(_, let value): across.append(value)
       }
     }
-    return Frame(size, x: x.across(across), y: y.upwards(up))
+    var frame = Frame(size, x: x.across(across), y: y.upwards(up))
+    if points.contains(where: { $0.range != nil }) { frame.inset = 14 }
+    return frame
   }
 
   private func draw(_ band: Band, in frame: Frame, on canvas: inout Canvas) {

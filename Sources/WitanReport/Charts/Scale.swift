@@ -51,7 +51,11 @@ package struct Scale: Sendable {
 
   func marked(_ numbers: [Double], as form: NumberForm) -> Scale {
     var scale = self
-    scale.ticks = numbers.filter(range.contains).map { ($0, form.text($0)) }
+    scale.ticks = numbers.filter(range.contains).map { number in
+      // 0.1 instead of 0.100.
+      let (text, short) = (form.text(number), number.shortDescription)
+      return (number, form == .plain && text.hasPrefix(short) ? short : text)
+    }
     return scale
   }
 

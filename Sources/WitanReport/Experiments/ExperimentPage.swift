@@ -56,7 +56,11 @@ package struct ExperimentPage {
   }
 
   private var extent: String {
-    let seeds = results.runs.reduce(0) { max($0, $1.trial + 1) }
+    let seeds = experiment.seeds
+    let (done, all) = (
+      results.numbers.count, experiment.points.count * experiment.arms.count * seeds
+    )
+    let runs = Human.count(done) + (done < all ? " of \(Human.count(all))" : "")
     let factors = [
       (experiment.points.count, "points"), (experiment.arms.count, "variants"), (seeds, "seeds"),
     ]
@@ -64,7 +68,7 @@ package struct ExperimentPage {
       separator: " × ")
     guard !product.isEmpty else { return "One run of witan \(experiment.subject.rawValue)." }
     return
-      "\(Human.count(results.numbers.count)) runs of witan \(experiment.subject.rawValue): \(product). "
+      "\(runs) runs of witan \(experiment.subject.rawValue): \(product). "
       + "Figures are means over the seeds; whiskers and margins are 95 % confidence intervals."
   }
 
@@ -128,12 +132,16 @@ package struct ExperimentPage {
     }
     if lines, others.count <= 7 {
       let sorted = others.sorted { $0.place < $1.place }
-      return chart(
+      var chart = chart(
         figure, over: 0,
         lines: sorted.map { level in
           let points = experiment.points.indices.filter { experiment.points[$0].levels[1] == level }
-          return ("\(dimensions[1].name) \(level.name)", points.map { ($0, 0) })
+          let unit = dimensions[1].unit
+          let name = unit.isEmpty ? level.name : "\(NumberForm.plain.text(level.place)) \(unit)"
+          return (name, points.map { ($0, 0) })
         }, index)
+      chart.note = "Lines by \(dimensions[1].name)."
+      return chart
     }
     let shares = summary.influences(on: index).prefix(dimensions.count).map(\.share)
     let strongest = shares.indices.max { shares[$0] < shares[$1] } ?? 0
@@ -192,7 +200,7 @@ package struct ExperimentPage {
   }
 
   private func influences(on rows: [Int]) -> HeatMap {
-    let shares = rows.map { summary.influences(on: $0).map { ($0.share * 100).rounded() / 100 } }
+    let shares = rows.map { summary.influences(on: $0).map { ($0.share * 1e3).rounded() / 1e3 } }
     return HeatMap(
       title: "Share of the variance that each setting explains",
       note: "The rest is due to combinations of settings, and to chance.",
