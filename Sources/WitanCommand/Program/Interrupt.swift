@@ -4,29 +4,41 @@ import Synchronization
 /// Ctrl-C for commands that sum up before they end. It ends all other commands at once, and so does
 /// a second one.
 enum Interrupt {
-  private static let hasArrived = Atomic(false)
+  /// The time of the first signal in nanoseconds; zero if there was none.
+  private static let arrival = Atomic<UInt64>(0)
+
+  private static var hasArrived: Bool { arrival.load(ordering: .relaxed) > 0 }
 
   private static let handler: Void = {
-    _ = hasArrived.load(ordering: .relaxed)
-    let previous = signal(SIGINT) { _ in
-      Interrupt.hasArrived.store(true, ordering: .relaxed)
-      signal(SIGINT, SIG_DFL)
-    }
+    _ = hasArrived
+    let previous = signal(SIGINT) { _ in Interrupt.receive() }
     // A shell starts background jobs with the signal ignored.
     if previous != nil { signal(SIGINT, previous) }
   }()
 
+  private static func receive() {
+    let now = Clock.wall.nanoseconds
+    let (isFirst, first) = arrival.compareExchange(expected: 0, desired: now, ordering: .relaxed)
+    // `timeout` sends the signal twice: to the process, and to its group.
+    if !isFirst, now > first + 300_000_000 { end() }
+  }
+
+  private static func end() {
+    signal(SIGINT, SIG_DFL)
+    raise(SIGINT)
+  }
+
   /// Whether the signal has arrived. It is caught from the first call on.
   static func poll() -> Bool {
     handler
-    return hasArrived.load(ordering: .relaxed)
+    return hasArrived
   }
 
   /// Ends the process by the signal if it was caught, so that a calling script stops as well.
   static func pass(on errors: any TextSink) {
-    guard hasArrived.load(ordering: .relaxed) else { return }
+    guard hasArrived else { return }
     errors.write("witan: interrupted; the results are incomplete\n")
     errors.flush()
-    raise(SIGINT)
+    end()
   }
 }

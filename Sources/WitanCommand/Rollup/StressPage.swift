@@ -33,7 +33,7 @@ struct StressPage {
       chart.constant.map { "\(figure.title): \(figure.text($0))" }
     }
     let sentence =
-      "The same for all sizes and strains. \(constants.joined(separator: "; ").capitalised)."
+      "The same for all sizes, and within 15 % for all strains. \(constants.joined(separator: "; ").capitalised)."
     return charts.filter { $0.constant == nil }.map { .chart($0) }
       + (constants.isEmpty ? [] : [.text(sentence)]) + [.table(findings(outcomes))]
   }
@@ -41,16 +41,22 @@ struct StressPage {
   private func charts(_ outcomes: [StressCommand.Outcome]) -> [LineChart] {
     let figures = outcomes.first?.report.table.map(\.figure) ?? []
     return figures.enumerated().map { index, figure in
-      LineChart(
-        title: figure.title, x: Axis("sequencers", nil), y: figure.axis,
-        lines: StressCommand.Strain.allCases.map { strain in
-          let points = outcomes.filter { $0.strain == strain }.compactMap { outcome in
-            outcome.report.table[index].number.map {
-              LineChart.Point(x: Double(outcome.report.scenario.validators), y: $0)
-            }
+      let lines = StressCommand.Strain.allCases.map { strain in
+        let points = outcomes.filter { $0.strain == strain }.compactMap { outcome in
+          outcome.report.table[index].number.map {
+            LineChart.Point(x: Double(outcome.report.scenario.validators), y: $0)
           }
-          return LineChart.Line(name: strain.rawValue, points: points)
-        })
+        }
+        return LineChart.Line(name: strain.rawValue, points: points)
+      }
+      // Each point is a single run, so small differences are chance.
+      let distinct = lines.dropFirst().filter { line in
+        !line.points.elementsEqual(lines[0].points) { abs($0.y - $1.y) <= 0.15 * $1.y }
+      }
+      return LineChart(
+        title: figure.title,
+        note: "Strains without a line are within 15 % of the sustained load.",
+        x: Axis("sequencers", nil), y: figure.axis, lines: [lines[0]] + distinct)
     }
   }
 
