@@ -95,7 +95,8 @@ package struct LineChart: Chart {
 
   /// The only height in the chart, if all lines are the same horizontal one.
   package var constant: Double? {
-    let (frame, heights) = (frame, lines.flatMap(\.points).map(\.y))
+    let edges = bands.flatMap(\.points).flatMap { [$0.range.lowerBound, $0.range.upperBound] }
+    let (frame, heights) = (frame, lines.flatMap(\.points).map(\.y) + edges)
     guard let low = heights.min(), let high = heights.max() else { return nil }
     return frame.up(low) - frame.up(high) < 2.5 ? (low + high) / 2 : nil
   }
@@ -128,7 +129,9 @@ package struct LineChart: Chart {
       case .place(_, let value): across.append(value)
       }
     }
-    return Frame(size, x: x.across(across), y: y.upwards(up))
+    var frame = Frame(size, x: x.across(across), y: y.upwards(up))
+    if points.contains(where: { $0.range != nil }) { frame.inset = 14 }
+    return frame
   }
 
   private func draw(_ band: Band, in frame: Frame, on canvas: inout Canvas) {

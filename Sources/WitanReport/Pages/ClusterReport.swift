@@ -166,7 +166,7 @@ package struct ClusterReport: EventReport {
           name: "",
           points: points.map {
             .init(x: Double($0.sent.rawValue) / 1e6, y: Double($0.latency.rawValue) / 1e3)
-          })
+          }, .stepped)
       ])
   }
 
