@@ -17,6 +17,11 @@ enum CampaignCommand {
     /// The budget for shrinking a failure, in runs.
     var shrinking = 2_000
     var isDry = false
+    var isFree = false
+    var goal: StrategySearch.Goal?
+    var replicas: Int?
+    /// The file of the cluster that a search attacks.
+    var cluster: String?
   }
 
   static let defaultCount: UInt64 = 1_000
@@ -28,7 +33,11 @@ enum CampaignCommand {
         + "consecutive: --seed 17 --count 1 repeats a single scenario.",
       "The first violation of each kind is shrunk and saved as a scenario for witan replay. Exits "
         + "with 3 if safety was violated, with 4 if only liveness was. The canary profile exceeds "
-        + "the fault bound, and exits with 0 only if that leads to violations.",
+        + "the fault bound, and exits with 0 only if that leads to violations; the forks profile, "
+        + "only if audits convict the guilty of each fork.",
+      "With --search, members within the fault bound look for the strategy that does the most "
+        + "harm: scenarios that reach new situations or do more harm are mutated. The search ends "
+        + "at the first violation, and prints the worst scenario that it found.",
     ],
     options: Options(),
     parameters: [
@@ -41,6 +50,14 @@ enum CampaignCommand {
       .jobs(\.jobs),
       .option("shard", \.shard, .shard, "part to run, like 2/4: every fourth, from the second"),
       .option("profile", \.profile, .oneOf(placeholder: "NAME"), Profile.help),
+      .flag("free", \.isFree, "let signatures, execution and syncs take no virtual time"),
+      .option(
+        "search", \.goal, .oneOf(placeholder: "GOAL"),
+        "search for the worst attack on liveness, safety or throughput"),
+      .option(
+        "replicas", \.replicas, .integer(4...100),
+        "replicas in a search; default: 4 and 7, or 4 for throughput"),
+      .option("scenario", \.cluster, .file, "cluster that a search attacks; default: drawn ones"),
       .option("out", \.out, .file, "journal of the results; the same call resumes from it"),
       .option(
         "save", \.folder, .text("DIR", .files),
@@ -55,11 +72,20 @@ enum CampaignCommand {
         "witan campaign --profile byzantine --for 60m --out night.jsonl",
         "runs Byzantine scenarios for an hour; the same call resumes"),
       Example(
+        "witan campaign --search liveness --replicas 7 --for 10m",
+        "finds how long two of seven members can delay a request"),
+      Example(
         "witan campaign --profile canary --count 200",
         "tests that the checkers find violations beyond the fault bound"),
     ],
     subcommands: [merge]
   ) { options, output in
+    if let goal = options.goal { return try SearchRun(goal, options, output).complete() }
+    guard options.replicas == nil, options.cluster == nil else {
+      throw Diagnostic(
+        "\(options.cluster == nil ? "--replicas" : "--scenario") requires a search",
+        remedy: "add --search liveness, safety or throughput")
+    }
     guard options.isDry else { return try CampaignRun(options, output).complete() }
     CampaignRun(options, output).printScenarios()
     return .success
@@ -83,7 +109,9 @@ enum CampaignCommand {
   ) { options, output in
     let parts = try ResultJournal<CampaignSummary>.readParts(options.files)
     guard let first = parts.first else { return .usage }
-    var whole = CampaignSummary(CampaignPlan(seed: first.plan.seed, profile: first.plan.profile))
+    var plan = first.plan
+    plan.shard = Shard()
+    var whole = CampaignSummary(plan)
     for part in parts { whole.merge(part) }
     warn(ofMissing: first.shard.count, among: Set(parts.map(\.shard.index)), output)
     let report = CampaignReport(summary: whole)

@@ -9,6 +9,8 @@ struct CampaignPlan: Hashable, Sendable {
   var seed: UInt64 = 1
   var profile = Profile.default
   var shard = Shard()
+  /// Whether work takes no time in any scenario.
+  var isFree = false
 
   /// The seed of the scenario with this index in the shard.
   func seed(at index: UInt64) -> UInt64 { seed &+ (shard.index - 1) &+ index &* shard.count }
@@ -18,6 +20,22 @@ struct CampaignPlan: Hashable, Sendable {
 
   func scenario(_ seed: UInt64) -> Scenario {
     var draw = Draw(seed: seed)
-    return Scenario(drawing: &draw, profile: profile)
+    var scenario = Scenario(drawing: &draw, profile: profile)
+    if isFree { scenario.removeCosts() }
+    return scenario
+  }
+
+  /// The violations that no number of faulty replicas excuses.
+  var inexcusable: [Violation.Kind] {
+    [.falseEvidence, .contradiction, .memory, .invariant, .liveness]
+      + (profile == .forks ? [.unaccountable] : [])
+  }
+
+  /// The violation by which a trial is counted. A fork causes many others, which must not hide an
+  /// inexcusable one.
+  func verdict(of trial: Trial) -> Violation? {
+    guard profile == .forks else { return trial.verdict }
+    return trial.violations.first { inexcusable.contains($0.kind) }
+      ?? trial.violations.first { $0.kind == .fork } ?? trial.verdict
   }
 }

@@ -40,7 +40,7 @@ struct CampaignRecord: Hashable, Sendable {
       (decided, events) = (trial.decided.rawValue, trial.events)
       isSafe = !trial.violations.contains { $0.kind.isSafety }
       isLive = !trial.violations.contains { !$0.kind.isSafety }
-      self.failure = trial.verdict.map { failure($0.kind, "\($0)") }
+      self.failure = plan.verdict(of: trial).map { failure($0.kind, "\($0)") }
     } catch {
       // Every drawn scenario must be valid.
       (reached, decided, events, isSafe, isLive) = ([], 0, 0, false, true)

@@ -9,23 +9,20 @@ struct CampaignReport {
   /// Nil if the results come from files.
   var wallSeconds: Double?
 
-  private var isCanary: Bool { summary.plan.profile == .canary }
+  private var isCanary: Bool { summary.plan.profile.exceedsFaultBound }
 
-  /// The canary profile exceeds the fault bound, and succeeds if that leads to forks.
+  /// A profile that exceeds the fault bound succeeds if that leads to forks.
   var exitCode: ExitCode {
     guard isCanary else { return ExitCode(isSafe: summary.isSafe, isLive: summary.isLive) }
-    guard Self.inexcusable.allSatisfy({ summary.firsts[$0] == nil }) else { return .safety }
+    guard isExcused else { return .safety }
     return isSharp ? .success : .bad
   }
 
-  /// Violations that no number of faulty replicas excuses.
-  private static let inexcusable: [Violation.Kind] = [
-    .falseEvidence, .contradiction, .memory, .invariant, .liveness,
-  ]
+  private var isExcused: Bool { summary.plan.inexcusable.allSatisfy { summary.firsts[$0] == nil } }
 
   /// The adversaries that never caused a fork, though they had at least 20 scenarios.
   private var missed: [String] {
-    Profile.canary.adversaries.filter {
+    summary.plan.profile.adversaries.filter {
       (summary.drawn[$0] ?? 0) >= 20 && summary.forked[$0] == nil
     }
   }
@@ -56,7 +53,14 @@ struct CampaignReport {
       fact("safe", summary.scenarios - summary.safe, isCanary ? .doubtful : .bad),
       fact("live", summary.scenarios - summary.live, .bad),
     ]
-    if isCanary {
+    if summary.plan.profile == .forks, isSharp {
+      let audits =
+        isExcused
+        ? "each audit convicts more than f, and no correct member"
+        : "some with a violation that no fork excuses"
+      facts.append(
+        .text("forks", "\(Human.count(summary.forks)); \(audits)", isExcused ? .good : .bad))
+    } else if isCanary {
       let problem =
         missed.isEmpty
         ? "no fork found; run more scenarios"

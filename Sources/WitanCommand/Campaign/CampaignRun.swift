@@ -11,7 +11,8 @@ struct CampaignRun {
 
   init(_ options: CampaignCommand.Options, _ output: Output) {
     (self.options, self.output) = (options, output)
-    plan = CampaignPlan(seed: options.seed, profile: options.profile, shard: options.shard)
+    plan = CampaignPlan(
+      seed: options.seed, profile: options.profile, shard: options.shard, isFree: options.isFree)
     workers = OrderedWork(size: options.jobs)
   }
 
@@ -68,7 +69,8 @@ struct CampaignRun {
       journal?.append(record.json)
       let kinds = summary.firsts.count
       summary.add(record)
-      if summary.firsts.count > kinds, let failure = record.failure, plan.profile != .canary {
+      if summary.firsts.count > kinds, let failure = record.failure, !plan.profile.exceedsFaultBound
+      {
         output.note("seed \(record.seed): \(failure.detail)")
       }
       return journal?.loss == nil
@@ -96,7 +98,9 @@ struct CampaignRun {
 
   /// Saves the first failure of each kind. The report prints them even if that fails.
   private func save(_ summary: CampaignSummary) -> [Violation.Kind: String] {
-    guard let folder = options.folder ?? (plan.profile == .canary ? nil : ".") else { return [:] }
+    guard let folder = options.folder ?? (plan.profile.exceedsFaultBound ? nil : ".") else {
+      return [:]
+    }
     var files: [Violation.Kind: String] = [:]
     for (kind, failure) in summary.firsts {
       let name = "\(plan.profile.rawValue)-\(kind.rawValue)-\(failure.seed).scenario"
@@ -104,7 +108,7 @@ struct CampaignRun {
       let text = summary.shrunk[kind]?.scenario ?? failure.scenario
       let story = """
         # \(failure.detail.split(separator: "\n").joined(separator: " "))
-        # Found by witan campaign --profile \(plan.profile.rawValue) --seed \(failure.seed) --count 1
+        # Found by witan campaign --profile \(plan.profile.rawValue) --seed \(failure.seed) --count 1\(plan.isFree ? " --free" : "")
 
         """
       do {
@@ -120,7 +124,7 @@ extension CampaignSummary.Shrunk {
   /// Nil if the failure can't be reproduced.
   init?(shrinking failure: CampaignFailure, budget: Int) {
     guard let scenario = try? Scenario(parsing: failure.scenario),
-      (try? Trial(of: scenario))?.verdict?.kind == failure.kind
+      (try? Trial(of: scenario))?.violations.contains(where: { $0.kind == failure.kind }) == true
     else { return nil }
     var shrinker = ScenarioShrinker(scenario, kind: failure.kind, budget: budget)
     shrinker.shrink()

@@ -36,6 +36,9 @@ struct CampaignSummary: Hashable, Sendable {
 
   init(_ plan: CampaignPlan) { self.plan = plan }
 
+  /// The number of scenarios with a fork and Byzantine replicas.
+  var forks: UInt64 { forked[Feature.adversary.rawValue] ?? 0 }
+
   var isSafe: Bool { safe == scenarios }
   var isLive: Bool { live == scenarios }
 
@@ -104,14 +107,20 @@ extension CampaignSummary: JournalledResults {
   static var command: String { "campaign" }
   var shard: Shard { plan.shard }
   var subject: JSON {
-    ["campaign": .unsigned(plan.seed), "profile": .string(plan.profile.rawValue)]
+    let subject: JSON = [
+      "campaign": .unsigned(plan.seed), "profile": .string(plan.profile.rawValue),
+    ]
+    return plan.isFree
+      ? .object(subject.members + [.init(key: "free", value: .bool(true))]) : subject
   }
 
   init?(subject: JSON, shard: Shard) {
     guard let seed = subject["campaign"]?.unsigned,
       let profile = subject["profile"]?.string.flatMap(Profile.init(rawValue:))
     else { return nil }
-    self.init(CampaignPlan(seed: seed, profile: profile, shard: shard))
+    self.init(
+      CampaignPlan(
+        seed: seed, profile: profile, shard: shard, isFree: subject["free"]?.bool ?? false))
   }
 
   mutating func add(entry: JSON) -> Bool {
@@ -166,7 +175,7 @@ extension CampaignSummary {
     let sizes = sizes.sorted { $0.key < $1.key }
     return [
       "scenarios": .unsigned(scenarios), "safe": .unsigned(safe), "live": .unsigned(live),
-      "violations": .array(failures),
+      "forks": .unsigned(forks), "violations": .array(failures),
       "reached": shares(Milestone.allCases.map(\.rawValue), of: reached),
       "drawn": shares(Feature.allCases.map(\.rawValue) + Adversaries.all.map(\.name), of: drawn),
       "replicas": .object(sizes.map { .init(key: "\($0.key)", value: share($0.value)) }),

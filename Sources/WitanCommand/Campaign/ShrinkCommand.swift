@@ -6,6 +6,7 @@ enum ShrinkCommand {
   struct Options: Hashable, Sendable {
     var file: String?
     var out: String?
+    var kind: Violation.Kind?
     var budget = 5_000
   }
 
@@ -13,12 +14,16 @@ enum ShrinkCommand {
     "shrink", .study, "reduce a failing scenario to its smallest form",
     discussion: [
       "Removes statements, replicas and faults, and rounds numbers, while the run still has a "
-        + "violation of the same kind."
+        + "violation of the same kind: the one that the file's first comment names, as in saved "
+        + "scenarios, or else the first that occurs."
     ],
     options: Options(),
     parameters: [
       .operand(\.file, .text("SCENARIO", .files), isRequired: true, "a scenario that fails"),
       .option("out", \.out, .file, "file for the smallest scenario, which is also printed"),
+      .option(
+        "kind", \.kind, .oneOf(placeholder: "KIND"),
+        "kind of violation to keep, like fork or liveness"),
       .option("budget", \.budget, .integer(1...10_000_000), "maximum number of runs"),
     ],
     examples: [
@@ -39,14 +44,27 @@ enum ShrinkCommand {
         remedy: "give a scenario that violates safety or liveness",
         at: Diagnostic.Location(file: file))
     }
+    let kind = options.kind ?? scenario.namedViolation ?? verdict.kind
+    try expect(kind, in: trial, of: file)
     let progress = output.progress("runs")
-    var shrinker = ScenarioShrinker(scenario, kind: verdict.kind, budget: options.budget) {
+    var shrinker = ScenarioShrinker(scenario, kind: kind, budget: options.budget) {
       progress.update($0, detail: "\($1.statements) statements")
     }
     shrinker.shrink()
     progress.finish()
     try report(shrinker, of: scenario, options, output)
     return .success
+  }
+
+  private static func expect(_ kind: Violation.Kind, in trial: Trial, of file: String) throws {
+    let found = Violation.Kind.allCases.filter { kind in
+      trial.violations.contains { $0.kind == kind }
+    }
+    guard !found.contains(kind) else { return }
+    throw Diagnostic(
+      "it has no violation of the kind \(kind.rawValue)",
+      remedy: "give --kind \(found.map(\.rawValue).listed(by: "or"))",
+      at: Diagnostic.Location(file: file))
   }
 
   private static func trial(of scenario: Scenario, _ file: String) throws -> Trial {
@@ -59,7 +77,8 @@ enum ShrinkCommand {
     _ shrinker: ScenarioShrinker, of scenario: Scenario, _ options: Options, _ output: Output
   ) throws {
     var best = shrinker.best
-    let detail = try Trial(of: best).verdict.map { "\($0)" } ?? ""
+    let violation = try Trial(of: best).violations.first { $0.kind == shrinker.kind }
+    let detail = violation.map { "\($0)" } ?? ""
     best.story = [detail.split(separator: "\n").joined(separator: " ")]
     for line in best.description.split(separator: "\n") { output.line("\(line)") }
     output.line()

@@ -20,11 +20,13 @@ enum ScenarioLanguage {
 
   private static let adversaries = [
     ("adversary NAME on REPLICAS", "see witan simulate --adversary list for the names"),
+    ("adversary TACTIC on REPLICAS", "a rule; all statements about a replica apply, in order"),
+    ("… while leading", "or following, changing-view, checkpoint-due, retired"),
     ("… in view 2-5", "only in these views"),
     ("… at sequence 7", "only at these sequence numbers"),
     ("… from 1s until 3s", "only in this time"),
     ("… with chance 0.5", "with this probability"),
-    ("… towards 1,2", "only towards these replicas"),
+    ("… towards 1,2", "only towards these replicas, or the leader, backups or laggards"),
     ("… in coalition 1", "together with the adversaries of the same number"),
   ]
 
@@ -43,6 +45,11 @@ enum ScenarioLanguage {
     let faults = FaultForm.all.map { ("\($0.name) \($0.usage)", $0.help) }
     sections.append(page.list("Faults, after a time or a span like 1s..3s", faults, palette))
     sections.append(page.list("Byzantine replicas", adversaries, palette))
+    let kinds = (
+      "KINDS", "all, all-but-KIND, or a list of \(MessageKinds.names.joined(separator: ", "))"
+    )
+    sections.append(
+      page.list("Tactics", Tactic.forms.map { ($0.usage, $0.help) } + [kinds], palette))
     sections.append(["Example:"] + example.split(separator: "\n").map { "  \($0)" })
     for line in sections.joined(separator: [""]) { output.line(line) }
     output.record([

@@ -17,6 +17,7 @@ struct ScenarioRequest {
     scenario = try options.file.map(Self.read) ?? SimulateOptions.plain
     faultsOfFile = scenario.faults.count
     for change in options.changes { try change.apply(to: &scenario) }
+    if options.isFree { scenario.removeCosts() }
     if options.file == nil { chooseJudge() }
     scenario.faults += (options.partitions + options.crashes).map(\.fault)
     if options.faulty != nil || options.adversaries != nil { try assignAdversaries() }

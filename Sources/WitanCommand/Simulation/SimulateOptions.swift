@@ -28,6 +28,7 @@ struct SimulateOptions: Sendable {
   var savedLedger: String?
   var events: String?
   var traces = false
+  var isFree = false
 
   /// The scenario without options.
   static let plain: Scenario = {
@@ -41,6 +42,7 @@ struct SimulateOptions: Sendable {
     var words = ["witan simulate"]
     if let file { words.append("--scenario \(file.shellWord)") }
     words += changes.map(\.call)
+    if isFree { words.append("--free") }
     if let faulty { words.append("--faulty \(faulty)") }
     if case .names(let names) = adversaries {
       words.append("--adversary \(names.joined(separator: ","))")
@@ -70,6 +72,7 @@ struct SimulateOptions: Sendable {
         "save-ledger", \.savedLedger, .file,
         "write the ledger and its history to this folder, or its state to FILE.snapshot"),
       .option("events", \.events, .file, "record all events in this .sqlite, .jsonl or .csv"),
+      .flag("free", \.isFree, "remove the scenario's costs: work takes no virtual time"),
       .flag("trace", \.traces, "print every event, except repetitions"),
     ] + Scenario.settings.map { .setting($0, of: plain, \.changes) }
 }

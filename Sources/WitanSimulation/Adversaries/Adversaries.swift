@@ -1,4 +1,4 @@
-/// The adversaries that scenarios can name.
+/// The adversaries that scenarios can name: presets that stand in a strategy like any rule.
 public enum Adversaries {
   /// An adversary with a name. Behaviours with the same name are equal.
   public struct Behaviour: Hashable, Sendable {
@@ -25,6 +25,15 @@ public enum Adversaries {
       self.sentence = sentence
       make = { Triggered(adversary(), by: $0, defaultVictims: defaultVictims) }
     }
+
+    /// A name for a tactic.
+    init(
+      _ name: String, _ sentence: String = "", towards defaultVictims: DefaultVictims = .all,
+      tactic: Tactic
+    ) {
+      let towards = if case .equivocate = tactic { DefaultVictims.half } else { defaultVictims }
+      self.init(name, sentence, towards: towards, TacticalAdversary(tactic))
+    }
   }
 
   /// The replicas that an adversary attacks unless its role names victims.
@@ -38,13 +47,15 @@ public enum Adversaries {
 
   /// Adversaries that omit, then those that equivocate, forge, and flood.
   public static let all: [Behaviour] = [
-    Behaviour("silent", "Sends nothing.", Silent()),
+    Behaviour("silent", "Sends nothing.", tactic: .omit(.all)),
     Behaviour("crash-repeat", "Crashes and restarts again and again.", Crasher()),
-    Behaviour("withheld-votes", "Sends no votes, but everything else.", Withholder.votes),
+    Behaviour(
+      "withheld-votes", "Sends no votes, but everything else.",
+      tactic: .omit([.prepare, .commit, .checkpoint])),
     Behaviour(
       "withheld-answers",
       "Votes, but sends no view-changes, blocks, decisions or states, and answers no client.",
-      Withholder.answers),
+      tactic: .omit([.viewChange, .block, .decision, .manifest, .chunk, .reply, .answer])),
     Behaviour(
       "withheld-blocks",
       "Prepares blocks with few others, demands them in view changes, and sends them to no one.",
@@ -54,16 +65,19 @@ public enum Adversaries {
       ViewChangeHider()),
     Behaviour(
       "selective-sends", "Sends everything to one half of the replicas and nothing to the other.",
-      towards: .half, Silent()),
+      towards: .half, tactic: .omit(.all)),
     Behaviour(
       "hoarder", "Holds its votes back, and sends all of them to one replica at a view change.",
       Hoarder()),
-    Behaviour("slow-leader", "Proposes just before the others replace it.", SlowLeader()),
-    Behaviour("censoring-leader", "Never proposes requests of every second client.", Censor()),
+    Behaviour(
+      "slow-leader", "Proposes just before the others replace it.",
+      tactic: .delay([.prePrepare], percent: 75)),
+    Behaviour(
+      "censoring-leader", "Never proposes requests of every second client.", tactic: .censor),
     Behaviour(
       "equivocating-leader",
       "Proposes two valid blocks to two halves, and votes in each half for its own.",
-      towards: .half, Equivocator()),
+      tactic: .equivocate([.prePrepare, .prepare, .commit])),
     Behaviour(
       "double-voter",
       "Votes for two blocks at every sequence number: those of an equivocating leader, or one that it makes up.",

@@ -57,6 +57,8 @@ public struct AdversaryContext: Sendable {
   var state: ReplicatedApplication?
   /// The victims that the role names, if any.
   public internal(set) var victims: NodeSet?
+  /// The last term in which it served, if it acts after its retirement.
+  var term: Term?
   /// The adversary's own random choices.
   public var draw: Draw
   /// The keys and messages that the coalition shares.
@@ -106,6 +108,11 @@ public struct AdversaryContext: Sendable {
   public var half: NodeSet {
     let correct = members.members.map(\.id).filter { coalition.signers[$0] == nil }
     return NodeSet(correct.suffix(correct.count / 2).map { Int($0.rawValue) })
+  }
+
+  /// Whether the coalition leads a view.
+  func isLedByCoalition(_ view: View) -> Bool {
+    coalition.signers[members[members.leader(of: view)].id] != nil
   }
 
   // MARK: Acting

@@ -1,24 +1,6 @@
 import Witan
 import WitanCrypto
 
-/// Equivocates towards its victims. As the leader it proposes a second valid block to them, with
-/// its own chain; it votes for the coalition's second block wherever there is one.
-struct Equivocator: Adversary {
-  mutating func send(_ message: Message, to audience: Audience, _ context: inout AdversaryContext) {
-    var other: Message?
-    switch message {
-    case .prePrepare(let proposal):
-      other = context.secondBlock(beside: proposal).map(Message.prePrepare)
-    case .prepare(let vote), .commit(let vote):
-      other = context.secondBlock(at: vote.statement).flatMap {
-        context.restate(message, about: $0)
-      }
-    default: break
-    }
-    context.pass(other ?? message, to: audience)
-  }
-}
-
 /// Votes for two blocks. If its coalition proposed a second block, each half gets the vote for its
 /// own; otherwise all replicas get both votes.
 struct DoubleVoter: Adversary {

@@ -29,26 +29,32 @@ struct Flooder: Adversary {
   private mutating func say(_ context: inout AdversaryContext) {
     let step = context.draw.integer(in: 0...255 as ClosedRange<UInt64>)
     guard let kind = context.draw.pick(Self.kinds) else { return }
-    let message =
-      switch kind {
-      case .prePrepare, .block: matter(kind, step, context)
-      case .viewChange, .newView, .decision, .manifest, .chunk: news(kind, step, context)
-      default: word(kind, step, context)
-      }
-    if let message { context.pass(message) }
+    // Large blocks exhaust the byte limit; small ones exhaust the count.
+    let isBulky = kind == .prePrepare && number.isMultiple(of: 2)
+    if isBulky, bulk == nil {
+      let limit = Int(context.parameters.requestByteLimit)
+      bulk = context.request(0, [[UInt8](repeating: 1, count: limit)])
+    }
+    if let message = Self.message(kind, step, context, bulk: isBulky ? bulk : nil) {
+      context.pass(message)
+    }
+  }
+
+  /// A message of a kind, for a view or sequence number that is some steps ahead.
+  static func message(
+    _ kind: StatementKind, _ step: UInt64, _ context: AdversaryContext, bulk: Request? = nil
+  ) -> Message? {
+    switch kind {
+    case .prePrepare, .block: matter(kind, step, bulk ?? context.request(0, [[1]]), context)
+    case .viewChange, .newView, .decision, .manifest, .chunk: news(kind, step, context)
+    default: word(kind, step, context)
+    }
   }
 
   /// A block with an unknown parent, up to two windows ahead, which receivers must keep.
-  private mutating func matter(
-    _ kind: StatementKind, _ step: UInt64, _ context: AdversaryContext
+  private static func matter(
+    _ kind: StatementKind, _ step: UInt64, _ request: Request?, _ context: AdversaryContext
   ) -> Message? {
-    var request = context.request(0, [[1]])
-    // Large ones exhaust the byte limit; small ones exhaust the count.
-    if kind == .prePrepare, number.isMultiple(of: 2) {
-      let limit = Int(context.parameters.requestByteLimit)
-      bulk = bulk ?? context.request(0, [[UInt8](repeating: 1, count: limit)])
-      request = bulk
-    }
     let sequence = context.executed.advanced(by: step % (2 * context.parameters.window) + 1)
     let block = Block(
       height: sequence, previous: context.lastBlock.madeUp, proposer: context.id,
@@ -59,7 +65,7 @@ struct Flooder: Adversary {
   }
 
   /// One of the next views that the replica leads.
-  private func nextOwnView(_ step: UInt64, _ context: AdversaryContext) -> View {
+  private static func nextOwnView(_ step: UInt64, _ context: AdversaryContext) -> View {
     let count = UInt64(context.members.count)
     let next = (1...count).lazy.map { context.view.advanced(by: $0) }.first { view in
       context.members[context.members.leader(of: view)].id == context.id
@@ -68,7 +74,8 @@ struct Flooder: Adversary {
   }
 
   /// An unsolicited view-change, new-view, decision, manifest or chunk.
-  private func news(_ kind: StatementKind, _ step: UInt64, _ context: AdversaryContext) -> Message?
+  private static func news(_ kind: StatementKind, _ step: UInt64, _ context: AdversaryContext)
+    -> Message?
   {
     let stable = context.stableCheckpoint
     let base = stable?.sequence ?? 0
@@ -94,7 +101,8 @@ struct Flooder: Adversary {
   }
 
   /// A vote, query, status or evidence.
-  private func word(_ kind: StatementKind, _ step: UInt64, _ context: AdversaryContext) -> Message?
+  private static func word(_ kind: StatementKind, _ step: UInt64, _ context: AdversaryContext)
+    -> Message?
   {
     let sequence = context.executed.advanced(by: step)
     let digest = context.lastBlock.madeUp

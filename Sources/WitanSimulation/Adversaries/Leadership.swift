@@ -2,15 +2,6 @@ import WitanText
 import Witan
 import WitanCrypto
 
-/// Sends each proposal after three quarters of the others' patience.
-struct SlowLeader: Adversary {
-  mutating func send(_ message: Message, to audience: Audience, _ context: inout AdversaryContext) {
-    var delay: Micros = 0
-    if case .prePrepare = message { delay = context.patience * 3 / 4 }
-    context.pass(message, to: audience, after: delay)
-  }
-}
-
 /// Proposes no requests of every second client.
 struct Censor: Adversary {
   private var clients: [PublicKey] = []

@@ -1,41 +1,5 @@
 import Witan
 
-/// Sends nothing.
-struct Silent: Adversary {
-  mutating func send(_ message: Message, to audience: Audience, _ context: inout AdversaryContext) {
-  }
-
-  mutating func replaceReply(_ reply: Reply, _ context: inout AdversaryContext) -> Reply? { nil }
-
-  mutating func replaceAnswer(_ answer: Answer, _ context: inout AdversaryContext) -> Answer? {
-    nil
-  }
-}
-
-/// Sends no messages of some kinds.
-struct Withholder: Adversary {
-  let kinds: Set<StatementKind>
-  var answersClients = true
-
-  static let votes = Withholder(kinds: [.prepare, .commit, .checkpoint])
-  /// Votes, and sends nothing that another replica or a client needs from it.
-  static let answers = Withholder(
-    kinds: [.viewChange, .block, .decision, .manifest, .chunk], answersClients: false)
-
-  mutating func send(_ message: Message, to audience: Audience, _ context: inout AdversaryContext) {
-    if let kind = message.kind, kinds.contains(kind) { return }
-    context.pass(message, to: audience)
-  }
-
-  mutating func replaceReply(_ reply: Reply, _ context: inout AdversaryContext) -> Reply? {
-    answersClients ? reply : nil
-  }
-
-  mutating func replaceAnswer(_ answer: Answer, _ context: inout AdversaryContext) -> Answer? {
-    answersClients ? answer : nil
-  }
-}
-
 /// Holds its votes back until its coalition sees a view change, then sends all of them to one
 /// replica, which decides alone just before the next view.
 struct Hoarder: Adversary {

@@ -85,32 +85,9 @@ struct Mutator: Adversary {
 
   private func mutant(of message: Message, _ context: inout AdversaryContext) -> Message? {
     switch context.draw.integer(in: 0...6) {
-    case 0: context.restate(message) { $0.with(view: $0.view.next) }
-    case 1: context.restate(message) { $0.with(view: $0.view.previous) }
-    case 2: context.restate(message) { $0.with(sequence: $0.sequence.next) }
-    case 3: context.restate(message) { $0.with(sequence: $0.sequence.previous) }
-    case 4: another(than: message, context)
+    case let index where index < 5: context.altered(message, to: Tactic.Alteration.allCases[index])
     case 5: earlier(than: message, &context)
     default: nil
-    }
-  }
-
-  /// The same message about another block or state.
-  private func another(than message: Message, _ context: AdversaryContext) -> Message? {
-    switch message {
-    case .prePrepare(let sealed):
-      let block = sealed.body.with(timestamp: sealed.body.header.timestamp + 1)
-      return context.reseal(sealed, block).map(Message.prePrepare)
-    case .viewChange(let sealed):
-      let body = ViewChangeBody(stable: sealed.body.stable, locks: sealed.body.locks.dropLast())
-      return context.reseal(sealed, body).map(Message.viewChange)
-    case .status(let sealed):
-      let body = StatusBody(
-        isChangingView: !sealed.body.isChangingView, stable: sealed.body.stable.next,
-        held: ~sealed.body.held)
-      return context.reseal(sealed, body).map(Message.status)
-    default:
-      return message.signed.flatMap { context.restate(message, about: $0.statement.digest.madeUp) }
     }
   }
 

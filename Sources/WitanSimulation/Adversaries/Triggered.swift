@@ -7,16 +7,20 @@ struct Triggered<Inner: Adversary>: Adversary {
   private var inner: Inner
   private let trigger: Trigger
   private let victims: NodeSet?
+  private let target: AdversaryRole.Target?
   private let defaultVictims: Adversaries.DefaultVictims
+  private var retirement = Retirement()
+  private var laggards: NodeSet = []
 
   init(_ inner: Inner, by role: AdversaryRole, defaultVictims: Adversaries.DefaultVictims) {
     self.inner = inner
     trigger = role.trigger
     victims = role.victims
+    target = role.target
     self.defaultVictims = defaultVictims
   }
 
-  var isFaulty: Bool { inner.isFaulty }
+  var isFaulty: Bool { trigger.phase == .retired ? retirement.hasLeft : inner.isFaulty }
 
   /// Only time and probability matter: gossip has no views and sequence numbers.
   var gossipTrigger: Trigger? { inner.gossipTrigger == nil ? nil : trigger }
@@ -28,16 +32,13 @@ struct Triggered<Inner: Adversary>: Adversary {
   }
 
   mutating func wake(_ context: inout AdversaryContext) {
-    context.victims = victims
     let isOn = isOn(nil, &context)
     inner.wake(&context)
     restrain(&context, isOn: isOn)
   }
 
   mutating func send(_ message: Message, to audience: Audience, _ context: inout AdversaryContext) {
-    context.coalition.remember(message)
     guard isOn(message, &context) else { return context.pass(message, to: audience) }
-    context.victims = victims
     inner.send(message, to: audience, &context)
     guard let victims = victims(in: context) else { return }
     context.confine(to: victims)
@@ -53,9 +54,9 @@ struct Triggered<Inner: Adversary>: Adversary {
   }
 
   mutating func receives(_ message: Message, _ context: inout AdversaryContext) -> Bool {
-    context.coalition.remember(message)
+    if trigger.phase == .retired { retirement.note(message) }
+    if target == .laggards { notePosition(in: message, context) }
     guard isOn(message, &context) else { return true }
-    context.victims = victims
     let isHeard = inner.receives(message, &context)
     restrain(&context, isOn: true)
     return isHeard
@@ -71,8 +72,50 @@ struct Triggered<Inner: Adversary>: Adversary {
   }
 
   private func victims(in context: AdversaryContext) -> NodeSet? {
-    if let victims { return victims }
-    return defaultVictims == .half ? context.half : nil
+    context.victims ?? (defaultVictims == .half ? context.half : nil)
+  }
+
+  /// The victims that the role names for a message, if any.
+  private func namedVictims(of message: Message?, _ context: AdversaryContext) -> NodeSet? {
+    var named = victims
+    if named == nil, let target {
+      let members = context.members
+      let leader = members[members.leader(of: message?.place.view ?? context.view)].id
+      named =
+        switch target {
+        case .leader: [Int(leader.rawValue)]
+        case .backups:
+          NodeSet(members.members.filter { $0.id != leader }.map { Int($0.id.rawValue) })
+        case .laggards: laggards
+        }
+    }
+    guard trigger.phase == .retired else { return named }
+    return named?.intersection(retirement.successors) ?? retirement.successors
+  }
+
+  /// A replica lags from a status that shows it behind until its next commit that doesn't.
+  private mutating func notePosition(in message: Message, _ context: AdversaryContext) {
+    guard message.kind == .status || message.kind == .commit, let signed = message.signed else {
+      return
+    }
+    if signed.statement.sequence >= context.executed {
+      laggards.remove(Int(signed.signer.rawValue))
+    } else if message.kind == .status {
+      laggards.insert(Int(signed.signer.rawValue))
+    }
+  }
+
+  private func isInPhase(_ context: AdversaryContext) -> Bool {
+    switch trigger.phase {
+    case nil: return true
+    case .leading: return context.isLeader
+    case .following: return !context.isLeader && !context.isChangingView
+    case .changingView: return context.isChangingView
+    case .checkpointDue:
+      let stable = context.stableCheckpoint?.sequence ?? 0
+      return context.executed.next.distance(after: stable) >= context.parameters.checkpointInterval
+    case .retired: return context.term != nil
+    }
   }
 
   /// Limits unprompted actions to the victims, and drops them while the trigger is off.
@@ -84,8 +127,14 @@ struct Triggered<Inner: Adversary>: Adversary {
     }
   }
 
-  private func isOn(_ message: Message?, _ context: inout AdversaryContext) -> Bool {
-    guard context.now >= trigger.from, trigger.until.map({ context.now < $0 }) ?? true else {
+  /// Whether the conditions hold. Also gives the context this role's victims and term.
+  private mutating func isOn(_ message: Message?, _ context: inout AdversaryContext) -> Bool {
+    let term = trigger.phase == .retired ? retirement.pastTerm(&context) : nil
+    context.term = term
+    context.victims = namedVictims(of: message, context)
+    guard isInPhase(context), context.now >= trigger.from,
+      trigger.until.map({ context.now < $0 }) ?? true
+    else {
       return false
     }
     let place = message?.place

@@ -123,11 +123,6 @@ extension AdversaryContext {
       members.members.filter { coalition.signers[$0.id] != nil }.map { Int($0.id.rawValue) })
   }
 
-  /// Whether the coalition leads a view.
-  fileprivate func isLedByCoalition(_ view: View) -> Bool {
-    coalition.signers[members[members.leader(of: view)].id] != nil
-  }
-
   /// The coalition and the first other members that complete a quorum.
   fileprivate var smallestQuorum: NodeSet {
     var nodes = partners
@@ -151,21 +146,11 @@ extension AdversaryContext {
       return proposal
     }.first
     guard let proposal, vote.epoch == epoch else { return nil }
-    var votes = [Signature?](repeating: nil, count: members.count)
+    var prepares: [SignedStatement] = []
     for case .prepare(let prepare) in coalition.heard
     where prepare.statement.digest == vote.digest && prepare.statement.view == vote.view {
-      if let seat = members.seat(of: prepare.signer) { votes[seat.index] = prepare.signature }
+      prepares.append(prepare)
     }
-    let leader = members.leader(of: vote.view)
-    votes[leader.index] = nil
-    var seats = SeatSet()
-    for (index, vote) in votes.enumerated() where vote != nil { seats.insert(Seat(index)) }
-    guard members.quorum.isReached(by: members.power(of: seats) + members[leader].power) else {
-      return nil
-    }
-    return PreparedCertificate(
-      header: proposal.body.header, epoch: epoch, view: vote.view,
-      proposal: proposal.signed.signature,
-      prepares: SignatureSet(seats: seats, signatures: votes.compactMap { $0 }))
+    return certificate(for: proposal, from: prepares)
   }
 }

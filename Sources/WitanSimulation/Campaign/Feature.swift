@@ -86,14 +86,18 @@ public enum Feature: String, CaseIterable, Sendable {
   case shortMemory = "short-memory"
   /// Replicas broadcast over gossip.
   case gossip
+  /// Byzantine replicas follow random rules.
+  case strategy
+  /// Work takes time.
+  case costs
 
   /// The probability of the feature in the default profile.
   var usualShare: Double {
     switch self {
     case .smallWindow: 0.8
     case .ledger: 0.25
-    case .manyClients, .shortPatience, .jitter, .adversary, .manyReplicas: 0.5
-    case .coalition, .trigger: 0.4
+    case .manyClients, .shortPatience, .jitter, .adversary, .manyReplicas, .costs: 0.5
+    case .coalition, .trigger, .strategy: 0.4
     case .realSignatures: 0.02
     // Every replica checks each claim.
     case .judgedClaims: 0.02
@@ -111,7 +115,8 @@ public enum Feature: String, CaseIterable, Sendable {
   /// Whether it is drawn after all others, which therefore don't depend on it.
   var isDrawnLast: Bool {
     switch self {
-    case .ledger, .deposits, .judgedClaims, .slowVerdicts, .shortMemory, .gossip: true
+    case .ledger, .deposits, .judgedClaims, .slowVerdicts, .shortMemory, .gossip, .strategy, .costs:
+      true
     default: false
     }
   }
@@ -178,6 +183,8 @@ extension Scenario {
     case .slowVerdicts: return look != nil
     case .shortMemory: return horizon < plain.horizon
     case .gossip: return topology == .gossip
+    case .strategy: return adversaries.contains { $0.tactic != nil }
+    case .costs: return costs != .free
     default: return befalls { $0.feature == feature }
     }
   }

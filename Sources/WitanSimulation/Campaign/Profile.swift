@@ -13,14 +13,23 @@ public enum Profile: String, CaseIterable, Sendable {
   case twins
   /// Overload.
   case overload
+  /// Always with Byzantine replicas that follow random rules, and with costs.
+  case strategies
   /// More Byzantine replicas than the fault bound, so that the checkers must find violations.
   case canary
+  /// Forks by members that weigh between f + 1 and 2f, which an audit must convict.
+  case forks
+
+  /// Whether its scenarios have more Byzantine replicas than the fault bound.
+  public var exceedsFaultBound: Bool { self == .canary || self == .forks }
 
   /// A description for the command line.
   public var sentence: String {
     switch self {
     case .default: "All kinds of faults."
     case .byzantine: "Byzantine replicas, up to the fault bound."
+    case .strategies: "Byzantine replicas with random strategies, and work that takes time."
+    case .forks: "Forks by up to twice the fault bound: audits must convict the guilty."
     case .partition: "Link failures: cuts, clogs, partitions, loss."
     case .crash: "Machine failures: crashes between any two actions, pauses, disks, clocks."
     case .viewchange: "Frequent leader failures."
@@ -39,6 +48,21 @@ public enum Profile: String, CaseIterable, Sendable {
       case .adversary: 1
       case .coalition, .trigger, .victims, .smallWindow, .shortPatience: 0.5
       default: feature.usualShare / 2
+      }
+    case .strategies:
+      switch feature {
+      case .adversary, .strategy, .costs, .coalition: 1
+      case .smallWindow, .shortPatience, .deposits: feature.usualShare
+      // These take long, and have little to do with strategies.
+      case .realSignatures, .judgedClaims, .gossip: 0
+      case .ledger: 0.02
+      default: feature.usualShare / 2
+      }
+    case .forks:
+      switch feature {
+      case .adversary, .coalition, .trigger, .partition, .shortPatience, .jitter: 1
+      case .manyReplicas, .weights, .smallWindow, .victims, .strategy, .costs: 0.5
+      default: 0
       }
     case .partition: feature.isOfLinks ? 0.5 : feature.usualShare / 2
     case .crash: feature.isOfMachines ? 0.5 : feature.usualShare / 2
@@ -66,7 +90,7 @@ public enum Profile: String, CaseIterable, Sendable {
       case .manyReplicas, .weights, .manyClients, .smallWindow, .shortPatience, .jitter:
         feature.usualShare
       // These would only help the Byzantine replicas to stay undetected.
-      case .slowVerdicts, .shortMemory, .gossip: 0
+      case .slowVerdicts, .shortMemory, .gossip, .strategy: 0
       default: feature.usualShare / 8
       }
     }
@@ -86,7 +110,12 @@ public enum Profile: String, CaseIterable, Sendable {
         "silent", "hoarder", "slow-leader", "equivocating-leader", "withheld-votes",
         "new-view-lies", "view-change-storm", "forged-certificates", "selective-sends",
       ]
-    case .twins: [Twin.name]
+    case .twins, .forks: [Twin.name]
+    // Rules have floods of their own, and false neighbours need gossip.
+    case .strategies:
+      Adversaries.all.map(\.name).filter {
+        ![Flooder.name, Repeater.name, FalseNeighbour.name].contains($0)
+      }
     case .overload:
       ["flooding-peer", "stale-replays", "view-change-storm", "censoring-leader", "slow-leader"]
     case .canary: ["equivocating-leader", "double-voter", Twin.name]

@@ -7,12 +7,18 @@ extension Scenario {
   ///
   /// Progress can always be judged in the end: the replicas that are Byzantine, crash for good or
   /// have damaged disks stay within the fault bound in every epoch, and all other faults end. Only
-  /// the canary exceeds the bound.
+  /// the profiles canary and forks exceed the bound.
   ///
   /// If the catalogue has your own applications, the scenario runs one of them. It is then shorter,
   /// has at most 13 replicas and frequent checkpoints, and no floods, gossip or changes of members.
   public init(drawing draw: inout Draw, profile: Profile = .default, in catalogue: Catalogue) {
     var draft = ScenarioDraft(profile, catalogue, &draw)
+    guard profile != .forks else {
+      draft.drawFork(&draw)
+      draft.drawCosts(&draw)
+      self = draft.scenario
+      return
+    }
     draft.drawCluster(&draw)
     draft.drawNetwork(&draw)
     draft.drawFaultyReplicas(&draw)
@@ -23,6 +29,8 @@ extension Scenario {
     draft.drawMemory(&draw)
     draft.drawTopology(&draw)
     draft.drawCustomAdversaries(&draw)
+    draft.drawStrategies(&draw)
+    draft.drawCosts(&draw)
     self = draft.scenario
   }
 }
@@ -69,7 +77,7 @@ struct ScenarioDraft {
     defer { draw.endSpan() }
     // A scenario with 31 replicas costs 60 times as much as one with 4, and rarely finds more.
     if has(.manyReplicas) {
-      switch draw.integer(in: 0...(isCustom ? 13 : 19)) {
+      switch draw.integer(in: 0...(isCustom || profile == .strategies ? 13 : 19)) {
       case 0...11: scenario.replicas = draw.integer(in: 5...7)
       case 12...17: scenario.replicas = draw.integer(in: 8...13)
       default: scenario.replicas = draw.integer(in: 14...31)
@@ -274,6 +282,7 @@ struct ScenarioDraft {
     case .canary where draw.chance(0.8): all
     case .canary: draw.shuffled(all)
     case _ where !light.isEmpty: light
+    case .strategies where draw.chance(0.5): all
     case .viewchange where draw.chance(0.5): all.dropFirst() + [0]
     default: draw.shuffled(all)
     }
@@ -295,7 +304,7 @@ struct ScenarioDraft {
     for (index, group) in groups.enumerated() {
       guard let name = draw.pick(names) else { continue }
       var role = AdversaryRole(name, machines: NodeSet(group), coalition: isOne ? 0 : index)
-      if has(.trigger) { role.trigger = trigger(&draw) }
+      if has(.trigger) { role.trigger = Trigger(drawing: &draw, withPhases: false) }
       if profile == .canary, name == "double-voter", group.count > 1 {
         // Double votes need two blocks, which the first leader proposes.
         var leader = role
@@ -326,35 +335,9 @@ struct ScenarioDraft {
 
   /// Replaces a quorum of the members in an early epoch; they become former members.
   private mutating func castFormerMembers(_ draw: inout Draw) {
-    let count = scenario.replicas
-    let leaving = Int(Quorum(total: VotingPower(UInt64(count))).threshold.rawValue)
-    scenario.reserve = leaving
-    scenario.checkpoint = draw.integer(in: 1...4)
-    scenario.window = max(2, scenario.checkpoint * draw.integer(in: 2...4))
-    scenario.epoch = scenario.checkpoint * draw.integer(in: 1...2)
-    let seats = (leaving..<leaving + count).map { Fault.Effect.Seat($0, weight: 1) }
-    scenario.faults.append(
-      Fault(.reconfigure(seats), from: .milliseconds(draw.integer(in: 0...200))))
-    scenario.adversaries.append(AdversaryRole(FormerMember.name, machines: NodeSet(0..<leaving)))
-    unreliable = Array(0..<leaving)
-  }
-
-  private func trigger(_ draw: inout Draw) -> Trigger {
-    var trigger = Trigger()
-    switch draw.integer(in: 0...3) {
-    case 0:
-      let first: UInt64 = draw.integer(in: 0...3)
-      trigger.views = View(first)...View(first + draw.integer(in: 0...3))
-    case 1:
-      let first: UInt64 = draw.integer(in: 1...16)
-      trigger.sequences =
-        SequenceNumber(first)...SequenceNumber(first + draw.integer(in: 0...8))
-    case 2:
-      trigger.from = .milliseconds(draw.integer(in: 0...2_000))
-      trigger.until = trigger.from + .milliseconds(draw.integer(in: 10...4_000))
-    default: trigger.chance = Double(draw.integer(in: 1...9)) / 10
-    }
-    return trigger
+    let leaving = scenario.replaceQuorum(&draw)
+    scenario.adversaries.append(AdversaryRole(FormerMember.name, machines: leaving))
+    unreliable = Array(leaving)
   }
 
   /// A random non-empty subset.

@@ -6,7 +6,7 @@ import WitanDraw
 extension ScenarioShrinker {
   static var simplifications: [(Scenario) -> [Scenario]] {
     [
-      defaults, withoutMachine, mergedRoles, plainRoles, smallerSets, roundTimes,
+      defaults, withoutMachine, mergedRoles, plainRoles, plainTactics, smallerSets, roundTimes,
       shorterSpans, plainLatency, smallerNumbers,
     ]
   }
@@ -15,6 +15,7 @@ extension ScenarioShrinker {
   private static func defaults(_ scenario: Scenario) -> [Scenario] {
     let together: [[String]] = [
       ["checkpoint", "window", "epoch"], ["gst", "bound"], ["epoch", "reserve"],
+      ["costs", "cores"],
       ["checkpoint", "window", "epoch", "horizon"], ["topology"] + Scenario.gossipOnly.map(\.name),
     ]
     let single = Scenario.plainSettings.map { [$0.name] }
@@ -66,18 +67,41 @@ extension ScenarioShrinker {
         change(&copy)
         plain.append(copy)
       }
-      add { $0 = AdversaryRole($0.adversary, machines: $0.machines) }
+      add { ($0.trigger, $0.victims, $0.target, $0.coalition) = (.always, nil, nil, 0) }
       add { $0.trigger = .always }
       add { $0.trigger.views = nil }
       add { $0.trigger.sequences = nil }
       add { $0.trigger.until = nil }
       add { $0.trigger.from = 0 }
       add { $0.trigger.chance = 1 }
-      add { $0.victims = nil }
+      add { $0.trigger.phase = nil }
+      add { ($0.victims, $0.target) = (nil, nil) }
       add { $0.coalition = 0 }
       return plain.map { role in
         var candidate = scenario
         candidate.adversaries[index] = role
+        return candidate
+      }
+    }
+  }
+
+  /// Rules for fewer kinds of message, and at longer intervals.
+  private static func plainTactics(_ scenario: Scenario) -> [Scenario] {
+    scenario.adversaries.indices.flatMap { index -> [Scenario] in
+      guard let tactic = scenario.adversaries[index].tactic else { return [] }
+      var plain: [Tactic] = []
+      if let period = tactic.period, period < .seconds(1) {
+        plain += [.seconds(1), min(.seconds(1), period * 5)].map { tactic.with(period: $0) }
+      }
+      if let kinds = tactic.kinds?.members, kinds.count > 1 {
+        // A long list reads worse than "all".
+        let fewer = kinds.count > 8 ? [] : kinds.map { kind in kinds.filter { $0 != kind } }
+        let all = kinds.count > 8 ? [MessageKinds.each] : []
+        plain += (kinds.map { [$0] } + fewer + all).map { tactic.with(kinds: MessageKinds($0)) }
+      }
+      return plain.map { tactic in
+        var candidate = scenario
+        candidate.adversaries[index].tactic = tactic
         return candidate
       }
     }

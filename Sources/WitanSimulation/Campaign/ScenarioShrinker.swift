@@ -123,7 +123,7 @@ extension Scenario {
       Fault.Effect.Seat($0, weight: weights.indices.contains($0) ? weights[$0] : 1)
     }
     let faulty = NodeSet(
-      adversaries.filter { $0.adversary != FormerMember.name }.flatMap { Array($0.machines) })
+      adversaries.filter { !$0.isOfFormerMembers }.flatMap { Array($0.machines) })
     return ([own] + faults.compactMap(\.effect.seats)).allSatisfy { seats in
       func weight(_ seats: [Fault.Effect.Seat]) -> UInt64 { seats.reduce(0) { $0 + $1.weight } }
       let bound = Quorum(total: VotingPower(weight(seats))).faultBound
@@ -138,5 +138,5 @@ extension Scenario {
 }
 
 extension Fault.Effect {
-  fileprivate var seats: [Seat]? { if case .reconfigure(let seats) = self { seats } else { nil } }
+  var seats: [Seat]? { if case .reconfigure(let seats) = self { seats } else { nil } }
 }

@@ -12,6 +12,8 @@ public struct Trial: Sendable {
   public let reached: Milestones
   /// The postures of correct machines (see `Replica.posture`), if requested.
   package let postures: [UInt64]
+  /// The harm that the faults did, if requested.
+  package let impact: Impact?
   /// The number of blocks that every correct member had executed when the clients stopped.
   public let decided: SequenceNumber
   /// The number of simulated events.
@@ -31,16 +33,18 @@ public struct Trial: Sendable {
     try self.init(of: scenario, watchesPostures: false, checkers: checkers)
   }
 
-  /// Runs a scenario, and collects postures if requested. With a kind to seek, the run ends at the
+  /// Runs a scenario, and collects postures and the impact if requested. With a kind to seek, the run ends at the
   /// first such violation.
   package init(
-    of scenario: Scenario, watchesPostures: Bool = false, seeking kind: Violation.Kind? = nil,
+    of scenario: Scenario, watchesPostures: Bool = false, measuresImpact: Bool = false,
+    seeking kind: Violation.Kind? = nil,
     checkers: (CheckerContext) -> [any Checker] = { _ in [] }
   ) throws {
     var run = try Run(scenario, keepsLog: false)
     run.oracle.others = checkers(run.oracle.context)
     run.sought = kind
     if watchesPostures { run.postures = PostureWatch() }
+    if measuresImpact { run.impact = Impact() }
     run.milestones = MilestoneWatch(of: run.cluster)
     run.run(until: scenario.limit)
     decided = run.decided
@@ -54,6 +58,9 @@ public struct Trial: Sendable {
     // The final requests aren't part of the scenario.
     reached = run.milestones?.reached ?? Milestones()
     run.milestones = nil
+    let end = run.cluster.now
+    run.impact?.end(at: end)
+    impact = run.impact.take()
     run.serveOnceMore()
     violations = run.violations
     self.checkers = run.oracle.others

@@ -2,8 +2,8 @@ import Witan
 import WitanCrypto
 
 /// Accountability: evidence reported by correct replicas is valid and names only faulty replicas.
-/// After a fork with at most twice the fault bound faulty, the messages held by correct machines
-/// convict more than the fault bound.
+/// After a fork with at most twice the fault bound faulty, the records on the disks of correct
+/// machines convict more than the fault bound.
 public struct AccountabilityChecker: Checker {
   public var context: CheckerContext
   public private(set) var findings = Findings()
@@ -15,16 +15,8 @@ public struct AccountabilityChecker: Checker {
   public private(set) var falseVotes: [any Denunciation] = []
   /// The result of the audit after a fork.
   public private(set) var verdict: Audit.Verdict?
-  private var newViews: [NewView] = []
-  /// View-changes that correct machines sent or received, by requested view. A new-view only names
-  /// them.
-  private var viewChanges: [Run.EpochView: [ViewChange]] = [:]
-  /// The requested views, in order.
-  private var askedViews: [Run.EpochView] = []
-  private var decisions: [SequenceNumber: [CommitCertificate]] = [:]
-  private var latest: SequenceNumber = 0
 
-  /// The number of new-views, decisions and requested views kept for an audit.
+  /// The number of false votes that are kept.
   static let memory = 4_096
 
   public init(_ context: CheckerContext) { self.context = context }
@@ -43,16 +35,10 @@ public struct AccountabilityChecker: Checker {
       if context.isCorrect(observation.node) { check(proof, observation) }
     case .denounced(let proof):
       if context.isCorrect(observation.node) { check(proof, observation) }
-    case .report(.decided(let certificate, _)):
-      if context.isCorrect(observation.node) { keep(certificate) }
     case .report(.rejected(let rejection, let kind, let sender?))
     where rejection.provesFault && (!rejection.restsOnDecisions || isWithinFaultBound):
       complain(of: sender, "\(kind.map { "\($0)" } ?? "message"): \(rejection)", observation)
     case .report(.invalidChunk(let sender)): complain(of: sender, "piece of state", observation)
-    case .sent(.newView(let newView), let receiver):
-      if isHeld(by: receiver) { keep(newView) }
-    case .sent(.viewChange(let viewChange), let receiver):
-      if context.isCorrect(observation.node) || isHeld(by: receiver) { keep(viewChange) }
     default: break
     }
   }
@@ -66,43 +52,6 @@ public struct AccountabilityChecker: Checker {
     findings.add(
       .falseEvidence, at: observation,
       detail: "it blames \(sender), which is correct, for its \(what())")
-  }
-
-  /// Whether a correct machine receives the message.
-  private func isHeld(by receiver: ReplicaID?) -> Bool {
-    receiver.map { !context.isFaulty($0) } ?? true
-  }
-
-  private mutating func keep(_ certificate: CommitCertificate) {
-    let sequence = certificate.sequence
-    let isKnown = decisions[sequence]?.contains {
-      $0.digest == certificate.digest && $0.view == certificate.view
-    }
-    guard isKnown != true else { return }
-    decisions[sequence, default: []].append(certificate)
-    latest = max(latest, sequence)
-    guard decisions.count >= 2 * Self.memory else { return }
-    let latest = latest
-    decisions = decisions.filter { latest.distance(after: $0.key) < UInt64(Self.memory) }
-  }
-
-  private mutating func keep(_ newView: NewView) {
-    guard !newViews.suffix(64).contains(where: { $0.signed == newView.signed }) else { return }
-    if newViews.count >= 2 * Self.memory { newViews.removeFirst(Self.memory) }
-    newViews.append(newView)
-  }
-
-  private mutating func keep(_ viewChange: ViewChange) {
-    let statement = viewChange.statement
-    let view = Run.EpochView(epoch: statement.epoch, view: statement.view)
-    let known = viewChanges[view, default: []].filter { $0.signer == viewChange.signer }
-    // Two different ones convict their signer; a third adds nothing.
-    guard known.count < 2, !known.contains(where: { $0.statement == statement }) else { return }
-    if viewChanges[view] == nil {
-      askedViews.append(view)
-      if askedViews.count > Self.memory { viewChanges[askedViews.removeFirst()] = nil }
-    }
-    viewChanges[view, default: []].append(viewChange)
   }
 
   /// Whether the faulty members of the latest epoch are within its fault bound.
@@ -155,21 +104,16 @@ public struct AccountabilityChecker: Checker {
     }
   }
 
-  /// Audits the messages held by correct machines after a fork.
-  mutating func audit(forks: [SequenceNumber], at time: Micros) {
-    guard let fork = forks.first, verdict == nil else { return }
-    let epoch = decisions[fork]?.first?.epoch ?? 0
+  /// Audits the disks of the correct machines after a fork.
+  mutating func audit(fork: SequenceNumber, in epoch: Epoch, of cluster: Cluster) {
+    let time = cluster.now
     guard let verifier = verifier(for: epoch), let members = verifier.members(of: epoch) else {
       return
     }
     var audit = Audit(verifier)
-    for (_, held) in decisions.sorted(by: { $0.key < $1.key }) {
-      for decision in held { audit.add(decision) }
+    for machine in cluster.machines.indices where context.isCorrect(machine) {
+      for record in cluster.machines[machine].disk.recordsForAudits { audit.add(record) }
     }
-    for view in askedViews {
-      for viewChange in viewChanges[view] ?? [] { audit.add(viewChange) }
-    }
-    for newView in newViews { audit.add(newView) }
     let verdict = audit.verdict()
     self.verdict = verdict
     for culprit in verdict.culprits where !context.isFaulty(culprit) {

@@ -26,6 +26,8 @@ public struct Oracle: Sendable {
   public var others: [any Checker] = []
   /// Violations of liveness.
   public private(set) var liveness = Findings()
+  /// The block that completed the first fork, until the disks are audited.
+  private var unaudited: BlockHeader?
   private var corruptions = 0
   private var knownEpoch: Epoch = 0
   /// The number of events at the last inspection of a replica, and the next machine to inspect.
@@ -116,11 +118,14 @@ public struct Oracle: Sendable {
   }
 
   /// Inspects one replica after the other, even if nothing is decided, since floods may prevent
-  /// decisions.
+  /// decisions. After a fork, audits the disks at once.
   ///
   /// An inspection visits every slot of the window, which is expensive. Each replica is inspected
   /// every few dozen blocks.
   mutating func lookNowAndThen(at cluster: inout Cluster) {
+    if let fork = unaudited.take() {
+      accountability.audit(fork: fork.height, in: fork.epoch, of: cluster)
+    }
     let pause = max(128, cluster.configuration.parameters.window) * UInt64(cluster.machineCount)
     guard cluster.events - lookedAt >= pause else { return }
     lookedAt = cluster.events
@@ -166,7 +171,6 @@ public struct Oracle: Sendable {
     case .viewChange, .newView:
       views.observe(observation)
       durability.observe(observation)
-      accountability.observe(observation)
     case .manifest: certificates.observe(observation)
     case .checkpoint:
       durability.observe(observation)
@@ -178,9 +182,7 @@ public struct Oracle: Sendable {
   private mutating func observe(_ execution: Execution, _ observation: Observation) {
     let forks = agreement.forks.count
     agreement.observe(observation)
-    if agreement.forks.count > forks {
-      accountability.audit(forks: agreement.forks, at: observation.time)
-    }
+    if forks == 0, !agreement.forks.isEmpty { unaudited = execution.header }
     let frontier = state.frontier
     validity.observe(observation)
     state.observe(observation)
@@ -191,9 +193,7 @@ public struct Oracle: Sendable {
 
   private mutating func observe(_ report: Report, _ observation: Observation) {
     switch report {
-    case .decided:
-      certificates.observe(observation)
-      accountability.observe(observation)
+    case .decided: certificates.observe(observation)
     case .stable:
       certificates.observe(observation)
       state.observe(observation)

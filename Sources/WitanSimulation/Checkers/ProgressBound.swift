@@ -8,7 +8,8 @@ import Witan
 /// The parts, each an upper bound:
 ///
 /// * **Exchange**: the time until a message gets through. One attempt takes the longest latency, a
-///   disk's sync and the application's longest validation. Retransmission intervals are at most 16
+///   disk's sync, the application's longest validation, and the work for a full block and a
+///   view-change with a window of locks. Retransmission intervals are at most 16
 ///   latencies (`Pacemaker`: latency plus four deviations of at most three latencies each) and half
 ///   the patience ceiling. With loss p, r attempts fail with probability p^r; r is chosen so that
 ///   this is below one in a million.
@@ -119,8 +120,13 @@ public struct ProgressBound: Sendable {
     }
     let sync = cluster.machines.map(\.disk.syncTime).max() ?? 0
     let look = cluster.configuration.look.map { Micros($0.sample(.max - .max >> 20)) } ?? 0
+    let parameters = cluster.configuration.parameters
+    let signatures =
+      parameters.window * UInt64(cluster.machines.count) + UInt64(parameters.blockRequestLimit)
+    let costs = cluster.costs
+    let work = (costs.verify + costs.sign + costs.execute) * signatures
     // A sync may have to wait for the previous one.
-    return max(delay, 1) + sync * 2 + look
+    return max(delay, 1) + sync * 2 + look + work
   }
 
   /// The duration of a span on the slowest clock.

@@ -21,15 +21,23 @@ extension Cluster {
 
   /// Gives machines to an adversary of the library; unknown names are ignored. Twins need their
   /// second machines from the configuration.
-  public mutating func cast(_ role: AdversaryRole) {
-    guard role.trigger.chance > 0, let behaviour = role.behaviour else {
-      return
-    }
-    let names = NodeSet(role.machines.filter { homes.indices.contains($0) })
-    for name in names {
-      // Both twins have the same adversary.
-      for machine in homes[name] {
-        corrupt(machine, with: behaviour.make(role), coalition: role.coalition)
+  public mutating func cast(_ role: AdversaryRole) { cast([role]) }
+
+  /// Gives each machine the strategy that consists of its roles, in the coalition of the first.
+  public mutating func cast(_ roles: [AdversaryRole]) {
+    let roles = roles.filter { $0.trigger.chance > 0 && $0.behaviour != nil }
+    var done: NodeSet = []
+    for role in roles {
+      for name in role.machines where homes.indices.contains(name) && !done.contains(name) {
+        done.insert(name)
+        let rules = roles.filter { $0.machines.contains(name) }.compactMap {
+          $0.behaviour?.make($0)
+        }
+        // Both twins have the same adversary.
+        for machine in homes[name] {
+          corrupt(
+            machine, with: rules.count == 1 ? rules[0] : Strategy(rules), coalition: role.coalition)
+        }
       }
     }
   }
@@ -67,7 +75,10 @@ extension Cluster {
 
   /// Passes a message of the replica to its adversary.
   mutating func sendDishonestly(_ message: Message, from index: Int, to receiver: ReplicaID?) {
-    let acts = act(at: index) { $0.send(message, to: Audience(receiver), &$1) }
+    let acts = act(at: index) { adversary, context in
+      context.coalition.remember(message)
+      adversary.send(message, to: Audience(receiver), &context)
+    }
     let own = machines[index].id
     let others = homes.indices.lazy.map { ReplicaID(UInt32($0)) }.filter { $0 != own }
     machines[index].misbehaviour.note(
@@ -115,6 +126,7 @@ extension Cluster {
     var isHeard = true
     let acts = act(at: index) { adversary, context in
       context.sender = sender
+      context.coalition.remember(message)
       isHeard = adversary.receives(message, &context)
     }
     machines[index].misbehaviour.note(acts)

@@ -41,6 +41,10 @@ extension Cluster {
     public var usesRealSignatures = false
     /// The time that a disk needs for a sync.
     public var syncTime: Micros = 0
+    /// The time that the replicas' work takes.
+    public var costs = Costs.free
+    /// The number of cores of each machine.
+    public var cores = 4
     /// The adversaries.
     public var adversaryRoles: [AdversaryRole] = []
     /// The kinds of observation to keep.
@@ -52,5 +56,8 @@ extension Cluster {
       self.replicas = replicas
       self.seed = seed
     }
+
+    /// The time for a sync while the disk has no fault.
+    var usualSyncTime: Micros { max(syncTime, costs.sync) }
   }
 }

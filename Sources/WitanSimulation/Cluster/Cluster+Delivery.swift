@@ -9,7 +9,8 @@ extension Cluster {
   /// A replica sends a message, which its adversary may replace.
   mutating func send(_ message: consuming Message, from index: Int, to receiver: ReplicaID?) {
     guard !machines[index].isHonest else {
-      transmit(message, from: index, to: receiver, at: now)
+      let departure = hasCosts ? departure(of: message, from: index) : now
+      transmit(message, from: index, to: receiver, at: departure)
       return
     }
     sendDishonestly(message, from: index, to: receiver)
@@ -61,7 +62,8 @@ extension Cluster {
 
   mutating func send(_ content: Packet.Content, from index: Int, _ client: Int) {
     let place = packets.add(content, from: index, size: Self.clientMessageSize)
-    route(place, from: index, to: CollectionOfOne(machines.count + client), at: now)
+    let departure = hasCosts ? spend(0, at: index) : now
+    route(place, from: index, to: CollectionOfOne(machines.count + client), at: departure)
     settleUnsent(place)
   }
 
@@ -120,7 +122,7 @@ extension Cluster {
     schedule(damaged, for: target, at: arrival)
   }
 
-  private mutating func emitLoss(_ place: UInt32, to target: Int) {
+  mutating func emitLoss(_ place: UInt32, to target: Int) {
     guard observed.contains(.deliveries), case .message(let message) = packets.content(at: place)
     else {
       return
@@ -155,6 +157,13 @@ extension Cluster {
       emitLoss(place, to: node)
       return packets.settle(place)
     }
+    if hasCosts, machines[node].isHonest { return enqueue(place, at: node) }
+    hand(place, to: node)
+  }
+
+  /// Hands a packet to a running machine's replica.
+  @inline(__always)
+  mutating func hand(_ place: UInt32, to node: Int) {
     delivered += 1
     if let connections { open(place, at: node, over: connections) } else { open(place, at: node) }
     packets.settle(place)

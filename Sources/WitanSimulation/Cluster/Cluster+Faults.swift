@@ -178,7 +178,7 @@ extension Cluster {
     for ticket in machines[index].missed {
       guard let event = ScheduledEvent(ticket: ticket) else { continue }
       switch event.kind {
-      case .delivery, .receipt: packets.settle(event.number)
+      case .delivery, .receipt, .verified: packets.settle(event.number)
       // Adversaries survive a crash.
       case .adversary: queue.schedule(ticket, at: now)
       case .gossip, .relay, .acquaintance: discard(event)
@@ -193,6 +193,7 @@ extension Cluster {
       remember(index)
     }
     machines[index].die()
+    resetProcessor(at: index)
     leaveGossip(index)
     emit(.reports, index, .died(death))
   }

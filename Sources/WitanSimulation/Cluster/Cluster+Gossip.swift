@@ -290,6 +290,7 @@ extension Cluster {
       judge(delivery, .accept)
     }
     delivered += 1
+    if hasCosts { spend(work(on: place, at: index), at: index) }
     open(place, at: index)
     packets.settle(place)
   }

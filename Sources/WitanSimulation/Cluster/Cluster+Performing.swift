@@ -34,7 +34,7 @@ extension Cluster {
       observed.contains(.reports) || !lightClients.isEmpty || machines[index].actionsLeft != nil
       || !machines[index].isHonest
     let isAsked =
-      observed.contains(.seam) || !machines[index].isHonest
+      observed.contains(.seam) || hasCosts || !machines[index].isHonest
       || machines[index].falseVoteDetector != nil
       || machines[index].actionsLeft != nil
     let topics: Question.Topics = isAsked ? .all : configuration.look == nil ? [] : .judging
@@ -66,7 +66,9 @@ extension Cluster {
     switch consume action {
     case .write(let records): write(records, isWhole: false, at: index)
     case .rewrite(let records): write(records, isWhole: true, at: index)
-    case .archive: machines[index].host.handle(.archived, at: machines[index].clock.moment(at: now))
+    case .archive(let records, _):
+      if observed.contains(.messages) { machines[index].disk.archive(records) }
+      machines[index].host.handle(.archived, at: machines[index].clock.moment(at: now))
     case .save(let sequence): save(sequence, at: index)
     case .deleteStates(let sequence): machines[index].disk.deleteStates(before: sequence)
     case .send(let message, let receiver): send(message, from: index, to: receiver)
@@ -165,6 +167,7 @@ extension Cluster {
   private mutating func send(_ meant: Answer, from index: Int) {
     let observed = machines[index].isHonest ? meant : dishonest(meant, at: index)
     guard let answer = observed, let client = clientPlaces[answer.body.client] else { return }
+    if hasCosts { spend(costs.sign, at: index) }
     send(.answer(answer), from: index, client)
   }
 
@@ -181,7 +184,13 @@ extension Cluster {
   /// The response of the application, or of the adversary in its place.
   mutating func response(to question: Question, at index: Int) -> Response? {
     var response = machines[index].host.respond(to: question)
-    if case .execute(let execution) = question { machines[index].lastExecuted = execution.sequence }
+    if case .execute(let execution) = question {
+      machines[index].lastExecuted = execution.sequence
+      // The replies to a block share one signature.
+      if hasCosts {
+        spend(costs.execute * UInt64(execution.requests.count) + costs.sign, at: index)
+      }
+    }
     if !machines[index].isHonest {
       response = dishonest(response, to: question, at: index)
     } else if case .validate(let block) = question, case .validated(_, .invalid)? = response {

@@ -106,7 +106,7 @@ extension Cluster {
         _ = restart(node)
       }
     case .slowDisk(let nodes, _):
-      for node in nodes { setDisk(node, syncTime: configuration.syncTime) }
+      for node in nodes { setDisk(node, syncTime: configuration.usualSyncTime) }
     case .swizzle, .step, .flip, .reconfigure: break
     }
   }

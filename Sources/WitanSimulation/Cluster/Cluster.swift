@@ -20,6 +20,11 @@ public struct Cluster: Sendable {
   /// The genesis of its network.
   public let genesis: Genesis
   let scheme: SignatureScheme
+  /// The prices of work, and whether there are any: read with every message.
+  let costs: Costs
+  let hasCosts: Bool
+  /// The number of packets of one sender that may wait for a machine's cores.
+  let queueLimit: Int
   /// The application in its first state.
   package let application: ReplicatedApplication
   package var machines = Machines()
@@ -82,6 +87,9 @@ public struct Cluster: Sendable {
   /// Creates a cluster, and starts its replicas.
   public init(_ configuration: Configuration) throws {
     self.configuration = configuration
+    (costs, hasCosts) = (configuration.costs, configuration.costs != .free)
+    queueLimit =
+      InboxRoom(members: configuration.replicas, parameters: configuration.parameters).replicaFrames
     watch = configuration.watch
     observed = configuration.watch.union(configuration.keepsLog ? ClusterRecorder.watch : [])
     draw = Draw(seed: configuration.seed)
@@ -109,7 +117,7 @@ public struct Cluster: Sendable {
         id: ReplicaID(UInt32(name)), signer: signers[name], genesis: genesis, scheme: scheme,
         application: application.replicated(judging: configuration.judging),
         diskDraw: draw.split("machine", UInt64(index)))
-      machine.disk.syncTime = configuration.syncTime
+      machine.disk.syncTime = configuration.usualSyncTime
       // Offset the twin's clock so that the two copies propose different blocks.
       if index >= names { machine.clock.step(by: Self.twinOffset) }
       machines.append(machine)
@@ -125,7 +133,7 @@ public struct Cluster: Sendable {
       machines[index].state = .down
     }
     if case .gossip(let gossip) = configuration.topology { try beginGossip(gossip) }
-    for role in configuration.adversaryRoles { cast(role) }
+    cast(configuration.adversaryRoles)
     for index in machines.indices where machines[index].isUp { perform(at: index) }
     if configuration.keepsLog { startRecorder() }
   }
@@ -334,6 +342,7 @@ public struct Cluster: Sendable {
     case .discovery: discoverPeers(event)
     case .churn: comeOrGo(event)
     case .look: endLook(event)
+    case .verified: endVerifying(event)
     }
     return true
   }

@@ -41,6 +41,8 @@ struct Disk: Sendable {
   /// The application's states at checkpoints.
   private(set) var states: [(sequence: SequenceNumber, application: ReplicatedApplication)] = []
   private var saving: (sequence: SequenceNumber, application: ReplicatedApplication)?
+  /// The latest records that were archived for audits.
+  private var archived: [Journal.Record] = []
   /// The duration of a write.
   var syncTime: Micros = 0
   var isFull = false
@@ -87,6 +89,19 @@ struct Disk: Sendable {
   mutating func deleteStates(before sequence: SequenceNumber) {
     states.removeAll { $0.sequence < sequence }
   }
+
+  // MARK: Audits
+
+  /// The number of archived records that are kept at least.
+  private static let archiveLimit = 8_192
+
+  mutating func archive(_ records: [Journal.Record]) {
+    if archived.count >= 2 * Self.archiveLimit { archived.removeFirst(Self.archiveLimit) }
+    archived += records
+  }
+
+  /// The records that an operator could give to an audit.
+  var recordsForAudits: [Journal.Record] { archived + journal.filter(\.isForAudits) }
 
   // MARK: Failures
 

@@ -24,6 +24,7 @@ package struct Machine: Sendable {
   let initialApplication: ReplicatedApplication
   var disk = Disk()
   var clock = LocalClock()
+  var processor = Processor()
   var state = State.running {
     didSet { isUp = state != .down }
   }

@@ -7,7 +7,9 @@ extension Run {
   /// meanwhile, so that all necessary votes come from correct ones.
   mutating func expectService() {
     for machine in cluster.faulty {
-      cluster.corrupt(machine, with: Silent(), coalition: cluster.machines[machine].coalition)
+      cluster.corrupt(
+        machine, with: TacticalAdversary(.omit(.all)),
+        coalition: cluster.machines[machine].coalition)
     }
     expectWrites()
     if oracle.violations.isEmpty { expectReads() }

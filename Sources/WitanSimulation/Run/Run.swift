@@ -94,6 +94,8 @@ public struct Run: Sendable {
   var milestones: MilestoneWatch?
   /// The postures reached; nil if they aren't needed.
   var postures: PostureWatch?
+  /// The harm so far; nil if it isn't needed.
+  var impact: Impact?
   /// The number of claims in the blocks that a quorum executed.
   public private(set) var claims = 0
   /// The behaviour of the faulty machines.
@@ -243,6 +245,10 @@ public struct Run: Sendable {
       for observation in batch {
         if isChecked { oracle.observe(observation) }
         note(observation, onDecision)
+        if impact != nil {
+          let context = oracle.context
+          impact?.observe(observation, context)
+        }
         if milestones != nil, !oracle.context.faulty.contains(observation.node) {
           milestones?.observe(observation)
         }

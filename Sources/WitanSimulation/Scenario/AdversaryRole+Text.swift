@@ -4,13 +4,18 @@ import Witan
 
 extension AdversaryRole: CustomStringConvertible {
   public var description: String {
-    var parts = ["adversary \(adversary) on \(machines)"]
+    var parts = ["adversary \(tactic?.description ?? adversary) on \(machines)"]
+    if let phase = trigger.phase { parts.append("while \(phase.rawValue)") }
     if let views = trigger.views { parts.append("in view \(Self.text(views))") }
     if let sequences = trigger.sequences { parts.append("at sequence \(Self.text(sequences))") }
     if trigger.from > 0 { parts.append("from \(trigger.from)") }
     if let until = trigger.until { parts.append("until \(until)") }
     if trigger.chance < 1 { parts.append("with chance \(trigger.chance.shortDescription)") }
-    if let victims { parts.append("towards \(victims)") }
+    if let victims {
+      parts.append("towards \(victims)")
+    } else if let target {
+      parts.append("towards \(target.rawValue)")
+    }
     if coalition > 0 { parts.append("in coalition \(coalition)") }
     return parts.joined(separator: " ")
   }
@@ -28,14 +33,16 @@ extension AdversaryRole: CustomStringConvertible {
   /// Parses the words after `adversary`.
   init(_ words: inout Words, others: [Adversaries.Behaviour] = []) throws(Diagnostic) {
     let name = try words.value("an adversary's name") { (text) throws(Diagnostic) in
-      let names = (Adversaries.all + others).map(\.name)
+      let names = (Adversaries.all + others).map(\.name) + Tactic.verbs
       guard !names.contains(text) else { return text }
       let guess = Suggestion.nearest(to: text, among: names).map { "did you mean \($0)?" }
       throw Diagnostic("isn't an adversary", remedy: guess ?? "give \(names.listed(by: "or"))")
     }
+    let custom = others.first { $0.name == name }
+    let tactic = custom == nil ? try Tactic(verb: name, &words) : nil
     try words.expect("on")
     self.init(name, machines: try words.nodes())
-    custom = others.first { $0.name == name }
+    (self.custom, self.tactic) = (custom, tactic)
     while !words.isAtEnd { try readCondition(&words) }
   }
 
@@ -68,11 +75,16 @@ extension AdversaryRole: CustomStringConvertible {
         try ValueKind.probability.parse(text)
       }
     } else if words.take("towards") {
-      victims = try words.nodes()
+      let isNamed = words.peek?.first?.isLetter ?? false
+      target = isNamed ? try words.choice("a target") as Target : nil
+      victims = isNamed ? nil : try words.nodes()
+    } else if words.take("while") {
+      trigger.phase = try words.choice("a phase") as Trigger.Phase
     } else {
       throw words.error(
         "\((words.peek ?? "").quoted) isn't a condition of an adversary",
-        remedy: "give in view, at sequence, from, until, with chance, towards or in coalition")
+        remedy:
+          "give while, in view, at sequence, from, until, with chance, towards or in coalition")
     }
   }
 }

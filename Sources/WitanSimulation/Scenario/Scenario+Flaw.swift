@@ -18,6 +18,9 @@ extension Scenario {
         ["judge", "application"], "the \(application.name) application has no claims",
         remedy: "set application ledger, or judge none")
     }
+    if costs == .free, cores != Scenario().cores {
+      return Diagnostic(["cores", "costs"], "cores requires costs", remedy: "set costs measured")
+    }
     let names = replicas + reserve
     for (index, role) in adversaries.enumerated() {
       for nodes in [role.machines, role.victims ?? []] {

@@ -35,6 +35,11 @@ extension Scenario {
     Setting(
       "look", \.look, .distribution, "time an application needs to validate a request or block"),
     Setting("sync", \.sync, .duration(), "time a disk needs for a sync"),
+    Setting(
+      "costs", \.costs, .costs,
+      "time that work takes: free, measured, or prices like verify:2ms; also sign, hash (a KiB), "
+        + "execute and sync"),
+    Setting("cores", \.cores, .integer(1...1_024), "cores of each replica, if work has costs"),
   ]
 
   private static let load: [Setting<Scenario>] = [

@@ -94,6 +94,10 @@ public struct Scenario: Hashable, Sendable {
   public var patience = Micros.seconds(2)
   /// The duration of a disk's sync.
   public var sync: Micros = 0
+  /// The time that signing, verification, hashing, execution and syncs take.
+  public var costs = Costs.free
+  /// The number of cores of each machine. Requires costs.
+  public var cores = 4
   /// The virtual time after which the run is stopped.
   public var limit = Micros.seconds(60)
   /// The seed of all random choices.
@@ -134,6 +138,7 @@ public struct Scenario: Hashable, Sendable {
     }
     configuration.usesRealSignatures = signatures == .real
     configuration.syncTime = sync
+    (configuration.costs, configuration.cores) = (costs, cores)
     configuration.conditions.quality = quality
     configuration.conditions.nodeBandwidth = bandwidth
     configuration.conditions.stabilisation = stabilisation
@@ -148,6 +153,14 @@ public struct Scenario: Hashable, Sendable {
     configuration.parameters.patienceFloor = min(
       configuration.parameters.patienceFloor, patience)
     return configuration
+  }
+
+  /// Makes all work free.
+  public mutating func removeCosts() { (costs, cores) = (.free, Scenario().cores) }
+
+  /// The kind of violation with which the story begins, as in scenarios that were saved for one.
+  public var namedViolation: Violation.Kind? {
+    Violation.Kind.allCases.first { story.first?.hasPrefix("\($0.rawValue) at node ") ?? false }
   }
 
   /// The time at which all faults have ended; nil if one never does.

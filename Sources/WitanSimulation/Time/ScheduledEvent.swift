@@ -36,6 +36,8 @@ struct ScheduledEvent: Equatable, Sendable {
     case churn
     /// An application has validated something. The number identifies the validation.
     case look
+    /// A core has verified a packet. The number is the packet's index.
+    case verified
   }
 
   let kind: Kind

@@ -13,8 +13,8 @@ extension FuzzTarget {
 struct ByzantineCase: DrawnCase {
   private let scenario: Scenario
 
-  /// The canary exceeds the fault bound, so violations are expected there.
-  private static let profiles = Profile.allCases.filter { $0 != .canary }
+  /// Beyond the fault bound violations are expected.
+  private static let profiles = Profile.allCases.filter { !$0.exceedsFaultBound }
 
   init?(drawing draw: inout Draw) {
     let profile = draw.pick(Self.profiles) ?? .default
@@ -36,13 +36,15 @@ struct ByzantineCase: DrawnCase {
       guard try Scenario(parsing: scenario.description) == scenario else {
         throw Finding("text", "the scenario's text parses to another scenario")
       }
-      trial = try Trial(of: scenario, watchesPostures: true)
+      trial = try Trial(of: scenario, watchesPostures: true, measuresImpact: true)
     } catch let error as Finding {
       throw error
     } catch {
       throw Finding("scenario", "\(error)")
     }
     for posture in trial.postures { trace.note(posture) }
+    // These include the longest wait, so that inputs that delay progress more are kept, too.
+    for situation in trial.impact?.situations ?? [] { trace.note(situation) }
     if let violation = trial.verdict {
       throw Finding(violation.kind.rawValue, violation.description)
     }

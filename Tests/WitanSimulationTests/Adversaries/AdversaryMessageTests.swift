@@ -34,7 +34,7 @@ import WitanLedgerSimulation
     let body = AnswerBody(
       client: try #require(context.signer(of: 1)).publicKey, number: 1, outcome: .result([1]))
     let answer = try #require(context.seal(.answer, body))
-    var silent = Silent()
+    var silent = TacticalAdversary(.omit(.all))
     let sent = silent.replaceAnswer(answer, &context)
     #expect(sent == nil)
   }

@@ -110,11 +110,12 @@ import WitanLedgerSimulation
     }
   }
 
-  @Test(arguments: Profile.allCases) func `only the canary profile exceeds the fault bound`(
+  @Test(arguments: Profile.allCases)
+  func `only the profiles canary and forks exceed the fault bound`(
     _ profile: Profile
   ) {
     for scenario in Self.scenarios(300, profile) {
-      #expect(scenario.isWithinFaultBound == (profile != .canary), "\(scenario)")
+      #expect(scenario.isWithinFaultBound == !profile.exceedsFaultBound, "\(scenario)")
     }
   }
 

@@ -57,9 +57,10 @@ private struct Forger: Adversary {
   }
 
   @Test func `a fork without enough convictions is a violation`() throws {
-    // The audit lacks one decision of the fork, and can't prove anything.
-    var checker = AccountabilityChecker(try #require(RecordedRun.usual).context)
-    checker.audit(forks: [1], at: 5)
+    // The disks contain no fork, so that the audit can't prove anything.
+    let cluster = try Cluster(.init(replicas: 4, seed: 1))
+    var checker = AccountabilityChecker(CheckerContext(of: cluster))
+    checker.audit(fork: 1, in: 0, of: cluster)
     #expect(checker.violations.map(\.kind) == [.unaccountable])
   }
 

@@ -1,0 +1,74 @@
+import Witan
+
+/// Work that takes virtual time. Adversaries have unlimited processors.
+///
+/// ```
+/// packet ──▶ its sender's queue ──▶ a core verifies ──▶ the replica's thread ──▶ departure
+///                  └─▶ lost if full                     executes and signs
+/// ```
+extension Cluster {
+  /// Queues a packet for verification.
+  mutating func enqueue(_ place: UInt32, at index: Int) {
+    guard machines[index].processor.enqueue(place, from: packets[place].sender, limit: queueLimit)
+    else {
+      emitLoss(place, to: index)
+      return packets.settle(place)
+    }
+    startVerifying(at: index)
+  }
+
+  /// Gives waiting packets to idle cores. One of several cores belongs to the replica's thread.
+  private mutating func startVerifying(at index: Int) {
+    let cores = configuration.cores
+    while machines[index].processor.running.count < max(1, cores - 1),
+      let place = machines[index].processor.dequeue()
+    {
+      machines[index].processor.running.append(place)
+      let work = work(on: place, at: index)
+      let thread = machines[index].processor.busyUntil
+      let end = cores == 1 ? max(now, thread) + work : max(now + work, thread)
+      queue.schedule(ScheduledEvent(.verified, node: index, number: place).ticket, at: end)
+    }
+  }
+
+  mutating func work(on place: UInt32, at index: Int) -> Micros {
+    let content = packets.content(at: place)
+    return machines[index].processor.work(on: content, at: costs)
+  }
+
+  /// A core has verified a packet, unless its machine crashed meanwhile.
+  mutating func endVerifying(_ event: ScheduledEvent) {
+    let (index, place) = (event.node, event.number)
+    guard let core = machines[index].processor.running.firstIndex(of: place) else {
+      return packets.settle(place)
+    }
+    guard isAwake(index, for: event) else { return }
+    machines[index].processor.running.remove(at: core)
+    hand(place, to: index)
+    startVerifying(at: index)
+  }
+
+  /// Occupies the replica's thread; returns the time at which it is done.
+  @discardableResult
+  mutating func spend(_ work: Micros, at index: Int) -> Micros {
+    guard machines[index].isHonest else { return now }
+    let end = max(now, machines[index].processor.busyUntil) + work
+    machines[index].processor.busyUntil = end
+    return end
+  }
+
+  /// The time at which a replica has signed a message.
+  mutating func departure(of message: Message, from index: Int) -> Micros {
+    var signatures: UInt64 = message.signed?.signer == machines[index].id ? 1 : 0
+    if case .newView(let newView) = message {
+      signatures *= UInt64(1 + newView.body.proposals.count)
+    }
+    return spend(costs.sign * signatures, at: index)
+  }
+
+  /// Drops the work of a machine that crashed.
+  mutating func resetProcessor(at index: Int) {
+    for place in machines[index].processor.waiting { packets.settle(place) }
+    machines[index].processor = Processor()
+  }
+}

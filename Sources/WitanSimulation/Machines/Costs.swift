@@ -1,0 +1,64 @@
+import Witan
+import WitanEvents
+import WitanText
+
+/// The virtual time that a replica's work takes. See <doc:Costs>.
+public struct Costs: Hashable, Sendable {
+  /// Making a signature.
+  public var sign: Micros = 0
+  /// Verifying a signature that the replica hasn't seen before.
+  public var verify: Micros = 0
+  /// Hashing one KiB.
+  public var hash: Micros = 0
+  /// Executing a request.
+  public var execute: Micros = 0
+  /// Syncing the disk, unless the disk is slower.
+  public var sync: Micros = 0
+
+  /// Work takes no time.
+  public static let free = Costs()
+
+  /// Ed25519 of libsodium, SHA-256 of OpenSSL, the key-value store and a network disk, measured on
+  /// a cloud machine.
+  public static let measured = Costs(
+    sign: 27, verify: 77, hash: 1, execute: 6, sync: .milliseconds(4))
+}
+
+extension Costs: CustomStringConvertible {
+  private static var prices: [(name: String, path: WritableKeyPath<Costs, Micros>)] {
+    [
+      ("sign", \.sign), ("verify", \.verify), ("hash", \.hash), ("execute", \.execute),
+      ("sync", \.sync),
+    ]
+  }
+
+  /// `free`, or all prices, so that a scenario doesn't change with later measurements.
+  public var description: String {
+    guard self != .free else { return "free" }
+    return Self.prices.map { "\($0.name):\(self[keyPath: $0.path])" }.joined(separator: ",")
+  }
+
+  /// Parses `free`, `measured`, or prices like `verify:2ms,sync:0s`. Omitted ones are as measured.
+  fileprivate init(parsing text: String) throws(Diagnostic) {
+    self = text == "free" ? .free : .measured
+    guard text != "free", text != "measured" else { return }
+    for part in text.split(separator: ",", omittingEmptySubsequences: false) {
+      let words = part.split(separator: ":", omittingEmptySubsequences: false)
+      guard words.count == 2, let price = Self.prices.first(where: { $0.name == words[0] }) else {
+        throw Diagnostic(
+          "isn't a list of prices", remedy: "give free, measured, or some of \(Costs.measured)")
+      }
+      self[keyPath: price.path] = try ValueKind.duration(0...Micros.seconds(1)).parse(
+        String(words[1]))
+    }
+  }
+}
+
+extension ValueKind where Value == Costs {
+  static var costs: ValueKind {
+    ValueKind(
+      placeholder: "PRICES", candidates: .words([Candidate("free"), Candidate("measured")]),
+      parse: { (text) throws(Diagnostic) in try Costs(parsing: text) },
+      format: { $0.description })
+  }
+}

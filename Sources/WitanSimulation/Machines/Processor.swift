@@ -1,0 +1,102 @@
+import Witan
+import WitanCrypto
+
+/// The cores of a machine and the packets that wait for them.
+///
+/// Each sender has its own bounded queue, and the queues are served in turns, as in a node's
+/// `Inbox`.
+struct Processor: Sendable {
+  /// The packets that cores are verifying.
+  var running: [UInt32] = []
+  /// The time until which the replica's thread signs or executes.
+  var busyUntil: Micros = 0
+  /// The queues that aren't empty, the next one first.
+  private var queues: [(sender: Int, packets: ArraySlice<UInt32>)] = []
+  private var verified: Set<Signature> = []
+
+  /// The number of signatures that a node remembers.
+  private static let memory = 1 << 16
+
+  var waiting: [UInt32] { queues.flatMap(\.packets) }
+
+  /// Queues a packet; returns false if its sender has `limit` waiting.
+  mutating func enqueue(_ packet: UInt32, from sender: Int, limit: Int) -> Bool {
+    guard let index = queues.firstIndex(where: { $0.sender == sender }) else {
+      queues.append((sender, [packet]))
+      return true
+    }
+    guard queues[index].packets.count < limit else { return false }
+    queues[index].packets.append(packet)
+    return true
+  }
+
+  mutating func dequeue() -> UInt32? {
+    guard !queues.isEmpty else { return nil }
+    var queue = queues.removeFirst()
+    let packet = queue.packets.popFirst()
+    if !queue.packets.isEmpty { queues.append(queue) }
+    return packet
+  }
+
+  /// The time to hash a packet and to verify those of its signatures that are new.
+  mutating func work(on content: Packet.Content, at costs: Costs) -> Micros {
+    if verified.count > Self.memory { verified.removeAll(keepingCapacity: true) }
+    var (signatures, bytes): (UInt64, Int) = (0, 0)
+    func check(_ signature: Signature) {
+      if verified.insert(signature).inserted { signatures += 1 }
+    }
+    switch content {
+    case .message(let message):
+      message.forEachSignature(check)
+      bytes = message.payload
+    case .request(let request):
+      check(request.signature)
+      bytes = request.operationBytes
+    case .frame(let frame): (signatures, bytes) = (1, frame.count)
+    case .query, .reply, .answer: signatures = 1
+    }
+    return costs.verify * signatures + costs.hash * UInt64(bytes) / 1_024
+  }
+}
+
+extension Message {
+  /// Visits the signatures that a `Verifier` checks, except those within evidence.
+  fileprivate func forEachSignature(_ visit: (Signature) -> Void) {
+    if let signed { visit(signed.signature) }
+    switch self {
+    case .prePrepare(let sealed), .block(let sealed):
+      for request in sealed.body.requests { visit(request.signature) }
+    case .request(let request): visit(request.signature)
+    case .decision(let sealed): sealed.body.certificate.commits.signatures.forEach(visit)
+    case .manifest(let sealed):
+      for change in sealed.body.lineage { change.certificate.signatures.signatures.forEach(visit) }
+      sealed.body.certificate?.signatures.signatures.forEach(visit)
+    case .newView(let sealed):
+      for named in sealed.body.viewChanges { visit(named.signature) }
+      sealed.body.proposals.forEach(visit)
+    case .viewChange(let sealed):
+      sealed.body.stable?.signatures.signatures.forEach(visit)
+      for lock in sealed.body.locks {
+        switch lock {
+        case .prepared(let certificate):
+          visit(certificate.proposal)
+          certificate.prepares.signatures.forEach(visit)
+        case .committed(let certificate, _): certificate.commits.signatures.forEach(visit)
+        }
+      }
+    default: break
+    }
+  }
+
+  /// The bytes of operations or state in the message.
+  fileprivate var payload: Int {
+    func bytes(of block: Block) -> Int { block.requests.reduce(0) { $0 + $1.operationBytes } }
+    return switch self {
+    case .prePrepare(let sealed), .block(let sealed): bytes(of: sealed.body)
+    case .decision(let sealed): bytes(of: sealed.body.block)
+    case .request(let request): request.operationBytes
+    case .chunk(let sealed): sealed.body.bytes.count
+    default: 0
+    }
+  }
+}

@@ -1,0 +1,130 @@
+import Witan
+import WitanDraw
+
+/// The scenarios that a search may try: clusters with a coalition at the fault bound, and its rules.
+package struct Arena: Sendable {
+  package let goal: StrategySearch.Goal
+  /// The number of replicas; nil is four or seven, some with deposits or a change of members.
+  package var replicas: Int?
+  /// The cluster to attack, with its faults; nil if clusters are drawn.
+  package var cluster: Scenario?
+  /// The costs of drawn clusters.
+  package var costs = Costs.measured
+
+  /// More rules are rarely understood, and make runs slow.
+  private static let ruleLimit = 6
+
+  package init(_ goal: StrategySearch.Goal) { self.goal = goal }
+
+  /// Whether all scenarios have the same cluster. Throughputs can only be compared then.
+  private var isFixed: Bool { cluster != nil || goal == .throughput }
+
+  /// A random cluster with a few random rules.
+  func scenario(_ draw: inout Draw) -> Scenario {
+    var scenario = cluster ?? drawCluster(&draw)
+    scenario.story = []
+    scenario.adversaries = []
+    var first = AdversaryRole(.censor, machines: Self.coalition(in: scenario, &draw))
+    if !isFixed, replicas == nil, draw.chance(0.15) {
+      first.machines = scenario.replaceQuorum(&draw)
+      first.trigger.phase = .retired
+      scenario.blocks = 20
+    }
+    for _ in 0..<draw.integer(in: 1...4) {
+      scenario.adversaries.append(AdversaryRole(drawing: &draw, beside: first, in: scenario))
+    }
+    if goal == .safety, cluster == nil { drawFaults(of: &scenario, &draw) }
+    return scenario
+  }
+
+  private func drawCluster(_ draw: inout Draw) -> Scenario {
+    var scenario = Scenario()
+    scenario.costs = costs
+    scenario.replicas = replicas ?? (goal != .throughput && draw.chance(0.5) ? 7 : 4)
+    guard goal != .throughput else {
+      // A turn has about 20 blocks.
+      (scenario.patience, scenario.checkpoint, scenario.window) = (.milliseconds(500), 4, 8)
+      scenario.blocks = 20 * UInt64(scenario.replicas)
+      scenario.limit = .seconds(3_600)
+      return scenario
+    }
+    scenario.blocks = 10
+    if draw.chance(0.5) { (scenario.checkpoint, scenario.window) = (4, 8) }
+    if draw.chance(0.3) { scenario.clients = 2 }
+    if replicas == nil, draw.chance(0.4) { scenario.application = .deposits }
+    if draw.chance(0.3) { scenario.quality.latency = .uniform(low: 10_000, high: 30_000) }
+    if goal == .safety { scenario.patience = .milliseconds(300) }
+    return scenario
+  }
+
+  /// As many members as the fault bound allows in each membership; usually successive leaders.
+  private static func coalition(in scenario: Scenario, _ draw: inout Draw) -> NodeSet {
+    let all = Array(0..<scenario.replicas)
+    let first = draw.chance(0.3) ? draw.integer(in: 0...all.count - 1) : 0
+    var probe = scenario
+    probe.adversaries = [AdversaryRole(.censor, machines: [])]
+    for member in draw.chance(0.2) ? draw.shuffled(all) : Array(all[first...] + all[..<first]) {
+      probe.adversaries[0].machines.insert(member)
+      if !probe.isWithinFaultBound { probe.adversaries[0].machines.remove(member) }
+    }
+    return probe.adversaries[0].machines
+  }
+
+  /// Whether any member may be faulty.
+  package var hasRoomForFaults: Bool {
+    var draw = Draw(seed: 1)
+    return !Self.coalition(in: cluster ?? drawCluster(&draw), &draw).isEmpty
+  }
+
+  /// Replaces the faults of links and machines. All of them end.
+  private func drawFaults(of scenario: inout Scenario, _ draw: inout Draw) {
+    var draft = ScenarioDraft(.viewchange, Catalogue(), &draw)
+    (draft.scenario, draft.scenario.faults) = (scenario, [])
+    draft.drawFaults(&draw)
+    scenario.faults =
+      scenario.faults.filter { $0.effect.seats != nil }
+      + draft.scenario.faults.filter { $0.effect.seats == nil }
+  }
+
+  /// Adds, removes, moves or changes a rule, or takes one from another scenario.
+  func mutate(_ scenario: inout Scenario, borrowingFrom other: Scenario, _ draw: inout Draw) {
+    let index = draw.integer(in: 0...scenario.adversaries.count - 1)
+    let place = draw.integer(in: 0...scenario.adversaries.count)
+    var rule = scenario.adversaries[index]
+    rule.machines = NodeSet(scenario.adversaries.flatMap(\.machines))
+    switch draw.integer(in: 0...(goal == .safety && cluster == nil ? 15 : 13)) {
+    case 0...4:
+      rule = AdversaryRole(drawing: &draw, beside: rule, in: scenario)
+      scenario.adversaries.insert(rule, at: place)
+    case 5...6:
+      guard var borrowed = draw.pick(other.adversaries),
+        borrowed.isOfFormerMembers == rule.isOfFormerMembers
+      else { return }
+      borrowed.machines = rule.machines
+      if other.machines != scenario.machines { borrowed.victims = nil }
+      scenario.adversaries.insert(borrowed, at: place)
+    case 7...10:
+      rule = scenario.adversaries[index]
+      rule.mutate(&draw, in: scenario)
+      scenario.adversaries[index] = rule
+    case 11:
+      if scenario.adversaries.count > 1 { scenario.adversaries.remove(at: index) }
+    case 12:
+      if draw.chance(0.5), let one = draw.pick(Array(rule.machines)) { rule.machines = [one] }
+      scenario.adversaries[index] = rule
+    case 13: scenario.seed = draw.integer(in: 1...999)
+    default: drawFaults(of: &scenario, &draw)
+    }
+    if scenario.adversaries.count > Self.ruleLimit {
+      scenario.adversaries.remove(at: draw.integer(in: 0...Self.ruleLimit))
+    }
+  }
+
+  /// Whether the harm in a simpler scenario can be compared with that in another.
+  func admits(_ simpler: Scenario, insteadOf scenario: Scenario) -> Bool {
+    var same = simpler
+    (same.adversaries, same.seed) = (scenario.adversaries, scenario.seed)
+    return same == scenario
+      || !isFixed && simpler.replicas == scenario.replicas && simpler.costs == scenario.costs
+  }
+}

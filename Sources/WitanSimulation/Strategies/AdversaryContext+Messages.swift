@@ -1,0 +1,143 @@
+import Witan
+import WitanCrypto
+import WitanDraw
+
+/// The messages that a coalition can make from its keys and from what it has heard.
+extension AdversaryContext {
+  /// The message with one field changed, signed anew; nil if it has no such field.
+  func altered(_ message: Message, to alteration: Tactic.Alteration) -> Message? {
+    switch alteration {
+    case .nextView: restate(message) { $0.with(view: $0.view.next) }
+    case .previousView: restate(message) { $0.with(view: $0.view.previous) }
+    case .nextSequence: restate(message) { $0.with(sequence: $0.sequence.next) }
+    case .previousSequence: restate(message) { $0.with(sequence: $0.sequence.previous) }
+    case .otherContent: withOtherContent(message)
+    }
+  }
+
+  /// The same message about another block or state.
+  private func withOtherContent(_ message: Message) -> Message? {
+    switch message {
+    case .prePrepare(let sealed):
+      let block = sealed.body.with(timestamp: sealed.body.header.timestamp + 1)
+      return reseal(sealed, block).map(Message.prePrepare)
+    case .viewChange(let sealed):
+      let body = ViewChangeBody(stable: sealed.body.stable, locks: sealed.body.locks.dropLast())
+      return reseal(sealed, body).map(Message.viewChange)
+    case .status(let sealed):
+      let body = StatusBody(
+        isChangingView: !sealed.body.isChangingView, stable: sealed.body.stable.next,
+        held: ~sealed.body.held)
+      return reseal(sealed, body).map(Message.status)
+    default: return message.signed.flatMap { restate(message, about: $0.statement.digest.madeUp) }
+    }
+  }
+
+  /// A message that conflicts with this one. For a vote it is nil unless the coalition proposed a
+  /// second block.
+  mutating func conflicting(with message: Message) -> Message? {
+    switch message {
+    case .prePrepare(let proposal): secondBlock(beside: proposal).map(Message.prePrepare)
+    case .prepare(let vote), .commit(let vote):
+      secondBlock(at: vote.statement).flatMap { restate(message, about: $0) }
+    default: withOtherContent(message)
+    }
+  }
+
+  /// A message that its replica didn't send, for the next view or sequence number.
+  mutating func invented(_ kind: StatementKind?) -> Message? {
+    let term = term ?? Term(epoch: epoch, members: members)
+    switch kind {
+    case nil, .reply, .answer: return nil
+    case .manifest: return falseState(certifiedIn: term).map(Message.manifest)
+    case .decision: return falseDecision(certifiedIn: term).map(Message.decision)
+    case .fetchState:
+      let query = StateQuery(chunk: .sessions(0), knownEpoch: epoch)
+      return seal(.fetchState, query, view: view, sequence: stableCheckpoint?.sequence ?? 0)
+        .map(Message.fetchState)
+    case let kind?: return Flooder.message(kind, 0, self)
+    }
+  }
+
+  /// A false state far ahead, certified by those of the coalition that served in a term.
+  mutating func falseState(certifiedIn term: Term) -> Sealed<Manifest>? {
+    let interval = parameters.checkpointInterval
+    let next = executed.rawValue / interval + draw.integer(in: 1...1_000)
+    let madeUp = lastBlock.madeUp
+    let summary = CheckpointSummary(
+      sequence: SequenceNumber(next &* interval), lastBlock: madeUp, timestamp: now,
+      applicationRoot: madeUp, applicationChunks: 1, sessionsRoot: madeUp, sessionChunks: 1,
+      epoch: epoch, members: members.digest)
+    let statement = Statement(
+      .checkpoint, epoch: term.epoch, sequence: summary.sequence, digest: summary.digest)
+    let certificate = CheckpointCertificate(
+      summary: summary, epoch: term.epoch, signatures: signatures(in: term, over: statement))
+    return seal(
+      .manifest, Manifest(lineage: [], certificate: certificate), epoch: term.epoch,
+      sequence: summary.sequence)
+  }
+
+  /// A block that follows the last one, certified by those of the coalition that served in a term.
+  func falseDecision(certifiedIn term: Term) -> Sealed<Decision>? {
+    let operation = KeyValueStore.Operation.put(key: [1], value: [1])
+    guard let request = request(1, [operation.bytes]) else { return nil }
+    let block = Block(
+      height: executed.next, previous: lastBlock, proposer: id, timestamp: now, epoch: term.epoch,
+      requests: [request])
+    let statement = Statement(
+      .commit, epoch: term.epoch, sequence: block.header.height, digest: block.digest)
+    let certificate = CommitCertificate(
+      epoch: term.epoch, view: 0, sequence: block.header.height, digest: block.digest,
+      commits: signatures(in: term, over: statement))
+    return seal(
+      .decision, Decision(certificate: certificate, block: block), epoch: term.epoch,
+      sequence: block.header.height)
+  }
+
+  /// For a past term only those sign that have left: the others are correct while they serve.
+  private func signatures(in term: Term, over statement: Statement) -> SignatureSet {
+    signatures(of: term.members, over: statement, by: term.epoch < epoch ? coalition.former : nil)
+  }
+
+  /// All prepared certificates of this epoch above a sequence number that the coalition can
+  /// assemble from the prepares that it has heard and those that it can sign.
+  func preparedCertificates(after base: SequenceNumber) -> [PreparedCertificate] {
+    var proposals: [Sealed<Block>] = []
+    var prepares: [Statement: [SignedStatement]] = [:]
+    for message in coalition.heard {
+      guard let place = message.signed?.statement, place.epoch == epoch, place.sequence > base
+      else { continue }
+      if case .prePrepare(let proposal) = message { proposals.append(proposal) }
+      if case .prepare(let vote) = message { prepares[place, default: []].append(vote) }
+    }
+    return proposals.compactMap { proposal in
+      let vote = Statement(
+        .prepare, epoch: epoch, view: proposal.statement.view,
+        sequence: proposal.statement.sequence, digest: proposal.body.digest)
+      guard let heard = prepares.removeValue(forKey: vote) else { return nil }
+      let own = members.members.compactMap { sign(vote, as: $0.id) }
+      return certificate(for: proposal, from: heard + own)
+    }
+  }
+
+  /// The certificate for a proposal; nil if the prepares are too few.
+  func certificate(
+    for proposal: Sealed<Block>, from prepares: [SignedStatement]
+  ) -> PreparedCertificate? {
+    var votes = [Signature?](repeating: nil, count: members.count)
+    for prepare in prepares {
+      if let seat = members.seat(of: prepare.signer) { votes[seat.index] = prepare.signature }
+    }
+    let leader = members.leader(of: proposal.statement.view)
+    votes[leader.index] = nil
+    var seats = SeatSet()
+    for (index, vote) in votes.enumerated() where vote != nil { seats.insert(Seat(index)) }
+    guard members.quorum.isReached(by: members.power(of: seats) + members[leader].power) else {
+      return nil
+    }
+    return PreparedCertificate(
+      header: proposal.body.header, epoch: epoch, view: proposal.statement.view,
+      proposal: proposal.signed.signature,
+      prepares: SignatureSet(seats: seats, signatures: votes.compactMap { $0 }))
+  }
+}

@@ -1,0 +1,116 @@
+import Witan
+
+/// Several adversaries on one machine. Each treats what the earlier ones send, or let pass, as the
+/// messages of its replica.
+///
+/// ```
+/// replica ──▶ rule 1 ──▶ rule 2 ──▶ rule 3 ──▶ network
+/// ```
+///
+/// All of them see what arrives, and the replica receives it unless one objects.
+struct Strategy: Adversary {
+  private var rules: [any Adversary]
+  /// The times at which rules asked to be woken.
+  private var alarms: [(rule: Int, due: Micros)] = []
+
+  init(_ rules: [any Adversary]) { self.rules = rules }
+
+  var isFaulty: Bool { rules.contains { $0.isFaulty } }
+
+  var gossipTrigger: Trigger? { rules.lazy.compactMap(\.gossipTrigger).first }
+
+  mutating func begin(_ context: inout AdversaryContext) {
+    visit(&context) { rule, _, context in rule.begin(&context) }
+  }
+
+  mutating func wake(_ context: inout AdversaryContext) {
+    let now = context.now
+    let due = alarms.filter { $0.due <= now }.map(\.rule)
+    alarms.removeAll { $0.due <= now }
+    visit(&context) { rule, index, context in
+      for woken in due where woken == index { rule.wake(&context) }
+    }
+  }
+
+  mutating func send(_ message: Message, to audience: Audience, _ context: inout AdversaryContext) {
+    context.pass(message, to: audience)
+    visit(&context) { _, _, _ in }
+  }
+
+  mutating func receives(_ message: Message, _ context: inout AdversaryContext) -> Bool {
+    var isHeard = true
+    visit(&context) { rule, _, context in
+      if !rule.receives(message, &context) { isHeard = false }
+    }
+    return isHeard
+  }
+
+  mutating func replaceReply(_ reply: Reply, _ context: inout AdversaryContext) -> Reply? {
+    var reply: Reply? = reply
+    visit(&context) { rule, _, context in reply = reply.flatMap { rule.replaceReply($0, &context) }
+    }
+    return reply
+  }
+
+  mutating func replaceAnswer(_ answer: Answer, _ context: inout AdversaryContext) -> Answer? {
+    var answer: Answer? = answer
+    visit(&context) { rule, _, context in
+      answer = answer.flatMap { rule.replaceAnswer($0, &context) }
+    }
+    return answer
+  }
+
+  mutating func answer(
+    _ question: Question, honestly response: Response?, _ context: inout AdversaryContext
+  ) -> Response? {
+    var response = response
+    visit(&context) { rule, _, context in
+      response = rule.answer(question, honestly: response, &context)
+    }
+    return response
+  }
+
+  /// Passes the messages so far through each rule, and then lets it act. A rule finds no actions in
+  /// the context, since it may restrict all that it finds.
+  private mutating func visit(
+    _ context: inout AdversaryContext,
+    _ act: (inout any Adversary, Int, inout AdversaryContext) -> Void
+  ) {
+    var acts = context.acts
+    context.acts = []
+    for index in rules.indices {
+      var passed: [AdversaryContext.Act] = []
+      for earlier in acts {
+        guard case .send(let message, let audience, let delay) = earlier else {
+          passed.append(earlier)
+          continue
+        }
+        rules[index].send(message, to: audience, &context)
+        collect(from: &context, of: index, after: delay, into: &passed)
+      }
+      act(&rules[index], index, &context)
+      collect(from: &context, of: index, after: 0, into: &passed)
+      acts = passed
+    }
+    context.acts = acts
+  }
+
+  /// Moves a rule's actions out of the context. Its messages are sent after an additional delay.
+  private mutating func collect(
+    from context: inout AdversaryContext, of rule: Int, after delay: Micros,
+    into acts: inout [AdversaryContext.Act]
+  ) {
+    for act in context.acts {
+      switch act {
+      case .send(_, .only([]), _): break
+      case .send(let message, let audience, let own):
+        acts.append(.send(message, to: audience, after: delay + own))
+      case .wake(let span):
+        alarms.append((rule, context.now + span))
+        acts.append(act)
+      case .ask, .crash: acts.append(act)
+      }
+    }
+    context.acts.removeAll(keepingCapacity: true)
+  }
+}
