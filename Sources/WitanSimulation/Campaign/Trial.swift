@@ -37,6 +37,7 @@ public struct Trial: Sendable {
   /// first such violation.
   package init(
     of scenario: Scenario, watchesPostures: Bool = false, measuresImpact: Bool = false,
+    demandsService: Bool = true,
     seeking kind: Violation.Kind? = nil,
     checkers: (CheckerContext) -> [any Checker] = { _ in [] }
   ) throws {
@@ -61,7 +62,7 @@ public struct Trial: Sendable {
     let end = run.cluster.now
     run.impact?.end(at: end)
     impact = run.impact.take()
-    run.serveOnceMore()
+    if demandsService { run.serveOnceMore() }
     violations = run.violations
     self.checkers = run.oracle.others
     postures = run.postures?.postures ?? []

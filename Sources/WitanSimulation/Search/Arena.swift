@@ -4,7 +4,7 @@ import WitanDraw
 /// The scenarios that a search may try: clusters with a coalition at the fault bound, and its rules.
 package struct Arena: Sendable {
   package let goal: StrategySearch.Goal
-  /// The number of replicas; nil is four or seven, some with deposits or a change of members.
+  /// The number of replicas; nil is seven, or four with or without deposits or new members.
   package var replicas: Int?
   /// The cluster to attack, with its faults; nil if clusters are drawn.
   package var cluster: Scenario?
@@ -25,7 +25,9 @@ package struct Arena: Sendable {
     scenario.story = []
     scenario.adversaries = []
     var first = AdversaryRole(.censor, machines: Self.coalition(in: scenario, &draw))
-    if !isFixed, replicas == nil, draw.chance(0.15) {
+    if !isFixed, replicas == nil, scenario.replicas == 4, scenario.application == .store,
+      draw.chance(0.2)
+    {
       first.machines = scenario.replaceQuorum(&draw)
       first.trigger.phase = .retired
       scenario.blocks = 20
@@ -48,12 +50,15 @@ package struct Arena: Sendable {
       scenario.limit = .seconds(3_600)
       return scenario
     }
-    scenario.blocks = 10
-    if draw.chance(0.5) { (scenario.checkpoint, scenario.window) = (4, 8) }
+    // Most runs are short, and those of four replicas try what doesn't depend on their number.
+    scenario.blocks = scenario.replicas > 4 && draw.chance(0.8) ? 3 : 12
+    if goal == .safety || draw.chance(0.85) { scenario.patience = .milliseconds(300) }
+    if draw.chance(0.3) { (scenario.checkpoint, scenario.window) = (4, 8) }
     if draw.chance(0.3) { scenario.clients = 2 }
-    if replicas == nil, draw.chance(0.4) { scenario.application = .deposits }
     if draw.chance(0.3) { scenario.quality.latency = .uniform(low: 10_000, high: 30_000) }
-    if goal == .safety { scenario.patience = .milliseconds(300) }
+    if replicas == nil, scenario.replicas == 4, draw.chance(0.3) {
+      scenario.application = .deposits
+    }
     return scenario
   }
 
@@ -112,7 +117,12 @@ package struct Arena: Sendable {
     case 12:
       if draw.chance(0.5), let one = draw.pick(Array(rule.machines)) { rule.machines = [one] }
       scenario.adversaries[index] = rule
-    case 13: scenario.seed = draw.integer(in: 1...999)
+    case 13:
+      guard !isFixed, goal == .liveness, draw.chance(0.5) else {
+        return scenario.seed = draw.integer(in: 1...999)
+      }
+      // Delays are reported for the default patience, if that makes them longer.
+      (scenario.patience, scenario.blocks) = (Scenario().patience, Scenario().blocks)
     default: drawFaults(of: &scenario, &draw)
     }
     if scenario.adversaries.count > Self.ruleLimit {

@@ -33,9 +33,9 @@ package struct StrategySearch: Sendable {
     let situations: [UInt64]
     let events: UInt64
 
-    /// Runs a scenario.
+    /// Runs a scenario. The final requests of a trial would double the time of a short one.
     package init(of scenario: Scenario) throws {
-      let trial = try Trial(of: scenario, measuresImpact: true)
+      let trial = try Trial(of: scenario, measuresImpact: true, demandsService: false)
       let impact = trial.impact ?? Impact()
       (self.scenario, verdict, events) = (scenario, trial.verdict, trial.events)
       (longestWait, throughput) = (impact.longestWait, impact.throughput)
@@ -69,11 +69,12 @@ package struct StrategySearch: Sendable {
   /// Scenarios that take about equally long to run.
   private struct Weight: Hashable {
     let machines: Int
+    let patience: Micros
     /// The shortest interval at which a rule sends.
     let period: Micros?
 
     init(_ scenario: Scenario) {
-      machines = scenario.machines
+      (machines, patience) = (scenario.machines, scenario.patience)
       period = scenario.adversaries.compactMap { $0.tactic?.kinds == nil ? nil : $0.tactic?.period }
         .min()
     }
@@ -102,19 +103,20 @@ package struct StrategySearch: Sendable {
   /// The next scenario to run. A flood takes a hundred times as long as other rules, so that
   /// candidates are passed over in proportion to the events of similar ones.
   package mutating func candidate() -> Scenario {
-    let least = efforts.values.map { $0.events / $0.runs }.min() ?? 1
+    let usual = 2 * (efforts.values.map { $0.events / $0.runs }.min() ?? 1)
     while true {
-      let scenario = anyCandidate()
-      let events = efforts[Weight(scenario)].map { $0.events / $0.runs } ?? least
-      if draw.chance(max(0.01, 3 * least / events)) { return scenario }
+      let parent = niches.isEmpty || draw.chance(0.15) ? nil : parent()
+      let scenario = parent.map { mutated($0.scenario) } ?? arena.scenario(&draw)
+      var events = efforts[Weight(scenario)].map { $0.events / $0.runs } ?? usual
+      if let parent, Weight(parent.scenario) == Weight(scenario) { events = Double(parent.events) }
+      if draw.chance(max(0.002, usual / max(1, events))) { return scenario }
     }
   }
 
-  private mutating func anyCandidate() -> Scenario {
-    guard !niches.isEmpty, !draw.chance(0.2) else { return arena.scenario(&draw) }
-    var scenario = parent()
+  private mutating func mutated(_ parent: Scenario) -> Scenario {
+    var scenario = parent
     let other = niches[draw.integer(in: 0...niches.count - 1)].simplest.scenario
-    repeat { arena.mutate(&scenario, borrowingFrom: other, &draw) } while draw.chance(0.35)
+    repeat { arena.mutate(&scenario, borrowingFrom: other, &draw) } while draw.chance(0.3)
     return scenario
   }
 
@@ -147,12 +149,12 @@ package struct StrategySearch: Sendable {
   }
 
   /// A scenario to continue from: usually that of a rare situation.
-  private mutating func parent() -> Scenario {
-    if let worst, draw.chance(0.1) { return worst.scenario }
+  private mutating func parent() -> Result {
+    if let worst, draw.chance(0.1) { return worst }
     let some = (0..<12).map { _ in draw.integer(in: 0...niches.count - 1) }
     let rarest = some.min { niches[$0].visits < niches[$1].visits } ?? 0
     niches[rarest].visits += 1
-    return (draw.chance(0.65) ? niches[rarest].simplest : niches[rarest].worst).scenario
+    return draw.chance(0.75) ? niches[rarest].simplest : niches[rarest].worst
   }
 
   /// The simplest scenario that has the violation of a result, or else does nearly as much harm.
