@@ -106,9 +106,10 @@ struct CampaignRun {
       let name = "\(plan.profile.rawValue)-\(kind.rawValue)-\(failure.seed).scenario"
       let path = folder == "." ? name : "\(folder)/\(name)"
       let text = summary.shrunk[kind]?.scenario ?? failure.scenario
+      let options = "--profile \(plan.profile.rawValue)\(plan.isFree ? " --free" : "")"
       let story = """
         # \(failure.detail.split(separator: "\n").joined(separator: " "))
-        # Found by witan campaign --profile \(plan.profile.rawValue) --seed \(failure.seed) --count 1\(plan.isFree ? " --free" : "")
+        # Found by witan campaign \(options) --seed \(failure.seed) --count 1
 
         """
       do {

@@ -23,6 +23,12 @@ struct SearchRun {
     arena = Arena(goal)
     arena.replicas = options.replicas
     arena.cluster = try options.cluster.map(ScenarioRequest.read)
+    arena.cluster?.adversaries = []
+    if let flaw = arena.cluster?.flaw {
+      throw Diagnostic(
+        "a search replaces the adversaries, and \(flaw.problem)", remedy: flaw.remedy,
+        in: options.cluster ?? "")
+    }
     if options.isFree {
       arena.costs = .free
       arena.cluster?.removeCosts()

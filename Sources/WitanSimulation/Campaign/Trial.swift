@@ -33,8 +33,8 @@ public struct Trial: Sendable {
     try self.init(of: scenario, watchesPostures: false, checkers: checkers)
   }
 
-  /// Runs a scenario, and collects postures and the impact if requested. With a kind to seek, the run ends at the
-  /// first such violation.
+  /// Runs a scenario, and collects postures and the impact if requested. With a kind to seek, the
+  /// run ends at the first such violation.
   package init(
     of scenario: Scenario, watchesPostures: Bool = false, measuresImpact: Bool = false,
     demandsService: Bool = true,

@@ -1,7 +1,7 @@
 import Witan
 import WitanDraw
 
-/// The scenarios that a search may try: clusters with a coalition at the fault bound, and its rules.
+/// The scenarios that a search may try: clusters, and rules for a coalition at the fault bound.
 package struct Arena: Sendable {
   package let goal: StrategySearch.Goal
   /// The number of replicas; nil is seven, or four with or without deposits or new members.

@@ -15,7 +15,7 @@ struct TacticalAdversary: Adversary {
   private var early: ViewChange?
   private var requests: UInt64 = 0
 
-  /// Where requests are valid for few blocks, more would make those of others expire.
+  /// More requests would make those of others expire, if they are valid for few blocks.
   private static let requestLimit: UInt64 = 64
   /// The maximum number of messages that are replayed at a time.
   private static let replayLimit = 16

@@ -61,9 +61,9 @@ import Testing
   }
 
   @Test func `shrinking keeps the violation that the file or --kind names`() throws {
-    let fork = "blocks 4\nlimit 2s\nseed 5\nadversary equivocating-leader on 0,1\nclients 2\n"
+    let fork = "blocks 6\nlimit 2s\nclients 2\ncheckpoint 2\nwindow 4\nadversary twins on 0,1\n"
     func shrink(_ text: String, _ option: String = "") throws -> Session {
-      Session(line: "shrink \(try folder.write(text, to: "a.scenario")) --budget 4 \(option)")
+      Session(line: "shrink \(try folder.write(text, to: "a.scenario")) --budget 2 \(option)")
     }
     #expect(try shrink(fork).output.hasPrefix("# fork at node "))
     let other = try shrink(fork, "--kind state")

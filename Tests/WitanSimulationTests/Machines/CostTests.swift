@@ -29,13 +29,13 @@ import WitanText
     }
   }
 
-  /// A block is decided after the request, the proposal, the prepares and the commits. Each of them
-  /// is verified, all but the first are signed by a replica, and replicas sync before each vote and
-  /// before they execute.
-  @Test(arguments: [("sign:1ms", 3), ("verify:1ms", 4), ("sync:1ms", 4)])
+  /// The first block takes six message delays. Replicas sign the proposal, the prepares and the
+  /// commits. They verify these, the request, and the one by which the client learns the sequence
+  /// number. They sync before each of the three, and before they execute.
+  @Test(arguments: [("sign:1ms", 3), ("verify:1ms", 5), ("sync:1ms", 4)])
   func `work on the path of a block delays it`(price: String, milliseconds: UInt64) throws {
     let run = try Self.run("blocks 1;\(Self.prices(price))")
-    #expect(run.lastDecision == .milliseconds(80 + milliseconds))
+    #expect(run.lastDecision == .milliseconds(120 + milliseconds))
   }
 
   @Test(arguments: ["hash:100ms", "execute:10ms"]) func `other work delays later blocks`(
