@@ -36,7 +36,18 @@ package struct Arena: Sendable {
       scenario.adversaries.append(AdversaryRole(drawing: &draw, beside: first, in: scenario))
     }
     if goal == .safety, cluster == nil { drawFaults(of: &scenario, &draw) }
+    Self.slowFloods(in: &scenario)
     return scenario
+  }
+
+  /// With more than seven replicas, a single run with a fast flood would take minutes.
+  private static func slowFloods(in scenario: inout Scenario) {
+    guard scenario.replicas > 7 else { return }
+    let least = Micros.milliseconds(UInt64(scenario.replicas * scenario.replicas))
+    for (index, rule) in scenario.adversaries.enumerated() {
+      guard let period = rule.tactic?.period, period < least else { continue }
+      scenario.adversaries[index].tactic = rule.tactic?.with(period: least)
+    }
   }
 
   private func drawCluster(_ draw: inout Draw) -> Scenario {
@@ -128,6 +139,7 @@ package struct Arena: Sendable {
     if scenario.adversaries.count > Self.ruleLimit {
       scenario.adversaries.remove(at: draw.integer(in: 0...Self.ruleLimit))
     }
+    Self.slowFloods(in: &scenario)
   }
 
   /// Whether the harm in a simpler scenario can be compared with that in another.
