@@ -64,7 +64,7 @@ import Witan
   @Test func `missed duties are counted`() {
     let page = html(story(validators: 48, epochs: 7))
     // Four of 28 slots were empty and had no duties.
-    #expect(page.contains("<dd>24</dd><dt>blocks on L1,"))
+    #expect(page.contains("<dd>24</dd><dt>blocks on L1</dt>"))
     #expect(page.contains("<dd>14.3 %</dd><dt>slots without a block</dt>"))
     #expect(
       page.contains(
