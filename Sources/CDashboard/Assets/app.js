@@ -1,11 +1,13 @@
 // Shows the page that the address names. Each page is a module whose default export fills an element.
 import { capital, fill, h } from './dom.js'
-import { call, isUnknownMethod } from './rpc.js'
+import { call, isUnknownMethod, settings } from './rpc.js'
 import { empty } from './widgets.js'
 
 const pages = ['simulate', 'explore', 'scenarios', 'watch']
 
 async function firstPage() {
+  // Requested now, so that the answer is there when the page needs it.
+  settings().catch(() => {})
   if (!await call('node_getStatus').then(() => false, isUnknownMethod)) return 'watch'
   return (await call('lab_getRuns').catch(() => [])).some(run => run.model == 'file') ? 'explore' : 'simulate'
 }

@@ -65,4 +65,7 @@ export const isUnknownMethod = error => error.code == -32601
 
 let known
 /** The settings of the simulations, which never change. */
-export const settings = async () => known ??= await call('lab_getSettings')
+export const settings = () => known ??= call('lab_getSettings').catch(error => {
+  known = null
+  throw error
+})

@@ -11,7 +11,8 @@ struct NodeClaims {
   private let examiner: BlockExaminer
   private let identity: ReplicaID
   private let signer: Signer
-  private var outcomes = History<ClaimOutcome>(limit: 4_096)
+  private let pool: ProofPool
+  private let outcomes = ConditionLock(History<ClaimOutcome>(limit: 4_096))
 
   /// Nil for any other application.
   init?(
@@ -22,19 +23,25 @@ struct NodeClaims {
       let pending = examiner.adjudicator as? PendingRulings
     else { return nil }
     responder = ClaimResponder(pending, wake: wake)
+    pool = pending.pool
     (self.examiner, self.identity, self.signer) = (examiner, identity, signer)
   }
 
-  /// A replica that caught up hasn't judged the claims of a block, and has no verdict on them.
-  mutating func note(_ execution: Execution) {
+  /// A replica that was slower than the quorum hasn't judged the claims of a block. It does so when
+  /// the pool is idle, to earn its share.
+  func note(_ execution: Execution) {
     let claims = ((try? examiner.claims(of: execution.requests)) ?? []).map(\.claim)
-    for (claim, ruling) in zip(claims, examiner.adjudicator.rulings(on: claims)) {
-      if let outcome = ClaimOutcome(ruling, on: claim) { outcomes.append(outcome) }
+    for (claim, known) in zip(claims, pool.knownRulings(on: claims)) {
+      let keep: @Sendable ([Ruling]) -> Void = { [outcomes] rulings in
+        guard let outcome = ClaimOutcome(rulings[0], on: claim) else { return }
+        outcomes.enter { $0.append(outcome) }
+      }
+      if let known { keep([known]) } else { pool.judge([claim], isOffer: true, then: keep) }
     }
   }
 
   func verdict(on claim: Digest) -> SignedOutcome? {
-    outcomes.last { $0.claim == claim }
+    outcomes.enter { $0.last { $0.claim == claim } }
       .map { SignedOutcome($0, by: identity, with: signer, chain: examiner.chain) }
   }
 }
