@@ -17,6 +17,8 @@ enum NodeAdversary: String, CaseIterable, Sendable {
   case repeating
   /// It votes for two blocks at each sequence.
   case equivocating
+  /// The same, but some replicas receive both votes, and so have evidence against it.
+  case doubleVoting = "double-voting"
 }
 
 /// Carries the frames of a Byzantine node.
@@ -60,6 +62,7 @@ final class ByzantineTransport: Transport {
         })
     case .repeating: for _ in 0..<10 { honest.send(frames) }
     case .equivocating: honest.send(frames.map(equivocation))
+    case .doubleVoting: honest.send(frames.flatMap { [$0, equivocation($0)] })
     }
   }
 

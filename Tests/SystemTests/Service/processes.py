@@ -110,7 +110,7 @@ class Network:
             Server(cleanup, "node", "--new", *self.known, "--key", key, "--data", self.folder / f"r{index}", "--listen",
                    addresses[index], "--token-file", self.token_file, *options.get(index, []))
             for index, key in enumerate(keys)]
-        wait_for(lambda: len(self.nodes[0].call("node_getStatus")["connected"]) == replicas - 1)
+        wait_for(lambda: all(len(node.call("node_getStatus")["connected"]) == replicas - 1 for node in self.nodes))
 
     def client(self, *words):
         return witan("client", *self.known, *words)

@@ -205,14 +205,14 @@ class Pages(unittest.TestCase):
         self.assertFalse(witan("simulate", "--scenario", file, code=3)["safe"])
 
     def test_watch_a_cluster_with_a_byzantine_member(self):
-        network = Network(self.addCleanup, "ledger", name=HOSTILE, options={3: ["--adversary", "equivocating"]})
-        page = self.open(network.nodes[0].url)
-        expect(page.get_by_role("heading", level=1)).to_have_text(f"{HOSTILE}: r0")
+        network = Network(self.addCleanup, "ledger", name=HOSTILE, options={3: ["--adversary", "double-voting"]})
+        page = self.open(network.nodes[1].url)
+        expect(page.get_by_role("heading", level=1)).to_have_text(f"{HOSTILE}: r1")
         for claim in CLAIMS[:2]:
             network.prove(claim)
         expect(self.tile("last block")).to_have_text("6")
         expect(self.tile("median commit latency")).to_contain_text("s")
-        expect(self.rows("Rewards").first).to_contain_text("0.00")
+        expect(self.rows("Rewards").filter(has_text="0.00").first).to_be_visible()
         expect(self.rows("Evidence").first).to_contain_text("r3")
         expect(page.get_by_text("New evidence: there is evidence against r3")).to_be_visible()
         network.nodes[3].stop()

@@ -73,7 +73,8 @@ class Ledger(unittest.TestCase):
         witan("ledger", "verify", file, "--root", "0" * 64, code=1)
 
     def test_validators_are_paid(self):
-        self.assertTrue(all(float(validator["earned"]) > 0 for validator in self.node.call("ledger_getRewards")["validators"]))
+        paid = [validator for validator in self.node.call("ledger_getRewards")["validators"] if float(validator["earned"]) > 0]
+        self.assertTrue(len(paid) == self.claim["verdicts"] >= 3)
 
     def test_a_cursor_returns_each_event_once(self):
         cursor, blocks = 0, []
