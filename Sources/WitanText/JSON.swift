@@ -24,9 +24,11 @@ package enum JSON: Hashable, Sendable {
 
   /// The JSON text without spaces.
   package var text: String {
-    var result = ""
-    write(to: &result)
-    return result
+    // Appending to a string takes several times as long as appending to an array.
+    var bytes: [UInt8] = []
+    bytes.reserveCapacity(512)
+    write(to: &bytes)
+    return String(decoding: bytes, as: UTF8.self)
   }
 
   /// The JSON text with indentation. Short values are on one line.
@@ -46,50 +48,54 @@ package enum JSON: Hashable, Sendable {
     }
   }
 
-  private func write(to result: inout String) {
+  private func write(to result: inout [UInt8]) {
+    func add(_ text: String) {
+      var text = text
+      text.withUTF8 { result += $0 }
+    }
     switch self {
-    case .null: result += "null"
-    case .bool(let value): result += value ? "true" : "false"
-    case .integer(let value): result += "\(value)"
-    case .unsigned(let value): result += "\(value)"
+    case .null: add("null")
+    case .bool(let value): add(value ? "true" : "false")
+    case .integer(let value): add(String(value))
+    case .unsigned(let value): add(String(value))
     // Adding zero turns -0 into 0.
-    case .number(let value): result += value.isFinite ? (value + 0).shortDescription : "null"
+    case .number(let value): add(value.isFinite ? (value + 0).shortDescription : "null")
     case .string(let value): Self.write(value, to: &result)
     case .array(let values):
-      result += "["
+      result.append(UInt8(ascii: "["))
       for (index, value) in values.enumerated() {
-        if index > 0 { result += "," }
+        if index > 0 { result.append(UInt8(ascii: ",")) }
         value.write(to: &result)
       }
-      result += "]"
+      result.append(UInt8(ascii: "]"))
     case .object(let members):
-      result += "{"
+      result.append(UInt8(ascii: "{"))
       for (index, member) in members.enumerated() {
-        if index > 0 { result += "," }
+        if index > 0 { result.append(UInt8(ascii: ",")) }
         Self.write(member.key, to: &result)
-        result += ":"
+        result.append(UInt8(ascii: ":"))
         member.value.write(to: &result)
       }
-      result += "}"
+      result.append(UInt8(ascii: "}"))
     }
   }
 
-  private static func write(_ text: String, to result: inout String) {
-    result += "\""
-    for scalar in text.unicodeScalars {
-      switch scalar {
-      case "\"": result += "\\\""
-      case "\\": result += "\\\\"
-      case "\n": result += "\\n"
-      case "\r": result += "\\r"
-      case "\t": result += "\\t"
-      case "\u{0}"..."\u{1F}", "\u{7F}":
-        let digits = String(scalar.value, radix: 16)
-        result += "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
-      default: result.unicodeScalars.append(scalar)
+  private static func write(_ text: String, to result: inout [UInt8]) {
+    var text = text
+    result.append(UInt8(ascii: "\""))
+    text.withUTF8 { bytes in
+      for byte in bytes {
+        switch byte {
+        case UInt8(ascii: "\""), UInt8(ascii: "\\"): result += [UInt8(ascii: "\\"), byte]
+        case UInt8(ascii: "\n"): result += "\\n".utf8
+        case UInt8(ascii: "\r"): result += "\\r".utf8
+        case UInt8(ascii: "\t"): result += "\\t".utf8
+        case 0...0x1F, 0x7F: result += "\\u00\(byte < 16 ? "0" : "")\(String(byte, radix: 16))".utf8
+        default: result.append(byte)
+        }
       }
     }
-    result += "\""
+    result.append(UInt8(ascii: "\""))
   }
 }
 

@@ -255,14 +255,17 @@ class Pages(unittest.TestCase):
         self.assertIsNone(page.evaluate("window.hit"))
 
     def test_the_first_view_is_small_and_quick(self):
-        url = Server(self.addCleanup, "dashboard").url
-        times = []
+        # The first load includes the start of the browser's processes. The later ones fetch everything again.
+        page, times = self.dashboard(), []
+        page.add_init_script("""new MutationObserver(() => {
+          if (document.querySelector('.setting')) window.shown ??= new Promise(done => requestAnimationFrame(() => setTimeout(() => done(performance.now()))))
+        }).observe(document, { childList: true, subtree: true })""")
+        expect(self.button("Run")).to_be_visible()
+        session = page.context.new_cdp_session(page)
         for _ in range(3):
-            page = self.open("about:blank")
-            page.add_init_script("""new MutationObserver(() => {
-              if (document.querySelector('.setting')) window.shown ??= new Promise(done => requestAnimationFrame(() => setTimeout(() => done(performance.now()))))
-            }).observe(document, { childList: true, subtree: true })""")
-            page.goto(url)
+            session.send("Network.clearBrowserCache")
+            page.goto(page.url.split("#")[0])
+            page.wait_for_timeout(1_000)
             expect(self.button("Run")).to_be_visible()
             times.append(page.evaluate("shown"))
         size = page.evaluate("performance.getEntries().reduce((sum, entry) => sum + (entry.transferSize ?? 0), 0)")
