@@ -44,4 +44,9 @@ public struct Signature: Hashable, Sendable, FixedBytes {
     low.hash(into: &hasher)
     high.hash(into: &hasher)
   }
+
+  @inlinable
+  public func _rawHashValue(seed: Int) -> Int {
+    low._rawHashValue(seed: high._rawHashValue(seed: seed))
+  }
 }

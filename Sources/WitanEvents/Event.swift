@@ -25,8 +25,8 @@ public struct Event: Hashable, Sendable {
 
   @inlinable
   public init(
-    _ kind: EventKind, at time: Micros, slot: UInt32 = Event.noSlot, actor: NodeID = .nobody,
-    subject: NodeID = .nobody, value: UInt64 = 0, detail: UInt8 = 0, hops: UInt16 = 0
+    _ kind: EventKind, at time: Micros, slot: UInt32 = Event.noSlot, actor: NodeID = .noNode,
+    subject: NodeID = .noNode, value: UInt64 = 0, detail: UInt8 = 0, hops: UInt16 = 0
   ) {
     self.time = time
     self.value = value

@@ -11,10 +11,10 @@ public struct NodeID: Hashable, Comparable, Sendable, CustomStringConvertible {
 
   /// No node.
   @inlinable
-  public static var nobody: NodeID { NodeID(Int(UInt32.max)) }
+  public static var noNode: NodeID { NodeID(Int(UInt32.max)) }
 
   @inlinable
   public static func < (a: NodeID, b: NodeID) -> Bool { a.rawValue < b.rawValue }
 
-  public var description: String { self == .nobody ? "-" : "\(rawValue)" }
+  public var description: String { self == .noNode ? "-" : "\(rawValue)" }
 }

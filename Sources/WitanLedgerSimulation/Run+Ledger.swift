@@ -63,7 +63,7 @@ extension Run {
   }
 
   private mutating func operations(_ ledger: Ledger, of own: PublicKey) -> [LedgerOperation] {
-    if !docket.isEmpty, let charge = LedgerCharge(docket.removeFirst()) {
+    if !charges.isEmpty, let charge = LedgerCharge(charges.removeFirst()) {
       let isNews = (try? ledger.record(.offence(charge.offence.digest))) == .some(nil)
       if isNews { return [charge.operation] }
     }

@@ -141,7 +141,7 @@ public struct RollupRun: Sendable {
     sorter.record(
       Event(
         kind, at: time, slot: slot?.short ?? Event.noSlot,
-        actor: actor.map { NodeID($0) } ?? .nobody, subject: subject.map { NodeID($0) } ?? .nobody,
+        actor: actor.map { NodeID($0) } ?? .noNode, subject: subject.map { NodeID($0) } ?? .noNode,
         value: value, detail: detail, hops: UInt16(clamping: hops)))
   }
 

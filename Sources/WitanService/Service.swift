@@ -1,6 +1,7 @@
 import CDashboard
 import Glibc
 import Synchronization
+import Witan
 import WitanCrypto
 import WitanEvents
 import WitanNode
@@ -202,9 +203,10 @@ package final class Service: HTTPHandler {
       }
       guard method.cost != .low, !method.needsToken else { return try method.call(call.parameters) }
       // The work for a block or a history varies with its size.
-      let began = Self.threadTime
+      let began = SystemClock.threadTime
       defer {
-        let points = (Self.threadTime - began) / Self.microsPerPoint - method.cost.rawValue
+        let spent = Int((SystemClock.threadTime - began).rawValue)
+        let points = spent / Self.microsPerPoint - method.cost.rawValue
         if points > 0 { _ = spend(min(points, configuration.rate), of: request) }
       }
       return try method.call(call.parameters)
@@ -214,13 +216,6 @@ package final class Service: HTTPHandler {
     }
     return HTTPResponse(
       .bytes(answer ?? []), type: "application/json", status: answer == nil ? 204 : 200)
-  }
-
-  /// The processor time of this thread, in microseconds.
-  private static var threadTime: Int {
-    var time = timespec()
-    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
-    return time.tv_sec * 1_000_000 + time.tv_nsec / 1_000
   }
 
   private func answerUnknown(_ call: JSONRPC.Call) throws(JSONRPC.Failure) -> JSON {

@@ -86,7 +86,7 @@ public struct ClientSession: Sendable {
 
   // Reads.
   var reads: [PendingRead] = []
-  var queryNumber: UInt64 = 0
+  var queryNumber: UInt64
   var followsAgainAt: Micros = 0
   private var generation: UInt64 = 0
 
@@ -117,6 +117,8 @@ public struct ClientSession: Sendable {
     members = checkpoint?.members ?? genesis.members
     pacing = ClientPacing(options)
     number = max(1, firstNumber)
+    // Answers to an earlier session with this key must not fit its queries.
+    queryNumber = number - 1
     executed = ExecutedClaims(peers: members.count)
   }
 
@@ -202,6 +204,13 @@ public struct ClientSession: Sendable {
   }
 
   // MARK: Epochs
+
+  /// Takes over what another client with the same settings has verified.
+  package mutating func catchUp(with other: LightClient, into effects: inout [Effect]) {
+    let before = light.epoch
+    light.catchUp(with: other)
+    if light.epoch > before { enteredEpoch(into: &effects) }
+  }
 
   /// The members have changed. Answers of the former ones no longer count.
   mutating func enteredEpoch(into effects: inout [Effect]) {

@@ -59,6 +59,12 @@ public struct LightClient: Sendable {
   /// Records that a quorum of the latest known epoch was in office at this time.
   mutating func confirm(at time: Micros) { trustedAt = max(trustedAt, time) }
 
+  /// Takes over what another client of the same network, and with the same settings, has verified.
+  package mutating func catchUp(with other: LightClient) {
+    if other.epoch > epoch { self = other }
+    if other.epoch == epoch { confirm(at: other.trustedAt) }
+  }
+
   /// The latest epoch whose members are known.
   public var epoch: Epoch { verifier.latestEpoch }
 

@@ -148,6 +148,7 @@ package struct Engine: Sendable {
     case .returned(let requests):
       let ready = mempool.noteReturned(requests.lazy.map(\.digest))
       if !ready.isEmpty { add(.ask(.returned(ready))) }
+    case .discard(let digest): if mempool.remove(digest) { withdraw([digest]) }
     case .validate(let block): add(.ask(.validate(block)))
     case .dismiss(let digests): withdraw(digests)
     case .serve(let ticket): serve(ticket)

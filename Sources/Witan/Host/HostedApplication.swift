@@ -64,9 +64,7 @@ package struct HostedApplication<Application: StateMachine>: Sendable {
 
   @inlinable
   func verdict(on block: Block, timeOfDay: Micros) -> Verdict {
-    if block.header.timestamp > timeOfDay + clockTolerance {
-      return .invalid(InvalidBlock(code: 1, "its timestamp is in the future"))
-    }
+    if block.header.timestamp > timeOfDay + clockTolerance { return .invalid(.future) }
     let verdict = latest.validate(block)
     guard verdict == .valid else { return verdict }
     guard block.requests.allSatisfy({ latest.admits($0) }) else {

@@ -39,8 +39,9 @@ public protocol StateMachine: Sendable {
 
   /// Whether replicas may agree on a block. Called before a replica votes for it, and before
   /// `admits` is called for its requests, so that an oversized block is refused early. A block of
-  /// admitted requests may be refused only for what its proposer chose: their combination, their
-  /// order, or the timestamp.
+  /// admitted requests should be refused only for what its proposer chose: their combination, their
+  /// order, or the timestamp. A leader discards a request that is refused alone, but backups that
+  /// hold it replace the leader, so that a verdict that depends on the state costs view changes.
   func validate(_ block: Block) -> Verdict
 
   /// Answers a query from the present state.

@@ -20,6 +20,8 @@ enum Effect: Sendable {
   case proposed(Block)
   /// These requests are no longer proposed, and wait again.
   case returned([Request])
+  /// The application refused a block with only this request. Forget it: it may never be valid.
+  case discard(Digest)
   /// Ask the application to validate a block.
   case validate(Block)
   /// The verdicts on these blocks are no longer needed.

@@ -201,11 +201,13 @@ struct Pacemaker: Sendable {
 
   /// Whether the leader's turn is over. It ends with a checkpoint, when a view-change has few locks
   /// to show. Without a checkpoint it ends after twice the time, if there were enough blocks: a
-  /// leader that stays just below the time-out has decided one in each patience. Fewer blocks mean
-  /// that clients send few requests.
+  /// leader that stays just below the time-out has decided one in each patience, and the patience
+  /// may have grown since. Fewer blocks mean that clients send few requests. The back-off doesn't
+  /// count: it decreases only in turns with several blocks.
   func isTurnOver(at now: Micros, isCheckpoint: Bool) -> Bool {
     if isCheckpoint { return now - beganAt >= turn }
-    return now - beganAt >= turn * 2 && decisionsInView >= Parameters.patiencesPerTurn * 2
+    return now - beganAt >= turn * 2
+      && max(turn / Parameters.patiencesPerTurn, basePatience) * decisionsInView >= turn * 2
   }
 
   /// Whether the leader may end its turn itself. Its own clock may have started earlier.

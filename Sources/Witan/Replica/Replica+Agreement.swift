@@ -248,7 +248,7 @@ extension Replica {
     case .invalid(let reason):
       effects.report(.refusedBlock(sequence, digest, reason))
       if isLeader {
-        withdrawProposals(from: sequence, into: &effects)
+        withdrawProposals(from: sequence, because: reason, into: &effects)
       } else {
         suspect(.refusedBlock(reason), into: &effects)
       }

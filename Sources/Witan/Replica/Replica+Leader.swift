@@ -5,8 +5,8 @@ import WitanCrypto
 /// A leader is suspected when no block was executed for the length of the patience although it had
 /// something to propose, or had proposed it. This doesn't detect a leader that stays just below the
 /// time-out, ignores some clients, or stops the timestamps of its blocks. But turns are limited and
-/// proportional to voting power: members with at most f voting power can slow a network down for
-/// less than half of the time, and delay a request only until their turns are over.
+/// proportional to voting power: faulty members can slow a network down, or delay a request, only
+/// until their turns are over.
 extension Replica {
   /// The host has updated its count of waiting requests.
   mutating func note(_ demand: Demand) {

@@ -74,6 +74,8 @@ extension Replica {
     guard proposer.demand.ready > 0, phase == .active, isLeader, execution.isTrusted,
       !proposer.isAsking, !proposer.isWaiting || proposer.hasWaited, let place = nextPlace
     else { return }
+    // After a refusal, a block may be refused again, and would take the next ones along.
+    guard proposer.limit > 1 || awaitedVerdicts.isEmpty else { return }
     // A block costs as much as many requests. These gather while an earlier block is undecided.
     let gathers =
       parameters.batchDelay > 0 && proposer.demand.ready < Int(parameters.blockRequestLimit)
@@ -125,7 +127,14 @@ extension Replica {
 
   /// The application refused a block of this leader. It wasn't sent to any replica, and is dropped
   /// together with all later ones.
-  mutating func withdrawProposals(from first: SequenceNumber, into effects: inout Effects) {
+  ///
+  /// A request may have become invalid since it was admitted. If it was alone in the block, it is
+  /// discarded: otherwise it would come first again, and take the blocks after it along each time.
+  /// Its client or the backups send it again.
+  mutating func withdrawProposals(
+    from first: SequenceNumber, because reason: InvalidBlock, into effects: inout Effects
+  ) {
+    let refused = window[first].proposedBlock?.requests ?? []
     var requests: [Request] = []
     for raw in window.sequences where raw >= first.rawValue {
       let sequence = SequenceNumber(raw)
@@ -138,6 +147,9 @@ extension Replica {
     if !dropped.isEmpty { effects.append(.dismiss(dropped.map(\.digest))) }
     effects.append(.returned(requests))
     proposer.hasWaited = false
-    wait(for: parameters.patienceFloor / 4)
+    guard refused.count == 1, reason != .future else {
+      return wait(for: parameters.patienceFloor / 4)
+    }
+    effects.append(.discard(refused[0].digest))
   }
 }

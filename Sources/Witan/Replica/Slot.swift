@@ -183,4 +183,7 @@ public struct InvalidBlock: Error, Hashable, Sendable, CustomStringConvertible {
     self.code = code
     self.description = description
   }
+
+  /// The host's own refusal, for which no request is to blame.
+  @usableFromInline static let future = InvalidBlock(code: 1, "its timestamp is in the future")
 }

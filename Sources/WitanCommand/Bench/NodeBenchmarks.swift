@@ -23,11 +23,15 @@ enum NodeBenchmarks {
       }
     },
     .pairs(
-      "node.request", "a request that is signed alone, with four nodes and 256 clients",
+      "node.request", "a request that is signed alone, with 1,024 clients in groups of 64",
       against: "checking its signature four times", goal: .ratio(atMost: 1.25), rounds: { _ in 1 }
     ) {
-      { _ in (try time(replicas: 4, clients: 256, bundle: 1), checking() * 4) }
+      { _ in (try time(replicas: 4, clients: 1_024, sharing: 64, bundle: 1), checking() * 4) }
     },
+    .once(
+      "node.request.unshared", "the same with 256 clients that each have their own connections",
+      in: .nanoseconds
+    ) { try time(replicas: 4, clients: 256, bundle: 1) },
     .pairs(
       "node.latency", "the median latency of a single client with four nodes",
       against: "four syncs and round trips", goal: .ratio(atMost: 1),
@@ -58,7 +62,8 @@ enum NodeBenchmarks {
   }
 
   private static func load(
-    replicas: Int, clients: Int, bundle: Int, like other: PublishedBenchmark? = nil
+    replicas: Int, clients: Int, sharing: Int = 1, bundle: Int,
+    like other: PublishedBenchmark? = nil
   ) throws -> (tally: LoadTest.Tally, seconds: Double) {
     let folder = try ClusterFolder(
       below: other == nil ? "/tmp" : "/dev/shm", replicas: replicas,
@@ -73,6 +78,7 @@ enum NodeBenchmarks {
     defer { for node in nodes { node.stop() } }
     var options = ClientCommand.Options()
     (options.cluster, options.clients, options.bundle) = (path, clients, bundle)
+    options.sharing = sharing
     // Waits until the nodes are connected.
     let client = try options.client()
     _ = try ClientCommand.wait {
@@ -86,10 +92,11 @@ enum NodeBenchmarks {
 
   /// Nanoseconds per operation.
   private static func time(
-    replicas: Int, clients: Int, bundle: Int, like other: PublishedBenchmark? = nil
+    replicas: Int, clients: Int, sharing: Int = 1, bundle: Int,
+    like other: PublishedBenchmark? = nil
   ) throws -> Double {
     let (tally, seconds) = try load(
-      replicas: replicas, clients: clients, bundle: bundle, like: other)
+      replicas: replicas, clients: clients, sharing: sharing, bundle: bundle, like: other)
     return seconds * 1e9 / Double(tally.operations)
   }
 

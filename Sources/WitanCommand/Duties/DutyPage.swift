@@ -79,7 +79,7 @@ struct DutyPage {
         Fact("proposalsMissed", .count(member.proposalsMissed), "missed"),
       ]
     }
-    let node = view.observer ?? .nobody
+    let node = view.observer ?? .noNode
     output.line("The attestations of epoch \(view.number) as node \(node) saw them:")
     output.line()
     output.table(Table(records: members))

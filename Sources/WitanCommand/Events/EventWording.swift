@@ -7,7 +7,7 @@ import WitanRollup
 /// Events as text.
 extension Event {
   var parties: String {
-    switch (actor == .nobody, subject == .nobody) {
+    switch (actor == .noNode, subject == .noNode) {
     case (true, true): ""
     case (false, true): "\(actor)"
     case (true, false): "\(subject)"
@@ -32,7 +32,7 @@ extension Event {
 
   /// Whether no peer relayed the message.
   private var isFromNobody: Bool {
-    kind.layout.value == "relayed_by" && value == UInt64(NodeID.nobody.rawValue)
+    kind.layout.value == "relayed_by" && value == UInt64(NodeID.noNode.rawValue)
   }
 
   /// Whether the message isn't about a block.
@@ -63,12 +63,14 @@ extension Event {
     case .messageDropped: words = ["a block", "an attestation"]
     case .blockVerified: words = ["not equal", "equal"]
     // The ledger of a PBFT cluster has reasons of its own.
-    case .rewardPaid where actor != .nobody: return ""
-    case .slashed where actor != .nobody: return WitanLedger.Offence.Kind(rawValue: detail)?.words
+    case .rewardPaid where actor != .noNode: return ""
+    case .slashed where actor != .noNode: return WitanLedger.Offence.Kind(rawValue: detail)?.words
     case .rewardPaid:
       words = ["for a pending block", "for a proven block", "fees", "as an uncle", "for a proof"]
     case .roundFailed:
-      words = ["", "nobody entered", "no block was shown", "too few attested", "skipped on L1"]
+      words = [
+        "", "no sequencer entered", "no block was shown", "too few attested", "skipped on L1",
+      ]
     case .slashed: words = ["named by the slasher", "showed no block", "no prover", "no proof"]
     case .callRefused: return ContractRefusal(rawValue: detail)?.description
     default: return nil

@@ -55,7 +55,7 @@ enum EventsCommand {
 
   /// Refuses validators and epochs that a network of validators doesn't have.
   private static func checkSubjects(_ options: EventsOptions, in file: String) throws {
-    let named = [options.node, options.comparison].compactMap(\.self).filter { $0 != .nobody }
+    let named = [options.node, options.comparison].compactMap(\.self).filter { $0 != .noNode }
     guard !named.isEmpty, TextFile.hasContent(file),
       let start = try EventReader(path: file).next().first(where: { $0.kind == .simulationStart })
     else { return }

@@ -20,7 +20,7 @@ struct EventsOptions: Sendable {
   var question: Question? = .summary
   var slots: ClosedRange<UInt32>?
   var validator: UInt32?
-  /// The validator to compare with; ``NodeID/nobody`` for all of them.
+  /// The validator to compare with; ``NodeID/noNode`` for all of them.
   var comparison: NodeID?
   /// Nil for all epochs.
   var epoch: UInt64?
@@ -170,8 +170,8 @@ extension ValueKind where Value == NodeID {
     ValueKind(
       placeholder: "V|all",
       parse: { (text) throws(Diagnostic) in
-        text == "all" ? .nobody : NodeID(Int(try UInt32(parsing: text, in: 0...UInt32.max - 1)))
+        text == "all" ? .noNode : NodeID(Int(try UInt32(parsing: text, in: 0...UInt32.max - 1)))
       },
-      format: { $0 == .nobody ? "all" : "\($0)" })
+      format: { $0 == .noNode ? "all" : "\($0)" })
   }
 }

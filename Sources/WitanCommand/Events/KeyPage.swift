@@ -130,5 +130,5 @@ extension SlotResult {
 }
 
 extension NodeID {
-  var json: JSON { self == .nobody ? nil : .count(rawValue) }
+  var json: JSON { self == .noNode ? nil : .count(rawValue) }
 }

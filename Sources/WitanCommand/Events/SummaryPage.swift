@@ -135,9 +135,9 @@ struct SummaryPage {
   private func compare(
     _ validator: NodeID, with other: NodeID, _ output: Output
   ) throws {
-    let name = other == .nobody ? "all of them" : "validator \(other)"
+    let name = other == .noNode ? "all of them" : "validator \(other)"
     var observed = [
-      ObservedSlots(of: validator), ObservedSlots(of: other == .nobody ? nil : other),
+      ObservedSlots(of: validator), ObservedSlots(of: other == .noNode ? nil : other),
     ]
     for index in observed.indices {
       try read(seenBy: observed[index].validator, output) { observed[index].take($0) }

@@ -20,6 +20,7 @@ enum ClientCommand {
     var clients = 16
     var size: UInt64 = 128
     var bundle = 1
+    var sharing = 1
     var duration: Micros = .seconds(10)
   }
 
@@ -51,6 +52,9 @@ enum ClientCommand {
       .flag(
         "certified", \.certified, "read from one replica, with a proof, from the last checkpoint"),
       .option("clients", \.clients, .integer(1...10_000), "number of clients for load"),
+      .option(
+        "sharing", \.sharing, .integer(1...Client.sharingLimit),
+        "number of clients that share connections, for load"),
       .option("size", \.size, .size(1...(1 << 15)), "size of each value for load"),
       .option(
         "bundle", \.bundle, .integer(1...4_096), "number of operations in each request for load"),

@@ -32,17 +32,29 @@ struct LoadTest: Sendable {
 
   init(_ options: ClientCommand.Options) { self.options = options }
 
+  private func makeClients() throws -> [Client] {
+    var clients: [Client] = []
+    for number in 0..<options.clients {
+      let other = number.isMultiple(of: options.sharing) ? nil : clients.last
+      clients.append(
+        try other.map { try Client(key: options.secret(), sharing: $0) } ?? options.client())
+    }
+    return clients
+  }
+
   /// Returns what was done, and the seconds that it took.
   func measure() throws -> (tally: Tally, seconds: Double) {
-    let clients = try (0..<options.clients).map { _ in try options.client() }
-    let connecting = Micros.milliseconds(200 + 30 * UInt64(clients.count))
+    let clients = try makeClients()
+    let connecting = Micros.milliseconds(200 + 30 * UInt64(clients.count / options.sharing))
     let total = ConditionLock(Tally())
     let began = ConditionLock(Clock.wall.nanoseconds)
     var signals = Signals()
     try signals.run {
       // The handshakes aren't measured.
       await withDiscardingTaskGroup { group in
-        for client in clients { group.addTask { _ = await client.statuses(within: connecting) } }
+        for first in stride(from: 0, to: clients.count, by: options.sharing) {
+          group.addTask { _ = await clients[first].statuses(within: connecting) }
+        }
       }
       let start = Clock.wall.nanoseconds
       began.enter { $0 = start }

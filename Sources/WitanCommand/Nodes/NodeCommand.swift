@@ -105,6 +105,14 @@ enum NodeCommand {
     _ application: some StateMachine, _ configuration: NodeConfiguration,
     _ http: ServiceConfiguration?
   ) async throws {
+    // The allocator would keep the memory of each burst of frames, separately for each thread.
+    let trimming = Task {
+      while true {
+        try await Task.sleep(for: .seconds(10))
+        FreedMemory.giveBack()
+      }
+    }
+    defer { trimming.cancel() }
     guard let http else { return try await Node(application, configuration).run() }
     let lab = Lab()
     defer { lab.close() }

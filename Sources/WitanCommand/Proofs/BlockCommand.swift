@@ -64,7 +64,8 @@ enum BlockCommand {
     let adjudicator = ProofPool.ownWorkers()
     let claims = try options.claims.map { try signedClaim($0, signer, adjudicator) }
     let block = ProofBlock(
-      previous: options.previous ?? .zero, timestamp: now, claims: claims, proposer: signer)
+      previous: options.previous ?? .zero, timestamp: SystemClock.timeOfDay, claims: claims,
+      proposer: signer)
     try TextFile.write(block.file, to: out)
     let fault = examiner(adjudicator).screen(claims).map { "\($0)" }
     output.show([
@@ -181,12 +182,5 @@ enum BlockCommand {
       strftime(&text, text.count, "%Y-%m-%d %H:%M:%S UTC", &parts) > 0
     else { return "\(time)" }
     return String(decoding: text.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self)
-  }
-
-  /// The time of day.
-  private static var now: Micros {
-    var time = timespec()
-    clock_gettime(CLOCK_REALTIME, &time)
-    return Micros(UInt64(time.tv_sec) * 1_000_000 + UInt64(time.tv_nsec) / 1_000)
   }
 }

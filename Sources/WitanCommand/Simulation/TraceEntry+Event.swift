@@ -33,7 +33,7 @@ extension TraceEntry {
   ) -> Self? {
     switch event.kind {
     case .messageSent:
-      let receiver = event.subject == .nobody ? "all" : name(event.subject)
+      let receiver = event.subject == .noNode ? "all" : name(event.subject)
       return Self(message: event, mark: "→ \(receiver)", remark)
     case .messageReceived:
       return Self(message: event, mark: "← \(name(event.subject))", remark, .faint)
@@ -101,7 +101,7 @@ extension TraceEntry {
     case .viewEntered:
       return Self(
         event, "■", "enters view", "\(event.value), led by \(event.subject.replica)", .strong)
-    case .epochEntered where event.actor != .nobody:
+    case .epochEntered where event.actor != .noNode:
       let members = event.hops.counted("member")
       return Self(event, "■", "enters epoch", "\(event.value) with \(members)", .strong)
     case .membersRefused:
@@ -181,7 +181,7 @@ extension Event {
     if code == .falseChunk { return "a chunk of state from \(subject.replica)" }
     guard code.isNotable else { return nil }
     let message = StatementKind(rawValue: UInt8(clamping: hops))?.name ?? "a message"
-    let sender = subject == .nobody ? "" : " from \(subject.replica)"
+    let sender = subject == .noNode ? "" : " from \(subject.replica)"
     return "\(message)\(sender): \(reason ?? code.words)"
   }
 

@@ -136,8 +136,8 @@ extension EventLineDecoder {
       }
       event.kind = latest.kind
     case .slot: event.slot = try number(field, text, or: Event.noSlot)
-    case .actor: event.actor = NodeID(Int(try number(field, text, or: NodeID.nobody.rawValue)))
-    case .subject: event.subject = NodeID(Int(try number(field, text, or: NodeID.nobody.rawValue)))
+    case .actor: event.actor = NodeID(Int(try number(field, text, or: NodeID.noNode.rawValue)))
+    case .subject: event.subject = NodeID(Int(try number(field, text, or: NodeID.noNode.rawValue)))
     case .value: event.value = try number(field, text, or: 0)
     case .detail: event.detail = try number(field, text, or: 0)
     case .hops: event.hops = try number(field, text, or: 0)

@@ -23,8 +23,8 @@ struct EventLineEncoder {
     bytes.append(column: event.slot, unless: event.slot == Event.noSlot)
     bytes.append(UInt8(ascii: ","))
     bytes.append(contentsOf: entry.name)
-    bytes.append(column: event.actor.rawValue, unless: event.actor == .nobody)
-    bytes.append(column: event.subject.rawValue, unless: event.subject == .nobody)
+    bytes.append(column: event.actor.rawValue, unless: event.actor == .noNode)
+    bytes.append(column: event.subject.rawValue, unless: event.subject == .noNode)
     bytes.append(column: event.value, unless: !entry.shows(.value, event.value))
     bytes.append(column: event.detail, unless: !entry.shows(.detail, event.detail))
     bytes.append(column: event.hops, unless: !entry.shows(.hops, event.hops))
@@ -39,9 +39,9 @@ struct EventLineEncoder {
     bytes.append(text: ",\"event_type\":\"")
     bytes.append(contentsOf: entry.name)
     bytes.append(text: "\",\"actor\":")
-    bytes.append(event.actor.rawValue, unless: NodeID.nobody.rawValue)
+    bytes.append(event.actor.rawValue, unless: NodeID.noNode.rawValue)
     bytes.append(text: ",\"subject\":")
-    bytes.append(event.subject.rawValue, unless: NodeID.nobody.rawValue)
+    bytes.append(event.subject.rawValue, unless: NodeID.noNode.rawValue)
     if entry.shows(.value, event.value) { bytes.append(event.value, as: .value, entry) }
     if entry.shows(.detail, event.detail) { bytes.append(event.detail, as: .detail, entry) }
     if entry.shows(.hops, event.hops) { bytes.append(event.hops, as: .hops, entry) }

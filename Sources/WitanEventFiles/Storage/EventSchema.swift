@@ -93,8 +93,8 @@ enum EventSchema {
     }
     return Event(
       kind, at: Micros(UInt64(bitPattern: time)), slot: try number(row, 3, or: Event.noSlot),
-      actor: NodeID(Int(try number(row, 4, or: NodeID.nobody.rawValue))),
-      subject: NodeID(Int(try number(row, 5, or: NodeID.nobody.rawValue))),
+      actor: NodeID(Int(try number(row, 4, or: NodeID.noNode.rawValue))),
+      subject: NodeID(Int(try number(row, 5, or: NodeID.noNode.rawValue))),
       value: UInt64(bitPattern: try number(row, 6, or: Int64(0))),
       detail: try number(row, 7, or: 0), hops: try number(row, 8, or: 0))
   }

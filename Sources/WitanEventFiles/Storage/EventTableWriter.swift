@@ -150,8 +150,8 @@ extension TreePage {
     if event.value != 0 || needed & EventField.value.bit != 0 {
       types |= prepend(integer: event.value) << 16
     }
-    if event.subject != .nobody { types |= prepend(integer: UInt64(event.subject.rawValue)) << 24 }
-    if event.actor != .nobody { types |= prepend(integer: UInt64(event.actor.rawValue)) << 32 }
+    if event.subject != .noNode { types |= prepend(integer: UInt64(event.subject.rawValue)) << 24 }
+    if event.actor != .noNode { types |= prepend(integer: UInt64(event.actor.rawValue)) << 32 }
     types |= prepend(integer: UInt64(event.kind.rawValue)) << 40
     if event.slot != Event.noSlot { types |= prepend(integer: UInt64(event.slot)) << 48 }
     types |= prepend(integer: event.time.rawValue) << 56

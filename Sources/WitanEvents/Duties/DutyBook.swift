@@ -18,7 +18,7 @@ public struct DutyBook: Sendable {
   /// The limit of memory for all slots, in words: a gigabyte.
   private static let footprintLimit = 1 << 27
 
-  /// The only node whose view is kept; nil for all nodes, and ``NodeID/nobody`` for none.
+  /// The only node whose view is kept; nil for all nodes, and ``NodeID/noNode`` for none.
   public let observer: NodeID?
   public private(set) var syncPoint = SyncPoint()
   /// The epochs in memory, oldest first.
@@ -75,7 +75,7 @@ public struct DutyBook: Sendable {
   func leader(of slot: UInt32) -> NodeID? {
     guard let place = place(of: slot) else { return nil }
     let leader = epochs[place.epoch].slots[place.slot].leader
-    return leader != .nobody && isOnline(leader) ? leader : nil
+    return leader != .noNode && isOnline(leader) ? leader : nil
   }
 
   mutating func forgetEpoch() {
@@ -210,7 +210,7 @@ extension DutyBook {
       syncPoint.l2BlockHash = Fingerprint()
       guard let (epoch, slot) = place(of: event.slot) else { return }
       epochs[epoch].slots[slot].pendingAt = event.time
-      if epochs[epoch].slots[slot].author == .nobody {
+      if epochs[epoch].slots[slot].author == .noNode {
         epochs[epoch].slots[slot].author = event.actor
       }
     default: syncPoint.l2BlockHash.take(event)

@@ -169,7 +169,7 @@ struct SlotView {
       asksForAttestations = hasBlock && isWitnessed && !slot.isWrong && !state.isDoubtful
     } else {
       row = SlotDuties.made
-      hasBlock = slot.author != .nobody
+      hasBlock = slot.author != .noNode
       isWitnessed = true
       let isDoubtful = slot.offences.contains { $0.kind == .equivocation }
       asksForAttestations = hasBlock && !slot.isWrong && !isDoubtful

@@ -31,7 +31,7 @@ extension Inactivity.Miss {
       .init(key: "event_type", value: .string(kind.name)),
       .init(key: "timestamp_ms", value: .number(Double(time.rawValue) / 1e3)),
     ]
-    for (key, validator) in [("actor", actor), ("subject", subject)] where validator != .nobody {
+    for (key, validator) in [("actor", actor), ("subject", subject)] where validator != .noNode {
       event.append(.init(key: key, value: .count(validator.rawValue)))
     }
     return [

@@ -21,10 +21,10 @@ struct SlotDuties: Sendable {
   let number: UInt32
   let start: Micros
   /// The assigned proposer.
-  var leader = NodeID.nobody
+  var leader = NodeID.noNode
   var assignedAt: Micros = 0
   /// The validator that proposed a block.
-  var author = NodeID.nobody
+  var author = NodeID.noNode
   var proposedAt: Micros = 0
   /// Whether the block's state root is wrong, which each node finds out that executes it.
   var isWrong = false
@@ -57,7 +57,7 @@ struct SlotDuties: Sendable {
   }
 
   mutating func noteBlock(of validator: NodeID, at time: Micros, by node: Int) {
-    if author == .nobody { author = validator }
+    if author == .noNode { author = validator }
     let since = UInt32(clamping: (time - start).rawValue)
     nodes[node].arrival = min(nodes[node].arrival, since)
   }

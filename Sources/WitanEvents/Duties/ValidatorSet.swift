@@ -55,7 +55,7 @@ struct ValidatorSet: Sendable {
     }
     if result.contains(.missedAttestation) {
       totals[index].attestations += 1
-      add(slot.proposal(to: observer ?? .nobody), of: index)
+      add(slot.proposal(to: observer ?? .noNode), of: index)
     }
   }
 
@@ -107,14 +107,14 @@ struct ValidatorSet: Sendable {
 extension SlotDuties {
   fileprivate var turn: Inactivity.Miss {
     Inactivity.Miss(
-      slot: number, kind: .proposerAssigned, time: assignedAt, actor: .nobody, subject: leader)
+      slot: number, kind: .proposerAssigned, time: assignedAt, actor: .noNode, subject: leader)
   }
 
   /// The event by which the node learnt of the block.
   fileprivate func proposal(to observer: NodeID) -> Inactivity.Miss {
     if author == observer {
       return Inactivity.Miss(
-        slot: number, kind: .blockProposed, time: proposedAt, actor: author, subject: .nobody)
+        slot: number, kind: .blockProposed, time: proposedAt, actor: author, subject: .noNode)
     }
     if let arrival = nodes.first?.arrival, arrival != Self.never {
       return Inactivity.Miss(
@@ -122,6 +122,6 @@ extension SlotDuties {
         subject: observer)
     }
     return Inactivity.Miss(
-      slot: number, kind: .pendingBlock, time: pendingAt ?? start, actor: author, subject: .nobody)
+      slot: number, kind: .pendingBlock, time: pendingAt ?? start, actor: author, subject: .noNode)
   }
 }

@@ -136,7 +136,7 @@ public struct Monitor: Sendable {
       givenUp.append(view)
       failures += 1
     case .messageRefused:
-      guard event.subject != .nobody, RefusalReason(rawValue: event.detail)?.provesFault == true
+      guard event.subject != .noNode, RefusalReason(rawValue: event.detail)?.provesFault == true
       else { return }
       refusals[event.subject.replica, default: 0] += 1
     default: break

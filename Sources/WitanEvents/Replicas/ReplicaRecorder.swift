@@ -28,8 +28,8 @@ public struct ReplicaRecorder: Sendable {
 
   @inline(__always)
   public mutating func record(
-    _ kind: EventKind, slot: SequenceNumber? = nil, actor: NodeID = .nobody,
-    subject: NodeID = .nobody, value: UInt64 = 0, detail: UInt8 = 0, hops: Int = 0
+    _ kind: EventKind, slot: SequenceNumber? = nil, actor: NodeID = .noNode,
+    subject: NodeID = .noNode, value: UInt64 = 0, detail: UInt8 = 0, hops: Int = 0
   ) {
     events.append(
       Event(
@@ -44,7 +44,7 @@ public struct ReplicaRecorder: Sendable {
   public mutating func began(_ genesis: Genesis, powerOfOne: UInt64 = 1) {
     record(
       .networkBegan, value: powerOfOne, hops: Int(clamping: genesis.parameters.window))
-    entered(0, genesis.members, by: .nobody)
+    entered(0, genesis.members, by: .noNode)
   }
 
   /// Records a machine and its replica's name, and whether the replica is known to be Byzantine.
@@ -56,7 +56,7 @@ public struct ReplicaRecorder: Sendable {
 
   /// Records a message to one replica, or to all.
   public mutating func sent(_ message: Message, by actor: NodeID, to receiver: ReplicaID?) {
-    let receiver = receiver.map { NodeID($0) } ?? .nobody
+    let receiver = receiver.map { NodeID($0) } ?? .noNode
     if let signed = message.signed {
       record(.messageSent, signed.statement, actor, receiver)
     } else {
@@ -146,7 +146,7 @@ public struct ReplicaRecorder: Sendable {
     switch report {
     case .rejected(let rejection, let kind, let sender):
       record(
-        .messageRefused, actor: actor, subject: sender.map { NodeID($0) } ?? .nobody,
+        .messageRefused, actor: actor, subject: sender.map { NodeID($0) } ?? .noNode,
         detail: RefusalReason(rejection).rawValue, hops: Int(kind?.rawValue ?? 0))
     case .accepted(let sequence, let digest, let view):
       record(.proposalAccepted, sequence, digest, view, actor)

@@ -26,11 +26,11 @@ public struct ReplicaRoster: Sendable {
   public func label(of node: NodeID) -> String {
     if let name = entries[node]?.name { return name == node.replica ? "\(name)" : "\(name)′" }
     let number = Int(node.rawValue)
-    return node == .nobody || number < end ? "c?" : "c\(number - end)"
+    return node == .noNode || number < end ? "c?" : "c\(number - end)"
   }
 
   public mutating func note(_ event: Event) {
-    guard event.kind == .machinePresent, event.actor != .nobody else { return }
+    guard event.kind == .machinePresent, event.actor != .noNode else { return }
     entries[event.actor] = Entry(name: event.subject.replica, lies: event.detail != 0)
     end = max(end, Int(event.actor.rawValue) + 1)
   }

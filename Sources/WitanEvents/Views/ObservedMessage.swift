@@ -22,7 +22,7 @@ public struct ObservedMessage: Hashable, Sendable {
     time = event.time
     way = EventKinds.arrivals.contains(event.kind) ? .received : .made
     hops = way == .received ? event.hops : 0
-    relay = way == .received ? NodeID(Int(truncatingIfNeeded: event.value)) : .nobody
+    relay = way == .received ? NodeID(Int(truncatingIfNeeded: event.value)) : .noNode
   }
 }
 
@@ -30,7 +30,7 @@ public struct ObservedMessage: Hashable, Sendable {
 public struct ObservedSlot: Hashable, Sendable {
   public let slot: UInt32
   public internal(set) var start: Micros?
-  public internal(set) var proposer: NodeID = .nobody
+  public internal(set) var proposer: NodeID = .noNode
   /// The first observed of its block.
   public internal(set) var block: ObservedMessage?
   /// Each validator's first attestation, in order of arrival.

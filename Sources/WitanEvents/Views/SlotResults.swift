@@ -24,7 +24,7 @@ public struct SlotResult: Hashable, Sendable {
   public internal(set) var deadline: Micros = 0
   /// The number of members.
   public internal(set) var committee = 0
-  public internal(set) var proposer: NodeID = .nobody
+  public internal(set) var proposer: NodeID = .noNode
   /// The time of the first proposal.
   public internal(set) var proposedAt: Micros?
   /// The number of attestations made.

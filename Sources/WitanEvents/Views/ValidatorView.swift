@@ -43,7 +43,7 @@ public struct ValidatorView: EventView {
   /// The peers that forwarded messages to it, by number.
   public var peers: [NodeID] {
     let sightings = observed.slots.flatMap { $0.attestations + [$0.block].compactMap(\.self) }
-    return Set(sightings.map(\.relay)).subtracting([.nobody]).sorted()
+    return Set(sightings.map(\.relay)).subtracting([.noNode]).sorted()
   }
 
   public mutating func take(_ event: Event) {

@@ -11,10 +11,8 @@ import WitanText
 /// let reply = try await client.submit(operation)
 /// ```
 public final class Client: Sendable {
-  private let loop: EventLoop
+  private let shared: SharedLink
   private let engine: ClientEngine
-  private let chain: Digest
-  private let isStarted = Mutex(false)
   private let lastTag = Atomic<UInt64>(0)
   /// One signature covers the replies of a block to all clients of this process.
   private static let verified = VerificationCache()
@@ -24,24 +22,57 @@ public final class Client: Sendable {
   ///
   /// Two clients must not use the same `key` at the same time. To verify certified reads, pass the
   /// application's ``StateMachine/check(query:answer:proof:under:)``.
-  public init(
+  public convenience init(
     genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil, peers: [ReplicaID: Address],
     key: Ed25519.SecretKey, options: ClientSession.Options = ClientSession.Options(),
     proving check: @escaping LightClient.ProofCheck = { (_, _, _, _) throws(Unproved) in
       throw .noCheck
     }
   ) throws(Diagnostic) {
-    (loop, chain) = (try EventLoop(), genesis.digest)
-    let now = SystemClock.timeOfDay
-    let session = ClientSession(
-      genesis: genesis, from: checkpoint, signer: Signer(key), timeOfDay: now,
-      firstNumber: now.rawValue, scheme: .remembered(Self.verified), options: options,
-      proving: check)
-    engine = ClientEngine(
-      session, try TLSContext(chain: genesis.digest, secret: nil), on: loop, peers: peers)
+    let link = try ClientLink(
+      to: checkpoint?.members ?? genesis.members, at: peers, chain: genesis.digest)
+    let shared = SharedLink(link, chain: genesis.digest) { signer in
+      let now = SystemClock.timeOfDay
+      return ClientSession(
+        genesis: genesis, from: checkpoint, signer: signer, timeOfDay: now,
+        firstNumber: now.rawValue, scheme: .remembered(Self.verified), options: options,
+        proving: check)
+    }
+    try self.init(key: key, over: shared)
   }
 
-  deinit { loop.stop() }
+  /// A client with another key, and the connections, thread and settings of an existing one.
+  ///
+  /// Use it in a process that acts for many users: their requests and replies then travel together.
+  /// Up to ``sharingLimit`` clients can share connections. Nodes give all of them together the room
+  /// of one client for frames that wait.
+  public convenience init(key: Ed25519.SecretKey, sharing other: Client) throws(Diagnostic) {
+    try self.init(key: key, over: other.shared)
+  }
+
+  /// The number of keys to which a node replies over one connection.
+  public static let sharingLimit = ClientConnections.keysPerConnection
+
+  private init(key: Ed25519.SecretKey, over shared: SharedLink) throws(Diagnostic) {
+    try shared.keys.withLock { (keys) throws(Diagnostic) in
+      guard keys.count < Self.sharingLimit else {
+        throw Diagnostic(
+          "\(keys.count) clients share these connections already",
+          remedy: "create a client with connections of its own")
+      }
+      guard keys.insert(key.publicKey).inserted else {
+        throw Diagnostic("another client uses the same key", remedy: "give each client its own")
+      }
+    }
+    self.shared = shared
+    engine = ClientEngine(shared.session(Signer(key)), of: key.publicKey, over: shared.link)
+  }
+
+  deinit {
+    let (link, key) = (shared.link, engine.key)
+    link.loop.submit { [unowned link] in link.remove(key) }
+    _ = shared.keys.withLock { $0.remove(key) }
+  }
 
   /// Has an operation executed exactly once, and returns its result.
   public func submit(_ operation: [UInt8]) async throws(ClientFailure) -> [UInt8] {
@@ -87,14 +118,14 @@ public final class Client: Sendable {
   /// arrive within this time. `LedgerOperation.settle` submits them.
   public func verdicts(on claim: Digest, within time: Micros = .seconds(2)) async -> [SignedOutcome]
   {
-    let (members, chain) = (members, chain)
+    let (link, chain) = (shared.link, shared.chain)
     let found = Mutex<[SignedOutcome]>([])
     await ask(.verdict(claim), within: time) { replica, result in
       // A single invalid verdict would spoil the whole certificate.
       if let bytes = result.string.flatMap({ Hex.decode($0) }),
         let verdict = try? SignedOutcome(decoding: bytes), verdict.signer == replica,
-        verdict.outcome.claim == claim, let seat = members.seat(of: replica),
-        verdict.isSigned(by: members[seat].key, chain: chain, scheme: .ed25519)
+        verdict.outcome.claim == claim, let seat = link.members.seat(of: replica),
+        verdict.isSigned(by: link.members[seat].key, chain: chain, scheme: .ed25519)
       {
         found.withLock { $0.append(verdict) }
       }
@@ -120,22 +151,20 @@ public final class Client: Sendable {
     _ question: NodeQuestion, within time: Micros,
     _ take: @escaping @Sendable (ReplicaID, JSON) -> Bool
   ) async {
-    start()
-    let (loop, engine) = (loop, engine)
+    let link = shared.link
     await withCheckedContinuation { continuation in
-      loop.submit { engine.ask(question, within: time, take) { continuation.resume() } }
+      shared.submit { link.ask(question, within: time, take) { continuation.resume() } }
     }
   }
 
   private func perform(
     _ input: (UInt64) -> ClientSession.Input
   ) async -> (ClientSession.Completion, Digest?) {
-    start()
     let tag = lastTag.add(1, ordering: .relaxed).newValue
-    let (input, loop, engine, cancellation) = (input(tag), loop, engine, Cancellation())
+    let (input, engine, cancellation) = (input(tag), engine, Cancellation())
     return await withTaskCancellationHandler {
       await withCheckedContinuation { continuation in
-        loop.submit {
+        shared.submit {
           // The task may have been cancelled before it got here.
           guard !cancellation.hasCome.load(ordering: .relaxed) else {
             return continuation.resume(returning: (.notTaken(.abandoned), nil))
@@ -145,25 +174,35 @@ public final class Client: Sendable {
       }
     } onCancel: {
       cancellation.hasCome.store(true, ordering: .relaxed)
-      loop.submit { engine.abandon(tag) }
+      shared.submit { engine.handle(.abandon(tag: tag)) }
     }
   }
 
   private final class Cancellation: Sendable { let hasCome = Atomic(false) }
+}
 
-  private func start() {
-    let isFirst = isStarted.withLock { isStarted in
-      defer { isStarted = true }
-      return !isStarted
-    }
-    guard isFirst else { return }
-    let (loop, engine) = (loop, engine)
+/// The state of all clients with the same connections, which end with the last of them.
+private final class SharedLink: Sendable {
+  let link: ClientLink
+  let chain: Digest
+  let session: @Sendable (Signer) -> ClientSession
+  let keys = Mutex<Set<PublicKey>>([])
+  private let isStarted = Atomic(false)
+
+  init(
+    _ link: ClientLink, chain: Digest, session: @escaping @Sendable (Signer) -> ClientSession
+  ) {
+    (self.link, self.chain, self.session) = (link, chain, session)
+  }
+
+  deinit { link.loop.stop() }
+
+  /// Runs work on the link's thread, which starts with the first call.
+  func submit(_ work: @escaping @Sendable () -> Void) {
+    link.loop.submit(work)
+    guard !isStarted.exchange(true, ordering: .relaxed) else { return }
     // Without a thread, the calls wait until they are cancelled.
-    try? SystemThread {
-      engine.connect()
-      loop.run()
-      engine.end()
-    }.detach()
+    try? SystemThread { [link] in link.run() }.detach()
   }
 }
 

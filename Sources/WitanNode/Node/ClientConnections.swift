@@ -6,7 +6,7 @@ import WitanCrypto
 /// several connections, and a connection several keys. The latest of each are kept.
 struct ClientConnections {
   private static let connectionsPerKey = 16
-  private static let keysPerConnection = 64
+  static let keysPerConnection = 64
 
   private var connections: [PublicKey: [UInt64]] = [:]
   private var keys: [UInt64: [PublicKey]] = [:]

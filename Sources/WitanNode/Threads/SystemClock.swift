@@ -6,6 +6,8 @@ package enum SystemClock {
   /// Never goes back.
   package static var uptime: Micros { time(CLOCK_MONOTONIC) }
   package static var timeOfDay: Micros { time(CLOCK_REALTIME) }
+  /// The processor time of the calling thread.
+  package static var threadTime: Micros { time(CLOCK_THREAD_CPUTIME_ID) }
   static var now: Moment { Moment(uptime: uptime, timeOfDay: timeOfDay) }
 
   package static func sleep(for duration: Micros) {

@@ -188,7 +188,7 @@ extension ExperimentReader {
     guard design != "grid" else {
       guard file["points"] == nil else {
         throw Diagnostic(
-          ["points"], "says how many points, and a grid has all of them",
+          ["points"], "has no effect on a grid",
           remedy: "give \"design\": \"random\", or leave it out")
       }
       experiment.points = try grid(spans)
@@ -200,7 +200,7 @@ extension ExperimentReader {
     }
     guard let count = try count("points", in: 1...1_000_000) else {
       throw Diagnostic(
-        [], "doesn't say how many points to draw", remedy: "give \"points\": 64")
+        [], "lacks the number of points to draw", remedy: "give \"points\": 64")
     }
     guard !spans.isEmpty else {
       throw Diagnostic(["vary"], "is empty", remedy: "give {\"loss\": [0, 0.1]}")
@@ -260,7 +260,7 @@ extension ExperimentReader {
     }
     guard case .object = json, let from = json["from"], let to = json["to"] else {
       throw Diagnostic(
-        path, "says neither which values nor from where to where",
+        path, "is neither a list of values nor a range",
         remedy: "give [0, 0.1, 0.2] or {\"from\": 0, \"to\": 0.2}")
     }
     try checkKeys(json, at: path, among: ["from", "to", "steps", "scale"])

@@ -46,7 +46,7 @@ package struct SlotHistory: EventView {
   package private(set) var end: Micros = 0
   private var absent: Set<NodeID> = []
   /// The last proposal.
-  private var proposal = (slot: Event.noSlot, proposer: NodeID.nobody, time: Micros(0))
+  private var proposal = (slot: Event.noSlot, proposer: NodeID.noNode, time: Micros(0))
 
   package init() {}
 
@@ -62,7 +62,7 @@ package struct SlotHistory: EventView {
     // Most events are attestations, of which only those at the proposer matter here.
     if event.kind == .attestationReceived {
       let proposer =
-        event.slot == proposal.slot ? proposal.proposer : results[event.slot]?.proposer ?? .nobody
+        event.slot == proposal.slot ? proposal.proposer : results[event.slot]?.proposer ?? .noNode
       guard event.subject == proposer else { return }
     }
     results.take(event)

@@ -7,7 +7,7 @@ import Witan
 package struct ValidatorNetworkReport: EventReport {
   private var history = SlotHistory()
   /// The duties as they really were, without any node's view.
-  private var duties = DutyBook(observer: .nobody)
+  private var duties = DutyBook(observer: .noNode)
   private var moments = PartitionHistory()
   private var slashing = SlashingSection()
 

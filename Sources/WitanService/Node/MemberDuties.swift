@@ -111,7 +111,7 @@ struct MemberDuties {
   private mutating func judge(_ block: Summary, _ connected: Set<ReplicaID>) {
     let slot = Event.slot(block.header.height)
     guard let round = rounds[slot], round.isWitnessed, slot < Event.noSlot else { return }
-    func note(_ kind: EventKind, by actor: NodeID = .nobody, to subject: NodeID = .nobody) {
+    func note(_ kind: EventKind, by actor: NodeID = .noNode, to subject: NodeID = .noNode) {
       let value = kind == .epochStart ? epochs : block.header.height.rawValue
       watch.take(
         Event(kind, at: block.time, slot: slot, actor: actor, subject: subject, value: value))

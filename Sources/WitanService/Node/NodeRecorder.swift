@@ -60,7 +60,7 @@ final class NodeRecorder: NodeObserver {
   func note(waiting: Int) { record { $0.recorder.note(ReplicaGauges(waiting: waiting), by: node) } }
 
   func received(_ message: Message) {
-    record { $0.recorder.received(message, by: node, from: .nobody) }
+    record { $0.recorder.received(message, by: node, from: .noNode) }
   }
 
   func performs(_ action: HostAction) {

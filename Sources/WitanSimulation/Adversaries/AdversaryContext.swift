@@ -66,6 +66,18 @@ public struct AdversaryContext: Sendable {
   /// The actions taken so far.
   public internal(set) var acts: [Act] = []
 
+  /// The machine isn't changed. It is `inout` since the compiler would copy it otherwise.
+  init(
+    of machine: inout Machine, at index: Int, homes: [[Int]], now: Micros, genesis: Genesis,
+    needsDeposit: Bool = false, coalition: consuming Coalition
+  ) {
+    self.init(
+      machine: index, replica: machine.host.engine.replica, draw: machine.adversaryDraw,
+      homes: homes, now: now, genesis: genesis, examiner: machine.examiner,
+      needsDeposit: needsDeposit, coalition: coalition)
+  }
+
+  @inline(never)
   init(
     machine index: Int, replica: borrowing Replica, draw: Draw, homes: [[Int]], now: Micros,
     genesis: Genesis, examiner: (any ClaimExaminer)?, needsDeposit: Bool = false,

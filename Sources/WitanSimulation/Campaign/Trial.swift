@@ -12,8 +12,6 @@ public struct Trial: Sendable {
   public let reached: Milestones
   /// The postures of correct machines (see `Replica.posture`), if requested.
   package let postures: [UInt64]
-  /// The harm that the faults did, if requested.
-  package let impact: Impact?
   /// The number of blocks that every correct member had executed when the clients stopped.
   public let decided: SequenceNumber
   /// The number of simulated events.
@@ -33,11 +31,10 @@ public struct Trial: Sendable {
     try self.init(of: scenario, watchesPostures: false, checkers: checkers)
   }
 
-  /// Runs a scenario, and collects postures and the impact if requested. With a kind to seek, the
-  /// run ends at the first such violation.
+  /// Runs a scenario, and collects postures if requested. With a kind to seek, the run ends at the
+  /// first such violation.
   package init(
-    of scenario: Scenario, watchesPostures: Bool = false, measuresImpact: Bool = false,
-    demandsService: Bool = true,
+    of scenario: Scenario, watchesPostures: Bool = false, demandsService: Bool = true,
     seeking kind: Violation.Kind? = nil,
     checkers: (CheckerContext) -> [any Checker] = { _ in [] }
   ) throws {
@@ -45,13 +42,14 @@ public struct Trial: Sendable {
     run.oracle.others = checkers(run.oracle.context)
     run.sought = kind
     if watchesPostures { run.postures = PostureWatch() }
-    if measuresImpact { run.impact = Impact() }
     run.milestones = MilestoneWatch(of: run.cluster)
     run.run(until: scenario.limit)
     decided = run.decided
     run.stopAsking()
     run.pass(until: max(run.cluster.now, min(scenario.lastChange, scenario.limit)))
-    if !run.hasFound { Self.settle(&run, scenario) }
+    // Replicas that have broken safety by themselves may never come to rest, and that takes long.
+    let isDecided = kind == nil && !run.isSafe && scenario.isWithinFaultBound
+    if !run.hasFound, !isDecided { Self.settle(&run, scenario) }
     // With checked claims, nothing else is settled.
     if scenario.judge != .none, try run.workload.hasPaidClaim(in: run) {
       run.milestones?.note(.claimPaid)
@@ -59,9 +57,6 @@ public struct Trial: Sendable {
     // The final requests aren't part of the scenario.
     reached = run.milestones?.reached ?? Milestones()
     run.milestones = nil
-    let end = run.cluster.now
-    run.impact?.end(at: end)
-    impact = run.impact.take()
     if demandsService { run.serveOnceMore() }
     violations = run.violations
     self.checkers = run.oracle.others

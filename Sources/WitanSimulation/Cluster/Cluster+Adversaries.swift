@@ -158,10 +158,7 @@ extension Cluster {
     var coalition = Coalition()
     swap(&coalition, &coalitions[machines[index].coalition])
     var context = AdversaryContext(
-      machine: index, replica: machines[index].host.engine.replica,
-      draw: machines[index].adversaryDraw,
-      homes: homes, now: now, genesis: genesis,
-      examiner: machines[index].examiner,
+      of: &machines[index], at: index, homes: homes, now: now, genesis: genesis,
       needsDeposit: configuration.application == .deposits, coalition: consume coalition)
     let wasFaulty = adversary.isFaulty
     body(&adversary, &context)

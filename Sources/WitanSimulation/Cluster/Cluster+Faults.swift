@@ -190,7 +190,7 @@ extension Cluster {
     let isBetweenActions = death != .killed || machines[index].actionsLeft != nil
     // A write that began while the disk was slow may still be in progress.
     if machines[index].disk.isIdle, machines[index].disk.syncTime == 0, !isBetweenActions {
-      remember(index)
+      machines[index].remember()
     }
     machines[index].die()
     resetProcessor(at: index)

@@ -99,7 +99,7 @@ extension Cluster {
     guard machines[index].disk.write(records, isWhole: isWhole) else {
       return die(index, .diskFull)
     }
-    if machines[index].disk.syncTime > 0 { remember(index) }
+    if machines[index].disk.syncTime > 0 { machines[index].remember() }
     if machines[index].disk.syncTime == 0 {
       finishWriting(at: index)
     } else {

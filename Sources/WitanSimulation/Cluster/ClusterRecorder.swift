@@ -100,7 +100,7 @@ public struct ClusterRecorder: Sendable {
     case .stands(let gauges): replicas.note(gauges, by: actor)
     case .requested(let request):
       replicas.record(
-        .requestReceived, actor: actor, subject: clients[request.client] ?? .nobody,
+        .requestReceived, actor: actor, subject: clients[request.client] ?? .noNode,
         value: request.number)
     case .fired(let timer): replicas.record(.timerFired, actor: actor, detail: timer.rawValue)
     // The replica's reports cover blocks, pages contain events already, and lost state concerns
@@ -153,7 +153,7 @@ public struct ClusterRecorder: Sendable {
     switch event {
     case .replied(let reply):
       replicas.record(
-        .replySent, actor: actor, subject: clients[reply.body.client] ?? .nobody,
+        .replySent, actor: actor, subject: clients[reply.body.client] ?? .noNode,
         value: reply.body.number)
     case .asked(let request):
       replicas.record(

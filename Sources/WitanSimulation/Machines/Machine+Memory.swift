@@ -3,11 +3,6 @@ import Witan
 /// Checks that machines recover their state. Most lost state is harmless, so it is detected at the
 /// restart and not only by its effects.
 extension Cluster {
-  /// Remembers a replica's durable state before a write. Disks without latency have all of it.
-  mutating func remember(_ index: Int) {
-    machines[index].memory = Machine.Memory(machines[index].host.engine.replica)
-  }
-
   /// Checks a restarted replica against its remembered state.
   mutating func expectMemory(at index: Int) {
     guard let memory = machines[index].memory else { return }
@@ -19,6 +14,9 @@ extension Cluster {
 }
 
 extension Machine {
+  /// Remembers its replica's durable state before a write. Disks without latency have all of it.
+  mutating func remember() { memory = Memory(host.engine.replica) }
+
   /// The durable state of a replica.
   struct Memory: Sendable {
     private let epoch: Epoch

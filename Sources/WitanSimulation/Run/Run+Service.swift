@@ -81,8 +81,9 @@ extension Run {
   private mutating func noteRefusal(
     _ refusal: ClientSession.Completion?, of client: Int, _ what: String
   ) {
-    let reason = refusal.map { "\($0)" } ?? "nothing"
+    let reason = refusal.map { "\($0)" } ?? "missing"
     oracle.noteStall(
-      "nothing waits, but client \(client) can't \(what): it is told \(reason)", at: cluster.now)
+      "nothing waits, but client \(client) can't \(what): the outcome is \(reason)", at: cluster.now
+    )
   }
 }

@@ -99,8 +99,6 @@ public struct Run: Sendable {
   var milestones: MilestoneWatch?
   /// The postures reached; nil if they aren't needed.
   var postures: PostureWatch?
-  /// The harm so far; nil if it isn't needed.
-  var impact: Impact?
   /// The number of claims in the blocks that a quorum executed.
   public private(set) var claims = 0
   /// The behaviour of the faulty machines.
@@ -117,7 +115,7 @@ public struct Run: Sendable {
   package var draw: Draw
   package private(set) var asked: UInt64 = 0
   /// Evidence to submit to the ledger.
-  package var docket: [Charge] = []
+  package var charges: [Charge] = []
   let workload: any Workload
   /// The workload's own state.
   package var workloadState: (any Sendable)?
@@ -250,10 +248,6 @@ public struct Run: Sendable {
       for observation in batch {
         if isChecked { oracle.observe(observation) }
         note(observation, onDecision)
-        if impact != nil {
-          let context = oracle.context
-          impact?.observe(observation, context)
-        }
         if milestones != nil, !oracle.context.faulty.contains(observation.node) {
           milestones?.observe(observation)
         }
@@ -326,7 +320,7 @@ public struct Run: Sendable {
     case .rejected(let rejection, _, let sender?) where rejection.provesFault:
       blame(sender) { $0.refusals += 1 }
     case .evidence(let proof):
-      docket.append(.evidence(proof))
+      charges.append(.evidence(proof))
       blame(proof.culprit) { $0.convictedAt = $0.convictedAt ?? observation.time }
     case .enteredEpoch(let epoch, let members):
       guard epoch > self.epoch else { return }
@@ -339,7 +333,7 @@ public struct Run: Sendable {
   /// Every correct replica has this proof; it is submitted once.
   private mutating func charge(_ proof: any Denunciation, at time: Micros) {
     guard denounced.insert(proof.offenceDigest).inserted else { return }
-    docket.append(.falseVote(proof))
+    charges.append(.falseVote(proof))
     blame(proof.culprit) { $0.convictedAt = $0.convictedAt ?? time }
   }
 

@@ -63,7 +63,8 @@ package struct Arena: Sendable {
     }
     // Most runs are short, and those of four replicas try what doesn't depend on their number.
     scenario.blocks = scenario.replicas > 4 && draw.chance(0.8) ? 3 : 12
-    if goal == .safety || draw.chance(0.85) { scenario.patience = .milliseconds(300) }
+    // Delays for a given number of replicas are those with the default patience.
+    if goal == .safety || replicas == nil { scenario.patience = .milliseconds(300) }
     if draw.chance(0.3) { (scenario.checkpoint, scenario.window) = (4, 8) }
     if draw.chance(0.3) { scenario.clients = 2 }
     if draw.chance(0.3) { scenario.quality.latency = .uniform(low: 10_000, high: 30_000) }
@@ -103,37 +104,35 @@ package struct Arena: Sendable {
   }
 
   /// Adds, removes, moves or changes a rule, or takes one from another scenario.
-  func mutate(_ scenario: inout Scenario, borrowingFrom other: Scenario, _ draw: inout Draw) {
+  func mutate(
+    _ scenario: inout Scenario, inWhichWereSent sent: MessageKinds = [],
+    borrowingFrom other: Scenario, _ draw: inout Draw
+  ) {
     let index = draw.integer(in: 0...scenario.adversaries.count - 1)
     let place = draw.integer(in: 0...scenario.adversaries.count)
     var rule = scenario.adversaries[index]
     rule.machines = NodeSet(scenario.adversaries.flatMap(\.machines))
     switch draw.integer(in: 0...(goal == .safety && cluster == nil ? 15 : 13)) {
-    case 0...4:
-      rule = AdversaryRole(drawing: &draw, beside: rule, in: scenario)
+    case 0...3:
+      rule = AdversaryRole(drawing: &draw, beside: rule, in: scenario, against: sent)
       scenario.adversaries.insert(rule, at: place)
-    case 5...6:
+    case 4...7:
       guard var borrowed = draw.pick(other.adversaries),
         borrowed.isOfFormerMembers == rule.isOfFormerMembers
       else { return }
       borrowed.machines = rule.machines
       if other.machines != scenario.machines { borrowed.victims = nil }
       scenario.adversaries.insert(borrowed, at: place)
-    case 7...10:
+    case 8...10:
       rule = scenario.adversaries[index]
-      rule.mutate(&draw, in: scenario)
+      rule.mutate(&draw, in: scenario, against: sent)
       scenario.adversaries[index] = rule
     case 11:
       if scenario.adversaries.count > 1 { scenario.adversaries.remove(at: index) }
     case 12:
       if draw.chance(0.5), let one = draw.pick(Array(rule.machines)) { rule.machines = [one] }
       scenario.adversaries[index] = rule
-    case 13:
-      guard !isFixed, goal == .liveness, draw.chance(0.5) else {
-        return scenario.seed = draw.integer(in: 1...999)
-      }
-      // Delays are reported for the default patience, if that makes them longer.
-      (scenario.patience, scenario.blocks) = (Scenario().patience, Scenario().blocks)
+    case 13: scenario.seed = draw.integer(in: 1...999)
     default: drawFaults(of: &scenario, &draw)
     }
     if scenario.adversaries.count > Self.ruleLimit {

@@ -31,15 +31,19 @@ package struct StrategySearch: Sendable {
     package let throughput: Double
     package let abandonedCommits: Int
     let situations: [UInt64]
+    /// The kinds of message that correct replicas sent.
+    let sent: MessageKinds
     let events: UInt64
 
     /// Runs a scenario. The final requests of a trial would double the time of a short one.
     package init(of scenario: Scenario) throws {
-      let trial = try Trial(of: scenario, measuresImpact: true, demandsService: false)
-      let impact = trial.impact ?? Impact()
+      let trial = try Trial(of: scenario, demandsService: false) { [Impact($0)] }
+      guard let impact = Impact(in: trial) else {
+        preconditionFailure("a trial keeps its checkers")
+      }
       (self.scenario, verdict, events) = (scenario, trial.verdict, trial.events)
       (longestWait, throughput) = (impact.longestWait, impact.throughput)
-      abandonedCommits = impact.abandonedCommits
+      (abandonedCommits, sent) = (impact.abandonedCommits, impact.sent)
       // Each kind of cluster has its own situations, or the most fragile kind would displace the
       // others.
       let cluster =
@@ -90,6 +94,8 @@ package struct StrategySearch: Sendable {
   private var niches: [Niche] = []
   private var places: [UInt64: Int] = [:]
   private var efforts: [Weight: (runs: Double, events: Double)] = [:]
+  /// Scenarios that were just kept, each without one of its rules. They run first.
+  private var shortened: [Scenario] = []
   private var draw: Draw
 
   package init(in arena: Arena, seed: UInt64) {
@@ -103,20 +109,25 @@ package struct StrategySearch: Sendable {
   /// The next scenario to run. A flood takes a hundred times as long as other rules, so that
   /// candidates are passed over in proportion to the events of similar ones.
   package mutating func candidate() -> Scenario {
+    if let scenario = shortened.popLast() { return scenario }
     let usual = 2 * (efforts.values.map { $0.events / $0.runs }.min() ?? 1)
     while true {
       let parent = niches.isEmpty || draw.chance(0.15) ? nil : parent()
-      let scenario = parent.map { mutated($0.scenario) } ?? arena.scenario(&draw)
+      let scenario = parent.map { mutated($0) } ?? arena.scenario(&draw)
       var events = efforts[Weight(scenario)].map { $0.events / $0.runs } ?? usual
       if let parent, Weight(parent.scenario) == Weight(scenario) { events = Double(parent.events) }
       if draw.chance(max(0.002, usual / max(1, events))) { return scenario }
     }
   }
 
-  private mutating func mutated(_ parent: Scenario) -> Scenario {
-    var scenario = parent
-    let other = niches[draw.integer(in: 0...niches.count - 1)].simplest.scenario
-    repeat { arena.mutate(&scenario, borrowingFrom: other, &draw) } while draw.chance(0.3)
+  private mutating func mutated(_ parent: Result) -> Scenario {
+    var scenario = parent.scenario
+    // The victims of a rule only make sense in a cluster of the same size.
+    let others = (0..<4).map { _ in niches[draw.integer(in: 0...niches.count - 1)].simplest }
+    let other = (others.first { $0.scenario.machines == scenario.machines } ?? parent).scenario
+    repeat {
+      arena.mutate(&scenario, inWhichWereSent: parent.sent, borrowingFrom: other, &draw)
+    } while draw.chance(0.3)
     return scenario
   }
 
@@ -130,15 +141,25 @@ package struct StrategySearch: Sendable {
     {
       worst = result
     }
+    var isNews = false
     for situation in result.situations {
       guard let place = places[situation] else {
         places[situation] = niches.count
         niches.append(Niche(simplest: result, worst: result))
+        isNews = true
         continue
       }
       niches[place].visits += 1
+      if result.size.rules < niches[place].simplest.size.rules {
+        (niches[place].visits, isNews) = (1, true)
+      }
       if result.size < niches[place].simplest.size { niches[place].simplest = result }
       if isWorse(result, than: niches[place].worst) { niches[place].worst = result }
+    }
+    let rules = result.scenario.adversaries
+    for index in rules.indices where isNews && rules.count > 1 {
+      shortened.append(result.scenario)
+      shortened[shortened.count - 1].adversaries.remove(at: index)
     }
   }
 
@@ -193,5 +214,10 @@ package struct StrategySearch: Sendable {
 }
 
 extension StrategySearch.Result {
-  fileprivate var size: (rules: Int, events: UInt64) { (scenario.adversaries.count, events) }
+  /// Rules that act at intervals or at random count several times: what they cause is often luck,
+  /// and disappears with the next mutation.
+  fileprivate var size: (rules: Int, events: UInt64) {
+    let unsteady = scenario.adversaries.count { $0.tactic?.period != nil || $0.trigger.chance < 1 }
+    return (scenario.adversaries.count + 2 * unsteady, events)
+  }
 }

@@ -4,21 +4,28 @@ import WitanDraw
 /// Random rules.
 extension AdversaryRole {
   /// A random rule for the machines of another role, or for one of them. It keeps the coalition,
-  /// and only acts after retirement if the other does.
-  init(drawing draw: inout Draw, beside other: AdversaryRole, in scenario: Scenario) {
-    self.init(Tactic(drawing: &draw), machines: other.machines, coalition: other.coalition)
+  /// and only acts after retirement if the other does. It prefers the kinds of message that were
+  /// `sent` in a run of the scenario.
+  init(
+    drawing draw: inout Draw, beside other: AdversaryRole, in scenario: Scenario,
+    against sent: MessageKinds = []
+  ) {
+    self.init(
+      Tactic(drawing: &draw, against: sent), machines: other.machines, coalition: other.coalition)
     if draw.chance(0.25) { trigger = Trigger(drawing: &draw, withPhases: true) }
     if other.isOfFormerMembers { trigger.phase = .retired }
     drawVictims(&draw, in: scenario)
   }
 
   /// Redraws one part of a rule.
-  mutating func mutate(_ draw: inout Draw, in scenario: Scenario) {
+  mutating func mutate(_ draw: inout Draw, in scenario: Scenario, against sent: MessageKinds) {
     guard let old = tactic else { return }
     switch draw.integer(in: 0...5) {
-    case 0: tactic = old.with(kinds: MessageKinds(drawing: &draw), period: Tactic.period(&draw))
+    case 0:
+      let kinds = MessageKinds(drawing: &draw, against: sent)
+      tactic = old.with(kinds: kinds, period: Tactic.period(&draw))
     case 1:
-      let more = MessageKinds(drawing: &draw).members
+      let more = MessageKinds(drawing: &draw, against: sent).members
       tactic = old.with(kinds: MessageKinds((old.kinds?.members ?? []) + more))
     case 2: tactic = Tactic(drawing: &draw, verb: old.verb).with(kinds: old.kinds)
     case 3:
@@ -53,8 +60,8 @@ extension Tactic {
     + verbs
 
   /// A random tactic, with this verb if one is given.
-  fileprivate init(drawing draw: inout Draw, verb: String? = nil) {
-    let kinds = MessageKinds(drawing: &draw)
+  fileprivate init(drawing draw: inout Draw, verb: String? = nil, against sent: MessageKinds = []) {
+    let kinds = MessageKinds(drawing: &draw, against: sent)
     let age = draw.pick(Age.allCases) ?? .oldest
     switch verb ?? draw.pick(Self.odds) {
     case "ignore": self = .ignore(kinds)
@@ -79,10 +86,13 @@ extension Tactic {
 extension MessageKinds {
   private static let agreement: [StatementKind?] = [.prePrepare, .prepare, .commit, .viewChange]
 
-  /// Usually one kind, and most often one that agreement needs. Sometimes all, or all but one.
-  fileprivate init(drawing draw: inout Draw) {
+  /// Usually one kind; sometimes all, or all but one. Most often it is one that agreement needs, or
+  /// one of the others that were `sent`: with these, replicas recovered from the attack so far.
+  fileprivate init(drawing draw: inout Draw, against sent: MessageKinds) {
+    let remedies = sent.members.filter { !Self.agreement.contains($0) }
     func kind(_ draw: inout Draw) -> StatementKind? {
-      draw.pick(draw.chance(0.6) ? Self.agreement : Self.each) ?? nil
+      if !remedies.isEmpty, draw.chance(0.4) { return draw.pick(remedies) ?? nil }
+      return draw.pick(draw.chance(0.6) ? Self.agreement : Self.each) ?? nil
     }
     switch draw.integer(in: 0...9) {
     case 0...4: self.init([kind(&draw)])

@@ -36,7 +36,7 @@ struct ByzantineCase: DrawnCase {
       guard try Scenario(parsing: scenario.description) == scenario else {
         throw Finding("text", "the scenario's text parses to another scenario")
       }
-      trial = try Trial(of: scenario, watchesPostures: true, measuresImpact: true)
+      trial = try Trial(of: scenario, watchesPostures: true) { [Impact($0)] }
     } catch let error as Finding {
       throw error
     } catch {
@@ -44,7 +44,7 @@ struct ByzantineCase: DrawnCase {
     }
     for posture in trial.postures { trace.note(posture) }
     // These include the longest wait, so that inputs that delay progress more are kept, too.
-    for situation in trial.impact?.situations ?? [] { trace.note(situation) }
+    for situation in Impact(in: trial)?.situations ?? [] { trace.note(situation) }
     if let violation = trial.verdict {
       throw Finding(violation.kind.rawValue, violation.description)
     }

@@ -28,7 +28,7 @@ enum RpcChecks {
     let slot = Micros.seconds(12)
     for number in UInt32(0)..<2 {
       let start = slot * UInt64(number)
-      func take(_ kind: EventKind, by actor: NodeID = .nobody, to subject: NodeID = .nobody) {
+      func take(_ kind: EventKind, by actor: NodeID = .noNode, to subject: NodeID = .noNode) {
         watch.take(
           Event(
             kind, at: start, slot: number, actor: actor, subject: subject, value: UInt64(number)))

@@ -116,7 +116,7 @@ import WitanLedgerSimulation
     #expect(found.rules.contains("a checkpoint is of executed state"))
   }
 
-  @Test func `a signature that doesn't verify is heard by nobody`() throws {
+  @Test func `a signature that doesn't verify reaches no replica`() throws {
     let history = try History.told.get()
     let strangers = try Cluster(.init(replicas: 4, seed: 99))
     // The same votes, verified with the keys of another network.

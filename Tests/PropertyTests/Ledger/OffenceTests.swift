@@ -18,7 +18,7 @@ import WitanLedger
       let receipt = try fixture.ask(
         LedgerFixture.person(0), .settle(VerdictCertificate(verdicts)))
       draw.cover(atLeast: 0.2, "the attackers are outvoted", when: attackers.count <= 2)
-      draw.cover(atLeast: 0.2, "nobody has a quorum", when: (3...4).contains(attackers.count))
+      draw.cover(atLeast: 0.2, "no side has a quorum", when: (3...4).contains(attackers.count))
       guard attackers.count < 5 else {
         // Five of seven are a quorum, which is beyond the fault bound.
         return #expect(receipt == .done)
@@ -90,7 +90,7 @@ import WitanLedger
       #expect(
         try fixture.ask(LedgerFixture.owner(poor), .unstake(id, amount: taken)) == .done)
       let isBelow = try fixture.validator(poor).stake < fixture.first.economy.minimumStake
-      draw.cover(atLeast: 0.5, "somebody has less than the minimum", when: isBelow)
+      draw.cover(atLeast: 0.5, "a validator has less than the minimum", when: isBelow)
       let outcome = ClaimOutcome(claim: fixture.newClaim(), isProved: true, difficulty: 1_000)
       let all = VerdictCertificate(fixture.verdicts(outcome, by: Array(0..<7)))
       let receipt = try fixture.ask(LedgerFixture.person(0), .settle(all))
@@ -113,7 +113,7 @@ import WitanLedger
       #expect(validator.stake == stake && validator.slashed == 0 && validator.earned == 0)
       #expect(validator.accuracy == Accuracy())
       let others = try (0..<fixture.seats).filter { try fixture.validator($0).slashed > 0 }
-      draw.cover(atLeast: 0.1, "somebody else was punished", when: !others.isEmpty)
+      draw.cover(atLeast: 0.1, "another validator was punished", when: !others.isEmpty)
     }
   }
 

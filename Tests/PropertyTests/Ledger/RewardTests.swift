@@ -51,7 +51,7 @@ import WitanLedger
       for (validator, share) in zip(order, shares) where attackers.contains(validator) {
         #expect(share == 0)
       }
-      draw.cover(atLeast: 0.2, "somebody lies", when: !attackers.isEmpty)
+      draw.cover(atLeast: 0.2, "a replica is Byzantine", when: !attackers.isEmpty)
     }
   }
 
@@ -103,7 +103,7 @@ import WitanLedger
     }
   }
 
-  @Test(.cases(100)) func `P35 rewards are tracked per node, and anybody can ask for them`() {
+  @Test(.cases(100)) func `P35 rewards are tracked per node, and any client can ask for them`() {
     property { draw in
       var fixture = try LedgerFixture(drawing: &draw)
       var owed = [UInt64](repeating: 0, count: fixture.seats)
@@ -132,7 +132,7 @@ import WitanLedger
       }
       let supply = try fixture.ledger.supply()
       #expect(owed.reduce(0, +) + supply.held.units == supply.rewarded.units)
-      draw.cover(atLeast: 0.3, "somebody earned", when: owed.contains { $0 > 0 })
+      draw.cover(atLeast: 0.3, "a node earned", when: owed.contains { $0 > 0 })
     }
   }
 }

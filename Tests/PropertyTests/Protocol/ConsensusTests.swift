@@ -10,7 +10,7 @@ import WitanSimulation
     property { draw in
       let scenario = try draw("scenario", .scenarios(.byzantine))
       let result = try ScenarioResult.of(scenario)
-      draw.cover(atLeast: 0.5, "somebody lies", when: !result.culprits.isEmpty)
+      draw.cover(atLeast: 0.5, "a replica is Byzantine", when: !result.culprits.isEmpty)
       draw.cover(atLeast: 0.04, "the view changed", when: result.entered.contains { $0.view > 0 })
       #expect(result.violations.map(\.description) == [])
       #expect(result.isLive)
@@ -49,12 +49,12 @@ import WitanSimulation
     }
   }
 
-  @Test func `P36 Byzantine behaviour is recorded with evidence, which names nobody else`() {
+  @Test func `P36 Byzantine behaviour is recorded with evidence, which names no other`() {
     property { draw in
       let scenario = try draw("scenario", .scenarios(.byzantine))
       let result = try ScenarioResult.of(scenario)
       let guilty = Set(result.culprits.map(\.name))
-      draw.cover(atLeast: 0.04, "somebody is convicted", when: !result.proofs.isEmpty)
+      draw.cover(atLeast: 0.04, "a replica is convicted", when: !result.proofs.isEmpty)
       #expect(result.violations([.falseEvidence, .unaccountable]) == [])
       for proof in result.proofs { #expect(guilty.contains(proof.culprit), "\(proof.culprit)") }
     }

@@ -140,7 +140,7 @@ import WitanSimulation
     }
   }
 
-  @Test(.cases(20)) func `P36 each incident comes with a proof that anybody can check`() {
+  @Test(.cases(20)) func `P36 each incident comes with a proof that any node can check`() {
     property { draw in
       let names = ["equivocating-leader", "double-voter", "invalid-blocks", "wrong-verdicts"]
       var scenario = Self.ledger(&draw)

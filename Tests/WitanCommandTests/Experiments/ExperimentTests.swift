@@ -266,7 +266,7 @@ import WitanSimulation
     ("{\"design\": \"randm\"}", "1:12: design is 'randm', and not one of grid, random"),
     (
       "{\"design\": \"random\", \"vary\": {\"loss\": [0]}}",
-      "1:1: it doesn't say how many points to draw"
+      "1:1: it lacks the number of points to draw"
     ),
     (
       "{\"fixed\": {\"committee\": 101}}",

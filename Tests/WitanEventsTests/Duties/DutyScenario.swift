@@ -54,8 +54,8 @@ struct DutyScenario {
       detail: UInt8 = 0
     ) -> Event {
       Event(
-        kind, at: start + span, slot: slot, actor: actor.map { NodeID($0) } ?? .nobody,
-        subject: subject.map { NodeID($0) } ?? .nobody, detail: detail)
+        kind, at: start + span, slot: slot, actor: actor.map { NodeID($0) } ?? .noNode,
+        subject: subject.map { NodeID($0) } ?? .noNode, detail: detail)
     }
     events.append(event(.slotStart, after: 0))
     if turn.isAway { events.append(event(.nodeOffline, after: 0, to: 0)) }

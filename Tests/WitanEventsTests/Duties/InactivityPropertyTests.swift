@@ -40,7 +40,7 @@ private struct AnyRun {
     events.append(
       Event(
         kind, at: Self.length * UInt64(number) + span, slot: number,
-        actor: actor.map { NodeID($0) } ?? .nobody, subject: subject.map { NodeID($0) } ?? .nobody,
+        actor: actor.map { NodeID($0) } ?? .noNode, subject: subject.map { NodeID($0) } ?? .noNode,
         detail: detail))
   }
 
@@ -95,7 +95,7 @@ private struct AnyRun {
       watch.take(run.events[..<count])
       let plain = PlainInactivity(events: Array(run.events[..<count]), node: NodeID(0))
       let expected = plain.entries(window: window)
-      draw.cover(atLeast: 0.3, "somebody is listed", when: !expected.isEmpty)
+      draw.cover(atLeast: 0.3, "a validator is listed", when: !expected.isEmpty)
       try expectEqual(entries(watch.report(window: window)), expected)
     }
   }

@@ -36,7 +36,7 @@ struct ToyNetwork {
     events.append(
       Event(
         kind, at: Micros(UInt64(slot) * Self.slotLength + delay), slot: slot,
-        actor: actor.map { NodeID($0) } ?? .nobody, subject: subject.map { NodeID($0) } ?? .nobody,
+        actor: actor.map { NodeID($0) } ?? .noNode, subject: subject.map { NodeID($0) } ?? .noNode,
         value: value, detail: detail, hops: hops))
   }
 

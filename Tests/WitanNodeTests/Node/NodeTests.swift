@@ -25,6 +25,40 @@ struct NodeTests {
     }
   }
 
+  @Test("Clients that share connections each get their own replies, and outlive the first")
+  func sharing() async throws {
+    let network = try LocalNetwork(4)
+    try await network.run { _, _ in
+      var first: Client? = try network.client()
+      let clients = try (0..<8).map { _ in
+        try Client(key: #require(Ed25519.SecretKey.random()), sharing: #require(first))
+      }
+      _ = try await first?.submit([255])
+      first = nil
+      try await withThrowingDiscardingTaskGroup { group in
+        for (number, client) in zip(UInt8(0)..., clients) {
+          group.addTask {
+            let reply = try await client.submit([number])
+            #expect(reply.last == number)
+          }
+        }
+      }
+    }
+  }
+
+  @Test("Connections are shared by a limited number of clients, each with its own key")
+  func sharingLimit() throws {
+    let first = try LocalNetwork(1).client()
+    let keys = try (0..<Client.sharingLimit).map { _ in try #require(Ed25519.SecretKey.random()) }
+    var others = [try Client(key: keys[0], sharing: first)]
+    #expect(throws: Diagnostic.self) { try Client(key: keys[0], sharing: first) }
+    others += try keys.dropFirst(2).map { try Client(key: $0, sharing: first) }
+    #expect(throws: Diagnostic.self) { try Client(key: keys[1], sharing: first) }
+    others.removeFirst()
+    others.append(try Client(key: keys[0], sharing: first))
+    withExtendedLifetime(others) {}
+  }
+
   @Test("A node that was offline catches up, and others show it in their status")
   func offline() async throws {
     let network = try LocalNetwork(4)

@@ -24,8 +24,8 @@ import Witan
             subject: subject, value: block, detail: detail))
       }
       let prepare = StatementKind.prepare.rawValue
-      note(.proposalAccepted, 0, 0, .nobody)
-      for replica in 0..<replicas { note(.messageSent, 1, replica, .nobody, prepare) }
+      note(.proposalAccepted, 0, 0, .noNode)
+      for replica in 0..<replicas { note(.messageSent, 1, replica, .noNode, prepare) }
       for from in 0..<replicas {
         for to in 0..<replicas where to != from {
           let isLost = (from, to) == (0, 1)

@@ -216,7 +216,7 @@ import WitanLedger
           rounds[round] = nil
         }
       }
-      draw.cover(atLeast: 0.5, "somebody is slashed", when: !seen.isEmpty)
+      draw.cover(atLeast: 0.5, "a validator is slashed", when: !seen.isEmpty)
     }
   }
 }

@@ -127,6 +127,19 @@ import WitanLedgerSimulation
     }
   }
 
+  @Test func `a trial that is unsafe within the fault bound doesn't wait for rest`() throws {
+    struct Objector: Checker {
+      var context: CheckerContext
+      var findings = Findings()
+
+      mutating func observe(_ observation: Observation) {
+        findings.add(.invariant, at: observation, detail: "")
+      }
+    }
+    let trial = try Trial(of: Scenario(parsing: "blocks 1")) { [Objector(context: $0)] }
+    #expect(trial.verdict?.kind == .invariant && !trial.reached.contains(.settled))
+  }
+
   /// Shrunk scenarios from campaigns. Each failed once.
   @Test(arguments: FoundScenario.all) func `scenarios that failed once still pass`(
     _ found: FoundScenario

@@ -100,7 +100,7 @@ import WitanCrypto
       recording.findings(after: [(1, .unfit(unfitness))]).map(\.kind)
     }
     #expect(found(.journalUnreadable) == [.invariant])
-    #expect(found(.journalDamaged) == [], "bits flip, and nobody can help it")
+    #expect(found(.journalDamaged) == [], "flipped bits are no fault of the replica")
   }
 
   // MARK: Evidence

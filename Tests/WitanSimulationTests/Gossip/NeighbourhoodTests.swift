@@ -110,7 +110,7 @@ import WitanSimulation
       (least, most) = (min(least, present), max(most, present))
     }
     #expect(least >= 20)
-    #expect(most > least, "nobody came or went")
+    #expect(most > least, "no node came or went")
     let decided = cluster.executedByAll
     #expect(decided >= 50)
     // Returning followers continue with the next block.

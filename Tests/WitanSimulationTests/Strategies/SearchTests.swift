@@ -54,6 +54,31 @@ import WitanLedgerSimulation
     #expect(!arena.hasRoomForFaults)
   }
 
+  /// The steps to the attack in `certificate-without-its-block.scenario`. The first two delay no
+  /// request longer than silence does.
+  @Test func `each step towards a withheld block is a new situation`() throws {
+    var text = "replicas 7\nblocks 1\npatience 300ms"
+    var known = Set(try Self.result(text).situations)
+    known.formUnion(try Self.result(text + "\nadversary silent on 0,1").situations)
+    for rule in ["omit pre-prepare on 0,1 towards 5,6", "ignore pre-prepare on 0,1"] {
+      text += "\nadversary \(rule)"
+      let situations = try Self.result(text).situations
+      #expect(!known.isSuperset(of: situations), "\(rule)")
+      known.formUnion(situations)
+    }
+  }
+
+  @Test func `a scenario with a new situation is tried without each of its rules`() throws {
+    var search = StrategySearch(in: Arena(.liveness), seed: 1)
+    let (first, second) = ("adversary omit commit on 0", "adversary censor on 0")
+    let result = try Self.result("blocks 1\n\(first)\n\(second)")
+    search.add(result)
+    search.add(result)
+    let shorter = try [first, second].map { try Scenario(parsing: "blocks 1\n\($0)") }
+    #expect([search.candidate(), search.candidate()] == shorter)
+    #expect(!shorter.contains(search.candidate()))
+  }
+
   @Test func `a violation outranks any harm, and is kept`() throws {
     var search = StrategySearch(in: Arena(.liveness), seed: 1)
     let slow = try Self.result("blocks 1\nadversary silent on 0")

@@ -201,7 +201,7 @@ struct InboxTests {
     #expect(inbox.next()?.source == .replica(10))
   }
 
-  @Test("A change of members keeps waiting frames and the tallies of those who stay")
+  @Test("A change of members keeps waiting frames and the tallies of remaining members")
   mutating func epochs() throws {
     for frame in 0..<10 {
       _ = inbox.add(frame, bytes: Self.vote, from: .replica(1))

@@ -343,6 +343,17 @@ struct ClientRequestTests {
     #expect(client.query?.to != 3, "another is asked")
   }
 
+  @Test("A later session with the same key doesn't repeat the numbers of queries")
+  func queryNumbers() throws {
+    let network = try Network(4)
+    var client = ClientHarness(network)
+    client.session = ClientSession(
+      genesis: network.genesis, signer: network.client(), timeOfDay: 0, firstNumber: 1_000,
+      scheme: network.scheme)
+    client.handle(.read(tag: 1, question: [1], .fast(operation: [1])))
+    #expect(client.query?.query.number == 1_000)
+  }
+
   @Test("The last request number is never used")
   func exhausted() throws {
     let network = try Network(4)

@@ -46,6 +46,22 @@ struct TrustFaults {
     try eternal.verify(fixed.certificate(fixed.summary(at: 32)))
   }
 
+  @Test("F67: a late session trusts what another client of its process has followed")
+  func f67CatchingUp() throws {
+    let late = LightClient.trustingPeriod + Self.day
+    var other = client(at: Self.day)
+    try other.follow([network.renewal(in: 1, at: 64)])
+    other.confirm(at: late)
+    var session = ClientSession(
+      genesis: network.genesis, signer: network.client(), timeOfDay: late, scheme: network.scheme)
+    #expect(session.light.isExpired)
+    var effects: [ClientSession.Effect] = []
+    session.catchUp(with: other, into: &effects)
+    session.catchUp(with: client(at: late), into: &effects)
+    session.light.timeOfDay = late
+    #expect(session.light.epoch == 1 && !session.light.isExpired && effects.count == 1)
+  }
+
   // Red if a trusted checkpoint's members aren't used.
   @Test("F67: a client from a trusted checkpoint refuses earlier members")
   func f67TrustedCheckpoint() throws {

@@ -35,6 +35,37 @@ import WitanCrypto
     #expect(cluster.now - asked < .milliseconds(50))
   }
 
+  // Red if a turn without a checkpoint always has eight blocks.
+  @Test("A leader that raises the patience doesn't lengthen its turn")
+  func raisedPatience() {
+    let parameters = Parameters()
+    var pacemaker = Pacemaker(parameters: parameters)
+    pacemaker.beginTerm(at: 0)
+    var now: Micros = 0
+    while !pacemaker.isTurnOver(at: now, isCheckpoint: false) {
+      let agreement = pacemaker.patience - 1
+      now = now + agreement
+      pacemaker.note(delay: agreement / 2)
+      pacemaker.noteExecuted(at: now)
+    }
+    #expect(pacemaker.patience == parameters.patience * 4)
+    #expect(now <= parameters.turn * 2 + pacemaker.patience)
+  }
+
+  // Red if the back-off shortens turns.
+  @Test("On a quiet network the back-off decreases within a turn")
+  func backoffOnQuietNetwork() {
+    var pacemaker = Pacemaker(parameters: Parameters())
+    for _ in 0..<4 { pacemaker.noteFailedView(of: Seat(0), wasHeard: true) }
+    pacemaker.beginTerm(at: 0)
+    var now: Micros = 0
+    while !pacemaker.isTurnOver(at: now, isCheckpoint: false) {
+      now = now + .seconds(20)
+      pacemaker.noteExecuted(at: now)
+    }
+    #expect(pacemaker.backoff == 2)
+  }
+
   // Red if a turn ends by time without a checkpoint.
   @Test("A request on a quiet network costs little more than on a busy one")
   func quietNetwork() throws {

@@ -1,0 +1,121 @@
+import Witan
+import WitanCrypto
+import WitanText
+
+/// The connections to the replicas that one or several clients use.
+final class ClientLink: @unchecked Sendable {
+  // Unchecked: used only on the loop's thread once that runs.
+
+  let loop: EventLoop
+  /// The clients, by their keys.
+  var engines: [PublicKey: ClientEngine] = [:]
+  /// The latest members that any of the clients has verified.
+  private(set) var members: Membership
+  private var light: LightClient?
+  private let connections: Connections
+  private let replicas: MemberConnections
+  /// For each replica without a connection, the latest frame of each client, and the latest
+  /// question.
+  private var unsent: [ReplicaID: [PublicKey?: [UInt8]]] = [:]
+  private var inquiries: [UInt64: Inquiry] = [:]
+  private var lastInquiry: UInt64 = 0
+
+  /// A question that goes to all replicas.
+  private struct Inquiry {
+    /// Takes an answer. Returns true if no others are needed.
+    let take: (ReplicaID, JSON) -> Bool
+    let end: () -> Void
+    var silent: Set<ReplicaID>
+  }
+
+  init(to members: Membership, at peers: [ReplicaID: Address], chain: Digest) throws(Diagnostic) {
+    (self.members, loop) = (members, try EventLoop())
+    connections = Connections(on: loop)
+    replicas = MemberConnections(
+      of: nil, among: members.members, at: peers, try TLSContext(chain: chain, secret: nil),
+      connections, on: loop)
+  }
+
+  /// Keeps the connections open until the loop stops.
+  func run() {
+    loop.turnEnded = { [unowned self] in connections.flush() }
+    replicas.start { [unowned self] event in
+      switch event {
+      case .frame(let frame, .replica(let id)): receive(frame, from: id)
+      case .connected(let id):
+        // Otherwise the calls would wait for their next retransmission.
+        for (key, frame) in unsent.removeValue(forKey: id) ?? [:] { send(frame, to: id, for: key) }
+      default: break
+      }
+    }
+    loop.run()
+    replicas.stop()
+    connections.closeAll()
+  }
+
+  func remove(_ client: PublicKey) {
+    engines[client] = nil
+    for replica in unsent.keys { unsent[replica]?[client] = nil }
+  }
+
+  /// Takes over what a client has verified, and returns what all of them have. A new or idle client
+  /// would otherwise ask former members, or trust none any more.
+  @discardableResult
+  func share(_ verified: LightClient) -> LightClient {
+    var light = light ?? verified
+    light.catchUp(with: verified)
+    self.light = light
+    members = light.verifier.members(of: light.epoch) ?? members
+    replicas.admit(members.members)
+    return light
+  }
+
+  func send(_ frame: [UInt8], to replica: ReplicaID, for client: PublicKey?) {
+    if !replicas.send(frame, to: replica, .client) { unsent[replica, default: [:]][client] = frame }
+  }
+
+  private func receive(_ frame: [UInt8], from replica: ReplicaID) {
+    // Invalid frames are ignored: other replicas answer, too.
+    if NodeQuestion.isQuestion(frame) {
+      take(answer: frame, of: replica)
+    } else if frame.first == StatementKind.reply.rawValue, let reply = try? Reply(decoding: frame) {
+      engines[reply.body.client]?.handle(.reply(reply))
+    } else if let answer = try? Answer(decoding: frame) {
+      engines[answer.body.client]?.handle(.answer(answer))
+    }
+  }
+
+  // MARK: Questions to nodes
+
+  /// Asks all replicas until `take` returns true or the time is over.
+  func ask(
+    _ question: NodeQuestion, within time: Micros,
+    _ take: @escaping (ReplicaID, JSON) -> Bool, _ end: @escaping () -> Void
+  ) {
+    lastInquiry += 1
+    let number = lastInquiry
+    inquiries[number] = Inquiry(
+      take: take, end: end, silent: Set(members.members.map(\.id)))
+    repeatInquiry(number, question)
+    loop.after(time) { [weak self] in self?.inquiries.removeValue(forKey: number)?.end() }
+  }
+
+  /// The replicas may not be connected yet, or still be executing the block.
+  private func repeatInquiry(_ number: UInt64, _ question: NodeQuestion) {
+    guard let inquiry = inquiries[number] else { return }
+    for replica in inquiry.silent.sorted() {
+      send(question.frame(id: number), to: replica, for: nil)
+    }
+    loop.after(.milliseconds(250)) { [weak self] in self?.repeatInquiry(number, question) }
+  }
+
+  private func take(answer frame: [UInt8], of replica: ReplicaID) {
+    guard let json = try? JSON(parsing: String(decoding: frame, as: UTF8.self)),
+      let number = json["id"]?.unsigned, let inquiry = inquiries[number],
+      inquiry.silent.contains(replica), let result = json["result"], result != .null
+    else { return }
+    inquiries[number]?.silent.remove(replica)
+    guard inquiry.take(replica, result) || inquiry.silent.count == 1 else { return }
+    inquiries.removeValue(forKey: number)?.end()
+  }
+}
