@@ -57,7 +57,9 @@ enum CampaignCommand {
       .option(
         "replicas", \.replicas, .integer(4...100),
         "replicas in a search; default: 4 and 7, or 4 for throughput"),
-      .option("scenario", \.cluster, .file, "cluster that a search attacks; default: drawn ones"),
+      .option(
+        "scenario", \.cluster, .file,
+        "cluster that a search attacks, beginning with its adversaries; default: drawn ones"),
       .option("out", \.out, .file, "journal of the results; the same call resumes from it"),
       .option(
         "save", \.folder, .text("DIR", .files),

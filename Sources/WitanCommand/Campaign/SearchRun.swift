@@ -23,8 +23,14 @@ struct SearchRun {
     arena = Arena(goal)
     arena.replicas = options.replicas
     arena.cluster = try options.cluster.map(ScenarioRequest.read)
-    arena.cluster?.adversaries = []
-    if let flaw = arena.cluster?.flaw {
+    guard arena.cluster?.isWithinFaultBound != false else {
+      throw Diagnostic(
+        "the adversaries exceed the fault bound", remedy: "remove some, or all",
+        in: options.cluster ?? "")
+    }
+    var peaceful = arena.cluster
+    peaceful?.adversaries = []
+    if let flaw = peaceful?.flaw {
       throw Diagnostic(
         "a search replaces the adversaries, and \(flaw.problem)", remedy: flaw.remedy,
         in: options.cluster ?? "")

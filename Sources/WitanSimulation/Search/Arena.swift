@@ -6,7 +6,8 @@ package struct Arena: Sendable {
   package let goal: StrategySearch.Goal
   /// The number of replicas; nil is seven, or four with or without deposits or new members.
   package var replicas: Int?
-  /// The cluster to attack, with its faults; nil if clusters are drawn.
+  /// The cluster to attack, with its faults; nil if clusters are drawn. Its adversaries are the first
+  /// attack that is tried.
   package var cluster: Scenario?
   /// The costs of drawn clusters.
   package var costs = Costs.measured

@@ -94,13 +94,15 @@ package struct StrategySearch: Sendable {
   private var niches: [Niche] = []
   private var places: [UInt64: Int] = [:]
   private var efforts: [Weight: (runs: Double, events: Double)] = [:]
-  /// Scenarios that were just kept, each without one of its rules. They run first.
-  private var shortened: [Scenario] = []
+  /// The scenarios that run first: the given attack, and those that were just kept, each without one
+  /// of its rules.
+  private var urgent: [Scenario] = []
   private var draw: Draw
 
   package init(in arena: Arena, seed: UInt64) {
     self.arena = arena
     draw = Draw(seed: seed)
+    if let attack = arena.cluster, !attack.adversaries.isEmpty { urgent = [attack] }
   }
 
   /// The number of distinct situations so far.
@@ -109,11 +111,13 @@ package struct StrategySearch: Sendable {
   /// The next scenario to run. A flood takes a hundred times as long as other rules, so that
   /// candidates are passed over in proportion to the events of similar ones.
   package mutating func candidate() -> Scenario {
-    if let scenario = shortened.popLast() { return scenario }
+    if let scenario = urgent.popLast() { return scenario }
     let usual = 2 * (efforts.values.map { $0.events / $0.runs }.min() ?? 1)
     while true {
       let parent = niches.isEmpty || draw.chance(0.15) ? nil : parent()
       let scenario = parent.map { mutated($0) } ?? arena.scenario(&draw)
+      // The given attack may combine present and former members.
+      guard scenario.isWithinFaultBound else { continue }
       var events = efforts[Weight(scenario)].map { $0.events / $0.runs } ?? usual
       if let parent, Weight(parent.scenario) == Weight(scenario) { events = Double(parent.events) }
       if draw.chance(max(0.002, usual / max(1, events))) { return scenario }
@@ -158,8 +162,8 @@ package struct StrategySearch: Sendable {
     }
     let rules = result.scenario.adversaries
     for index in rules.indices where isNews && rules.count > 1 {
-      shortened.append(result.scenario)
-      shortened[shortened.count - 1].adversaries.remove(at: index)
+      urgent.append(result.scenario)
+      urgent[urgent.count - 1].adversaries.remove(at: index)
     }
   }
 

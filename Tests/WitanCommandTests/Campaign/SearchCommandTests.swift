@@ -25,6 +25,21 @@ import Testing
     #expect(Session("replay", folder.path("search-liveness-4-1.scenario")).code == .success)
   }
 
+  @Test func `a search begins with the given attack, if that is within the fault bound`() throws {
+    func search(from rule: String, count: Int = 1) throws -> Session {
+      let file = try folder.write("blocks 2\npatience 300ms\nadversary \(rule)\n", to: "a.scenario")
+      return Session(
+        line: "campaign --search liveness --scenario \(file) --count \(count) --shrink 0 --json")
+    }
+    let given = try JSON(parsing: search(from: "slow-leader on 0").output)
+    #expect(given["scenario"]?.string?.hasSuffix("adversary slow-leader on 0\n") == true)
+    let delay = try #require(given["delayMillis"]?.unsigned)
+    let continued = try JSON(parsing: search(from: "slow-leader on 0", count: 20).output)
+    #expect(delay >= 200 && continued["delayMillis"]?.unsigned ?? 0 > delay)
+    let excessive = try search(from: "slow-leader on 0,1")
+    #expect(excessive.code == .usage && excessive.errors.contains("exceed the fault bound"))
+  }
+
   @Test(arguments: [
     ("--search speed", "liveness"), ("--search safety --shard 1/2", "--shard has no effect"),
     ("--replicas 7", "--replicas requires a search"),
