@@ -169,7 +169,8 @@ let package = Package(
     .testTarget(
       name: "WitanNodeTests",
       dependencies: [
-        "PropertyKit", "WitanNode", "Witan", "WitanCommand", "WitanCrypto", "WitanDraw",
+        "CTransport", "PropertyKit", "WitanNode", "Witan", "WitanCommand", "WitanCrypto",
+        "WitanDraw",
         "WitanEventFiles", "WitanEvents", "WitanLedger", "WitanProofs",
       ]),
     .testTarget(

@@ -31,16 +31,33 @@ public final class VerificationCache: Sendable {
     return true
   }
 
+  fileprivate func isSkipped(_ key: PublicKey) -> Bool { skips?(key) ?? false }
+
   /// The same result as ``SignatureScheme/ed25519``.
   func verifies(
     _ signature: Signature, of message: UnsafeRawBufferPointer, by key: PublicKey
   ) -> Bool {
-    if let skips, skips(key) { return true }
+    if isSkipped(key) { return true }
     // Keys and signatures have fixed lengths, so the concatenation is unambiguous.
     var hash = SHA256()
     hash.update(key)
     hash.update(signature)
     hash.update(message)
     return holds(hash.finish()) { Ed25519.verifies(signature, of: message, by: key) }
+  }
+}
+
+extension SignatureScheme {
+  /// Verifies a signature by `key` with `check`, unless it is cached. A hit doesn't read the message:
+  /// `digest` and `context` together must determine the key, the signature and the message.
+  package func verifies(
+    _ digest: Digest, in context: Digest, by key: PublicKey, with check: (SignatureScheme) -> Bool
+  ) -> Bool {
+    guard case .remembered(let cache) = self else { return check(self) }
+    // Shorter than a key and a signature, so that it equals no other question.
+    var hash = SHA256()
+    hash.update(context)
+    hash.update(digest)
+    return cache.isSkipped(key) || cache.holds(hash.finish()) { check(.ed25519) }
   }
 }

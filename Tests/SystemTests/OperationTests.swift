@@ -1,6 +1,8 @@
 import Glibc
 import Testing
 import Witan
+import WitanCrypto
+import WitanText
 
 @testable import WitanCommand
 @testable import WitanNode
@@ -46,7 +48,10 @@ extension ProcessTests {
         cluster.stop(1)
         try cluster.start(1, ["--key", "\(folder)/r1/key2", "--replica", "1"])
 
+        // Each change builds on the one before, also within an epoch.
         try changeMembers("remove", "0")
+        try changeMembers("add", "5=\(folder)/r1/key")
+        try changeMembers("remove", "5")
         try await waitForEpoch(3)
         cluster.stop(0)
         // r3 restarts, and needs r4 and r1, whose keys aren't in the genesis.
@@ -56,6 +61,61 @@ extension ProcessTests {
       }
       let status = try cluster.witan(["client", "--cluster", folder, "status"])
       #expect(status.contains("r4") && !status.contains("r0"))
+    }
+
+    @Test("A checkpoint replaces a genesis that is too old, and receipts don't expire")
+    func oldGenesis() async throws {
+      let cluster = try ProcessCluster(1, epochLength: 64, age: .seconds(15 * 86_400))
+      let (folder, peer) = (cluster.folder.path, cluster.folder.peers[0].address)
+      let remote = ["client", "--genesis", "\(folder)/genesis", "--peers", "0=\(peer)"]
+      let submit = remote + ["--key", "\(folder)/client.key", "submit", "a", "b"]
+      _ = try cluster.witan(["client", "--cluster", folder, "submit", "a", "b"])
+      #expect(try cluster.witan(submit, exitingWith: .usage).contains("--checkpoint"))
+      _ = try cluster.witan(submit + ["--trust-days", "16", "--receipt", "\(folder)/receipt"])
+      _ = try cluster.witan(remote + ["verify", "\(folder)/receipt"])
+
+      let export = remote + ["checkpoint", "\(folder)/r0/data", "\(folder)/trusted"]
+      #expect(try cluster.witan(export, exitingWith: .usage).contains("no stable checkpoint"))
+      while try await cluster.status(of: 0)?["stable"]?.unsigned ?? 0 == 0 {
+        try cluster.load(seconds: 1, clients: 1)
+      }
+      _ = try cluster.witan(export)
+      cluster.stop(0)
+      try cluster.start(0, ["--checkpoint", "\(folder)/trusted"])
+      _ = try cluster.witan(submit + ["--checkpoint", "\(folder)/trusted"])
+    }
+
+    @Test("Clients of the command use their keys again, but not at the same time")
+    func clientKeys() throws {
+      let cluster = try ProcessCluster(1)
+      let (folder, witan) = (cluster.folder.path, try #require(ProcessCluster.witan))
+      func key(_ name: String) throws -> PublicKey {
+        let file = "\(folder)/\(name)"
+        try cluster.run(
+          witan, ["client", "--cluster", folder, "submit", "a", "b", "--receipt", file])
+        return try Receipt(decoding: TextFile.readBytes(file, limit: 1 << 16)).request.client
+      }
+      let first = try key("first")
+      #expect(try key("second") == first)
+      #expect(ClientKeys.take(in: folder, for: cluster.folder.genesis.digest)?.publicKey == first)
+      #expect(try key("third") != first)
+    }
+
+    @Test("The nodes of a cluster end when its terminal is closed")
+    func hangUp() async throws {
+      let cluster = try ProcessCluster(1)
+      cluster.stop(0)
+      let arguments = ["cluster", "--data", cluster.folder.path]
+      let command = try ChildProcess(
+        ["--default-signal=HUP", try #require(ProcessCluster.witan)] + arguments,
+        executable: "/usr/bin/env", log: "/dev/null")
+      defer { command.stop() }
+      try await cluster.expectService(1)
+      kill(command.id, SIGHUP)
+      command.wait()
+      #expect(command.exitCode == 0)
+      // Its node no longer holds the lock.
+      _ = try DataFolder("\(cluster.folder.path)/r0/data").open()
     }
 
     @Test("A rolling restart loses no request")

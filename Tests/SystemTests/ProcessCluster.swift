@@ -33,22 +33,29 @@ final class ProcessCluster {
   let folder: ClusterFolder
   private var processes: [ChildProcess?]
 
-  init(_ count: Int, epochLength: UInt64 = 0) throws {
+  /// `age` is that of the genesis.
+  init(_ count: Int, epochLength: UInt64 = 0, age: Micros = 0) throws {
     // Other clusters may run at the same time, also in other processes.
     let number = Self.clusters.add(1, ordering: .relaxed).newValue
     let port = UInt16(10_000 + (Int(getpid()) * 64 + number * 8) % 22_000)
-    folder = try ClusterFolder(
+    let new = try ClusterFolder(
       below: "/tmp", replicas: count, port: port, epochLength: epochLength)
+    let genesis = try Genesis(
+      name: new.genesis.name, members: new.genesis.members.members,
+      parameters: new.genesis.parameters, applicationRoot: new.genesis.applicationRoot,
+      timestamp: new.genesis.timestamp - age)
+    try TextFile.write(genesis.encoded, to: "\(new.path)/genesis")
+    folder = try ClusterFolder(new.path)
     processes = Array(repeating: nil, count: count)
     for index in 0..<count { try start(index) }
   }
 
-  /// Runs a command of `witan` in this process.
-  func witan(_ arguments: [String]) throws -> String {
+  /// Runs a command of `witan` in this process. Returns its output, or the errors of a failure.
+  func witan(_ arguments: [String], exitingWith expected: ExitCode = .success) throws -> String {
     let (output, errors) = (MemorySink(), MemorySink())
     let code = Program.witan.run(arguments, in: Environment(output: output, errors: errors))
-    #expect(code == .success, "\(errors.text)")
-    return output.text
+    #expect(code == expected, "\(errors.text)")
+    return code == .success ? output.text : errors.text
   }
 
   deinit {

@@ -65,6 +65,17 @@ import WitanCrypto
     #expect(!text.contains("low") && !text.contains("secret:"))
   }
 
+  @Test("A signature that is cached by its digest counts only for that digest and context")
+  func cachedByDigest() {
+    let scheme = SignatureScheme.remembered(VerificationCache())
+    let (key, a, b) = (Self.signers[0].publicKey, SHA256.hash([1]), SHA256.hash([2]))
+    #expect(scheme.verifies(a, in: b, by: key) { _ in true })
+    #expect(scheme.verifies(a, in: b, by: key) { _ in false })
+    for (digest, context) in [(a, a), (b, b), (b, a), (a, a)] {
+      #expect(!scheme.verifies(digest, in: context, by: key) { _ in false })
+    }
+  }
+
   @Test("A full cache of verified signatures doesn't change results")
   func fullCache() {
     let signer = Self.signers[0]

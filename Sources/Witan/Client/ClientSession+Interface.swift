@@ -34,9 +34,9 @@ extension ClientSession {
     case read(tag: UInt64, question: [UInt8], Read)
     /// Stop waiting for a bundle or read.
     case abandon(tag: UInt64)
-    /// A replica's reply to a request, as received.
+    /// A reply to a request, unverified. The connection must be that of its signer.
     case reply(Reply)
-    /// A replica's answer to a query, as received.
+    /// An answer to a query, unverified. The connection must be that of its signer.
     case answer(Answer)
     case timer(Timer)
   }

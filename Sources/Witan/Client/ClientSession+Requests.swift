@@ -3,8 +3,9 @@ import WitanCrypto
 extension ClientSession {
   /// A member's reply to the current request.
   enum Claim: Hashable, Sendable {
-    /// The request was executed at this sequence, with a result of this digest.
-    case ran(SequenceNumber, Digest)
+    /// The request was executed at this sequence, with this outcome. The signed digests may differ:
+    /// they also cover the other replies that were sent with it.
+    case ran(SequenceNumber, Outcome)
     /// The request expired without being executed.
     case expired
     /// The request expired so long ago that the replica can't know whether it was executed.
@@ -214,7 +215,7 @@ extension ClientSession {
   private func claim(of reply: Reply, on outstanding: Outstanding) -> Claim? {
     let sequence = reply.statement.sequence
     switch reply.body.outcome {
-    case .result, .refused(.resultTooLong): return .ran(sequence, reply.statement.digest)
+    case .result, .refused(.resultTooLong): return .ran(sequence, reply.body.outcome)
     case .refused(.expired):
       // A replica that is behind refuses requests that expire too far ahead of it. That isn't
       // final.
@@ -235,7 +236,7 @@ extension ClientSession {
     confirmedAt = now
     // A reply can't be older than its request.
     light.confirm(at: light.timeOfDay - (now - sentAt))
-    if repetitions == 0 { pacing.note(now - sentAt) }
+    if repetitions == 0 { pacing.note(now - sentAt) } else if wasTooEarly { pacing.lengthen() }
     switch outcome {
     case .result(let bytes):
       finish(

@@ -79,6 +79,8 @@ public struct ClientSession: Sendable {
   private var unansweredRepetitions: UInt64 = 0
   /// The voting power that had answered at the last repetition.
   private var heardBefore: VotingPower = 0
+  /// Whether the first time-out passed before a correct member was known to have answered.
+  private(set) var wasTooEarly = false
   var sentAt: Micros = 0
   var isCongested = false
   /// The generation of the current request timer, or nil if it doesn't run.
@@ -168,6 +170,7 @@ public struct ClientSession: Sendable {
     switch timer.purpose {
     case .request:
       guard timer.generation == requestTimer else { return }
+      if repetitions == 0 { wasTooEarly = !members.quorum.includesCorrect(heard) }
       repetitions += 1
       // While new members answer, the network works and the other messages were lost: waiting
       // longer wouldn't help. Each member answers for the first time only once, so that Byzantine

@@ -3,9 +3,12 @@ import WitanCrypto
 /// Proof that a request is part of a decided block. Only the genesis is needed to check it.
 ///
 /// ```swift
-/// var client = LightClient(genesis: genesis, timeOfDay: receipt.header.timestamp)
+/// var client = LightClient(genesis: genesis, timeOfDay: 0)
 /// try client.verify(receipt)
 /// ```
+///
+/// With that time of day, no members are too old to be trusted. So the receipt is as reliable as the
+/// keys of former members are secret.
 ///
 /// Two valid receipts for different blocks at one height prove that the network has forked. An
 /// ``Audit`` of their certificates convicts the members who signed both.

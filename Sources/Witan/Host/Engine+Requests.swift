@@ -150,6 +150,9 @@ extension Replica {
   /// from the certified one.
   var isServing: Bool { current.seat != nil && isTrusted }
 
+  /// Whether this replica votes in its epoch.
+  package var hasSeat: Bool { current.seat != nil }
+
   /// Whether the application's state isn't known to differ from the certified one.
   package var isTrusted: Bool { execution.isTrusted }
 }

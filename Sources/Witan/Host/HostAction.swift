@@ -124,4 +124,13 @@ public struct Checked: Sendable {
     case .message, .refused: return nil
     }
   }
+
+  /// The number of the client's request or query.
+  package var call: (number: UInt64, isQuery: Bool)? {
+    switch result {
+    case .request(let request): (request.value.number, false)
+    case .query(let query): (query.value.number, true)
+    case .message, .refused: nil
+    }
+  }
 }

@@ -35,6 +35,8 @@ public struct KeyValueStore: StateMachine {
     /// Pays the client's deposit. Only valid if the store requires deposits, like `withdraw`.
     case deposit
     case withdraw
+    /// Reads the list of the last `reconfigure`. The result is that operation, or empty.
+    case nextMembers
 
     public var bytes: [UInt8] { encoded }
 
@@ -55,6 +57,7 @@ public struct KeyValueStore: StateMachine {
       case .impossible: writer.write(UInt8(4))
       case .deposit: writer.write(UInt8(5))
       case .withdraw: writer.write(UInt8(6))
+      case .nextMembers: writer.write(UInt8(7))
       }
     }
 
@@ -69,6 +72,7 @@ public struct KeyValueStore: StateMachine {
       case 4: self = .impossible
       case 5: self = .deposit
       case 6: self = .withdraw
+      case 7: self = .nextMembers
       case let tag: throw .unknownTag(tag, of: "operation")
       }
     }
@@ -121,6 +125,7 @@ public struct KeyValueStore: StateMachine {
       case .put(let key, let value): result = values.updateValue(value, forKey: key) ?? []
       case .get(let key): result = values[key] ?? []
       case .reconfigure(let members): nextMembers = members
+      case .nextMembers: result = nextMembers.map { Operation.reconfigure($0).bytes } ?? []
       case .deposit where needsDeposit: withdrawn.remove(request.client)
       case .withdraw where needsDeposit: withdrawn.insert(request.client)
       case .deposit, .withdraw, .impossible, nil: result = bytes

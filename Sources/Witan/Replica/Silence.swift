@@ -22,6 +22,7 @@ import WitanCrypto
 /// hasn't voted.
 ///
 /// The argument needs reports from after the loss: the transport must not deliver earlier messages.
+/// A member that restarts doesn't report until it has reached the checkpoints that it voted for again.
 /// It also counts the replica as faulty. As long as such replicas and Byzantine members have at most f
 /// voting power together, the others continue without them, and the silence ends.
 public struct Silence: Equatable, Sendable, Canonical {
@@ -62,7 +63,9 @@ public struct Silence: Equatable, Sendable, Canonical {
       epoch = status.statement.epoch
     }
     guard reports[seat.index] == nil else { return }
-    reports[seat.index] = (status.statement.sequence, status.statement.view)
+    // A member that restarted during a state transfer may have executed more before.
+    let sequence = max(status.statement.sequence, status.body.stable)
+    reports[seat.index] = (sequence, status.statement.view)
   }
 
   /// Ends step 1 if the known positions suffice. Returns false if they don't.

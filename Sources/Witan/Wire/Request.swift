@@ -22,6 +22,7 @@ public struct Request: Equatable, Sendable {
 
     /// Writes everything but the signature.
     func encode(to writer: inout ByteWriter) {
+      writer.reserve(operations.reduce(Request.minimumSize) { $0 + 4 + $1.count })
       writer.write(client)
       writer.write(number)
       writer.write(expiry)
@@ -89,8 +90,10 @@ public struct Request: Equatable, Sendable {
   public var operationBytes: Int { operations.reduce(0) { $0 + $1.count } }
 
   func isSigned(chain: Digest, scheme: SignatureScheme) -> Bool {
-    storage.content.signedBytes(chain: chain).withBytes {
-      scheme.verifies(signature, of: $0, by: client)
+    scheme.verifies(digest, in: chain, by: client) { scheme in
+      storage.content.signedBytes(chain: chain).withBytes {
+        scheme.verifies(signature, of: $0, by: client)
+      }
     }
   }
 }
@@ -105,6 +108,7 @@ extension Request: Canonical {
 
   /// Throws if an operation is empty: otherwise it would take more memory than bytes.
   public init(from reader: inout ByteReader) throws(Malformed) {
+    let start = reader.offset
     let client: PublicKey = try reader.read()
     let number = try reader.readUInt64()
     let expiry = try SequenceNumber(from: &reader)
@@ -118,8 +122,12 @@ extension Request: Canonical {
       guard !operation.isEmpty else { throw .invalid("empty operation") }
       operations.append(operation)
     }
-    self.init(
-      client: client, number: number, expiry: expiry, operations: operations,
-      signature: try reader.readFixed())
+    let signature: Signature = try reader.readFixed()
+    // The encoding is canonical, so that encoding it again would give the same bytes.
+    let digest = SHA256.hash(UnsafeRawBufferPointer(rebasing: reader.bytes[start..<reader.offset]))
+    storage = Storage(
+      Content(
+        client: client, number: number, expiry: expiry, operations: operations,
+        signature: signature, digest: digest))
   }
 }

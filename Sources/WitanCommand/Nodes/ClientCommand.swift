@@ -14,6 +14,8 @@ enum ClientCommand {
     var genesis: String?
     var peers: [Peer]?
     var key: String?
+    var checkpoint: String?
+    var trustDays: UInt64?
     var receipt: String?
     var archives: [String]?
     var certified = false
@@ -32,6 +34,8 @@ enum ClientCommand {
         + "it needs only the genesis.",
       "members prints the members. From the next epoch on, members add 4=KEY adds one, members replace 2=KEY "
         + "gives one another key, and members remove 3 removes one.",
+      "Where members change, the genesis is trusted for 14 days. checkpoint DATA FILE writes the latest checkpoint "
+        + "of a node that you trust, from its data folder. Clients and nodes start from it with --checkpoint.",
       "prove FILE has a ledger check a claim, and pays its validators. The key needs tokens; with --cluster it is "
         + "by default the owner's.",
       "No single replica is trusted: a result needs equal answers of a quorum, or a proof.",
@@ -43,7 +47,11 @@ enum ClientCommand {
       .option("cluster", \.cluster, .text("FOLDER", .files), "folder of witan cluster"),
       .option("genesis", \.genesis, .file, "the network's genesis, instead of --cluster"),
       .option("peers", \.peers, .peers, "some replicas' addresses, instead of --cluster"),
-      .option("key", \.key, .file, "the client's key file (default: a new key)"),
+      .option("key", \.key, .file, "the client's key file (default: a key that is kept for you)"),
+      .option("checkpoint", \.checkpoint, .file, "a trusted checkpoint to start from"),
+      .option(
+        "trust-days", \.trustDays, .integer(1...UInt64(100_000)),
+        "age up to which the genesis or --checkpoint is trusted (default: 14; any with --cluster)"),
       .option("receipt", \.receipt, .text("FILE", .files), "new file for the proof of a submit"),
       .option(
         "archives", \.archives,
@@ -91,6 +99,9 @@ enum ClientCommand {
       try expect(0, "status alone")
       return try status(options, output)
     case "members": return try MemberChange(Array(words)).run(options, output)
+    case "checkpoint":
+      try expect(2, "a node's DATA folder and a new FILE")
+      return try writeCheckpoint(of: words[1], to: words[2], options, output)
     case "load":
       try expect(0, "load alone")
       return try LoadTest(options).run(output)
@@ -108,6 +119,7 @@ enum ClientCommand {
     Candidate("prove", meaning: "have a ledger check a claim"),
     Candidate("status", meaning: "print the replicas' states"),
     Candidate("members", meaning: "print or change the members"),
+    Candidate("checkpoint", meaning: "write a node's latest checkpoint"),
     Candidate("load", meaning: "measure the throughput"),
     Candidate("verify", meaning: "check receipts"),
   ]
@@ -145,6 +157,19 @@ enum ClientCommand {
     let value = String(decoding: reply.result, as: UTF8.self)
     output.line(value)
     output.record(["value": .string(value), "block": .unsigned(reply.sequence.rawValue)])
+    return .success
+  }
+
+  private static func writeCheckpoint(
+    of folder: String, to file: String, _ options: Options, _ output: Output
+  ) throws -> ExitCode {
+    let checkpoint = try TrustedCheckpoint(latestIn: folder, of: options.genesisAlone())
+    try TextFile.write(checkpoint.encoded, to: file)
+    output.show([
+      Fact("block", .unsigned(checkpoint.certificate.sequence.rawValue), "block"),
+      Fact("epoch", .unsigned(checkpoint.certificate.summary.epoch.rawValue), "epoch"),
+      Fact("digest", .string(checkpoint.digest.hex), "digest"),
+    ])
     return .success
   }
 
@@ -197,6 +222,15 @@ enum ClientCommand {
         let result = try await body()
         value.enter { $0 = result }
       }
+    } catch ClientFailure.notSent(.expired) {
+      throw Diagnostic(
+        "the known members are too old to be trusted",
+        remedy: "give a recent --checkpoint, or more --trust-days")
+    } catch ClientFailure.superseded {
+      throw Diagnostic.environment(
+        "another client uses the same key, or the clock was set back",
+        remedy: "give another --key; without one, delete client.key in the cluster's folder or in "
+          + "~/.local/state/witan")
     } catch let failure as ClientFailure {
       throw Diagnostic.environment("\(failure)", remedy: "see witan client status")
     }
@@ -220,6 +254,14 @@ extension ClientCommand.Options {
     return (try Genesis(file: genesis), addresses)
   }
 
+  /// The genesis, for actions that need no node.
+  func genesisAlone() throws -> Genesis {
+    guard let path = genesis ?? cluster.map({ "\($0)/genesis" }) else {
+      throw Diagnostic("--genesis is missing", remedy: "give the network's genesis")
+    }
+    return try Genesis(file: path)
+  }
+
   /// Refuses an action that the network's application doesn't have.
   fileprivate func checkApplication() throws {
     let needs: [String: NodeApplication] = [
@@ -233,15 +275,14 @@ extension ClientCommand.Options {
       remedy: "create one with --application \(needed)")
   }
 
-  /// The key of --key, or a new one.
+  /// The key of --key, or one that no other client uses.
   func secret() throws -> Ed25519.SecretKey {
-    var secret = Ed25519.SecretKey.random()
     if let key {
-      do { secret = try KeyFile.read(from: key) } catch {
+      do { return try KeyFile.read(from: key) } catch {
         throw Diagnostic("--key: \(error)", remedy: "give the client's key file")
       }
     }
-    guard let secret else {
+    guard let secret = ClientKeys.take(in: cluster, for: try genesisAlone().digest) else {
       throw Diagnostic.environment(
         "the system provides no random numbers", remedy: "check /dev/urandom")
     }
@@ -251,8 +292,13 @@ extension ClientCommand.Options {
   func client() throws -> Client {
     let (genesis, peers) = try network()
     let kind: any StateMachine.Type = genesis.application.isEmpty ? KeyValueStore.self : Ledger.self
+    var settings = ClientSession.Options()
+    // The user of a cluster on this machine has all its keys.
+    if cluster != nil { settings.trustingPeriod = Micros(.max) }
+    if let trustDays { settings.trustingPeriod = .seconds(trustDays * 86_400) }
     return try Client(
-      genesis: genesis, peers: peers, key: secret(),
+      genesis: genesis, from: checkpoint.map { try TrustedCheckpoint(file: $0) }, peers: peers,
+      key: secret(), options: settings, log: { if $0 >= .warning { Log.print($0, $1) } },
       proving: { (question, answer, proof, state) throws(Unproved) in
         try kind.check(query: question, answer: answer, proof: proof, under: state)
       })

@@ -44,6 +44,8 @@ enum ClusterCommand {
     }
     let folder = try folder(path, options)
     var signals = Signals()
+    // The nodes must be stopped even if nothing reads the output any more.
+    signal(SIGPIPE, SIG_IGN)
     var nodes: [(peer: Peer, process: ChildProcess)] = []
     let base = Int(options.httpBase ?? (folder.peers.first?.address.port ?? options.port) &+ 1_000)
     func http(_ peer: Peer) -> String { "127.0.0.1:\(base + Int(peer.replica.rawValue))" }

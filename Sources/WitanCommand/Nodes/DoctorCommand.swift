@@ -103,7 +103,7 @@ enum DoctorCommand {
       if free < 1 << 30 {
         "make space: a node without any doesn't vote"
       } else if time > 20e6 {
-        "use a faster disk: each block waits for two or three syncs"
+        "use a faster disk: each request waits for four syncs"
       } else { nil }
     return Finding(subject: subject, text: text, remedy: remedy)
   }

@@ -37,8 +37,7 @@ struct MemberChange {
     let parameters = try options.network().genesis.parameters
     let client = try options.client()
     // The reply tells the client of later epochs.
-    let probe = KeyValueStore.Operation.get(key: [])
-    let reply = try ClientCommand.wait { try await client.submit([probe.bytes]) }
+    let requested = try ClientCommand.wait { try await Self.requestedMembers(client) }
     let members = client.members
     guard let change else {
       output.show(
@@ -56,16 +55,26 @@ struct MemberChange {
         "the members of this network never change",
         remedy: "create its genesis with --epoch-length")
     }
-    let next = try apply(change, to: members)
+    let next = try apply(change, to: requested ?? members)
     let operation = KeyValueStore.Operation.reconfigure(next)
     let done = try ClientCommand.wait { try await client.submit([operation.bytes]) }
     let epoch = parameters.epochLength
-    let end = (max(reply.sequence, done.sequence).rawValue + epoch - 1) / epoch * epoch
+    let end = (done.sequence.rawValue + epoch - 1) / epoch * epoch
     output.show([
       Fact("members", .count(next.count), "members"),
       Fact("afterBlock", .unsigned(end), "after block"),
     ])
     return .success
+  }
+
+  /// The members after an earlier change, which may still wait for the end of its epoch. Nil if there
+  /// was none, or the list doesn't fit into a reply.
+  private static func requestedMembers(_ client: Client) async throws -> Membership? {
+    do {
+      let result = try await client.submit(KeyValueStore.Operation.nextMembers.bytes)
+      guard case .reconfigure(let members)? = KeyValueStore.Operation(result) else { return nil }
+      return try? Membership(members)
+    } catch ClientFailure.resultTooLong { return nil }
   }
 
   private func apply(_ change: Change, to members: Membership) throws -> [Member] {

@@ -1,3 +1,4 @@
+import Glibc
 import Witan
 import WitanCrypto
 import WitanNode
@@ -14,6 +15,7 @@ enum NodeCommand {
     var advertise: Address?
     var peers: [Peer]?
     var replica: UInt32?
+    var checkpoint: String?
     var log: LogLevel?
     var service = ServiceOptions()
   }
@@ -40,6 +42,9 @@ enum NodeCommand {
       .option(
         "replica", \.replica, .integer(0...UInt32.max),
         "the replica's number (default: that of the genesis' member with its key)"),
+      .option(
+        "checkpoint", \.checkpoint, .file,
+        "a trusted checkpoint for a node that joins later; give the same one at each start"),
       .option(
         "log", \.log, .oneOf(placeholder: "LEVEL"),
         "the least important messages to print (default: info)"),
@@ -95,6 +100,8 @@ enum NodeCommand {
         try configuration.makeTransport(), adversary, configuration)
     }
     var signals = Signals()
+    // A node outlives the reader of its log.
+    signal(SIGPIPE, SIG_IGN)
     let http = try options.service.http.map(options.service.configuration)
     let application = try NodeApplication.firstState(of: configuration.genesis)
     try signals.run { [configuration] in try await run(application, configuration, http) }
@@ -105,7 +112,8 @@ enum NodeCommand {
     _ application: some StateMachine, _ configuration: NodeConfiguration,
     _ http: ServiceConfiguration?
   ) async throws {
-    // The allocator would keep the memory of each burst of frames, separately for each thread.
+    // Buffers are reused under load, but the memory of a burst of frames isn't kept for ever.
+    FreedMemory.keep()
     let trimming = Task {
       while true {
         try await Task.sleep(for: .seconds(10))
@@ -138,6 +146,7 @@ enum NodeCommand {
       peers: Dictionary(peers) { _, last in last })
     configuration.identity = options.replica.map { ReplicaID($0) }
     configuration.advertisedAddress = options.advertise
+    configuration.checkpoint = try options.checkpoint.map { try TrustedCheckpoint(file: $0) }
     let least = options.log ?? .info
     configuration.log = { level, text in
       if level >= least { Log.print(level, text) }

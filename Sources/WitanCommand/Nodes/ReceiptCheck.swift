@@ -10,10 +10,8 @@ enum ReceiptCheck {
     guard !paths.isEmpty else {
       throw Diagnostic("verify has no receipt", remedy: "give files that --receipt has written")
     }
-    guard let path = options.genesis ?? options.cluster.map({ "\($0)/genesis" }) else {
-      throw Diagnostic("--genesis is missing", remedy: "give the network's genesis")
-    }
-    let genesis = try Genesis(file: path)
+    let genesis = try options.genesisAlone()
+    let checkpoint = try options.checkpoint.map { try TrustedCheckpoint(file: $0) }
     var verifier = Verifier(genesis: genesis, scheme: .ed25519)
     var receipts: [Receipt] = []
     var records: [[Fact]] = []
@@ -25,8 +23,9 @@ enum ReceiptCheck {
         throw Diagnostic(
           "it isn't a receipt: \(error)", remedy: "give a file of --receipt", in: path)
       }
-      // As of its time: the members of then may have left since.
-      var client = LightClient(genesis: genesis, timeOfDay: receipt.header.timestamp)
+      // Receipts don't expire, although the members of then may have left since.
+      let isComplete = receipt.lineage.count == receipt.certificate.epoch.rawValue
+      var client = LightClient(genesis: genesis, from: isComplete ? nil : checkpoint, timeOfDay: 0)
       var fault: LightClient.Fault?
       do { try client.verify(receipt) } catch { fault = error }
       if fault == nil {

@@ -1,7 +1,7 @@
 import Glibc
 import WitanNode
 
-/// SIGINT, SIGTERM and the end of child processes, received one after the other.
+/// SIGINT, SIGTERM, SIGHUP and the end of child processes, received one after the other.
 ///
 /// Create this before any thread starts: threads inherit that the signals are blocked.
 struct Signals {
@@ -10,6 +10,10 @@ struct Signals {
   init() {
     sigemptyset(&set)
     for signal in [SIGINT, SIGTERM, SIGCHLD] { sigaddset(&set, signal) }
+    // A blocked signal would arrive although nohup has had it ignored.
+    var action = sigaction()
+    sigaction(SIGHUP, nil, &action)
+    if action.__sigaction_handler.sa_handler == nil { sigaddset(&set, SIGHUP) }
     pthread_sigmask(SIG_BLOCK, &set, nil)
   }
 

@@ -21,17 +21,19 @@ public final class Client: Sendable {
   /// Connections are opened with the first call.
   ///
   /// Two clients must not use the same `key` at the same time. To verify certified reads, pass the
-  /// application's ``StateMachine/check(query:answer:proof:under:)``.
+  /// application's ``StateMachine/check(query:answer:proof:under:)``. `log` is told why a request
+  /// waits.
   public convenience init(
     genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil, peers: [ReplicaID: Address],
     key: Ed25519.SecretKey, options: ClientSession.Options = ClientSession.Options(),
+    log: @escaping LogHandler = { _, _ in },
     proving check: @escaping LightClient.ProofCheck = { (_, _, _, _) throws(Unproved) in
       throw .noCheck
     }
   ) throws(Diagnostic) {
     let link = try ClientLink(
-      to: checkpoint?.members ?? genesis.members, at: peers, chain: genesis.digest)
-    let shared = SharedLink(link, chain: genesis.digest) { signer in
+      to: checkpoint?.members ?? genesis.members, at: peers, chain: genesis.digest, log: log)
+    let shared = SharedLink(link, genesis) { signer in
       let now = SystemClock.timeOfDay
       return ClientSession(
         genesis: genesis, from: checkpoint, signer: signer, timeOfDay: now,
@@ -98,9 +100,12 @@ public final class Client: Sendable {
 
   /// Proof that a block contains the request to which this is the reply. Replicas keep it for the
   /// latest blocks only. Nil if none of them has it.
+  ///
+  /// The genesis is enough to check it, unless all replicas that answer have started from a
+  /// ``/Witan/TrustedCheckpoint``, and lack the earlier changes of members.
   public func receipt(for reply: ClientReply) async -> Receipt? {
     guard let request = reply.request else { return nil }
-    let engine = engine
+    let (engine, genesis) = (engine, shared.genesis)
     let found = Mutex<Receipt?>(nil)
     await ask(.receipt(reply.sequence, request), within: .seconds(5)) { _, result in
       var light = engine.light
@@ -109,7 +114,9 @@ public final class Client: Sendable {
         receipt.header.height == reply.sequence, (try? light.verify(receipt)) != nil
       else { return false }
       found.withLock { $0 = receipt }
-      return true
+      // This client knows the members already, and would miss gaps in the lineage.
+      var stranger = LightClient(genesis: genesis, timeOfDay: 0)
+      return (try? stranger.verify(receipt)) != nil
     }
     return found.withLock { $0 }
   }
@@ -118,7 +125,7 @@ public final class Client: Sendable {
   /// arrive within this time. `LedgerOperation.settle` submits them.
   public func verdicts(on claim: Digest, within time: Micros = .seconds(2)) async -> [SignedOutcome]
   {
-    let (link, chain) = (shared.link, shared.chain)
+    let (link, chain) = (shared.link, shared.genesis.digest)
     let found = Mutex<[SignedOutcome]>([])
     await ask(.verdict(claim), within: time) { replica, result in
       // A single invalid verdict would spoil the whole certificate.
@@ -184,15 +191,15 @@ public final class Client: Sendable {
 /// The state of all clients with the same connections, which end with the last of them.
 private final class SharedLink: Sendable {
   let link: ClientLink
-  let chain: Digest
+  let genesis: Genesis
   let session: @Sendable (Signer) -> ClientSession
   let keys = Mutex<Set<PublicKey>>([])
   private let isStarted = Atomic(false)
 
   init(
-    _ link: ClientLink, chain: Digest, session: @escaping @Sendable (Signer) -> ClientSession
+    _ link: ClientLink, _ genesis: Genesis, session: @escaping @Sendable (Signer) -> ClientSession
   ) {
-    (self.link, self.chain, self.session) = (link, chain, session)
+    (self.link, self.genesis, self.session) = (link, genesis, session)
   }
 
   deinit { link.loop.stop() }

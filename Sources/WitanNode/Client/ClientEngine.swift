@@ -64,7 +64,10 @@ final class ClientEngine: @unchecked Sendable {
       link.share(light)
       completions.removeValue(forKey: tag)?(completion, request)
     case .enteredEpoch: link.share(light)
-    case .congested, .relieved, .report: break
+    case .congested(let refusal):
+      link.log(refusal == .busy ? .notice : .warning, "a request has to wait: \(refusal)")
+    case .report(let replica, let fault): link.log(.debug, "ignored \(replica): \(fault)")
+    case .relieved: break
     }
   }
 

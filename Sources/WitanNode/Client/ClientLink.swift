@@ -7,6 +7,7 @@ final class ClientLink: @unchecked Sendable {
   // Unchecked: used only on the loop's thread once that runs.
 
   let loop: EventLoop
+  let log: LogHandler
   /// The clients, by their keys.
   var engines: [PublicKey: ClientEngine] = [:]
   /// The latest members that any of the clients has verified.
@@ -28,8 +29,11 @@ final class ClientLink: @unchecked Sendable {
     var silent: Set<ReplicaID>
   }
 
-  init(to members: Membership, at peers: [ReplicaID: Address], chain: Digest) throws(Diagnostic) {
-    (self.members, loop) = (members, try EventLoop())
+  init(
+    to members: Membership, at peers: [ReplicaID: Address], chain: Digest,
+    log: @escaping LogHandler
+  ) throws(Diagnostic) {
+    (self.members, self.log, loop) = (members, log, try EventLoop())
     connections = Connections(on: loop)
     replicas = MemberConnections(
       of: nil, among: members.members, at: peers, try TLSContext(chain: chain, secret: nil),
@@ -75,12 +79,13 @@ final class ClientLink: @unchecked Sendable {
   }
 
   private func receive(_ frame: [UInt8], from replica: ReplicaID) {
-    // Invalid frames are ignored: other replicas answer, too.
+    // Invalid frames are ignored: other replicas answer, too. A frame in another member's name would
+    // make a session give up on that member.
     if NodeQuestion.isQuestion(frame) {
       take(answer: frame, of: replica)
     } else if frame.first == StatementKind.reply.rawValue, let reply = try? Reply(decoding: frame) {
-      engines[reply.body.client]?.handle(.reply(reply))
-    } else if let answer = try? Answer(decoding: frame) {
+      if reply.signer == replica { engines[reply.body.client]?.handle(.reply(reply)) }
+    } else if let answer = try? Answer(decoding: frame), answer.signer == replica {
       engines[answer.body.client]?.handle(.answer(answer))
     }
   }
@@ -110,7 +115,10 @@ final class ClientLink: @unchecked Sendable {
   }
 
   private func take(answer frame: [UInt8], of replica: ReplicaID) {
-    guard let json = try? JSON(parsing: String(decoding: frame, as: UTF8.self)),
+    // Parsing a frame of many small values would delay all replies.
+    guard inquiries.values.contains(where: { $0.silent.contains(replica) }),
+      frame.count(where: { $0 == UInt8(ascii: ",") }) < members.count + 64,
+      let json = try? JSON(parsing: String(decoding: frame, as: UTF8.self)),
       let number = json["id"]?.unsigned, let inquiry = inquiries[number],
       inquiry.silent.contains(replica), let result = json["result"], result != .null
     else { return }

@@ -57,7 +57,9 @@ public final class Node<Application: StateMachine>: Sendable {
       configuration.storage.close()
       published.finish()
     }
-    let recovered = try recoveredHost()
+    let owner = JournalOwner(genesis: configuration.genesis.digest, replica: identity)
+    let records = try configuration.storage.open().map(owner.records)
+    let recovered = try records.flatMap(recoveredHost)
     if recovered == nil {
       configuration.log(
         .critical,
@@ -74,12 +76,11 @@ public final class Node<Application: StateMachine>: Sendable {
     let loop = try ReplicaLoop(
       host, configuration, transport: transport, mailbox: mailbox, published: published,
       inspections: inspections)
-    try loop.run(replacingJournal: recovered == nil)
+    try loop.run(replacingJournal: recovered == nil || records?.isEmpty == true)
   }
 
-  /// The host where its journal ends, or nil if the journal or its state is lost.
-  private func recoveredHost() throws -> Host<Application>? {
-    guard let records = try configuration.storage.open() else { return nil }
+  /// The host where its journal ends, or nil if its state is lost.
+  private func recoveredHost(from records: ArraySlice<[UInt8]>) throws -> Host<Application>? {
     do {
       return try host(records.map { try Journal.Record(decoding: $0) }) { checkpoint in
         var restored = application

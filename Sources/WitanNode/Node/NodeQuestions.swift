@@ -22,6 +22,9 @@ enum NodeQuestion {
 
   static func isQuestion(_ frame: [UInt8]) -> Bool { frame.first == UInt8(ascii: "{") }
 
+  /// The number of further questions that take as long as this answer.
+  static func surcharge(for answer: [UInt8]) -> Int { answer.count / 4_096 }
+
   func frame(id: UInt64) -> [UInt8] {
     let json: JSON =
       switch self {

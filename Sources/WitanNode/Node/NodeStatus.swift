@@ -22,6 +22,10 @@ public struct NodeStatus: Sendable {
   public internal(set) var isFollowing = false
   /// Whether the disk is full. The node doesn't vote then.
   public internal(set) var isDiskFull = false
+  /// Whether a write to the journal has taken more than five seconds so far.
+  public internal(set) var isDiskHanging = false
+  /// Whether the present members know the replica by its ID and key, and it isn't following.
+  public internal(set) var hasSeat = false
   public internal(set) var metrics = NodeMetrics()
 }
 
@@ -44,7 +48,7 @@ extension NodeStatus {
   package typealias Metric = (name: String, help: String, value: UInt64)
 
   /// Whether the replica takes part in the agreement.
-  public var votes: Bool { isRunning && !isFollowing && !isDiskFull }
+  public var votes: Bool { isRunning && hasSeat && !isDiskFull && !isDiskHanging }
 
   package var counters: [Metric] {
     [

@@ -23,16 +23,21 @@ final class ReplicaLoop<Application: StateMachine> {
   private let checkerCount: Int
   /// Frames to check after this turn's actions.
   private var unchecked: [Unchecked] = []
+  /// The number of frames that the checkers have.
+  private var checking = 0
   private var clients = ClientConnections()
   private var outgoing: [OutgoingFrame] = []
   private var connected: Set<ReplicaID> = []
-  /// Questions that the node answers on this thread: strangers can ask for nothing.
-  private var questions = Allowance(burst: 256, perSecond: 1_024)
+  /// Questions that the node answers on this thread. A single machine gets an eighth of them.
+  private var questions = Allowance(burst: 1_024, perSecond: 2_048)
   private var metrics = NodeMetrics()
-  /// The host requests one write at a time.
-  private var writeBegan: Micros = 0
-  /// Whether the disk may have records that the host doesn't know. The first write replaces them.
+  /// Nil unless a write is in progress. The host requests one at a time.
+  private var writeBegan: Micros?
+  private var isDiskHanging = false
+  /// Whether the next write replaces the journal, which may lack its owner or have records that the
+  /// host doesn't know.
   private var isJournalStale = false
+  private let owner: [UInt8]
   /// The epoch whose members the transport admits.
   private var admitted: Epoch = 0
 
@@ -43,6 +48,7 @@ final class ReplicaLoop<Application: StateMachine> {
     self.host = host
     (storage, log) = (configuration.storage, configuration.log)
     (self.transport, self.mailbox, self.published) = (transport, mailbox, published)
+    owner = JournalOwner(genesis: configuration.genesis.digest, replica: host.replica.id).record
     (self.inspections, observer) = (inspections, configuration.observer)
     claims = NodeClaims(
       for: host.application, of: host.replica.id, Signer(configuration.key)
@@ -69,9 +75,11 @@ final class ReplicaLoop<Application: StateMachine> {
     while true {
       for event in mailbox.take(until: host.alarm) {
         switch event {
-        case .received(let events): for event in events { handle(event) }
+        case .received(let events): handle(events)
         case .host(let event): handle(event)
-        case .checked(let frames): for frame in frames { handle(frame) }
+        case .checked(let frames):
+          checking -= frames.count
+          for frame in frames { handle(frame) }
         case .submitted(let request):
           host.handle(.request(request), at: SystemClock.now)
           send(.request(request.value), to: nil)
@@ -98,16 +106,28 @@ final class ReplicaLoop<Application: StateMachine> {
     switch event {
     case .written, .archived:
       metrics.journalWrites += 1
-      metrics.journalTime = metrics.journalTime + (SystemClock.uptime - writeBegan)
+      metrics.journalTime = metrics.journalTime + (SystemClock.uptime - (writeBegan.take() ?? 0))
     default: break
     }
     host.handle(event, at: SystemClock.now)
   }
 
   private func handle(_ checked: Checked) {
-    if let (key, connection) = checked.client { clients.add(connection, of: key) }
+    if let (key, connection) = checked.client, let (number, isQuery) = checked.call {
+      clients.add(.init(key: key, number: number, isQuery: isQuery), from: connection)
+    }
     if let observer, let message = checked.message { observer.received(message) }
     host.handle(.checked(checked), at: SystemClock.now)
+  }
+
+  /// While the disk is full or hangs, frames are dropped: the records that they cause would fill the
+  /// memory. The replica catches up later.
+  private func handle(_ events: [TransportEvent]) {
+    let isStalled = isDiskHanging || (writeBegan != nil && published.status.isDiskFull)
+    for event in events {
+      if isStalled, case .frame(_, from: .replica) = event { continue }
+      handle(event)
+    }
   }
 
   private func handle(_ event: TransportEvent) {
@@ -116,6 +136,7 @@ final class ReplicaLoop<Application: StateMachine> {
       guard questions.take(at: SystemClock.uptime), let (id, question) = NodeQuestion.read(frame)
       else { return }
       let answer = host.answer(question, id: id, status: published.status, claims: claims)
+      _ = questions.charge(NodeQuestion.surcharge(for: answer), at: SystemClock.uptime)
       outgoing.append(OutgoingFrame(answer, to: .client(connection)))
     case .frame(let frame, let source):
       metrics.receivedFrames += 1
@@ -146,6 +167,7 @@ final class ReplicaLoop<Application: StateMachine> {
       }
     } while checkFrames()
     admitMembers()
+    watchDisk()
     let replica = host.replica
     published.update { status in
       status.replica = replica.id
@@ -156,9 +178,17 @@ final class ReplicaLoop<Application: StateMachine> {
       status.stable = replica.stableCheckpoint?.sequence ?? 0
       status.connected = connected
       status.isFollowing = replica.hasLostVotes
+      (status.hasSeat, status.isDiskHanging) = (replica.hasSeat, isDiskHanging)
       status.waitingRequests = host.waitingRequests
       status.metrics = metrics
     }
+  }
+
+  private func watchDisk() {
+    let wasHanging = isDiskHanging
+    isDiskHanging = writeBegan.map { SystemClock.uptime - $0 > .seconds(5) } ?? false
+    guard isDiskHanging, !wasHanging, !published.status.isDiskFull else { return }
+    log(.error, "a write has taken five seconds: the node doesn't vote until it ends")
   }
 
   /// A replica needs the latest members before it enters their epoch: they have the state.
@@ -176,11 +206,13 @@ final class ReplicaLoop<Application: StateMachine> {
     guard !unchecked.isEmpty else { return false }
     let frames = unchecked
     unchecked.removeAll(keepingCapacity: true)
-    // Waking two threads takes longer than a few signatures.
-    if frames.count <= 2, frames.allSatisfy({ $0.byteCount < 4_096 }) {
+    // Waking two threads takes longer than a few signatures. But while the checkers are busy, the
+    // inbox may be full, and each frame that is checked here would be followed by another.
+    if checking == 0, frames.count <= 3, frames.allSatisfy({ $0.byteCount < 4_096 }) {
       for frame in frames { handle(frame.checked()) }
       return true
     }
+    checking += frames.count
     let share = min(16, (frames.count + checkerCount - 1) / checkerCount)
     for start in stride(from: 0, to: frames.count, by: share) {
       let part = frames[start..<min(start + share, frames.count)]
@@ -197,7 +229,9 @@ final class ReplicaLoop<Application: StateMachine> {
       write { .written(journalSize: try storage.append(records.map(\.encoded))) }
     case .write(let records), .rewrite(let records):
       isJournalStale = false
-      write { .written(journalSize: try storage.replaceJournal(with: records.map(\.encoded))) }
+      write { [owner] in
+        .written(journalSize: try storage.replaceJournal(with: [owner] + records.map(\.encoded)))
+      }
     case .archive(let records, let end):
       write {
         try storage.archive(records.map(\.encoded), until: end)
@@ -215,8 +249,11 @@ final class ReplicaLoop<Application: StateMachine> {
         return nil
       }
     case .send(let message, let replica): send(message, to: replica)
-    case .reply(let reply): send(reply.encoded, to: reply.body.client)
-    case .answer(let answer): send(answer.encoded, to: answer.body.client)
+    case .reply(let reply):
+      send(reply.encoded, for: .init(key: reply.body.client, number: reply.body.number))
+    case .answer(let answer):
+      let body = answer.body
+      send(answer.encoded, for: .init(key: body.client, number: body.number, isQuery: true))
     case .check(let frame): unchecked.append(frame)
     case .ask(let question): ask(question)
     case .report(let report): note(report)
@@ -282,8 +319,8 @@ final class ReplicaLoop<Application: StateMachine> {
     outgoing.append(OutgoingFrame(bytes, to: .replica(receiver), isBulk: isBulk))
   }
 
-  private func send(_ frame: [UInt8], to client: PublicKey) {
-    for connection in clients.connections(of: client) {
+  private func send(_ frame: [UInt8], for call: ClientConnections.Call) {
+    for connection in clients.takeReceivers(for: call) {
       outgoing.append(OutgoingFrame(frame, to: .client(connection)))
     }
   }

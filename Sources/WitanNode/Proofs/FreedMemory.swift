@@ -9,15 +9,20 @@ public enum FreedMemory {
     _ = unsafeBitCast(symbol, to: (@convention(c) (Int) -> Int32).self)(0)
   }
 
-  /// Keeps freed memory in the process until ``giveBack()``.
-  static func keep() {
-    guard let symbol = dlsym(nil, "mallopt") else { return }
-    let mallopt = unsafeBitCast(symbol, to: (@convention(c) (Int32, Int32) -> Int32).self)
+  /// Keeps freed memory in the process until ``giveBack()``, so that the kernel doesn't map and zero
+  /// each large buffer again.
+  public static func keep() {
     // M_TRIM_THRESHOLD, M_TOP_PAD and M_MMAP_THRESHOLD, the last one at its maximum.
-    for (option, bytes) in [(-1, 256 << 20), (-2, 16 << 20), (-3, 32 << 20)] as [(Int32, Int32)] {
-      _ = mallopt(option, bytes)
-    }
-    // M_ARENA_MAX: the arenas of further threads return memory regardless of these settings.
-    _ = mallopt(-8, 1)
+    set(-1, to: 256 << 20)
+    set(-2, to: 16 << 20)
+    set(-3, to: 32 << 20)
+  }
+
+  /// Lets all threads use one arena (M_ARENA_MAX). Further arenas return each 64 MiB that are free.
+  static func useOneArena() { set(-8, to: 1) }
+
+  private static func set(_ option: Int32, to value: Int32) {
+    guard let symbol = dlsym(nil, "mallopt") else { return }
+    _ = unsafeBitCast(symbol, to: (@convention(c) (Int32, Int32) -> Int32).self)(option, value)
   }
 }

@@ -30,6 +30,7 @@ public enum ProofWorker {
     // Each solver context begins by filling two tables of 8 MiB. If their memory were returned to
     // the kernel, mapping and zeroing it again would take several times as long.
     FreedMemory.keep()
+    FreedMemory.useOneArena()
     SolverContext.limitMemory(megabytes: Limit.solverMegabytes)
     // Load and initialise everything before the restrictions apply.
     if let trial = try? Claim("trial", script: Array("(assert false)".utf8)) {

@@ -25,18 +25,21 @@ public struct Address: Hashable, Sendable, CustomStringConvertible {
 
   public var description: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
 
-  /// The form that the system needs. Waits for the name server if the host isn't numeric.
-  package func resolved() throws(ConnectionFailure) -> SocketAddress {
+  /// The form that the system needs. Waits for the name server if the host isn't numeric. If it has
+  /// several addresses, successive attempts get one after the other.
+  package func resolved(attempt: Int = 0) throws(ConnectionFailure) -> SocketAddress {
     var hints = addrinfo()
     hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
     hints.ai_flags = AI_NUMERICSERV | AI_PASSIVE
     var list: UnsafeMutablePointer<addrinfo>?
     let code = getaddrinfo(host, String(port), &hints, &list)
     defer { freeaddrinfo(list) }
-    guard code == 0, let found = list?.pointee, let address = found.ai_addr else {
+    guard code == 0, let list else {
       throw ConnectionFailure("can't resolve \(host): \(String(cString: gai_strerror(code)))")
     }
-    return SocketAddress(address, found.ai_addrlen)
+    let all = sequence(first: list, next: \.pointee.ai_next).map(\.pointee)
+    let found = all[attempt % all.count]
+    return SocketAddress(found.ai_addr, found.ai_addrlen)
   }
 
   /// Whether this stands for all addresses of a machine.

@@ -31,12 +31,22 @@ package final class Channel {
   private(set) var peer: PublicKey?
   /// Whether the handshake is over.
   package private(set) var isOpen = false
+  /// The bytes that the handshake may still take. In records of one byte, the longest that TLS allows
+  /// would take a tenth of a second.
+  private var handshakeBytes = 8 << 10
   private var reader = FrameReader(limit: 0)
   private var queue: FrameQueue
   private let frameLimit: (ConnectionPurpose) -> Int
 
+  /// The number of TLS records that the last call of `receive` handled.
+  private(set) var records = 0
+  /// The received bytes that haven't paid for a key update yet. Negative after too many.
+  private var credit = 4 * Channel.bytesPerKeyUpdate
+
   /// The number of bytes that are sealed together.
   private static let batch = 64 << 10
+  /// A key update, like any message of TLS itself, costs as much as a thousand records.
+  private static let bytesPerKeyUpdate = 16 << 20
 
   package init(
     _ context: TLSContext, _ role: Role, queueLimit: Int,
@@ -71,16 +81,21 @@ package final class Channel {
 
   /// Handles received bytes, and returns the frames that are complete.
   package func receive(_ bytes: UnsafeRawBufferPointer) throws(ConnectionFailure) -> [[UInt8]] {
-    BIO_write(input, bytes.baseAddress, Int32(bytes.count))
     ERR_clear_error()
+    (records, credit) = (0, credit + bytes.count)
+    let first = isOpen ? 0 : min(bytes.count, handshakeBytes)
     if !isOpen {
+      BIO_write(input, bytes.baseAddress, Int32(first))
+      handshakeBytes -= first
       let result = SSL_do_handshake(session)
       guard result == 1 else {
         try check(result)
+        guard handshakeBytes > 0 else { throw ConnectionFailure("its handshake is too long") }
         return []
       }
       isOpen = true
     }
+    BIO_write(input, bytes.baseAddress?.advanced(by: first), Int32(bytes.count - first))
     var frames: [[UInt8]] = []
     var result: Int32 = 0
     repeat {
@@ -92,6 +107,7 @@ package final class Channel {
       }
       while let frame = try reader.next() { frames.append(frame) }
     } while result > 0
+    guard credit >= 0 else { throw ConnectionFailure("it updates its TLS keys too often") }
     try check(result)
     return frames
   }
@@ -134,6 +150,16 @@ package final class Channel {
 
   /// Tells the other side that no more frames follow.
   func close() { if isOpen { SSL_shutdown(session) } }
+
+  /// Called by OpenSSL with each record, and each message of TLS itself, that it receives.
+  static func count(_ type: Int32, in session: OpaquePointer?) {
+    guard let channel = channel(of: session), channel.isOpen else { return }
+    if type == SSL3_RT_HEADER { channel.records += 1 }
+    guard type == SSL3_RT_HANDSHAKE else { return }
+    channel.credit -= bytesPerKeyUpdate
+    // Otherwise OpenSSL would handle all that follow before it returns.
+    if channel.credit < 0 { BIO_ctrl(channel.input, BIO_CTRL_RESET, 0, nil) }
+  }
 
   // MARK: The handshake
 

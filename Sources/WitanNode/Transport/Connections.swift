@@ -35,8 +35,8 @@ final class Connections {
     /// The handshake is over.
     case opened
     case frame([UInt8])
-    /// This many bytes were read, and completed this many frames.
-    case read(bytes: Int, frames: Int)
+    /// This many bytes were read, with this many frames or TLS records. The frames follow.
+    case read(bytes: Int, pieces: Int)
     case closed(ConnectionFailure)
   }
 
@@ -221,10 +221,11 @@ final class Connections {
             connection.handle(connection, .opened)
           }
         }
+        let pieces = max(frames.count, connection.channel.records)
+        connection.handle(connection, .read(bytes: count, pieces: pieces))
         for frame in frames where !connection.isClosed {
           connection.handle(connection, .frame(frame))
         }
-        connection.handle(connection, .read(bytes: count, frames: frames.count))
       } catch {
         // Sends the alert that tells the other side why.
         write(connection)

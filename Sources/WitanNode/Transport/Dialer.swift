@@ -38,14 +38,16 @@ final class Dialer {
     guard !isStopped else { return }
     let candidates = addresses()
     guard !candidates.isEmpty else { return retry() }
-    let address = candidates[attempts % candidates.count]
+    let (round, place) = attempts.quotientAndRemainder(dividingBy: candidates.count)
+    let address = candidates[place]
     attempts += 1
-    guard !address.isNumeric else { return open(Result(catching: address.resolved)) }
+    let resolve = { @Sendable () throws(ConnectionFailure) in try address.resolved(attempt: round) }
+    guard !address.isNumeric else { return open(Result(catching: resolve)) }
     // A name server may take seconds to answer.
     let loop = loop
     nonisolated(unsafe) let dialer = self
     let thread = try? SystemThread {
-      let resolved = Result(catching: address.resolved)
+      let resolved = Result(catching: resolve)
       loop.submit { dialer.open(resolved) }
     }
     if let thread { thread.detach() } else { retry() }

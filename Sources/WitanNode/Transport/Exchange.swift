@@ -15,6 +15,8 @@ final class Exchange: @unchecked Sendable {
   private let signer: Signer
   private let clientFrameBytes: Int
   private var clients: Set<UInt64> = []
+  /// The latest clients that left. Their machines still pay for the answers to their questions.
+  private var left: [(number: UInt64, origin: UInt64)] = []
   private var guests: GuestLimits
   /// The bytes from and to clients since their buffers were last measured.
   private var traffic = 0
@@ -72,6 +74,12 @@ final class Exchange: @unchecked Sendable {
       switch frame.receiver {
       case .replica(let id): members.send(frame.bytes, to: id, frame.isBulk ? .bulk : .votes)
       case .client(let number):
+        if NodeQuestion.isQuestion(frame.bytes),
+          let origin = connections[number]?.origin
+            ?? left.last(where: { $0.number == number })?.origin
+        {
+          guests.charge(answer: frame.bytes, to: origin, at: SystemClock.uptime)
+        }
         guard let connection = connections[number] else { continue }
         connections.send(frame.bytes, over: connection)
         limitBuffers(after: frame.bytes.count)
@@ -124,16 +132,23 @@ final class Exchange: @unchecked Sendable {
       }
       clients.insert(connection.number)
     case .frame(let frame):
-      guard !members.takeAddresses(frame, from: connection) else { return }
+      guard !members.takeAddresses(frame, from: connection),
+        !NodeQuestion.isQuestion(frame)
+          || guests.allowsQuestion(from: connection.origin, at: SystemClock.uptime)
+      else { return }
       events.append(.frame(frame, from: .client(connection.number)))
-    case .read(let bytes, let frames):
+    case .read(let bytes, let pieces):
       let debt = guests.charge(
-        bytes: bytes, frames: frames, to: connection.origin, at: SystemClock.uptime)
+        bytes: bytes, pieces: pieces, to: connection.origin, at: SystemClock.uptime)
+      guard let debt else {
+        return connections.close(connection, ConnectionFailure("its machine sends too much"))
+      }
       if debt > 0 { connections.pause(connection, for: debt) }
       limitBuffers(after: bytes)
     case .closed:
       guard clients.remove(connection.number) != nil else { return }
       guests.remove(connection.origin)
+      left = left.suffix(255) + [(connection.number, connection.origin)]
       events.append(.clientLeft(connection.number))
     }
   }

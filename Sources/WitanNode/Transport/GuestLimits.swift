@@ -47,6 +47,7 @@ struct GuestLimits {
     var connections = 0
     var handshakes = Allowance(burst: 256, perSecond: 64)
     var bytes = Allowance(burst: Double(4 << 20), perSecond: Double(64 << 20))
+    var questions = Allowance(burst: 512, perSecond: 256)
   }
 
   /// The number of handshakes in progress, and of those that a member's machine can't lose.
@@ -54,8 +55,10 @@ struct GuestLimits {
   private static let reservedHandshakes = 4
   /// The bytes of incomplete and of unsent frames of all clients together.
   static let bufferedBytes = 64 << 20
-  /// A frame costs as much as this many bytes, however short it is.
-  private static let frameCost = 1_024
+  /// A frame or TLS record costs as much as this many bytes, however short it is.
+  private static let pieceCost = 1_024
+  /// A machine can exceed its allowance by more only with many connections at once.
+  private static let debtLimit: Micros = .seconds(2)
   private static let originLimit = 4_096
 
   /// The number of clients with a connection, and of those from one origin.
@@ -106,9 +109,20 @@ struct GuestLimits {
     pending.removeAll { $0.connection == connection }
   }
 
-  /// Counts what a client sent. Returns the time for which it must not be read.
-  mutating func charge(bytes: Int, frames: Int, to origin: UInt64, at now: Micros) -> Micros {
-    origins[origin]?.bytes.charge(bytes + frames * Self.frameCost, at: now) ?? 0
+  /// Counts what a client sent. Returns the time for which it must not be read, or nil if its
+  /// connection must end.
+  mutating func charge(bytes: Int, pieces: Int, to origin: UInt64, at now: Micros) -> Micros? {
+    guard origins[origin]?.bytes.charge(0, at: now) ?? 0 <= Self.debtLimit else { return nil }
+    return origins[origin]?.bytes.charge(bytes + pieces * Self.pieceCost, at: now) ?? 0
+  }
+
+  /// Whether this origin may ask another ``NodeQuestion``.
+  mutating func allowsQuestion(from origin: UInt64, at now: Micros) -> Bool {
+    origins[origin]?.questions.take(at: now) ?? false
+  }
+
+  mutating func charge(answer: [UInt8], to origin: UInt64, at now: Micros) {
+    _ = origins[origin]?.questions.charge(NodeQuestion.surcharge(for: answer), at: now)
   }
 
   /// Adds a connection, unless there are too many.

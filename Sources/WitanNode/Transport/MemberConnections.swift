@@ -28,11 +28,14 @@ final class MemberConnections {
   private var ids: [PublicKey: ReplicaID]
   private var open: [Route: Connection] = [:]
   private var dialers: [Route: Dialer] = [:]
+  /// Limits the frames and TLS records on each route: many tiny ones would delay those of others.
+  private var allowances: [Route: Allowance] = [:]
   /// Nil unless it runs.
   private var deliver: ((TransportEvent) -> Void)?
 
   /// The maximum size of an answer to a client, with the members of some epochs.
   private static let answerBytes = 16 << 20
+  private static let allowance = Allowance(burst: 16_384, perSecond: 65_536)
 
   init(
     of identity: ReplicaID?, among members: [Member], at configured: [ReplicaID: Address],
@@ -89,6 +92,7 @@ final class MemberConnections {
       dialers.removeValue(forKey: route)?.stop()
     }
     origins = origins.filter { ids.values.contains($0.key) }
+    allowances = allowances.filter { ids.values.contains($0.key.replica) }
     book.admit(next.map(\.key))
     for (route, connection) in open where route.purpose != .bulk && lacksAddresses {
       connections.send(book.question, over: connection)
@@ -180,7 +184,15 @@ final class MemberConnections {
     case .opened: opened(connection, on: route)
     case .frame(let frame):
       if !takeAddresses(frame, from: connection) { deliver?(.frame(frame, from: .replica(id))) }
-    case .read: break
+    case .read(let bytes, var pieces):
+      // Clients decode on this thread.
+      if identity == nil { pieces += bytes >> 10 }
+      let debt = allowances[route, default: Self.allowance].charge(pieces, at: SystemClock.uptime)
+      // A member that reconnects isn't paused, and its debt grows.
+      guard debt < .seconds(1) else {
+        return connections.close(connection, ConnectionFailure("it sends too many frames"))
+      }
+      if debt > 0 { connections.pause(connection, for: debt) }
     case .closed(let reason):
       guard open[route] === connection else { return }
       open[route] = nil

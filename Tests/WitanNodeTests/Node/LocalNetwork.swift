@@ -1,4 +1,5 @@
 import Glibc
+import Synchronization
 import Testing
 import Witan
 import WitanCrypto
@@ -40,12 +41,17 @@ final class LocalNetwork: Sendable {
     for id in addresses.keys { try DataFolder.create("\(folder)/\(id)") }
   }
 
+  private static let ports = Atomic(Int(getpid()) * 200)
+
+  /// The system would give a port that isn't in use yet to another test, too.
   private static func freePort() throws -> UInt16 {
     let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
     defer { close(descriptor) }
-    let any = try Address(host: "127.0.0.1", port: 0).resolved()
-    #expect(any.use { bind(descriptor, $0, $1) } == 0)
-    return try #require(SocketAddress { getsockname(descriptor, $0, $1) }).port
+    while true {
+      let port = UInt16(2_000 + ports.add(1, ordering: .relaxed).newValue % 5_000)
+      let address = try Address(host: "127.0.0.1", port: port).resolved()
+      if address.use({ bind(descriptor, $0, $1) }) == 0 { return port }
+    }
   }
 
   func configuration(of id: ReplicaID) throws -> NodeConfiguration {
@@ -54,9 +60,9 @@ final class LocalNetwork: Sendable {
       listeningAt: try #require(addresses[id]), peers: addresses)
   }
 
-  func client() throws -> Client {
+  func client(log: @escaping LogHandler = { _, _ in }) throws -> Client {
     try Client(
-      genesis: genesis, peers: addresses, key: try #require(Ed25519.SecretKey.random()))
+      genesis: genesis, peers: addresses, key: try #require(Ed25519.SecretKey.random()), log: log)
   }
 
   /// Runs the nodes while `body` uses a client.
@@ -72,7 +78,7 @@ final class LocalNetwork: Sendable {
     }
     try await withThrowingTaskGroup(of: Void.self) { group in
       for (index, node) in nodes.enumerated() where !offline.contains(ReplicaID(UInt32(index))) {
-        group.addTask { try await node.run() }
+        group.addTask { await #expect(throws: Never.self) { try await node.run() } }
       }
       try await body(client(), nodes)
       group.cancelAll()

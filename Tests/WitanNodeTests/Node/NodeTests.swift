@@ -187,11 +187,101 @@ struct NodeTests {
   @Test("A replica can't pass off the receipt of another request")
   func otherReceipt() async throws {
     let network = try LocalNetwork(1)
-    let transport = FirstQuestionOnly(try network.configuration(of: 0).makeTransport())
+    var transport = Tampering(inner: try network.configuration(of: 0).makeTransport())
+    let firstQuestion = Mutex<NodeQuestion?>(nil)
+    transport.received = { event in
+      guard case .frame(let frame, let source) = event, let (id, asked) = NodeQuestion.read(frame)
+      else { return event }
+      return firstQuestion.withLock { first in
+        first = first ?? asked
+        return .frame((first ?? asked).frame(id: id), from: source)
+      }
+    }
     try await network.run(adjusting: { $0.transport = transport }) { client, _ in
       let (first, second) = (try await client.submit([[1]]), try await client.submit([[2]]))
       #expect(await client.receipt(for: first) != nil)
       #expect(await client.receipt(for: second) == nil)
+    }
+  }
+
+  @Test("A client ignores answers in another member's name")
+  func impersonation() async throws {
+    let network = try LocalNetwork(4)
+    var transport = Tampering(inner: try network.configuration(of: 0).makeTransport())
+    let (signer, chain) = (Signer(network.keys[0]), network.genesis.digest)
+    transport.sent = { frame in
+      guard let body = try? Answer(decoding: frame.bytes).body else { return [frame] }
+      let forged = ([1, 2, 3] as [ReplicaID]).map {
+        Answer(.answer, body, epoch: 0, view: 0, by: $0, with: signer, chain: chain).encoded
+      }
+      return forged.map { OutgoingFrame($0, to: frame.receiver) } + [frame]
+    }
+    let liar = network.addresses[0]
+    try await network.run(adjusting: { if $0.address == liar { $0.transport = transport } }) {
+      _, _ in
+      let messages = Mutex<[String]>([])
+      let client = try network.client { _, text in messages.withLock { $0.append(text) } }
+      // Each member is asked in turn, and has no certified state yet.
+      await #expect(throws: ClientFailure.self) { try await client.read([], .certified(since: 1)) }
+      #expect(messages.withLock { $0 } == [])
+    }
+  }
+
+  @Test("A node with the ID of another member doesn't claim to vote")
+  func wrongIdentity() async throws {
+    let network = try LocalNetwork(4)
+    let wrong = network.addresses[3]
+    try await network.run(adjusting: { if $0.address == wrong { $0.identity = 2 } }) {
+      client, nodes in
+      _ = try await client.submit([1])
+      while nodes[3].status.replica == nil { try await Task.sleep(for: .milliseconds(10)) }
+      #expect(nodes.map(\.status.votes) == [true, true, true, false])
+    }
+  }
+
+  @Test("A client is told why it waits when all sessions are taken")
+  func sessionsFull() async throws {
+    var parameters = Parameters()
+    parameters.sessionLimit = 1
+    let network = try LocalNetwork(1, parameters: parameters)
+    try await network.run { first, _ in
+      _ = try await first.submit([1])
+      let (messages, log) = AsyncStream<String>.makeStream()
+      let second = try network.client { if $0 == .warning { log.yield($1) } }
+      let call = Task { try await second.submit([2]) }
+      defer { call.cancel() }
+      #expect(await messages.first { _ in true }?.contains("all sessions are taken") == true)
+    }
+  }
+
+  @Test("A node refuses the journal of another replica or network", arguments: [true, false])
+  func foreignJournal(isSameNetwork: Bool) async throws {
+    let network = try LocalNetwork(4)
+    try await network.run(besides: [0]) { client, _ in _ = try await client.submit([1]) }
+    var configuration =
+      try isSameNetwork ? network.configuration(of: 0) : LocalNetwork(4).configuration(of: 1)
+    configuration.storage = DataFolder("\(network.folder)/r1")
+    let error = await #expect(throws: Diagnostic.self) {
+      try await Node(Guestbook(), configuration).run()
+    }
+    #expect(error?.problem.hasSuffix(isSameNetwork ? "replica than r0" : "network") == true)
+  }
+
+  @Test("A node with a full disk doesn't collect the blocks that the others decide")
+  func backlog() async throws {
+    let network = try LocalNetwork(4)
+    let storage = FaultyStorage(DataFolder("\(network.folder)/r3"))
+    storage.fault.withLock { $0 = DiskFull("the disk is full") }
+    let full = network.addresses[3]
+    try await network.run(adjusting: { if $0.address == full { $0.storage = storage } }) {
+      client, nodes in
+      while !nodes[3].status.isDiskFull { _ = try await client.submit([0]) }
+      // Requests are frames, too.
+      let before = nodes[3].status.metrics.receivedFrames
+      for _ in 0..<20 { _ = try await client.submit([1]) }
+      #expect(nodes[3].status.metrics.receivedFrames - before < 60)
+      storage.fault.withLock { $0 = nil }
+      while nodes[3].status.executed <= 20 { try await Task.sleep(for: .milliseconds(10)) }
     }
   }
 }
@@ -234,28 +324,17 @@ private final class FaultyStorage: Storage {
   }
 }
 
-/// Makes a node answer all questions of clients like the first one.
-private final class FirstQuestionOnly: Transport {
-  private let inner: any Transport
-  private let first = Mutex<NodeQuestion?>(nil)
-
-  init(_ inner: any Transport) { self.inner = inner }
+/// Changes what a node receives or sends.
+private struct Tampering: Transport {
+  let inner: any Transport
+  var received: @Sendable (TransportEvent) -> TransportEvent = { $0 }
+  var sent: @Sendable (OutgoingFrame) -> [OutgoingFrame] = { [$0] }
 
   func start(_ deliver: @escaping @Sendable ([TransportEvent]) -> Void) throws -> Address {
-    try inner.start { deliver($0.map(self.change)) }
+    try inner.start { deliver($0.map(received)) }
   }
 
-  private func change(_ event: TransportEvent) -> TransportEvent {
-    guard case .frame(let frame, let source) = event, let (id, asked) = NodeQuestion.read(frame)
-    else { return event }
-    return first.withLock { first in
-      let question = first ?? asked
-      first = question
-      return .frame(question.frame(id: id), from: source)
-    }
-  }
-
-  func send(_ frames: [OutgoingFrame]) { inner.send(frames) }
+  func send(_ frames: [OutgoingFrame]) { inner.send(frames.flatMap(sent)) }
   func admit(_ members: [Member]) { inner.admit(members) }
   func stop() { inner.stop() }
 }

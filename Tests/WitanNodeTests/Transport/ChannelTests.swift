@@ -1,3 +1,4 @@
+import CTransport
 import Testing
 import Witan
 import WitanCrypto
@@ -113,6 +114,39 @@ struct ChannelTests {
     var pair = try Pair(frameLimit: 1_000)
     _ = pair.client.send([UInt8](repeating: 0, count: 1_001))
     #expect(throws: ConnectionFailure.self) { try pair.exchange(&draw) }
+  }
+
+  @Test("A long handshake in tiny records is ended early")
+  func fragmentedHandshake() throws {
+    let pair = try Pair()
+    let hello: [UInt8] = [1, 1, 0, 0] + Array(repeating: 0, count: 2_000)
+    let records: [UInt8] = hello.flatMap { [22, 3, 1, 0, 1] + [$0] }
+    #expect(throws: ConnectionFailure("its handshake is too long")) {
+      try records.withUnsafeBytes { try pair.server.receive($0) }
+    }
+  }
+
+  @Test("A few key updates are accepted, and a flood of them ends the connection")
+  func keyUpdates() throws {
+    var draw = Draw(seed: 8)
+    var pair = try Pair(.client, clientKey: nil)
+    func update(times: Int) {
+      for _ in 0..<times {
+        SSL_key_update(pair.client.session, SSL_KEY_UPDATE_NOT_REQUESTED)
+        SSL_do_handshake(pair.client.session)
+      }
+    }
+    try pair.exchange(&draw)
+    update(times: 2)
+    _ = pair.client.send([1])
+    try pair.exchange(&draw)
+    #expect(pair.received == [[1]])
+    update(times: 1_000)
+    let flood = Pair.output(of: pair.client)
+    #expect(throws: ConnectionFailure.self) {
+      try flood.withUnsafeBytes { try pair.server.receive($0) }
+    }
+    #expect(pair.server.records == 3, "the others aren't handled")
   }
 
   @Test("Damaged bytes end the connection, and never trap")

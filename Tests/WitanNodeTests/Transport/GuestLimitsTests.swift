@@ -25,20 +25,28 @@ struct GuestLimitsTests {
   func bytes() {
     var guests = GuestLimits(connections: 64)
     for origin in UInt64(1)...3 { _ = guests.add(origin) }
-    #expect(guests.charge(bytes: 68 << 20, frames: 0, to: 1, at: 0) == .seconds(1))
-    #expect(guests.charge(bytes: 0, frames: 68 << 10, to: 2, at: 0) == .seconds(1))
-    #expect(guests.charge(bytes: 1 << 20, frames: 1, to: 3, at: 0) == 0)
+    #expect(guests.charge(bytes: 68 << 20, pieces: 0, to: 1, at: 0) == .seconds(1))
+    #expect(guests.charge(bytes: 0, pieces: 68 << 10, to: 2, at: 0) == .seconds(1))
+    #expect(guests.charge(bytes: 1 << 20, pieces: 1, to: 3, at: 0) == 0)
   }
 
-  @Test("A connection has a bounded number of keys, and none after its end")
-  func keys() {
-    let keys = (0..<100).map { SimulatedAuthority(seed: 1).signer($0).publicKey }
-    var clients = ClientConnections()
-    clients.open(1)
-    for key in keys { clients.add(1, of: key) }
-    #expect(keys.filter { clients.connections(of: $0) == [1] } == keys.suffix(64))
-    clients.remove(1)
-    clients.add(1, of: keys[0])
-    #expect(keys.allSatisfy { clients.connections(of: $0).isEmpty })
+  @Test("A machine that is far beyond its allowance loses connections until it has waited")
+  func debt() {
+    var guests = GuestLimits(connections: 64)
+    _ = guests.add(1)
+    let debts = (0..<100).map { _ in guests.charge(bytes: 0, pieces: 16_384, to: 1, at: 0) }
+    #expect(debts.count { $0 != nil } == 9)
+    #expect(guests.charge(bytes: 0, pieces: 1, to: 1, at: .seconds(3)) == 0)
+  }
+
+  @Test("Each machine has its own allowance of questions, and long answers use more of it")
+  func questions() {
+    var guests = GuestLimits(connections: 64)
+    for origin in UInt64(1)...2 { _ = guests.add(origin) }
+    guests.charge(answer: Array(repeating: 0, count: 1 << 20), to: 2, at: 0)
+    let allowed = [1, 2].map { origin in
+      (0..<2_000).count { _ in guests.allowsQuestion(from: origin, at: 0) }
+    }
+    #expect(allowed == [512, 256])
   }
 }

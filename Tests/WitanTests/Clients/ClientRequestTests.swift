@@ -160,6 +160,25 @@ struct ClientRequestTests {
     }
   }
 
+  @Test("A client stops repeating its requests when the network stays slow")
+  func slowNetwork() throws {
+    var client = try ClientHarness.submitting(after: 10)
+    var repetitions: [Int] = []
+    for tag: UInt64 in 2...8 {
+      let (request, answeredAt) = (client.request, client.now + .milliseconds(300))
+      var count = 0
+      while client.now + (try #require(client.timers.last).span) < answeredAt {
+        client.fire()
+        count += 1
+      }
+      repetitions.append(count)
+      client.now = answeredAt
+      client.receive(.result([7]), to: request, at: SequenceNumber(10 + tag), from: [0, 1, 2])
+      client.handle(.submit(tag: tag, operations: [[1]]))
+    }
+    #expect(repetitions == [2, 1, 1, 0, 0, 0, 0])
+  }
+
   @Test("An outdated timer has no effect")
   func oldTimer() throws {
     var client = try ClientHarness()
@@ -211,6 +230,21 @@ struct ClientRequestTests {
     client.receive(.result([7]), to: request, at: 105, from: [0, 1, 2])
     #expect(client.finished[1] == .executed([7], at: 105))
     #expect(client.effects.contains { if case .relieved = $0 { true } else { false } })
+  }
+
+  @Test("Equal results count together, whichever other replies were signed with them")
+  func batchedAndRepeated() throws {
+    var client = try ClientHarness.submitting(after: 100)
+    let (request, network) = (try #require(client.request), client.network)
+    client.receive(.result([7]), to: request, at: 105, from: [0, 1])
+    let bodies = [request.client, network.client(1).publicKey].map {
+      ReplyBody(client: $0, number: request.number, outcome: .result([7]))
+    }
+    let batch = Reply.signed(
+      bodies, epoch: 0, view: 0, sequence: 105, by: 2, with: network.signer(2), chain: network.chain
+    )
+    client.handle(.reply(batch[0]))
+    #expect(client.finished[1] == .executed([7], at: 105))
   }
 
   @Test("A late refusal doesn't replace a result")

@@ -105,6 +105,24 @@ struct SilenceTests {
     #expect(cluster[6].silence == nil)
   }
 
+  @Test("A member that restarts doesn't report less than the checkpoint that it voted for")
+  func replayingMember() throws {
+    var cluster = try ManualCluster()
+    let interval = cluster[1].parameters.checkpointInterval
+    cluster.delivers = { $0.kind != .checkpoint }
+    try cluster.execute(1...interval)
+    cluster.withholds = { _, question in if case .execute = question { true } else { false } }
+    let before = cluster.sent(.status, by: 1).count
+    try cluster.restart(1)
+    cluster.elapse(.seconds(10), isConnected: false)
+    #expect(cluster[1].executed == 0)
+    cluster.withholds = { _, _ in false }
+    cluster.answerWithheld()
+    cluster.elapse(.seconds(30), isConnected: false)
+    let reported = cluster.sent(.status, by: 1).dropFirst(before).map(\.statement.sequence.rawValue)
+    #expect(Set(reported) == [interval])
+  }
+
   // Red if less than a quorum is enough, or if members count that are ahead.
   @Test("The limit of a silence is set only after the replica has reached a quorum's positions")
   func limit() throws {

@@ -1,0 +1,40 @@
+import Witan
+import WitanNode
+import WitanText
+
+extension TrustedCheckpoint {
+  /// Reads a file of `witan client checkpoint`.
+  init(file: String) throws {
+    do { try self.init(decoding: TextFile.readBytes(file, limit: 1 << 24)) } catch let error
+      as Malformed
+    {
+      throw Diagnostic(
+        "it isn't a checkpoint: \(error)", remedy: "give a file of witan client checkpoint",
+        in: file
+      )
+    }
+  }
+
+  /// The latest stable checkpoint in a node's data folder. The node may be running.
+  init(latestIn folder: String, of genesis: Genesis) throws {
+    var latest: CheckpointCertificate?
+    var memberships = [genesis.members.digest: genesis.members]
+    let problems = try DataFolder(folder).readAuditRecords { record in
+      switch record {
+      case .stable(let certificate) where certificate.sequence > latest?.sequence ?? 0:
+        latest = certificate
+      case .epoch(let change): memberships[change.members.digest] = change.members
+      default: break
+      }
+    }
+    guard let latest, let members = memberships[latest.summary.members] else {
+      throw problems.last
+        ?? Diagnostic(
+          "it has no stable checkpoint of this network",
+          remedy:
+            "wait for \(genesis.parameters.checkpointInterval) blocks, or give another folder",
+          in: folder)
+    }
+    try self.init(latest, members: members)
+  }
+}
