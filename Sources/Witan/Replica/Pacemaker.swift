@@ -210,6 +210,15 @@ struct Pacemaker: Sendable {
       && max(turn / Parameters.patiencesPerTurn, basePatience) * decisionsInView >= turn * 2
   }
 
-  /// Whether the leader may end its turn itself. Its own clock may have started earlier.
-  func isTurnEnding(at now: Micros) -> Bool { now - beganAt >= turn / 2 }
+  /// Whether the leader may hand over early: it has had the shortest turn, and some blocks.
+  func mayHandOver(at now: Micros) -> Bool {
+    now - beganAt >= initial * Parameters.patiencesPerTurn && decisionsInView >= 4
+  }
+
+  /// Whether the leader may end its turn itself. Half of either condition suffices, because its own
+  /// turn may have started earlier.
+  func isTurnEnding(at now: Micros) -> Bool {
+    now - beganAt >= turn / 2
+      || (now - beganAt >= initial * Parameters.patiencesPerTurn / 2 && decisionsInView >= 2)
+  }
 }

@@ -72,6 +72,17 @@ extension Replica {
     leave(for: next, because: nil, into: &effects)
   }
 
+  /// Ends this leader's turn early, if a block is late and a member has left the view. The others
+  /// may then need the votes of faulty members, who could delay every block by almost the patience.
+  /// A member leaves alone if its turns or its patience are shorter, which a faulty leader can cause.
+  mutating func handOverIfDeserted(into effects: inout Effects) {
+    guard phase == .active, isLeader, pacemaker.mayHandOver(at: now),
+      viewChanges.power(from: view.next, members: members) > 0
+    else { return }
+    let next = viewAfter(view)
+    if members.leader(of: next) != leader { leave(for: next, because: nil, into: &effects) }
+  }
+
   /// The view to ask for after `view`: the next one whose leader is neither convicted nor silent
   /// since it should have led. If these members have more than f voting power, some of them are
   /// merely disconnected from this replica, and none is skipped.

@@ -35,6 +35,22 @@ import WitanCrypto
     #expect(cluster.now - asked < .milliseconds(50))
   }
 
+  @Test("A leader hands over when a block is late and a member has left", arguments: [true, false])
+  func deserted(hasLeft: Bool) throws {
+    var cluster = try ManualCluster {
+      ($0.patience, $0.checkpointInterval, $0.window) = (.seconds(2), 64, 128)
+    }
+    try cluster.execute(1...4)
+    cluster.elapse(cluster.genesis.parameters.turn)
+    if hasLeft { cluster.leave(3, for: 1) }
+    try cluster.execute(5)
+    #expect(cluster[0].view == 0, "a member can't end a turn that goes well")
+    cluster.delivers = { $0.kind != .commit }
+    try cluster.submit(cluster.request(6))
+    cluster.elapse(cluster[1].patience * 3 / 4)
+    #expect(cluster.views.allSatisfy { $0 == (hasLeft ? 1 : 0) })
+  }
+
   // Red if a turn without a checkpoint always has eight blocks.
   @Test("A leader that raises the patience doesn't lengthen its turn")
   func raisedPatience() {
