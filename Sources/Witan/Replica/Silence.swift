@@ -22,9 +22,9 @@ import WitanCrypto
 /// hasn't voted.
 ///
 /// The argument needs reports from after the loss: the transport must not deliver earlier messages.
-/// A member that restarts doesn't report until it has reached the checkpoints that it voted for again.
 /// It also counts the replica as faulty. As long as such replicas and Byzantine members have at most f
-/// voting power together, the others continue without them, and the silence ends.
+/// voting power together, the others continue without them, and the silence ends. A correct member
+/// never reports less than a checkpoint that it voted for: after a restart it first executes up to there.
 public struct Silence: Equatable, Sendable, Canonical {
   /// The last place where the replica may have voted.
   struct Limit: Equatable, Sendable, Canonical {
