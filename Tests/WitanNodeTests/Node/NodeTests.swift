@@ -216,8 +216,8 @@ struct NodeTests {
       }
       return forged.map { OutgoingFrame($0, to: frame.receiver) } + [frame]
     }
-    let liar = network.addresses[0]
-    try await network.run(adjusting: { if $0.address == liar { $0.transport = transport } }) {
+    let bad = network.addresses[0]
+    try await network.run(adjusting: { if $0.address == bad { $0.transport = transport } }) {
       _, _ in
       let messages = Mutex<[String]>([])
       let client = try network.client { _, text in messages.withLock { $0.append(text) } }
@@ -239,7 +239,7 @@ struct NodeTests {
     }
   }
 
-  @Test("A client is told why it waits when all sessions are taken")
+  @Test("A client logs why it waits when all sessions are taken")
   func sessionsFull() async throws {
     var parameters = Parameters()
     parameters.sessionLimit = 1
