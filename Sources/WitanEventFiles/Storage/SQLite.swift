@@ -1,5 +1,6 @@
 import CSQLite
 import Glibc
+import WitanText
 
 /// A connection to an SQLite database.
 ///
@@ -25,6 +26,9 @@ package final class SQLite: @unchecked Sendable {
   /// Statements that contain names from data.
   private var composed: [String: OpaquePointer] = [:]
 
+  /// The time that a connection waits for a lock.
+  private static let busyMillis: Int32 = 5_000
+
   /// The address of a statement in the program's text. Most statements are literals: there are few
   /// of them, and they can't contain input.
   private struct StaticKey: Hashable {
@@ -37,7 +41,7 @@ package final class SQLite: @unchecked Sendable {
     let code = sqlite3_open_v2(path, &handle, mode | SQLITE_OPEN_NOMUTEX, nil)
     // `deinit` closes the handle even if the initialiser throws.
     guard code == SQLITE_OK else { throw failure(code) }
-    sqlite3_busy_timeout(handle, 5_000)
+    sqlite3_busy_timeout(handle, Self.busyMillis)
   }
 
   /// Opens the complete pages of a truncated file without changing the file.
@@ -72,6 +76,33 @@ package final class SQLite: @unchecked Sendable {
   private func failure(_ code: Int32) -> Failure {
     let text = handle.flatMap(sqlite3_errmsg).map { String(cString: $0) } ?? "out of memory"
     return Failure(code: code, text: text)
+  }
+
+  /// The first bytes of a file and its size between two commits, whatever the file contains.
+  ///
+  /// SQLite reads them, because closing another descriptor of the file would release the locks of
+  /// all connections in this process.
+  static func peek(at path: String, count: Int) throws(Diagnostic) -> (bytes: [UInt8], size: Int) {
+    var handle: OpaquePointer?
+    var file: UnsafeMutablePointer<sqlite3_file>?
+    // Also releases the lock.
+    defer { sqlite3_close_v2(handle) }
+    guard sqlite3_open_v2(path, &handle, SQLITE_OPEN_READONLY, nil) == SQLITE_OK,
+      sqlite3_file_control(handle, "main", SQLITE_FCNTL_FILE_POINTER, &file) == SQLITE_OK,
+      let methods = file?.pointee.pMethods?.pointee
+    else { throw Diagnostic(path, cannot: "open", code: sqlite3_system_errno(handle)) }
+    var waited: Int32 = 0
+    while methods.xLock(file, SQLITE_LOCK_SHARED) == SQLITE_BUSY {
+      guard waited < busyMillis else { throw Diagnostic(busy: path) }
+      waited += sqlite3_sleep(5)
+    }
+    var (bytes, size) = ([UInt8](repeating: 0, count: count), Int64(0))
+    let code = methods.xRead(file, &bytes, Int32(count), 0)
+    let isShort = code == SQLITE_IOERR | 2 << 8
+    guard code == SQLITE_OK || isShort, methods.xFileSize(file, &size) == SQLITE_OK else {
+      throw Diagnostic(path, cannot: "read", code: errno)
+    }
+    return (bytes, Int(size))
   }
 
   package enum Value {

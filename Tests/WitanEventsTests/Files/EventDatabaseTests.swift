@@ -73,6 +73,39 @@ import WitanDraw
     #expect(try Array(EventLog(contentsOf: path)) == events)
   }
 
+  /// A commit writes the header first, so the file is shorter than stated until the commit ends.
+  @Test func `a reader waits for the end of a commit`() throws {
+    let path = try record()
+    let whole = try Data(contentsOf: URL(filePath: path))
+    let file = try FileHandle(forWritingTo: URL(filePath: path))
+    let writer = try SQLite(path: path, isReadOnly: false)
+    try writer.run("BEGIN EXCLUSIVE")
+    try file.truncate(atOffset: UInt64(TreePage.size))
+    let hasRead = DispatchSemaphore(value: 0)
+    Thread.detachNewThread {
+      _ = hasRead.wait(timeout: .now() + 0.3)
+      #expect(pwrite(file.fileDescriptor, Array(whole), whole.count, 0) == whole.count)
+      try? writer.run("ROLLBACK")
+    }
+    defer { hasRead.signal() }
+    let log = try EventLog(contentsOf: path)
+    #expect(Array(log) == events && log.shortfall == nil)
+  }
+
+  /// Closing any descriptor of a file releases all POSIX locks that the process has on it.
+  @Test func `a second reader leaves the lock of the first`() throws {
+    let path = try record()
+    let first = try SQLite(path: path, isReadOnly: true)
+    try first.run("BEGIN")
+    try first.run("SELECT count(*) FROM log")
+    #expect(try EventLog(contentsOf: path).count == events.count)
+    let file = try FileHandle(forUpdating: URL(filePath: path))
+    var lock = flock(l_type: Int16(F_WRLCK), l_whence: 0, l_start: 0, l_len: 0, l_pid: 0)
+    // F_OFD_GETLK also reports the locks of this process.
+    #expect(fcntl(file.fileDescriptor, 36, &lock) == 0 && lock.l_type == F_RDLCK)
+    try first.run("COMMIT")
+  }
+
   @Test(arguments: ["sqlite", "jsonl", "csv"])
   func `a second writer is refused`(ending: String) throws {
     let path = folder.path("shared.\(ending)")
