@@ -180,10 +180,11 @@ final class ProcessCluster {
     try TextFile.read("\(folder.path)/r\(index)/log", limit: 1 << 28)
   }
 
-  /// The messages of a node that need an operator's attention.
+  /// The messages of a node that need an operator's attention, except about nodes that are down.
   func complaints(of index: Int) throws -> [Substring] {
     try log(of: index).split(separator: "\n").filter {
       !$0.contains(" info ") && !$0.contains(" notice ") && !$0.contains(" debug ")
+        && !$0.contains(" can't reach ")
     }
   }
 }

@@ -49,6 +49,8 @@ final class ClientLink: @unchecked Sendable {
       case .connected(let id):
         // Otherwise the calls would wait for their next retransmission.
         for (key, frame) in unsent.removeValue(forKey: id) ?? [:] { send(frame, to: id, for: key) }
+      case .unreachable(let id, let address, let reason):
+        log(.notice, "can't reach \(id) at \(address): \(reason)")
       default: break
       }
     }

@@ -149,6 +149,8 @@ final class ReplicaLoop<Application: StateMachine> {
     case .disconnected(let id, let reason):
       connected.remove(id)
       log(.notice, "lost the connection to \(id): \(reason)")
+    case .unreachable(let id, let address, let reason):
+      log(.warning, "can't reach \(id) at \(address): \(reason)")
     case .dropped(let id, let count):
       metrics.droppedFrames += UInt64(count)
       log(.notice, "dropped \(count) frames for \(id), which doesn't read them")

@@ -120,9 +120,9 @@ final class Connections {
   ) throws(ConnectionFailure) -> Connection {
     let kind = Int32(SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue)
     let socket = Glibc.socket(address.family, kind, 0)
-    guard socket >= 0 else { throw Self.failure("open a socket") }
+    guard socket >= 0 else { throw Self.lastFailure }
     guard address.use({ Glibc.connect(socket, $0, $1) }) == 0 || errno == EINPROGRESS else {
-      let failure = Self.failure("connect")
+      let failure = Self.lastFailure
       Glibc.close(socket)
       throw failure
     }
@@ -146,9 +146,9 @@ final class Connections {
       number: lastNumber, socket: socket, channel: channel, origin: origin, handle)
     all[lastNumber] = connection
     loop.watch(socket, for: [.readable, .writable]) { [unowned self] ready in
-      if ready.contains(.writable) { write(connection) }
-      // Also for errors.
+      // Also for errors, and first, because a write would clear them.
       if ready != .writable { read(connection) }
+      if ready.contains(.writable) { write(connection) }
     }
     connection.isWaitingToWrite = true
     connection.handshakeTimer = loop.after(Self.handshakeTime) { [weak self] in
@@ -162,8 +162,8 @@ final class Connections {
     setsockopt(socket, level, name, &value, socklen_t(MemoryLayout<Int32>.size))
   }
 
-  private static func failure(_ step: String) -> ConnectionFailure {
-    ConnectionFailure("can't \(step): \(String(cString: strerror(errno)))")
+  private static var lastFailure: ConnectionFailure {
+    ConnectionFailure(String(cString: strerror(errno)))
   }
 
   // MARK: Closing
@@ -207,7 +207,7 @@ final class Connections {
       guard count > 0 else {
         guard count == 0 || (errno != EAGAIN && errno != EINTR) else { return }
         let reason =
-          count == 0 ? ConnectionFailure("the other side closed it") : Self.failure("read")
+          count == 0 ? ConnectionFailure("the other side closed it") : Self.lastFailure
         return discard(connection, reason)
       }
       let wasOpen = connection.channel.isOpen

@@ -6,6 +6,8 @@ import WitanText
 /// again. If the replica has several possible addresses, it tries them in turn.
 final class Dialer {
   static let firstPause: Micros = .milliseconds(100)
+  /// Failures before this pause aren't reported: the nodes of a network start one after the other.
+  private static let reportedPause: Micros = .seconds(1)
   private static let longestPause: Micros = .seconds(10)
 
   private let loop: EventLoop
@@ -14,6 +16,9 @@ final class Dialer {
   private var attempts = 0
   private let makeChannel: () throws(ConnectionFailure) -> Channel
   private let handle: (Connection, Connections.Event) -> Void
+  private let report: (Address, ConnectionFailure) -> Void
+  /// The indices of the addresses whose failure was reported since the replica last sent a frame.
+  private var reported: Set<Int> = []
   private var pause = firstPause
   private(set) var connection: Connection?
   private var isStopped = false
@@ -22,10 +27,11 @@ final class Dialer {
     _ connections: Connections, on loop: EventLoop, after delay: Micros = 0,
     to addresses: @escaping () -> [Address],
     _ makeChannel: @escaping () throws(ConnectionFailure) -> Channel,
-    _ handle: @escaping (Connection, Connections.Event) -> Void
+    _ handle: @escaping (Connection, Connections.Event) -> Void,
+    unreachable report: @escaping (Address, ConnectionFailure) -> Void
   ) {
     (self.connections, self.loop, self.addresses) = (connections, loop, addresses)
-    (self.makeChannel, self.handle) = (makeChannel, handle)
+    (self.makeChannel, self.handle, self.report) = (makeChannel, handle, report)
     if delay == 0 { dial() } else { loop.after(delay) { [weak self] in self?.dial() } }
   }
 
@@ -42,31 +48,42 @@ final class Dialer {
     let address = candidates[place]
     attempts += 1
     let resolve = { @Sendable () throws(ConnectionFailure) in try address.resolved(attempt: round) }
-    guard !address.isNumeric else { return open(Result(catching: resolve)) }
+    guard !address.isNumeric else { return open(Result(catching: resolve), address, place) }
     // A name server may take seconds to answer.
     let loop = loop
     nonisolated(unsafe) let dialer = self
     let thread = try? SystemThread {
       let resolved = Result(catching: resolve)
-      loop.submit { dialer.open(resolved) }
+      loop.submit { dialer.open(resolved, address, place) }
     }
     if let thread { thread.detach() } else { retry() }
   }
 
-  private func open(_ address: Result<SocketAddress, ConnectionFailure>) {
+  private func open(
+    _ resolved: Result<SocketAddress, ConnectionFailure>, _ address: Address, _ place: Int
+  ) {
     guard !isStopped else { return }
     do {
-      connection = try connections.connect(to: address.get(), makeChannel()) {
+      connection = try connections.connect(to: resolved.get(), makeChannel()) {
         [self] connection, event in
         // What the replica sends is authenticated: it works.
-        if case .frame = event { pause = Self.firstPause }
+        if case .frame = event { (pause, reported) = (Self.firstPause, []) }
         handle(connection, event)
-        if case .closed = event {
+        if case .closed(let reason) = event {
           self.connection = nil
+          if !connection.channel.isOpen { note(reason, at: address, place) }
           retry()
         }
       }
-    } catch { retry() }
+    } catch {
+      note(error, at: address, place)
+      retry()
+    }
+  }
+
+  private func note(_ failure: ConnectionFailure, at address: Address, _ place: Int) {
+    guard !isStopped, pause >= Self.reportedPause, reported.insert(place).inserted else { return }
+    report(address, failure)
   }
 
   /// Random, so that replicas don't all connect at the same time after a failure.

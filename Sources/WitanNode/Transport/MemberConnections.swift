@@ -166,6 +166,8 @@ final class MemberConnections {
       // Also if the attempt failed: the member may be flooded, and have to dial this side.
       if case .closed = event { note(connection.origin, of: id) }
       handle(connection, event)
+    } unreachable: { [unowned self] address, reason in
+      if purpose != .bulk { deliver?(.unreachable(id, at: address, reason: reason.description)) }
     }
   }
 

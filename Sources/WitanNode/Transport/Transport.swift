@@ -25,6 +25,8 @@ public enum TransportEvent: Sendable {
   case clientLeft(UInt64)
   case connected(ReplicaID)
   case disconnected(ReplicaID, reason: String)
+  /// Several attempts to connect have failed. Further failures aren't reported until one succeeds.
+  case unreachable(ReplicaID, at: Address, reason: String)
   /// A queue was full, and its oldest frames were dropped.
   case dropped(ReplicaID, frames: Int)
 }

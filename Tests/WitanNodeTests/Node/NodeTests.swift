@@ -223,7 +223,7 @@ struct NodeTests {
       let client = try network.client { _, text in messages.withLock { $0.append(text) } }
       // Each member is asked in turn, and has no certified state yet.
       await #expect(throws: ClientFailure.self) { try await client.read([], .certified(since: 1)) }
-      #expect(messages.withLock { $0 } == [])
+      #expect(messages.withLock { $0 }.filter { $0.hasPrefix("ignored") } == [])
     }
   }
 
@@ -251,6 +251,35 @@ struct NodeTests {
       let call = Task { try await second.submit([2]) }
       defer { call.cancel() }
       #expect(await messages.first { _ in true }?.contains("all sessions are taken") == true)
+    }
+  }
+
+  @Test("A node logs once where and why it can't reach a member")
+  func unreachable() async throws {
+    let network = try LocalNetwork(2)
+    let warnings = Mutex<[String]>([])
+    let log: LogHandler = { level, text in
+      if level == .warning, text.hasPrefix("can't") { warnings.withLock { $0.append(text) } }
+    }
+    try await network.run(besides: [1], adjusting: { $0.log = log }) { _, _ in
+      while warnings.withLock(\.isEmpty) { try await Task.sleep(for: .milliseconds(10)) }
+    }
+    let address = try #require(network.addresses[1])
+    #expect(warnings.withLock { $0 } == ["can't reach r1 at \(address): Connection refused"])
+  }
+
+  @Test("A client doesn't parse an answer with very many values", arguments: [1, 1_000])
+  func longAnswer(values: Int) async throws {
+    let network = try LocalNetwork(1)
+    var transport = Tampering(inner: try network.configuration(of: 0).makeTransport())
+    let padding = Array("{\"padding\":\(Array(0..<values)),".utf8)
+    transport.sent = { frame in
+      guard NodeQuestion.isQuestion(frame.bytes) else { return [frame] }
+      return [OutgoingFrame(padding + frame.bytes.dropFirst(), to: frame.receiver)]
+    }
+    try await network.run(adjusting: { $0.transport = transport }) { client, _ in
+      let reply = try await client.submit([[1]])
+      #expect(await (client.receipt(for: reply) != nil) == (values == 1))
     }
   }
 
@@ -284,16 +313,43 @@ struct NodeTests {
       while nodes[3].status.executed <= 20 { try await Task.sleep(for: .milliseconds(10)) }
     }
   }
+
+  @Test("A node doesn't claim to vote while its disk hangs, and catches up afterwards")
+  func hangingDisk() async throws {
+    let network = try LocalNetwork(4)
+    let storage = FaultyStorage(DataFolder("\(network.folder)/r3"))
+    let hanging = network.addresses[3]
+    try await network.run(adjusting: { if $0.address == hanging { $0.storage = storage } }) {
+      client, nodes in
+      do {
+        storage.hangs.store(true, ordering: .relaxed)
+        defer { storage.hangs.store(false, ordering: .relaxed) }
+        while !nodes[3].status.isDiskHanging {
+          _ = try await client.submit([0])
+          try await Task.sleep(for: .milliseconds(200))
+        }
+        #expect(!nodes[3].status.votes)
+      }
+      let reply = try await client.submit([[1]])
+      while !nodes[3].status.votes || nodes[3].status.executed < reply.sequence {
+        try await Task.sleep(for: .milliseconds(10))
+      }
+    }
+  }
 }
 
-/// A disk whose next write can fail.
+/// A disk whose next write can fail or hang.
 private final class FaultyStorage: Storage {
+  let hangs = Atomic(false)
   let fault = Mutex<(any Error)?>(nil)
   private let disk: DataFolder
 
   init(_ disk: DataFolder) { self.disk = disk }
 
-  private func check() throws { if let fault = fault.withLock({ $0 }) { throw fault } }
+  private func check() throws {
+    while hangs.load(ordering: .relaxed) { usleep(10_000) }
+    if let fault = fault.withLock({ $0 }) { throw fault }
+  }
 
   func open() throws -> [[UInt8]]? { try disk.open() }
 
