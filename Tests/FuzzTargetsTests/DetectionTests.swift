@@ -107,7 +107,7 @@ import WitanDraw
         .leftView(network.seal(.viewChange, ViewChangeBody(stable: nil, locks: []), view: 2, by: 0))
       ],
     ]
-    let whole = try RestartedHost(from: Array(records.joined()), in: network)
+    let whole = try #require(try RestartedHost(from: Array(records.joined()), in: network))
     try whole.expectSame(as: RestartedHost(from: Array(records.joined()), in: network))
     for kept in records {
       let rewritten = try RestartedHost(from: kept, in: network)

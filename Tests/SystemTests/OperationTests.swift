@@ -82,7 +82,12 @@ extension ProcessTests {
       _ = try cluster.witan(export)
       cluster.stop(0)
       try cluster.start(0, ["--checkpoint", "\(folder)/trusted"])
-      _ = try cluster.witan(submit + ["--checkpoint", "\(folder)/trusted"])
+      let trusting = ["--checkpoint", "\(folder)/trusted"]
+      _ = try cluster.witan(submit + trusting + ["--receipt", "\(folder)/recent"])
+      _ = try cluster.witan(remote + trusting + ["verify", "\(folder)/recent"])
+      // Former members could have forged it.
+      let old = remote + trusting + ["verify", "\(folder)/receipt"]
+      #expect(try cluster.witan(old, exitingWith: .bad).contains("older than the checkpoint"))
     }
 
     @Test("Clients of the command use their keys again, but not at the same time")

@@ -50,12 +50,12 @@ final class ProcessCluster {
     for index in 0..<count { try start(index) }
   }
 
-  /// Runs a command of `witan` in this process. Returns its output, or the errors of a failure.
+  /// Runs a command of `witan` in this process. Returns its output, or its errors if it has no result.
   func witan(_ arguments: [String], exitingWith expected: ExitCode = .success) throws -> String {
     let (output, errors) = (MemorySink(), MemorySink())
     let code = Program.witan.run(arguments, in: Environment(output: output, errors: errors))
     #expect(code == expected, "\(errors.text)")
-    return code == .success ? output.text : errors.text
+    return code == .success || code == .bad ? output.text : errors.text
   }
 
   deinit {

@@ -25,6 +25,8 @@ public struct Host<Application: StateMachine>: Sendable {
   public enum Failure: Error, Equatable, CustomStringConvertible {
     /// The application's state differs from the one in the journal or the genesis.
     case otherState(SequenceNumber)
+    /// The replica started from a trusted checkpoint, and would forget its votes without it.
+    case missingCheckpoint
 
     public var description: String {
       switch self {
@@ -34,6 +36,8 @@ public struct Host<Application: StateMachine>: Sendable {
       case .otherState(let sequence):
         "the application's state after block \(sequence) isn't the one in the journal; restore the"
           + " saved state, or join with another key"
+      case .missingCheckpoint:
+        "the journal continues a trusted checkpoint; give the same checkpoint as at the first start"
       }
     }
   }
@@ -80,6 +84,11 @@ public struct Host<Application: StateMachine>: Sendable {
     let replica = Replica(
       genesis: genesis, from: checkpoint, identity: identity, signer: signer, others: others,
       scheme: scheme, recovering: recovery, isTrusted: isWhole, hasLostVotes: hasLostVotes)
+    guard
+      !recovery.hasVotes(
+        after: replica.verifier.latestEpoch, orAbove: replica.stableCheckpoint?.sequence ?? 0,
+        window: UInt64(genesis.parameters.window))
+    else { throw Failure.missingCheckpoint }
     engine = Engine(replica, sessions, recovering: records, recovery, at: now)
   }
 

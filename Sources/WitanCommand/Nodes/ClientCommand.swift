@@ -163,7 +163,9 @@ enum ClientCommand {
   private static func writeCheckpoint(
     of folder: String, to file: String, _ options: Options, _ output: Output
   ) throws -> ExitCode {
-    let checkpoint = try TrustedCheckpoint(latestIn: folder, of: options.genesisAlone())
+    let checkpoint = try TrustedCheckpoint(
+      latestIn: folder, of: options.genesisAlone(),
+      from: options.checkpoint.map { try TrustedCheckpoint(file: $0) })
     try TextFile.write(checkpoint.encoded, to: file)
     output.show([
       Fact("block", .unsigned(checkpoint.certificate.sequence.rawValue), "block"),

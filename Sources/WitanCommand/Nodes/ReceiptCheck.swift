@@ -24,20 +24,23 @@ enum ReceiptCheck {
           "it isn't a receipt: \(error)", remedy: "give a file of --receipt", in: path)
       }
       // Receipts don't expire, although the members of then may have left since.
-      let isComplete = receipt.lineage.count == receipt.certificate.epoch.rawValue
-      var client = LightClient(genesis: genesis, from: isComplete ? nil : checkpoint, timeOfDay: 0)
+      var client = LightClient(genesis: genesis, from: checkpoint, timeOfDay: 0)
       var fault: LightClient.Fault?
       do { try client.verify(receipt) } catch { fault = error }
       if fault == nil {
         receipts.append(receipt)
         if client.epoch > verifier.latestEpoch { verifier = client.verifier }
       }
+      var reason = fault.map { "\($0)" }
+      if fault != nil, let checkpoint, receipt.header.height <= checkpoint.certificate.sequence {
+        reason = "it is older than the checkpoint; to trust former members, leave out --checkpoint"
+      }
       records.append([
         Fact("file", .string(path), "receipt"),
         Fact("valid", .bool(fault == nil), "valid", nil, fault == nil ? .good : .bad),
         Fact("block", .unsigned(receipt.header.height.rawValue), "block"),
         Fact("client", .string(receipt.request.client.hex), "client"),
-        Fact("fault", .optional(fault) { .string("\($0)") }, "reason", fault.map { "\($0)" } ?? ""),
+        Fact("fault", .optional(reason) { .string($0) }, "reason", reason ?? ""),
       ])
     }
     output.show(records)

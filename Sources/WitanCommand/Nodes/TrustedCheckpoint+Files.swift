@@ -15,10 +15,12 @@ extension TrustedCheckpoint {
     }
   }
 
-  /// The latest stable checkpoint in a node's data folder. The node may be running.
-  init(latestIn folder: String, of genesis: Genesis) throws {
+  /// The latest stable checkpoint in a node's data folder. The node may be running. Its journal lacks
+  /// the members of the checkpoint from which it started.
+  init(latestIn folder: String, of genesis: Genesis, from start: TrustedCheckpoint?) throws {
     var latest: CheckpointCertificate?
     var memberships = [genesis.members.digest: genesis.members]
+    if let start { memberships[start.members.digest] = start.members }
     let problems = try DataFolder(folder).readAuditRecords { record in
       switch record {
       case .stable(let certificate) where certificate.sequence > latest?.sequence ?? 0:
@@ -31,8 +33,9 @@ extension TrustedCheckpoint {
       throw problems.last
         ?? Diagnostic(
           "it has no stable checkpoint of this network",
-          remedy:
-            "wait for \(genesis.parameters.checkpointInterval) blocks, or give another folder",
+          remedy: latest == nil
+            ? "wait for \(genesis.parameters.checkpointInterval) blocks, or give another folder"
+            : "give the --checkpoint from which its node started, or another folder",
           in: folder)
     }
     try self.init(latest, members: members)

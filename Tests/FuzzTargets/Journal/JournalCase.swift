@@ -56,8 +56,11 @@ struct JournalCase: DrawnCase {
     }
     let recovery = Journal.Recovery(records)
     try checkCompaction(recovery, of: records)
-    var restarted = try RestartedHost(from: records, in: network)
-    try restarted.expectSame(as: RestartedHost(from: recovery.compacted, in: network))
+    let rewritten = try RestartedHost(from: recovery.compacted, in: network)
+    guard var restarted = try RestartedHost(from: records, in: network) else {
+      return try expect(rewritten == nil, "rewriting", "only the compacted journal is accepted")
+    }
+    try restarted.expectSame(as: rewritten)
     try restarted.expireTimers()
     trace.note(restarted.host.replica.posture(since: 0), after: entries.count)
   }

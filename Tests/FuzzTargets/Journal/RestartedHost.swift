@@ -23,7 +23,8 @@ struct RestartedHost {
   private(set) var host: Host<StubApplication>
   private var sent: [Message] = []
 
-  init(from records: [Journal.Record], in network: TestNetwork) throws(Finding) {
+  /// Nil if the host refuses the journal because of votes that need a trusted checkpoint.
+  init?(from records: [Journal.Record], in network: TestNetwork) throws(Finding) {
     let foundation = Journal.Recovery(records).foundation?.summary
     let root = foundation?.applicationRoot ?? network.genesis.applicationRoot
     do {
@@ -31,6 +32,8 @@ struct RestartedHost {
         genesis: network.genesis, identity: 0, signer: network.signers[0], scheme: network.scheme,
         journal: records, at: Moment(uptime: 1, timeOfDay: 1)
       ) { _ in StubApplication(image: .init(root: root)) }
+    } catch Host<StubApplication>.Failure.missingCheckpoint {
+      return nil
     } catch { throw Finding("start", "\(error)") }
     try perform(at: 1)
   }
@@ -59,7 +62,8 @@ struct RestartedHost {
   }
 
   /// Compares with a host that started from another form of the same journal.
-  func expectSame(as other: RestartedHost) throws(Finding) {
+  func expectSame(as other: RestartedHost?) throws(Finding) {
+    guard let other else { throw Finding("rewriting", "a compacted journal is refused") }
     let (one, two) = (host.replica, other.host.replica)
     try expect(
       one.posture(since: 0) == two.posture(since: 0) && one.view == two.view, "rewriting",

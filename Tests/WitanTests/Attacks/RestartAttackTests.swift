@@ -52,6 +52,26 @@ struct RestartAttackTests {
     #expect(votes.allSatisfy { $0.statement.digest == first.digest })
   }
 
+  @Test(
+    "A replica that started from a trusted checkpoint doesn't restart without it",
+    arguments: [0, 4] as [UInt64])
+  func checkpointForgotten(epochLength: UInt64) throws {
+    var cluster = try ManualCluster { ($0.epochLength, $0.window) = (epochLength, 8) }
+    cluster.crash(3)
+    try cluster.execute(1...12)
+    let trusted = try TrustedCheckpoint(
+      try #require(cluster[1].stableCheckpoint), members: cluster[1].currentMembers)
+    // It votes, but gets no state.
+    cluster.delivers = { $0.to != 3 || [.prePrepare, .prepare].contains($0.kind) }
+    try cluster.restart(3, from: trusted)
+    try cluster.execute(13)
+    try #require(!cluster.sent(.commit, by: 3).isEmpty)
+    cluster.crash(3)
+    let error = #expect(throws: (any Error).self) { try cluster.restart(3) }
+    #expect(error.map { "\($0)" }?.contains("continues a trusted checkpoint") == true)
+    try cluster.restart(3, from: trusted)
+  }
+
   /// All members have new keys since epoch 1. An attacker has the old ones and uses them to make a
   /// correct member seem faulty to another.
   // Red if evidence convicts an identity instead of a key.
