@@ -119,11 +119,12 @@ extension Replica {
     }
     viewChanges.keep(viewChange, from: seat)
     if let certificate = viewChange.body.stable { learn(certificate, into: &effects) }
+    // A leader that hands over would propose no more blocks in this view, and hasn't failed.
+    let isHandOver = phase == .active && seat == leader && pacemaker.isTurnEnding(at: now)
     // Join immediately, without waiting for the own timer (F26).
     if let supported = viewChanges.supportedView(above: view, members: members) {
-      leave(for: supported, because: .joined, into: &effects)
-    } else if phase == .active, seat == leader, pacemaker.isTurnEnding(at: now) {
-      // The leader hands over. It would propose no more blocks in this view.
+      leave(for: supported, because: isHandOver ? nil : .joined, into: &effects)
+    } else if isHandOver {
       leave(for: viewAfter(view), because: nil, into: &effects)
     } else {
       viewChangesGathered(into: &effects)

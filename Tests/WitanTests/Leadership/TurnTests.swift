@@ -49,6 +49,7 @@ import WitanCrypto
     try cluster.submit(cluster.request(6))
     cluster.elapse(cluster[1].patience * 3 / 4)
     #expect(cluster.views.allSatisfy { $0 == (hasLeft ? 1 : 0) })
+    #expect((0...2).allSatisfy { cluster[$0].pacemaker.backoff == 0 }, "the view hasn't failed")
   }
 
   // Red if a turn without a checkpoint always has eight blocks.
