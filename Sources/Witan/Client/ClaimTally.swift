@@ -85,15 +85,17 @@ struct ClientPacing: Sendable {
   private let options: ClientSession.Options
   private var smoothed: Micros?
   private var deviation: Micros = 0
-  /// The number of requests since the last sample that took longer than their time-out.
-  private var backoff: UInt64 = 0
+  /// The number of successive requests that took longer than their time-out. Each doubles that of
+  /// the next request (Karn's algorithm). Otherwise, once the network has become slower than the
+  /// time-out, every request would be repeated and none measured. Probes and reads need no
+  /// agreement, and don't count.
+  var backoff: UInt64 = 0
 
   init(_ options: ClientSession.Options) { self.options = options }
 
   /// Records a response time. Only for messages that weren't repeated: otherwise it is unknown
   /// which one was answered.
   mutating func note(_ sample: Micros) {
-    backoff = 0
     guard let smoothed else {
       self.smoothed = sample
       deviation = sample / 2
@@ -104,14 +106,10 @@ struct ClientPacing: Sendable {
     self.smoothed = (smoothed * 7 + sample) / 8
   }
 
-  /// Doubles all time-outs until the next sample (Karn's algorithm). Otherwise, once the network has
-  /// become slower than the time-out, every request would be repeated and none measured.
-  mutating func lengthen() { backoff += 1 }
-
   /// The time to wait after a number of unsuccessful repetitions.
   func wait(after repetitions: UInt64) -> Micros {
     let base =
       smoothed.map { max(options.patienceFloor, $0 * 2 + deviation * 4) } ?? options.patience
-    return min(options.patienceCeiling, base * (1 << min(repetitions + backoff, 20)))
+    return min(options.patienceCeiling, base * (1 << min(repetitions, 20)))
   }
 }

@@ -236,7 +236,12 @@ extension ClientSession {
     confirmedAt = now
     // A reply can't be older than its request.
     light.confirm(at: light.timeOfDay - (now - sentAt))
-    if repetitions == 0 { pacing.note(now - sentAt) } else if wasTooEarly { pacing.lengthen() }
+    if repetitions == 0 {
+      pacing.note(now - sentAt)
+      pacing.backoff = 0
+    } else if wasTooEarly {
+      pacing.backoff += 1
+    }
     switch outcome {
     case .result(let bytes):
       finish(

@@ -198,7 +198,8 @@ public struct ClientSession: Sendable {
   mutating func waitForAnswers() -> Micros {
     if repetitions == 0 { unansweredRepetitions = 0 }
     heardBefore = heard
-    return pacing.wait(after: unansweredRepetitions)
+    if case .probing = phase { return pacing.wait(after: unansweredRepetitions) }
+    return pacing.wait(after: unansweredRepetitions + pacing.backoff)
   }
 
   mutating func nextGeneration() -> UInt64 {

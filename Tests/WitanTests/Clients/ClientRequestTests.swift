@@ -160,8 +160,9 @@ struct ClientRequestTests {
     }
   }
 
-  @Test("A client stops repeating its requests when the network stays slow")
-  func slowNetwork() throws {
+  @Test(
+    "A client stops repeating its requests when the network stays slow", arguments: [false, true])
+  func slowNetwork(pauses: Bool) throws {
     var client = try ClientHarness.submitting(after: 10)
     var repetitions: [Int] = []
     for tag: UInt64 in 2...8 {
@@ -174,7 +175,13 @@ struct ClientRequestTests {
       repetitions.append(count)
       client.now = answeredAt
       client.receive(.result([7]), to: request, at: SequenceNumber(10 + tag), from: [0, 1, 2])
+      if pauses { client.now = client.now + .seconds(60) }
       client.handle(.submit(tag: tag, operations: [[1]]))
+      // Probes are answered at once.
+      if pauses {
+        client.receive(
+          .refused(.expired), to: client.request, at: SequenceNumber(10 + tag), from: [0, 1, 2])
+      }
     }
     #expect(repetitions == [2, 1, 1, 0, 0, 0, 0])
   }
