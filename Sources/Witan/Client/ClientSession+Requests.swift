@@ -141,9 +141,13 @@ extension ClientSession {
 
   // MARK: Replies
 
+  /// Whether the reply is to the current request. Others are ignored without a signature check.
+  package func awaits(_ reply: Reply) -> Bool {
+    reply.body.client == signer.publicKey && reply.body.number == awaitedNumber
+  }
+
   mutating func receive(_ reply: Reply, into effects: inout [Effect]) {
-    // Cheap checks first: most replies change nothing and needn't be verified.
-    guard reply.body.client == signer.publicKey, reply.body.number == awaitedNumber else { return }
+    guard awaits(reply) else { return }
     guard reply.statement.epoch == light.epoch else {
       if reply.statement.epoch > light.epoch {
         followEpochs(asking: reply.signer, into: &effects)

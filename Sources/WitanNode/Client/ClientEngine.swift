@@ -24,6 +24,8 @@ final class ClientEngine: @unchecked Sendable {
   /// Verifies certificates as the session does.
   var light: LightClient { session.light }
 
+  func awaits(_ reply: Reply) -> Bool { session.awaits(reply) }
+
   func begin(
     _ input: ClientSession.Input, _ tag: UInt64,
     _ completion: @escaping (ClientSession.Completion, Digest?) -> Void

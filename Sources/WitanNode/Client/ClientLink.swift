@@ -20,6 +20,9 @@ final class ClientLink: @unchecked Sendable {
   private var unsent: [ReplicaID: [PublicKey?: [UInt8]]] = [:]
   private var inquiries: [UInt64: Inquiry] = [:]
   private var lastInquiry: UInt64 = 0
+  /// The number of signatures that each replica may still have checked. A correct one needs about
+  /// two for each call.
+  private var credit: [ReplicaID: Int] = [:]
 
   /// A question that goes to all replicas.
   private struct Inquiry {
@@ -77,19 +80,28 @@ final class ClientLink: @unchecked Sendable {
   }
 
   func send(_ frame: [UInt8], to replica: ReplicaID, for client: PublicKey?) {
+    if client != nil { credit[replica] = min(4_096, credit[replica, default: 0] + 4) }
     if !replicas.send(frame, to: replica, .client) { unsent[replica, default: [:]][client] = frame }
   }
 
   private func receive(_ frame: [UInt8], from replica: ReplicaID) {
+    guard !NodeQuestion.isQuestion(frame) else { return take(answer: frame, of: replica) }
     // Invalid frames are ignored: other replicas answer, too. A frame in another member's name would
     // make a session give up on that member.
-    if NodeQuestion.isQuestion(frame) {
-      take(answer: frame, of: replica)
-    } else if frame.first == StatementKind.reply.rawValue, let reply = try? Reply(decoding: frame) {
-      if reply.signer == replica { engines[reply.body.client]?.handle(.reply(reply)) }
+    if frame.first == StatementKind.reply.rawValue, let reply = try? Reply(decoding: frame) {
+      // A faulty leader can make correct replicas refuse many old requests: that costs no credit.
+      guard reply.signer == replica, let engine = engines[reply.body.client], engine.awaits(reply)
+      else { return }
+      if takeCredit(of: replica) { engine.handle(.reply(reply)) }
     } else if let answer = try? Answer(decoding: frame), answer.signer == replica {
-      engines[answer.body.client]?.handle(.answer(answer))
+      if takeCredit(of: replica) { engines[answer.body.client]?.handle(.answer(answer)) }
     }
+  }
+
+  private func takeCredit(of replica: ReplicaID) -> Bool {
+    guard let left = credit[replica], left > 0 else { return false }
+    credit[replica] = left - 1
+    return true
   }
 
   // MARK: Questions to nodes

@@ -227,6 +227,54 @@ struct NodeTests {
     }
   }
 
+  @Test("A member can't make a client check signatures without end")
+  func forgedReplies() async throws {
+    let network = try LocalNetwork(1)
+    var transport = Tampering(inner: try network.configuration(of: 0).makeTransport())
+    let (stranger, chain) = (
+      Signer(try #require(Ed25519.SecretKey.random())), network.genesis.digest
+    )
+    transport.sent = { frame in
+      guard let body = try? Reply(decoding: frame.bytes).body else { return [frame] }
+      let forged = Reply.signed(
+        [body], epoch: 0, view: 0, sequence: 0, by: 0, with: stranger, chain: chain)
+      return Array(repeating: OutgoingFrame(forged[0].encoded, to: frame.receiver), count: 1_000)
+    }
+    try await network.run(adjusting: { $0.transport = transport }) { _, _ in
+      let checks = Atomic(0)
+      let client = try network.client { _, text in
+        if text.hasPrefix("ignored") { checks.add(1, ordering: .relaxed) }
+      }
+      let call = Task { try await client.submit([1]) }
+      defer { call.cancel() }
+      while checks.load(ordering: .relaxed) == 0 { try await Task.sleep(for: .milliseconds(10)) }
+      // The status arrives after the replies.
+      #expect(await client.statuses(within: .seconds(30)).count == 1)
+      let count = checks.load(ordering: .relaxed)
+      #expect(count < 500)
+    }
+  }
+
+  @Test("Replies to old requests don't hide the reply to the current one")
+  func oldReplies() async throws {
+    let network = try LocalNetwork(1)
+    var transport = Tampering(inner: try network.configuration(of: 0).makeTransport())
+    let (signer, chain) = (Signer(network.keys[0]), network.genesis.digest)
+    transport.sent = { frame in
+      guard let key = try? Reply(decoding: frame.bytes).body.client else { return [frame] }
+      let body = ReplyBody(client: key, number: 7, outcome: .refused(.expired))
+      let old = Reply.signed(
+        [body], epoch: 0, view: 0, sequence: 0, by: 0, with: signer, chain: chain)
+      return Array(repeating: OutgoingFrame(old[0].encoded, to: frame.receiver), count: 100) + [
+        frame
+      ]
+    }
+    try await network.run(adjusting: { $0.transport = transport }) { client, _ in
+      let reply = try await client.submit([1])
+      #expect(reply == [1])
+    }
+  }
+
   @Test("A node with the ID of another member doesn't claim to vote")
   func wrongIdentity() async throws {
     let network = try LocalNetwork(4)
