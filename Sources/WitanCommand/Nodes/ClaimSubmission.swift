@@ -32,7 +32,7 @@ struct ClaimSubmission {
     let (proved, settled, verdicts) = try ClientCommand.wait {
       try await Self.submit(deposit, "deposit", with: client)
       let proved = try await Self.submit(prove, "claim", with: client)
-      let verdicts = await client.verdicts(on: claim.digest)
+      let verdicts = await Self.verdicts(on: claim.digest, with: client)
       let settle = LedgerOperation.settle(VerdictCertificate(verdicts))
       return (proved, try await Self.submit(settle, "settlement", with: client), verdicts.count)
     }
@@ -56,6 +56,19 @@ struct ClaimSubmission {
     } catch let error as GivenClaim.Unreadable {
       throw Diagnostic(error.fault, remedy: "correct the claim", in: path)
     }
+  }
+
+  /// The deposit is paid already, so it is worth waiting half a minute for slow validators.
+  private static func verdicts(on claim: Digest, with client: Client) async -> [SignedOutcome] {
+    var verdicts: [SignedOutcome] = []
+    for seconds: UInt64 in [2, 4, 8, 16] {
+      verdicts = await client.verdicts(on: claim, within: .seconds(seconds))
+      let members = client.members
+      var seats = SeatSet()
+      for seat in verdicts.compactMap({ members.seat(of: $0.signer) }) { seats.insert(seat) }
+      if members.quorum.isReached(by: members.power(of: seats)) { break }
+    }
+    return verdicts
   }
 
   @discardableResult
