@@ -70,7 +70,13 @@ public final class DataFolder: Storage {
     }
   }
 
-  public func close() { state.withLock { $0 = State() } }
+  public func close() {
+    state.withLock { state in
+      // A child process that is just starting has a copy of the descriptor, and would keep the lock.
+      if let lock = state.lock { flock(lock.descriptor, LOCK_UN) }
+      state = State()
+    }
+  }
 
   public func append(_ records: [[UInt8]]) throws -> Int {
     let size = try state.withLock { state -> Int? in

@@ -191,6 +191,8 @@ final class Connections {
   func closeAll() {
     if let listener {
       loop.forget(listener)
+      // Frees the port even if a child process that is just starting has a copy of the socket.
+      shutdown(listener, Int32(SHUT_RDWR))
       Glibc.close(listener)
     }
     listener = nil
