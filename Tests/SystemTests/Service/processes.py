@@ -3,6 +3,7 @@ import contextlib
 import http.client
 import json
 import os
+import random
 import shutil
 import socket
 import subprocess
@@ -11,6 +12,7 @@ import time
 from pathlib import Path
 
 WITAN = os.path.abspath(os.environ["WITAN"])
+PORTS = iter(random.sample(range(10_000, 30_000), 20_000))
 CLAIMS = sorted((Path(__file__).parents[3] / "Sources/WitanProofs/WitanProofs.docc/Claims").glob("0*.smt2"))
 
 
@@ -34,9 +36,8 @@ def wait_for(condition, seconds=60):
 
 
 def free_port():
-    """A port below the range from which the system takes those of outgoing connections."""
-    while True:
-        port = 10_000 + int.from_bytes(os.urandom(2), "big") % 20_000
+    """A new port below the range from which the system takes those of outgoing connections."""
+    for port in PORTS:
         with socket.socket() as probe:
             if probe.connect_ex(("127.0.0.1", port)) != 0:
                 return port

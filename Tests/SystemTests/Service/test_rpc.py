@@ -195,7 +195,14 @@ class Simulations(unittest.TestCase):
         command = Path(f"/proc/{child}/cmdline")
         server.process.kill()
         server.process.wait()
-        wait_for(lambda: not command.exists() or not command.read_text(), 10)
+
+        def has_ended():
+            try:
+                return not command.read_text()
+            except (FileNotFoundError, ProcessLookupError):
+                return True
+
+        wait_for(has_ended, 10)
 
 
 @unittest.skipUnless(os.environ.get("WITAN_SPEED"), "needs an optimised build and an idle machine")

@@ -23,20 +23,23 @@ import Witan
     #expect(ruling.difficulty == ruling.resources + 21)
   }
 
-  @Test func `E6 a hundred proofs take less than a second of one core`() throws {
-    let claims = try (0..<100).map { number in
-      let script =
-        "(declare-const a Int)(declare-const b Int)(assert (> b \(number)))(assert (not (= (+ (- a b) b) a)))"
-      return try Claim("claim \(number)", script: Array(script.utf8))
+  /// In its own process, like a worker: the time depends on the state of the allocator.
+  @Test(.urgent) func `E6 a hundred proofs take less than a second of one core`() async {
+    await #expect(processExitsWith: .success) {
+      let claims = try (0..<100).map { number in
+        let script =
+          "(declare-const a Int)(declare-const b Int)(assert (> b \(number)))(assert (not (= (+ (- a b) b) a)))"
+        return try Claim("claim \(number)", script: Array(script.utf8))
+      }
+      func processorTime() -> Double {
+        var time = timespec()
+        clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
+        return Double(time.tv_sec) + Double(time.tv_nsec) / 1e9
+      }
+      let start = processorTime()
+      #expect(Judge().rulings(on: claims).allSatisfy { $0.isProved })
+      #expect(processorTime() - start < 1)
     }
-    func processorTime() -> Double {
-      var time = timespec()
-      clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
-      return Double(time.tv_sec) + Double(time.tv_nsec) / 1e9
-    }
-    let start = processorTime()
-    #expect(Judge().rulings(on: claims).allSatisfy { $0.isProved })
-    #expect(processorTime() - start < 1)
   }
 
   @Test func `match expressions are supported`() throws {
