@@ -139,11 +139,12 @@ extension Journal {
       gathered.append(viewChange)
     }
 
+    /// A rewritten journal may begin with the latest changes, if they aren't archived yet.
     private mutating func extendLineage(by change: EpochChange) {
-      guard change.certificate.summary.epoch > lineage.last?.certificate.summary.epoch ?? 0 else {
-        return
-      }
-      lineage.append(change)
+      let epoch = change.certificate.summary.epoch
+      let before = lineage.lastIndex { $0.certificate.summary.epoch <= epoch }
+      guard epoch > before.map({ lineage[$0].certificate.summary.epoch }) ?? 0 else { return }
+      lineage.insert(change, at: before.map { $0 + 1 } ?? 0)
     }
 
     /// A certified checkpoint with a matching own state becomes the foundation, and replaces all

@@ -26,6 +26,23 @@ import WitanCrypto
     }
   }
 
+  @Test("A rewritten journal keeps its lineage when the latest change isn't archived yet")
+  func unarchivedChange() throws {
+    var parameters = Parameters()
+    parameters.epochLength = 64
+    let network = try Network(4, parameters: parameters)
+    let changes = try [network.renewal(in: 1, at: 64), network.renewal(in: 2, at: 128)]
+    var writer = JournalWriter([.epoch(changes[0])], window: 128)
+    _ = writer.next(archivingUntil: 0)
+    writer.append(.epoch(changes[1]), sessions: SessionList())
+    writer.noteArchived()
+    guard case .rewrite(let records)? = writer.next(archivingUntil: 0) else {
+      Issue.record("the journal isn't rewritten")
+      return
+    }
+    #expect(Journal.Recovery(records).lineage == changes)
+  }
+
   // Red if blocks stay forever once they were locked.
   @Test("Compaction drops blocks that were replaced")
   func supersededBlocks() throws {
