@@ -205,3 +205,17 @@ let package = Package(
   ],
   swiftLanguageModes: [.v6]
 )
+
+// `.ci/test` names test targets here, so that only they and their dependencies are built.
+if let wanted = Context.environment["WITAN_TEST_TARGETS"]?.split(separator: ",").map(String.init) {
+  var needed = Set(wanted)
+  // Each pass adds one level of dependencies.
+  for _ in package.targets {
+    for target in package.targets where needed.contains(target.name) {
+      for case .byNameItem(let name, _) in target.dependencies { needed.insert(name) }
+    }
+  }
+  package.targets.removeAll { !needed.contains($0.name) }
+  package.products = []
+  if !needed.contains("WitanNode") { package.dependencies = [] }
+}
