@@ -43,7 +43,7 @@ extension ClientSession {
 
   func objection(to operations: [[UInt8]]) -> Objection? {
     guard !operations.isEmpty, operations.allSatisfy({ !$0.isEmpty }) else { return .empty }
-    let bytes = operations.reduce(0) { $0 + $1.count }
+    let bytes = Request.footprint(of: operations)
     guard operations.count <= Bounds.operations, bytes <= Int(parameters.requestByteLimit) else {
       return .tooLarge
     }

@@ -21,7 +21,7 @@ public struct ClientTurns: RequestQueue {
   /// Adds a request to its client's queue, unless it is already waiting.
   public mutating func append(_ request: Request, weight: Void = ()) {
     guard places[request.digest] == nil else { return }
-    let size = request.operationBytes
+    let size = request.footprint
     let lane = shares.add(size, of: request.client)
     let handle = queue.append(request.digest, size: size, to: lane)
     places[request.digest] = Place(handle: handle, size: size, client: request.client)

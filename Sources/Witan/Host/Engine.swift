@@ -18,24 +18,16 @@ package struct Engine: Sendable {
     indirect case finishInstall(CheckpointSummary)
   }
 
-  /// An effect that waits until the journal is durable up to a position.
-  private struct DelayedEffect: Sendable {
-    let effect: Effect
-    let position: UInt64
-  }
-
   @usableFromInline package internal(set) var replica: Replica
-  var now: Moment
+  var now: Moment {
+    didSet { replica.timeOfDay = now.timeOfDay }
+  }
   /// The time of the next timer, as of the last call of `next()` that returned nil.
   package private(set) var alarm: Micros?
-  @usableFromInline var timeOfDay: Micros { now.timeOfDay }
   var effects = Effects()
-  private var steps: [Step] = []
-  private var taken = 0
-
-  var journal: JournalWriter
-  private var delayed: [DelayedEffect] = []
-  private var released = 0
+  private(set) var gate: Gate
+  /// The time at which the present append to the journal began.
+  private var writeBegan: Micros?
   /// The time for which stake can be slashed: an audit may need the records that the journal drops.
   var auditPeriod = LightClient.trustingPeriod
 
@@ -65,23 +57,28 @@ package struct Engine: Sendable {
   private var fetched: CheckpointSummary?
 
   /// Frames that wait to be checked, and the number of checks in progress.
-  private var inbox: Inbox<[UInt8]>?
+  private(set) var inbox: Inbox<[UInt8]>?
+  private var inboxEpoch: Epoch = 0
   var checks = 0
   var checksAtOnce = 1
 
   init(
     _ replica: Replica, _ sessions: SessionTable, recovering records: [Journal.Record],
-    _ recovery: Journal.Recovery, at now: Moment
+    _ recovery: Journal.Recovery, nonce: UInt64, at now: Moment
   ) {
     self.replica = replica
     self.sessions = sessions
     self.now = now
-    journal = JournalWriter(records, window: replica.parameters.window)
+    // The records of the last run may not have reached the disk.
+    gate = Gate(
+      JournalWriter(records, window: replica.parameters.window),
+      initial: records.isEmpty ? replica.progress : Gate.Progress())
     executedBefore = recovery.lastDecided
     if let foundation = recovery.foundation?.summary.sequence {
       sessionImages = [(foundation, sessions.image)]
     }
-    self.replica.start(at: now.uptime, into: &effects)
+    self.replica.timeOfDay = now.timeOfDay
+    self.replica.start(at: now.uptime, nonce: nonce, into: &effects)
     performEffects()
   }
 
@@ -92,21 +89,18 @@ package struct Engine: Sendable {
 
   // MARK: Steps
 
-  mutating func add(_ step: Step) { steps.append(step) }
+  mutating func add(_ step: consuming Step) { gate.add(step) }
 
   /// Removes and returns the next step without copying it. Writes come last, so that each contains
   /// as many records as possible.
   @usableFromInline
   mutating func next() -> Step? {
-    if taken < steps.count {
-      var step = Step.releaseStates(before: 0)
-      swap(&step, &steps[taken])
-      taken += 1
-      return step
-    }
-    while steps.popLast() != nil {}
-    taken = 0
-    if journal.hasWork, let write = journal.next(archivingUntil: now.timeOfDay + auditPeriod) {
+    if let step = gate.next() { return step }
+    if gate.hasWork,
+      let write = gate.nextWrite(
+        reaching: replica.progress, archivingUntil: now.timeOfDay + auditPeriod)
+    {
+      if case .write = write { writeBegan = now.uptime }
       return .act(write)
     }
     if inbox != nil, let check = nextCheck() { return check }
@@ -130,13 +124,9 @@ package struct Engine: Sendable {
 
   private mutating func perform(_ effect: consuming Effect) {
     switch consume effect {
-    case .persist(let record): journal.append(record, sessions: sessions.image.sessions)
-    case .send(let message, let receiver):
-      assert(!message.binds(replica.id), "a binding message must be sent durably")
-      add(.act(.send(message, to: receiver)))
-    case .report(let report):
-      if case .enteredEpoch(_, let members) = report { inbox?.beginEpoch(members) }
-      add(.act(.report(report)))
+    case .persist(let record): gate.add(record, sessions: sessions.image.sessions)
+    case .send(let message, let receiver): add(.act(.send(message, to: receiver)))
+    case .report(let report): add(.act(.report(report)))
     case .propose(let count, let bytes):
       room = (count, bytes)
       add(.ask(.assemble(count: count, bytes: bytes)))
@@ -157,19 +147,6 @@ package struct Engine: Sendable {
       fetchedSessions = Array(repeating: [], count: Int(summary.sessionChunks))
       add(.beginInstall(summary))
     case .verifyChunk(let chunk): judge(chunk)
-    case let effect:
-      // It must not overtake effects that wait for an earlier write.
-      if journal.isDurable, released == delayed.count {
-        release(effect)
-      } else {
-        delayed.append(DelayedEffect(effect: effect, position: journal.position))
-      }
-    }
-  }
-
-  private mutating func release(_ effect: consuming Effect) {
-    switch consume effect {
-    case .sendDurably(let message, let receiver): add(.act(.send(message, to: receiver)))
     case .execute(let block, let isCheckpoint, let mayEndEpoch):
       let plan = ExecutionPlan(block, &sessions)
       let execution = Execution(
@@ -181,7 +158,6 @@ package struct Engine: Sendable {
       add(.releaseStates(before: sequence))
       add(.act(.deleteStates(before: sequence)))
     case .finishInstall(let summary): add(.finishInstall(summary))
-    default: break
     }
   }
 
@@ -200,9 +176,9 @@ package struct Engine: Sendable {
     case .query(let query, let connection): take(query.value, from: connection)
     case .alarm: fireTimers()
     case .written(let size):
-      journal.noteWritten(journalSize: size)
-      releaseDelayed()
-    case .archived: journal.noteArchived()
+      gate.noteWritten(journalSize: size)
+      if let began = writeBegan.take() { replica.pacemaker.addSync(now.uptime - began) }
+    case .archived: gate.noteArchived()
     case .saved(let sequence): noteSaved(sequence)
     case .response(let response): respond(response)
     case .frame(let frame, let source): receive(frame, from: source)
@@ -217,7 +193,7 @@ package struct Engine: Sendable {
     now = Moment(uptime: max(now.uptime, moment.uptime), timeOfDay: moment.timeOfDay)
     receive(message)
     noteDemand()
-    return !steps.isEmpty || journal.hasWork || inbox != nil || alarm != replica.timers.first?.due
+    return gate.hasWork || inbox != nil || alarm != replica.timers.first?.due
   }
 
   @inline(__always)
@@ -227,18 +203,6 @@ package struct Engine: Sendable {
     } else {
       feed(.message(message))
     }
-  }
-
-  private mutating func releaseDelayed() {
-    while released < delayed.count, delayed[released].position <= journal.durable {
-      var next = DelayedEffect(effect: .beganView, position: 0)
-      swap(&next, &delayed[released])
-      released += 1
-      release(next.effect)
-    }
-    guard released == delayed.count else { return }
-    delayed.removeAll(keepingCapacity: true)
-    released = 0
   }
 
   private mutating func fireTimers() {
@@ -253,6 +217,8 @@ package struct Engine: Sendable {
   // MARK: Checking
 
   private mutating func nextCheck() -> Step? {
+    if inboxEpoch != replica.epoch { inbox?.beginEpoch(replica.members) }
+    inboxEpoch = replica.epoch
     guard checks < checksAtOnce, let (frame, source) = inbox?.next() else {
       return nil
     }
@@ -298,7 +264,7 @@ package struct Engine: Sendable {
       }
       // Otherwise the replica would ask for the same requests again.
       noteDemand()
-      feed(.proposal(requests, timestamp: now.timeOfDay))
+      feed(.proposal(requests))
     case .validated(let digest, let verdict): feed(.validated(digest, verdict))
     case .executed(let result): finish(result)
     case .answered(let ticket, let result): answer(ticket, result)

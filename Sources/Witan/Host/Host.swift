@@ -17,6 +17,8 @@ public struct Host<Application: StateMachine>: Sendable {
   /// the host.
   @usableFromInline package internal(set) var engine: Engine
   @usableFromInline var hosted: HostedApplication<Application>
+  /// The checkpoint from which the replica started.
+  let trusted: TrustedCheckpoint?
 
   /// The topics of the questions that the node receives as `.ask` actions. By default the host's
   /// application answers all questions immediately.
@@ -27,6 +29,8 @@ public struct Host<Application: StateMachine>: Sendable {
     case otherState(SequenceNumber)
     /// The replica started from a trusted checkpoint, and would forget its votes without it.
     case missingCheckpoint
+    /// The replica has lost its journal, and the members that it knows may have left long ago.
+    case outdatedStart
 
     public var description: String {
       switch self {
@@ -38,6 +42,9 @@ public struct Host<Application: StateMachine>: Sendable {
           + " saved state, or join with another key"
       case .missingCheckpoint:
         "the journal continues a trusted checkpoint; give the same checkpoint as at the first start"
+      case .outdatedStart:
+        "the journal is lost, and the genesis or checkpoint is older than the trusting period; start"
+          + " from a recent checkpoint of a trusted source"
       }
     }
   }
@@ -56,13 +63,21 @@ public struct Host<Application: StateMachine>: Sendable {
   ///
   /// If the journal is missing or damaged, pass `hasLostVotes: true` and no records. The replica then
   /// fetches the state, and votes only when it can't contradict an earlier vote (see ``Silence``).
-  /// The node must not pass on messages from before the start.
+  ///
+  /// `nonce` must differ in each run of a replica. Pass a random number; the default is the time of
+  /// day.
   public init(
     genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil, identity: ReplicaID,
     signer: Signer, others: [Signer] = [], scheme: SignatureScheme = .ed25519,
-    journal records: [Journal.Record] = [], hasLostVotes: Bool = false, at now: Moment,
-    application restored: (SequenceNumber?) throws -> Application
+    journal records: [Journal.Record] = [], hasLostVotes: Bool = false, nonce: UInt64? = nil,
+    at now: Moment, application restored: (SequenceNumber?) throws -> Application
   ) throws {
+    if hasLostVotes,
+      LightClient(genesis: genesis, from: checkpoint, timeOfDay: now.timeOfDay).isExpired
+    {
+      throw Failure.outdatedStart
+    }
+    trusted = checkpoint
     let recovery = Journal.Recovery(records)
     let foundation = recovery.foundation
     let application = try restored(foundation?.summary.sequence)
@@ -86,10 +101,12 @@ public struct Host<Application: StateMachine>: Sendable {
       scheme: scheme, recovering: recovery, isTrusted: isWhole, hasLostVotes: hasLostVotes)
     guard
       !recovery.hasVotes(
-        after: replica.verifier.latestEpoch, orAbove: replica.stableCheckpoint?.sequence ?? 0,
+        after: replica.verifier.latestEpoch, orAbove: replica.stableSequence,
         window: UInt64(genesis.parameters.window))
     else { throw Failure.missingCheckpoint }
-    engine = Engine(replica, sessions, recovering: records, recovery, at: now)
+    engine = Engine(
+      replica, sessions, recovering: records, recovery, nonce: nonce ?? now.timeOfDay.rawValue,
+      at: now)
   }
 
   // MARK: State
@@ -118,8 +135,8 @@ public struct Host<Application: StateMachine>: Sendable {
 
   /// The maximum by which a block's timestamp may be ahead of this node's time of day.
   public var clockTolerance: Micros {
-    get { hosted.clockTolerance }
-    set { hosted.clockTolerance = newValue }
+    get { engine.replica.clockTolerance }
+    set { engine.replica.clockTolerance = newValue }
   }
 
   /// Whether the host returns `.report` actions.
@@ -176,7 +193,7 @@ public struct Host<Application: StateMachine>: Sendable {
   /// The application's response to a delegated question, or nil if the question needs none.
   @inlinable
   public mutating func respond(to question: Question) -> Response? {
-    hosted.respond(to: question, timeOfDay: engine.timeOfDay)
+    hosted.respond(to: question)
   }
 
   @inline(never)

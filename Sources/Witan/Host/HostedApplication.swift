@@ -23,8 +23,6 @@ package struct HostedApplication<Application: StateMachine>: Sendable {
   @usableFromInline var kept: [Kept] = []
   /// The chunks of the state that is being fetched.
   private var fetched: (summary: CheckpointSummary, chunks: [Int: [UInt8]])?
-  /// The maximum by which a block's timestamp may be ahead of this node's time of day.
-  @usableFromInline var clockTolerance: Micros = .seconds(5)
 
   /// `checkpoint` is nil for an application in its first state.
   package init(_ application: Application, at checkpoint: SequenceNumber? = nil) {
@@ -39,7 +37,7 @@ package struct HostedApplication<Application: StateMachine>: Sendable {
 
   /// The application's response to a question, or nil if the question needs none.
   @inlinable
-  package mutating func respond(to question: Question, timeOfDay: Micros) -> Response? {
+  package mutating func respond(to question: Question) -> Response? {
     switch question {
     case .offer(let request):
       guard latest.isPaid(request), latest.admits(request) else { return .declined(request.digest) }
@@ -51,7 +49,7 @@ package struct HostedApplication<Application: StateMachine>: Sendable {
     case .withdraw(let digests): queue.remove(digests)
     case .assemble(let count, let bytes): return .assembled(queue.next(count: count, bytes: bytes))
     case .validate(let block):
-      return .validated(block.digest, verdict(on: block, timeOfDay: timeOfDay))
+      return .validated(block.digest, verdict(on: block))
     case .execute(let execution):
       // The state may have been replaced after the question was asked.
       guard execution.sequence == executed.next else { return nil }
@@ -63,8 +61,7 @@ package struct HostedApplication<Application: StateMachine>: Sendable {
   }
 
   @inlinable
-  func verdict(on block: Block, timeOfDay: Micros) -> Verdict {
-    if block.header.timestamp > timeOfDay + clockTolerance { return .invalid(.future) }
+  func verdict(on block: Block) -> Verdict {
     let verdict = latest.validate(block)
     guard verdict == .valid else { return verdict }
     guard block.requests.allSatisfy({ latest.admits($0) }) else {

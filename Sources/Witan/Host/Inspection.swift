@@ -75,9 +75,53 @@ extension Replica {
   }
 }
 
-extension Message {
-  /// Whether this message is a statement that the sender must never contradict.
-  func binds(_ sender: ReplicaID) -> Bool {
-    signed?.signer == sender && kind?.isExclusive == true
+extension Host {
+  /// Something that binds this replica and that it would lose in a restart from this journal, or
+  /// nil. The journal must include the write that ``next()`` has just returned.
+  package func loss(inRestartFrom journal: Journal.Recovery) -> String? {
+    engine.replica.loss(inRestartFrom: journal, trusted)
+  }
+}
+
+extension Replica {
+  fileprivate func loss(
+    inRestartFrom journal: Journal.Recovery, _ checkpoint: TrustedCheckpoint?
+  ) -> String? {
+    let restored = Replica(
+      genesis: genesis, from: checkpoint, identity: id, signer: signer, others: keyring,
+      scheme: verifier.scheme, recovering: journal)
+    if restored.silence != silence { return "that it has lost an earlier journal" }
+    if restored.epoch != epoch { return "that epoch \(epoch) began" }
+    if restored.window.low != window.low { return "the stable checkpoint at \(window.low)" }
+    if restored.openedBy?.newView.signed != openedBy?.newView.signed {
+      return "that view \(votedView) was opened"
+    }
+    for raw in window.sequences {
+      let sequence = SequenceNumber(raw)
+      guard window[sequence].isVotedFor || window[sequence].lockDigest != nil else { continue }
+      if let loss = window[sequence].loss(in: restored.window[sequence]) {
+        return "\(loss) at \(sequence)"
+      }
+      if window[sequence].lock?.view ?? 0 > restored.view { return "the view of a decision" }
+    }
+    guard let seat = current.seat else { return nil }
+    if let left = viewChanges[seat], left.statement.view > votedView,
+      restored.view <= left.statement.view, restored.ownViewChange?.signed != left.signed
+    {
+      return "its view-change for view \(left.statement.view)"
+    }
+    let kept = restored.checkpoints.votes(of: seat)
+    return checkpoints.votes(of: seat).first { own in
+      !kept.contains { $0.sequence == own.sequence && $0.vote.digest == own.vote.digest }
+    }.map { "its vote for the checkpoint at \($0.sequence)" }
+  }
+}
+
+extension Slot {
+  fileprivate func loss(in restored: Slot) -> String? {
+    if isVotedFor, restored.proposedDigest != proposedDigest { return "its vote" }
+    if restored.lock != lock { return "its lock" }
+    if restored.decidedDigest != decidedDigest { return "the decision" }
+    return lockDigest.flatMap { restored.block($0) == nil ? "its locked block" : nil }
   }
 }

@@ -12,11 +12,9 @@ struct JournalWriter: Sendable {
   private var sent: UInt64 = 0
   private(set) var durable: UInt64 = 0
 
-  /// The state of the journal up to the last stable checkpoint. Later records of single sequences
-  /// are in `recent`.
-  private var fold: Journal.Recovery
-  private var recent: [Journal.Record] = []
-  /// Records for audits. They are archived with the next stable checkpoint.
+  /// The content of the journal once all records are written.
+  private(set) var fold: Journal.Recovery
+  /// Records for audits. They are archived with the next stable checkpoint, or when there are many.
   private var unarchived: [Journal.Record] = []
   private var isArchiveDue: Bool
   private var isRewriteDue: Bool
@@ -39,7 +37,7 @@ struct JournalWriter: Sendable {
   }
 
   /// The number of sequences with separate records.
-  var sequences: Int { Set(recent.compactMap(\.place)).count }
+  var sequences: Int { fold.places.count }
   /// Whether all added records are durable.
   var isDurable: Bool { durable == appended }
   /// Whether a write can begin.
@@ -50,10 +48,11 @@ struct JournalWriter: Sendable {
 
   /// `sessions` are those of the last checkpoint, shared to avoid a copy.
   mutating func append(_ record: Journal.Record, sessions: SessionList) {
+    if case .block(let block) = record, fold.contains(block) { return }
     pending.append(record)
     appended += 1
     if record.isForAudits { unarchived.append(record) }
-    if record.place != nil { return recent.append(record) }
+    if unarchived.count > 1_024 + 4 * window { isArchiveDue = true }
     if case .checkpoint(let checkpoint) = record {
       fold.absorb(CheckpointImage(checkpoint, sessions: sessions))
     } else {
@@ -63,9 +62,7 @@ struct JournalWriter: Sendable {
     // While a replica fetches a state, its foundation stays behind. Only records within a window of
     // the certified checkpoint are needed.
     let stable = certificate.summary.sequence.rawValue
-    let low = max(
-      fold.foundation?.summary.sequence ?? 0, SequenceNumber(stable - min(stable, window)))
-    recent.removeAll { $0.place ?? 0 <= low }
+    fold.removePlaces(upTo: SequenceNumber(stable - min(stable, window)))
     isArchiveDue = !unarchived.isEmpty
     if let rewrittenSize, size > 2 * rewrittenSize { isRewriteDue = true }
   }
@@ -87,7 +84,7 @@ struct JournalWriter: Sendable {
       (sent, pending) = (appended, [])
       // Audit records that aren't archived yet come first, so that later records still take
       // precedence.
-      return .rewrite(unarchived + fold.compacted + recent)
+      return .rewrite(unarchived + fold.compacted)
     }
     wasUpkeep = false
     guard !pending.isEmpty else { return nil }

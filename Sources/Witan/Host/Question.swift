@@ -11,8 +11,8 @@ public enum Question: Sendable {
   /// These requests needn't be proposed or admitted any more, or these blocks validated. Needs no
   /// response.
   case withdraw([Digest])
-  /// Which requests should the next block contain? `bytes` limits the total size of their
-  /// operations.
+  /// Which requests should the next block contain? `bytes` limits the sum of their
+  /// ``Request/footprint``s.
   case assemble(count: Int, bytes: Int)
   /// May replicas agree on this block?
   case validate(Block)

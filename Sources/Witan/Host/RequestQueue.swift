@@ -13,6 +13,6 @@ public protocol RequestQueue: Sendable {
 
   mutating func remove(_ digests: [Digest])
 
-  /// Removes and returns up to `count` requests with up to `bytes` bytes of operations.
+  /// Removes and returns up to `count` requests whose ``Request/footprint``s fit in `bytes`.
   mutating func next(count: Int, bytes: Int) -> [Digest]
 }

@@ -1,3 +1,5 @@
+import WitanCrypto
+
 /// The sizes of a host's collections, for checks that they stay within their bounds.
 public struct ResourceUsage: Equatable, Sendable {
   /// The size of one collection.
@@ -36,13 +38,21 @@ extension Engine {
     // One conflict for each kind of statement, and one omission, for members of this epoch and
     // those before.
     let proofs = 7 * (peers + UInt64(Membership.memberLimit) * replica.epoch.rawValue)
+    // The replica and its journal share the storage of a block. Tiny windows need a few more blocks.
+    let (blocks, slots) = (replica.window.blocks, max(8, parameters.window))
+    var seen: Set<Digest> = []
+    let bytes = (blocks + gate.journal.fold.places.flatMap(\.blocks)).reduce(0) {
+      $0 + (seen.insert($1.digest).inserted ? $1.footprint : 0)
+    }
     return ResourceUsage(counts: [
       .init("waiting requests", mempool.count, atMost: UInt64(Mempool.countLimit)),
       .init("bytes of waiting requests", mempool.bytes, atMost: UInt64(Mempool.byteLimit)),
       .init("early messages", early.count, atMost: peers * 3 * parameters.window),
       .init("bytes of one peer's early messages", early.byteCount, atMost: UInt64(early.byteBound)),
       .init("sessions", sessions.count, atMost: UInt64(parameters.sessionLimit)),
-      .init("blocks", replica.window.blockCount, atMost: (2 * peers + 6) * parameters.window),
+      .init("blocks", blocks.count, atMost: (2 * peers + 6) * parameters.window),
+      .init("bytes of blocks", bytes, atMost: 2 * slots * UInt64(parameters.blockByteLimit)),
+      .init("bytes that wait for the journal", gate.waitingBytes, atMost: UInt64(Gate.byteLimit)),
       .init("awaited verdicts", replica.awaitedVerdicts.count, atMost: parameters.window),
       .init("uncertified checkpoints", replica.checkpoints.candidateCount, atMost: checkpoints + 1),
       .init(

@@ -2,16 +2,13 @@ import WitanCrypto
 
 /// An instruction from a replica to its host. Large values are indirect, so that effects are small.
 ///
-/// A durable effect depends on all records that were persisted before it: the host delays it until
-/// they are on stable storage.
+/// The host's `Gate` delays effects until the records that they may depend on are durable.
 enum Effect: Sendable {
-  /// Append to the journal.
+  /// Append to the journal. A block that it already contains is skipped.
   case persist(Journal.Record)
-  /// Send to a member, or to all others. Doesn't depend on the journal.
+  /// Send to a member, or to all others.
   case send(Message, to: ReplicaID?)
-  /// Durable: send to a member, or to all others.
-  case sendDurably(Message, to: ReplicaID?)
-  /// Choose the requests of the next block. `bytes` limits the total size of their operations.
+  /// Choose the requests of the next block. `bytes` limits their footprint.
   case propose(count: Int, bytes: Int)
   /// A view began, or a state was installed. No request is proposed, except in the blocks that
   /// follow as `.proposed`.
@@ -26,9 +23,9 @@ enum Effect: Sendable {
   case validate(Block)
   /// The verdicts on these blocks are no longer needed.
   case dismiss([Digest])
-  /// Durable: execute a decided block. The next one follows once this one's result is reported.
+  /// Execute a decided block. The next one follows once this one's result is reported.
   case execute(Block, isCheckpoint: Bool, mayEndEpoch: Bool)
-  /// Durable: the states of earlier checkpoints are no longer needed.
+  /// The states of earlier checkpoints are no longer needed.
   case releaseStates(before: SequenceNumber)
   /// Send a chunk of a checkpoint's state to another replica.
   case serve(ChunkTicket)
@@ -36,7 +33,7 @@ enum Effect: Sendable {
   indirect case beginInstall(CheckpointSummary)
   /// Verify a chunk of that state, and store it if it is valid.
   case verifyChunk(StateChunk)
-  /// Durable: all chunks have arrived. Replace the state.
+  /// All chunks have arrived. Replace the state.
   indirect case finishInstall(CheckpointSummary)
   /// An event for monitoring and slashing.
   case report(Report)

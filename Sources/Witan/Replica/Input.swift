@@ -7,8 +7,8 @@ enum Input: Sendable {
   case timer(Timer)
   /// The number of waiting requests has changed.
   case demand(Demand)
-  /// The response to `.propose`: the requests of the next block, and the host's time of day.
-  case proposal([Request], timestamp: Micros)
+  /// The response to `.propose`: the requests of the next block.
+  case proposal([Request])
   /// The response to `.validate`.
   case validated(Digest, Verdict)
   /// The response to `.execute`, with the state if a checkpoint follows the block.
@@ -34,10 +34,13 @@ public enum Timer: UInt8, CaseIterable, Sendable {
   case status
   /// A requested chunk of state hasn't arrived.
   case fetch
+  /// The leader's turn is over.
+  case turn
 }
 
 /// The requests that wait to be ordered at this replica.
 struct Demand: Equatable, Sendable {
+  var hasRequests = false
   /// The number of requests that could be proposed now.
   var ready = 0
   /// Whether the leader hasn't proposed a request that was forwarded to it.
@@ -47,7 +50,7 @@ struct Demand: Equatable, Sendable {
 
   init() {}
 
-  var isNone: Bool { ready == 0 && !isOverdue }
+  var isNone: Bool { !hasRequests && ready == 0 && !isOverdue }
 }
 
 /// The state after an executed block at which a checkpoint is taken.

@@ -29,6 +29,7 @@ extension Replica {
       suspect(.equivocated, into: &effects)
       return .equivocation
     }
+    guard hasRoom(for: proposal.body) else { return .overQuota }
     place(proposal.body.header, signature: proposal.signed.signature, .unlinked)
     window[sequence].keep(proposal.body)
     advance(from: sequence, into: &effects)
@@ -47,10 +48,6 @@ extension Replica {
     let outcome = window[sequence].prepares.add(
       vote.statement.digest, vote.signature, seat: seat, members: current.members)
     guard outcome == .counted else { return refuse(vote, outcome, into: &effects) }
-    // Every fourth proposal provides enough samples.
-    if sequence.rawValue & 3 == 0, let proposedAt = window[sequence].proposedAt {
-      pacemaker.note(answer: now - proposedAt, of: seat, among: current.members.count)
-    }
     if canPrepare(sequence) {
       advance(from: sequence, into: &effects)
       settle(into: &effects)
@@ -90,6 +87,13 @@ extension Replica {
   }
 
   // MARK: Slots
+
+  /// Whether a proposal may be stored. An eighth of the window always may. Later slots are only
+  /// filled while the undecided blocks take less than an eighth of the window's nominal size.
+  private mutating func hasRoom(for block: Block) -> Bool {
+    block.header.height.distance(after: firstUndecided) <= parameters.window / 8
+      || window.undecidedBytes + block.footprint <= parameters.windowBytes / 8
+  }
 
   /// Assigns a block to its slot in this view. From now on only votes for this block count.
   mutating func place(_ header: BlockHeader, signature: Signature, _ state: Slot.Proposal.State) {
@@ -221,6 +225,14 @@ extension Replica {
     let isSelected = openedBy.map { sequence <= Selection.end(of: $0.newView) } ?? false
     if isSelected || window[sequence].lockDigest == block.digest {
       window[sequence].proposal?.state = .valid
+    } else if !isLeader, block.header.timestamp > timeOfDay + clockTolerance,
+      block.header.timestamp != parent(of: sequence)?.timestamp
+    {
+      // The parent's timestamp is always valid: otherwise clocks that were briefly ahead would stop
+      // the network until that time.
+      window[sequence].proposal?.state = .invalid
+      effects.report(.refusedBlock(sequence, block.digest, .future))
+      suspect(.refusedBlock(.future), into: &effects)
     } else {
       window[sequence].proposal?.state = .asked
       awaitedVerdicts.append((block.digest, sequence))
@@ -241,14 +253,14 @@ extension Replica {
     let look = now - (window[sequence].proposedAt ?? now)
     window[sequence].proposal?.look = look
     window[sequence].proposal?.state = verdict == .valid ? .valid : .invalid
-    if isLeader { proposer.noteVerdict(isValid: verdict == .valid) }
-    shortenWatch()
     switch verdict {
-    case .valid: advance(from: sequence, into: &effects)
+    case .valid:
+      proposer.noteValid()
+      advance(from: sequence, into: &effects)
     case .invalid(let reason):
       effects.report(.refusedBlock(sequence, digest, reason))
       if isLeader {
-        withdrawProposals(from: sequence, because: reason, into: &effects)
+        withdrawProposals(from: sequence, into: &effects)
       } else {
         suspect(.refusedBlock(reason), into: &effects)
       }
@@ -285,14 +297,14 @@ extension Replica {
       let sealed = Sealed(signed: signed, body: block)
       effects.append(.persist(.accepted(sealed)))
       effects.report(.accepted(sequence, digest, view))
-      effects.append(.sendDurably(.prePrepare(sealed), to: nil))
+      effects.append(.send(.prePrepare(sealed), to: nil))
       // Time-outs start when the proposal is sent.
       window[sequence].proposal?.acceptedAt = now
     } else {
       let prepare = sign(.prepare, view: view, sequence: sequence, digest: digest)
       _ = window[sequence].prepares.add(
         digest, prepare.signature, seat: seat, members: current.members)
-      effects.append(.sendDurably(.prepare(prepare), to: nil))
+      effects.append(.send(.prepare(prepare), to: nil))
     }
     window[sequence].proposal?.isVotedFor = true
     return true
@@ -317,14 +329,17 @@ extension Replica {
     guard let proposal = window[sequence].proposal else { return }
     noteRoundProgress()
     let digest = proposal.header.digest
-    let lock = window[sequence].prepare(proposal, epoch: current.epoch, view: view)
-    effects.append(.persist(.locked(lock)))
+    (window[sequence].isPrepared, window[sequence].isAnchored) = (true, true)
+    let certificate = PreparedCertificate(
+      header: proposal.header, epoch: current.epoch, view: view, proposal: proposal.signature,
+      prepares: window[sequence].prepares.votes(for: digest))
+    lock(.prepared(certificate), into: &effects)
     effects.report(.prepared(sequence, digest, view))
     guard let seat = current.seat else { return }
     let commit = sign(.commit, view: view, sequence: sequence, digest: digest)
     _ = window[sequence].commits.add(
       digest, commit.signature, seat: seat, members: current.members)
-    effects.append(.sendDurably(.commit(commit), to: nil))
+    effects.append(.send(.commit(commit), to: nil))
   }
 
   // MARK: Decisions
@@ -338,9 +353,6 @@ extension Replica {
     let certificate = CommitCertificate(
       epoch: current.epoch, view: votedView, sequence: sequence, digest: digest,
       commits: window[sequence].commits.votes(for: digest))
-    if let proposedAt = window[sequence].proposedAt {
-      pacemaker.note(delay: (now - proposedAt) / 2)
-    }
     keep(Decision(certificate: certificate, block: block), into: &effects)
     return true
   }
@@ -348,16 +360,19 @@ extension Replica {
   /// Stores a decision from this replica's own votes or from another replica.
   mutating func keep(_ decision: Decision, into effects: inout Effects) {
     let (sequence, digest) = (decision.sequence, decision.block.digest)
-    let isWritten = window[sequence].isWritten(digest)
     if decision.certificate.view > view {
       waitFor(view: decision.certificate.view, into: &effects)
     }
     window[sequence].decision = decision.certificate
     window[sequence].keep(decision.block)
-    if !isWritten { effects.append(.persist(.block(decision.block))) }
+    if window.contains(sequence),
+      window[sequence].lock.map({ $0.view < decision.certificate.view }) ?? true
+    {
+      lock(.committed(decision.certificate, decision.block.header), into: &effects)
+    }
+    effects.append(.persist(.block(decision.block)))
     effects.append(.persist(.decided(decision.certificate)))
     effects.report(.decided(decision.certificate, decision.block.header))
-    if window.contains(sequence) { window[sequence].bind(decision) }
     if let proposal = window[sequence].proposal, proposal.header.digest != digest,
       let other = window[sequence].block(proposal.header.digest)
     {

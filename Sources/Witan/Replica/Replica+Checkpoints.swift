@@ -11,7 +11,7 @@ extension Replica {
     var next: Membership?
     if mayEndEpoch(at: header.height), let members = state.nextMembers {
       // Members that can't form an epoch are ignored, equally by all replicas (F41).
-      do { next = try Membership(members, seed: header.digest) } catch {
+      do { next = try self.members.successor(members) } catch {
         effects.report(.impossibleMembers(header.height, error))
       }
       if next?.members == self.members.members { next = nil }
@@ -37,7 +37,7 @@ extension Replica {
       // others' certificate shows which state is right.
       let outcome = checkpoints.add(vote, seat: seat, members: members)
       if outcome == .counted || outcome == .duplicate {
-        effects.append(.sendDurably(.checkpoint(vote), to: nil))
+        effects.append(.send(.checkpoint(vote), to: nil))
       }
     }
     if let stable, stable.sequence == header.height {
@@ -126,9 +126,7 @@ extension Replica {
     } else {
       checkpoints.leave(sequence)
     }
-    guard isNew else { return }
-    resumeAfterWindowMove(into: &effects)
-    endTurn(isCheckpoint: true, into: &effects)
+    if isNew { resumeAfterWindowMove(into: &effects) }
   }
 
   /// Leaves the view if a block other than the proposed one was certified: a later view decided it,
@@ -143,7 +141,7 @@ extension Replica {
       let proposed = window[certificate.sequence].proposedDigest,
       proposed != certificate.summary.lastBlock
     else { return }
-    leave(for: viewAfter(view), because: .superseded, into: &effects)
+    leave(for: view.next, because: .superseded, into: &effects)
   }
 
   /// Moves the window to a certified state. Requests that were proposed below it, but not decided
@@ -160,6 +158,7 @@ extension Replica {
     if !requests.isEmpty { effects.append(.returned(requests)) }
     stable = certificate
     window.advance(to: certificate.sequence)
+    window.trim(to: parameters.windowBytes / 2, executed: execution.executed)
   }
 
   /// Continues with everything that waited for the window to move.
@@ -204,13 +203,14 @@ extension Replica {
 
   /// Enters an epoch at view 0, without votes and locks.
   mutating func enter(_ epoch: Epoch, members: Membership, into effects: inout Effects) {
+    pacemaker.endView(of: currentLeader, isTimeout: false, among: self.members)
+    if silence != nil { limitSilenceToEpoch() }
     resetPeers(in: epoch, members: members)
     (view, votedView, phase) = (0, 0, .active)
     openedBy = nil
-    withholders = SeatSet()
     window.clear()
     transfer.forgetPeers()
-    pacemaker.beginEpoch()
+    pacemaker.beginEpoch(of: members)
     beginTerm(into: &effects)
     // Messages that other members sent before this replica knew them are lost.
     sendStatus(into: &effects)

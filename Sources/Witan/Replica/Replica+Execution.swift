@@ -31,10 +31,8 @@ extension Replica {
     execution.executed = sequence
     execution.lastBlock = block.digest
     noteRoundProgress()
-    pacemaker.noteExecuted(at: now)
-    shortenWatch()
+    pacemaker.noteProgress(at: now)
     if let state { takeCheckpoint(after: block.header, state, into: &effects) }
-    endTurn(isCheckpoint: false, into: &effects)
     return nil
   }
 

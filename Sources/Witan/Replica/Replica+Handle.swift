@@ -3,9 +3,10 @@ import WitanCrypto
 extension Replica {
   /// Sets the first timers. After a restart, also sends the last votes again and continues
   /// execution.
-  mutating func start(at now: Micros, into effects: inout Effects) {
+  mutating func start(at now: Micros, nonce: UInt64, into effects: inout Effects) {
     self.now = now
-    pacemaker.beginTerm(at: now)
+    run = (nonce, now)
+    pacemaker.beginView(at: now)
     if let silence { effects.append(.persist(.silence(silence))) }
     resume(into: &effects)
     if phase == .active {
@@ -30,8 +31,7 @@ extension Replica {
       timers.cancel(timer)
       fire(timer, into: &effects)
     case .demand(let demand): note(demand)
-    case .proposal(let requests, let timestamp):
-      rejection = propose(requests, timestamp: timestamp, into: &effects)
+    case .proposal(let requests): rejection = propose(requests, into: &effects)
     case .validated(let digest, let verdict):
       rejection = validated(digest, verdict, into: &effects)
     case .executed(let sequence, let state):
@@ -100,8 +100,8 @@ extension Replica {
 
   private mutating func fire(_ timer: Timer, into effects: inout Effects) {
     switch timer {
-    case .progress: checkProgress(into: &effects)
-    case .viewChange: viewNeverOpened(into: &effects)
+    case .progress, .viewChange: checkProgress(into: &effects)
+    case .turn: checkTurn(into: &effects)
     case .propose: proposer.isWaiting = false
     case .status: beginRound(into: &effects)
     case .fetch: if transfer.isActive { continueTransfer(into: &effects) }

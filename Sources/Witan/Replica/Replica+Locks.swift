@@ -2,6 +2,14 @@ import WitanCrypto
 
 /// The chain of locks, in which each one follows the previous one.
 extension Replica {
+  /// Replaces a slot's lock. Each lock is written after its block, and a restart derives none.
+  mutating func lock(_ lock: Lock, into effects: inout Effects) {
+    let sequence = lock.header.height
+    window[sequence].lock = lock
+    if let block = window[sequence].block(lock.digest) { effects.append(.persist(.block(block))) }
+    effects.append(.persist(.locked(lock)))
+  }
+
   /// Whether a block follows the stable checkpoint or the lock of an anchored slot.
   @inline(__always)
   mutating func followsAnchored(_ header: BlockHeader) -> Bool {
@@ -30,8 +38,6 @@ extension Replica {
     guard let decision = window[sequence].decided, let old = window[sequence].lock, !old.isDecided,
       old.view < view
     else { return }
-    let lock = Lock.committed(decision.certificate, decision.block.header)
-    window[sequence].lock = lock
-    effects.append(.persist(.locked(lock)))
+    lock(.committed(decision.certificate, decision.block.header), into: &effects)
   }
 }

@@ -20,16 +20,8 @@ extension Replica {
   /// replica has each block that the view would have to propose, or if members with more than f
   /// voting power show the block. The view-changes of the correct members always satisfy this
   /// eventually, since they keep the blocks that they are locked on.
-  private mutating func usableViewChanges(
-    isLate: Bool, into effects: inout Effects
-  ) -> [ViewChange] {
+  private mutating func usableViewChanges(into effects: inout Effects) -> [ViewChange] {
     var changes = viewChanges.viewChanges(for: view)
-    // Some members send their view-change only to the leader, which then has to relay it to all
-    // others. These count only if there aren't enough others in time.
-    let shared = changes.filter { change in
-      members.seat(of: change.signer).map { !withholders.contains($0) } ?? false
-    }
-    if !isLate || quorum.isReached(by: power(of: shared)) { changes = shared }
     while true {
       let missing = Selection(of: changes, chain: chain).headers.filter { header in
         isMissing(header)
@@ -71,14 +63,9 @@ extension Replica {
     return true
   }
 
-  mutating func openView(isLate: Bool, into effects: inout Effects) {
-    let gathered = usableViewChanges(isLate: isLate, into: &effects)
-    guard quorum.isReached(by: power(of: gathered)) else {
-      if timers[.viewChange] == nil {
-        timers.set(.viewChange, at: now + pacemaker.patience)
-      }
-      return
-    }
+  mutating func openView(into effects: inout Effects) {
+    let gathered = usableViewChanges(into: &effects)
+    guard quorum.isReached(by: power(of: gathered)) else { return }
     let selection = Selection(of: gathered, chain: chain)
     let proposals = selection.headers.map { header in
       selection.proposal(of: header, epoch: current.epoch, view: view)
@@ -89,7 +76,7 @@ extension Replica {
       sequence: selection.base)
     let opened = OpenedView(newView: newView, viewChanges: gathered)
     persist(opened, into: &effects)
-    effects.append(.sendDurably(.newView(newView), to: nil))
+    effects.append(.send(.newView(newView), to: nil))
     enter(opened, into: &effects)
   }
 
@@ -121,9 +108,7 @@ extension Replica {
     awaited = opening
     // Its view-changes prove that a quorum has left the earlier views, even if this replica has
     // received none of them.
-    if timers[.viewChange] == nil {
-      timers.set(.viewChange, at: now + pacemaker.patience)
-    }
+    openingSince = openingSince ?? now
     // A replica that was left behind asks immediately, since the leader has all view-changes. If it
     // left the earlier views together with the others, the missing ones are usually on their way,
     // and it asks in its next round.
@@ -163,7 +148,7 @@ extension Replica {
   /// The leader of the current or awaited view is faulty.
   private mutating func abandonView(_ suspicion: Suspicion, into effects: inout Effects) {
     awaited = nil
-    leave(for: viewAfter(view), because: suspicion, into: &effects)
+    leave(for: view.next, because: suspicion, into: &effects)
   }
 
   /// Two different view-changes of a member for one view are evidence, even if only their
@@ -219,11 +204,7 @@ extension Replica {
       guard allowances.spend(PeerAllowances.namedViewChangeCost, by: seat, at: now) else {
         return .overQuota
       }
-      let answer = Message.viewChange(viewChange)
-      // This replica's own view-change must be durable before it is sent.
-      effects.append(
-        name.signer == id
-          ? .sendDurably(answer, to: query.signer) : .send(answer, to: query.signer))
+      effects.append(.send(.viewChange(viewChange), to: query.signer))
     }
     return nil
   }
@@ -265,19 +246,11 @@ extension Replica {
     handleEarlyMessages(into: &effects)
   }
 
-  /// Resets the state of the last leader's term.
   mutating func beginTerm(into effects: inout Effects) {
-    awaited = nil
-    requestedBlocks.removeAll()
-    servedBlocks.removeAll()
-    proposer.reset()
-    dismissVerdicts(into: &effects)
+    endTerm(into: &effects)
     effects.append(.beganView)
-    pacemaker.beginTerm(at: now)
+    pacemaker.beginView(at: now)
     noteRoundProgress()
-    timers.cancel(.viewChange)
-    timers.cancel(.progress)
-    timers.cancel(.propose)
   }
 
   /// Accepts the selected blocks as this view's proposals. Their order and digests are computed
@@ -289,14 +262,12 @@ extension Replica {
     for (header, signature) in zip(selection.headers, signatures)
     where window.contains(header.height) {
       let (sequence, digest) = (header.height, header.digest)
-      // The journal may lack a block that arrived while the view was opened.
-      let isWritten = window[sequence].isWritten(digest)
       place(header, signature: signature, .linked)
       window[sequence].proposal?.isVotedFor = isLeader
       effects.report(.accepted(sequence, digest, view))
       if let block = window[sequence].block(digest) {
         window[sequence].keep(block)
-        if !isWritten { effects.append(.persist(.block(block))) }
+        effects.append(.persist(.block(block)))
         effects.append(.proposed(block))
         advance(from: sequence, into: &effects)
       } else {
@@ -311,7 +282,7 @@ extension Replica {
     guard let openedBy, seat != current.seat,
       allowances.spend(PeerAllowances.newViewCost, by: seat, at: now)
     else { return }
-    effects.append(.sendDurably(.newView(openedBy.newView), to: members[seat].id))
+    effects.append(.send(.newView(openedBy.newView), to: members[seat].id))
   }
 }
 

@@ -10,19 +10,16 @@ struct Proposer: Sendable {
   var demand = Demand()
   /// Whether the host is choosing the requests of the next block.
   var isAsking = false
-  /// Whether the leader waits for more requests, or after a refused block.
+  /// Whether the leader waits for more requests, or for the application to offer some.
   var isWaiting = false
   /// Whether the leader has already waited for more requests.
   var hasWaited = false
   /// The maximum number of requests in a block. The application may refuse some requests together
-  /// that it accepts alone: after a refusal the next block has one request, and each further one
-  /// twice as many.
-  private(set) var limit = UInt32.max
+  /// that it accepts alone: after a refusal the next block has half as many, and after a valid
+  /// block the limit doubles.
+  var limit = UInt32.max
 
-  /// Adjusts the limit to the application's verdict on a block.
-  mutating func noteVerdict(isValid: Bool) {
-    limit = !isValid ? 1 : limit > .max / 2 ? .max : limit * 2
-  }
+  mutating func noteValid() { limit = limit > .max / 2 ? .max : limit * 2 }
 
   /// A view begins or ends.
   mutating func reset() {
@@ -77,9 +74,9 @@ extension Replica {
     // After a refusal, a block may be refused again, and would take the next ones along.
     guard proposer.limit > 1 || awaitedVerdicts.isEmpty else { return }
     // A block costs as much as many requests. These gather while an earlier block is undecided.
+    let count = Int(min(parameters.blockRequestLimit, proposer.limit))
     let gathers =
-      parameters.batchDelay > 0 && proposer.demand.ready < Int(parameters.blockRequestLimit)
-      && place > firstUndecided
+      parameters.batchDelay > 0 && proposer.demand.ready < count && place > firstUndecided
     if gathers, proposer.isWaiting { return }
     if gathers, !proposer.hasWaited {
       proposer.hasWaited = true
@@ -90,10 +87,7 @@ extension Replica {
     timers.cancel(.propose)
     proposer.hasWaited = false
     proposer.isAsking = true
-    effects.append(
-      .propose(
-        count: Int(min(parameters.blockRequestLimit, proposer.limit)),
-        bytes: Int(parameters.blockByteLimit)))
+    effects.append(.propose(count: count, bytes: Int(parameters.blockByteLimit)))
   }
 
   private mutating func wait(for span: Micros) {
@@ -102,11 +96,17 @@ extension Replica {
   }
 
   /// Makes a block of the requests that the host chose.
-  mutating func propose(
-    _ requests: [Request], timestamp: Micros, into effects: inout Effects
-  ) -> Rejection? {
+  mutating func propose(_ offered: [Request], into effects: inout Effects) -> Rejection? {
     guard proposer.isAsking else { return .unexpectedAnswer }
     proposer.isAsking = false
+    // An application's queue may count less than the footprint.
+    var room = Int(parameters.blockByteLimit)
+    let requests = Array(
+      offered.prefix { request in
+        room -= request.footprint
+        return room >= 0
+      })
+    if room < 0 { effects.append(.returned(Array(offered.dropFirst(requests.count)))) }
     guard !requests.isEmpty, isLeader, phase == .active, let sequence = nextPlace,
       let parent = parent(of: sequence)
     else {
@@ -117,7 +117,7 @@ extension Replica {
     }
     let block = Block(
       height: sequence, previous: parent.digest, proposer: id,
-      timestamp: max(timestamp, parent.timestamp), epoch: current.epoch, requests: requests)
+      timestamp: max(timeOfDay, parent.timestamp), epoch: current.epoch, requests: requests)
     let proposal = sign(.prePrepare, view: view, sequence: sequence, digest: block.digest)
     place(block.header, signature: proposal.signature, .linked)
     window[sequence].keep(block)
@@ -131,9 +131,7 @@ extension Replica {
   /// A request may have become invalid since it was admitted. If it was alone in the block, it is
   /// discarded: otherwise it would come first again, and take the blocks after it along each time.
   /// Its client or the backups send it again.
-  mutating func withdrawProposals(
-    from first: SequenceNumber, because reason: InvalidBlock, into effects: inout Effects
-  ) {
+  mutating func withdrawProposals(from first: SequenceNumber, into effects: inout Effects) {
     let refused = window[first].proposedBlock?.requests ?? []
     var requests: [Request] = []
     for raw in window.sequences where raw >= first.rawValue {
@@ -146,10 +144,8 @@ extension Replica {
     awaitedVerdicts.removeAll { $0.sequence >= first }
     if !dropped.isEmpty { effects.append(.dismiss(dropped.map(\.digest))) }
     effects.append(.returned(requests))
-    proposer.hasWaited = false
-    guard refused.count == 1, reason != .future else {
-      return wait(for: parameters.patienceFloor / 4)
-    }
-    effects.append(.discard(refused[0].digest))
+    // The requests have waited already.
+    (proposer.limit, proposer.hasWaited) = (UInt32(max(1, refused.count / 2)), true)
+    if refused.count == 1 { effects.append(.discard(refused[0].digest)) }
   }
 }

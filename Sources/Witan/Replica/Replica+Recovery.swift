@@ -83,29 +83,26 @@ extension Replica {
   private mutating func restore(_ place: Journal.Recovery.Place) {
     let sequence = place.sequence
     guard window.keeps(sequence) else { return }
-    let decision = place.decision(in: current.epoch)
-    if let decision {
+    if let decision = place.decision(in: current.epoch) {
       window[sequence].decision = decision.certificate
       window[sequence].add(decision.block, limit: .max)
-      // A decision of a later view: see `waitFor(view:into:)`.
-      if decision.certificate.view > view {
-        view = decision.certificate.view
-        phase = .changingView
-      }
     }
+    // A decision of a later view: see `waitFor(view:into:)`.
+    let lock = place.lock?.epoch == current.epoch ? place.lock : nil
+    let latest = max(window[sequence].decision?.view ?? 0, lock?.view ?? 0)
+    if latest > view { (view, phase) = (latest, .changingView) }
     guard window.contains(sequence) else { return }
     if let proposal = place.proposal, proposal.statement.epoch == current.epoch,
       proposal.statement.view == votedView
     {
       self.place(proposal.body.header, signature: proposal.signed.signature, .linked)
     }
-    if let lock = place.lock, lock.epoch == current.epoch { window[sequence].lock = lock }
+    window[sequence].lock = lock
     for digest in [window[sequence].proposedDigest, window[sequence].lockDigest] {
       guard let digest, window[sequence].block(digest) == nil, let block = place.block(digest)
       else { continue }
       window[sequence].add(block, limit: .max)
     }
-    if let decision { window[sequence].bind(decision) }
   }
 
   /// After a restart, sends again what was or may have been sent: the same statements with the same
@@ -113,11 +110,11 @@ extension Replica {
   mutating func resume(into effects: inout Effects) {
     guard phase == .active else {
       if let viewChange = ownViewChange {
-        effects.append(.sendDurably(.viewChange(viewChange), to: nil))
+        effects.append(.send(.viewChange(viewChange), to: nil))
         // A replica with a quorum's voting power doesn't need others.
         viewChangesGathered(into: &effects)
       } else {
-        timers.set(.viewChange, at: now + pacemaker.patience)
+        openingSince = now
       }
       return
     }
@@ -147,6 +144,6 @@ extension Replica {
     window[sequence].isAnchored = true
     let commit = sign(.commit, view: view, sequence: sequence, digest: digest)
     _ = window[sequence].commits.add(digest, commit.signature, seat: seat, members: members)
-    effects.append(.sendDurably(.commit(commit), to: nil))
+    effects.append(.send(.commit(commit), to: nil))
   }
 }

@@ -9,19 +9,22 @@ extension Replica {
     guard next > view, let seat = current.seat else { return }
     if let suspicion {
       effects.report(.suspected(leader: currentLeader, asks: next, because: suspicion))
-      pacemaker.noteFailedView(of: leader, wasHeard: isLeaderHeard)
     } else {
       effects.report(.turnEnded(leader: currentLeader, asks: next))
     }
-    beginChange(to: next, into: &effects)
-    timers.cancel(.viewChange)
+    // A replica that joins others was usually about to time out itself.
+    let waited = suspicion == nil ? 0 : now - (wait()?.since ?? now)
+    let isTimeout = waited > pacemaker.patience / 2
+    pacemaker.endView(of: currentLeader, isTimeout: isTimeout, among: members)
+    endTerm(into: &effects)
+    (view, phase) = (next, .changingView)
     noteRoundProgress()
     let viewChange = seal(
       .viewChange, ViewChangeBody(stable: stable, locks: locks), view: next,
       sequence: stable?.sequence ?? 0)
     viewChanges.keep(viewChange, from: seat)
     effects.append(.persist(.leftView(viewChange)))
-    effects.append(.sendDurably(.viewChange(viewChange), to: nil))
+    effects.append(.send(.viewChange(viewChange), to: nil))
     viewChangesGathered(into: &effects)
   }
 
@@ -30,26 +33,18 @@ extension Replica {
   /// any more, because a decision's lock belongs to the later view.
   mutating func waitFor(view later: View, into effects: inout Effects) {
     guard later > view else { return }
-    beginChange(to: later, into: &effects)
-    timers.set(.viewChange, at: now + pacemaker.patience)
+    endTerm(into: &effects)
+    (view, phase, openingSince) = (later, .changingView, now)
   }
 
-  private mutating func beginChange(to next: View, into effects: inout Effects) {
-    view = next
-    phase = .changingView
-    awaited = nil
+  /// Resets everything that belongs to a view, except for its votes.
+  mutating func endTerm(into effects: inout Effects) {
+    (awaited, openingSince) = (nil, nil)
     requestedBlocks.removeAll()
     servedBlocks.removeAll()
     proposer.reset()
     dismissVerdicts(into: &effects)
-    timers.cancel(.progress)
-    timers.cancel(.propose)
-  }
-
-  /// Whether the leader of a failed view is known to be online: it asks for this view or a later
-  /// one, or has begun to open it.
-  private var isLeaderHeard: Bool {
-    isLeader || awaited != nil || viewChanges[leader].map { $0.statement.view >= view } ?? false
+    for timer in [Timer.progress, .viewChange, .turn, .propose] { timers.cancel(timer) }
   }
 
   /// The view-change that this replica sent for the view it waits for.
@@ -84,13 +79,6 @@ extension Replica {
     if let fault = wrongEpoch(statement.epoch) { return fault }
     // A new-view may name a view-change that its signer has since replaced by one for a later view.
     let isAwaited = awaited?.take(viewChange) ?? false
-    if !isRelayed {
-      // A member that sends its view-changes to this replica, although it isn't their leader,
-      // doesn't withhold them.
-      if members.leader(of: statement.view) != current.seat { withholders.remove(seat) }
-    } else if isAwaited {
-      withholders.insert(seat)
-    }
     let rejection = gather(viewChange, seat: seat, isRelayed: isRelayed, into: &effects)
     guard isAwaited else { return rejection }
     enterIfWhole(into: &effects)
@@ -110,7 +98,6 @@ extension Replica {
       }
       return .equivocation
     }
-    pacemaker.noteViewChange(of: seat)
     checkForOmission(viewChange, seat: seat, into: &effects)
     checkForSecondProposal(viewChange, into: &effects)
     guard statement.view > view || (statement.view == view && phase == .changingView) else {
@@ -119,13 +106,14 @@ extension Replica {
     }
     viewChanges.keep(viewChange, from: seat)
     if let certificate = viewChange.body.stable { learn(certificate, into: &effects) }
-    // A leader that hands over would propose no more blocks in this view, and hasn't failed.
-    let isHandOver = phase == .active && seat == leader && pacemaker.isTurnEnding(at: now)
-    // Join immediately, without waiting for the own timer (F26).
-    if let supported = viewChanges.supportedView(above: view, members: members) {
-      leave(for: supported, because: isHandOver ? nil : .joined, into: &effects)
-    } else if isHandOver {
-      leave(for: viewAfter(view), because: nil, into: &effects)
+    // Join immediately, without waiting for the own timer (F26). A leader that has left proposes
+    // nothing more. Late in the turn, the others' turn has merely ended a moment earlier.
+    let isLeaderGone = phase == .active && seat == leader
+    if let next = viewChanges.supportedView(above: view, members: members)
+      ?? (isLeaderGone ? view.next : nil)
+    {
+      let isTurnOver = phase == .active && (isLeaderGone || pacemaker.isTurnEnding)
+      leave(for: next, because: isTurnOver ? nil : .joined, into: &effects)
     } else {
       viewChangesGathered(into: &effects)
     }
@@ -144,19 +132,13 @@ extension Replica {
   /// Backups start the timer for it when a quorum has left the earlier views. An earlier start
   /// would leave slow replicas behind (OSDI '99 §4.5.2, F22). View-changes for later views count as
   /// well: their senders may never repeat the one for this view.
-  mutating func viewChangesGathered(isLate: Bool = false, into effects: inout Effects) {
+  mutating func viewChangesGathered(into effects: inout Effects) {
     guard phase == .changingView else { return }
-    if isLeader, quorum.isReached(by: viewChanges.power(for: view, members: members)) {
-      openView(isLate: isLate, into: &effects)
-    } else if timers[.viewChange] == nil,
-      quorum.isReached(by: viewChanges.power(from: view, members: members))
-    {
-      timers.set(.viewChange, at: now + pacemaker.patience)
+    if openingSince == nil, quorum.isReached(by: viewChanges.power(from: view, members: members)) {
+      openingSince = now
     }
-  }
-
-  mutating func viewNeverOpened(into effects: inout Effects) {
-    guard phase == .changingView else { return }
-    leave(for: viewAfter(view), because: .viewNeverOpened, into: &effects)
+    if isLeader, quorum.isReached(by: viewChanges.power(for: view, members: members)) {
+      openView(into: &effects)
+    }
   }
 }

@@ -6,25 +6,27 @@ import WitanCrypto
 /// and must not contradict it. It follows the others without a seat until none of its new votes can
 /// concern what it voted on before:
 ///
-/// 1. It collects the positions that members report after its start, and remembers the first of each.
+/// 1. It collects the positions with which members answer its probes, and remembers the first of each.
 ///    Members with a quorum's voting power must have reported executed blocks up to its latest stable
 ///    checkpoint *c* at most, and views up to its own view *v* at most.
-/// 2. Then it waits until a checkpoint at *c* + window is stable and the view has passed *v* + *r* + 1,
-///    or until an epoch ends. Here *r* is the largest number of successive views whose leaders may
-///    all be faulty.
+/// 2. Then it waits until a checkpoint at *c* + window is stable and the view has passed *v* + 1, or
+///    until an epoch ends whose last block that quorum hadn't executed.
 ///
 /// **Proof.** Let *s* be the stable checkpoint that the replica knew before the loss. A quorum had
 /// executed *s*. It shares a correct member with the quorum of step 1, so that *s* ≤ *c*. The replica
 /// voted for blocks and states at most one window above *s*, and thus up to *c* + window. It asked
-/// only for the next view after one that a quorum had asked for, and passed over at most *r* leaders.
-/// The same argument shows that the quorum had asked for *v* at most. All later view-changes include
-/// a checkpoint above its earlier commits. An epoch that ends after *c* is one in which the replica
-/// hasn't voted.
+/// only for the next view after one that a quorum had asked for, which is *v* at most by the same
+/// argument. All later view-changes include a checkpoint above its earlier commits. An epoch that
+/// ends after *c* is followed by one in which the replica hasn't voted.
 ///
-/// The argument needs reports from after the loss: the transport must not deliver earlier messages.
-/// It also counts the replica as faulty. As long as such replicas and Byzantine members have at most f
-/// voting power together, the others continue without them, and the silence ends. A correct member
-/// never reports less than a checkpoint that it voted for: after a restart it first executes up to there.
+/// The probes contain a nonce, so that the answers are from after the loss. A correct member never
+/// reports less than a checkpoint that it voted for: after a restart it first executes up to there.
+///
+/// The proof needs at most f faulty members in the epoch of step 1, including this replica. That
+/// epoch may be long over, and its members' answers can't be slashed. Therefore the state that ends
+/// the silence must also have a timestamp from after the loss. Former members would have to certify
+/// a false one, which convicts them during the trusting period; a ``Host`` doesn't rejoin from an
+/// older state.
 public struct Silence: Equatable, Sendable, Canonical {
   /// The last place where the replica may have voted.
   struct Limit: Equatable, Sendable, Canonical {
@@ -51,7 +53,7 @@ public struct Silence: Equatable, Sendable, Canonical {
   private var reports: [(sequence: SequenceNumber, view: View)?] = []
   private var epoch: Epoch = 0
   /// Nil in step 1.
-  private(set) var limit: Limit?
+  fileprivate(set) var limit: Limit?
 
   init() {}
 
@@ -68,26 +70,17 @@ public struct Silence: Equatable, Sendable, Canonical {
     reports[seat.index] = (sequence, status.statement.view)
   }
 
-  /// Ends step 1 if the known positions suffice. Returns false if they don't.
+  /// Ends step 1 if the known positions suffice.
   mutating func findLimit(
     stable: SequenceNumber, view: View, epoch: Epoch, members: Membership, window: UInt64
-  ) -> Bool {
-    guard limit == nil, self.epoch == epoch, reports.count == members.count else { return false }
+  ) {
+    guard limit == nil, self.epoch == epoch, reports.count == members.count else { return }
     let power = zip(members.members, reports).reduce(VotingPower(0)) { sum, entry in
       guard let report = entry.1, report.sequence <= stable, report.view <= view else { return sum }
       return sum + entry.0.power
     }
-    guard members.quorum.isReached(by: power) else { return false }
-    limit = Limit(
-      epoch: epoch, sequence: stable.advanced(by: window),
-      view: view.advanced(by: members.longestFaultyRun + 1))
-    return true
-  }
-
-  /// Whether nothing that the replica signs from here on can concern an earlier vote.
-  func isOver(stable: SequenceNumber, view: View, epoch: Epoch) -> Bool {
-    guard let limit else { return false }
-    return epoch > limit.epoch || (stable >= limit.sequence && view > limit.view)
+    guard members.quorum.isReached(by: power) else { return }
+    limit = Limit(epoch: epoch, sequence: stable.advanced(by: window), view: view.next)
   }
 
   public func encode(to writer: inout ByteWriter) { writer.write(limit) }
@@ -98,18 +91,32 @@ public struct Silence: Equatable, Sendable, Canonical {
 }
 
 extension Replica {
+  /// Ends step 1 at the end of an epoch, in which views no longer matter.
+  mutating func limitSilenceToEpoch() {
+    guard let end = change(to: epoch.next)?.certificate.sequence else { return }
+    silence?.findLimit(
+      stable: end.previous, view: View(.max), epoch: current.epoch, members: current.members,
+      window: 0)
+  }
+
   /// Regains the seat when the silence is over.
   mutating func endSilence(into effects: inout Effects) {
-    guard var silence else { return }
-    if silence.findLimit(
-      stable: window.low, view: view, epoch: epoch, members: members, window: parameters.window)
-    {
-      self.silence = silence
-      effects.append(.persist(.silence(silence)))
+    guard let before = silence else { return }
+    let lostAt = timeOfDay - (now - run.start)
+    var (silence, isOver) = (before, false)
+    if let limit = silence.limit, epoch > limit.epoch {
+      isOver = change(to: epoch)?.certificate.summary.timestamp ?? 0 > lostAt
+      // If this epoch is older than the loss, the answers came from former members.
+      silence.limit = nil
     }
-    guard silence.isOver(stable: window.low, view: view, epoch: epoch) else { return }
-    self.silence = nil
-    effects.append(.persist(.silence(nil)))
+    silence.findLimit(
+      stable: window.low, view: view, epoch: epoch, members: members, window: parameters.window)
+    if let limit = silence.limit, window.low >= limit.sequence, view > limit.view {
+      isOver = isOver || stable?.summary.timestamp ?? 0 > lostAt
+    }
+    self.silence = isOver ? nil : silence
+    if self.silence != before { effects.append(.persist(.silence(self.silence))) }
+    guard isOver else { return }
     setEpoch(epoch, members: members)
     effects.report(.votesAgain)
     advance(from: window.low.next, into: &effects)

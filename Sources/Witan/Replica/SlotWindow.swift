@@ -131,7 +131,23 @@ struct SlotWindow: Sendable {
     renew(after: old.end)
   }
 
-  var blockCount: Int { ring.reduce(0) { $0 + $1.blocks.count } }
+  var blocks: [Block] { ring.flatMap(\.blocks) }
+
+  /// The memory of the blocks in undecided slots.
+  var undecidedBytes: Int {
+    ring.indices.reduce(0) { $0 + (ring[$1].isDecided ? 0 : ring[$1].footprint) }
+  }
+
+  /// Removes the oldest executed decisions below the window, until the others fit in `bytes`.
+  mutating func trim(to bytes: Int, executed: SequenceNumber) {
+    var (sequence, total) = (min(low, end), 0)
+    while sequence > floor {
+      let place = index(of: sequence)
+      total += ring[place].footprint
+      if total > bytes, sequence <= executed { ring[place].reuse(for: sequence) }
+      sequence = sequence.previous
+    }
+  }
 
   /// Resets all slots above the low watermark, where an epoch has ended.
   mutating func clear() {

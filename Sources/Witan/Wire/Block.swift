@@ -52,10 +52,12 @@ public struct Block: Equatable, Sendable, Canonical {
   final class Content: Sendable {
     @usableFromInline let header: BlockHeader
     @usableFromInline let requests: [Request]
+    let footprint: Int
 
     init(header: BlockHeader, requests: [Request]) {
       self.header = header
       self.requests = requests
+      footprint = requests.reduce(0) { $0 + $1.footprint }
     }
   }
 
@@ -63,6 +65,8 @@ public struct Block: Equatable, Sendable, Canonical {
 
   @inlinable public var header: BlockHeader { content.header }
   @inlinable public var requests: [Request] { content.requests }
+  /// The memory of the requests: see ``Request/footprint``.
+  public var footprint: Int { content.footprint }
 
   public init(
     height: SequenceNumber, previous: Digest, proposer: ReplicaID, timestamp: Micros, epoch: Epoch,
@@ -97,8 +101,16 @@ public struct Block: Equatable, Sendable, Canonical {
   /// Throws if the header belongs to other requests.
   public init(from reader: inout ByteReader) throws(Malformed) {
     let header = try BlockHeader(from: &reader)
-    let requests: [Request] = try reader.readArray(
+    let count = try reader.readCount(
       "requests of a block", limit: Bounds.blockRequests, minimumSize: Request.minimumSize)
+    var (requests, bytes): ([Request], Int) = ([], 0)
+    for _ in 0..<count {
+      requests.append(try reader.read())
+      bytes += requests[requests.count - 1].footprint
+      guard bytes <= Bounds.blockBytes else {
+        throw .tooLong("bytes of a block", count: bytes, limit: Bounds.blockBytes)
+      }
+    }
     guard header.payload == Self.payload(of: requests.lazy.map(\.digest)) else {
       throw .invalid("block's payload")
     }

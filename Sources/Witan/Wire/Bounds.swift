@@ -1,6 +1,6 @@
 /// Limits of the encoding, which hold before any genesis is known. A genesis can only reduce them.
 public enum Bounds {
-  /// The size of a block's requests: what 100 Mbit/s transfers in a little over half a second.
+  /// The memory of a block's requests: what 100 Mbit/s transfers in a little over half a second.
   public static let blockBytes = 8 << 20
   /// The number of requests in a block.
   public static let blockRequests = 65_536

@@ -82,7 +82,7 @@ public struct CheckpointCertificate: Equatable, Sendable, Canonical {
   public var sequence: SequenceNumber { summary.sequence }
 
   /// The statement that the members signed.
-  var statement: Statement {
+  package var statement: Statement {
     Statement(.checkpoint, epoch: epoch, sequence: summary.sequence, digest: summary.digest)
   }
 

@@ -37,7 +37,7 @@ public struct CommitCertificate: Equatable, Sendable, Canonical {
   }
 
   /// The statement that the members signed.
-  var statement: Statement {
+  package var statement: Statement {
     Statement(.commit, epoch: epoch, view: view, sequence: sequence, digest: digest)
   }
 

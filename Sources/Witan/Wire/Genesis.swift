@@ -59,7 +59,7 @@ public struct Genesis: Hashable, Sendable, Canonical {
     }
     let members = try Membership(from: &reader)
     // The first members lead in the order of their IDs.
-    guard members.seed == .zero else { throw .notCanonical("membership") }
+    guard members.credits.min() == Membership.creditLimit else { throw .notCanonical("membership") }
     let parameters = try Parameters(from: &reader)
     let root: Digest = try reader.readFixed()
     let application = try reader.readBytes(

@@ -1,77 +1,78 @@
-import WitanCrypto
+/// A weighted round robin: the leader of each view.
+///
+/// The seats are split into even and odd ones, which share the views in proportion to their voting
+/// power and as evenly as possible. Each half is split in the same way. So a member's number of
+/// turns stays close to its share in any range of views, however it splits its stake. With equal
+/// powers, the seats follow each other in order.
+public struct LeaderOrder: Sendable {
+  /// The voting power of each group of seats. Element `step + seat` is for `seat`, `seat + step`,
+  /// `seat + 2 * step` and so on, where `step` is a power of two.
+  private var sums: [UInt64]
+  /// The position of view 0 in the order.
+  private var offset: UInt64 = 0
 
-/// The order of leaders.
+  /// `powers` are by seat, and their total is from 1 to `VotingPower.totalLimit`. View 0 is a turn
+  /// of `first`.
+  public init(powers: [VotingPower], first: Seat) {
+    var leaves = 1
+    while leaves < powers.count { leaves *= 2 }
+    sums = Array(repeating: 0, count: 2 * leaves)
+    for (seat, power) in powers.enumerated() { sums[leaves + seat] = power.rawValue }
+    for step in sequence(first: leaves / 2, next: { $0 / 2 }).prefix(while: { $0 > 0 }) {
+      for seat in 0..<step { sums[step + seat] = sums[2 * step + seat] + sums[3 * step + seat] }
+      // The inverse of a step in `leader(of:)`.
+      let half = UInt128(max(1, sums[2 * step + first.index % (2 * step)]))
+      let product = UInt128(sums[step + first.index % step]) * UInt128(2 * offset + 1)
+      offset = UInt64((first.index & step == 0 ? max(1, product) - 1 : product) / (2 * half))
+    }
+  }
+
+  public func leader(of view: View) -> Seat {
+    guard sums[1] > 0 else { return Seat(0) }
+    var position = UInt128((view.rawValue % sums[1] + offset) % sums[1])
+    var (seat, step) = (0, 1)
+    while 2 * step < sums.count {
+      let (even, both) = (UInt128(sums[2 * step + seat]), UInt128(sums[step + seat]))
+      // The even half's turns before this position, rounded to the nearest number.
+      let (turns, rest) = (2 * position * even + both).quotientAndRemainder(dividingBy: 2 * both)
+      if rest + 2 * even >= 2 * both {
+        position = turns
+      } else {
+        position -= turns
+        seat += step
+      }
+      step *= 2
+    }
+    return Seat(seat)
+  }
+}
+
+/// The first leader of each epoch: a weighted round robin over epochs.
 ///
-/// Members lead in proportion to their voting power, at regular intervals: a member with power w
-/// has its k-th turn at the time (k + p) / w, where its phase p, between 0 and 1, is its position
-/// in the line-up. So faulty members lead no more often if they split their stake among several
-/// members.
-///
-/// In the first epoch the line-up is the order of the IDs, which the founders of a network choose.
-/// In later epochs it is derived from the last block before the epoch, so that a new member can't
-/// choose its neighbours by its ID or key.
+/// The member with the highest credit leads view 0, and pays one turn for it. With each epoch, all
+/// members earn their share of a turn. No block has any influence, so that a leader that ends an
+/// epoch can't choose its successor.
 extension Membership {
-  /// The average number of turns of each member before the order repeats.
-  private static let turnsPerMember = 4
+  /// The credit for one turn.
+  private static let turn: UInt64 = 1 << 32
+  /// The highest credit. Only differences matter, so that credits are shifted to end here.
+  static let creditLimit = 4 * turn
 
   @inline(__always)
-  public func leader(of view: View) -> Seat {
-    lineUp[Int(turns[Int(view.rawValue % UInt64(turns.count))])]
-  }
+  public func leader(of view: View) -> Seat { order.leader(of: view) }
 
-  static func lineUp(of members: [Member], seed: Digest) -> [Seat] {
-    guard seed != .zero else { return members.indices.map(Seat.init) }
-    let places = members.map { member in
-      var hash = SHA256()
-      hash.update(seed)
-      hash.update(member.key)
-      return hash.finish()
+  /// The membership of the next epoch. New members start behind all others.
+  public func successor(_ next: [Member]) throws(ImpossibleMembership) -> Membership {
+    let first = leader(of: 0)
+    let earned = zip(members, credits).enumerated().map { index, entry in
+      let share = UInt128(entry.0.power.rawValue) * UInt128(Self.turn)
+      return entry.1 + UInt64(share / UInt128(quorum.total.rawValue))
+        + (index == first.index ? 0 : Self.turn)
     }
-    return members.indices.sorted { places[$0] < places[$1] }.map(Seat.init)
-  }
-
-  /// The leader of each view in a cycle, as an index into `powers`.
-  public static func turns(of powers: [VotingPower]) -> [UInt16] {
-    let count = powers.count
-    let total = powers.reduce(0 as UInt128) { $0 + UInt128($1.rawValue) }
-    guard count > 0, total > 0 else { return [] }
-    let wanted = turnsPerMember * count
-    // The time of a turn is `moment` / (2 * count * weight).
-    var turns: [(moment: UInt128, weight: UInt128, place: Int)] = []
-    for (place, power) in powers.enumerated() {
-      let weight = UInt128(power.rawValue)
-      // Slightly more than its share: the phases shift the end of the cycle by up to half a turn
-      // for each member.
-      let share = Int(weight * UInt128(wanted + count) / total) + 1
-      for turn in 0..<share {
-        turns.append((UInt128(2 * count * turn + 2 * place + 1), weight, place))
-      }
-    }
-    turns.sort { a, b in
-      let (left, right) = (a.moment * b.weight, b.moment * a.weight)
-      return left == right ? a.place < b.place : left < right
-    }
-    return turns.prefix(wanted).map { UInt16($0.place) }
-  }
-
-  /// The largest number of successive views whose leaders may all be faulty.
-  var longestFaultyRun: UInt64 {
-    var views = [Int](repeating: 0, count: count)
-    var power: UInt64 = 0
-    var (first, longest) = (0, 0)
-    // Twice, for runs that cross the end of the cycle.
-    for last in 0..<2 * turns.count {
-      let seat = leader(of: View(UInt64(last))).index
-      if views[seat] == 0 { power += members[seat].power.rawValue }
-      views[seat] += 1
-      while quorum.includesCorrect(VotingPower(power)) {
-        let seat = leader(of: View(UInt64(first))).index
-        views[seat] -= 1
-        if views[seat] == 0 { power -= members[seat].power.rawValue }
-        first += 1
-      }
-      longest = max(longest, last - first + 1)
-    }
-    return UInt64(longest)
+    let kept = next.sorted { $0.id < $1.id }.map { seat(of: $0.id).map { earned[$0.index] } }
+    let last = max(1, earned.min() ?? 0) - 1
+    let highest = kept.map { $0 ?? last }.max() ?? 0
+    return try Membership(
+      next, credits: kept.map { Self.creditLimit - min(Self.creditLimit, highest - ($0 ?? last)) })
   }
 }

@@ -34,24 +34,24 @@ public struct Membership: Sendable, Canonical {
   /// The members by seat.
   public let members: [Member]
   public let quorum: Quorum
-  /// Determines the order of leaders: the digest of the last block before the epoch, or zero in the
-  /// first epoch.
-  public let seed: Digest
-  /// The digest of all members and the seed.
+  /// Each member's claim to lead the first view of an epoch, by seat: see ``successor(_:)``.
+  let credits: [UInt64]
+  /// The digest of all members and their credits.
   public private(set) var digest = Digest.zero
-  /// The seats in the order that determines the leaders.
-  public let lineUp: [Seat]
-  /// The leaders of the views in a cycle, as indices into the line-up.
-  let turns: [UInt16]
+  let order: LeaderOrder
 
-  /// The members can be in any order. Throws if they can't form an epoch.
-  public init(_ members: [Member], seed: Digest = .zero) throws(ImpossibleMembership) {
+  /// The members of a first epoch, in any order. Throws if they can't form an epoch.
+  public init(_ members: [Member]) throws(ImpossibleMembership) {
+    try self.init(members, credits: members.map { _ in Self.creditLimit })
+  }
+
+  init(_ members: [Member], credits: [UInt64]) throws(ImpossibleMembership) {
     let sorted = members.sorted { $0.id < $1.id }
     quorum = Quorum(total: try Self.totalPower(of: sorted))
     self.members = sorted
-    self.seed = seed
-    lineUp = Self.lineUp(of: sorted, seed: seed)
-    turns = Self.turns(of: lineUp.map { sorted[$0.index].power })
+    self.credits = credits
+    order = LeaderOrder(
+      powers: sorted.map(\.power), first: Seat(credits.firstIndex(of: Self.creditLimit) ?? 0))
     digest = encodedDigest
   }
 
@@ -114,16 +114,19 @@ public struct Membership: Sendable, Canonical {
 
   public func encode(to writer: inout ByteWriter) {
     writer.write(members)
-    writer.write(seed)
+    for credit in credits { writer.write(credit) }
   }
 
   /// Throws if the members aren't sorted or can't form an epoch.
   public init(from reader: inout ByteReader) throws(Malformed) {
     let members: [Member] = try reader.readArray(
       "members", limit: Self.memberLimit, minimumSize: Member.encodedSize)
-    let seed: Digest = try reader.readFixed()
-    do { try self.init(members, seed: seed) } catch { throw .impossible(.membership(error)) }
-    guard self.members == members else { throw .notCanonical("membership") }
+    var credits: [UInt64] = []
+    for _ in members { credits.append(try reader.readUInt64()) }
+    do { try self.init(members, credits: credits) } catch { throw .impossible(.membership(error)) }
+    guard self.members == members, credits.max() == Self.creditLimit else {
+      throw .notCanonical("membership")
+    }
   }
 }
 

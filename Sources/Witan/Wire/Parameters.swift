@@ -10,9 +10,9 @@ public struct Parameters: Hashable, Sendable, Canonical {
   public var epochLength: UInt64 = 0
   /// The maximum number of requests in a block.
   public var blockRequestLimit: UInt32 = 256
-  /// The maximum size of a block's requests.
+  /// The maximum memory of a block's requests: the sum of their ``Request/footprint``s.
   public var blockByteLimit: UInt32 = 1 << 20
-  /// The maximum size of a request's operations.
+  /// The maximum ``Request/footprint``.
   public var requestByteLimit: UInt32 = 1 << 16
   /// The maximum size of a reply. Longer results are replaced by a refusal.
   public var replyByteLimit: UInt32 = 1 << 12
@@ -23,21 +23,23 @@ public struct Parameters: Hashable, Sendable, Canonical {
   /// The maximum number of sequences for which a request is valid. A session that is idle for
   /// longer is removed.
   public var sessionHorizon: UInt64 = 1 << 16
-  /// The time that a request may take before network delays are known.
+  /// The view time-out until round trips are measured. A leader's turn is four times as long.
   public var patience: Micros = .seconds(2)
-  /// The minimum patience.
+  /// The minimum view time-out.
   public var patienceFloor: Micros = .milliseconds(200)
-  /// The maximum patience, however slow the network is and however many views have failed.
+  /// The maximum view time-out, however slow the network is and however many views have failed.
   public var patienceCeiling: Micros = .seconds(120)
   /// The longest time that a leader gathers requests while its previous block is undecided. An idle
   /// network never waits. Real nodes should use 10 to 20 ms: they then sign far fewer blocks.
   public var batchDelay: Micros = 0
 
-  /// The length of a leader's turn in units of the patience. A view change costs little in
-  /// comparison.
-  static let patiencesPerTurn: UInt64 = 4
-  /// The minimum length of a leader's turn, which ends with the next stable checkpoint.
-  public var turn: Micros { patience * Self.patiencesPerTurn }
+  /// The length of a leader's turn, unless the network is so slow that two time-outs are longer.
+  public var turn: Micros { patience * 4 }
+
+  /// The nominal size of the window: a full block in each slot.
+  public var windowBytes: Int {
+    Int(clamping: window.multipliedClamped(by: UInt64(blockByteLimit)))
+  }
 
   public init() {}
 

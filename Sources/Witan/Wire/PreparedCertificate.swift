@@ -41,7 +41,7 @@ public struct PreparedCertificate: Equatable, Sendable, Canonical {
   }
 
   /// The statement of the leader's proposal, or of the prepares.
-  func statement(_ kind: StatementKind) -> Statement {
+  package func statement(_ kind: StatementKind) -> Statement {
     Statement(kind, epoch: epoch, view: view, sequence: header.height, digest: header.digest)
   }
 

@@ -1,16 +1,12 @@
 extension Request {
-  /// The memory for an array besides its bytes: its place in another array, and its header on the
-  /// heap.
-  private static let arrayOverhead = 48
+  /// The memory that a request takes: its operations, 64 bytes for each of them, and 256 bytes.
+  ///
+  /// All limits count this instead of the encoded size, because tiny operations take ten times as
+  /// much in memory. It is part of the protocol, and the same on every platform.
+  public var footprint: Int { Self.footprint(of: operations) }
 
-  /// The approximate memory for a request. Quotas use this instead of the encoded size, because
-  /// tiny operations take ten times as much in memory.
-  var footprint: Int {
-    Self.minimumSize + operationBytes + operations.count * Self.arrayOverhead
+  /// The footprint of a request with these operations.
+  public static func footprint(of operations: [[UInt8]]) -> Int {
+    operations.reduce(256) { $0 + 64 + $1.count }
   }
-}
-
-extension Block {
-  /// The approximate memory for all requests.
-  var footprint: Int { requests.reduce(0) { $0 + $1.footprint } }
 }

@@ -12,14 +12,17 @@ public struct StatusBody: StatementBody {
   public let held: UInt64
   /// The first of the successive seats that receive this status.
   public let firstSeat: UInt32
+  public let probe: Probe
 
   public init(
-    isChangingView: Bool, stable: SequenceNumber, held: UInt64, firstSeat: UInt32 = 0
+    isChangingView: Bool, stable: SequenceNumber, held: UInt64, firstSeat: UInt32 = 0,
+    probe: Probe = Probe(nonce: 0, sentAt: 0)
   ) {
     self.isChangingView = isChangingView
     self.stable = stable
     self.held = held
     self.firstSeat = firstSeat
+    self.probe = probe
   }
 
   /// The number of seats that receive a status.
@@ -38,6 +41,9 @@ public struct StatusBody: StatementBody {
     writer.write(stable)
     writer.write(held)
     writer.write(firstSeat)
+    writer.write(probe.nonce)
+    writer.write(probe.sentAt)
+    writer.write(probe.isAnswer)
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
@@ -45,6 +51,22 @@ public struct StatusBody: StatementBody {
     stable = try SequenceNumber(from: &reader)
     held = try reader.readUInt64()
     firstSeat = try reader.readUInt32()
+    probe = try Probe(
+      nonce: reader.read(), sentAt: reader.read(), isAnswer: reader.readFlag("probe"))
+  }
+}
+
+/// The part of a status that its receiver sends back in a status of its own.
+public struct Probe: Equatable, Sendable {
+  /// Identifies the run of the replica that asks.
+  public let nonce: UInt64
+  /// The time of the question, on the monotonic clock of the replica that asks.
+  public let sentAt: Micros
+  /// Whether the status only answers a probe, and asks for nothing.
+  public var isAnswer: Bool
+
+  public init(nonce: UInt64, sentAt: Micros, isAnswer: Bool = false) {
+    (self.nonce, self.sentAt, self.isAnswer) = (nonce, sentAt, isAnswer)
   }
 }
 

@@ -9,7 +9,7 @@ extension Verifier {
     guard request.operations.count <= Bounds.operations else {
       throw .overLimit("operations of a request")
     }
-    guard request.operationBytes <= Int(parameters.requestByteLimit) else {
+    guard request.footprint <= Int(parameters.requestByteLimit) else {
       throw .overLimit("bytes of a request")
     }
     guard request.isSigned(chain: chain, scheme: scheme) else { throw .badClientSignature }
@@ -21,8 +21,9 @@ extension Verifier {
     guard block.requests.count <= Int(parameters.blockRequestLimit) else {
       throw .overLimit("requests of a block")
     }
-    let bytes = block.requests.reduce(0) { $0 + $1.operationBytes }
-    guard bytes <= Int(parameters.blockByteLimit) else { throw .overLimit("bytes of a block") }
+    guard block.footprint <= Int(parameters.blockByteLimit) else {
+      throw .overLimit("bytes of a block")
+    }
     var digests: Set<Digest> = []
     for request in block.requests {
       // The second copy would be refused as stale, which contradicts the reply to the first.

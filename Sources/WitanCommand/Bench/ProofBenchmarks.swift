@@ -159,7 +159,7 @@ enum ProofBenchmarks {
     var claims = ClaimResponder(pending) { isDone.signal() }
     var application = HostedApplication(ledger)
     func answer(_ question: Question) -> Response? {
-      application.respond(to: question, timeOfDay: 1)
+      application.respond(to: question)
     }
     let requests = try smallClaims(64).enumerated().map { number, claim in
       let operation = LedgerOperation.prove(

@@ -62,7 +62,7 @@ public struct ReplicaBook: Sendable {
 
 /// The members of an epoch with their voting power.
 public struct Seating: Sendable {
-  /// The members in the order in which they lead views.
+  /// The members, beginning with the leader of view 0.
   private var lineUp: [(seat: UInt16, name: ReplicaID)] = []
   private var powers: [ReplicaID: VotingPower] = [:]
   private var total: VotingPower = 0
@@ -78,13 +78,14 @@ public struct Seating: Sendable {
 
   /// The leader of a view; nil without members.
   public func leader(of view: View) -> ReplicaID? {
-    let turns = Membership.turns(of: lineUp.map { powers[$0.name] ?? 0 })
-    guard !turns.isEmpty else { return nil }
-    return lineUp[Int(turns[Int(view.rawValue % UInt64(turns.count))])].name
+    let members = members
+    guard let first = lineUp.first.flatMap({ members.firstIndex(of: $0.name) }) else { return nil }
+    let order = LeaderOrder(powers: members.map { powers[$0] ?? 0 }, first: Seat(first))
+    return members[order.leader(of: view).index]
   }
 
   mutating func seat(_ event: Event) {
-    let power = VotingPower(min(event.value, VotingPower.totalLimit.rawValue))
+    let power = VotingPower(min(event.value, VotingPower.totalLimit.rawValue - total.rawValue))
     guard powers.updateValue(power, forKey: event.subject.replica) == nil else { return }
     lineUp.append((event.hops, event.subject.replica))
     total += power

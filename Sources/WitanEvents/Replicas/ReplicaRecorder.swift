@@ -213,8 +213,9 @@ public struct ReplicaRecorder: Sendable {
     record(.epochEntered, actor: actor, value: epoch.rawValue, hops: members.count)
     guard epoch >= nextEpoch else { return }
     nextEpoch = epoch.next
-    // In the order in which members lead views.
-    for seat in members.lineUp {
+    // The leader of view 0 comes first.
+    for step in 0..<members.count {
+      let seat = Seat((members.leader(of: 0).index + step) % members.count)
       let member = members[seat]
       record(
         .memberSeated, subject: NodeID(member.id), value: member.power.rawValue, hops: seat.index)

@@ -101,7 +101,7 @@ public final class Node<Application: StateMachine>: Sendable {
       genesis: configuration.genesis, from: configuration.checkpoint, identity: identity,
       signer: Signer(configuration.key),
       scheme: .remembered(configuration.verified), journal: records ?? [],
-      hasLostVotes: records == nil, at: SystemClock.now
+      hasLostVotes: records == nil, nonce: .random(in: 0 ... .max), at: SystemClock.now
     ) { try $0.map(state) ?? application }
   }
 

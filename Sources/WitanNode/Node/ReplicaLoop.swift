@@ -177,7 +177,7 @@ final class ReplicaLoop<Application: StateMachine> {
       status.view = replica.view
       status.leader = replica.currentLeader
       status.executed = replica.executed
-      status.stable = replica.stableCheckpoint?.sequence ?? 0
+      status.stable = replica.stableSequence
       status.connected = connected
       status.isFollowing = replica.hasLostVotes
       (status.hasSeat, status.isDiskHanging) = (replica.hasSeat, isDiskHanging)

@@ -62,7 +62,7 @@ public struct ClaimQueue: RequestQueue {
     guard weight.difficulty > 0 else { return others.append(request, weight: ()) }
     if claims.contains(request.digest) { return claims.putBack([request.digest]) }
     let bundle = Bundle(
-      digest: request.digest, author: request.client, byteCount: request.operationBytes,
+      digest: request.digest, author: request.client, byteCount: request.footprint,
       claimCount: weight.count, budget: weight.budget, spends: weight.spends)
     // Can't fail: this pool has no limits and allows conflicts.
     try? claims.insert(bundle, difficulty: weight.difficulty, now: 0)

@@ -82,7 +82,7 @@ final class NodeRecorder: NodeObserver {
   }
 
   func executed(_ execution: Execution, with results: [[UInt8]], on host: Host<some StateMachine>) {
-    guard let decision = host.replica.decision(at: execution.sequence),
+    guard let decision = host.decision(at: execution.sequence),
       let members = host.verifier.members(of: decision.certificate.epoch)
     else { return }
     let ledger = type(of: host.application) == Ledger.self ? host.application as? Ledger : nil
@@ -141,7 +141,7 @@ struct ExecutedBlock: Sendable {
   /// An estimate of its memory.
   var footprint: Int {
     let requests = decision.block.requests.reduce(0) {
-      $0 + 400 + $1.operationBytes + 48 * $1.operations.count
+      $0 + $1.footprint
     }
     return 64 * members.count + requests + results.reduce(0) { $0 + $1.count }
   }

@@ -27,7 +27,7 @@ extension NodeService<Ledger> {
     let (ledger, block, checkpoint) = try inspect {
       host -> (Ledger?, SequenceNumber, CheckpointCertificate?) in
       guard isCertified else { return (host.application, host.replica.executed, nil) }
-      let checkpoint = host.replica.stableCheckpoint
+      let checkpoint = host.stableCheckpoint
       return (
         checkpoint.flatMap { host.state(at: $0.sequence) }, checkpoint?.sequence ?? 0, checkpoint
       )

@@ -37,11 +37,11 @@ public struct AdversaryContext: Sendable {
   /// The last sequence number that the replica executed.
   public let executed: SequenceNumber
   /// The last decision that it executed, while it is kept.
-  public let lastDecision: Decision?
+  public internal(set) var lastDecision: Decision?
   /// The digest of the last block that it executed.
   public let lastBlock: Digest
   /// Its last stable checkpoint; nil at the genesis.
-  public let stableCheckpoint: CheckpointCertificate?
+  public internal(set) var stableCheckpoint: CheckpointCertificate?
   /// The time that it currently waits for progress.
   public let patience: Micros
   /// The machine that sent the message that has arrived.
@@ -75,6 +75,8 @@ public struct AdversaryContext: Sendable {
       machine: index, replica: machine.host.engine.replica, draw: machine.adversaryDraw,
       homes: homes, now: now, genesis: genesis, examiner: machine.examiner,
       needsDeposit: needsDeposit, coalition: coalition)
+    lastDecision = machine.host.decision(at: executed)
+    stableCheckpoint = machine.host.stableCheckpoint
   }
 
   @inline(never)
@@ -96,9 +98,7 @@ public struct AdversaryContext: Sendable {
     leader = replica.currentLeader
     members = replica.currentMembers
     executed = replica.executed
-    lastDecision = replica.decision(at: replica.executed)
     lastBlock = replica.lastBlock
-    stableCheckpoint = replica.stableCheckpoint
     patience = replica.patience
     chain = genesis.digest
     parameters = genesis.parameters

@@ -32,8 +32,8 @@ struct Flooder: Adversary {
     // Large blocks exhaust the byte limit; small ones exhaust the count.
     let isBulky = kind == .prePrepare && number.isMultiple(of: 2)
     if isBulky, bulk == nil {
-      let limit = Int(context.parameters.requestByteLimit)
-      bulk = context.request(0, [[UInt8](repeating: 1, count: limit)])
+      let limit = Int(context.parameters.requestByteLimit) - Request.footprint(of: [[]])
+      bulk = context.request(0, [[UInt8](repeating: 1, count: max(1, limit))])
     }
     if let message = Self.message(kind, step, context, bulk: isBulky ? bulk : nil) {
       context.pass(message)

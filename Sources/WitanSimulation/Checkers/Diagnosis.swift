@@ -98,7 +98,7 @@ private struct Look {
       let replica = cluster.machines[node].host.engine.replica
       let next = replica.executed.next
       let holders = running.filter {
-        cluster.machines[$0].host.engine.replica.decision(at: next) != nil
+        cluster.machines[$0].host.decision(at: next) != nil
       }
       let lacks =
         holders.isEmpty

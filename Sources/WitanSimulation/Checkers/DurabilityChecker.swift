@@ -6,7 +6,7 @@ import WitanCrypto
 /// that its journal needs.
 ///
 /// It checks the messages that left the machine, and knows nothing of journals. The simulated
-/// machine itself reports statements sent before they were written, and state lost in a restart.
+/// machine itself reports signatures that leave too early, and what a restart would lose.
 public struct DurabilityChecker: Checker {
   private struct Place: Hashable {
     let kind: StatementKind

@@ -54,6 +54,9 @@ public struct Oracle: Sendable {
     self.init(CheckerContext(of: cluster))
     corruptions = cluster.corruptions
     cluster.watch.formUnion(Self.watch)
+    for index in cluster.machines.indices where cluster.machines[index].disk.isUnused {
+      cluster.machines[index].journalWatch = JournalWatch()
+    }
   }
 
   /// Whether no safety violation was found.

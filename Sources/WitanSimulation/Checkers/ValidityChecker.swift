@@ -138,7 +138,7 @@ public struct ValidityChecker: Checker {
     if block.requests.count > Int(parameters.blockRequestLimit) {
       complain("it has \(block.requests.count) requests")
     }
-    let bytes = block.requests.reduce(0) { $0 + $1.operationBytes }
+    let bytes = block.requests.reduce(0) { $0 + $1.footprint }
     if bytes > Int(parameters.blockByteLimit) { complain("it has \(bytes) bytes") }
     if let members = memberships[header.epoch], members.seat(of: header.proposer) == nil {
       complain("its proposer \(header.proposer) isn't a member")

@@ -43,7 +43,7 @@ extension Cluster {
 
   /// The number of requests in a recent block.
   func requests(at sequence: SequenceNumber, of machine: Int) -> Int {
-    machines[machine].host.engine.replica.decision(at: sequence)?.block.requests.count ?? 0
+    machines[machine].host.decision(at: sequence)?.block.requests.count ?? 0
   }
 
   mutating func arrive(_ place: UInt32, atClient client: Int) {

@@ -152,7 +152,7 @@ extension Cluster {
       return packets.settle(place)
     }
     guard node < machines.count else { return arrive(place, atClient: node - machines.count) }
-    guard isAwake(node), packets[place].number > machines[node].heardSince else {
+    guard isAwake(node) else {
       if machines[node].state == .paused { return machines[node].missed.append(event.ticket) }
       emitLoss(place, to: node)
       return packets.settle(place)

@@ -187,11 +187,6 @@ extension Cluster {
         break
       }
     }
-    let isBetweenActions = death != .killed || machines[index].actionsLeft != nil
-    // A write that began while the disk was slow may still be in progress.
-    if machines[index].disk.isIdle, machines[index].disk.syncTime == 0, !isBetweenActions {
-      machines[index].remember()
-    }
     machines[index].die()
     resetProcessor(at: index)
     leaveGossip(index)
@@ -205,18 +200,17 @@ extension Cluster {
     if let unfitness {
       emit(.reports, index, .unfit(unfitness))
       guard unfitness == .journalDamaged else { return unfitness }
-      // Its connections are new: nothing arrives that was sent before.
-      machines[index].heardSince = packets.total
     }
     let life = machines[index].life
     emit(.reports, index, .started(life: life))
-    expectMemory(at: index)
+    if !machines[index].host.engine.replica.isTrusted {
+      emit(.reports, index, .lapsed("it was started and has forgotten its sessions"))
+    }
     if observed.contains(.seam) {
       let executed = machines[index].host.engine.replica.executed
       let root = machines[index].host.application.root
       emit(.seam, index, .restored(executed, root: root))
     }
-    emitStableCheckpoint(at: index)
     enterGossip(index)
     perform(at: index)
     return nil
@@ -234,12 +228,12 @@ extension Machine {
       if case .malformed = error { return .journalUnreadable }
       isDamaged = true
       disk.erase()
-      memory = nil
     }
     var unfitness: Observation.Unfitness?
     let restored = try? Host(
       genesis: genesis, identity: id, signer: signer, others: laterSigners, scheme: scheme,
-      journal: records, hasLostVotes: isDamaged, at: clock.moment(at: now)
+      journal: records, hasLostVotes: isDamaged, nonce: UInt64(life) + 1,
+      at: clock.moment(at: now)
     ) { sequence in
       guard let sequence else { return initialApplication }
       unfitness = .stateLost(sequence)
@@ -252,6 +246,7 @@ extension Machine {
     }
     guard let restored else { return unfitness ?? .journalUnreadable }
     host = restored
+    journalWatch?.begin([], isWhole: true)
     isObserved = true
     state = .running
     life &+= 1

@@ -37,11 +37,9 @@ extension Cluster {
     emit(.figures, index, .stands(gauges))
   }
 
-  /// Reports the stable checkpoint of a restarted machine.
+  /// Reports the stable checkpoint of a restarted machine, once its journal is synced again.
   mutating func emitStableCheckpoint(at index: Int) {
-    guard observed.contains(.figures),
-      let stable = machines[index].host.engine.replica.stableCheckpoint
-    else {
+    guard observed.contains(.figures), let stable = machines[index].host.stableCheckpoint else {
       return
     }
     emit(.figures, index, .report(.stable(stable)))

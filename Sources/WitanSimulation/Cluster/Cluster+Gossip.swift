@@ -176,7 +176,7 @@ extension Cluster {
     guard behind < executed else { return }
     let sequence = SequenceNumber(executed - behind)
     guard lightClients[index].height < sequence,
-      let decision = machines[index].host.engine.replica.decision(at: sequence)
+      let decision = machines[index].host.decision(at: sequence)
     else { return }
     let message = DecisionMessage(
       decision: decision, lineage: decision.certificate.epoch > 0 ? lineage.suffix(1) : [])

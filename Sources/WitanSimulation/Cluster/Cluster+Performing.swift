@@ -55,6 +55,7 @@ extension Cluster {
       if machines[index].actionsLeft != nil, !machines[index].survivesAction() {
         return die(index, .killed)
       }
+      watchJournal(action, at: index)
       perform(consume action, at: index)
       guard machines[index].isUp else { return }
     }
@@ -87,7 +88,7 @@ extension Cluster {
     guard !lightClients.isEmpty else { return }
     if case .executed(let execution) = report { schedulePublication(execution.sequence, at: index) }
     if case .enteredEpoch(let epoch, _) = report, epoch > 0,
-      let change = machines[index].host.engine.replica.change(to: epoch)
+      let change = machines[index].host.change(to: epoch)
     {
       note(change)
     }
@@ -99,7 +100,6 @@ extension Cluster {
     guard machines[index].disk.write(records, isWhole: isWhole) else {
       return die(index, .diskFull)
     }
-    if machines[index].disk.syncTime > 0 { machines[index].remember() }
     if machines[index].disk.syncTime == 0 {
       finishWriting(at: index)
     } else {
@@ -109,8 +109,12 @@ extension Cluster {
 
   private mutating func finishWriting(at index: Int) {
     let size = machines[index].disk.finishWriting()
+    let window = genesis.parameters.window
+    machines[index].journalWatch?.finish(window: window)
+    let hadCheckpoint = machines[index].life == 0 || machines[index].host.stableCheckpoint != nil
     machines[index].host.handle(
       .written(journalSize: size), at: machines[index].clock.moment(at: now))
+    if !hadCheckpoint { emitStableCheckpoint(at: index) }
   }
 
   private mutating func save(_ sequence: SequenceNumber, at index: Int) {

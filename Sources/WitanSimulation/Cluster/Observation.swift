@@ -31,7 +31,7 @@ public struct Observation: Sendable {
     case died(Death)
     /// A machine couldn't be restarted.
     case unfit(Unfitness)
-    /// A machine lost durable state in a restart.
+    /// A machine's journal lacks something that binds its replica.
     case lapsed(String)
     /// A machine was suspended.
     case paused

@@ -36,8 +36,6 @@ struct Disk: Sendable {
   /// The first part of a record whose write was interrupted.
   private var torn: Line?
   private var writing: (records: [Journal.Record], isWhole: Bool)?
-  /// Whether no write is in progress.
-  var isIdle: Bool { writing == nil }
   /// The application's states at checkpoints.
   private(set) var states: [(sequence: SequenceNumber, application: ReplicatedApplication)] = []
   private var saving: (sequence: SequenceNumber, application: ReplicatedApplication)?
@@ -46,6 +44,9 @@ struct Disk: Sendable {
   /// The duration of a write.
   var syncTime: Micros = 0
   var isFull = false
+
+  /// Whether nothing was ever written.
+  var isUnused: Bool { journal.isEmpty && writing == nil && !isMissing }
 
   // MARK: Writing
 

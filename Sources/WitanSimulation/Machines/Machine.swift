@@ -32,14 +32,12 @@ package struct Machine: Sendable {
   package var isUp = true
   /// The number of restarts. Events for earlier lives are ignored.
   var life: UInt32 = 0
-  /// The number of the last packet that was sent before it restarted without its journal.
-  var heardSince: UInt64 = 0
   /// The number of actions before a crash; nil if none is pending.
   var actionsLeft: Int?
   /// Whether its host sends reports, as each does at first.
   var isObserved = true
-  /// The replica's state at the last write, which it must have again after a restart.
-  var memory: Memory?
+  /// Nil unless the journal is checked.
+  var journalWatch: JournalWatch?
   /// The events that occurred while it was suspended.
   var missed: [UInt64] = []
   /// The requests and blocks that its application is validating, by number.
@@ -103,7 +101,7 @@ package struct Machine: Sendable {
   mutating func die() {
     state = .down
     actionsLeft = nil
-    if !disk.losePower(&diskDraw) { memory = nil }
+    disk.losePower(&diskDraw)
     missed.removeAll()
     looks.removeAll()
     falseVoteDetector = examiner?.voteWatch

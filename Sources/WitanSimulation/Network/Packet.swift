@@ -25,8 +25,6 @@ enum Packet {
   struct Label: Sendable {
     let sender: Int
     let size: Int
-    /// Its serial number.
-    let number: UInt64
     /// The number of pending arrivals.
     var pending = 0
   }
@@ -43,15 +41,12 @@ struct PacketStore: Sendable {
   private var messages: [Verified<Message>?] = []
   private var opinions: [Packet.Opinion?] = []
   private var free: [UInt32] = []
-  /// The number of packets so far.
-  private(set) var total: UInt64 = 0
 
   /// The number of packets on their way.
   var count: Int { labels.count - free.count }
 
   mutating func add(_ content: consuming Packet.Content, from sender: Int, size: Int) -> UInt32 {
-    total += 1
-    let label = Packet.Label(sender: sender, size: size, number: total)
+    let label = Packet.Label(sender: sender, size: size)
     if let place = free.popLast() {
       labels[Int(place)] = label
       contents[Int(place)] = content

@@ -37,7 +37,7 @@ extension Run {
   /// status messages, which idle replicas send rarely.
   private mutating func expectReads() {
     let isCertified = Connections(in: cluster).core.contains {
-      cluster.machines[$0].host.engine.replica.stableCheckpoint != nil
+      cluster.machines[$0].host.stableCheckpoint != nil
     }
     guard isCertified else { return }
     let bound = ProgressBound(for: cluster)

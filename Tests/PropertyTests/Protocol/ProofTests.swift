@@ -114,7 +114,7 @@ import WitanProofs
         let request = application.request([
           try application.claim("\(word) \(draw.integer(in: 1...99)) \(number)")
         ])
-        switch application.host.respond(to: .offer(request), timeOfDay: 1) {
+        switch application.host.respond(to: .offer(request)) {
         case .admitted(request.digest)?: waiting.insert(request.digest)
         case .declined(request.digest)?: break
         default: try expect(false)
@@ -123,7 +123,7 @@ import WitanProofs
       }
       var seen: Set<Digest> = []
       while case .assembled(let digests)? = application.host.respond(
-        to: .assemble(count: draw.integer(in: 1...4), bytes: 1 << 20), timeOfDay: 1),
+        to: .assemble(count: draw.integer(in: 1...4), bytes: 1 << 20)),
         !digests.isEmpty
       {
         try expect(seen.isDisjoint(with: digests))
@@ -158,7 +158,7 @@ import WitanProofs
       let isSigned = chosen == 4
       let request = application.request([claim])
       let isAdmitted =
-        if case .admitted? = application.host.respond(to: .offer(request), timeOfDay: 1) {
+        if case .admitted? = application.host.respond(to: .offer(request)) {
           true
         } else {
           false
@@ -179,11 +179,11 @@ import WitanProofs
           try application.claim("proved \(difficulty) \(number + 1_000)")
         ])
         worth[request.digest] = difficulty
-        _ = application.host.respond(to: .offer(request), timeOfDay: 1)
+        _ = application.host.respond(to: .offer(request))
       }
       guard
         case .assembled(let order)? = application.host.respond(
-          to: .assemble(count: 64, bytes: 1 << 20), timeOfDay: 1)
+          to: .assemble(count: 64, bytes: 1 << 20))
       else { return try expect(false) }
       let difficulties = order.compactMap { worth[$0] }
       try expectEqual(difficulties, worth.values.sorted(by: >))

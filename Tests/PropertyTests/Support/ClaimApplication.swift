@@ -93,7 +93,7 @@ struct ClaimApplication {
   mutating func verdict(on block: Block) -> Verdict? {
     guard
       case .validated(_, let verdict)? = host.respond(
-        to: .validate(block), timeOfDay: 1)
+        to: .validate(block))
     else { return nil }
     return verdict
   }

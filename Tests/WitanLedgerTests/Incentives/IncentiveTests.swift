@@ -138,8 +138,8 @@ import WitanProofs
     var host = HostedApplication(bank.ledger)
     let block = Block(
       height: 1, previous: .zero, proposer: 0, timestamp: 1, epoch: 0, requests: [request])
-    guard case .declined? = host.respond(to: .offer(request), timeOfDay: 1),
-      case .validated(_, .valid)? = host.respond(to: .validate(block), timeOfDay: 1)
+    guard case .declined? = host.respond(to: .offer(request)),
+      case .validated(_, .valid)? = host.respond(to: .validate(block))
     else {
       Issue.record("the offer is admitted, or the block is invalid")
       return

@@ -92,9 +92,9 @@ struct ProvedClaimTests {
     let proof = try LedgerOperation.prove(claim(bank, "a"))
     var host = HostedApplication(bank.ledger)
     for client in 1...2 {
-      _ = host.respond(to: .offer(bank.request(client, [proof])), timeOfDay: 1)
+      _ = host.respond(to: .offer(bank.request(client, [proof])))
     }
-    let response = host.respond(to: .assemble(count: 9, bytes: 9_999), timeOfDay: 1)
+    let response = host.respond(to: .assemble(count: 9, bytes: 9_999))
     guard case .assembled(let digests)? = response else {
       Issue.record("no block was assembled")
       return
@@ -150,7 +150,7 @@ struct ProvedClaimTests {
     let requests = [bank.request(1, [charges[0]]), bank.request(2, [charges[1]])]
     var host = HostedApplication(bank.ledger)
     for request in requests {
-      guard case .admitted? = host.respond(to: .offer(request), timeOfDay: 1) else {
+      guard case .admitted? = host.respond(to: .offer(request)) else {
         Issue.record("the request isn't admitted")
         return
       }
@@ -162,7 +162,7 @@ struct ProvedClaimTests {
     for _ in requests {
       guard
         case .assembled(let digests)? = host.respond(
-          to: .assemble(count: 9, bytes: 1 << 20), timeOfDay: 1)
+          to: .assemble(count: 9, bytes: 1 << 20))
       else {
         Issue.record("no block was assembled")
         return

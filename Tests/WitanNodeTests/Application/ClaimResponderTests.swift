@@ -39,11 +39,11 @@ import WitanProofs
     var waiting: Int { claims.waiting }
 
     mutating func respond(to question: Question) -> Response? {
-      claims.respond(to: question) { ledger.respond(to: $0, timeOfDay: 1) }
+      claims.respond(to: question) { ledger.respond(to: $0) }
     }
 
     mutating func resume() -> [Response] {
-      claims.resume { ledger.respond(to: $0, timeOfDay: 1) }
+      claims.resume { ledger.respond(to: $0) }
     }
 
     /// Waits for all rulings and returns the responses.
@@ -131,14 +131,14 @@ import WitanProofs
     asked.append(.validate(block(Array(requests[0...2]))))
     for question in asked {
       var here = HostedApplication(try ledger(Judge()))
-      let expected = here.respond(to: question, timeOfDay: 1)
+      let expected = here.respond(to: question)
       var host = try self.host()
       var responses = host.respond(to: question).map { [$0] } ?? []
       responses += host.finish()
       #expect(responses.map { "\($0)" } == expected.map { ["\($0)"] } ?? [], "\(question)")
       guard
         case .assembled(let digests)? = here.respond(
-          to: .assemble(count: 9, bytes: 1 << 20), timeOfDay: 1)
+          to: .assemble(count: 9, bytes: 1 << 20))
       else { continue }
       #expect(host.assembled() == digests)
     }

@@ -17,10 +17,10 @@ import WitanCrypto
     var queue = ClientTurns()
     let (first, second) = ([request(1, 1), request(2, 1)], [request(2, 2), request(1, 2)])
     for request in first { queue.append(request, weight: ()) }
-    #expect(queue.next(count: 9, bytes: 99) == first.map(\.digest))
+    #expect(queue.next(count: 9, bytes: 999) == first.map(\.digest))
     queue.remove(first.map(\.digest))
     for request in second { queue.append(request, weight: ()) }
-    #expect(queue.next(count: 9, bytes: 99) == second.map(\.digest))
+    #expect(queue.next(count: 9, bytes: 999) == second.map(\.digest))
   }
 
   @Test("Each client's requests are returned once and in order, in turns with others")
@@ -33,13 +33,13 @@ import WitanCrypto
         for request in requests { queue.append(request, weight: ()) }
         // No client gets a second request before each has one.
         let (early, late) = (
-          queue.next(count: 100, bytes: 10_000), queue.next(count: 200, bytes: 10_000)
+          queue.next(count: 100, bytes: 100_000), queue.next(count: 200, bytes: 100_000)
         )
         #expect(Set(early) == Set(requests.filter { $0.number == 2 * round }.map(\.digest)))
         #expect(Set(late) == Set(requests.filter { $0.number > 2 * round }.map(\.digest)))
         #expect(early.count + late.count == requests.count)
         queue.remove(requests.map(\.digest))
-        #expect(queue.next(count: 1, bytes: 10_000).isEmpty)
+        #expect(queue.next(count: 1, bytes: 100_000).isEmpty)
       }
     }
   }
@@ -50,11 +50,11 @@ import WitanCrypto
     let requests = (UInt64(1)...40).map { request($0 % 4, $0) }
     for request in requests { queue.append(request, weight: ()) }
     queue.remove(requests.filter { $0.number % 3 == 0 }.map(\.digest))
-    let taken = queue.next(count: 99, bytes: 10_000)
+    let taken = queue.next(count: 99, bytes: 100_000)
     #expect(Set(taken) == Set(requests.filter { $0.number % 3 != 0 }.map(\.digest)))
     queue.append(requests[0], weight: ())
     queue.append(requests[0], weight: ())
-    #expect(queue.next(count: 9, bytes: 99) == [requests[0].digest])
+    #expect(queue.next(count: 9, bytes: 999) == [requests[0].digest])
   }
 
   @Test("Clients without a turn in one block have it in the next")
@@ -64,19 +64,19 @@ import WitanCrypto
       for client in UInt64(0)..<10 { queue.append(request(client, number), weight: ()) }
     }
     let first = Set((UInt64(0)..<10).map { request($0, 1).digest })
-    let taken = (0..<5).flatMap { _ in queue.next(count: 2, bytes: 99) }
+    let taken = (0..<5).flatMap { _ in queue.next(count: 2, bytes: 999) }
     #expect(taken.count == 10 && Set(taken) == first)
   }
 
   @Test("A request that is too large for the rest of a block keeps its turn")
   func largerThanTheRest() {
     var queue = ClientTurns()
-    #expect(queue.next(count: 1, bytes: 200).isEmpty)
+    #expect(queue.next(count: 1, bytes: 420).isEmpty)
     let large = Request(
       number: 1, expiry: 100, operations: [Array(repeating: 1, count: 100)],
       signer: authority.signer(1), chain: .zero)
     for request in [large, request(2, 1)] { queue.append(request, weight: ()) }
-    #expect(queue.next(count: 9, bytes: 50).isEmpty)
-    #expect(queue.next(count: 1, bytes: 200) == [large.digest])
+    #expect(queue.next(count: 9, bytes: 419).isEmpty)
+    #expect(queue.next(count: 1, bytes: 420) == [large.digest])
   }
 }

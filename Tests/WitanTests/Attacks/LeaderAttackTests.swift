@@ -21,22 +21,7 @@ struct LeaderAttackTests {
       cluster.elapse(.milliseconds(50))
     }
     #expect(cluster[30].executed == 21)
-    #expect(cluster.now - begin < .seconds(10))
-  }
-
-  // Red if a late message from a leader isn't noticed.
-  @Test("Patience doubles for a leader that was slow, not for one that was silent")
-  func slowNetwork() throws {
-    var cluster = try ManualCluster(faulty: [0, 1])
-    try cluster.submit(cluster.request(1))
-    func patience() -> Micros { cluster[3].patience }
-    let first = patience()
-    while cluster[3].view == 0 { cluster.elapse(.milliseconds(100)) }
-    #expect(patience() == first, "r0 was silent")
-    cluster.send(.viewChange(cluster.viewChange(to: 1, by: 0)), to: 3)
-    #expect(patience() == first * 2)
-    cluster.send(.viewChange(cluster.viewChange(to: 2, by: 0)), to: 3)
-    #expect(patience() == first * 2, "it counts once")
+    #expect(cluster.now - begin < .seconds(8))
   }
 
   /// Of 22 members, 18 faulty ones weigh 1 each and four correct ones weigh 10 each: less than a
@@ -68,37 +53,27 @@ struct LeaderAttackTests {
     #expect(cluster.now - begin < .seconds(20))
   }
 
-  // Red if a leader names view-changes that only it has.
-  @Test("View-changes sent only to leaders are named in one view, not in each")
+  @Test("A view opens although some view-changes are sent only to its leader")
   func shownToLeadersAlone() throws {
     var cluster = try ManualCluster(7, faulty: [5, 6])
-    for view in [1, 2] {
-      for index in cluster.correct { cluster.leave(index, for: View(UInt64(view))) }
-      for faulty in 5...6 {
-        let change = cluster.viewChange(to: View(UInt64(view)), by: faulty)
-        cluster.send(.viewChange(change), to: view)
-      }
-      cluster.elapse(.seconds(1))
-      #expect(cluster.correct.allSatisfy { cluster[$0].view == View(UInt64(view)) })
-      #expect(cluster.correct.allSatisfy { cluster[$0].phase == .active })
-      let named = cluster[view].openedBy?.newView.body.viewChanges.map(\.signer) ?? []
-      #expect(named.count == 5 && Set(named).isDisjoint(with: [5, 6]) == (view == 2))
-    }
+    for index in cluster.correct { cluster.leave(index, for: 1) }
+    for faulty in 5...6 { cluster.send(.viewChange(cluster.viewChange(to: 1, by: faulty)), to: 1) }
+    cluster.elapse(.milliseconds(200))
+    #expect(cluster.correct.allSatisfy { cluster[$0].view == 1 && cluster[$0].phase == .active })
+    #expect(cluster[0].openedBy?.newView.viewChange(of: 6) != nil)
   }
 
   // Red if evidence stays with the replica that found it.
   @Test("No replica follows a leader that one of them convicted")
   func convictedLeader() throws {
-    var cluster = try ManualCluster(faulty: [1])
+    var cluster = try ManualCluster(faulty: [0])
     let votes = [SHA256.hash([1]), SHA256.hash([2])].map {
-      cluster.vote(.commit, for: $0, at: 1, by: 1)
+      cluster.vote(.commit, for: $0, at: 1, by: 0)
     }
-    for vote in votes { cluster.send(.commit(vote), to: 0) }
+    for vote in votes { cluster.send(.commit(vote), to: 1) }
     cluster.run()
-    #expect(cluster.correct.allSatisfy { cluster[$0].gatheredEvidence.map(\.culprit) == [1] })
-    for index in cluster.correct {
-      #expect(cluster[index].viewAfter(0) == 2)
-    }
+    #expect(cluster.correct.allSatisfy { cluster[$0].gatheredEvidence.map(\.culprit) == [0] })
+    #expect(cluster.views == [1, 1, 1])
   }
 
   // Red if questions about drafts aren't withdrawn.

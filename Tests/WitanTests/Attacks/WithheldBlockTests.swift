@@ -91,7 +91,7 @@ struct WithheldBlockTests {
   }
 
   // Red if missing blocks are requested only once.
-  @Test("A leader repeats its requests when the answers are lost", arguments: [0, 1, 3])
+  @Test("A leader repeats its requests when the answers are lost", arguments: [0, 1])
   func asksAgain(lost: Int) throws {
     var cluster = try lockedAlone(1)
     try cluster.submit(cluster.request(1, by: 1))

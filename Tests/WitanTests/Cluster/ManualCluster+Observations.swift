@@ -62,9 +62,12 @@ extension ManualCluster {
     if case .viewChange(let change)? = last(.viewChange, by: index) { change } else { nil }
   }
 
-  /// The number of messages to single members that the latest event made a replica send.
+  /// The number of messages to single members that the latest event made a replica send, apart
+  /// from the answer to a probe.
   func answers(by index: Int) -> Int {
-    nodes[index].latest.count { if case .send(_, .some) = $0 { true } else { false } }
+    nodes[index].latest.count {
+      if case .send(let message, .some) = $0 { message.kind != .status } else { false }
+    }
   }
 
   func results(for request: Request, from index: Int) -> [Outcome] {
@@ -90,6 +93,12 @@ extension ManualCluster {
   }
 
   var views: [View] { correct.map { self[$0].view } }
+}
+
+// A test may see certificates before they are durable.
+extension Replica {
+  var stableCheckpoint: CheckpointCertificate? { stable }
+  func decision(at sequence: SequenceNumber) -> Decision? { window.decision(at: sequence) }
 }
 
 extension Audit {

@@ -62,6 +62,8 @@ struct ManualCluster: MessageForger {
   var now: Micros
   /// Whether `run` delivers a message; it drops the others.
   var delivers: (Envelope) -> Bool = { _ in true }
+  /// The amount by which the time of day is ahead on all nodes.
+  var clockOffset: Micros = 0
   /// Replaces the application's verdicts on blocks; nil leaves a block without verdict.
   var verdict: ((Int, Block) -> Verdict?)?
   /// Whether a node's application leaves a question open, until `answerWithheld`.
@@ -116,7 +118,7 @@ struct ManualCluster: MessageForger {
 
   /// The nodes that run a replica.
   var correct: [Int] { nodes.indices.filter { !faulty.contains($0) } }
-  var moment: Moment { Moment(uptime: now, timeOfDay: now) }
+  var moment: Moment { Moment(uptime: now, timeOfDay: now + clockOffset) }
 
   subscript(index: Int) -> Replica { nodes[index].replica }
 
@@ -182,6 +184,12 @@ struct ManualCluster: MessageForger {
     now = end
   }
 
+  /// Lets time pass in small steps until a condition holds.
+  mutating func elapse(atMost span: Micros = .seconds(60), until isDone: (ManualCluster) -> Bool) {
+    let end = now + span
+    while !isDone(self), now < end { elapse(.milliseconds(10)) }
+  }
+
   private var nextAlarm: (Int, Micros)? {
     var next: (Int, Micros)?
     for index in correct where nodes[index].isUp {
@@ -216,7 +224,7 @@ struct ManualCluster: MessageForger {
   mutating func suspectLeader(at index: Int) {
     let replica = self[index]
     leave(
-      index, for: replica.viewAfter(replica.view),
+      index, for: replica.view.next,
       because: .noProgress(waited: replica.patience))
   }
 
@@ -310,9 +318,7 @@ struct ManualCluster: MessageForger {
 }
 
 extension Engine {
-  fileprivate mutating func leave(
-    for view: View, because suspicion: Suspicion, at moment: Moment
-  ) {
+  mutating func leave(for view: View, because suspicion: Suspicion, at moment: Moment) {
     now = moment
     replica.now = moment.uptime
     replica.leave(for: view, because: suspicion, into: &effects)

@@ -95,7 +95,7 @@ struct BlockBlameFaults {
       try cluster.execute(1, by: client)
     }
     try cluster.submit(cluster.request(1, by: 99), to: [1, 2, 3])
-    cluster.elapse(.seconds(30))
+    cluster.elapse(.seconds(7))
     #expect(cluster.views == [0, 0, 0, 0])
   }
 
@@ -109,7 +109,7 @@ struct BlockBlameFaults {
     for client in UInt64(1)...20 {
       try cluster.execute(1, by: client)
     }
-    cluster.elapse(.seconds(10))
+    cluster.elapse(.seconds(7))
     #expect(cluster.views == [0, 0, 0, 0])
     cluster.answerWithheld()
     // The leader has its time to use the new places.
@@ -152,7 +152,7 @@ struct BlockBlameFaults {
     cluster.withhold(.execute)
     try cluster.execute(1)
     #expect(cluster.correct.allSatisfy { cluster.decided(by: $0).count == 1 })
-    cluster.elapse(.seconds(30))
+    cluster.elapse(.seconds(7))
     #expect(cluster.views == [0, 0, 0, 0])
     cluster.answerWithheld()
     #expect(cluster.haveExecuted(1))

@@ -118,7 +118,7 @@ struct FloodFaults {
     for case .send(let message, _) in cluster.nodes[0].latest {
       if case .decision(let sealed) = message {
         decided.append(sealed.body.sequence)
-      } else if let sequence = message.signed?.statement.sequence {
+      } else if message.kind != .status, let sequence = message.signed?.statement.sequence {
         voted.append(sequence)
       }
     }
@@ -147,7 +147,7 @@ struct FloodFaults {
     cluster.now = cluster.now + .seconds(2)
     sent = 0
     for _ in 0..<200 {
-      cluster.send(cluster.status(isChangingView: true, view: 1, at: 48, by: 3), to: 0)
+      cluster.send(cluster.status(isChangingView: true, stable: 48, view: 1, at: 48, by: 3), to: 0)
       sent += cluster.answers(by: 0)
     }
     #expect((1...30).contains(sent))

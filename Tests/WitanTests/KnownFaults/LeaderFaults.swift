@@ -31,6 +31,7 @@ struct LeaderFaults {
       guard misbehaviour == .reachesNoCheckpoint else { return }
       ($0.checkpointInterval, $0.window) = (256, 512)
     }
+    cluster.elapse(.seconds(2))
     let turn = cluster.genesis.parameters.turn
     let (began, left) = (cluster.now, try cluster.submit(cluster.request(1, by: 9)))
     var last: Block?
@@ -49,13 +50,13 @@ struct LeaderFaults {
       last = block
     }
     #expect(cluster.suspicions.isEmpty && cluster.correct.allSatisfy { cluster[$0].view == 1 })
-    #expect((turn...turn * 9 / 4).contains(cluster.now - began))
+    #expect((turn...turn + .milliseconds(200)).contains(cluster.now - began))
     // The next leader is correct.
     cluster.elapse(.seconds(1))
     #expect(cluster.correct.allSatisfy { cluster.results(for: left, from: $0).count == 1 })
   }
 
-  // Red if a leader's own agreements set its patience without limit.
+  // Red if a leader's own agreements set its patience.
   @Test("F45: a leader can't increase its own time by slow agreements")
   func f45LateVotes() throws {
     var cluster = try ManualCluster(faulty: [0]) {
@@ -64,6 +65,7 @@ struct LeaderFaults {
     }
     var previous = cluster.chain
     var (height, longest): (SequenceNumber, Micros) = (1, 0)
+    cluster.elapse(.seconds(2))
     while cluster[1].view == 0, height < 100 {
       longest = max(longest, cluster[1].patience)
       let block = cluster.block(height, after: previous, [cluster.request(height.rawValue)])
@@ -75,7 +77,7 @@ struct LeaderFaults {
       cluster.run()
       height = height.next
     }
-    #expect(longest == .seconds(8) && cluster[1].view > 0)
+    #expect(longest == cluster.genesis.parameters.patienceFloor && cluster[1].view > 0)
   }
 
   // Red if backups don't watch a client's requests.
@@ -141,9 +143,10 @@ struct LeaderFaults {
   @Test("F49: requests are forwarded again to a leader that restarted")
   func f49PassedOnAgain() throws {
     var cluster = try ManualCluster()
+    cluster.elapse(.seconds(2))
     cluster.withhold(.assemble)
     try cluster.submit(cluster.request(1), to: [1, 2, 3])
-    cluster.elapse(.milliseconds(150))
+    cluster.elapse { $0.nodes[0].host.waitingRequests > 0 }
     cluster.withholds = { _, _ in false }
     try cluster.restart(0)
     cluster.elapse(.seconds(5))

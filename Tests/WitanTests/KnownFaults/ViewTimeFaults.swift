@@ -73,31 +73,23 @@ struct ViewTimeFaults {
     #expect(cluster.views == [1, 1, 1])
     for index in 1...3 { #expect(cluster.due(.viewChange, at: index) == nil) }
     // The progress timer starts when the new leader must have the request.
-    cluster.elapse(.seconds(1))
+    cluster.elapse(.milliseconds(150))
     for index in 2...3 { #expect(cluster.due(.progress, at: index) != nil) }
   }
 
-  // Red if `noteFailedView` doesn't double the patience, or decisions don't reduce it.
-  @Test("F22: patience doubles with each failed view and shrinks with decisions")
-  func f22BacksOffAndBack() throws {
-    var cluster = try ManualCluster(faulty: [0, 1, 2])
-    try cluster.submit(cluster.request(1))
+  // Red if time-outs don't double the patience.
+  @Test("F22: patience doubles after failed views of more than f leaders")
+  func f22BacksOff() throws {
+    var cluster = try ManualCluster(7, faulty: [0, 1, 2, 3, 4, 5])
     var spans: [Micros] = []
     for view in UInt64(1)...5 {
-      cluster.send(.viewChange(cluster.viewChange(to: View(view), by: 0)), to: 3)
-      cluster.send(.viewChange(cluster.viewChange(to: View(view), by: 1)), to: 3)
-      #expect(cluster[3].view == View(view))
-      if let due = cluster.due(.viewChange, at: 3) { spans.append(due - cluster.now) }
+      for index in 0...3 {
+        cluster.send(.viewChange(cluster.viewChange(to: View(view), by: index)), to: 6)
+      }
+      spans.append(try #require(cluster.due(.viewChange, at: 6)) - cluster.now)
+      cluster.fire(.viewChange, at: 6)
     }
-    #expect(spans.count == 4, "r3 leads view 3, and opens it")
-    #expect(zip(spans, spans.dropFirst()).allSatisfy { $1 >= $0 * 2 })
-    let before = cluster[3].pacemaker.backoff
-    let blocks = cluster.blocks(1...8)
-    for block in blocks {
-      cluster.send(cluster.decide(block), to: 3)
-    }
-    #expect(cluster[3].executed == 8)
-    #expect(cluster[3].pacemaker.backoff < before)
+    #expect(spans == [2, 2, 2, 4, 4].map(Micros.seconds))
   }
 
   // Red if only unprepared blocks are timed.
@@ -160,8 +152,9 @@ struct ViewTimeFaults {
     var cluster = try ManualCluster(faulty: [0])
     let first = cluster.request(1, by: 1)
     let second = cluster.request(1, by: 2)
+    cluster.elapse(.seconds(2))
     try cluster.submit(first)
-    cluster.elapse(.milliseconds(1_950))
+    cluster.elapse(.milliseconds(200))
     try cluster.submit(second)
     let block = cluster.block(1, [first])
     cluster.broadcast(cluster.propose(block, by: 0))
@@ -250,20 +243,12 @@ struct ViewTimeFaults {
   @Test("F22: running timers shrink with the patience")
   func f22TimersComeBackToo() throws {
     var cluster = try ManualCluster(faulty: [0, 1, 2])
-    for _ in 0..<7 {
-      cluster.nodes[3].replica.pacemaker.noteFailedView(of: Seat(0), wasHeard: true)
-    }
-    let blocks = cluster.blocks(1...13)
-    try cluster.submit(blocks[11].requests[0])
-    let patient = cluster[3].patience
-    for block in blocks[..<12] {
-      cluster.send(cluster.decide(block), to: 3)
-    }
-    #expect(cluster[3].patience < patient)
-    try cluster.submit(blocks[12].requests[0])
-    cluster.elapse(.seconds(1), isConnected: false)
-    let due = try #require(cluster.due(.progress, at: 3))
-    #expect(due - cluster.now <= cluster[3].patience)
+    try cluster.submit(cluster.request(1))
+    cluster.elapse(.milliseconds(150))
+    let before = try #require(cluster.due(.progress, at: 3))
+    for index in 0...1 { cluster.send(cluster.status(by: index, answering: cluster[3]), to: 3) }
+    cluster.elapse(.milliseconds(100))
+    #expect(try #require(cluster.due(.progress, at: 3)) < before - .seconds(1))
   }
 
   // Red if proposals from before a restart count as waiting since time 0.

@@ -4,98 +4,114 @@ import WitanCrypto
 @testable import Witan
 
 @Suite("Leaders' turns") struct TurnTests {
-  // Red if replicas don't follow a leader that ends its turn.
-  @Test("Replicas follow a leader that ends its turn before their clocks do")
-  func leaderEndsFirst() throws {
-    var cluster = try ManualCluster { $0.patience = .seconds(2) }
-    try cluster.submit(cluster.request(1))
-    cluster.elapse(.milliseconds(100))
-    // The others receive r1's new-view late.
-    cluster.delivers = { $0.kind != .newView }
-    for index in 0..<4 { cluster.leave(index, for: 1) }
+  @Test("Replicas follow a leader that leaves its view, but no other single member")
+  func leaderLeaves() throws {
+    var cluster = try ManualCluster()
+    cluster.leave(3, for: 1)
+    try cluster.execute(1)
+    #expect(cluster.views == [0, 0, 0, 1])
+    cluster = try ManualCluster()
+    cluster.leave(0, for: 1)
     cluster.run()
-    let opened = cluster.now
-    #expect(cluster[1].phase == .active && cluster[0].phase == .changingView)
-    cluster.elapse(.milliseconds(200))
-    cluster.delivers = { _ in true }
-    while cluster.correct.contains(where: { cluster[$0].phase != .active }) {
-      cluster.elapse(.milliseconds(1))
-    }
-    let skew = cluster.now - opened
-    for number in UInt64(2)...3 { try cluster.submit(cluster.request(number)) }
-    // Its turn is over by its own clock only.
-    cluster.elapse(cluster.genesis.parameters.turn - skew / 2)
-    try cluster.execute(4)
-    #expect(cluster.views.allSatisfy { $0 == 2 })
-    let asked = cluster.now
-    try cluster.submit(cluster.request(5))
-    while cluster[0].executed < 5, cluster.now - asked < .seconds(20) {
-      cluster.elapse(.milliseconds(1))
-    }
-    #expect(cluster.now - asked < .milliseconds(50))
+    #expect(cluster.correct.allSatisfy { cluster[$0].view == 1 && cluster[$0].phase == .active })
   }
 
-  @Test("A leader hands over when a block is late and a member has left", arguments: [true, false])
-  func deserted(hasLeft: Bool) throws {
-    var cluster = try ManualCluster {
-      ($0.patience, $0.checkpointInterval, $0.window) = (.seconds(2), 64, 128)
+  @Test(
+    "Every turn ends, even if the same member leads next",
+    arguments: [[1, 1, 1, 1], [20, 1, 1, 1], [1]] as [[VotingPower]])
+  func everyTurnEnds(powers: [VotingPower]) throws {
+    var cluster = try ManualCluster(powers: powers)
+    // Three turns of eight seconds.
+    for number in UInt64(1)...50 {
+      try cluster.submit(cluster.request(number))
+      cluster.elapse(.milliseconds(500))
     }
-    try cluster.execute(1...4)
-    cluster.elapse(cluster.genesis.parameters.turn)
-    if hasLeft { cluster.leave(3, for: 1) }
-    try cluster.execute(5)
-    #expect(cluster[0].view == 0, "a member can't end a turn that goes well")
-    cluster.delivers = { $0.kind != .commit }
-    try cluster.submit(cluster.request(6))
-    cluster.elapse(cluster[1].patience * 3 / 4)
-    #expect(cluster.views.allSatisfy { $0 == (hasLeft ? 1 : 0) })
-    #expect((0...2).allSatisfy { cluster[$0].pacemaker.backoff == 0 }, "the view hasn't failed")
+    #expect(cluster.views.allSatisfy { $0 == 3 } && cluster.suspicions.isEmpty)
+    #expect(cluster.haveExecuted(50))
   }
 
-  // Red if a turn without a checkpoint always has eight blocks.
-  @Test("A leader that raises the patience doesn't lengthen its turn")
-  func raisedPatience() {
-    let parameters = Parameters()
-    var pacemaker = Pacemaker(parameters: parameters)
-    pacemaker.beginTerm(at: 0)
-    var now: Micros = 0
-    while !pacemaker.isTurnOver(at: now, isCheckpoint: false) {
-      let agreement = pacemaker.patience - 1
-      now = now + agreement
-      pacemaker.note(delay: agreement / 2)
-      pacemaker.noteExecuted(at: now)
-    }
-    #expect(pacemaker.patience == parameters.patience * 4)
-    #expect(now <= parameters.turn * 2 + pacemaker.patience)
-  }
-
-  // Red if the back-off shortens turns.
-  @Test("On a quiet network the back-off decreases within a turn")
-  func backoffOnQuietNetwork() {
-    var pacemaker = Pacemaker(parameters: Parameters())
-    for _ in 0..<4 { pacemaker.noteFailedView(of: Seat(0), wasHeard: true) }
-    pacemaker.beginTerm(at: 0)
-    var now: Micros = 0
-    while !pacemaker.isTurnOver(at: now, isCheckpoint: false) {
-      now = now + .seconds(20)
-      pacemaker.noteExecuted(at: now)
-    }
-    #expect(pacemaker.backoff == 2)
-  }
-
-  // Red if a turn ends by time without a checkpoint.
-  @Test("A request on a quiet network costs little more than on a busy one")
+  @Test("A turn doesn't pass while there is no work")
   func quietNetwork() throws {
-    func written(pause: Micros) throws -> Int {
-      var cluster = try ManualCluster(7) { $0 = Parameters() }
-      for number in UInt64(1)...63 {
-        try cluster.submit(cluster.request(number))
-        cluster.elapse(pause)
-      }
-      #expect(cluster[0].executed == 63)
-      return cluster.nodes[0].records.reduce(0) { $0 + $1.encoded.count }
+    var cluster = try ManualCluster()
+    for number in UInt64(1)...9 {
+      try cluster.submit(cluster.request(number))
+      cluster.elapse(.seconds(20))
+      // Each request counts as an eighth of a turn.
+      #expect(cluster.views.allSatisfy { $0 == (number < 8 ? 0 : 1) })
     }
-    let (busy, quiet) = (try written(pause: .milliseconds(100)), try written(pause: .seconds(17)))
-    #expect(quiet < 20 * busy, "\(quiet) bytes instead of \(busy)")
+  }
+
+  /// r0 has a quarter of the voting power, and fills each epoch that it leads with its own requests.
+  /// It changes its stake by one unit, so that each of them ends.
+  @Test(
+    "A leader that ends an epoch doesn't choose the next one's", arguments: 0..<8 as Range<UInt64>)
+  func lastBlock(variant: UInt64) throws {
+    var cluster = try ManualCluster(powers: [1_000, 1_000, 1_000, 1_000], faulty: [0]) {
+      $0.epochLength = 4
+    }
+    let next = cluster.reweighted([1_001, 1_000, 1_000, 1_000])
+    var previous = cluster.chain
+    for height in UInt64(1)...4 {
+      let block = cluster.block(
+        SequenceNumber(height), after: previous, timestamp: cluster.now + Micros(variant),
+        [cluster.request(height, .reconfigure(next))])
+      cluster.broadcast(cluster.propose(block, by: 0))
+      previous = block.digest
+    }
+    #expect(cluster[1].epoch == 1 && cluster[1].currentLeader == 1)
+  }
+
+  /// r1 votes for blocks but not for checkpoints, and later crashes. The checkpoint votes to and
+  /// from r3 are lost once.
+  @Test(
+    "Checkpoint votes are repeated for a replica that has left the view alone",
+    arguments: [true, false], [0, 4] as [UInt64])
+  func loneLeaver(hasLeft: Bool, epochLength: UInt64) throws {
+    var cluster = try ManualCluster { ($0.window, $0.epochLength) = (8, epochLength) }
+    if hasLeft { cluster.suspectLeader(at: 3) }
+    cluster.delivers = { $0.kind != .checkpoint || Set([$0.from, $0.to]) == [0, 2] }
+    let last: UInt64 = epochLength > 0 ? 4 : 8
+    try cluster.execute(1...last)
+    cluster.elapse { $0[3].executed.rawValue == last }
+    cluster.crash(1)
+    cluster.delivers = { _ in true }
+    cluster.elapse(.seconds(2))
+    #expect([0, 2, 3].allSatisfy { cluster[$0].stableSequence.rawValue == last })
+    try cluster.submit(cluster.request(last + 1))
+    cluster.elapse(.seconds(2))
+    #expect(cluster.haveExecuted(SequenceNumber(last + 1), [0, 2, 3]))
+  }
+
+  @Test("Clocks that were briefly ahead don't stop the network", arguments: [0, 400] as [UInt64])
+  func clocksAhead(days: UInt64) throws {
+    var cluster = try ManualCluster()
+    cluster.clockOffset = .seconds(days * 86_400)
+    try cluster.execute(1)
+    cluster.clockOffset = 0
+    try cluster.execute(2...6)
+    #expect(cluster.haveExecuted(6) && cluster.suspicions.isEmpty)
+    // A later time than the parent's is still refused.
+    let parent = try #require(cluster.decided(by: 1).last)
+    let block = cluster.block(
+      7, after: parent.digest, timestamp: parent.timestamp + .seconds(6), [cluster.request(7)])
+    cluster.send(cluster.propose(block, by: 0), to: 1)
+    #expect(cluster.suspicions(of: 1) == [.refusedBlock(.future)])
+  }
+
+  @Test("Requests that are refused only together delay no other request", arguments: [true, false])
+  func refusedTogether(doClash: Bool) throws {
+    var cluster = try ManualCluster { $0 = Parameters() }
+    let clashing = (UInt64(1)...8).map { cluster.request(1, by: $0, .get(key: [1])) }
+    let others = (UInt64(9)...16).map { cluster.request(1, by: $0) }
+    cluster.verdict = { _, block in
+      doClash && block.requests.count(where: clashing.contains) > 1
+        ? .invalid(InvalidBlock("two requests clash")) : .valid
+    }
+    cluster.withhold(.assemble)
+    for request in clashing + others { try cluster.submit(request) }
+    cluster.answerWithheld()
+    cluster.run()
+    #expect(cluster.nodes[1].host.application.count == 16, "no time has passed")
+    #expect(cluster[1].executed <= (doClash ? 11 : 1) && cluster.suspicions.isEmpty)
   }
 }

@@ -33,19 +33,19 @@ import WitanDraw
     arguments: [
       [1, 5, 1, 2, 2], [1, 1, 1, 1_000], [7, 7, 7, 8],
       Array(repeating: 1, count: 18) + [10, 10, 10, 10],
-      [1 << 60, 1 << 60, 1],
+      [1 << 60, 1 << 60, 1], [100] + Array(repeating: 1, count: 12),
     ] as [[UInt64]])
   func proportion(powers: [UInt64]) throws {
     let members = try Network(powers: powers).members
-    let cycle = members.turns.count
+    let cycle = 500
     let total = powers.reduce(0.0) { $0 + Double($1) }
     for (index, power) in powers.enumerated() {
       let views = (0..<2 * cycle).filter { members.leader(of: View(UInt64($0))).index == index }
       let share = Double(power) / total
-      #expect(abs(Double(views.count) - share * Double(2 * cycle)) <= 4)
+      #expect(abs(Double(views.count) - share * Double(2 * cycle)) <= 2)
       // The distances between a member's views match its share.
       for (view, next) in zip(views, views.dropFirst()) where share > 0.1 {
-        #expect(Double(next - view) <= 2 / share + 2)
+        #expect(Double(next - view) <= 3 / share + 1)
       }
     }
   }
@@ -53,23 +53,43 @@ import WitanDraw
   @Test("F66: a stake leads as often when it is split among many members")
   func manyNames() throws {
     let members = try Network(powers: Array(repeating: 1, count: 90) + [70, 70, 70]).members
-    let cycle = members.turns.count
+    let cycle = 300
     let turns = (0..<cycle).count { members.leader(of: View(UInt64($0))).index < 90 }
-    #expect(abs(turns * 10 - cycle * 3) <= cycle)
+    #expect(turns == 90)
   }
 
-  @Test("The line-up of a later epoch depends on a block and has every member once")
-  func lineUps() throws {
-    let members = try Network(31).members
-    let lineUps = try (UInt8(0)..<20).map {
-      try Membership(members.members, seed: SHA256.hash([$0]))
+  @Test(
+    "Members lead the first view of an epoch in proportion to their weight",
+    arguments: [[1, 1, 1, 1], [1, 5, 1, 2, 2], [1_000, 1, 30, 300, 669], [7]] as [[UInt64]])
+  func firstLeaders(powers: [UInt64]) throws {
+    var members = try Network(powers: powers).members
+    var counts = powers.map { _ in 0.0 }
+    for _ in 0..<500 {
+      let first = members.leader(of: 0).index
+      #expect(members.credits[first] == Membership.creditLimit)
+      counts[first] += 1
+      members = try Membership(decoding: members.successor(members.members).encoded)
     }
-    #expect(Set(lineUps.map { $0.lineUp.map(\.index) }).count == 20)
-    for other in lineUps {
-      #expect(other.members == members.members && other.digest != members.digest)
-      #expect(other.lineUp.map(\.index).sorted() == Array(0..<31))
-      #expect((0..<31).map { other.leader(of: View($0)) } == other.lineUp)
+    for (count, power) in zip(counts, powers) {
+      #expect(abs(count - 500 * Double(power) / Double(powers.reduce(0, +))) <= 2)
     }
+  }
+
+  @Test("A member gains no turn by joining under another name")
+  func newcomers() throws {
+    let network = try Network(4)
+    var members = network.members
+    var turns = 0
+    for name in UInt32(10)..<110 {
+      let leader = members[members.leader(of: 0)]
+      var next = members.members
+      if leader.id >= 3 {
+        turns += 1
+        next[3] = Member(id: ReplicaID(name), key: leader.key)
+      }
+      members = try members.successor(next)
+    }
+    #expect((1...25).contains(turns))
   }
 
   @Test("The digest commits to identities, keys and weights")

@@ -145,7 +145,7 @@ struct PaperClaimTests {
     cluster.delivers = { $0.to != 0 }
     try cluster.submit(cluster.request(1), to: [1, 2, 3])
     // The request is first forwarded to the leader.
-    cluster.elapse(.seconds(1))
+    cluster.elapse(.milliseconds(150))
     #expect(cluster.due(.progress, at: 2) != nil)
     cluster.delivers = { _ in true }
     try cluster.submit(cluster.request(1), to: [0])

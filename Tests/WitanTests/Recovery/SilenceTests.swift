@@ -38,22 +38,25 @@ struct SilenceTests {
   }
 
   // Red if the silence ends too early, or never.
-  @Test("They follow the others, and vote again once that is safe", arguments: [4, 7])
-  func votesAgain(count: Int) throws {
-    var cluster = try ManualCluster(count)
-    let last = count - 1
+  @Test(
+    "They follow the others, and vote again once that is safe",
+    arguments: [[1, 1, 1, 1], [1, 1, 1, 1, 1, 1, 1], [9, 2, 2, 1]] as [[VotingPower]])
+  func votesAgain(powers: [VotingPower]) throws {
+    var cluster = try ManualCluster(powers: powers)
+    let last = powers.count - 1
     try cluster.execute(1...10)
     let highest = try #require(cluster.sent(.commit, by: last).last).statement.sequence
     try cluster.restartWithoutDisk(last)
     let sent = cluster.nodes[last].sent.count
-    var number: UInt64 = 10
-    while cluster[last].silence != nil, number < 2_000 {
+    var (number, end): (UInt64, Int) = (10, sent)
+    while cluster[last].silence != nil, number < 200 {
+      end = cluster.nodes[last].sent.count
       number += 1
       try cluster.execute(number)
       cluster.elapse(.milliseconds(200))
     }
     #expect(cluster[last].silence == nil && cluster.isConsistent)
-    let silent = cluster.nodes[last].sent[sent...].compactMap(\.signed).filter {
+    let silent = cluster.nodes[last].sent[sent..<end].compactMap(\.signed).filter {
       $0.statement.kind.isExclusive
     }
     #expect(silent.isEmpty)
@@ -63,25 +66,58 @@ struct SilenceTests {
     #expect(cluster.evidence.isEmpty)
   }
 
-  // Red if a run across the end of the cycle, or a member that leads twice in it, is miscounted.
-  @Test("The number of successive leaders that may be faulty is that of all runs")
-  func faultyRun() throws {
-    for powers in [[1, 1, 1, 1], [1, 1, 1, 1, 1, 1, 1], [5, 1, 1, 2, 3, 3], [1, 1, 40, 1], [1]]
-      as [[VotingPower]]
-    {
-      let members = try ManualCluster(powers: powers).members
-      let longest = (UInt64(0)..<UInt64(members.turns.count)).map { start -> UInt64 in
-        var leaders = SeatSet()
-        var view = View(start)
-        while true {
-          leaders.insert(members.leader(of: view))
-          guard !members.quorum.includesCorrect(members.power(of: leaders)) else { break }
-          view = view.next
-        }
-        return view.rawValue - start
-      }.max()
-      #expect(members.longestFaultyRun == longest)
+  /// r1 to r3 were replaced. r0 loses its disk and starts from the genesis, and the former members
+  /// report that nothing has happened.
+  @Test("Former members can't end a silence", arguments: [true, false])
+  func formerMembers(answer: Bool) throws {
+    var cluster = try ManualCluster(4, observers: 3) { $0.epochLength = 4 }
+    let present = [0, 4, 5, 6]
+    try cluster.reconfigure(to: present.map { cluster.member($0) }, at: [0, 1, 2, 3])
+    cluster.elapse { $0.haveExecuted(4, present) }
+    try cluster.execute(5, at: present)
+    #expect(cluster[0].isLeader && cluster.haveExecuted(5, present))
+    try cluster.restartWithoutDisk(0)
+    for index in 1...3 where answer {
+      cluster.send(cluster.status(by: index, answering: cluster[0]), to: 0)
     }
+    #expect((cluster[0].silence?.limit != nil) == answer)
+    cluster.delivers = { $0.to != 0 || [.manifest, .chunk].contains($0.kind) }
+    cluster.elapse { $0[0].epoch == 1 }
+    try cluster.submit(cluster.request(1, by: 5), to: [0])
+    cluster.elapse(.seconds(1))
+    #expect(cluster[0].epoch == 1 && cluster[0].hasLostVotes && cluster.evidence.isEmpty)
+  }
+
+  @Test("Answers to an earlier run don't count", arguments: [true, false])
+  func earlierAnswers(isEarlier: Bool) throws {
+    var cluster = try ManualCluster()
+    let earlier = cluster[3]
+    cluster.elapse(.seconds(1))
+    try cluster.restartWithoutDisk(3)
+    for index in 0...2 {
+      cluster.send(cluster.status(by: index, answering: isEarlier ? earlier : cluster[3]), to: 3)
+    }
+    #expect((cluster[3].silence?.limit == nil) == isEarlier)
+  }
+
+  @Test("They vote again although no epoch has a second checkpoint")
+  func shortEpochs() throws {
+    var cluster = try ManualCluster { $0.epochLength = 4 }
+    try cluster.restartWithoutDisk(3)
+    for number in UInt64(1)...40 {
+      let members = cluster.reweighted([10, 10, 10, VotingPower(5 + number / 4 % 2)])
+      try cluster.submit(cluster.request(number, .reconfigure(members)))
+      cluster.elapse(.milliseconds(300))
+    }
+    #expect(cluster[0].epoch > 5 && !cluster[3].hasLostVotes && cluster.evidence.isEmpty)
+  }
+
+  @Test("They don't start from a state that is older than the trusting period")
+  func outdatedStart() throws {
+    var cluster = try ManualCluster { $0.epochLength = 4 }
+    try cluster.restartWithoutDisk(3)
+    cluster.clockOffset = LightClient.trustingPeriod
+    #expect(throws: Host<KeyValueStore>.Failure.outdatedStart) { try cluster.restartWithoutDisk(3) }
   }
 
   /// Six of seven are honest, but r6 has lost its journal. r5 claims that it has executed far more
@@ -91,11 +127,9 @@ struct SilenceTests {
     var cluster = try ManualCluster(7, faulty: [5])
     try cluster.execute(1...4)
     try cluster.restartWithoutDisk(6)
-    let report = Sealed(
-      .status, StatusBody(isChangingView: false, stable: 1_000_000, held: 0), epoch: 0,
-      view: 1_000_000,
-      sequence: 1_000_000, by: 5, with: cluster.nodes[5].signer, chain: cluster.chain)
-    cluster.send(.status(report), to: 6)
+    let report = cluster.status(
+      stable: 1_000_000, view: 1_000_000, at: 1_000_000, by: 5, answering: cluster[6])
+    cluster.send(report, to: 6)
     var number: UInt64 = 4
     while cluster[6].silence != nil, number < 2_000 {
       number += 1
@@ -135,6 +169,7 @@ struct SilenceTests {
     }
     let found = ([(36, 5), (40, 4), (40, 5)] as [(SequenceNumber, View)]).map { stable, view in
       silence.findLimit(stable: stable, view: view, epoch: 0, members: network.members, window: 16)
+      return silence.limit != nil
     }
     #expect(found == [false, false, true] && silence.limit?.sequence == 56)
   }

@@ -9,7 +9,6 @@ import WitanCrypto
   @Test("A replica restarts after a save that outlasted its leader's turn")
   func lateSave() throws {
     var cluster = try ManualCluster()
-    cluster.elapse(.milliseconds(7_800))
     cluster.nodes[3].savesSlowly = true
     try cluster.execute(1...4)
     #expect(cluster.nodes[3].saving.map(\.sequence) == [4])
@@ -17,7 +16,9 @@ import WitanCrypto
     for number in UInt64(5)...8 {
       try cluster.execute(number, by: number)
     }
-    #expect(cluster[0].view > 0, "the turn ended with the checkpoint")
+    cluster.leave(0, for: 1)
+    cluster.run()
+    #expect(cluster[3].stableSequence == 8, "a view-change showed a later checkpoint")
     cluster.nodes[3].savesSlowly = false
     cluster.finishSaving(at: 3)
     cluster.elapse(.seconds(1))
@@ -135,7 +136,7 @@ import WitanCrypto
         cluster.run()
       }
       cluster.elapse(.seconds(9))
-      remembered.append(cluster.nodes[3].host.engine.journal.sequences)
+      remembered.append(cluster.nodes[3].host.engine.gate.journal.sequences)
     }
     #expect(cluster[0].executed > 130 && cluster[3].executed < 16)
     #expect(remembered.allSatisfy { $0 <= 32 }, "\(remembered)")

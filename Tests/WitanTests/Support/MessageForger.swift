@@ -101,9 +101,11 @@ extension MessageForger {
 extension MessageForger {
   func status(
     isChangingView: Bool = false, stable: SequenceNumber = 0, held: UInt64 = 0, epoch: Epoch = 0,
-    view: View = 0, at sequence: SequenceNumber = 0, by id: some ReplicaReference
+    view: View = 0, at sequence: SequenceNumber = 0, by id: some ReplicaReference,
+    answering asker: Replica? = nil
   ) -> Message {
-    let body = StatusBody(isChangingView: isChangingView, stable: stable, held: held)
+    let probe = Probe(nonce: asker?.run.nonce ?? 0, sentAt: asker?.now ?? 0, isAnswer: asker != nil)
+    let body = StatusBody(isChangingView: isChangingView, stable: stable, held: held, probe: probe)
     return .status(seal(.status, body, epoch: epoch, view: view, at: sequence, by: id))
   }
 }

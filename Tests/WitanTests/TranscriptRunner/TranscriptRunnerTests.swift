@@ -15,6 +15,7 @@ import Testing
       ----
       r1 <- c1      REQUEST c1#1
         offers      c1#2
+        sets        turn 8s
       """)
     #expect(
       try TranscriptRun.difference(in: item) == """
@@ -47,6 +48,7 @@ import Testing
   private static let arrival = """
     r1 <- c1      REQUEST c1#1
       offers      c1#1
+      sets        turn 8s
     """
 
   @Test(arguments: [

@@ -177,8 +177,8 @@ import WitanCrypto
   func limits() throws {
     var parameters = Parameters()
     parameters.blockRequestLimit = 2
-    parameters.blockByteLimit = 8
-    parameters.requestByteLimit = 5
+    parameters.blockByteLimit = 2 * 256 + 3 * 64 + 8
+    parameters.requestByteLimit = 256 + 2 * 64 + 5
     let network = try Network(parameters: parameters)
     func rejection(_ operations: [[[UInt8]]]) -> Rejection? {
       let requests = operations.enumerated().map {
@@ -190,7 +190,7 @@ import WitanCrypto
     #expect(rejection([[[1, 2, 3], [4, 5]], [[1, 2, 3]]]) == nil)
     #expect(rejection([[[1, 2, 3], [4, 5, 6]]]) == .overLimit("bytes of a request"))
     #expect(rejection([[[1]], [[1]], [[1]]]) == .overLimit("requests of a block"))
-    #expect(rejection([[[1, 2, 3, 4, 5]], [[1, 2, 3, 4]]]) == .overLimit("bytes of a block"))
+    #expect(rejection([[[1, 2, 3], [4, 5]], [[1, 2, 3, 4]]]) == .overLimit("bytes of a block"))
   }
 
   // MARK: Requests and queries

@@ -45,12 +45,12 @@ struct OpenedJournalTests {
     let message = Message.fetchViewChanges(
       cluster.seal(.fetchViewChanges, query, view: 1, by: 2))
     var effects = Effects()
-    replica.start(at: cluster.now, into: &effects)
+    replica.start(at: cluster.now, nonce: 1, into: &effects)
     while effects.next() != nil {}
     replica.handle(.message(try replica.verifier.verify(message)), at: cluster.now, into: &effects)
     return effects.list.count {
       switch $0 {
-      case .send(.viewChange, _), .sendDurably(.viewChange, _): true
+      case .send(.viewChange, _): true
       default: false
       }
     }
@@ -108,10 +108,10 @@ struct OpenedJournalTests {
       #expect(replica.view == 1 && replica.phase == .changingView)
       #expect(replica.invariantFault == nil)
       var effects = Effects()
-      replica.start(at: cluster.now, into: &effects)
+      replica.start(at: cluster.now, nonce: 1, into: &effects)
       let votes = effects.list.contains {
         switch $0 {
-        case .sendDurably(.prepare, _), .sendDurably(.commit, _): true
+        case .send(.prepare, _), .send(.commit, _): true
         default: false
         }
       }
@@ -133,8 +133,6 @@ struct OpenedJournalTests {
       try cluster.submit(cluster.request(number))
       cluster.elapse(.seconds(10))
     }
-    let last = try #require(cluster[0].stableCheckpoint).summary.lastBlock
-    #expect(cluster[0].currentMembers.seed == last, "the last block seeds the order of leaders")
     for index in cluster.correct {
       #expect(cluster[index].epoch == 1 && cluster[index].view == 0)
       #expect(

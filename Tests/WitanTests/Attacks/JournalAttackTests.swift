@@ -1,0 +1,190 @@
+import Testing
+import WitanCrypto
+
+@testable import Witan
+
+/// Attacks where the protocol meets the journal and state transfer. Each has a control.
+@Suite("Attacks: journals and states")
+struct JournalAttackTests {
+  /// r3 enters a view that begins with a block that it lacks. The block arrives with its decision,
+  /// or just before it in the control. r3 commits the next block, and restarts.
+  @Test("F69: a restart keeps the locks on decided blocks", arguments: [true, false])
+  func lostLocks(isControl: Bool) throws {
+    var cluster = try ManualCluster()
+    cluster.delivers = { $0.to != 3 }
+    try cluster.execute(1, at: [0, 1, 2])
+    cluster.crash(0)
+    cluster.delivers = {
+      $0.to != 3 || $0.kind == .viewChange || $0.kind == .newView
+        || (isControl && $0.kind == .block)
+    }
+    try cluster.submit(cluster.request(1, by: 1))
+    cluster.elapse { $0[3].view == 1 && $0[3].phase == .active }
+    cluster.delivers = {
+      guard $0.to == 3, $0.message.signed?.statement.sequence == 1 else { return true }
+      return $0.kind != .prepare && $0.kind != .commit && (isControl || $0.kind != .block)
+    }
+    cluster.elapse { $0[1].executed == 2 }
+    let locks = cluster[3].locks
+    #expect(cluster.nodes[3].host.loss(inRestartFrom: cluster.nodes[3].disk) == nil)
+    try cluster.restart(3)
+    #expect(locks.count == 2 && cluster[3].locks == locks)
+    // Its next view-change shows them, so that it can't hide its commit.
+    cluster.suspectLeader(at: 3)
+    cluster.run()
+    #expect(cluster.evidence.isEmpty)
+  }
+
+  /// The last vote that r3 needs arrives, and its own completes a certificate.
+  @Test(
+    "F70: no certificate is sent, reported or readable before its votes are durable",
+    arguments: [StatementKind.prepare, .checkpoint])
+  func earlyCertificates(kind: StatementKind) throws {
+    var cluster = try ManualCluster()
+    try cluster.execute(1...3)
+    cluster.delivers = { $0.to != 3 || kind != .prepare || $0.kind != .prepare }
+    cluster.nodes[3].savesSlowly = true
+    try cluster.execute(4)
+    var host = cluster.nodes[3].host
+    if kind == .prepare {
+      // It has one other commit too few.
+      host = try cluster.restarted(
+        3, receiving: [0, 1].compactMap { cluster.last(.commit, by: $0) })
+      host.handle(
+        .message(try host.verifier.verify(#require(cluster.last(.prepare, by: 1)))),
+        at: cluster.moment)
+    } else {
+      host.handle(.saved(4), at: cluster.moment)
+    }
+    let query = Query(
+      number: 1, mode: .certified(since: 0), content: [1], signer: cluster.client(0),
+      chain: cluster.chain)
+    host.delegated = []
+    host.handle(.query(try host.verifier.verify(query), from: 0), at: cluster.moment)
+    host.handle(.message(try host.verifier.verify(cluster.status(by: 2))), at: cluster.moment)
+    func certificates() -> Int {
+      var count =
+        (kind == .prepare ? host.decision(at: 4) != nil : host.stableCheckpoint != nil) ? 1 : 0
+      while let action = host.next() {
+        switch action {
+        case .send, .report(.decided), .report(.stable): count += 1
+        case .archive: host.handle(.archived, at: cluster.moment)
+        case .answer(let answer) where answer.body.certification != nil: count += 1
+        default: break
+        }
+      }
+      return count
+    }
+    #expect(kind == .prepare ? host.replica.window.isDecided(4) : host.replica.stableSequence == 4)
+    #expect(certificates() == 0)
+    host.handle(.written(journalSize: 0), at: cluster.moment)
+    #expect(certificates() > 3)
+  }
+
+  @Test("Messages that wait for a disk that hangs are bounded")
+  func hangingDisk() throws {
+    let cluster = try ManualCluster()
+    var host = cluster.nodes[3].host
+    host.engine.leave(for: 1, because: .joined, at: cluster.moment)
+    for _ in 0..<70_000 { host.engine.add(.act(.send(.commit(cluster.sample), to: nil))) }
+    while host.next() != nil {}
+    #expect(host.engine.gate.waitingBytes == Gate.byteLimit)
+  }
+
+  /// r4 replaces r3, and starts from the genesis in the control.
+  @Test("A member doesn't answer a fast read before it has a state", arguments: [true, false])
+  func readFromNewMember(isControl: Bool) throws {
+    var cluster = try ManualCluster(4, observers: 1) { $0.epochLength = 4 }
+    cluster.delivers = { $0.to < 4 }
+    try cluster.reconfigure(to: [0, 1, 2, 4].map { cluster.member($0) }, at: [0, 1, 2, 3])
+    let trusted = try TrustedCheckpoint(#require(cluster[0].stable), members: cluster[0].members)
+    try cluster.restart(4, from: isControl ? nil : trusted)
+    let query = Query(
+      number: 1, mode: .fast, content: [1], signer: cluster.client(0), chain: cluster.chain)
+    let outcome = try cluster.ask(query, at: 4)?.body.outcome
+    #expect(outcome == (isControl ? nil : .refused(.notServing)))
+    cluster.delivers = { _ in true }
+    cluster.elapse { $0[4].executed == 4 }
+    #expect(try cluster.ask(query, at: 4)?.body.outcome == .result([1]))
+  }
+
+  /// A request ran at 1, and its session is gone in the state that r3 fetches. If r3 called it
+  /// expired at 20, its client would sign it again.
+  @Test("A refusal names the state that it comes from", arguments: [true, false])
+  func refusalWhileInstalling(isSaved: Bool) throws {
+    var cluster = try ManualCluster { $0.sessionHorizon = 64 }
+    let request = try cluster.submit(cluster.request(1, by: 9, expiry: 16))
+    for number in UInt64(2)...80 {
+      if number == 21 { cluster.delivers = { $0.to != 3 && $0.from != 3 } }
+      cluster.run()
+      try cluster.submit(cluster.request(number, expiry: SequenceNumber(number + 10)), to: [0])
+      cluster.run()
+    }
+    cluster.nodes[3].savesSlowly = true
+    cluster.delivers = { _ in true }
+    cluster.elapse { !$0.nodes[3].saving.isEmpty }
+    if isSaved { cluster.finishSaving(at: 3) }
+    try cluster.submit(request, to: [3])
+    let reply = try #require(cluster.nodes[3].replies.last)
+    #expect(reply.body.outcome == .refused(isSaved ? .expired : .notServing))
+    #expect(reply.statement.sequence == (isSaved ? 80 : 20))
+  }
+
+  /// The leader fills every slot but the first, so that no block is validated.
+  @Test("F78: limits count the memory of a leader's blocks", arguments: [1, 1_024])
+  func unlinkedProposals(operationSize: Int) throws {
+    var cluster = try ManualCluster(faulty: [0]) {
+      ($0.window, $0.blockByteLimit, $0.requestByteLimit) = (64, 8_192, 8_192)
+    }
+    func proposal(at height: UInt64, operations count: Int) -> Message {
+      let operations = Array(repeating: [UInt8](repeating: 9, count: operationSize), count: count)
+      let request = Request(
+        number: 1, expiry: 99, operations: operations, signer: cluster.client(0),
+        chain: cluster.chain)
+      return cluster.propose(cluster.block(SequenceNumber(height), [request]), by: 0)
+    }
+    let fitting = (8_192 - 256) / (64 + operationSize)
+    #expect(cluster.send(proposal(at: 2, operations: fitting + 1), to: 1) != nil)
+    for height in UInt64(2)...64 { cluster.send(proposal(at: height, operations: fitting), to: 1) }
+    #expect(cluster[1].window.blocks.count == 8)
+    // The next block always fits.
+    cluster.send(proposal(at: 1, operations: fitting), to: 1)
+    #expect(cluster[1].window[1].proposedBlock != nil)
+  }
+
+  @Test("Old decisions take at most half of the window's nominal size", arguments: [1, 3_000])
+  func oldDecisions(valueSize: Int) throws {
+    var cluster = try ManualCluster { ($0.blockByteLimit, $0.requestByteLimit) = (3_500, 3_500) }
+    try cluster.execute(1...32) { _ in .put(key: [1], value: Array(repeating: 1, count: valueSize))
+    }
+    #expect(cluster[1].window.blocks.count == (valueSize == 1 ? 16 : 8))
+  }
+
+  @Test("The inbox follows the members without reports", arguments: [true, false])
+  func inboxWithoutReports(hasReports: Bool) throws {
+    var cluster = try ManualCluster(4, observers: 1) { $0.epochLength = 4 }
+    cluster.nodes[0].host.hasReports = hasReports
+    cluster.handle(.frame([0], from: .replica(1)), at: 0)
+    try cluster.reconfigure(to: [0, 1, 2, 4].map { cluster.member($0) }, at: [0, 1, 2, 3])
+    cluster.handle(.frame([0], from: .replica(4)), at: 0)
+    let inbox = try #require(cluster.nodes[0].host.engine.inbox)
+    #expect(inbox.tally(of: .replica(4)).kept == 1 && inbox.tally(of: .replica(9)).kept == 0)
+  }
+}
+
+extension ManualCluster {
+  fileprivate var sample: SignedStatement { vote(.commit, for: chain, at: 1, by: 3) }
+
+  /// The host of a replica that has lost the votes for its last proposal, and then receives these.
+  fileprivate func restarted(_ index: Int, receiving votes: [Message]) throws -> Host<KeyValueStore>
+  {
+    var cluster = self
+    cluster.nodes[index].records.removeAll {
+      if case .accepted = $0 { false } else { $0.place == 4 }
+    }
+    cluster.crash(index)
+    try cluster.restart(index)
+    for vote in votes { cluster.send(vote, to: index) }
+    return cluster.nodes[index].host
+  }
+}
