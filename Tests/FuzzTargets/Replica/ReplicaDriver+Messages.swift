@@ -122,7 +122,7 @@ extension ReplicaDriver {
   }
 
   private mutating func manifest(_ state: Int, _ height: Int) -> Message {
-    var certificate = state == 0 ? replica.stableCheckpoint : nil
+    var certificate = state == 0 ? host.stableCheckpoint : nil
     if state > 1 || certificate == nil && state == 1 {
       let interval = network.genesis.parameters.checkpointInterval
       let last = UInt64.max / interval
@@ -154,7 +154,7 @@ extension ReplicaDriver {
       return .fetchState(
         network.seal(
           .fetchState, StateQuery(chunk: chunk, knownEpoch: 0), epoch: epoch,
-          sequence: replica.stableCheckpoint?.sequence ?? 0, by: by))
+          sequence: replica.stableSequence, by: by))
     default:
       let names = viewChanges.suffix(4).map {
         ViewChangeQuery.Name(signer: $0.signer, digest: $0.statement.digest)
@@ -178,7 +178,7 @@ extension ReplicaDriver {
       case 2: replica.view.advanced(by: 2)
       default: View(.max)
       }
-    let stable = showsStable || epoch > 0 ? replica.stableCheckpoint : nil
+    let stable = showsStable || epoch > 0 ? host.stableCheckpoint : nil
     var height = stable?.sequence ?? 0
     var shown: [Lock] = []
     for _ in 0..<locks {

@@ -9,7 +9,7 @@ struct ReplicaDriver {
   static let peers = [1, 2, 3]
 
   let network: TestNetwork
-  private var host: Host<KeyValueStore>
+  private(set) var host: Host<KeyValueStore>
   private(set) var now: Micros = 0
   private var checker: StatementChecker
 

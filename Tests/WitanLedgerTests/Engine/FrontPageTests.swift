@@ -100,6 +100,6 @@ struct FrontPageTests {
       number: 3, expiry: 100, operations: first.operations, signer: authority.signer(9),
       chain: SHA256.hash([1]))
     #expect(throws: Rejection.self) { try host.verifier.verify(forged) }
-    #expect(host.replica.stableCheckpoint?.summary.applicationRoot == host.application.root)
+    #expect(host.stableCheckpoint?.summary.applicationRoot == host.application.root)
   }
 }

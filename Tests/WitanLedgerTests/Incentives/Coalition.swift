@@ -120,8 +120,9 @@ struct Coalition {
     bank.epoch = bank.epoch.next
     try bank.block([])
     let seats = try bank.ledger.epochMembers()?.seats ?? []
-    let turns = Membership.turns(of: seats.map(\.power))
-    let own = turns.count { seats[Int($0)].id >= id(0) }
+    let order = LeaderOrder(powers: seats.map(\.power), first: Seat(0))
+    let turns = (0..<UInt64(4 * seats.count)).map { order.leader(of: View($0)).index }
+    let own = turns.count { seats[$0].id >= id(0) }
     // The turns of each honest member may be rounded down.
     let due = share(of: Amount(UInt64(turns.count)), for: names) + Int64(names[0])
     try expect(own <= due, "the coalition leads \(own) of \(turns.count) views")

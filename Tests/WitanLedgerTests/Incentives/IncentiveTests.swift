@@ -48,8 +48,8 @@ import WitanProofs
   @Test func `T4 names with little stake don't lead`() {
     let powers: [VotingPower] =
       Array(repeating: 1, count: 26) + Array(repeating: 1_000_000, count: 4)
-    let turns = Membership.turns(of: powers).count { $0 < 26 }
-    #expect(turns == 0)
+    let order = LeaderOrder(powers: powers, first: Seat(26))
+    #expect((0..<1_000).allSatisfy { order.leader(of: View($0)).index >= 26 })
   }
 
   @Test func `T6 comments earn nothing`() throws {

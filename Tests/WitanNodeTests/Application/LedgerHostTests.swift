@@ -44,7 +44,7 @@ import WitanProofs
         do { try node.ask(request) } catch is TestNode.Death {
           isDead = true
           try node.restart()
-          heights.insert(node.replica.stableCheckpoint?.summary.sequence ?? 0)
+          heights.insert(node.replica.stableSequence)
           try node.ask(request)
         }
         #expect(node.replies[request.number] == .done, "killed after \(count) actions")
@@ -59,7 +59,7 @@ import WitanProofs
     let folder = try Folder()
     var node = try TestNode(path: folder.path + "/ledger")
     for request in try requests(of: node) { try node.ask(request) }
-    let sequence = try #require(node.replica.stableCheckpoint?.summary.sequence)
+    let sequence = node.replica.stableSequence
     for suffix in ["", "-wal", "-shm"] {
       try? FileManager.default.removeItem(atPath: folder.path + "/ledger" + suffix)
     }
@@ -118,7 +118,7 @@ import WitanProofs
       try node.deliver(node.transfer(number, nonce: number - 2, by: TestNode.other))
       #expect(node.replies[number] == .done)
     }
-    #expect(node.replica.stableCheckpoint != nil)
+    #expect(node.replica.stableSequence > 0)
     #expect(node.host.waiting == 1)
     #expect(node.replies[20] == nil)
   }

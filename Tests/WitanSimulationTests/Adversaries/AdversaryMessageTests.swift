@@ -20,9 +20,10 @@ import WitanLedgerSimulation
     }
     var coalition = Coalition()
     coalition.signers[1] = [cluster.machines[1].signer]
+    let (homes, now, genesis) = (cluster.homes, cluster.now, cluster.genesis)
     return AdversaryContext(
-      machine: 1, replica: cluster.replica(at: 1), draw: Draw(seed: 1), homes: cluster.homes,
-      now: cluster.now, genesis: cluster.genesis, examiner: nil, coalition: coalition)
+      of: &cluster.machines[1], at: 1, homes: homes, now: now, genesis: genesis,
+      coalition: coalition)
   }
 
   private static func messages(_ context: AdversaryContext) -> [Message] {

@@ -27,7 +27,7 @@ import WitanDraw
       cluster.run(for: .milliseconds(200))
     }
     let decisions = (1...blocks).compactMap { height in
-      cluster.replica(at: 0).decision(at: SequenceNumber(UInt64(height)))
+      cluster.machines[0].host.decision(at: SequenceNumber(UInt64(height)))
     }
     try #require(decisions.count == blocks)
     let follower = Follower(
@@ -105,7 +105,7 @@ import WitanDraw
     }
     #expect(cluster.followedByAll == decided)
     let heads = cluster.followers.filter { $0.height == decided }.map(\.head?.digest)
-    let block = try #require(cluster.replica(at: 0).decision(at: decided)?.block)
+    let block = try #require(cluster.machines[0].host.decision(at: decided)?.block)
     #expect(!heads.isEmpty)
     #expect(heads.allSatisfy { $0 == block.header.digest })
     #expect(cluster.followers.allSatisfy { $0.skipped == 0 })

@@ -67,7 +67,7 @@ import WitanDraw
     #expect(book.leader(at: machine) == replica.currentLeader, "\(place)")
     #expect(page.executed == replica.executed, "\(place)")
     if let block = page.block { #expect(block == replica.lastBlock.mark, "\(place)") }
-    #expect(page.stable == replica.stableCheckpoint?.sequence ?? 0, "\(place)")
+    #expect(page.stable == replica.stableSequence, "\(place)")
   }
 
   private func compareSlots(
