@@ -56,17 +56,16 @@ import WitanCrypto
     #expect(cluster.replica(at: 3).executed == 1)
   }
 
-  @Test func `state lost in a restart is reported`() throws {
-    var cluster = try Cluster(.init(replicas: 4, seed: 2))
-    let newborn = cluster.replica(at: 2)
-    #expect(Machine.Memory(newborn).lapse(of: newborn) == nil)
-    cluster.crash(0)
-    cluster.submit(.put(key: [1], value: [1]))
-    cluster.run(for: .seconds(10))
-    let grown = cluster.replica(at: 2)
-    try #require(grown.view > 0 && grown.phase == .active)
-    #expect(Machine.Memory(grown).lapse(of: grown) == nil)
-    #expect(Machine.Memory(grown).lapse(of: newborn) == "that view \(grown.view) was open")
+  @Test(arguments: [false, true])
+  func `a journal without its records is reported before any restart`(isLost: Bool) throws {
+    var run = try Run(.init(replicas: 4, seed: 2), blocks: 6)
+    run.pass(until: .milliseconds(300))
+    if isLost { run.cluster.machines[2].journalWatch = JournalWatch() }
+    run.cluster.crash(0)
+    run.run(until: .seconds(10))
+    for text in ["in a restart it would forget its", "can leave the machine before it is durable"] {
+      #expect(run.violations.contains { $0.node == 2 && $0.detail.contains(text) } == isLost)
+    }
   }
 
   @Test func `a fast clock times out earlier and a slow one later`() throws {
