@@ -4,7 +4,7 @@ import WitanNode
 @testable import WitanCommand
 
 /// r0 and r1 are Byzantine. They decide one block with r2, and another one with r3.
-@Suite("Conflicting receipts")
+@Suite("Conflicting blocks")
 final class ForkTests {
   private let folder: ClusterFolder
   private let signers: [Signer]
@@ -18,7 +18,7 @@ final class ForkTests {
 
   deinit { folder.delete() }
 
-  /// Returns the path of a receipt.
+  /// Returns the path of a certified block.
   private func decide(with correct: Int, in view: View) throws -> String {
     let request = Request(
       number: 1, expiry: 9, operations: [[1]], signer: signers[correct], chain: chain)
@@ -35,30 +35,30 @@ final class ForkTests {
     let certificate = CommitCertificate(
       epoch: 0, view: view, sequence: 1, digest: block.digest,
       commits: SignatureSet(seats: seats, signatures: signatures))
-    let receipt = Receipt(for: request.digest, in: Decision(certificate: certificate, block: block))
-    try TextFile.write(#require(receipt).encoded, to: "\(folder.path)/\(correct).receipt")
-    return "\(folder.path)/\(correct).receipt"
+    let certified = CertifiedBlock(Decision(certificate: certificate, block: block))
+    try TextFile.write(certified.encoded, to: "\(folder.path)/\(correct).block")
+    return "\(folder.path)/\(correct).block"
   }
 
-  private func verify(_ arguments: [String]) -> String {
+  private func audit(_ arguments: [String]) -> String {
     let output = MemorySink()
     let code = Program.witan.run(
-      ["client", "verify", "--genesis", "\(folder.path)/genesis"] + arguments,
+      ["client", "audit", "--genesis", "\(folder.path)/genesis"] + arguments,
       in: Environment(output: output, errors: output))
     #expect(code == .safety, "\(output.text)")
     return output.text
   }
 
-  @Test("Receipts of one view name f + 1 guilty members")
+  @Test("Blocks of one view name f + 1 guilty members")
   func oneView() throws {
-    let receipts = try [decide(with: 2, in: 0), decide(with: 3, in: 0)]
-    #expect(verify(receipts).contains("Guilty: r0, r1\n"))
+    let blocks = try [decide(with: 2, in: 0), decide(with: 3, in: 0)]
+    #expect(audit(blocks).contains("Guilty: r0, r1\n"))
   }
 
-  @Test("Receipts of two views name them together with the archive of a correct node")
+  @Test("Blocks of two views name them together with the archive of a correct node")
   func twoViews() throws {
-    let receipts = try [decide(with: 2, in: 0), decide(with: 3, in: 1)]
-    #expect(verify(receipts).contains("give --archives"))
+    let blocks = try [decide(with: 2, in: 0), decide(with: 3, in: 1)]
+    #expect(audit(blocks).contains("give --archives"))
     let changes = [0, 1, 3].map { member in
       ViewChange(
         .viewChange, ViewChangeBody(stable: nil, locks: []), epoch: 0, view: 1,
@@ -66,6 +66,6 @@ final class ForkTests {
     }
     let data = DataFolder("\(folder.path)/r3/data")
     try data.archive(changes.map { Journal.Record.viewChange($0).encoded }, until: 0)
-    #expect(verify(receipts + ["--archives", data.path]).contains("Guilty: r0, r1\n"))
+    #expect(audit(blocks + ["--archives", data.path]).contains("Guilty: r0, r1\n"))
   }
 }

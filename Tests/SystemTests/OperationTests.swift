@@ -85,9 +85,8 @@ extension ProcessTests {
       let trusting = ["--checkpoint", "\(folder)/trusted"]
       _ = try cluster.witan(submit + trusting + ["--receipt", "\(folder)/recent"])
       _ = try cluster.witan(remote + trusting + ["verify", "\(folder)/recent"])
-      // Former members could have forged it.
-      let old = remote + trusting + ["verify", "\(folder)/receipt"]
-      #expect(try cluster.witan(old, exitingWith: .bad).contains("older than the checkpoint"))
+      // Its signers are still in office at the checkpoint.
+      _ = try cluster.witan(remote + trusting + ["verify", "\(folder)/receipt"])
     }
 
     @Test("Clients of the command use their keys again, but not at the same time")

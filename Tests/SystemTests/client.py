@@ -96,13 +96,13 @@ def receive(connection):
     return read(struct.unpack("<I", read(4))[0])
 
 
-def result_of(reply, chain, keys, public, number):
+def result_of(reply, chain, keys, request):
     """The result in a reply with its block and signer, or None if it isn't valid."""
     kind, epoch, view, sequence, digest, signer, signature = struct.unpack_from("<BQQQ32sI64s", reply)
     body = reply[125:]
-    if kind != 14 or body[:41] != public + struct.pack("<QB", number, 0):
+    if kind != 14 or body[:73] != request[2:42] + sha256(request[2:]) + b"\0":
         return None
-    end = 45 + struct.unpack_from("<I", body, 41)[0]
+    end = 77 + struct.unpack_from("<I", body, 73)[0]
     index, count, _ = struct.unpack_from("<III", body, end)
     path = [body[place:place + 32] for place in range(end + 12, len(body), 32)]
     # One signature covers all replies of a block.
@@ -114,7 +114,7 @@ def result_of(reply, chain, keys, public, number):
         place, width = place // 2, (width + 1) // 2
     signed = b"witan/1s" + chain + reply[:57]
     if sha256(b"\2", struct.pack("<I", count), node) == digest and verifies(keys[signer], signed, signature):
-        return body[45:end], sequence, signer
+        return body[77:end], sequence, signer
 
 
 genesis, key, value, *addresses = sys.argv[1:]
@@ -138,7 +138,7 @@ for connection in connections:
     connection.sendall(text(request))
 replies = {}
 for connection in connections:
-    reply = result_of(receive(connection), chain, keys, public, number)
+    reply = result_of(receive(connection), chain, keys, request)
     if reply:
         replies.setdefault(reply[:2], set()).add(reply[2])
         if len(replies[reply[:2]]) >= quorum:

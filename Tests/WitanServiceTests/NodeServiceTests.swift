@@ -63,7 +63,7 @@ import WitanText
     #expect(try client.call("ledger_getAccount", [receiver])["balance"] == "5")
     let arguments: [String: JSON] = [
       "node_sendTransaction": transaction(by: 1, on: genesis.digest), "node_getTransaction": digest,
-      "node_getReceipt": digest, "node_query": "06", "ledger_getValue": "06",
+      "node_query": "06", "ledger_getValue": "06",
       "ledger_getAccount": receiver, "ledger_getClaim": digest,
     ]
     for method in service.methods {

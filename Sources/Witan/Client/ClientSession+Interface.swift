@@ -72,6 +72,8 @@ extension ClientSession {
     /// Start a timer. Replaces an earlier one for the same purpose.
     case setTimer(Timer, after: Micros)
     case cancelTimer(Timer.Purpose)
+    /// Proof for others that a bundle was executed. It precedes the bundle's result.
+    case receipt(tag: UInt64, Receipt)
     /// The result of a bundle or read. Each tag ends with exactly one of these.
     case finished(tag: UInt64, Completion)
     /// The network is overloaded: a correct replica has refused the request for now. It is repeated

@@ -23,6 +23,8 @@ extension ClientSession {
     let tag: UInt64
     var query: Query
     var kind: Kind
+    /// The latest sequence that the session had seen when a fast read began.
+    var seen: SequenceNumber = 0
     var generation: UInt64 = 0
     var asked: ReplicaID?
     var attempts: UInt64 = 0
@@ -52,7 +54,8 @@ extension ClientSession {
     case .fast(let operation, let agreement):
       let pending = PendingRead(
         tag: tag, query: query(.fast, question),
-        kind: .fast(operation: operation, agreement, ClaimTally(peers: members.count)))
+        kind: .fast(operation: operation, agreement, ClaimTally(peers: members.count)),
+        seen: max(executed.floor, light.latest?.sequence ?? 0))
       effects.append(.askAll(pending.query))
       reads.append(pending)
       setReadTimer(at: reads.count - 1, into: &effects)
@@ -137,7 +140,8 @@ extension ClientSession {
   /// one from after the third would count as seeing the third, and the next read could return B.
   ///
   /// Answers from the last sequence of an epoch don't count: members that don't know yet that the
-  /// epoch has ended may answer correctly from an outdated state.
+  /// epoch has ended may answer correctly from an outdated state. Neither do answers from before a
+  /// state that the session has seen: new members may not have a state yet.
   private mutating func count(
     _ answer: Answer, readAt index: Int, _ operation: [UInt8], _ agreement: Agreement,
     _ tally: ClaimTally<AnswerClaim>, into effects: inout [Effect]
@@ -157,7 +161,8 @@ extension ClientSession {
     }
     guard let seat = verified.seat else { return }
     executed.note(statement.sequence, of: seat, members: members)
-    let claim = claim(of: answer, by: seat, agreement)
+    let isOld = statement.sequence < reads[index].seen
+    let claim = isOld ? .nothing(seat) : claim(of: answer, by: seat, agreement)
     if case .refused(let refusal) = answer.body.outcome { reads[index].refusal = refusal }
     var tally = tally
     let power = tally.note(claim, of: seat, members: members)

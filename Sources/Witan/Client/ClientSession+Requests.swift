@@ -132,18 +132,11 @@ extension ClientSession {
     effects.append(.setTimer(timer, after: waitForAnswers()))
   }
 
-  /// A request that is never valid, because no sequence is that low. Every replica refuses it, and
-  /// its reply contains the last sequence that it executed.
-  private var probe: Request {
-    Request(
-      number: 0, expiry: 0, operations: [[0]], signer: signer, chain: light.verifier.chain)
-  }
-
   // MARK: Replies
 
   /// Whether the reply is to the current request. Others are ignored without a signature check.
   package func awaits(_ reply: Reply) -> Bool {
-    reply.body.client == signer.publicKey && reply.body.number == awaitedNumber
+    awaited.map { reply.body == ReplyBody(to: $0, outcome: reply.body.outcome) } ?? false
   }
 
   mutating func receive(_ reply: Reply, into effects: inout [Effect]) {
@@ -176,11 +169,11 @@ extension ClientSession {
 
   // Inlining this into `receive` crashes the optimiser of Swift 6.3.
   @inline(never)
-  private var awaitedNumber: UInt64? {
+  private var awaited: Request? {
     switch phase {
     case .idle: nil
-    case .probing: 0
-    case .requesting(let outstanding): outstanding.request.number
+    case .probing: probe
+    case .requesting(let outstanding): outstanding.request
     }
   }
 
@@ -194,11 +187,21 @@ extension ClientSession {
     }
     let power = outstanding.tally.note(claim, of: seat, members: members)
     phase = .requesting(outstanding)
+    if case .ran = claim { confirmations[seat] = reply }
     let isQuorum = members.quorum.isReached(by: power)
     let includesCorrect = members.quorum.includesCorrect(power)
     switch claim {
-    case .ran(let sequence, _) where isQuorum:
-      ran(outstanding.bundle, reply.body.outcome, at: sequence, into: &effects)
+    case .ran(let sequence, let outcome) where isQuorum:
+      if !outstanding.bundle.isRead {
+        let seats = (0..<members.count).map { Seat($0) }
+        let receipt = Receipt(
+          for: outstanding.request, outcome, at: sequence,
+          replies: seats.compactMap {
+            outstanding.tally.claim(of: $0) == claim ? confirmations[$0] : nil
+          }, lineage: light.lineage)
+        effects.append(.receipt(tag: outstanding.bundle.tag, receipt))
+      }
+      ran(outstanding.bundle, outcome, at: sequence, into: &effects)
     case .expired where includesCorrect:
       // It wasn't executed and never will be: sign it again with the same number.
       confirmedAt = now
@@ -266,6 +269,7 @@ extension ClientSession {
     // A number that was signed is never used again.
     if case .requesting = phase { number += 1 }
     phase = .idle
+    confirmations.removeAll(keepingCapacity: true)
     requestTimer = nil
     effects.append(.cancelTimer(.request))
     if isCongested {

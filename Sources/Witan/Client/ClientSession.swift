@@ -66,6 +66,11 @@ public struct ClientSession: Sendable {
   // Requests.
   var phase: Phase = .idle
   var number: UInt64
+  /// A request that is never valid, because no sequence is that low. Every replica refuses it, and
+  /// its reply contains the last sequence that it executed.
+  let probe: Request
+  /// Each member's latest reply that the current request was executed, for its receipt.
+  var confirmations: [Seat: Reply] = [:]
   var waiting: [Bundle] = []
   var waitingBytes = 0
   var orderedReads: [Bundle] = []
@@ -115,6 +120,8 @@ public struct ClientSession: Sendable {
     light = LightClient(
       genesis: genesis, from: checkpoint, timeOfDay: timeOfDay,
       trustingPeriod: options.trustingPeriod, scheme: scheme)
+    probe = Request(
+      number: 0, expiry: 0, operations: [[0]], signer: signer, chain: light.verifier.chain)
     startedAt = timeOfDay
     members = checkpoint?.members ?? genesis.members
     pacing = ClientPacing(options)

@@ -28,6 +28,8 @@ public struct LightClient: Sendable {
   public private(set) var verifier: Verifier
   /// The latest certified state that the client has seen, or nil for the genesis.
   public private(set) var latest: CheckpointCertificate?
+  /// The changes of members that were followed.
+  public private(set) var lineage: [EpochChange] = []
 
   /// The default trusting period: two weeks. It must be shorter than the time until a former
   /// member's stake is returned.
@@ -80,6 +82,7 @@ public struct LightClient: Sendable {
       if let fault = updated.verifier.fault(of: change) { throw .certificate(fault) }
       try updated.note(change.certificate)
       updated.verifier.learn(change)
+      updated.lineage.append(change)
     }
     self = updated
   }
@@ -89,7 +92,7 @@ public struct LightClient: Sendable {
     guard certificate.digest == header.digest, certificate.sequence == header.height else {
       throw .otherBlock(certified: certificate.sequence, shown: header.height)
     }
-    try checkEpoch(certificate.epoch)
+    try trustedTerm(of: certificate.epoch)
     if let fault = verifier.fault(of: certificate) { throw .certificate(fault) }
   }
 
@@ -132,7 +135,7 @@ public struct LightClient: Sendable {
       throw .otherQuestion
     }
     try follow(answer.body.lineage)
-    try checkEpoch(answer.statement.epoch)
+    try trustedTerm(of: answer.statement.epoch)
     if let certification = answer.body.certification {
       try checkEpoch(of: certification.certificate)
     }
@@ -157,16 +160,18 @@ public struct LightClient: Sendable {
   /// A state at the end of an epoch belongs to the next one as soon as that is known.
   private func checkEpoch(of certificate: CheckpointCertificate) throws(Fault) {
     let next = certificate.summary.epoch
-    try checkEpoch(next > epoch ? certificate.epoch : next)
+    try trustedTerm(of: next > epoch ? certificate.epoch : next)
   }
 
-  private func checkEpoch(_ epoch: Epoch) throws(Fault) {
+  @discardableResult
+  func trustedTerm(of epoch: Epoch) throws(Fault) -> Verifier.Term {
     guard !isExpired else { throw .expired(since: trustedAt, period: period) }
     guard let term = verifier.terms.last(where: { $0.epoch == epoch }) else {
       throw epoch > self.epoch ? .ahead(of: self.epoch, epoch) : .forgotten(epoch)
     }
     // Its members may have their stakes back, and certify a different past.
     if let end = term.end, timeOfDay - end.timestamp > period { throw .forgotten(epoch) }
+    return term
   }
 
   /// Two certified states after one sequence prove that more than f members, by voting power, are
@@ -201,6 +206,8 @@ extension LightClient {
     case otherBlock(certified: SequenceNumber, shown: SequenceNumber)
     /// The header below this height isn't the parent of the block there.
     case brokenChain(below: SequenceNumber)
+    /// The replies in a receipt don't prove that its request was executed.
+    case receipt(String)
     /// The answer is for a different query.
     case otherQuestion
     /// The answer's signature isn't valid, or it contradicts itself.
@@ -234,6 +241,7 @@ extension LightClient {
         "the certificate at \(certified) is for another block than the one shown at \(shown)"
       case .brokenChain(let height):
         "the header below \(height) isn't its parent; ask another replica"
+      case .receipt(let reason): "invalid receipt: \(reason)"
       case .otherQuestion: "the answer is for another query"
       case .answer(let rejection): "\(rejection); ask another replica"
       case .refused(let refusal):

@@ -1,6 +1,7 @@
 import WitanCrypto
 
-/// Proof that a request is part of a decided block. Only the genesis is needed to check it.
+/// Proof that a request was executed, and of its outcome: the signed replies of a quorum. A
+/// ``ClientSession`` creates one for each bundle that is executed.
 ///
 /// ```swift
 /// var client = LightClient(genesis: genesis, timeOfDay: 0)
@@ -9,57 +10,74 @@ import WitanCrypto
 ///
 /// With that time of day, no members are too old to be trusted. So the receipt is as reliable as the
 /// keys of former members are secret.
-///
-/// Two valid receipts for different blocks at one height prove that the network has forked. An
-/// ``Audit`` of their certificates convicts the members who signed both.
 public struct Receipt: Equatable, Sendable, Canonical {
-  public let request: Request
-  /// The changes of members from the genesis to the block's epoch.
-  public let lineage: [EpochChange]
-  public let certificate: CommitCertificate
-  public let header: BlockHeader
-  /// The digests of the block's requests, in order.
-  public let digests: [Digest]
+  public var request: Request
+  /// The block that executed the request.
+  public var sequence: SequenceNumber
+  /// The application's result, which may itself report a failure, or ``Refusal/resultTooLong``.
+  public var outcome: Outcome
+  /// Replies of one epoch. It may be later than the block's, if the client repeated the request.
+  public var replies: [Reply]
+  /// The changes of members up to that epoch, from the genesis or the client's trusted checkpoint.
+  public var lineage: [EpochChange]
 
-  /// Nil if the block doesn't contain a request with this digest.
-  public init?(for digest: Digest, in decision: Decision, lineage: [EpochChange] = []) {
-    guard let request = decision.block.requests.first(where: { $0.digest == digest }) else {
-      return nil
-    }
-    (self.request, self.lineage, certificate) = (request, lineage, decision.certificate)
-    header = decision.block.header
-    digests = decision.block.requests.map(\.digest)
+  public init(
+    for request: Request, _ outcome: Outcome, at sequence: SequenceNumber, replies: [Reply],
+    lineage: [EpochChange] = []
+  ) {
+    (self.request, self.outcome, self.sequence) = (request, outcome, sequence)
+    (self.replies, self.lineage) = (replies, lineage)
   }
 
   public func encode(to writer: inout ByteWriter) {
     writer.write(ByteWriter.formatVersion)
     writer.write(request)
+    writer.write(sequence)
+    writer.write(outcome)
+    writer.write(replies)
     writer.write(lineage)
-    writer.write(certificate)
-    writer.write(header)
-    writer.write(digests)
   }
 
-  /// Throws if the block doesn't contain the request.
   public init(from reader: inout ByteReader) throws(Malformed) {
     try reader.readVersion()
-    request = try reader.read()
+    (request, sequence, outcome) = try (reader.read(), reader.read(), reader.read())
+    replies = try reader.readArray("replies", limit: Membership.memberLimit, minimumSize: 200)
     // The bytes that follow limit the number.
     lineage = try reader.readArray("epoch changes", limit: .max, minimumSize: 200)
-    (certificate, header) = try (reader.read(), reader.read())
-    digests = try reader.readArray(
-      "requests of a block", limit: Bounds.blockRequests, minimumSize: Digest.byteCount)
-    guard digests.contains(request.digest), header.payload == Block.payload(of: digests) else {
-      throw .invalid("receipt")
-    }
   }
 }
 
 extension LightClient {
-  /// Checks that a quorum decided the block that contains the request. Follows the changes of
-  /// members in the receipt.
+  /// Checks that the request was executed at the receipt's sequence, with its outcome. Follows the
+  /// changes of members in the receipt.
   public mutating func verify(_ receipt: Receipt) throws(Fault) {
+    guard receipt.outcome.isExecuted else { throw .receipt("the request was refused") }
+    guard let epoch = receipt.replies.first?.statement.epoch else {
+      throw .receipt("it has no replies")
+    }
+    let body = ReplyBody(to: receipt.request, outcome: receipt.outcome)
+    for reply in receipt.replies {
+      guard reply.body == body, reply.statement.sequence == receipt.sequence else {
+        throw .receipt("a reply is for another request, block or outcome")
+      }
+      guard reply.statement.epoch == epoch else { throw .receipt("it mixes epochs") }
+    }
     try follow(receipt.lineage)
-    try verify(receipt.certificate, of: receipt.header)
+    let term = try trustedTerm(of: epoch)
+    // Members also reply to a repeated request that ran before their term, but to none after it.
+    guard receipt.sequence <= term.end?.sequence ?? receipt.sequence else {
+      throw .certificate(.outsideTerm(epoch, receipt.sequence))
+    }
+    var seats = SeatSet()
+    for reply in receipt.replies {
+      guard let seat = try? verifier.verify(reply).seat else {
+        throw .receipt("the reply of \(reply.signer) isn't valid")
+      }
+      guard !seats.contains(seat) else { throw .receipt("\(reply.signer) replies twice") }
+      seats.insert(seat)
+    }
+    guard term.members.quorum.isReached(by: term.members.power(of: seats)) else {
+      throw .receipt("its signers aren't a quorum")
+    }
   }
 }

@@ -43,8 +43,12 @@ public enum Refusal: UInt8, Error, CaseIterable, Sendable, CustomStringConvertib
 public enum Outcome: Hashable, Sendable, Canonical {
   /// It was executed, with this result.
   case result([UInt8])
-  /// It wasn't executed.
+  /// It wasn't executed, unless the reason is ``Refusal/resultTooLong``.
   case refused(Refusal)
+
+  var isExecuted: Bool {
+    if case .refused(let refusal) = self { refusal == .resultTooLong } else { true }
+  }
 
   public func encode(to writer: inout ByteWriter) {
     switch self {
@@ -143,12 +147,13 @@ extension Reply: Canonical {
 public struct ReplyBody: Canonical, Hashable {
   public let client: PublicKey
   public let number: UInt64
-  public let outcome: Outcome
+  /// The digest of the request: a client can sign several with one number.
+  public let request: Digest
+  public var outcome: Outcome
 
-  public init(client: PublicKey, number: UInt64, outcome: Outcome) {
-    self.client = client
-    self.number = number
-    self.outcome = outcome
+  public init(to request: Request, outcome: Outcome) {
+    (client, number) = (request.client, request.number)
+    (self.request, self.outcome) = (request.digest, outcome)
   }
 
   fileprivate func leaf(at index: Int) -> Digest {
@@ -160,11 +165,13 @@ public struct ReplyBody: Canonical, Hashable {
   public func encode(to writer: inout ByteWriter) {
     writer.write(client)
     writer.write(number)
+    writer.write(request)
     writer.write(outcome)
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
-    try self.init(client: reader.read(), number: reader.read(), outcome: reader.read())
+    (client, number) = try (reader.read(), reader.read())
+    (request, outcome) = try (reader.read(), reader.read())
   }
 }
 

@@ -86,8 +86,8 @@ public final class Client: Sendable {
   /// Waits until a quorum of replicas has confirmed it, however long that takes. If the task is
   /// cancelled before, throws ``ClientFailure/unknown``.
   public func submit(_ operations: [[UInt8]]) async throws(ClientFailure) -> ClientReply {
-    let (completion, request) = await perform { .submit(tag: $0, operations: operations) }
-    return try ClientReply(completion, request)
+    let (completion, receipt) = await perform { .submit(tag: $0, operations: operations) }
+    return try ClientReply(completion, receipt)
   }
 
   /// Reads the state.
@@ -96,29 +96,6 @@ public final class Client: Sendable {
   ) async throws(ClientFailure) -> ClientReply {
     let (completion, _) = await perform { .read(tag: $0, question: question, read) }
     return try ClientReply(completion, nil)
-  }
-
-  /// Proof that a block contains the request to which this is the reply. Replicas keep it for the
-  /// latest blocks only. Nil if none of them has it.
-  ///
-  /// The genesis is enough to check it, unless all replicas that answer have started from a
-  /// ``/Witan/TrustedCheckpoint``, and lack the earlier changes of members.
-  public func receipt(for reply: ClientReply) async -> Receipt? {
-    guard let request = reply.request else { return nil }
-    let (engine, genesis) = (engine, shared.genesis)
-    let found = Mutex<Receipt?>(nil)
-    await ask(.receipt(reply.sequence, request), within: .seconds(5)) { _, result in
-      var light = engine.light
-      guard let bytes = result.string.flatMap({ Hex.decode($0) }),
-        let receipt = try? Receipt(decoding: bytes), receipt.request.digest == request,
-        receipt.header.height == reply.sequence, (try? light.verify(receipt)) != nil
-      else { return false }
-      found.withLock { $0 = receipt }
-      // This client knows the members already, and would miss gaps in the lineage.
-      var stranger = LightClient(genesis: genesis, timeOfDay: 0)
-      return (try? stranger.verify(receipt)) != nil
-    }
-    return found.withLock { $0 }
   }
 
   /// The verdicts of a ledger's validators on a claim that a recent block has proved, as far as they
@@ -136,7 +113,6 @@ public final class Client: Sendable {
       {
         found.withLock { $0.append(verdict) }
       }
-      return false
     }
     return found.withLock { $0 }
   }
@@ -149,14 +125,13 @@ public final class Client: Sendable {
     let statuses = Mutex<[ReplicaID: JSON]>([:])
     await ask(.status, within: time) { replica, result in
       statuses.withLock { $0[replica] = result }
-      return false
     }
     return statuses.withLock { $0 }
   }
 
   private func ask(
     _ question: NodeQuestion, within time: Micros,
-    _ take: @escaping @Sendable (ReplicaID, JSON) -> Bool
+    _ take: @escaping @Sendable (ReplicaID, JSON) -> Void
   ) async {
     let link = shared.link
     await withCheckedContinuation { continuation in
@@ -166,7 +141,7 @@ public final class Client: Sendable {
 
   private func perform(
     _ input: (UInt64) -> ClientSession.Input
-  ) async -> (ClientSession.Completion, Digest?) {
+  ) async -> (ClientSession.Completion, Receipt?) {
     let tag = lastTag.add(1, ordering: .relaxed).newValue
     let (input, engine, cancellation) = (input(tag), engine, Cancellation())
     return await withTaskCancellationHandler {
@@ -214,21 +189,19 @@ private final class SharedLink: Sendable {
 }
 
 /// The result of a request or read.
-public struct ClientReply: Hashable, Sendable {
+public struct ClientReply: Equatable, Sendable {
   public let result: [UInt8]
   /// The block that executed the request, or the last one in the state that was read.
   public let sequence: SequenceNumber
-  /// The digest of the request. Nil for a read that needed none.
-  public let request: Digest?
+  /// Proof for others that the request was executed, with this result. Nil for a read.
+  public let receipt: Receipt?
 
   fileprivate init(
-    _ completion: ClientSession.Completion, _ request: Digest?
+    _ completion: ClientSession.Completion, _ receipt: Receipt?
   ) throws(ClientFailure) {
     switch completion {
-    case .executed(let result, let sequence):
-      (self.result, self.sequence, self.request) = (result, sequence, request)
-    case .answered(let result, let sequence):
-      (self.result, self.sequence, self.request) = (result, sequence, nil)
+    case .executed(let result, let sequence), .answered(let result, let sequence):
+      (self.result, self.sequence, self.receipt) = (result, sequence, receipt)
     case .executedWithoutResult(let sequence): throw .resultTooLong(at: sequence)
     case .declined: throw .declined
     case .superseded: throw .superseded

@@ -12,28 +12,25 @@ final class ClientEngine: @unchecked Sendable {
   private unowned let link: ClientLink
   private var session: ClientSession
   private var timers: [ClientSession.Timer.Purpose: UInt64] = [:]
-  private var completions: [UInt64: (ClientSession.Completion, Digest?) -> Void] = [:]
-  /// The digest of the request that was sent last.
-  private var request: Digest?
+  private var completions: [UInt64: (ClientSession.Completion, Receipt?) -> Void] = [:]
+  /// The receipt of the bundle that finishes next.
+  private var receipt: Receipt?
 
   init(_ session: ClientSession, of key: PublicKey, over link: ClientLink) {
     (self.session, self.key, self.link) = (session, key, link)
     members = Mutex(session.members)
   }
 
-  /// Verifies certificates as the session does.
-  var light: LightClient { session.light }
-
   func awaits(_ reply: Reply) -> Bool { session.awaits(reply) }
 
   func begin(
     _ input: ClientSession.Input, _ tag: UInt64,
-    _ completion: @escaping (ClientSession.Completion, Digest?) -> Void
+    _ completion: @escaping (ClientSession.Completion, Receipt?) -> Void
   ) {
     link.engines[key] = self
     completions[tag] = completion
     var effects: [ClientSession.Effect] = []
-    session.catchUp(with: link.share(light), into: &effects)
+    session.catchUp(with: link.share(session.light), into: &effects)
     perform(effects)
     handle(input)
   }
@@ -52,9 +49,7 @@ final class ClientEngine: @unchecked Sendable {
 
   private func perform(_ effect: ClientSession.Effect) {
     switch effect {
-    case .broadcast(let request):
-      self.request = request.digest
-      broadcast(.request(request))
+    case .broadcast(let request): broadcast(.request(request))
     case .askAll(let query): broadcast(.query(query))
     case .ask(let query, let replica): link.send(Call.query(query).encoded, to: replica, for: key)
     case .setTimer(let timer, let delay):
@@ -62,10 +57,12 @@ final class ClientEngine: @unchecked Sendable {
       timers[timer.purpose] = link.loop.after(delay) { [weak self] in self?.handle(.timer(timer)) }
     case .cancelTimer(let purpose):
       if let timer = timers.removeValue(forKey: purpose) { link.loop.cancel(timer) }
+    case .receipt(_, let receipt): self.receipt = receipt
     case .finished(let tag, let completion):
-      link.share(light)
-      completions.removeValue(forKey: tag)?(completion, request)
-    case .enteredEpoch: link.share(light)
+      link.share(session.light)
+      let receipt = receipt.take()
+      completions.removeValue(forKey: tag)?(completion, receipt)
+    case .enteredEpoch: link.share(session.light)
     case .congested(let refusal):
       link.log(refusal == .busy ? .notice : .warning, "a request has to wait: \(refusal)")
     case .report(let replica, let fault): link.log(.debug, "ignored \(replica): \(fault)")

@@ -26,8 +26,7 @@ final class ClientLink: @unchecked Sendable {
 
   /// A question that goes to all replicas.
   private struct Inquiry {
-    /// Takes an answer. Returns true if no others are needed.
-    let take: (ReplicaID, JSON) -> Bool
+    let take: (ReplicaID, JSON) -> Void
     let end: () -> Void
     var silent: Set<ReplicaID>
   }
@@ -106,10 +105,10 @@ final class ClientLink: @unchecked Sendable {
 
   // MARK: Questions to nodes
 
-  /// Asks all replicas until `take` returns true or the time is over.
+  /// Asks all replicas until all have answered or the time is over.
   func ask(
     _ question: NodeQuestion, within time: Micros,
-    _ take: @escaping (ReplicaID, JSON) -> Bool, _ end: @escaping () -> Void
+    _ take: @escaping (ReplicaID, JSON) -> Void, _ end: @escaping () -> Void
   ) {
     lastInquiry += 1
     let number = lastInquiry
@@ -137,7 +136,8 @@ final class ClientLink: @unchecked Sendable {
       inquiry.silent.contains(replica), let result = json["result"], result != .null
     else { return }
     inquiries[number]?.silent.remove(replica)
-    guard inquiry.take(replica, result) || inquiry.silent.count == 1 else { return }
+    inquiry.take(replica, result)
+    guard inquiry.silent.count == 1 else { return }
     inquiries.removeValue(forKey: number)?.end()
   }
 }

@@ -8,7 +8,7 @@ import WitanText
 extension NodeService {
   var blockMethods: [RPCMethod] {
     [
-      getBlocks, getBlock, getCertificate, sendTransaction, getTransaction, getReceipt, getMempool,
+      getBlocks, getBlock, getCertificate, sendTransaction, getTransaction, getMempool,
       query,
     ]
   }
@@ -50,24 +50,25 @@ extension NodeService {
   private var getCertificate: RPCMethod {
     let result: Schema = [
       "height": .count, "digest": .digest, "epoch": .count, "view": .count, "signers": [.count],
-      "certificate": .encoded,
+      "certificate": .encoded, "certifiedBlock": .encoded,
     ]
     return RPCMethod(
       "node_getCertificate",
-      "The commits that decided a block; null unless it is among the latest.",
-      [height], returns: .optional(result)
+      "The commits that decided a block, also for witan client audit; null unless it is recent.",
+      [height], returns: .optional(result), cost: .high
     ) { [self] arguments in
-      .optional(block(arguments)) { block in
-        let certificate = block.decision.certificate
-        return [
-          "height": .unsigned(certificate.sequence.rawValue),
-          "digest": .hex(certificate.digest.bytes),
-          "epoch": .unsigned(certificate.epoch.rawValue),
-          "view": .unsigned(certificate.view.rawValue),
-          "signers": .list(block.signers) { .count($0.rawValue) },
-          "certificate": .hex(certificate.encoded),
-        ]
-      }
+      guard let block = block(arguments) else { return nil }
+      let certificate = block.decision.certificate
+      let lineage = try inspect { $0.lineage(to: certificate.epoch) }
+      return [
+        "height": .unsigned(certificate.sequence.rawValue),
+        "digest": .hex(certificate.digest.bytes),
+        "epoch": .unsigned(certificate.epoch.rawValue),
+        "view": .unsigned(certificate.view.rawValue),
+        "signers": .list(block.signers) { .count($0.rawValue) },
+        "certificate": .hex(certificate.encoded),
+        "certifiedBlock": .hex(CertifiedBlock(block.decision, lineage: lineage).encoded),
+      ]
     }
   }
 
@@ -118,21 +119,6 @@ extension NodeService {
             "reason": .optional(submission.refusal) { .string($0.description) },
           ]
         }
-      }
-    }
-  }
-
-  private var getReceipt: RPCMethod {
-    RPCMethod(
-      "node_getReceipt", "Proof that a recent block has a transaction, for witan client verify.",
-      [digest], returns: .optional(["block": .count, "receipt": .encoded]), cost: .high
-    ) { [self] arguments in
-      guard let digest = Digest(bytes: arguments.bytes("digest")),
-        let decision = history({ $0.execution(of: digest)?.block.decision })
-      else { return nil }
-      let lineage = try inspect { $0.lineage(to: decision.certificate.epoch) }
-      return .optional(Receipt(for: digest, in: decision, lineage: lineage)) {
-        ["block": .unsigned($0.header.height.rawValue), "receipt": .hex($0.encoded)]
       }
     }
   }

@@ -47,9 +47,10 @@ struct FalseReplier: Adversary {
   }
 
   mutating func replaceReply(_ reply: Reply, _ context: inout AdversaryContext) -> Reply? {
-    let (body, statement) = (reply.body, reply.statement)
+    let statement = reply.statement
     let ahead = context.draw.chance(0.25) ? context.draw.integer(in: 1...1_000) : UInt64(0)
-    let told = ReplyBody(client: body.client, number: body.number, outcome: lie(&context))
+    var told = reply.body
+    told.outcome = lie(&context)
     return context.signer(of: context.id).flatMap { signer in
       Reply.signed(
         [told], epoch: statement.epoch, view: statement.view,

@@ -147,7 +147,7 @@ public struct Oracle: Sendable {
     }
     switch observation.event {
     case .sent(let message, _): observe(message, observation)
-    case .replied: state.observe(observation)
+    case .replied, .presented: state.observe(observation)
     case .executed(let execution): observe(execution, observation)
     case .validated: validity.observe(observation)
     case .reached: state.observe(observation)

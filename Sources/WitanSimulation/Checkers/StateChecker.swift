@@ -6,6 +6,7 @@ import WitanCrypto
 /// client must match it.
 public struct StateChecker: Checker {
   private struct Result {
+    let request: Digest
     let number: UInt64
     let sequence: SequenceNumber
     let bytes: [UInt8]
@@ -98,8 +99,28 @@ public struct StateChecker: Checker {
         if let question { check(answer, to: question, at: sequence, observation) }
       default: break
       }
+    case .presented(let receipt, let isForged): check(receipt, isForged: isForged, observation)
     default: break
     }
+  }
+
+  /// Checks that a session's receipt is valid, and that a valid one is true.
+  private mutating func check(_ receipt: Receipt, isForged: Bool, _ observation: Observation) {
+    var light = LightClient(genesis: context.genesis, timeOfDay: 0, scheme: context.scheme)
+    let (sequence, request) = (receipt.sequence, receipt.request)
+    do { try light.verify(receipt) } catch {
+      guard !isForged else { return }
+      return findings.add(.state, at: observation, sequence, detail: "has a bad receipt: \(error)")
+    }
+    let kept = results[request.client] ?? []
+    if kept.count == Self.resultsKept, sequence <= kept[0].sequence { return }
+    let limit = Int(context.genesis.parameters.replyByteLimit)
+    let outcome: Outcome? = kept.first { $0.request == request.digest && $0.sequence == sequence }
+      .map { $0.bytes.count > limit ? .refused(.resultTooLong) : .result($0.bytes) }
+    guard outcome != receipt.outcome else { return }
+    findings.add(
+      .state, at: observation, sequence,
+      detail: "has a valid receipt for a request \(request.number) that didn't have that outcome")
   }
 
   /// Checks that one of the client's requests had this result at this sequence number.
@@ -152,7 +173,8 @@ public struct StateChecker: Checker {
       let bytes = reference.apply(request, in: execution.header)
       var kept = results[request.client] ?? []
       if kept.count >= Self.resultsKept { kept.removeFirst() }
-      kept.append(Result(number: request.number, sequence: frontier, bytes: bytes))
+      kept.append(
+        Result(request: request.digest, number: request.number, sequence: frontier, bytes: bytes))
       results[request.client] = kept
     }
     reference.end(execution.header)
@@ -215,7 +237,7 @@ public struct StateChecker: Checker {
     else { return }
     let (number, sequence) = (reply.body.number, reply.statement.sequence)
     let isRight = kept.contains {
-      $0.number == number && $0.sequence == sequence && $0.bytes == bytes
+      $0.request == reply.body.request && $0.sequence == sequence && $0.bytes == bytes
     }
     if !isRight {
       findings.add(

@@ -27,6 +27,8 @@ struct HostileClient: Sendable {
   let behaviour: HostileBehaviour
   private let signer: Signer
   private var number: UInt64 = 0
+  /// The latest pairs of requests with one number, and the replies to them.
+  private var pairs: [UInt64: (requests: [Request], replies: [Reply])] = [:]
 
   init(_ behaviour: HostileBehaviour, signer: Signer) {
     self.behaviour = behaviour
@@ -37,6 +39,18 @@ struct HostileClient: Sendable {
   var period: Micros { behaviour == .floods ? .milliseconds(5) : .milliseconds(50) }
 
   private static let flood = 32
+
+  /// Receipts for both requests with the reply's number, from all replies that equal it.
+  mutating func receipts(with reply: Reply, lineage: [EpochChange]) -> [Receipt] {
+    guard let (requests, earlier) = pairs[reply.body.number] else { return [] }
+    let (body, sequence) = (reply.body, reply.statement.sequence)
+    let replies = earlier.filter { $0.signer != reply.signer } + [reply]
+    pairs[body.number] = (requests, replies)
+    let equal = replies.filter { $0.body == body && $0.statement.sequence == sequence }
+    return requests.map {
+      Receipt(for: $0, body.outcome, at: sequence, replies: equal, lineage: lineage)
+    }
+  }
 
   /// The requests to send now: each to the later half of the replicas, to the earlier half, or, if
   /// nil, to all.
@@ -52,7 +66,9 @@ struct HostileClient: Sendable {
     switch behaviour {
     case .equivocates:
       number += 1
-      return [(request(1), false), (request(2), true)]
+      let pair = [request(1), request(2)]
+      (pairs[number], pairs[number &- 16]) = ((pair, []), nil)
+      return [(pair[0], false), (pair[1], true)]
     case .floods:
       return (0..<Self.flood).map { _ in
         number += 1

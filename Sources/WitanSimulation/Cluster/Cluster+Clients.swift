@@ -50,7 +50,9 @@ extension Cluster {
     let content = packets.content(at: place)
     packets.settle(place)
     switch content {
-    case .reply(let reply): ask(client, .reply(reply))
+    case .reply(let reply):
+      forgeReceipts(with: reply, of: client)
+      ask(client, .reply(reply))
     case .answer(let answer): ask(client, .answer(answer))
     case .message, .frame, .request, .query: break
     }
@@ -70,6 +72,7 @@ extension Cluster {
     case .askAll(let query): send(.query(query), of: client, to: nil)
     case .ask(let query, let id): send(.query(query), of: client, to: id)
     case .setTimer(let timer, let span): set(timer, after: span, of: client)
+    case .receipt(_, let receipt): present(receipt, of: client)
     case .finished(let tag, let completion):
       let finished = Finished(time: now, client: client, tag: tag, completion: completion)
       emit(.clients, machines.count + client, .finished(finished))

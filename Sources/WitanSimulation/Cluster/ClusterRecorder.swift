@@ -103,9 +103,9 @@ public struct ClusterRecorder: Sendable {
         .requestReceived, actor: actor, subject: clients[request.client] ?? .noNode,
         value: request.number)
     case .fired(let timer): replicas.record(.timerFired, actor: actor, detail: timer.rawValue)
-    // The replica's reports cover blocks, pages contain events already, and lost state concerns
-    // checkers only.
-    case .validated, .executed, .written, .lapsed: break
+    // The replica's reports cover blocks, pages contain events already, and lost state and
+    // receipts concern checkers only.
+    case .validated, .executed, .written, .lapsed, .presented: break
     case .reached(let sequence, let root):
       replicas.record(.checkpointReached, slot: sequence, actor: actor, value: root.mark)
     case .installed(let state):

@@ -47,6 +47,8 @@ public struct Observation: Sendable {
     case asked(Request)
     /// A client's request or read finished.
     indirect case finished(Cluster.Finished)
+    /// A client shows a receipt to a third party. It may have assembled it dishonestly.
+    indirect case presented(Receipt, isForged: Bool)
     /// A planned fault began or ended.
     case planned(Int, begins: Bool)
     /// A running machine received a client's request.

@@ -145,7 +145,10 @@ enum Example {
 
   static var replies: [Reply] {
     let bodies = [Outcome.result([4, 5, 6]), .refused(.expired)].map { outcome in
-      ReplyBody(client: network.client(0).publicKey, number: 1, outcome: outcome)
+      ReplyBody(
+        to: Request(
+          number: 1, expiry: 9, operations: [[1]], signer: network.client(0), chain: .zero),
+        outcome: outcome)
     }
     return Reply.signed(
       bodies, epoch: 0, view: 1, sequence: 3, by: 2, with: network.signers[2], chain: network.chain)

@@ -47,7 +47,7 @@ class Ledger(unittest.TestCase):
     def test_handlers_match_their_description(self):
         digest = [self.transaction["digest"]]
         check_description(self, self.node, {
-            "node_getTransaction": digest, "node_getReceipt": digest, "node_query": ["0x06"], "ledger_getValue": ["0x06"],
+            "node_getTransaction": digest, "node_query": ["0x06"], "ledger_getValue": ["0x06"],
             "ledger_getAccount": [self.transaction["client"]], "ledger_getClaim": [self.claim["claim"]],
             # Slashing sends a real one.
             "node_sendTransaction": None})
@@ -63,10 +63,10 @@ class Ledger(unittest.TestCase):
         for settings in [{"events": "/tmp/a.sqlite"}, {"scenario": "/etc/passwd"}, {"loss": "--events"}]:
             self.assertEqual(self.node.answer("lab_startRun", "simulate", settings, token=Network.token)["error"]["code"], -32602)
 
-    def test_receipts_and_proofs_can_be_verified_offline(self):
+    def test_blocks_and_proofs_can_be_verified_offline(self):
         file = self.network.folder / "proof"
-        file.write_bytes(bytes.fromhex(self.node.call("node_getReceipt", self.transaction["digest"])["receipt"][2:]))
-        self.assertTrue(witan("client", "verify", file, "--genesis", self.network.genesis)["valid"])
+        file.write_bytes(bytes.fromhex(self.node.call("node_getCertificate")["certifiedBlock"][2:]))
+        self.assertTrue(witan("client", "audit", file, "--genesis", self.network.genesis)["valid"])
         proof = self.node.call("ledger_getAccount", self.transaction["client"])["proof"]
         file.write_bytes(bytes.fromhex(proof["proof"][2:]))
         witan("ledger", "verify", file, "--root", proof["root"][2:])
@@ -166,7 +166,7 @@ class Slashing(unittest.TestCase):
         self.assertEqual((again["transaction"], again["validators"][0]["stakeAfter"]), (None, "90"))
         self.assertEqual(node.call("rollup_getContracts")["validators"], 3)
         check_description(self, node, {
-            "rollup_getStakes": [[absent, stranger]], "node_getTransaction": [done["transaction"]], "node_getReceipt": [done["transaction"]],
+            "rollup_getStakes": [[absent, stranger]], "node_getTransaction": [done["transaction"]],
             "node_query": ["0x"], "node_sendTransaction": None})
 
         # Without a quorum, a transaction stays in the mempool.

@@ -90,8 +90,8 @@ struct NodeTests {
     let network = try LocalNetwork(4)
     try await network.run { client, _ in
       let reply = try await client.submit([[1], [2]])
-      let receipt = try #require(await client.receipt(for: reply))
-      #expect(receipt.request.operations == [[1], [2]])
+      let receipt = try #require(reply.receipt)
+      #expect(receipt.request.operations == [[1], [2]] && receipt.outcome == .result([1, 2]))
       var light = LightClient(genesis: network.genesis, timeOfDay: 0)
       #expect(throws: Never.self) { try light.verify(Receipt(decoding: receipt.encoded)) }
       let other = try LocalNetwork(4)
@@ -183,27 +183,6 @@ struct NodeTests {
     }
   }
 
-  // Red if a client accepts any valid receipt.
-  @Test("A replica can't pass off the receipt of another request")
-  func otherReceipt() async throws {
-    let network = try LocalNetwork(1)
-    var transport = Tampering(inner: try network.configuration(of: 0).makeTransport())
-    let firstQuestion = Mutex<NodeQuestion?>(nil)
-    transport.received = { event in
-      guard case .frame(let frame, let source) = event, let (id, asked) = NodeQuestion.read(frame)
-      else { return event }
-      return firstQuestion.withLock { first in
-        first = first ?? asked
-        return .frame((first ?? asked).frame(id: id), from: source)
-      }
-    }
-    try await network.run(adjusting: { $0.transport = transport }) { client, _ in
-      let (first, second) = (try await client.submit([[1]]), try await client.submit([[2]]))
-      #expect(await client.receipt(for: first) != nil)
-      #expect(await client.receipt(for: second) == nil)
-    }
-  }
-
   @Test("A client ignores answers in another member's name")
   func impersonation() async throws {
     let network = try LocalNetwork(4)
@@ -262,7 +241,9 @@ struct NodeTests {
     let (signer, chain) = (Signer(network.keys[0]), network.genesis.digest)
     transport.sent = { frame in
       guard let key = try? Reply(decoding: frame.bytes).body.client else { return [frame] }
-      let body = ReplyBody(client: key, number: 7, outcome: .refused(.expired))
+      let request = Request(
+        client: key, number: 7, expiry: 9, operations: [[1]], signature: Signature())
+      let body = ReplyBody(to: request, outcome: .refused(.expired))
       let old = Reply.signed(
         [body], epoch: 0, view: 0, sequence: 0, by: 0, with: signer, chain: chain)
       return Array(repeating: OutgoingFrame(old[0].encoded, to: frame.receiver), count: 100) + [
@@ -326,8 +307,8 @@ struct NodeTests {
       return [OutgoingFrame(padding + frame.bytes.dropFirst(), to: frame.receiver)]
     }
     try await network.run(adjusting: { $0.transport = transport }) { client, _ in
-      let reply = try await client.submit([[1]])
-      #expect(await (client.receipt(for: reply) != nil) == (values == 1))
+      _ = try await client.submit([[1]])
+      #expect(await client.statuses(within: .seconds(5)).count == (values == 1 ? 1 : 0))
     }
   }
 

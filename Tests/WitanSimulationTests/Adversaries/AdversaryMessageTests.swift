@@ -78,7 +78,9 @@ import WitanLedgerSimulation
   @Test func `a false replier sends results for future sequence numbers`() throws {
     var context = try Self.context()
     let client = try #require(context.signer(of: 1)).publicKey
-    let body = ReplyBody(client: client, number: 1, outcome: .result([1]))
+    let request = Request(
+      client: client, number: 1, expiry: 9, operations: [[1]], signature: Signature())
+    let body = ReplyBody(to: request, outcome: .result([1]))
     let signer = try #require(context.signer(of: context.id))
     let reply = Reply.signed(
       [body], epoch: 0, view: 0, sequence: 3, by: context.id, with: signer, chain: context.chain)[0]

@@ -60,8 +60,8 @@ import WitanCrypto
       guard observation.node == 1, observation.time > .seconds(4),
         case .replied(let reply) = observation.event, case .result = reply.body.outcome
       else { return nil }
-      let body = ReplyBody(
-        client: reply.body.client, number: reply.body.number, outcome: .result([9, 9, 9]))
+      var body = reply.body
+      body.outcome = .result([9, 9, 9])
       return [
         .replied(
           Reply.signed(

@@ -18,6 +18,17 @@ struct ClientReadTests {
     #expect(client.session.unfinished == 0)
   }
 
+  @Test("A fast read refuses a state before one that the session has seen", arguments: [0, 10, 11])
+  func olderState(sequence: UInt64) throws {
+    var client = try ClientHarness()
+    client.synchronize(at: 10)
+    client.handle(.read(tag: 1, question: [5], .fast(operation: [2])))
+    client.receive(
+      .result([7]), to: client.query?.query, at: SequenceNumber(sequence), from: [0, 1, 2])
+    #expect(client.finished[1] == (sequence < 11 ? nil : .answered([7], at: 11)))
+    #expect((client.request != nil) == (sequence < 11), "it is ordered instead")
+  }
+
   @Test("A fast read is ordered as soon as no quorum of equal answers is possible")
   func blocked() throws {
     var client = try ClientHarness()

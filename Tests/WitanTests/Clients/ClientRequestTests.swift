@@ -102,8 +102,7 @@ struct ClientRequestTests {
     let next = Request(
       number: request.number + 1, expiry: 9, operations: [[1]], signer: network.client(),
       chain: network.chain)
-    let body = ReplyBody(
-      client: request.client, number: request.number, outcome: .result([7]))
+    let body = ReplyBody(to: request, outcome: .result([7]))
     func reply(by id: ReplicaID, with key: ReplicaID, chain: Digest) -> Reply {
       Reply.signed(
         [body], epoch: 0, view: 0, sequence: 3, by: id, with: network.signer(key), chain: chain)[0]
@@ -244,9 +243,7 @@ struct ClientRequestTests {
     var client = try ClientHarness.submitting(after: 100)
     let (request, network) = (try #require(client.request), client.network)
     client.receive(.result([7]), to: request, at: 105, from: [0, 1])
-    let bodies = [request.client, network.client(1).publicKey].map {
-      ReplyBody(client: $0, number: request.number, outcome: .result([7]))
-    }
+    let bodies = [request, void(client)].map { ReplyBody(to: $0, outcome: .result([7])) }
     let batch = Reply.signed(
       bodies, epoch: 0, view: 0, sequence: 105, by: 2, with: network.signer(2), chain: network.chain
     )

@@ -31,7 +31,7 @@ struct ConnectedClient {
       case .ask(let query, let replica): try ask(query, Int(replica.rawValue))
       case .setTimer(let timer, let span): timers.append((cluster.now + span, timer))
       case .finished(let tag, let completion): completions[tag, default: []].append(completion)
-      case .cancelTimer, .congested, .relieved, .enteredEpoch, .report: break
+      case .cancelTimer, .receipt, .congested, .relieved, .enteredEpoch, .report: break
       }
     }
   }

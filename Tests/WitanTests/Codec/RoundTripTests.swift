@@ -58,7 +58,10 @@ import WitanDraw
       let count = $0.integer(in: 1...9)
       var bodies: [ReplyBody] = []
       for _ in 0..<count {
-        bodies.append(ReplyBody(client: $0.fixed(), number: $0.number(), outcome: $0.outcome()))
+        let request = Request(
+          client: $0.fixed(), number: $0.number(), expiry: 9, operations: [[1]],
+          signature: Signature())
+        bodies.append(ReplyBody(to: request, outcome: $0.outcome()))
       }
       let signer = SimulatedAuthority(seed: 1).signer(0)
       let replies = Reply.signed(

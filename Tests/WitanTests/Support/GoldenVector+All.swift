@@ -186,7 +186,10 @@ extension GoldenVector {
       let client = network.client(0).publicKey
       let replies = Reply.signed(
         [.result([4, 5, 6]), .refused(.expired)].enumerated().map { number, outcome in
-          ReplyBody(client: client, number: UInt64(number + 1), outcome: outcome)
+          ReplyBody(
+            to: Request(
+              client: client, number: UInt64(number + 1), expiry: 9, operations: [[1]],
+              signature: Signature()), outcome: outcome)
         }, epoch: 0, view: 1, sequence: 3, by: 2, with: network.signer(2), chain: network.chain)
       return [
         message("message-request", "A request, passed on", .request(network.request())),

@@ -273,7 +273,7 @@ extension MessageForger {
     to request: Request, _ outcome: Outcome, at sequence: SequenceNumber,
     by id: some ReplicaReference, epoch: Epoch = 0
   ) -> Reply {
-    let body = ReplyBody(client: request.client, number: request.number, outcome: outcome)
+    let body = ReplyBody(to: request, outcome: outcome)
     return Reply.signed(
       [body], epoch: epoch, view: 0, sequence: sequence, by: id.replicaID, with: signer(id),
       chain: chain)[0]

@@ -1,0 +1,28 @@
+/// Proof that a block was decided, which a single replica can give. It doesn't show that the
+/// block's requests were executed: that takes a ``Receipt``.
+///
+/// Two valid ones for different blocks at one height prove that the network has forked. An
+/// ``Audit`` of their certificates convicts the members who signed both.
+public struct CertifiedBlock: Equatable, Sendable, Canonical {
+  public let certificate: CommitCertificate
+  public let header: BlockHeader
+  /// The changes of members up to the block's epoch.
+  public let lineage: [EpochChange]
+
+  public init(_ decision: Decision, lineage: [EpochChange] = []) {
+    (certificate, header, self.lineage) = (decision.certificate, decision.block.header, lineage)
+  }
+
+  public func encode(to writer: inout ByteWriter) {
+    writer.write(ByteWriter.formatVersion)
+    writer.write(certificate)
+    writer.write(header)
+    writer.write(lineage)
+  }
+
+  public init(from reader: inout ByteReader) throws(Malformed) {
+    try reader.readVersion()
+    (certificate, header) = try (reader.read(), reader.read())
+    lineage = try reader.readArray("epoch changes", limit: .max, minimumSize: 200)
+  }
+}

@@ -1,0 +1,125 @@
+import Witan
+import WitanCrypto
+import WitanNode
+import WitanText
+
+/// `witan client verify` and `audit`: checks files with nothing but the genesis.
+struct OfflineCheck {
+  private let paths: [String]
+  private let archives: [String]
+  private let output: Output
+  private let start: LightClient
+
+  init(_ paths: [String], _ options: ClientCommand.Options, _ output: Output) throws {
+    guard !paths.isEmpty else {
+      throw Diagnostic("\(options.words[0]) has no file", remedy: "give the files to check")
+    }
+    (self.paths, archives, self.output) = (paths, options.archives ?? [], output)
+    // Proofs don't expire, although their signers may have left since.
+    start = try LightClient(
+      genesis: options.genesisAlone(),
+      from: options.checkpoint.map { try TrustedCheckpoint(file: $0) }, timeOfDay: 0)
+  }
+
+  func verifyReceipts() throws -> ExitCode {
+    let (valid, _) = try check("receipt", from: "--receipt") { (receipt: Receipt, client) in
+      try client.verify(receipt)
+    } facts: { receipt in
+      var result: String?
+      if case .result(let bytes) = receipt.outcome { result = Hex.encode(bytes) }
+      return [
+        Fact("block", .unsigned(receipt.sequence.rawValue), "block"),
+        Fact("client", .string(receipt.request.client.hex), "client"),
+        Fact("request", .string(receipt.request.digest.hex), "request"),
+        Fact("result", .optional(result) { .string($0) }, "result", result ?? "too long"),
+      ]
+    }
+    return valid.count == paths.count ? .success : .bad
+  }
+
+  func auditBlocks() throws -> ExitCode {
+    let (valid, verifier) = try check("certified block", from: "node_getCertificate") {
+      (block: CertifiedBlock, client) in
+      try client.follow(block.lineage)
+      try client.verify(block.certificate, of: block.header)
+    } facts: {
+      [Fact("block", .unsigned($0.header.height.rawValue), "block")]
+    }
+    if try reportFork(valid, verifier) { return .safety }
+    return valid.count == paths.count ? .success : .bad
+  }
+
+  /// Prints a row for each file. Returns the valid proofs, and a verifier for their epochs.
+  private func check<Proof: Canonical>(
+    _ name: String, from source: String, verify: (Proof, inout LightClient) throws -> Void,
+    facts: (Proof) -> [Fact]
+  ) throws -> ([Proof], Verifier) {
+    var (valid, verifier) = ([Proof](), start.verifier)
+    output.show(
+      try paths.map { (path) -> [Fact] in
+        let bytes = try TextFile.readBytes(path, limit: 1 << 28)
+        guard let proof = try? Proof(decoding: bytes) else {
+          throw Diagnostic("it isn't a \(name)", remedy: "give one from \(source)", in: path)
+        }
+        var (client, reason) = (start, String?.none)
+        do {
+          try verify(proof, &client)
+          valid.append(proof)
+          if client.epoch > verifier.latestEpoch { verifier = client.verifier }
+        } catch LightClient.Fault.forgotten(let epoch) where epoch < start.epoch {
+          reason =
+            "it is older than the checkpoint; to trust former members, leave out --checkpoint"
+        } catch { reason = "\(error)" }
+        var row = [Fact("file", .string(path), name)]
+        row.append(Fact("valid", .bool(reason == nil), "valid", nil, reason == nil ? .good : .bad))
+        row += facts(proof)
+        return row + [Fact("fault", .optional(reason) { .string($0) }, "reason", reason ?? "")]
+      })
+    return (valid, verifier)
+  }
+
+  /// Two blocks at one height: the network has forked.
+  private func reportFork(_ blocks: [CertifiedBlock], _ verifier: Verifier) throws -> Bool {
+    var audit = Audit(verifier)
+    for block in blocks { audit.add(block.certificate) }
+    let forks = audit.verdict().violations
+    // A correct member may commit two blocks in two views. Only the view-changes in between show
+    // which members hid the first block.
+    func isBetween(_ statement: Statement) -> Bool {
+      forks.contains {
+        statement.epoch == $0.first.epoch
+          && ($0.first.view...$0.second.view).contains(statement.view)
+      }
+    }
+    for folder in archives {
+      let problems = try DataFolder(folder).readAuditRecords { record in
+        switch record {
+        case .viewChange(let change), .leftView(let change):
+          if isBetween(change.statement) { audit.add(record) }
+        case .opened(let newView): if isBetween(newView.statement) { audit.add(record) }
+        case .locked(let lock):
+          if forks.contains(where: { $0.first.sequence == lock.header.height }) {
+            audit.add(record)
+          }
+        default: break
+        }
+      }
+      for problem in problems { output.warning(problem.problem) }
+    }
+    let verdict = audit.verdict()
+    for violation in forks {
+      let culprits = verdict.culprits.map(\.description)
+      output.line()
+      output.line("The network has forked: two blocks were decided at \(violation.first.sequence).")
+      output.line(
+        culprits.isEmpty
+          ? "They were decided in different views. To find the guilty members, give --archives the data folder of a correct node that was in the later view."
+          : "Guilty: \(culprits.joined(separator: ", "))")
+      output.record([
+        "fork": .unsigned(violation.first.sequence.rawValue),
+        "guilty": .array(verdict.culprits.map { .count($0.rawValue) }),
+      ])
+    }
+    return !forks.isEmpty
+  }
+}
