@@ -50,6 +50,22 @@ import WitanSimulation
     #expect(cluster.replicas[0].executed > before)
   }
 
+  @Test func `members that miss the end of an epoch learn it, although all keys are new`() throws {
+    var cluster = try Self.cluster()
+    let seats = (0..<4).map { Fault.Effect.Seat($0, hasNewKey: true) }
+    cluster.plan([Fault(.reconfigure(seats), from: 0)])
+    cluster.cut(from: [0, 1, 2], to: [3])
+    for key: UInt8 in 0..<9 {
+      cluster.run(for: .seconds(5))
+      cluster.submit(.put(key: [key], value: [key]))
+    }
+    cluster.run(for: .seconds(20))
+    #expect(cluster.replicas.map(\.epoch) == [1, 1, 1, 0])
+    cluster.heal()
+    cluster.run(for: .seconds(120))
+    #expect(cluster.replicas.allSatisfy { $0.epoch == 1 })
+  }
+
   @Test func `a member without its new key follows without votes`() throws {
     var cluster = try Self.cluster()
     Self.rotate(&cluster, givesKey: false)

@@ -17,8 +17,9 @@ package final class Channel {
   package enum Role: Sendable {
     /// Accepts clients, and members whose keys `isMember` accepts.
     case server(isMember: @Sendable (PublicKey) -> Bool)
-    /// Connects to the replica with this key.
-    case client(ConnectionPurpose, server: PublicKey)
+    /// Connects to the replica with this key, or with another one that `or` accepts.
+    case client(
+      ConnectionPurpose, server: PublicKey, or: @Sendable (PublicKey) -> Bool = { _ in false })
   }
 
   private let context: TLSContext
@@ -65,7 +66,7 @@ package final class Channel {
     SSL_set_ex_data(session, 0, Unmanaged.passUnretained(self).toOpaque())
     switch role {
     case .server: SSL_set_accept_state(session)
-    case .client(let purpose, _):
+    case .client(let purpose, _, _):
       SSL_set_connect_state(session)
       SSL_set_verify(session, SSL_VERIFY_PEER, nil)
       let name = purpose.protocolName(of: context.chain)
@@ -183,7 +184,7 @@ package final class Channel {
     let isAccepted =
       switch channel.role {
       case .server(let isMember): isMember(peer)
-      case .client(_, let server): peer == server
+      case .client(_, let server, let accepts): peer == server || accepts(peer)
       }
     if isAccepted { channel.peer = peer }
     return isAccepted ? 1 : 0

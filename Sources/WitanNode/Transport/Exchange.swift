@@ -89,7 +89,7 @@ final class Exchange: @unchecked Sendable {
 
   private func accept(_ socket: Int32, _ peer: SocketAddress) {
     guests.reserved = members.machines
-    let role = Channel.Role.server { [unowned self] in members.replica(with: $0) != nil }
+    let role = Channel.Role.server { [unowned self] in members.keys.owner(of: $0) != nil }
     let limit = clientFrameBytes
     guard guests.allowsHandshake(from: peer.origin, at: SystemClock.uptime),
       let channel = try? Channel(

@@ -5,12 +5,18 @@ import WitanNetwork
 /// Finds the members of a network, and keeps a node or client connected to them.
 ///
 /// Both replicas of a pair dial, so it is enough if one can reach the other. If both succeed, the
-/// connection that the higher ID opened stays.
+/// connection that the higher ID opened stays. A connection with another key than the member's
+/// current one (see `MemberKeys`) is a fallback: it is used only while there is no regular one.
 final class MemberConnections {
   private struct Route: Hashable {
     let replica: ReplicaID
     let purpose: ConnectionPurpose
+    var rank = Rank.regular
   }
+
+  /// The connections to one replica, best first. Each rank has its own place and allowance, so that
+  /// a stolen key can't use up those of its successor.
+  private enum Rank: CaseIterable { case regular, dialledFallback, acceptedFallback }
 
   var book: AddressBook<Address>
   /// The origins at which members were last dialled or seen.
@@ -23,9 +29,7 @@ final class MemberConnections {
   private let context: TLSContext
   private let connections: Connections
   private let loop: EventLoop
-  private var members: [Member]
-  /// The members of the last two epochs: the former ones serve the state to the new ones.
-  private var ids: [PublicKey: ReplicaID]
+  private(set) var keys: MemberKeys
   private var open: [Route: Connection] = [:]
   private var dialers: [Route: Dialer] = [:]
   /// Limits the frames and TLS records on each route: many tiny ones would delay those of others.
@@ -36,15 +40,16 @@ final class MemberConnections {
   /// The maximum size of an answer to a client, with the members of some epochs.
   private static let answerBytes = 16 << 20
   private static let allowance = Allowance(burst: 16_384, perSecond: 65_536)
+  /// The time after which a dialled fallback ends: the member may be at another of its addresses.
+  private static let fallbackTime: Micros = .seconds(10)
 
   init(
     of identity: ReplicaID?, among members: [Member], at configured: [ReplicaID: Address],
     _ context: TLSContext, _ connections: Connections, on loop: EventLoop
   ) {
-    (self.identity, self.members, self.configured) = (identity, members, configured)
+    (self.identity, keys, self.configured) = (identity, MemberKeys(members), configured)
     (self.context, self.connections, self.loop) = (context, connections, loop)
     purposes = identity == nil ? [.client] : [.votes, .bulk]
-    ids = Self.ids(of: members)
     book = AddressBook(network: context.chain, members: members.map(\.key))
   }
 
@@ -62,8 +67,14 @@ final class MemberConnections {
   /// Returns false, and drops the frame, if the replica has no connection.
   @discardableResult
   func send(_ frame: [UInt8], to replica: ReplicaID, _ purpose: ConnectionPurpose) -> Bool {
-    let route = Route(replica: replica, purpose: purpose)
-    guard let connection = open[route] else { return false }
+    func ranked(_ rank: Rank) -> Connection? {
+      open[Route(replica: replica, purpose: purpose, rank: rank)]
+    }
+    guard
+      let connection = ranked(.regular) ?? ranked(.dialledFallback) ?? ranked(.acceptedFallback),
+      let key = connection.channel.peer,
+      keys.owner(of: key, dialled: replica)?.standing.allowsSending(Self.kind(of: frame)) == true
+    else { return false }
     let dropped = connections.send(frame, over: connection)
     if dropped > 0 { deliver?(.dropped(replica, frames: dropped)) }
     return true
@@ -71,28 +82,29 @@ final class MemberConnections {
 
   // MARK: Members
 
-  func replica(with key: PublicKey?) -> ReplicaID? { key.flatMap { ids[$0] } }
-
-  private static func ids(of members: [Member]) -> [PublicKey: ReplicaID] {
-    Dictionary(members.map { ($0.key, $0.id) }) { _, last in last }
+  /// The kind of the message in a frame. It follows the version.
+  private static func kind(of frame: [UInt8]) -> StatementKind? {
+    frame.dropFirst().first.flatMap { StatementKind(rawValue: $0) }
   }
 
   func admit(_ next: [Member]) {
-    guard next != members else { return }
-    // A key that was replaced may be stolen: it no longer speaks for its replica.
-    let former = members.filter { member in !next.contains { $0.id == member.id } }
-    let accepted = Self.ids(of: former + next)
-    members = next
-    for (route, connection) in open
-    where connection.channel.peer.flatMap({ accepted[$0] }) != route.replica {
-      connections.close(connection, ConnectionFailure("its key is no longer a member's"))
+    guard next != keys.members else { return }
+    var admitted = keys
+    admitted.admit(next)
+    // Closed while the keys are those that gave them their routes. Either side may dial again.
+    for (route, connection) in open {
+      let owner = connection.channel.peer.flatMap { admitted.owner(of: $0) }
+      if route.rank != .regular || owner?.id != route.replica || owner?.standing != .current {
+        connections.close(connection, ConnectionFailure("the members' keys have changed"))
+      }
     }
-    ids = accepted
-    for route in dialers.keys where !ids.values.contains(route.replica) {
+    keys = admitted
+    for route in dialers.keys where keys.key(of: route.replica) == nil {
       dialers.removeValue(forKey: route)?.stop()
     }
-    origins = origins.filter { ids.values.contains($0.key) }
-    allowances = allowances.filter { ids.values.contains($0.key.replica) }
+    origins = origins.filter { keys.key(of: $0.key) != nil }
+    // A replaced key may have run up a debt.
+    allowances = [:]
     book.admit(next.map(\.key))
     for (route, connection) in open where route.purpose != .bulk && lacksAddresses {
       connections.send(book.question, over: connection)
@@ -102,19 +114,17 @@ final class MemberConnections {
 
   // MARK: Addresses
 
-  private func key(of replica: ReplicaID) -> PublicKey? { ids.first { $0.value == replica }?.key }
-
   private func addresses(of replica: ReplicaID) -> [Address] {
-    [configured[replica], key(of: replica).flatMap { book[$0] }].compactMap(\.self)
+    [configured[replica], keys.key(of: replica).flatMap { book[$0] }].compactMap(\.self)
   }
 
   private var lacksAddresses: Bool {
-    members.contains { $0.id != identity && addresses(of: $0.id).isEmpty }
+    keys.members.contains { $0.id != identity && addresses(of: $0.id).isEmpty }
   }
 
   /// Asks one member after the other, each second while any is missing.
   private func askForAddresses(round: Int) {
-    let others = members.filter { $0.id != identity }
+    let others = keys.members.filter { $0.id != identity }
     let reached = others.compactMap { open[Route(replica: $0.id, purpose: purposes[0])] }
     if !reached.isEmpty, reached.count < others.count || round.isMultiple(of: 61) {
       connections.send(book.question, over: reached[round % reached.count])
@@ -144,7 +154,7 @@ final class MemberConnections {
   /// Dials the members that have an address and no connection.
   private func dial() {
     guard deliver != nil else { return }
-    for id in members.map(\.id) where id != identity {
+    for id in keys.members.map(\.id) where id != identity {
       for route in purposes.map({ Route(replica: id, purpose: $0) })
       where open[route] == nil && dialers[route] == nil && !addresses(of: id).isEmpty {
         dialers[route] = dialer(for: route)
@@ -158,14 +168,20 @@ final class MemberConnections {
       [unowned self] in
       addresses(of: id)
     } _: { [unowned self] () throws(ConnectionFailure) in
-      guard let key = key(of: id) else { throw ConnectionFailure("\(id) is no longer a member") }
-      return try Channel(context, .client(purpose, server: key), queueLimit: purpose.queueLimit) {
+      guard let key = keys.key(of: id) else {
+        throw ConnectionFailure("\(id) is no longer a member")
+      }
+      // A client has no fallbacks: its requests are for members only.
+      let role = Channel.Role.client(purpose, server: key) { [keys] in
+        purpose != .client && keys.owner(of: $0, dialled: id) != nil
+      }
+      return try Channel(context, role, queueLimit: purpose.queueLimit) {
         $0 == .client ? Self.answerBytes : Bounds.frameBytes
       }
     } _: { [unowned self] connection, event in
       // Also if the attempt failed: the member may be flooded, and have to dial this side.
       if case .closed = event { note(connection.origin, of: id) }
-      handle(connection, event)
+      handle(connection, event, dialled: id)
     } unreachable: { [unowned self] address, reason in
       if purpose != .bulk { deliver?(.unreachable(id, at: address, reason: reason.description)) }
     }
@@ -176,15 +192,21 @@ final class MemberConnections {
   }
 
   /// Handles an event of a connection that either side has opened.
-  func handle(_ connection: Connection, _ event: Connections.Event) {
+  func handle(_ connection: Connection, _ event: Connections.Event, dialled: ReplicaID? = nil) {
     guard connection.channel.isOpen, let purpose = connection.channel.purpose else { return }
-    guard let id = replica(with: connection.channel.peer) else {
+    guard let key = connection.channel.peer,
+      let (id, standing) = keys.owner(of: key, dialled: dialled),
+      standing == .current || identity != nil
+    else {
       return connections.close(connection, ConnectionFailure("its key is no longer a member's"))
     }
-    let route = Route(replica: id, purpose: purpose)
+    var route = Route(replica: id, purpose: purpose)
+    if standing != .current { route.rank = dialled == nil ? .acceptedFallback : .dialledFallback }
     switch event {
-    case .opened: opened(connection, on: route)
+    case .opened where route.rank == .regular: opened(connection, on: route)
+    case .opened: openedFallback(connection, on: route)
     case .frame(let frame):
+      guard standing.allowsReceiving(Self.kind(of: frame)) else { return }
       if !takeAddresses(frame, from: connection) { deliver?(.frame(frame, from: .replica(id))) }
     case .read(let bytes, var pieces):
       // Clients decode on this thread.
@@ -198,6 +220,7 @@ final class MemberConnections {
     case .closed(let reason):
       guard open[route] === connection else { return }
       open[route] = nil
+      guard route.rank == .regular else { return }
       if purpose != .bulk { deliver?(.disconnected(id, reason: reason.description)) }
       dial()
     }
@@ -212,10 +235,31 @@ final class MemberConnections {
       return connections.close(connection, duplicate)
     }
     open[route] = connection
+    for rank in Rank.allCases where rank != .regular {
+      let fallback = open[Route(replica: route.replica, purpose: route.purpose, rank: rank)]
+      if let fallback { connections.close(fallback, duplicate) }
+    }
     if let earlier { connections.close(earlier, duplicate) }
     if connection !== own { dialers.removeValue(forKey: route)?.stop() }
     guard route.purpose != .bulk else { return }
     if identity != nil || lacksAddresses { connections.send(book.question, over: connection) }
     if earlier == nil { deliver?(.connected(route.replica)) }
+  }
+
+  private func openedFallback(_ connection: Connection, on route: Route) {
+    let failure = ConnectionFailure("its key isn't the member's latest known one")
+    guard open[Route(replica: route.replica, purpose: route.purpose)] == nil else {
+      return connections.close(connection, failure)
+    }
+    if let earlier = open.updateValue(connection, forKey: route) {
+      connections.close(earlier, failure)
+    }
+    guard route.rank == .dialledFallback else { return }
+    loop.after(Self.fallbackTime) { [weak self] in
+      guard let self, open[route] === connection else { return }
+      connections.close(connection, failure)
+      guard route.purpose != .bulk else { return }
+      deliver?(.disconnected(route.replica, reason: failure.description))
+    }
   }
 }

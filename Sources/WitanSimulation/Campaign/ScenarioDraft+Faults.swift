@@ -121,8 +121,8 @@ extension ScenarioDraft {
 
   // MARK: Members
 
-  /// A new membership: some members leave, some of the reserve join, and the unreliable ones stay
-  /// within its fault bound.
+  /// A new membership: some members leave, some of the reserve join, some get new keys, and the
+  /// unreliable ones stay within its fault bound.
   private mutating func drawMembers(_ draw: inout Draw) {
     // Former members must stay out.
     guard !scenario.cast.contains(FormerMember.name) else { return }
@@ -139,7 +139,10 @@ extension ScenarioDraft {
         members.removeAll { $0 == last }
       }
       guard !members.isEmpty else { continue }
-      let seats = members.map { Fault.Effect.Seat($0, weight: weight(of: $0)) }
+      let share = draw.pick([0, 0, 0.5, 1]) ?? 0
+      let seats = members.map {
+        Fault.Effect.Seat($0, weight: weight(of: $0), hasNewKey: draw.chance(share))
+      }
       add(.reconfigure(seats), from: moment(&draw), until: nil)
     }
   }

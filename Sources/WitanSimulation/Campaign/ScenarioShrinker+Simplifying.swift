@@ -294,7 +294,11 @@ extension Fault.Effect {
     let left = seats.filter { $0.machine != machine }
     guard !left.isEmpty else { return nil }
     return .reconfigure(
-      left.map { Seat($0.machine > machine ? $0.machine - 1 : $0.machine, weight: $0.weight) })
+      left.map {
+        Seat(
+          $0.machine > machine ? $0.machine - 1 : $0.machine, weight: $0.weight,
+          hasNewKey: $0.hasNewKey)
+      })
   }
 
   /// The effect on one machine less, or with fewer actions.

@@ -10,7 +10,8 @@ extension Cluster {
     while coalitions.count <= coalition { coalitions.append(Coalition()) }
     let id = machines[machine].id
     if coalitions[coalition].signers[id] == nil {
-      coalitions[coalition].signers[id] = [machines[machine].signer]
+      coalitions[coalition].signers[id] =
+        [machines[machine].signer] + machines[machine].laterSigners
     }
     machines[machine].coalition = coalition
     corruptions += 1

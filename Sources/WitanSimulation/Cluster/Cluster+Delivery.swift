@@ -157,6 +157,10 @@ extension Cluster {
       emitLoss(place, to: node)
       return packets.settle(place)
     }
+    if connectionKeys != nil, !hasConnection(for: place, to: node) {
+      emitLoss(place, to: node)
+      return packets.settle(place)
+    }
     if hasCosts, machines[node].isHonest { return enqueue(place, at: node) }
     hand(place, to: node)
   }

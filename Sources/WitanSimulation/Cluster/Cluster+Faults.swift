@@ -164,15 +164,6 @@ extension Cluster {
     machines[machine].diskDraw = diskDraw
   }
 
-  /// Gives a replica an additional key, for a later epoch.
-  public mutating func give(_ signer: Signer, to id: ReplicaID) {
-    for index in homes(of: id) {
-      machines[index].host.add(signer)
-      machines[index].laterSigners.append(signer)
-    }
-    for index in coalitions.indices { coalitions[index].signers[id]?.append(signer) }
-  }
-
   mutating func die(_ index: Int, _ death: Observation.Death) {
     guard machines[index].isUp else { return }
     for ticket in machines[index].missed {

@@ -113,9 +113,10 @@ extension Cluster {
 
   private mutating func reconfigure(_ seats: [Fault.Effect.Seat]) {
     let members = seats.filter { machines.indices.contains($0.machine) }.map { seat in
-      Member(
-        id: machines[seat.machine].id, key: machines[seat.machine].signer.publicKey,
-        power: VotingPower(seat.weight))
+      if seat.hasNewKey { replaceKey(of: seat.machine) }
+      let signer = machines[seat.machine].laterSigners.last ?? machines[seat.machine].signer
+      return Member(
+        id: machines[seat.machine].id, key: signer.publicKey, power: VotingPower(seat.weight))
     }
     submit(.reconfigure(members))
   }

@@ -33,6 +33,8 @@ public struct Cluster: Sendable {
   var queue = EventQueue()
   var packets = PacketStore()
   var network: Network
+  /// The machines' keys in connections. Nil until a key is replaced.
+  var connectionKeys: ConnectionKeys?
   package var connections: (any SimulatedConnections)?
   public internal(set) var now: Micros = 0
   /// The number of events so far.
@@ -99,7 +101,7 @@ public struct Cluster: Sendable {
       configuration.usesRealSignatures ? .remembered(VerificationCache()) : .simulated(authority)
     let names = configuration.replicas + configuration.reserve
     var signers = Self.signers(
-      names + configuration.clients + 1 + configuration.followers, configuration,
+      0..<names + configuration.clients + 1 + configuration.followers, configuration,
       authority: authority)
     followerSigners = Array(signers.suffix(configuration.followers))
     signers.removeLast(configuration.followers)
@@ -164,10 +166,10 @@ public struct Cluster: Sendable {
   }
 
   /// The keys of the replicas, the clients, and of requests without a session.
-  private static func signers(
-    _ count: Int, _ configuration: Configuration, authority: SimulatedAuthority
+  static func signers(
+    _ indices: Range<Int>, _ configuration: Configuration, authority: SimulatedAuthority
   ) -> [Signer] {
-    (0..<UInt64(count)).compactMap { index in
+    indices.map { UInt64($0) }.compactMap { index in
       guard configuration.usesRealSignatures else { return authority.signer(index) }
       var seed = ByteWriter()
       seed.write(configuration.seed)

@@ -113,8 +113,8 @@ package struct FaultForm: Sendable {
       .flip(try words.nodes())
     },
     FaultForm(
-      name: "reconfigure", usage: "0 1 2 4:2",
-      help: "ask for these members from the next epoch, with their weights"
+      name: "reconfigure", usage: "0 1 2* 4:2",
+      help: "ask for these members from the next epoch, with their weights; * replaces the key"
     ) { (words) throws(Diagnostic) in
       var seats = [try words.seat()]
       while !words.isAtEnd { seats.append(try words.seat()) }
@@ -158,11 +158,13 @@ extension Words {
 
   fileprivate mutating func seat() throws(Diagnostic) -> Fault.Effect.Seat {
     try value("a replica") { (text) throws(Diagnostic) in
-      let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
+      let hasNewKey = text.hasSuffix("*")
+      let parts = text.dropLast(hasNewKey ? 1 : 0).split(
+        separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
       let machine = try Int(parsing: String(parts[0]), in: 0...NodeSet.nodeLimit)
-      guard parts.count == 2 else { return Fault.Effect.Seat(machine) }
+      guard parts.count == 2 else { return Fault.Effect.Seat(machine, hasNewKey: hasNewKey) }
       let weight = try UInt64(parsing: String(parts[1]), in: 1...1_000_000_000)
-      return Fault.Effect.Seat(machine, weight: weight)
+      return Fault.Effect.Seat(machine, weight: weight, hasNewKey: hasNewKey)
     }
   }
 }
@@ -204,7 +206,9 @@ extension Fault.Effect: CustomStringConvertible {
     case .flip(let nodes): "flip \(nodes)"
     case .reconfigure(let seats):
       "reconfigure "
-        + seats.map { $0.weight == 1 ? "\($0.machine)" : "\($0.machine):\($0.weight)" }
+        + seats.map {
+          "\($0.machine)\($0.weight == 1 ? "" : ":\($0.weight)")\($0.hasNewKey ? "*" : "")"
+        }
         .joined(separator: " ")
     }
   }

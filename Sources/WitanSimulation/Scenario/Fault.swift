@@ -37,8 +37,11 @@ public struct Fault: Hashable, Sendable {
       public let machine: Int
       /// Its voting power.
       public let weight: UInt64
+      /// Whether its key is replaced.
+      public let hasNewKey: Bool
 
-      public init(_ machine: Int, weight: UInt64 = 1) {
+      public init(_ machine: Int, weight: UInt64 = 1, hasNewKey: Bool = false) {
+        self.hasNewKey = hasNewKey
         self.machine = machine
         self.weight = weight
       }

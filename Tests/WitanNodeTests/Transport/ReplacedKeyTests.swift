@@ -1,0 +1,90 @@
+import Synchronization
+import Testing
+import Witan
+import WitanCrypto
+
+@testable import WitanNode
+
+/// Two members, whose keys are both replaced in the next epoch.
+@Suite("Connections with replaced keys", .timeLimit(.minutes(1)))
+struct ReplacedKeyTests {
+  /// A transport, and the frames that it has received.
+  private final class Peer: Sendable {
+    let transport: TCPTransport
+    let frames = Mutex<Set<[UInt8]>>([])
+
+    init(_ transport: TCPTransport) throws {
+      self.transport = transport
+      _ = try transport.start { [weak self] events in
+        for case .frame(let frame, _) in events { _ = self?.frames.withLock { $0.insert(frame) } }
+      }
+    }
+
+    func has(_ frame: [UInt8]) -> Bool { frames.withLock { $0.contains(frame) } }
+
+    /// Repeats frames, in order, until the last one has arrived.
+    func send(_ frames: [UInt8]..., to id: ReplicaID, at peer: Peer) async throws {
+      while !peer.has(frames[frames.count - 1]) {
+        transport.send(frames.map { OutgoingFrame($0, to: .replica(id)) })
+        try await Task.sleep(for: .milliseconds(20))
+      }
+    }
+  }
+
+  private let network: LocalNetwork
+  private let newKeys: [Ed25519.SecretKey]
+
+  init() throws {
+    network = try LocalNetwork(2)
+    newKeys = try (0..<2).map { _ in try #require(Ed25519.SecretKey.random()) }
+  }
+
+  /// A thief listens at another address than the member.
+  private func start(
+    _ id: ReplicaID, hasNewKey: Bool, knowsChange: Bool, isThief: Bool = false
+  ) throws -> Peer {
+    let transport = try TCPTransport(
+      genesis: network.genesis, identity: id,
+      key: (hasNewKey ? newKeys : network.keys)[Int(id.rawValue)],
+      listening: isThief ? Address(host: "127.0.0.1", port: 0) : #require(network.addresses[id]),
+      peers: network.addresses)
+    let members = newKeys.enumerated().map { Member(id: ReplicaID(UInt32($0)), key: $1.publicKey) }
+    if knowsChange { transport.admit(members) }
+    return try Peer(transport)
+  }
+
+  private func frame(_ kind: StatementKind, _ mark: UInt8 = 0) -> [UInt8] {
+    [1, kind.rawValue, mark]
+  }
+
+  @Test(
+    "A node that is behind can ask for the change, whichever keys the two nodes use",
+    arguments: [false, true], [false, true])
+  func behind(hasNewKey: Bool, otherHasNewKey: Bool) async throws {
+    let ahead = try start(0, hasNewKey: otherHasNewKey, knowsChange: true)
+    let behind = try start(1, hasNewKey: hasNewKey, knowsChange: false)
+    defer { for peer in [ahead, behind] { peer.transport.stop() } }
+    try await behind.send(frame(.prePrepare), frame(.status), to: 0, at: ahead)
+    try await ahead.send(frame(.prePrepare), frame(.manifest), to: 1, at: behind)
+    guard otherHasNewKey else { return }
+    #expect(!ahead.has(frame(.prePrepare)), "an unknown key receives only questions")
+    #expect(!behind.has(frame(.prePrepare)), "an unknown key sends only manifests")
+  }
+
+  @Test("A stolen key gives way to its successor, and can't return")
+  func stolen() async throws {
+    let node = try start(0, hasNewKey: false, knowsChange: true)
+    let thief = try start(1, hasNewKey: false, knowsChange: false, isThief: true)
+    defer { for peer in [node, thief] { peer.transport.stop() } }
+    try await node.send(frame(.commit), to: 1, at: thief)
+    let successor = try start(1, hasNewKey: true, knowsChange: true)
+    defer { successor.transport.stop() }
+    try await node.send(frame(.commit), to: 1, at: successor)
+    // The thief dials again meanwhile.
+    for mark: UInt8 in 1...50 {
+      thief.transport.send([OutgoingFrame(frame(.commit, mark), to: .replica(0))])
+      try await node.send(frame(.commit, mark), to: 1, at: successor)
+    }
+    #expect(!(1...50).contains { thief.has(frame(.commit, $0)) || node.has(frame(.commit, $0)) })
+  }
+}
