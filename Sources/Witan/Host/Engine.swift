@@ -200,7 +200,7 @@ package struct Engine: Sendable {
   private mutating func receive(_ message: Verified<Message>) {
     if case .request(let request) = message.value {
       take(request, isForwarded: true)
-    } else {
+    } else if !gate.isFull {
       feed(.message(message))
     }
   }

@@ -38,8 +38,8 @@ struct Gate: Sendable {
     }
   }
 
-  /// The maximum size of the messages that wait, for example for a disk that hangs. Further ones
-  /// are dropped, like any message may be.
+  /// The maximum size of the messages that wait, and of the records, for example for a disk that
+  /// hangs. Beyond it, messages are dropped, as the network may do.
   static let byteLimit = 32 << 20
 
   private(set) var journal: JournalWriter
@@ -60,6 +60,10 @@ struct Gate: Sendable {
   /// Whether `next` or `nextWrite` may return something.
   @inline(__always)
   var hasWork: Bool { !added.isEmpty || journal.hasWork }
+
+  /// Whether received messages must be dropped, because they could add further records.
+  @inline(__always)
+  var isFull: Bool { journal.pendingBytes > Self.byteLimit }
 
   mutating func add(_ step: consuming Engine.Step) { added.append(step) }
 

@@ -6,6 +6,8 @@
 struct JournalWriter: Sendable {
   private let window: UInt64
   private var pending: [Journal.Record] = []
+  /// The approximate memory of the pending records.
+  private(set) var pendingBytes = 0
   private var isWriting = false
   /// The number of records that were added, and of those that are written or being written.
   private var appended: UInt64 = 0
@@ -50,6 +52,11 @@ struct JournalWriter: Sendable {
   mutating func append(_ record: Journal.Record, sessions: SessionList) {
     if case .block(let block) = record, fold.contains(block) { return }
     pending.append(record)
+    switch record {
+    case .accepted(let proposal): pendingBytes += proposal.body.footprint
+    case .block(let block): pendingBytes += block.footprint
+    default: pendingBytes += 1_024
+    }
     appended += 1
     if record.isForAudits { unarchived.append(record) }
     if unarchived.count > 1_024 + 4 * window { isArchiveDue = true }
@@ -81,7 +88,7 @@ struct JournalWriter: Sendable {
         return .archive(unarchived, until: end)
       }
       (isRewriteDue, isRewriting) = (false, true)
-      (sent, pending) = (appended, [])
+      (sent, pending, pendingBytes) = (appended, [], 0)
       // Audit records that aren't archived yet come first, so that later records still take
       // precedence.
       return .rewrite(unarchived + fold.compacted)
@@ -90,7 +97,7 @@ struct JournalWriter: Sendable {
     guard !pending.isEmpty else { return nil }
     isWriting = true
     sent = appended
-    defer { pending = [] }
+    defer { (pending, pendingBytes) = ([], 0) }
     return .write(pending)
   }
 

@@ -83,12 +83,12 @@ extension Replica {
   private mutating func restore(_ place: Journal.Recovery.Place) {
     let sequence = place.sequence
     guard window.keeps(sequence) else { return }
-    if let decision = place.decision(in: current.epoch) {
+    let lock = place.lock?.epoch == current.epoch ? place.lock : nil
+    if let decision = place.decision(in: current.epoch), lock != nil || sequence <= window.low {
       window[sequence].decision = decision.certificate
       window[sequence].add(decision.block, limit: .max)
     }
     // A decision of a later view: see `waitFor(view:into:)`.
-    let lock = place.lock?.epoch == current.epoch ? place.lock : nil
     let latest = max(window[sequence].decision?.view ?? 0, lock?.view ?? 0)
     if latest > view { (view, phase) = (latest, .changingView) }
     guard window.contains(sequence) else { return }

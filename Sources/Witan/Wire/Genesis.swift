@@ -107,7 +107,8 @@ extension ImpossibleGenesis.Rule: CustomStringConvertible {
     case .epochLength: "epochLength must be a multiple of checkpointInterval, or 0 for never"
     case .blockRequestLimit: "blockRequestLimit must be from 1 to 65536"
     case .blockByteLimit: "blockByteLimit must be from 1 to \(Bounds.blockBytes) bytes"
-    case .requestByteLimit: "requestByteLimit must be from 1 to blockByteLimit"
+    case .requestByteLimit:
+      "requestByteLimit must be from \(Request.footprint(of: [[0]])) to blockByteLimit"
     case .replyByteLimit: "replyByteLimit must be from 1 to 65536 bytes"
     case .sessionLimit:
       "sessionLimit must be from 1 to 1048576, and that many sessions with replies of replyByteLimit must fit in 2^30 bytes"

@@ -86,7 +86,10 @@ public struct Parameters: Hashable, Sendable, Canonical {
       (epochLength.isMultiple(of: max(1, checkpointInterval)), .epochLength),
       ((1...65_536).contains(blockRequestLimit), .blockRequestLimit),
       ((1...UInt32(Bounds.blockBytes)).contains(blockByteLimit), .blockByteLimit),
-      (requestByteLimit >= 1 && requestByteLimit <= blockByteLimit, .requestByteLimit),
+      (
+        requestByteLimit >= Request.footprint(of: [[0]]) && requestByteLimit <= blockByteLimit,
+        .requestByteLimit
+      ),
       ((1...65_536).contains(replyByteLimit), .replyByteLimit),
       (
         (1...UInt32(SessionTable.countLimit)).contains(sessionLimit)

@@ -31,7 +31,7 @@ public struct TwinsSpace: Sendable {
   public let places: UInt64
   private let stride: UInt64
 
-  static let round = Micros.milliseconds(400)
+  static let round = Micros.milliseconds(600)
   static let delay = Micros.milliseconds(10)
   /// The message delays between two requests of a client: request, three phases and reply.
   private static let delaysPerAgreement: UInt64 = 5

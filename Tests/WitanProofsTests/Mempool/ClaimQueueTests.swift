@@ -35,7 +35,7 @@ import WitanCrypto
       queue.append(request(number, by: 1), weight: ClaimQueue.Weight())
     }
     queue.append(request(9, by: 2), weight: ClaimQueue.Weight())
-    #expect(numbers(queue.next(count: 3, bytes: 999)) == [0, 9, 1])
+    #expect(numbers(queue.next(count: 3, bytes: 9_999)) == [0, 9, 1])
   }
 
   @Test func `difficult claims come first and share blocks with other requests`() {
@@ -44,12 +44,12 @@ import WitanCrypto
     for number in UInt64(0)..<10 {
       queue.append(request(number, by: 2), weight: ClaimQueue.Weight())
     }
-    #expect(numbers(queue.next(count: 4, bytes: 999)) == [19, 18, 0, 1])
-    #expect(numbers(queue.next(count: 4, bytes: 999)) == [17, 16, 2, 3])
-    #expect(numbers(queue.next(count: 1, bytes: 999)) == [15])
-    #expect(numbers(queue.next(count: 1, bytes: 999)) == [4], "claims and others alternate")
+    #expect(numbers(queue.next(count: 4, bytes: 9_999)) == [19, 18, 0, 1])
+    #expect(numbers(queue.next(count: 4, bytes: 9_999)) == [17, 16, 2, 3])
+    #expect(numbers(queue.next(count: 1, bytes: 9_999)) == [15])
+    #expect(numbers(queue.next(count: 1, bytes: 9_999)) == [4], "claims and others alternate")
     #expect(
-      numbers(queue.next(count: 99, bytes: 999)).count == 10, "the rest is filled with either")
+      numbers(queue.next(count: 99, bytes: 9_999)).count == 10, "the rest is filled with either")
     #expect(queue.waiting == 0)
   }
 
@@ -58,10 +58,10 @@ import WitanCrypto
     queue.append(request(0), weight: weight(1))
     for number in UInt64(1)...ClaimQueue.patience {
       queue.append(request(number, by: 2), weight: weight(1_000))
-      #expect(numbers(queue.next(count: 1, bytes: 999)) == [number])
+      #expect(numbers(queue.next(count: 1, bytes: 9_999)) == [number])
     }
     queue.append(request(50, by: 2), weight: weight(1_000))
-    #expect(numbers(queue.next(count: 1, bytes: 999)) == [0])
+    #expect(numbers(queue.next(count: 1, bytes: 9_999)) == [0])
   }
 
   @Test func `a block has no conflicting spends and respects its budget`() {
@@ -71,8 +71,8 @@ import WitanCrypto
     queue.append(request(2), weight: weight(4, spends: [coin]))
     queue.append(request(3), weight: weight(3, budget: 9))
     queue.append(request(4), weight: weight(2, budget: 9))
-    #expect(numbers(queue.next(count: 9, bytes: 999)) == [1, 3])
-    #expect(numbers(queue.next(count: 9, bytes: 999)) == [2, 4])
+    #expect(numbers(queue.next(count: 9, bytes: 9_999)) == [1, 3])
+    #expect(numbers(queue.next(count: 9, bytes: 9_999)) == [2, 4])
   }
 
   @Test func `a block respects the maximum number of claims`() throws {
@@ -83,27 +83,27 @@ import WitanCrypto
     weight.spends = []
     var queue = ClaimQueue()
     for number in UInt64(1)...3 { queue.append(request(number), weight: weight) }
-    #expect(queue.next(count: 9, bytes: 999).count == 2)
-    #expect(queue.next(count: 9, bytes: 999).count == 1)
+    #expect(queue.next(count: 9, bytes: 9_999).count == 2)
+    #expect(queue.next(count: 9, bytes: 9_999).count == 1)
   }
 
   @Test func `taken requests can be queued again, and removed ones are gone`() {
     var queue = ClaimQueue()
     for number in UInt64(1)...3 { queue.append(request(number), weight: weight(number)) }
-    #expect(numbers(queue.next(count: 2, bytes: 999)) == [3, 2])
+    #expect(numbers(queue.next(count: 2, bytes: 9_999)) == [3, 2])
     queue.append(request(3), weight: weight(3))
     queue.append(request(3), weight: weight(3))
     queue.remove([request(2).digest])
     #expect(queue.waiting == 2)
-    #expect(numbers(queue.next(count: 9, bytes: 999)) == [3, 1])
-    #expect(queue.next(count: 9, bytes: 999).isEmpty)
+    #expect(numbers(queue.next(count: 9, bytes: 9_999)) == [3, 1])
+    #expect(queue.next(count: 9, bytes: 9_999).isEmpty)
   }
 
   @Test func `claims and other requests share the size limit`() {
     var queue = ClaimQueue()
     queue.append(request(1, bytes: 60), weight: weight(1))
     queue.append(request(2, by: 2, bytes: 60), weight: ClaimQueue.Weight())
-    #expect(queue.next(count: 9, bytes: 100).count == 1)
-    #expect(queue.next(count: 9, bytes: 100).count == 1)
+    #expect(queue.next(count: 9, bytes: 700).count == 1)
+    #expect(queue.next(count: 9, bytes: 700).count == 1)
   }
 }

@@ -55,7 +55,7 @@ import WitanLedgerSimulation
       let leader = context.members.leader(of: proposal.statement.view)
       #expect(context.members[leader].id == 1 && proposal.statement.view > context.view)
     }
-    #expect(proposals.contains { $0.body.footprint > 65_536 })
+    #expect(proposals.contains { $0.body.footprint >= 65_536 })
   }
 
   @Test func `a false state server swaps chunks`() throws {

@@ -63,8 +63,8 @@ import WitanLedgerSimulation
     var story = try StoryRun(scenario)
     let flaws = story.flaws(in: [.safe, .live])
     #expect(flaws.isEmpty)
-    let clients = story.run.cluster.clients.map(\.signer.publicKey)
-    let store = try #require(story.run.cluster.applications.first)
-    #expect(clients.contains { !store.hasDeposit($0) })
+    let blocks = (1...80).compactMap { story.run.cluster.machines[1].host.decision(at: .init($0)) }
+    let operations = blocks.flatMap(\.block.requests).flatMap(\.operations)
+    #expect(operations.contains(Operation.withdraw.bytes))
   }
 }

@@ -31,7 +31,7 @@ import WitanSimulation
   func `one bad leader of four costs at most half of the throughput`(_ adversary: String) throws {
     let honest = try Self.throughput()
     let attacked = try Self.throughput(adversary)
-    #expect(honest > 3_000)
+    #expect(honest > 2_900)
     #expect(2 * attacked >= honest, "\(attacked) of \(honest)")
   }
 

@@ -21,7 +21,7 @@ import WitanLedgerSimulation
   @Test(arguments: [
     ("batch 1\nclients 4", [Milestone.pipelined]),
     ("0us..5s crash 0", [.viewOpened, .leaderIdle, .crash, .restart]),
-    ("150ms..9s crash 0\n1s..9s cut 2,3 -> 1", [.viewChangesInARow]),
+    ("150ms..9s crash 0\n400ms..9s cut 2,3 -> 1", [.viewChangesInARow]),
     ("checkpoint 4\nwindow 8\n300ms..5s crash 3", [.checkpoint, .stateTransfer]),
     ("checkpoint 4\nwindow 8\n900ms..2s crash 2", [.restartFromState]),
     (

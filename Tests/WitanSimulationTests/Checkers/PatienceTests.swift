@@ -78,7 +78,7 @@ struct PatienceTests {
     configuration.parameters.blockByteLimit = 1_024
     var cluster = try Cluster(configuration)
     cluster.watch = [.reports]
-    let value = [UInt8](repeating: 1, count: 900)
+    let value = [UInt8](repeating: 1, count: 600)
     for _ in 0..<800 { cluster.submit(.put(key: [1], value: value)) }
     cluster.run(for: .seconds(10))
     #expect(Self.blame(in: &cluster).isEmpty)

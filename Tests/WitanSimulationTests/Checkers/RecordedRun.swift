@@ -20,6 +20,8 @@ struct RecordedRun: Sendable {
     var configuration = Cluster.Configuration(replicas: 4, seed: seed)
     configuration.parameters.checkpointInterval = 4
     configuration.parameters.window = 16
+    // No turn ends.
+    configuration.parameters.patience = .seconds(10)
     configuration.clients = 2
     configuration.watch = Oracle.watch
     var cluster = try Cluster(configuration)

@@ -54,7 +54,7 @@ import WitanText
 
   /// The leader crashes. Replica 3 missed twelve blocks, and is needed for the next view. It has to
   /// verify their certificates in the view-changes.
-  @Test func `a view change fails while its signatures take longer than the patience`() throws {
+  @Test func `the time-out covers the work of a view change`() throws {
     func failedViews(verify: String) throws -> Int {
       let scenario = try Scenario(
         parsing: """
@@ -73,7 +73,7 @@ import WitanText
       return run.suspicions.count
     }
     #expect(try failedViews(verify: "77us") == 1)
-    #expect(try failedViews(verify: "50ms") > 1)
+    #expect(try failedViews(verify: "50ms") == 1)
   }
 
   @Test func `a flood fills only its sender's queue`() throws {

@@ -126,7 +126,7 @@ import WitanDraw
     var cluster = try Cluster(.init(replicas: 4, seed: 1))
     cluster.clog(from: [0], to: [1, 2, 3])
     cluster.submit(.put(key: [1], value: [1]))
-    cluster.run(for: .seconds(1))
+    cluster.run(for: .milliseconds(400))
     #expect(cluster.executedByAll == 0)
     cluster.heal()
     // The held messages arrive before any retransmission.

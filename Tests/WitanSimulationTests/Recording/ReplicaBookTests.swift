@@ -48,6 +48,8 @@ import WitanDraw
           doubtful[machine] = max(page.executed, page.slots.last?.sequence ?? 0)
           continue
         }
+        // Reports wait for the journal.
+        guard run.cluster.machines[machine].host.engine.gate.journal.isDurable else { continue }
         let replica = run.cluster.replica(at: machine)
         compare(book, page, NodeID(machine), replica, at: run.cluster.now)
         #expect(page.waiting == UInt64(run.cluster.machines[machine].host.waitingRequests))

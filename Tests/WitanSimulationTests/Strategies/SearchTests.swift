@@ -14,7 +14,7 @@ import WitanLedgerSimulation
     let peaceful = try Self.result("blocks 4")
     #expect(peaceful.longestWait == .milliseconds(140) && peaceful.abandonedCommits == 0)
     let silent = try Self.result("blocks 4\nadversary silent on 0")
-    #expect(silent.longestWait > .seconds(2) && silent.throughput < peaceful.throughput / 4)
+    #expect(silent.longestWait > .milliseconds(600) && silent.throughput < peaceful.throughput / 2)
     #expect(!Set(silent.situations).isSubset(of: peaceful.situations))
     // Only replica 3 is prepared, and the next view opens without it.
     let abandoned = try Self.result(

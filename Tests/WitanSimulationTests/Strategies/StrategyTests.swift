@@ -111,13 +111,13 @@ import WitanText
 
   @Test func `delays add up`() throws {
     func finality(_ rules: Int) throws -> Micros? {
-      let rule = "adversary delay pre-prepare by 10% on 0\n"
+      let rule = "adversary delay pre-prepare by 2% on 0\n"
       let scenario = try Scenario(parsing: "blocks 1\n" + String(repeating: rule, count: rules))
       var run = try Run(scenario, keepsLog: false)
       run.run(until: .seconds(2))
       return run.lastDecision
     }
-    #expect(try finality(2) == finality(0).map { $0 + .milliseconds(400) })
+    #expect(try finality(2) == finality(0).map { $0 + .milliseconds(80) })
   }
 
   @Test func `each rule wakes at its own interval`() throws {

@@ -81,7 +81,7 @@ struct JournalAttackTests {
     #expect(certificates() > 3)
   }
 
-  @Test("Messages that wait for a disk that hangs are bounded")
+  @Test("Messages and records that wait for a disk that hangs are bounded")
   func hangingDisk() throws {
     let cluster = try ManualCluster()
     var host = cluster.nodes[3].host
@@ -89,6 +89,15 @@ struct JournalAttackTests {
     for _ in 0..<70_000 { host.engine.add(.act(.send(.commit(cluster.sample), to: nil))) }
     while host.next() != nil {}
     #expect(host.engine.gate.waitingBytes == Gate.byteLimit)
+    let value = [UInt8](repeating: 1, count: 3 << 20)
+    var previous = cluster.chain
+    for height in UInt64(1)...16 {
+      let request = cluster.request(height, .put(key: [1], value: value))
+      let block = cluster.block(SequenceNumber(height), after: previous, [request])
+      host.handle(.message(try host.verifier.verify(cluster.decide(block))), at: cluster.moment)
+      previous = block.digest
+    }
+    #expect(host.replica.firstUndecided == 12)
   }
 
   /// r4 replaces r3, and starts from the genesis in the control.

@@ -89,8 +89,8 @@ import WitanCrypto
     let bytes = "blockByteLimit must be from 1 to 8388608 bytes"
     #expect(reason { $0.blockByteLimit = 0 } == bytes)
     #expect(reason { $0.blockByteLimit = 8_388_609 } == bytes)
-    let request = "requestByteLimit must be from 1 to blockByteLimit"
-    #expect(reason { $0.requestByteLimit = 0 } == request)
+    let request = "requestByteLimit must be from 321 to blockByteLimit"
+    #expect(reason { $0.requestByteLimit = 320 } == request)
     #expect(reason { $0.blockByteLimit = 65_535 } == request)
     let reply = "replyByteLimit must be from 1 to 65536 bytes"
     #expect(reason { $0.replyByteLimit = 0 } == reply)
