@@ -294,7 +294,7 @@ extension Scenario {
       span(
         "\(fault)", String("\(fault.effect)".prefix { $0 != " " }), fault.effect.machines,
         fault.begins,
-        fault.effect.isMomentary ? fault.begins : fault.ends)
+        fault.isMomentary ? fault.begins : fault.ends)
     }
     return .array(roles + planned)
   }

@@ -75,6 +75,12 @@ public enum Adversaries {
     Behaviour(
       "censoring-leader", "Never proposes requests of every second client.", tactic: .censor),
     Behaviour(
+      EpochChurner.name, "Censors, and changes its voting power to end each epoch early.",
+      EpochChurner()),
+    Behaviour(
+      WindowFiller.name, "Fills the window with large proposals that follow a missing one.",
+      WindowFiller()),
+    Behaviour(
       "equivocating-leader",
       "Proposes two valid blocks to two halves, and votes in each half for its own.",
       tactic: .equivocate([.prePrepare, .prepare, .commit])),

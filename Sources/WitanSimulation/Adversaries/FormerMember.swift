@@ -3,7 +3,8 @@ import Witan
 /// Follows the protocol while it is a member. After leaving, it certifies a later state and block
 /// with its coalition's old keys.
 ///
-/// The block goes to all replicas: the epoch may have ended before it.
+/// The block goes to all replicas: the epoch may have ended before it. A replica that is still in an
+/// earlier epoch, for example because it lost its disk, gets the answer that nothing was executed.
 struct FormerMember: Adversary {
   static let name = "former-member"
   private static let period: Micros = .milliseconds(200)
@@ -25,6 +26,15 @@ struct FormerMember: Adversary {
 
   mutating func receives(_ message: Message, _ context: inout AdversaryContext) -> Bool {
     retirement.note(message)
+    guard case .status(let status) = message, !status.body.probe.isAnswer,
+      status.statement.epoch < context.epoch, retirement.pastTerm(&context) != nil
+    else { return true }
+    var probe = status.body.probe
+    probe.isAnswer = true
+    let body = StatusBody(isChangingView: false, stable: 0, held: 0, probe: probe)
+    if let answer = context.seal(.status, body, epoch: status.statement.epoch) {
+      context.pass(.status(answer), to: .one(status.signer))
+    }
     return true
   }
 }

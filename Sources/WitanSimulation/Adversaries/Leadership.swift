@@ -104,3 +104,74 @@ struct WrongJudge: Adversary {
     return .validated(digest, verdict == .valid ? .invalid(lie) : .valid)
   }
 }
+
+/// Withholds the first proposal of its view, and fills the rest of the window with blocks of tiny
+/// operations. They can't be linked, so that no replica validates them.
+struct WindowFiller: Adversary {
+  static let name = "unlinked-proposals"
+  /// Larger blocks take too long to simulate.
+  private static let byteLimit: UInt32 = 1 << 14
+
+  private var filled: (epoch: Epoch, view: View)?
+
+  mutating func send(_ message: Message, to audience: Audience, _ context: inout AdversaryContext) {
+    guard case .prePrepare(let proposal) = message else {
+      return context.pass(message, to: audience)
+    }
+    let place = proposal.statement
+    guard filled?.epoch != place.epoch || filled?.view != place.view else { return }
+    filled = (place.epoch, place.view)
+    // The limit is reached by the bytes of the operations, or by the memory that they take.
+    let limit = Int(min(context.parameters.requestByteLimit, Self.byteLimit))
+    let count = context.draw.chance(0.5) ? limit : (limit - 256) / 65
+    let operations = [[UInt8]](repeating: [0], count: min(max(1, count), Bounds.operations))
+    guard let request = context.request(1, operations) else { return }
+    for step in 1..<context.parameters.window {
+      let height = place.sequence.advanced(by: step)
+      let block = Block(
+        height: height, previous: .zero, proposer: context.id,
+        timestamp: proposal.body.header.timestamp, epoch: place.epoch, requests: [request])
+      if let sealed = context.seal(.prePrepare, block, view: place.view, sequence: height) {
+        context.pass(.prePrepare(sealed))
+      }
+    }
+  }
+}
+
+/// Censors, and ends each epoch as early as possible by changing its own voting power: a new epoch
+/// begins a new turn.
+struct EpochChurner: Adversary {
+  static let name = "epoch-churn"
+  /// All powers are multiplied by this once, so that a change by one stays within the fault bound.
+  private static let scale: UInt64 = 1 << 24
+
+  private var censor = Censor()
+  private var changed: Epoch?
+
+  mutating func answer(
+    _ question: Question, honestly response: Response?, _ context: inout AdversaryContext
+  ) -> Response? {
+    if case .offer(let request) = question,
+      request.client == context.signer(of: context.id)?.publicKey
+    {
+      return response
+    }
+    if case .execute = question, changed != context.epoch { changePower(&context) }
+    return censor.answer(question, honestly: response, &context)
+  }
+
+  private mutating func changePower(_ context: inout AdversaryContext) {
+    changed = context.epoch
+    let members = context.members.members
+    let factor = members.allSatisfy { $0.power.rawValue < Self.scale } ? Self.scale : 1
+    let next = members.map { member in
+      var power = member.power.rawValue * factor
+      if member.id == context.id { power = power.isMultiple(of: 2) ? power - 1 : power + 1 }
+      return Member(id: member.id, key: member.key, power: VotingPower(power))
+    }
+    let operation = KeyValueStore.Operation.reconfigure(next).bytes
+    if let request = context.request(context.epoch.rawValue + 1, [operation]) {
+      context.ask(request, of: .one(context.id))
+    }
+  }
+}

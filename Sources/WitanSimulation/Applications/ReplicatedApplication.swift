@@ -7,9 +7,12 @@ public struct ReplicatedApplication: StateMachine {
   public private(set) var machine: any StateMachine
   /// Saves a failing cast for each block.
   private let hasAccounts: Bool
+  /// The share of requests that are valid alone, but not with another such request.
+  private let exclusive: Double
 
-  public init(_ machine: any StateMachine) {
+  public init(_ machine: any StateMachine, exclusive: Double = 0) {
     self.machine = machine
+    self.exclusive = exclusive
     hasAccounts = machine is any AccountingApplication
   }
 
@@ -22,7 +25,7 @@ public struct ReplicatedApplication: StateMachine {
 
   /// A copy for one replica.
   func replicated(judging judge: ClaimJudge) -> Self {
-    accounts.map { Self($0.replicated(judging: judge)) } ?? self
+    accounts.map { Self($0.replicated(judging: judge), exclusive: exclusive) } ?? self
   }
 
   /// The approximate number of entries, to estimate how long a state transfer takes.
@@ -42,6 +45,13 @@ public struct ReplicatedApplication: StateMachine {
     return check(machine)
   }
 
+  public func validate(_ block: Block) -> Verdict {
+    guard exclusive > 0,
+      block.requests.count(where: { Double($0.digest.bytes[0]) < exclusive * 256 }) > 1
+    else { return machine.validate(block) }
+    return .invalid(InvalidBlock(code: 12, "it contains two exclusive requests"))
+  }
+
   // MARK: Forwarding
 
   public mutating func begin(_ requests: [Request], in header: BlockHeader) {
@@ -56,7 +66,6 @@ public struct ReplicatedApplication: StateMachine {
 
   public func admits(_ request: Request) -> Bool { machine.admits(request) }
   public func isPaid(_ request: Request) -> Bool { machine.isPaid(request) }
-  public func validate(_ block: Block) -> Verdict { machine.validate(block) }
   public func answer(_ query: [UInt8]) -> [UInt8] { machine.answer(query) }
   public var snapshot: [UInt8] { machine.snapshot }
   public var nextMembers: [Member]? { machine.nextMembers }

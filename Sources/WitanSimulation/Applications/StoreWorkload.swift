@@ -48,7 +48,8 @@ extension Run {
     let interval = cluster.configuration.parameters.checkpointInterval
     let read: ClientSession.Read
     switch draw.integer(in: 0...2) {
-    case 0: read = .fast(operation: operation)
+    // Values never return, so that equal answers are enough.
+    case 0: read = .fast(operation: operation, asked.isMultiple(of: 2) ? .sameAnswer : .sameState)
     // Before the first checkpoint there is no certified state, and the read would try every replica
     // in vain.
     case 2 where decidedFinally.rawValue > interval:

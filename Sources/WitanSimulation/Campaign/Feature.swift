@@ -56,7 +56,7 @@ public enum Feature: String, CaseIterable, Sendable {
   case pause
   /// Clocks run fast or slow.
   case drift
-  /// Clocks jump.
+  /// Clocks jump: a little for good, or by up to years for a while.
   case clockStep = "clock-step"
   /// Disks are full.
   case fullDisk = "full-disk"
@@ -90,6 +90,16 @@ public enum Feature: String, CaseIterable, Sendable {
   case strategy
   /// Work takes time.
   case costs
+  /// Clients continue for several turns after the faults have ended.
+  case sustainedLoad = "sustained-load"
+  /// Newcomers, and members that lost their disks, start from a trusted checkpoint.
+  case trustedStart = "trusted-start"
+  /// A block has room for few bytes.
+  case smallBlocks = "small-blocks"
+  /// Busy leaders gather requests.
+  case batchDelay = "batch-delay"
+  /// The application refuses some requests together that it accepts alone.
+  case exclusiveRequests = "exclusive-requests"
 
   /// The probability of the feature in the default profile.
   var usualShare: Double {
@@ -98,6 +108,7 @@ public enum Feature: String, CaseIterable, Sendable {
     case .ledger: 0.25
     case .manyClients, .shortPatience, .jitter, .adversary, .manyReplicas, .costs: 0.5
     case .coalition, .trigger, .strategy: 0.4
+    case .trustedStart: 0.5
     case .realSignatures: 0.02
     // Every replica checks each claim.
     case .judgedClaims: 0.02
@@ -115,7 +126,8 @@ public enum Feature: String, CaseIterable, Sendable {
   /// Whether it is drawn after all others, which therefore don't depend on it.
   var isDrawnLast: Bool {
     switch self {
-    case .ledger, .deposits, .judgedClaims, .slowVerdicts, .shortMemory, .gossip, .strategy, .costs:
+    case .ledger, .deposits, .judgedClaims, .slowVerdicts, .shortMemory, .gossip, .strategy, .costs,
+      .sustainedLoad, .trustedStart, .smallBlocks, .batchDelay, .exclusiveRequests:
       true
     default: false
     }
@@ -185,6 +197,11 @@ extension Scenario {
     case .gossip: return topology == .gossip
     case .strategy: return adversaries.contains { $0.tactic != nil }
     case .costs: return costs != .free
+    case .sustainedLoad: return sustain > 0
+    case .trustedStart: return start == .checkpoint
+    case .smallBlocks: return blockBytes < plain.blockBytes
+    case .batchDelay: return batchDelay > 0
+    case .exclusiveRequests: return exclusive > 0
     default: return befalls { $0.feature == feature }
     }
   }

@@ -4,8 +4,8 @@ extension Run {
   /// The verdict on a run, by the rules of a ``Trial``.
   ///
   /// Recovery may fail even if the run itself went well, and a cluster that refuses all requests
-  /// has none pending. So a copy of the run continues with all faults healed, and must serve each
-  /// client once more; the run itself is left as it ended.
+  /// has none pending. So a copy of the run continues under load, then with all faults healed, and
+  /// must serve each client once more; the run itself is left as it ended.
   package struct Judgement: Sendable {
     package let outcome: Outcome
     /// The violations, by time.
@@ -16,6 +16,7 @@ extension Run {
       self.outcome = outcome
       var run = run
       if outcome.isLive {
+        run.sustainLoad(for: scenario.sustain)
         _ = run.settleMended(scenario, after: outcome.noProgressReason)
         run.serveOnceMore()
       }

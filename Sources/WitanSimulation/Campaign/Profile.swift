@@ -90,7 +90,7 @@ public enum Profile: String, CaseIterable, Sendable {
       case .manyReplicas, .weights, .manyClients, .smallWindow, .shortPatience, .jitter:
         feature.usualShare
       // These would only help the Byzantine replicas to stay undetected.
-      case .slowVerdicts, .shortMemory, .gossip, .strategy: 0
+      case .slowVerdicts, .shortMemory, .gossip, .strategy, .sustainedLoad: 0
       default: feature.usualShare / 8
       }
     }

@@ -25,11 +25,15 @@ extension Scenario {
     draft.drawFaults(&draw)
     draft.scenario.seed = 1 + draw.choice(upTo: 999_999)
     draft.drawApplication(&draw)
+    draft.drawSustainedLoad(&draw)
     draft.drawLooks(&draw)
     draft.drawMemory(&draw)
     draft.drawTopology(&draw)
     draft.drawCustomAdversaries(&draw)
+    draft.drawBlocks(&draw)
+    draft.drawStart(&draw)
     draft.drawStrategies(&draw)
+    draft.drawStraggler(&draw)
     draft.drawCosts(&draw)
     self = draft.scenario
   }
@@ -105,6 +109,7 @@ struct ScenarioDraft {
 
   private mutating func drawWeights(_ draw: inout Draw) {
     if scenario.replicas <= Self.turnLimit, draw.chance(0.25) { return drawLightMajority(&draw) }
+    if draw.chance(0.5) { return scenario.drawStakes(&draw) }
     let largest: UInt64 = [2, 10, 1_000, 1_000_000][draw.integer(in: 0...3)]
     scenario.weights = (0..<scenario.replicas).map { _ in draw.integer(in: 1...largest) }
   }
@@ -295,6 +300,7 @@ struct ScenarioDraft {
     let names = profile.adversaries.filter {
       switch $0 {
       case FormerMember.name: false
+      case EpochChurner.name: !isCustom
       case FalseNeighbour.name: scenario.replicas <= Self.gossipLimit && !isCustom
       // A dozen floods cost too much.
       case Flooder.name, Repeater.name: light.isEmpty && !isCustom
@@ -338,6 +344,11 @@ struct ScenarioDraft {
     let leaving = scenario.replaceQuorum(&draw)
     scenario.adversaries.append(AdversaryRole(FormerMember.name, machines: leaving))
     unreliable = Array(leaving)
+    // A member that stays may lose its disk, and start again among the former members.
+    guard draw.chance(0.5) else { return }
+    features.insert(.flip)
+    damaged = [leaving.count]
+    unreliable += damaged
   }
 
   /// A random non-empty subset.

@@ -24,6 +24,14 @@ extension ScenarioDraft {
         add(.crash([machine]), from: time + .milliseconds(1), until: end(of: time, &draw))
       }
     case .reconfiguration: drawMembers(&draw)
+    case .clockStep where draw.chance(0.5):
+      // From a second to eight years, on any subset.
+      let step = Int64(1_000_000) << draw.integer(in: 0...28)
+      let clocks = NodeSet(draw.shuffled(everywhere).prefix(draw.integer(in: 1...everywhere.count)))
+      let begins = moment(&draw)
+      add(
+        .step(clocks, micros: draw.chance(0.25) ? -step : step), from: begins,
+        until: end(of: begins, &draw))
     case .clockStep:
       // Twice this and a drift stay within the tolerated clock difference.
       let step: Int64 = draw.integer(in: 1...1_500) * 1_000
@@ -85,12 +93,12 @@ extension ScenarioDraft {
     return min(5_000, max(200, scenario.blocks * delay * 5 / 1_000))
   }
 
-  private func moment(_ draw: inout Draw) -> Micros {
+  func moment(_ draw: inout Draw) -> Micros {
     .milliseconds(draw.integer(in: 0...horizon))
   }
 
   /// Short and long spans are equally likely.
-  private func end(of begins: Micros, _ draw: inout Draw) -> Micros {
+  func end(of begins: Micros, _ draw: inout Draw) -> Micros {
     let most: UInt64 = [1_000, 10, 100, 4_000][draw.integer(in: 0...3)]
     return begins + .milliseconds(2 + draw.integer(in: 0...most))
   }
@@ -121,27 +129,33 @@ extension ScenarioDraft {
 
   // MARK: Members
 
-  /// A new membership: some members leave, some of the reserve join, some get new keys, and the
-  /// unreliable ones stay within its fault bound.
+  /// New memberships: some members leave, some of the reserve join, and the unreliable ones stay
+  /// within each fault bound. Either some get new keys, or the weights change in many epochs.
   private mutating func drawMembers(_ draw: inout Draw) {
     // Former members must stay out.
     guard !scenario.cast.contains(FormerMember.name) else { return }
-    for _ in 0..<draw.integer(in: 1...2) {
+    let changesWeights = draw.chance(0.3)
+    for _ in 0..<draw.integer(in: 1...(changesWeights ? 8 : 2)) {
+      let weights = everywhere.map {
+        weight(of: $0) * (changesWeights ? draw.integer(in: 1...3) : 1)
+      }
       var members = Array(0..<scenario.replicas)
       for _ in 0..<draw.integer(in: 0...max(1, scenario.replicas / 4)) {
         members.remove(at: draw.integer(in: 0...members.count - 1))
       }
       members += (scenario.replicas..<scenario.replicas + scenario.reserve)
-      func burden() -> UInt64 {
-        members.filter(unreliable.contains).reduce(0) { $0 + weight(of: $1) }
+      func power(_ members: [Int]) -> VotingPower {
+        VotingPower(members.reduce(0) { $0 + weights[$1] })
       }
-      while burden() > bound(among: members), let last = members.last(where: unreliable.contains) {
+      while let last = members.last(where: unreliable.contains),
+        power(members.filter(unreliable.contains)) > Quorum(total: power(members)).faultBound
+      {
         members.removeAll { $0 == last }
       }
       guard !members.isEmpty else { continue }
-      let share = draw.pick([0, 0, 0.5, 1]) ?? 0
+      let share = changesWeights ? 0 : draw.pick([0, 0, 0.5, 1]) ?? 0
       let seats = members.map {
-        Fault.Effect.Seat($0, weight: weight(of: $0), hasNewKey: draw.chance(share))
+        Fault.Effect.Seat($0, weight: weights[$0], hasNewKey: draw.chance(share))
       }
       add(.reconfigure(seats), from: moment(&draw), until: nil)
     }

@@ -4,7 +4,8 @@ import Witan
 ///
 /// ```
 /// run until all is decided or the time is up ─▶ wait for planned faults to end ─▶ settle
-///      ─▶ if there are any, heal them and settle again ─▶ demand one more answer for each client
+///      ─▶ continue the load and settle ─▶ heal lasting faults and settle
+///      ─▶ demand one more answer for each client
 /// ```
 public struct Trial: Sendable {
   /// The violations, by time.
@@ -43,6 +44,7 @@ public struct Trial: Sendable {
     run.sought = kind
     if watchesPostures { run.postures = PostureWatch() }
     run.milestones = MilestoneWatch(of: run.cluster)
+    run.watchProgress(in: scenario)
     run.run(until: scenario.limit)
     decided = run.decided
     run.stopAsking()
@@ -67,6 +69,7 @@ public struct Trial: Sendable {
 
   private static func settle(_ run: inout Run, _ scenario: Scenario) {
     let frozen = run.settle(.frozen)
+    run.sustainLoad(for: scenario.sustain)
     let mended = run.settleMended(scenario, after: frozen.noProgressReason)
     if frozen.noProgressReason != nil || mended?.noProgressReason != nil {
       run.milestones?.note(.excused)

@@ -23,6 +23,9 @@ public struct DurabilityChecker: Checker {
     var epoch: Epoch = 0
     var view: View = 0
     var highest: SequenceNumber = 0
+    /// The latest epoch that it entered, and its latest stable checkpoint.
+    var entered: Epoch = 0
+    var stable: SequenceNumber = 0
     var commits: [SignedStatement] = []
   }
 
@@ -60,7 +63,18 @@ public struct DurabilityChecker: Checker {
         if note(signed, observation) { check(viewChange, observation) }
       default: break
       }
-    case .report(.enteredEpoch(let epoch, let members)): memberships[epoch] = members
+    case .report(.enteredEpoch(let epoch, let members)):
+      memberships[epoch] = members
+      records[observation.node].entered = epoch
+    case .report(.transferEnded(let summary)):
+      records[observation.node].stable = max(records[observation.node].stable, summary.sequence)
+    case .report(.stable(let certificate)): records[observation.node].stable = certificate.sequence
+    case .report(.votesAgain):
+      let record = records[observation.node]
+      guard record.entered <= record.epoch, record.stable < record.highest else { return }
+      findings.add(
+        .contradiction, at: observation, record.highest,
+        detail: "it votes again after \(record.stable), where it may contradict its lost votes")
     // A damaged journal is a disk fault, which is allowed.
     case .unfit(.journalUnreadable):
       findings.add(

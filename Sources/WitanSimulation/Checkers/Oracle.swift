@@ -26,6 +26,8 @@ public struct Oracle: Sendable {
   public var others: [any Checker] = []
   /// Violations of liveness.
   public private(set) var liveness = Findings()
+  /// Checks liveness under load; nil until a scenario runs, and after its first violation.
+  var progress: ProgressChecker?
   /// The block that completed the first fork, until the disks are audited.
   private var unaudited: BlockHeader?
   private var corruptions = 0
@@ -33,6 +35,8 @@ public struct Oracle: Sendable {
   /// The number of events at the last inspection of a replica, and the next machine to inspect.
   private var lookedAt: UInt64 = 0
   private var nextLook = 0
+  /// A machine that has just suspected its leader, and still holds all of that leader's proposals.
+  private var suspecting: Int?
   private var observations: [Observation] = []
 
   /// Creates an oracle without a cluster.
@@ -61,6 +65,9 @@ public struct Oracle: Sendable {
 
   /// Whether no safety violation was found.
   public var isSafe: Bool { findings.allSatisfy { $0.count == 0 } }
+
+  /// Whether a liveness violation was found.
+  var hasStalled: Bool { liveness.count > 0 }
 
   /// All violations, by time.
   public var violations: [Violation] {
@@ -129,11 +136,19 @@ public struct Oracle: Sendable {
     if let fork = unaudited.take() {
       accountability.audit(fork: fork.height, in: fork.epoch, of: cluster)
     }
+    if let due = progress?.due, cluster.now >= due { inspectProgress(of: cluster) }
+    if let node = suspecting.take() { memory.look(at: [node], of: cluster, context: context) }
     let pause = max(128, cluster.configuration.parameters.window) * UInt64(cluster.machineCount)
     guard cluster.events - lookedAt >= pause else { return }
     lookedAt = cluster.events
     memory.look(at: CollectionOfOne(nextLook), of: cluster, context: context)
     nextLook = (nextLook + 1) % cluster.machineCount
+  }
+
+  /// Checks the bounds on progress, if the faults have ended.
+  mutating func inspectProgress(of cluster: Cluster) {
+    guard isSafe, let detail = progress?.inspect(cluster, context) else { return }
+    noteStall("\(detail): \(Diagnosis(of: cluster))", at: cluster.now)
   }
 
   /// Inspects all replicas.
@@ -145,9 +160,10 @@ public struct Oracle: Sendable {
     if !others.isEmpty {
       for index in others.indices { others[index].observe(observation) }
     }
+    progress?.observe(observation)
     switch observation.event {
     case .sent(let message, _): observe(message, observation)
-    case .replied, .presented: state.observe(observation)
+    case .replied, .answered, .presented: state.observe(observation)
     case .executed(let execution): observe(execution, observation)
     case .validated: validity.observe(observation)
     case .reached: state.observe(observation)
@@ -200,6 +216,7 @@ public struct Oracle: Sendable {
     case .stable:
       certificates.observe(observation)
       state.observe(observation)
+      durability.observe(observation)
       followEpoch()
     case .enteredEpoch:
       certificates.observe(observation)
@@ -209,6 +226,8 @@ public struct Oracle: Sendable {
       followEpoch()
     case .enteredView: views.observe(observation)
     case .evidence, .rejected, .invalidChunk: accountability.observe(observation)
+    case .votesAgain, .transferEnded: durability.observe(observation)
+    case .suspected: suspecting = observation.node
     case .diverged: state.observe(observation)
     default: break
     }
@@ -225,6 +244,7 @@ public struct Oracle: Sendable {
 
   /// Records a liveness violation.
   mutating func noteStall(_ detail: String, at time: Micros) {
+    progress = nil
     liveness.add(.liveness, node: 0, time: time, agreement.length, detail: detail)
   }
 }

@@ -41,6 +41,11 @@ public struct ProgressBound: Sendable {
   /// The time until a message gets through.
   public let exchange: Micros
 
+  /// The time to fetch a state and the blocks after it.
+  let catchingUp: Micros
+  /// The time that a correct leader needs for all pending requests.
+  let workingOff: Micros
+
   /// The whole bound.
   public var total: Micros { parts.reduce(0) { $0 + $1.span } }
 
@@ -48,7 +53,7 @@ public struct ProgressBound: Sendable {
   public init(for cluster: Cluster) {
     let parameters = cluster.configuration.parameters
     let connections = Connections(in: cluster)
-    repetitions = Self.repetitions(cluster.conditions.quality)
+    repetitions = cluster.network.qualities.map(Self.repetitions).max() ?? 1
     let delay = Self.delay(in: cluster)
     let ceiling = Self.slowed(parameters.patienceCeiling, in: cluster)
     let interval = min(ceiling / 2, delay * 16 + parameters.patienceFloor)
@@ -75,6 +80,7 @@ public struct ProgressBound: Sendable {
       max(sum, (machine.host.application.size * 64 + machine.host.waitingRequests) / 4_096)
     }
     let catching = 4 + UInt64(pieces) / 8 + parameters.window / 4
+    (catchingUp, workingOff) = (exchange * catching + ceiling, exchange * 4 * blocks)
     var acquaintance: [Part] = []
     if case .gossip(let gossip) = cluster.configuration.topology, gossip.bootstrap > 0 {
       let silence = gossip.discovery.patience + gossip.discoveryInterval
@@ -86,8 +92,8 @@ public struct ProgressBound: Sendable {
         Part(name: "coming together", span: (ceiling + exchange) * 2),
         Part(name: "views that fail", span: (ceiling + exchange) * (missing + tolerated)),
         Part(name: "a view that opens", span: exchange * 3 + exchange * 16),
-        Part(name: "catching up", span: exchange * catching + ceiling),
-        Part(name: "working off", span: exchange * 4 * blocks + slow),
+        Part(name: "catching up", span: catchingUp),
+        Part(name: "working off", span: workingOff + slow),
         Part(name: "clients", span: (.seconds(30) + exchange) * (2 * repetitions)),
       ]
   }
@@ -106,7 +112,8 @@ public struct ProgressBound: Sendable {
   /// The longest time that one attempt takes, except for one in a million.
   private static func delay(in cluster: Cluster) -> Micros {
     let conditions = cluster.conditions
-    var delay = Micros(conditions.quality.latency.sample(.max - .max >> 20))
+    let latencies = cluster.network.qualities.map { $0.latency.sample(.max - .max >> 20) }
+    var delay = Micros(latencies.max() ?? 0)
     if let stabilisation = conditions.stabilisation {
       delay = min(delay, conditions.bound)
       if cluster.now < stabilisation { delay = delay + (stabilisation - cluster.now) }

@@ -40,6 +40,8 @@ public struct StateChecker: Checker {
   /// The latest certified state that each client read.
   private var shown: [Int: SequenceNumber] = [:]
   private var results: [PublicKey: [Result]] = [:]
+  /// The last sequence number before each epoch but the first.
+  private var epochStarts: [Epoch: SequenceNumber] = [:]
 
   /// The number of checkpoints kept to compare certified reads.
   static let statesKept = 64
@@ -71,6 +73,7 @@ public struct StateChecker: Checker {
       compare(summary.applicationRoot, at: summary.sequence, "installed", observation)
     case .report(.stable(let certificate)):
       let summary = certificate.summary
+      if certificate.endsEpoch { epochStarts[summary.epoch] = summary.sequence }
       compare(summary.applicationRoot, at: summary.sequence, "certified", observation)
       compare(summary: summary.digest, at: summary.sequence, observation)
     case .report(.diverged(let sequence, let own, let certified)):
@@ -80,6 +83,7 @@ public struct StateChecker: Checker {
     case .sent(.checkpoint(let signed), _):
       compare(summary: signed.statement.digest, at: signed.statement.sequence, observation)
     case .replied(let reply): check(reply, observation)
+    case .answered(let answer): check(answer, observation)
     default: break
     }
   }
@@ -228,6 +232,18 @@ public struct StateChecker: Checker {
         .state, at: observation, sequence,
         detail: "signs checkpoint \(summary.short), others \(expected.short)")
     }
+  }
+
+  /// Checks the answer to a fast read. A quorum of one epoch may share no correct member with that of
+  /// an earlier write, so its answers must not come from an earlier epoch's state.
+  private mutating func check(_ answer: Answer, _ observation: Observation) {
+    let statement = answer.statement
+    guard case .result = answer.body.outcome, answer.body.certification == nil,
+      let start = epochStarts[statement.epoch], statement.sequence < start
+    else { return }
+    findings.add(
+      .state, at: observation, statement.sequence,
+      detail: "answers a read in epoch \(statement.epoch), which began after \(start)")
   }
 
   /// Checks the result in a reply. Refusals needn't follow from the order.

@@ -29,6 +29,10 @@ extension Cluster {
     /// The time that applications need to validate a request or block, in microseconds; nil is
     /// none.
     public var look: Distribution?
+    /// The share of requests of which the application accepts only one in a block.
+    public var exclusive = 0.0
+    /// The starting point of a machine that restarts without a journal.
+    public var start = Scenario.Start.genesis
     /// The number of additional accounts in a ledger, which make its state large.
     public var accounts = 0
     /// Whether ``StateChecker`` records a ledger's state transitions.

@@ -184,10 +184,23 @@ extension Cluster {
     emit(.reports, index, .died(death))
   }
 
+  /// The latest stable checkpoint of a running correct machine, as an operator would fetch it.
+  private var recentCheckpoint: TrustedCheckpoint? {
+    let faulty = faulty
+    return machines.indices.filter { machines[$0].isUp && !faulty.contains($0) }.compactMap {
+      let members = replica(at: $0).currentMembers
+      return machines[$0].host.stableCheckpoint.flatMap {
+        try? TrustedCheckpoint($0, members: members)
+      }
+    }.max { $0.certificate.sequence < $1.certificate.sequence }
+  }
+
   mutating func restart(_ index: Int) -> Observation.Unfitness? {
     machines[index].actionsLeft = nil
     guard !machines[index].isUp else { return nil }
-    let unfitness = machines[index].restore(genesis: genesis, scheme: scheme, at: now)
+    let recent = configuration.start == .checkpoint ? recentCheckpoint : nil
+    let unfitness = machines[index].restore(
+      genesis: genesis, trusting: recent, scheme: scheme, at: now)
     if let unfitness {
       emit(.reports, index, .unfit(unfitness))
       guard unfitness == .journalDamaged else { return unfitness }
@@ -209,9 +222,10 @@ extension Cluster {
 }
 
 extension Machine {
-  /// Restores the machine from its disk, or without it if the journal is damaged.
+  /// Restores the machine from its disk, or without it if the journal is damaged. A machine without
+  /// a journal starts from the `recent` checkpoint.
   fileprivate mutating func restore(
-    genesis: Genesis, scheme: SignatureScheme, at now: Micros
+    genesis: Genesis, trusting recent: TrustedCheckpoint?, scheme: SignatureScheme, at now: Micros
   ) -> Observation.Unfitness? {
     var records: [Journal.Record] = []
     var isDamaged = false
@@ -220,10 +234,13 @@ extension Machine {
       isDamaged = true
       disk.erase()
     }
+    if records.isEmpty { trusted = recent ?? trusted }
+    let light = LightClient(genesis: genesis, from: trusted, timeOfDay: clock.timeOfDay(at: now))
+    if isDamaged, light.isExpired { return .outdatedStart }
     var unfitness: Observation.Unfitness?
     let restored = try? Host(
-      genesis: genesis, identity: id, signer: signer, others: laterSigners, scheme: scheme,
-      journal: records, hasLostVotes: isDamaged, nonce: UInt64(life) + 1,
+      genesis: genesis, from: trusted, identity: id, signer: signer, others: laterSigners,
+      scheme: scheme, journal: records, hasLostVotes: isDamaged, nonce: UInt64(life) + 1,
       at: clock.moment(at: now)
     ) { sequence in
       guard let sequence else { return initialApplication }

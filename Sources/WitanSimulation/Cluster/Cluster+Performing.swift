@@ -162,6 +162,9 @@ extension Cluster {
     if !machines[index].isHonest {
       guard let observed = dishonest(meant, at: index) else { return }
       meant = observed
+    } else if meant.statement.sequence > machines[index].host.engine.replica.executed.next {
+      // The replies to a checkpoint's block leave before the replica counts it as executed.
+      emit(.reports, index, .lapsed("it replies from sessions that are newer than its state"))
     }
     if observed.contains(.messages) { emit(.messages, index, .replied(copy meant)) }
     guard let client = clientPlaces[meant.body.client] else { return }
@@ -171,6 +174,7 @@ extension Cluster {
   private mutating func send(_ meant: Answer, from index: Int) {
     let observed = machines[index].isHonest ? meant : dishonest(meant, at: index)
     guard let answer = observed, let client = clientPlaces[answer.body.client] else { return }
+    emit(.messages, index, .answered(answer))
     if hasCosts { spend(costs.sign, at: index) }
     send(.answer(answer), from: index, client)
   }

@@ -23,7 +23,7 @@ extension Cluster {
         let number = UInt32(planned.count)
         planned.append(part)
         queue.schedule(ScheduledEvent(.planned, node: 1, number: number).ticket, at: part.begins)
-        if let end = part.ends, !part.effect.isMomentary {
+        if let end = part.ends, part.effect.mayLast {
           queue.schedule(ScheduledEvent(.planned, node: 0, number: number).ticket, at: end)
         }
       }
@@ -107,7 +107,8 @@ extension Cluster {
       }
     case .slowDisk(let nodes, _):
       for node in nodes { setDisk(node, syncTime: configuration.usualSyncTime) }
-    case .swizzle, .step, .flip, .reconfigure: break
+    case .step(let nodes, let micros): for node in nodes { setClock(node, step: 0 &- micros) }
+    case .swizzle, .flip, .reconfigure: break
     }
   }
 

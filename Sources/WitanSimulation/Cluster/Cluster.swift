@@ -152,7 +152,7 @@ public struct Cluster: Sendable {
     let clients = signers.dropFirst(configuration.replicas + configuration.reserve)
     let (genesis, application) = try configuration.application.workload.beginning(
       configuration, members: members, clients: clients.map(\.publicKey), scheme: scheme)
-    return (genesis, ReplicatedApplication(application))
+    return (genesis, ReplicatedApplication(application, exclusive: configuration.exclusive))
   }
 
   /// The offset of the second twins' clocks, in microseconds.

@@ -103,9 +103,9 @@ public struct ClusterRecorder: Sendable {
         .requestReceived, actor: actor, subject: clients[request.client] ?? .noNode,
         value: request.number)
     case .fired(let timer): replicas.record(.timerFired, actor: actor, detail: timer.rawValue)
-    // The replica's reports cover blocks, pages contain events already, and lost state and
-    // receipts concern checkers only.
-    case .validated, .executed, .written, .lapsed, .presented: break
+    // The replica's reports cover blocks, pages contain events already, and lost state,
+    // receipts and answers concern checkers only.
+    case .validated, .executed, .written, .lapsed, .presented, .answered: break
     case .reached(let sequence, let root):
       replicas.record(.checkpointReached, slot: sequence, actor: actor, value: root.mark)
     case .installed(let state):
@@ -131,7 +131,8 @@ public struct ClusterRecorder: Sendable {
       replicas.record(.machineStarted, actor: actor, value: UInt64(life))
     case .died(.killed): died(.killed)
     case .died(.diskFull): died(.diskFull)
-    case .unfit(.journalDamaged), .unfit(.journalUnreadable): died(.journalDamaged)
+    case .unfit(.journalDamaged), .unfit(.journalUnreadable), .unfit(.outdatedStart):
+      died(.journalDamaged)
     case .unfit(.stateLost): died(.stateLost)
     case .paused: replicas.record(.machineHalted, actor: actor)
     case .resumed: replicas.record(.machineResumed, actor: actor)

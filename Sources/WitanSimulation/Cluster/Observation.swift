@@ -31,7 +31,7 @@ public struct Observation: Sendable {
     case died(Death)
     /// A machine couldn't be restarted.
     case unfit(Unfitness)
-    /// A machine's journal lacks something that binds its replica.
+    /// A machine's journal lacks something that binds its replica, or its state is inconsistent.
     case lapsed(String)
     /// A machine was suspended.
     case paused
@@ -41,6 +41,8 @@ public struct Observation: Sendable {
     indirect case restored(SequenceNumber, root: Digest)
     /// A replica replied to a client.
     indirect case replied(Reply)
+    /// A replica answered a client's read.
+    indirect case answered(Answer)
     /// A client's user submits, reads or abandons something.
     indirect case called(ClientSession.Input)
     /// A client sent a request to the replicas.
@@ -79,6 +81,8 @@ public struct Observation: Sendable {
     case journalDamaged
     /// The journal is intact, but a record is unreadable.
     case journalUnreadable
+    /// The journal is lost, and by the machine's clock its starting point is too old to be trusted.
+    case outdatedStart
     /// The disk lacks the state that the journal builds on.
     case stateLost(SequenceNumber)
   }

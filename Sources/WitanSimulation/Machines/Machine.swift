@@ -19,6 +19,8 @@ package struct Machine: Sendable {
   package let signer: Signer
   /// Keys added after the start.
   var laterSigners: [Signer] = []
+  /// The checkpoint from which it started without a journal; every later start needs it, too.
+  var trusted: TrustedCheckpoint?
   package var host: Host<ReplicatedApplication>
   /// The application in its first state.
   let initialApplication: ReplicatedApplication

@@ -137,6 +137,11 @@ struct Network: Sendable {
 
   func isCut(from: Int, to: Int) -> Bool { cuts.contains { $0.severs(from, to) } }
 
+  /// The usual quality, and that of each changed link that isn't cut.
+  var qualities: [LinkQuality] {
+    [lane.quality] + rules.map(\.lane.quality).filter { $0.loss < 1 && $0.corrupt < 1 }
+  }
+
   /// Whether messages can currently get through from one node to another.
   func carries(from: Int, to: Int) -> Bool {
     if isCut(from: from, to: to) || clogs.contains(where: { $0.holds(from, to) }) { return false }

@@ -4,8 +4,8 @@ import Witan
 extension Run {
   /// The outcome of a scenario.
   public struct Outcome: Sendable {
-    /// Whether all blocks were decided within the limit, and all pending requests executed
-    /// afterwards.
+    /// Whether all blocks were decided within the limit, all pending requests executed afterwards,
+    /// and no bound on progress exceeded.
     public let isLive: Bool
     /// The time at which the last block was decided; nil if the limit came first.
     public let decidedAt: Micros?
@@ -60,6 +60,7 @@ extension Run {
     _ scenario: Scenario, onDecision: (DecidedBlock) -> Void = { _ in },
     onObservations: ([Observation]) -> Void = { _ in }, unless isCancelled: () -> Bool = { false }
   ) -> Outcome {
+    watchProgress(in: scenario)
     run(
       until: scenario.limit, onDecision: onDecision, onObservations: onObservations,
       unless: isCancelled)
@@ -73,8 +74,9 @@ extension Run {
     let end = min(scenario.lastChange, scenario.limit)
     pass(until: max(end, cluster.now), onDecision: onDecision, onObservations: onObservations)
     let settlement = settle(.frozen, onDecision: onDecision, onObservations: onObservations)
+    let isExcused = settlement.noProgressReason != nil
     return Outcome(
-      isLive: settlement.isSettled || settlement.noProgressReason != nil, decidedAt: decidedAt,
+      isLive: (settlement.isSettled || isExcused) && !oracle.hasStalled, decidedAt: decidedAt,
       noProgressReason: settlement.noProgressReason, diagnosis: settlement.diagnosis)
   }
 

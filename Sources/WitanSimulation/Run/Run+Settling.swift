@@ -44,7 +44,9 @@ extension Run {
       let connections = Connections(in: cluster)
       isSettled = isAtRest(connections, goal)
       goal = furthest(in: connections)
-      guard !isSettled, cluster.now < limit, noProgressReason == nil else { break }
+      guard !isSettled, cluster.now < limit, noProgressReason == nil, !oracle.hasStalled else {
+        break
+      }
       // Checks are expensive, so their interval grows; usually little is left to do.
       let next = min(limit, cluster.now + max(1, pause))
       pause = min(pause * 2, bound.exchange)
@@ -53,7 +55,7 @@ extension Run {
     takeStock(onDecision: onDecision, onObservations: onObservations)
     oracle.look(at: cluster)
     let diagnosis = isSettled ? nil : self.diagnosis
-    if !isSettled, noProgressReason == nil {
+    if !isSettled, noProgressReason == nil, !oracle.hasStalled {
       oracle.noteStall(
         "\(rest == .healed ? "healed, " : "")after \(cluster.now - began), allowed were \(allowed): \(diagnosis?.description ?? "")",
         at: cluster.now)
@@ -65,6 +67,7 @@ extension Run {
   }
 
   private mutating func mend() {
+    oracle.progress?.restart()
     cluster.heal()
     cluster.conditions.quality = LinkQuality(latency: cluster.conditions.quality.latency)
     for machine in cluster.machines.indices {

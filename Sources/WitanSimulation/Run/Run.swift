@@ -407,6 +407,15 @@ public struct Run: Sendable {
     }
   }
 
+  /// Has each client that neither waits nor pauses send its next request.
+  mutating func askIdleClients() {
+    if !isAsking { resting = [] }
+    for client in cluster.clients.indices
+    where cluster.unfinished(of: client) == 0 && !resting.contains(where: { $0.client == client }) {
+      askNext(client)
+    }
+  }
+
   private mutating func askNext(_ client: Int) {
     guard asked < load.asks else { return }
     asked += 1

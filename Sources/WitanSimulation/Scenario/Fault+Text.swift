@@ -81,7 +81,7 @@ package struct FaultForm: Sendable {
     },
     FaultForm(
       name: "step", usage: "1 +2s",
-      help: "the clock jumps"
+      help: "the clock jumps; it is corrected if the fault has an end"
     ) { (words) throws(Diagnostic) in
       let nodes = try words.nodes()
       let micros = try words.value("a duration with a sign") { (text) throws(Diagnostic) in
@@ -180,7 +180,7 @@ extension Int64 {
 
 extension Fault: CustomStringConvertible {
   public var description: String {
-    let span = TimeSpan(from: begins, until: ends, isMoment: effect.isMomentary)
+    let span = TimeSpan(from: begins, until: ends, isMoment: isMomentary)
     return "\(span) \(effect)"
   }
 }

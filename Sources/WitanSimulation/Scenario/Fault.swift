@@ -21,7 +21,7 @@ public struct Fault: Hashable, Sendable {
     case pause(NodeSet)
     /// Makes clocks run fast or slow.
     case drift(NodeSet, millionths: Int64)
-    /// Sets clocks forward or back.
+    /// Sets clocks forward or back. They are corrected when the fault ends, if it does.
     case step(NodeSet, micros: Int64)
     /// Fills disks.
     case fullDisk(NodeSet)
@@ -71,16 +71,22 @@ public struct Fault: Hashable, Sendable {
     self.begins = begins
     self.ends = ends
   }
+
+  /// Whether it has no duration.
+  public var isMomentary: Bool { effect.isMomentary && (ends == nil || !effect.mayLast) }
 }
 
 extension Fault.Effect {
-  /// Whether it has no duration.
+  /// Whether it needs no duration.
   public var isMomentary: Bool {
     switch self {
     case .step, .flip, .reconfigure: true
     default: false
     }
   }
+
+  /// Whether it can have a duration.
+  var mayLast: Bool { if case .step = self { true } else { !isMomentary } }
 
   /// The machines that it affects.
   public var machines: NodeSet {

@@ -49,6 +49,7 @@ extension Scenario {
     return switch fault {
     case .parameter(.sessionHorizon): ["horizon"] + settings
     case .parameter(.sessionLimit): ["sessions"]
+    case .parameter(.batchDelay): ["batch-delay", "patience"]
     default: settings
     }
   }

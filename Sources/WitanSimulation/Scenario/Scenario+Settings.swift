@@ -34,6 +34,10 @@ extension Scenario {
       "signatures", \.signatures, .oneOf(), "signature scheme: Ed25519, or a fast simulation"),
     Setting(
       "look", \.look, .distribution, "time an application needs to validate a request or block"),
+    Setting(
+      "exclusive", \.exclusive, .probability,
+      "share of requests of which the application accepts only one in a block"),
+    Setting("start", \.start, .oneOf(), "starting point of a replica without a journal"),
     Setting("sync", \.sync, .duration(), "time a disk needs for a sync"),
     Setting(
       "costs", \.costs, .costs,
@@ -49,6 +53,9 @@ extension Scenario {
     Setting(
       "endurance", \.endurance, .duration(),
       "time after which a client abandons a request; default: never"),
+    Setting(
+      "sustain", \.sustain, .duration(),
+      "time for which clients continue after the blocks and the faults, to check liveness"),
   ]
 
   private static let network: [Setting<Scenario>] = [
@@ -95,6 +102,10 @@ extension Scenario {
     Setting(
       "epoch", \.epoch, .integer(0...(1 << 40)), "sequence numbers between changes of members"),
     Setting("batch", \.batch, .integer(1...65_536), "maximum requests in a block"),
+    Setting(
+      "block-bytes", \.blockBytes, .size(1_024...UInt64(Bounds.blockBytes)),
+      "maximum size of a block's requests"),
+    Setting("batch-delay", \.batchDelay, .duration(), "time that a busy leader gathers requests"),
     Setting(
       "horizon", \.horizon, .integer(2...(1 << 40)),
       "sequence numbers after which an idle client's session expires"),

@@ -113,7 +113,7 @@ extension Scenario: CustomStringConvertible {
         remedy: guess ?? "give \(names.listed(by: "or"))")
     }
     let effect = try form.read(&words)
-    if effect.isMomentary, !span.isMoment {
+    if !effect.mayLast, !span.isMoment {
       throw start.error(
         "\(name) has no duration", remedy: "give one time, like 3s")
     }

@@ -31,6 +31,13 @@ public struct Scenario: Hashable, Sendable {
     case real
   }
 
+  /// The starting point of a replica without a journal: a newcomer, or a member that lost its disk.
+  public enum Start: String, CaseIterable, Sendable {
+    case genesis
+    /// The latest stable checkpoint of a correct replica, which it trusts.
+    case checkpoint
+  }
+
   /// The comment at the beginning of the text.
   public var story: [String] = []
   /// The number of members.
@@ -46,6 +53,12 @@ public struct Scenario: Hashable, Sendable {
   public var clients = 1
   /// The time after which a client abandons a request; nil is never.
   public var endurance: Micros?
+  /// The time for which clients continue at full speed after the blocks are decided and the faults
+  /// have ended.
+  public var sustain: Micros = 0
+  public var start = Start.genesis
+  /// The share of requests of which the application accepts only one in a block.
+  public var exclusive = 0.0
   /// The quality of all links.
   public var quality = LinkQuality(latency: .fixed(20_000))
   /// The bytes per second that each node can send, and receive; nil is unlimited.
@@ -86,6 +99,10 @@ public struct Scenario: Hashable, Sendable {
   public var epoch: UInt64 = 0
   /// The maximum number of requests in a block.
   public var batch: UInt32 = 256
+  /// The maximum size of a block's requests.
+  public var blockBytes: UInt64 = 1 << 20
+  /// The longest time that a leader gathers requests while its previous block is undecided.
+  public var batchDelay: Micros = 0
   /// The number of sequence numbers after which requests and idle sessions expire.
   public var horizon: UInt64 = 65_536
   /// The maximum number of client sessions.
@@ -132,6 +149,7 @@ public struct Scenario: Hashable, Sendable {
     configuration.application = application
     configuration.judging = judge
     configuration.look = look
+    (configuration.start, configuration.exclusive) = (start, exclusive)
     if topology == .gossip {
       configuration.topology = .gossip(gossip)
       configuration.followers = followers
@@ -147,6 +165,10 @@ public struct Scenario: Hashable, Sendable {
     configuration.parameters.window = window
     configuration.parameters.epochLength = epoch
     configuration.parameters.blockRequestLimit = batch
+    configuration.parameters.blockByteLimit = UInt32(clamping: blockBytes)
+    configuration.parameters.requestByteLimit = min(
+      configuration.parameters.requestByteLimit, configuration.parameters.blockByteLimit)
+    configuration.parameters.batchDelay = batchDelay
     configuration.parameters.sessionHorizon = horizon
     configuration.parameters.sessionLimit = sessions
     configuration.parameters.patience = patience
@@ -167,7 +189,7 @@ public struct Scenario: Hashable, Sendable {
   public var calm: Micros? {
     var calm: Micros = 0
     for fault in faults {
-      guard let end = fault.effect.isMomentary ? fault.begins : fault.ends else { return nil }
+      guard let end = fault.isMomentary ? fault.begins : fault.ends else { return nil }
       calm = max(calm, end)
     }
     return calm

@@ -27,7 +27,7 @@ package struct Arena: Sendable {
     scenario.adversaries = []
     var first = AdversaryRole(.censor, machines: Self.coalition(in: scenario, &draw))
     if !isFixed, replicas == nil, scenario.replicas == 4, scenario.application == .store,
-      draw.chance(0.2)
+      scenario.weights.isEmpty, draw.chance(0.2)
     {
       first.machines = scenario.replaceQuorum(&draw)
       first.trigger.phase = .retired
@@ -56,9 +56,9 @@ package struct Arena: Sendable {
     scenario.costs = costs
     scenario.replicas = replicas ?? (goal != .throughput && draw.chance(0.5) ? 7 : 4)
     guard goal != .throughput else {
-      // A turn has about 20 blocks.
+      // A turn has about 40 blocks.
       (scenario.patience, scenario.checkpoint, scenario.window) = (.milliseconds(500), 4, 8)
-      scenario.blocks = 20 * UInt64(scenario.replicas)
+      scenario.blocks = 40 * UInt64(scenario.replicas)
       scenario.limit = .seconds(3_600)
       return scenario
     }
@@ -71,6 +71,12 @@ package struct Arena: Sendable {
     if draw.chance(0.3) { scenario.quality.latency = .uniform(low: 10_000, high: 30_000) }
     if replicas == nil, scenario.replicas == 4, draw.chance(0.3) {
       scenario.application = .deposits
+    }
+    if replicas == nil, draw.chance(0.3) { scenario.drawStakes(&draw) }
+    if goal == .liveness, draw.chance(0.2) {
+      // The load lasts until f + 2 leaders had their turns, which count only the time with work.
+      let turns = UInt64((scenario.replicas - 1) / 3 + 2)
+      (scenario.clients, scenario.sustain) = (2, scenario.patience * 8 * turns)
     }
     return scenario
   }

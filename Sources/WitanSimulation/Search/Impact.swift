@@ -37,12 +37,16 @@ package struct Impact: Checker {
   package private(set) var longestWait: Micros = 0
   /// The number of requests and reads that finished, and the time of the last one.
   private var finished: (count: UInt64, at: Micros) = (0, 0)
+  private let blocks: UInt64
   private var waitingSince: [Int: Micros] = [:]
   private var proposals: [Proposal: Support] = [:]
   private var executed: [SequenceNumber: Digest] = [:]
   private var steps: [Step: UInt64] = [:]
 
-  package init(_ context: CheckerContext) { self.context = context }
+  /// The throughput is measured until `blocks` are executed: the load has pauses afterwards.
+  package init(_ context: CheckerContext, blocks: UInt64 = .max) {
+    (self.context, self.blocks) = (context, blocks)
+  }
 
   /// The impact that was among the checkers of a trial. Requests that still wait count, too.
   package init?(in trial: Trial) {
@@ -135,7 +139,7 @@ package struct Impact: Checker {
     case .called(.submit), .called(.read(_, _, .fast)), .called(.read(_, _, .ordered)):
       waitingSince[node] = observation.time
     case .finished:
-      finished = (finished.count + 1, observation.time)
+      if executed.count <= blocks { finished = (finished.count + 1, observation.time) }
       guard let since = waitingSince.removeValue(forKey: node) else { return }
       longestWait = max(longestWait, observation.time - since)
     case .sent(let message, _) where context.isCorrect(node):

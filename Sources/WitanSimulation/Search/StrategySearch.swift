@@ -37,7 +37,9 @@ package struct StrategySearch: Sendable {
 
     /// Runs a scenario. The final requests of a trial would double the time of a short one.
     package init(of scenario: Scenario) throws {
-      let trial = try Trial(of: scenario, demandsService: false) { [Impact($0)] }
+      let trial = try Trial(of: scenario, demandsService: false) {
+        [Impact($0, blocks: scenario.blocks)]
+      }
       guard let impact = Impact(in: trial) else {
         preconditionFailure("a trial keeps its checkers")
       }

@@ -40,7 +40,7 @@ import WitanLedgerSimulation
       counts.withheld > 0
     case "crash-repeat": counts.crashes > 0
     case "slow-leader": counts.delayed > 0
-    case "censoring-leader", "wrong-verdicts": counts.misjudged > 0
+    case "censoring-leader", "epoch-churn", "wrong-verdicts": counts.misjudged > 0
     default: counts.fabricated > 0
     }
   }

@@ -123,7 +123,7 @@ import WitanLedgerSimulation
     _ profile: Profile
   ) {
     var names: Set<String> = []
-    for scenario in Self.scenarios(1_000, profile) {
+    for scenario in Self.scenarios(2_000, profile) {
       names.formUnion(scenario.features.map(\.rawValue))
       names.formUnion(scenario.cast)
     }

@@ -72,6 +72,31 @@ import WitanCrypto
     #expect(found.map(\.kind) == [.state])
   }
 
+  @Test func `an answer from the state of an earlier epoch is detected`() throws {
+    let scenario = try Scenario(
+      parsing: "checkpoint 2\nwindow 4\nepoch 4\nblocks 6\n0us reconfigure 0 1 2 3:2")
+    var run = try Run(scenario)
+    _ = run.complete(scenario)
+    let body = AnswerBody(client: run.cluster.key(of: 0), number: 1, outcome: .result([]))
+    for sequence: SequenceNumber in [4, 3] {
+      let answer = Answer(
+        .answer, body, epoch: 1, view: 0, sequence: sequence, by: 1, with: recording.members[1],
+        chain: .zero)
+      run.oracle.observe(Observation(time: run.cluster.now, node: 1, event: .answered(answer)))
+    }
+    #expect(run.violations.map(\.sequence) == [3])
+  }
+
+  @Test func `a member that votes again below its lost votes is detected`() {
+    let found = recording.findings(once: { observation in
+      guard observation.node == 1, case .report(.decided) = observation.event,
+        observation.time > .seconds(1)
+      else { return nil }
+      return [observation.event, .report(.votesAgain)]
+    })
+    #expect(found.map(\.kind) == [.contradiction])
+  }
+
   @Test func `a wrong result accepted by a client is detected`() throws {
     var checker = StateChecker(recording.context)
     var last: (client: Int, finished: Cluster.Finished, sequence: SequenceNumber)?

@@ -1,0 +1,78 @@
+import Witan
+import WitanDraw
+
+extension ScenarioDraft {
+  /// Load for several turns. A turn costs as many blocks as fit into it, so the patience is short,
+  /// and fast networks, large clusters and expensive features are left out.
+  mutating func drawSustainedLoad(_ draw: inout Draw) {
+    let latency = Micros(scenario.quality.latency.sample(1 << 63))
+    let floods = scenario.cast.contains { [Flooder.name, Repeater.name].contains($0) }
+    guard draw.chance(profile.share(of: .sustainedLoad)), scenario.replicas <= 7, !floods,
+      latency > .milliseconds(2), scenario.judge == .none, scenario.signatures == .simulated
+    else { return }
+    scenario.patience = .milliseconds(100)
+    let turn = max(.milliseconds(400), .milliseconds(200) + latency * 32)
+    scenario.sustain = .milliseconds(turn.rawValue / 1_000 * draw.integer(in: 4...16))
+  }
+
+  /// Limits on blocks, and what the adversaries that attack them need.
+  mutating func drawBlocks(_ draw: inout Draw) {
+    let isStore = !isCustom && !scenario.application.hasClaims
+    let fillsWindow = scenario.cast.contains(WindowFiller.name)
+    if draw.chance(profile.share(of: .smallBlocks)) || fillsWindow, isStore {
+      // A request of a client, or a list of all members, must fit.
+      let largest = 512 + 128 * UInt64(scenario.claims) + 48 * UInt64(scenario.machines)
+      scenario.blockBytes = max(1_024, largest) * draw.integer(in: 1...3)
+    }
+    if draw.chance(profile.share(of: .batchDelay)) {
+      scenario.batchDelay = .milliseconds(draw.integer(in: 1...20))
+    }
+    if draw.chance(profile.share(of: .exclusiveRequests)), isStore {
+      scenario.exclusive = draw.pick([1, 0.5]) ?? 1
+    }
+    if scenario.cast.contains(EpochChurner.name), isStore, scenario.checkpoint <= 8 {
+      (scenario.epoch, scenario.clients) = (scenario.checkpoint, max(2, scenario.clients))
+    }
+  }
+
+  /// Replaces the faults by a straggler: a correct member that hears nothing until it has left the
+  /// view alone, and whose messages are then mostly lost for a while. The unreliable members only
+  /// help to agree on blocks, so that checkpoints need its votes. Other faults would end the view for
+  /// all.
+  mutating func drawStraggler(_ draw: inout Draw) {
+    let all = 0..<scenario.replicas
+    guard draw.chance(min(profile.share(of: .strategy), profile.share(of: .cut)) / 2),
+      !unreliable.isEmpty, !scenario.cast.contains(FormerMember.name),
+      let straggler = draw.pick(all.filter { !unreliable.contains($0) })
+    else { return }
+    let others = NodeSet(all.filter { $0 != straggler })
+    let begins = moment(&draw) / 4
+    let returns = begins + scenario.patience + .milliseconds(draw.integer(in: 100...1_000))
+    let lossy = Fault.Effect.link(from: [straggler], to: others, Fault.LinkChange(loss: 0.8))
+    scenario.faults = [
+      Fault(.cut(from: others, to: [straggler]), from: begins, until: returns),
+      Fault(lossy, from: returns, until: returns + .seconds(3)),
+    ]
+    let tactic = Tactic.omit([.checkpoint, .manifest, .viewChange])
+    scenario.adversaries = [AdversaryRole(tactic, machines: NodeSet(unreliable))]
+    if scenario.checkpoint <= 8, draw.chance(0.75) { scenario.epoch = scenario.checkpoint }
+  }
+
+  /// Starts from trusted checkpoints. The reserve then starts late, without a journal.
+  mutating func drawStart(_ draw: inout Draw) {
+    guard draw.chance(profile.share(of: .trustedStart)), scenario.reserve > 0 || !damaged.isEmpty
+    else { return }
+    scenario.start = .checkpoint
+    for newcomer in scenario.replicas..<scenario.replicas + scenario.reserve {
+      let crash = Fault(.crash([newcomer]), from: 0, until: end(of: moment(&draw), &draw))
+      scenario.faults.insert(crash, at: 0)
+    }
+  }
+}
+
+extension Scenario {
+  /// Draws weights like the stakes of public networks: a Pareto distribution of shape 1.
+  mutating func drawStakes(_ draw: inout Draw) {
+    weights = (0..<replicas).map { _ in 100_000 / (1_000 - draw.integer(in: 0...UInt64(999))) }
+  }
+}

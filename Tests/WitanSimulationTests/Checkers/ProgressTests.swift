@@ -1,0 +1,128 @@
+import Testing
+import Witan
+
+@testable import WitanSimulation
+
+/// Liveness under load. Adversaries that count as correct stand for faults in the replica.
+@Suite struct ProgressTests {
+  /// Follows a tactic, on a machine that the checkers take for correct.
+  private struct Defect: Adversary {
+    var inner: TacticalAdversary
+    var isFaulty: Bool { false }
+
+    mutating func send(
+      _ message: Message, to audience: Audience, _ context: inout AdversaryContext
+    ) {
+      inner.send(message, to: audience, &context)
+    }
+
+    mutating func receives(_ message: Message, _ context: inout AdversaryContext) -> Bool {
+      inner.receives(message, &context)
+    }
+
+    mutating func answer(
+      _ question: Question, honestly response: Response?, _ context: inout AdversaryContext
+    ) -> Response? {
+      inner.answer(question, honestly: response, &context)
+    }
+  }
+
+  private func scenario(_ text: String, defect: Tactic = .omit([])) throws -> Scenario {
+    let behaviour = Adversaries.Behaviour("defect", Defect(inner: TacticalAdversary(defect)))
+    return try Scenario(
+      parsing: "patience 100ms\nlimit 2s\nclaims 1\n" + text,
+      in: Catalogue(adversaries: [behaviour]))
+  }
+
+  private func stall(_ text: String, defect: Tactic) throws -> String {
+    let verdict = try #require(try Trial(of: scenario(text, defect: defect)).verdict)
+    #expect(verdict.kind == .liveness)
+    return verdict.detail
+  }
+
+  @Test func `a request that every leader censors violates liveness`() throws {
+    let detail = try stall("clients 2\nadversary defect on 0-3", defect: .censor)
+    #expect(detail.hasPrefix("the request of client 0 has waited"), "\(detail)")
+  }
+
+  @Test func `a request that one faulty leader censors waits for one turn`() throws {
+    let scenario = try scenario("clients 2\nsustain 4s\nadversary censor on 0")
+    #expect(try Trial(of: scenario).verdict == nil)
+  }
+
+  @Test func `a checkpoint must become stable, although nothing waits for it`() throws {
+    let text = "checkpoint 4\nblocks 5\nadversary defect on 0-3"
+    let detail = try stall(text, defect: .omit([.checkpoint]))
+    #expect(detail.hasPrefix("the checkpoint at 4 has waited"), "\(detail)")
+  }
+
+  @Test func `a member that stays behind violates liveness`() throws {
+    let detail = try stall("adversary defect on 3", defect: .ignore(.all))
+    #expect(detail.hasPrefix("block ") && detail.contains(" at r3 has waited"), "\(detail)")
+  }
+
+  @Test func `a member that lost its journal must vote again`() throws {
+    let text = "checkpoint 2\nwindow 4\nsustain 40s\n300ms flip 3\n301ms..400ms crash 3"
+    let detail = try stall(text + "\nadversary defect on 3", defect: .ignore([.status]))
+    #expect(detail.hasPrefix("r3 hasn't voted since"), "\(detail)")
+  }
+
+  @Test func `a turn that doesn't end violates liveness`() throws {
+    let recording = try #require(RecordedRun.usual)
+    let cluster = try Cluster(Cluster.Configuration(replicas: 4, seed: 1))
+    func verdict(afterWorking span: Micros) throws -> String? {
+      var checker = ProgressChecker(for: cluster, from: 0)
+      var decided: Observation.Event?
+      for observation in recording.observations where decided == nil {
+        if case .report(.decided) = observation.event { decided = observation.event }
+      }
+      checker.observe(Observation(time: 0, node: 1, event: .report(.accepted(1, .zero, 0))))
+      checker.observe(Observation(time: span, node: 1, event: try #require(decided)))
+      return checker.inspect(cluster, CheckerContext(of: cluster))
+    }
+    let turn = cluster.replica(at: 1).turn
+    #expect(try verdict(afterWorking: turn) == nil)
+    #expect(try verdict(afterWorking: turn * 2)?.hasPrefix("r1 has worked in view 0") == true)
+  }
+
+  @Test func `a single run is judged under load, too`() throws {
+    let text = "checkpoint 4\nblocks 5\nadversary defect on 0-3"
+    let scenario = try scenario(text, defect: .omit([.checkpoint]))
+    var run = try Run(scenario)
+    let outcome = run.complete(scenario)
+    #expect(outcome.isLive && !Run.Judgement(of: run, scenario, outcome).isLive)
+  }
+
+  @Test func `service continues after all clocks were a year ahead`() throws {
+    let scenario = try Scenario(parsing: "100ms..500ms step 0-3 +31536000s")
+    #expect(scenario.description.hasSuffix("100ms..500ms step 0-3 +31536000s\n"))
+    var run = try Run(scenario)
+    run.pass(until: .milliseconds(200))
+    #expect(run.cluster.machines[0].clock.offset > 0)
+    #expect(run.complete(scenario).isLive && run.cluster.machines[0].clock.offset == 0)
+  }
+
+  @Test func `machines without a journal start from a trusted checkpoint`() throws {
+    let text = """
+      start checkpoint
+      reserve 1
+      checkpoint 2
+      window 4
+      epoch 4
+      0us..900ms crash 4
+      0us reconfigure 0 1 2 3 4
+      700ms flip 3
+      701ms..800ms crash 3
+      """
+    let scenario = try scenario(text)
+    var run = try Run(scenario)
+    _ = run.complete(scenario)
+    #expect(run.violations == [])
+    #expect(run.cluster.machines.map { $0.trusted != nil } == [false, false, false, true, true])
+  }
+
+  @Test func `requests that are refused only together are all executed`() throws {
+    let trial = try Trial(of: scenario("clients 5\nexclusive 1\ncheckpoint 1\nwindow 2"))
+    #expect(trial.verdict == nil && trial.reached.contains(.blockRefused))
+  }
+}
