@@ -193,6 +193,11 @@ public struct Verifier: Sendable {
     if statement.epoch < latestEpoch, statement.kind.isVote,
       termFault(of: statement.epoch, at: statement.sequence) != nil
     {
+      // A verifier that began at a trusted checkpoint doesn't know where its first term began.
+      if let first = terms.first, first.epoch == statement.epoch, statement.sequence <= first.before
+      {
+        throw .staleSequence
+      }
       throw .improper("a vote outside its signer's term")
     }
     return (members, seat)
