@@ -112,7 +112,9 @@ extension Replica {
     }
     let kept = restored.checkpoints.votes(of: seat)
     return checkpoints.votes(of: seat).first { own in
-      !kept.contains { $0.sequence == own.sequence && $0.vote.digest == own.vote.digest }
+      // After a state transfer, votes below the window may remain until the next checkpoint.
+      own.sequence > window.low
+        && !kept.contains { $0.sequence == own.sequence && $0.vote.digest == own.vote.digest }
     }.map { "its vote for the checkpoint at \($0.sequence)" }
   }
 }
