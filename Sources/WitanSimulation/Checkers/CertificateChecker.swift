@@ -53,6 +53,13 @@ public struct CertificateChecker: Checker {
       check(certificate, header, observation)
     case .stable(let certificate): check(certificate, observation)
     case .enteredEpoch(let epoch, let members):
+      if let before = verifier(for: epoch.previous)?.members(of: epoch.previous),
+        (try? before.successor(members.members)) != members
+      {
+        findings.add(
+          .state, at: observation,
+          detail: "the leaders of epoch \(epoch) depend on more than the members and their credits")
+      }
       announced[epoch] = members
       follow()
     default: break

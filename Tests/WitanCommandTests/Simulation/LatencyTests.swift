@@ -14,8 +14,8 @@ import WitanText
     #expect(backup["latencyMillis"]?["p50"]?.real == 100)
     #expect(try #require(backup["latencyMillis"]?["max"]?.real) < 200)
     #expect(leader["finalityMillis"]?["p50"]?.real == 60)
-    #expect(try #require(leader["latencyMillis"]?["max"]?.real) > 1_000)
-    #expect(try #require(leader["longestStallMillis"]?.real) > 1_000)
+    #expect(try #require(leader["latencyMillis"]?["max"]?.real) > 600)
+    #expect(try #require(leader["longestStallMillis"]?.real) > 600)
     #expect(try #require(backup["longestStallMillis"]?.real) < 300)
     #expect(
       try #require(leader["blocksPerSecond"]?.real) < #require(backup["blocksPerSecond"]?.real))

@@ -68,7 +68,7 @@ import Testing
     let slot = try #require(look.replicas.first?.slots.first)
     #expect(slot.state == "prepared" && slot.sequence == 1 && slot.lockedInView == 0)
     #expect(slot.prepares == [0, 1, 2, 3] && slot.commits == [1])
-    let later = try #require(try looks("--at 1s").first)
+    let later = try #require(try looks("--at 500ms").first)
     #expect(later.replicas.map(\.standing) == ["down", "running", "running", "running"])
     #expect(later.replicas.map(\.executed) == [1, 1, 1, 1])
   }
@@ -85,11 +85,11 @@ import Testing
 
   @Test func `--follow prints the events after an instant`() throws {
     let file = try ScenarioFile(Self.scenario)
-    let text = Session(line: "replay \(file.path) --at 1s --follow --until 1.2s").output
+    let text = Session(line: "replay \(file.path) --at 800ms --follow --until 830ms").output
     let parts = text.split(separator: "At ")
     #expect(parts.count == 2)
-    #expect(parts[0].hasPrefix("1.00 s:") && parts[1].hasPrefix("1.20 s:"))
-    let traced = parts[0].split(separator: "\n").filter { $0.hasPrefix("   1.") }
+    #expect(parts[0].hasPrefix("800 ms:") && parts[1].hasPrefix("830 ms:"))
+    let traced = parts[0].split(separator: "\n").filter { $0.hasPrefix("   0.8") }
     #expect(traced.contains { $0.contains("suspects     r0 and asks for view 1") })
     #expect(!text.contains("   0.1") && !text.contains("   4.0"))
   }

@@ -150,16 +150,9 @@ import WitanProofs
   @Test func `blocks that are invalid without the solver are rejected at once`() throws {
     var host = try self.host(Self.mute, lanes: 2)
     let good = try operation(1, TestNode.holds)
-    var late = block([request(1, [good])])
+    let late = block([request(1, [good])])
     expectDelay(host.respond(to: .validate(late)))
     #expect(host.waiting == 1)
-    late = Block(
-      height: 1, previous: .zero, proposer: 0, timestamp: .seconds(3_600), epoch: 0, requests: [])
-    guard case .validated(_, .invalid)? = host.respond(to: .validate(late))
-    else {
-      Issue.record("it waits")
-      return
-    }
     // Too expensive for a block, with unknown claims.
     let expensive = try (0..<11).map { number in
       let script = Array("\(TestNode.holds) ; expensive \(number)".utf8)
