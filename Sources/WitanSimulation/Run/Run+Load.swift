@@ -42,7 +42,9 @@ extension Run {
       let isWaiting = waits.contains { if case .answer = $0 { false } else { true } }
       guard isWaiting || rounds > 0 else { return }
       if isUnderLoad { askIdleClients() }
-      pass(until: cluster.now + interval)
+      // The first rounds are short: under a flood, all time is expensive.
+      let floor = cluster.configuration.parameters.patienceFloor
+      pass(until: cluster.now + (rounds > 0 ? min(interval, floor / 2) : interval))
       if rounds > 0 { (since, rounds) = (cluster.now, rounds - 1) }
     }
   }
