@@ -99,11 +99,14 @@ public struct Host<Application: StateMachine>: Sendable {
     let replica = Replica(
       genesis: genesis, from: checkpoint, identity: identity, signer: signer, others: others,
       scheme: scheme, recovering: recovery, isTrusted: isWhole, hasLostVotes: hasLostVotes)
-    guard
-      !recovery.hasVotes(
-        after: replica.verifier.latestEpoch, orAbove: replica.stableSequence,
-        window: UInt64(genesis.parameters.window))
-    else { throw Failure.missingCheckpoint }
+    if recovery.hasVotes(after: replica.verifier.latestEpoch) { throw Failure.missingCheckpoint }
+    // The certificate goes into view-changes, and its source may have damaged the signatures.
+    if let checkpoint, !checkpoint.certificate.endsEpoch,
+      let fault = checkpoint.certificate.fault(
+        members: checkpoint.members, chain: genesis.digest, scheme: scheme)
+    {
+      throw fault
+    }
     engine = Engine(
       replica, sessions, recovering: records, recovery, nonce: nonce ?? now.timeOfDay.rawValue,
       at: now)

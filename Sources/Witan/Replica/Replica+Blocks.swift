@@ -3,13 +3,13 @@ import WitanCrypto
 /// Fetching blocks of which only the digest is known: a view began with them, or a quorum committed
 /// to them.
 extension Replica {
-  /// Requests a block from the leader and two others that should have it, which change each round.
+  /// Requests a block from the leader and others that should have it, which change each round.
   /// Each answer contains the whole block.
   func requestBlock(_ digest: Digest, at sequence: SequenceNumber, into effects: inout Effects) {
     var peers = openedBy?.lockHolders(of: digest, at: sequence) ?? []
     if peers.isEmpty { peers = members.members.map(\.id) }
     peers.removeAll { $0 == id || $0 == currentLeader }
-    var asked = inTurn(peers, count: isLeader ? 3 : 2, for: sequence.rawValue)
+    var asked = inTurn(peers, count: pacemaker.widened(isLeader ? 3 : 2), for: sequence.rawValue)
     if !isLeader { asked.append(currentLeader) }
     requestBlock(digest, at: sequence, from: asked, into: &effects)
   }

@@ -8,6 +8,10 @@ extension Replica {
     run = (nonce, now)
     pacemaker.beginView(at: now)
     if let silence { effects.append(.persist(.silence(silence))) }
+    // It may be a trusted checkpoint. Without it, later locks would seem to have a gap below them.
+    if let stable, stable.sequence > execution.executed, !stable.endsEpoch {
+      effects.append(.persist(.stable(stable)))
+    }
     resume(into: &effects)
     if phase == .active {
       effects.report(.enteredView(current.epoch, view, leader: currentLeader))

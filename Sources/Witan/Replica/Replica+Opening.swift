@@ -21,7 +21,9 @@ extension Replica {
   /// voting power show the block. The view-changes of the correct members always satisfy this
   /// eventually, since they keep the blocks that they are locked on.
   private mutating func usableViewChanges(into effects: inout Effects) -> [ViewChange] {
-    var changes = viewChanges.viewChanges(for: view)
+    // Backups might refuse an unproven one. If its sender is correct, it has learned a later
+    // checkpoint from this replica's view-change by the next view.
+    var changes = viewChanges.viewChanges(for: view).filter { !verifier.isUnproven($0) }
     while true {
       let missing = Selection(of: changes, chain: chain).headers.filter { header in
         isMissing(header)
@@ -31,9 +33,8 @@ extension Replica {
       // Request all at once: one after the other would take a round trip for each slot.
       for header in missing where requestedBlocks.insert(header.digest).inserted {
         let holders = changes.filter { $0.isLocked(on: header) }.map(\.signer)
-        requestBlock(
-          header.digest, at: header.height,
-          from: inTurn(holders, count: 2, for: header.height.rawValue), into: &effects)
+        let asked = inTurn(holders, count: pacemaker.widened(2), for: header.height.rawValue)
+        requestBlock(header.digest, at: header.height, from: asked, into: &effects)
       }
       changes.removeAll { $0.isLocked(on: first) }
     }

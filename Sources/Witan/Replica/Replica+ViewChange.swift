@@ -105,7 +105,8 @@ extension Replica {
       return .staleView
     }
     viewChanges.keep(viewChange, from: seat)
-    if let certificate = viewChange.body.stable { learn(certificate, into: &effects) }
+    // This replica is past the beginning of its epoch, whose signatures weren't checked.
+    if let stable = viewChange.body.stable, !stable.endsEpoch { learn(stable, into: &effects) }
     // Join immediately, without waiting for the own timer (F26). A leader that has left proposes
     // nothing more. Late in the turn, the others' turn has merely ended a moment earlier.
     let isLeaderGone = phase == .active && seat == leader

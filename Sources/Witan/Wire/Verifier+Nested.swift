@@ -103,6 +103,9 @@ extension Verifier {
   /// window.
   func check(_ viewChange: ViewChange, members: Membership) throws(Rejection) {
     let statement = viewChange.statement
+    guard let term = terms.last(where: { $0.epoch == statement.epoch }) else {
+      throw .unknownEpoch(statement.epoch)
+    }
     var height: SequenceNumber = 0
     if let stable = viewChange.body.stable {
       guard stable.summary.epoch == statement.epoch else {
@@ -111,7 +114,7 @@ extension Verifier {
       guard stable.summary.members == members.digest else {
         throw .contradictory("the stable checkpoint's members")
       }
-      if let fault = fault(of: stable) { throw .badCertificate(fault) }
+      if let fault = fault(ofBase: stable, in: term) { throw .badCertificate(fault) }
       height = stable.sequence
     } else if statement.epoch != 0 {
       throw .contradictory("the stable checkpoint's absence")
@@ -126,7 +129,7 @@ extension Verifier {
         throw .contradictory("the order of locks")
       }
       let fault =
-        termFault(of: lock.epoch, at: lock.header.height)
+        (lock.header.height > term.before ? termFault(of: lock.epoch, at: lock.header.height) : nil)
         ?? lock.fault(members: members, chain: chain, scheme: scheme, remembering: verifiedVotes)
       if let fault { throw .badCertificate(fault) }
       height = lock.header.height
@@ -176,6 +179,13 @@ extension Verifier {
     let leader = members.leader(of: statement.view)
     let selection = Selection(of: viewChanges, chain: chain)
     guard statement.sequence == selection.base else { return .badNewView("the checkpoint") }
+    // The beginning of an epoch is its lowest checkpoint. If it is selected, all members show the
+    // same one, and a correct member is among them.
+    if let start = selection.certificate, start.endsEpoch,
+      viewChanges.contains(where: { $0.body.stable?.summary.digest != start.summary.digest })
+    {
+      return .badNewView("the beginning of the epoch")
+    }
     guard newView.body.proposals.count == selection.headers.count else {
       return .badNewView("the number of proposals")
     }

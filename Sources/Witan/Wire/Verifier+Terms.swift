@@ -25,6 +25,26 @@ extension Verifier {
     }
     return nil
   }
+
+  /// Whether the checkpoint of a view-change claims to begin a term whose beginning isn't known
+  /// here. It can be neither checked nor refused: see `fault(of:restingOn:)`.
+  func isUnproven(_ viewChange: ViewChange) -> Bool {
+    viewChange.body.stable?.endsEpoch == true
+      && terms.contains { $0.epoch == viewChange.statement.epoch && !$0.isWhole }
+  }
+
+  /// The reason why the checkpoint of a view-change isn't valid, or nil. Replicas must agree on this
+  /// wherever they started, or a leader would name view-changes that its backups refuse. So the
+  /// beginning of a term is known by its digest, and a trusted checkpoint makes no difference.
+  func fault(ofBase stable: CheckpointCertificate, in term: Term) -> CertificateFault? {
+    if stable.endsEpoch {
+      let isStart = !term.isWhole || term.start == stable.summary.digest
+      return isStart ? nil : .mismatch("the beginning of the epoch")
+    }
+    let isEarlier = !term.isWhole && stable.sequence <= term.before
+    return (isEarlier ? nil : termFault(of: stable))
+      ?? stable.fault(members: term.members, chain: chain, scheme: scheme)
+  }
 }
 
 extension Verifier.Term {
@@ -35,7 +55,8 @@ extension Verifier.Term {
     self.init(
       epoch: certificate.summary.epoch, members: checkpoint.members,
       start: certificate.summary.digest,
-      before: certificate.endsEpoch ? certificate.sequence : certificate.sequence.previous)
+      before: certificate.endsEpoch ? certificate.sequence : certificate.sequence.previous,
+      isWhole: certificate.endsEpoch)
   }
 }
 

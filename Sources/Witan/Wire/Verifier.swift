@@ -16,6 +16,9 @@ public struct Verifier: Sendable {
     var start = Digest.zero
     /// The last sequence before the term.
     var before: SequenceNumber = 0
+    /// False if the term is only known from a trusted checkpoint within it. `start` and `before`
+    /// then belong to that checkpoint.
+    var isWhole = true
     /// The state at the end of the term, or nil while no later epoch is known.
     var end: CheckpointSummary?
   }

@@ -35,7 +35,8 @@ import WitanDraw
     var book = ReplicaBook()
     run.cluster.watch.formUnion(ClusterRecorder.watch)
     var compared = Set<ReplicaSlot.Stage>()
-    // Slots in progress before a crash may be lost with the last writes.
+    // Slots in progress before a crash may be lost with the last writes, or be written and never
+    // reported.
     var doubtful: [Int: SequenceNumber] = [:]
     for step in 1...150 as ClosedRange<UInt64> {
       run.advance(scenario, until: .milliseconds(70 * step)) { recorder.note($0) }
@@ -45,7 +46,10 @@ import WitanDraw
         let page = try #require(book[NodeID(machine)])
         #expect(page.standing.rawValue == run.cluster.standing(of: machine).rawValue)
         guard run.cluster.standing(of: machine) == .running else {
-          doubtful[machine] = max(page.executed, page.slots.last?.sequence ?? 0)
+          let window = run.cluster.replica(at: machine).window
+          let last = window.sequences.last { window[SequenceNumber($0)].proposal != nil } ?? 0
+          doubtful[machine] = max(
+            page.executed, page.slots.last?.sequence ?? 0, SequenceNumber(last))
           continue
         }
         // Reports wait for the journal.

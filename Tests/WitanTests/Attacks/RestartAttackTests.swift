@@ -52,13 +52,12 @@ struct RestartAttackTests {
     #expect(votes.allSatisfy { $0.statement.digest == first.digest })
   }
 
-  @Test(
-    "A replica that started from a trusted checkpoint doesn't restart without it",
-    arguments: [0, 4] as [UInt64])
-  func checkpointForgotten(epochLength: UInt64) throws {
-    var cluster = try ManualCluster { ($0.epochLength, $0.window) = (epochLength, 8) }
+  @Test("A replica that started from a trusted checkpoint of a later epoch needs it to restart")
+  func checkpointForgotten() throws {
+    var cluster = try ManualCluster { ($0.epochLength, $0.window) = (4, 8) }
     cluster.crash(3)
-    try cluster.execute(1...12)
+    try cluster.reconfigure(to: cluster.reweighted([2, 2, 2, 2]))
+    try cluster.execute(5...12)
     let trusted = try TrustedCheckpoint(
       try #require(cluster[1].stableCheckpoint), members: cluster[1].currentMembers)
     // It votes, but gets no state.

@@ -56,6 +56,31 @@ struct WithheldBlockTests {
     #expect(cluster.now - begin < .seconds(10))
   }
 
+  /// r0 and eight light members are faulty. Only r2 is locked on r0's blocks. The light members show the
+  /// same locks to r1, the next leader, and serve no block.
+  // Red if a leader asks a fixed number of the members that show a lock in each round.
+  @Test("Light members that claim to have a block don't hide the member that has it")
+  func falseHolders() throws {
+    let light = Array(4..<12)
+    var cluster = try ManualCluster(
+      powers: [100, 100, 100, 100] + light.map { _ in 1 }, faulty: Set([0] + light), observers: 0,
+      parameters: Parameters(), name: "light", at: .seconds(1))
+    cluster.elapse(.seconds(4))
+    let blocks = cluster.blocks(1...9, client: 9)
+    for block in blocks { cluster.send(cluster.propose(block, by: 0), to: 2) }
+    cluster.run()
+    for block in blocks { cluster.send(cluster.prepare(block, by: 3), to: 2) }
+    cluster.run()
+    let locks = cluster[2].locks
+    try #require(locks.count == 9 && cluster.members.leader(of: 1).index == 1)
+    for index in light {
+      cluster.send(.viewChange(cluster.viewChange(to: 1, by: index, locks: locks)), to: 1)
+    }
+    for index in 1...3 { cluster.suspectLeader(at: index) }
+    cluster.elapse(.seconds(1))
+    #expect(cluster.haveExecuted(9, [1, 2, 3]) && cluster[1].view == 1)
+  }
+
   /// r0 proposes blocks to r2, r3 and r4, and r1 prepares them only towards r2, which locks them.
   /// r5, the next leader, has none of them.
   private func lockedAlone(_ count: UInt64) throws -> ManualCluster {

@@ -91,6 +91,20 @@ import Testing
     #expect(pacemaker.patience == .seconds(120) && pacemaker.backoff == 8)
   }
 
+  // Red if a faulty member that answers probes, and doesn't vote, can undo each doubling.
+  @Test("The time-out halves only if a quarter of it was enough", arguments: [770, 790])
+  mutating func halving(left: UInt64) {
+    measure([40, 40, 40, 40])
+    end([1, 2, 3], isTimeout: true)
+    for leader: ReplicaID in [4, 5, 6] {
+      pacemaker.beginView(at: now)
+      pacemaker.note(left: .milliseconds(left))
+      pacemaker.noteProgress(at: now)
+      pacemaker.endView(of: leader, isTimeout: false, among: members)
+    }
+    #expect(pacemaker.patience == .milliseconds(left == 770 ? 1_040 : 520))
+  }
+
   @Test("Rounds become rarer while they are in vain")
   mutating func rounds() {
     measure([40, 40, 40, 40])

@@ -1,0 +1,98 @@
+import Testing
+import WitanCrypto
+
+@testable import Witan
+
+/// r3 starts from a trusted checkpoint in the middle of an epoch, and knows nothing before it.
+@Suite("Attacks: a start from a trusted checkpoint")
+struct TrustedStartTests {
+  /// The checkpoint in the view-changes of the faulty r0.
+  enum Base: CaseIterable { case start, unsignedStart, earlier, trustedAsStart }
+
+  private var cluster: ManualCluster
+  private let trusted: TrustedCheckpoint
+  private let bases: [Base: CheckpointCertificate]
+
+  init() throws {
+    var cluster = try ManualCluster { $0.epochLength = 4 }
+    try cluster.reconfigure(to: cluster.reweighted([2, 2, 2, 2]))
+    let start = try #require(cluster[1].stable)
+    try cluster.execute(5...8)
+    let earlier = try #require(cluster[1].stable)
+    try cluster.execute(9...12)
+    trusted = try TrustedCheckpoint(#require(cluster[1].stable), members: cluster[1].members)
+    cluster.crash(3)
+    try cluster.restart(3, from: trusted)
+    let junk = cluster.signatures(
+      Statement(.checkpoint, epoch: 0, sequence: 0, digest: .zero), by: [0])
+    bases = [
+      .start: start, .earlier: earlier,
+      .unsignedStart: CheckpointCertificate(summary: start.summary, epoch: 0, signatures: junk),
+      .trustedAsStart: CheckpointCertificate(
+        summary: trusted.certificate.summary, epoch: 0, signatures: junk),
+    ]
+    self.cluster = cluster
+  }
+
+  // Red if a leader names a view-change that one of its backups refuses.
+  @Test(
+    "Every correct leader opens its view, whatever checkpoint r0 shows", arguments: Base.allCases)
+  mutating func viewsOpen(base: Base) throws {
+    cluster.crash(0)
+    for view: View in [1, 2, 3, 4] {
+      let leader = cluster[1].members.leader(of: view).index
+      let change = Message.viewChange(
+        cluster.viewChange(to: view, by: 0, stable: bases[base], epoch: 1))
+      if leader != 0, cluster[leader].verifier.rejection(of: change) == nil {
+        cluster.send(change, to: leader)
+      }
+      for index in 1...3 where cluster[index].view < view { cluster.suspectLeader(at: index) }
+      cluster.run()
+      guard leader != 0 else { continue }
+      cluster.elapse(.milliseconds(150))
+      #expect((1...3).allSatisfy { cluster[$0].view == view && cluster[$0].phase == .active })
+    }
+  }
+
+  // Red if a checkpoint that r3 can't check hides the locks of correct members.
+  @Test("A new-view can't begin at an invented beginning of the epoch")
+  func inventedStart() throws {
+    let shown: [Base] = [.trustedAsStart, .earlier, .earlier]
+    let changes = shown.enumerated().map {
+      cluster.viewChange(to: 1, by: $0, stable: bases[$1], epoch: 1)
+    }
+    let newView = cluster.seal(
+      .newView, NewViewBody(viewChanges: changes.map(\.signed), proposals: []), epoch: 1, view: 1,
+      at: 12, by: cluster[1].members.leader(of: 1).index)
+    #expect(
+      cluster[3].verifier.fault(of: newView, restingOn: changes)
+        == .badNewView("the beginning of the epoch"))
+  }
+
+  @Test("A trusted checkpoint with damaged signatures is refused")
+  mutating func damagedSignatures() throws {
+    let junk = try #require(bases[.unsignedStart]).signatures
+    let damaged = try TrustedCheckpoint(
+      CheckpointCertificate(summary: trusted.certificate.summary, epoch: 1, signatures: junk),
+      members: trusted.members)
+    cluster.crash(3)
+    #expect(throws: CertificateFault.self) { try cluster.restart(3, from: damaged) }
+  }
+
+  // Red if the journal doesn't contain the checkpoint: r3 would hide its lock, and be convicted.
+  @Test("A replica that restarts without its trusted checkpoint still shows its locks")
+  func restartWithout() throws {
+    var cluster = try ManualCluster()
+    cluster.crash(3)
+    try cluster.execute(1...4)
+    let trusted = try TrustedCheckpoint(#require(cluster[0].stable), members: cluster.members)
+    cluster.delivers = { $0.kind != .manifest && $0.kind != .decision }
+    try cluster.restart(3, from: trusted)
+    try cluster.execute(5)
+    cluster.crash(3)
+    try cluster.restart(3)
+    cluster.suspectLeader(at: 3)
+    cluster.run()
+    #expect(cluster.lastViewChange(by: 3)?.body.locks.count == 1 && cluster.evidence.isEmpty)
+  }
+}
