@@ -138,6 +138,16 @@ public struct ClientSession: Sendable {
     return count
   }
 
+  /// Their tags. The current request is the last, so that abandoning all in order sends nothing.
+  package var tags: [UInt64] {
+    let queued = waiting.map(\.tag) + orderedReads.map(\.tag) + reads.map(\.tag)
+    return switch phase {
+    case .idle: queued
+    case .probing(let bundle): queued + [bundle.tag]
+    case .requesting(let outstanding): queued + [outstanding.bundle.tag]
+    }
+  }
+
   /// Handles an input, and appends the resulting effects. `now` is a monotonic clock. It also
   /// measures the trusting period, and should therefore continue while the machine sleeps.
   public mutating func handle(_ input: Input, at now: Micros, into effects: inout [Effect]) {
@@ -163,12 +173,6 @@ public struct ClientSession: Sendable {
     case .submit(let tag, _), .read(let tag, _, _):
       effects.append(.finished(tag: tag, .notTaken(.expired)))
     default: break
-    }
-    var tags = waiting.map(\.tag) + orderedReads.map(\.tag) + reads.map(\.tag)
-    switch phase {
-    case .idle: break
-    case .probing(let bundle): tags.append(bundle.tag)
-    case .requesting(let outstanding): tags.append(outstanding.bundle.tag)
     }
     for tag in tags { abandon(tag, into: &effects) }
   }

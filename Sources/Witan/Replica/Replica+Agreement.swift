@@ -252,6 +252,7 @@ extension Replica {
     else { return .unexpectedAnswer }
     let look = now - (window[sequence].proposedAt ?? now)
     window[sequence].proposal?.look = look
+    pacemaker.addLook(look)
     window[sequence].proposal?.state = verdict == .valid ? .valid : .invalid
     switch verdict {
     case .valid:

@@ -42,7 +42,9 @@ enum ScenarioLanguage {
       }
       return page.list(group, entries, palette)
     }
-    let faults = FaultForm.all.map { ("\($0.name) \($0.usage)", $0.help) }
+    let faults = FaultForm.all.map {
+      ($0.usage.isEmpty ? $0.name : "\($0.name) \($0.usage)", $0.help)
+    }
     sections.append(page.list("Faults, after a time or a span like 1s..3s", faults, palette))
     sections.append(page.list("Byzantine replicas", adversaries, palette))
     let kinds = (

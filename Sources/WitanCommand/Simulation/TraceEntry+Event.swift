@@ -141,7 +141,6 @@ extension TraceEntry {
     case .machineResumed: return Self(event, "✓", "resumes", "", .good)
     case .machineDied:
       switch DownCause(rawValue: event.detail) {
-      case .diskFull: return Self(event, "✗", "crashes", "its disk is full", .bad)
       case .journalDamaged: return Self(event, "✗", "stays down", "its journal is damaged", .bad)
       case .stateLost: return Self(event, "✗", "stays down", "its disk lost the state", .bad)
       case .notStarted: return nil

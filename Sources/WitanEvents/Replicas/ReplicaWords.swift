@@ -56,8 +56,6 @@ public struct ProvedFault: RawRepresentable, Hashable, Sendable {
 /// The reason for which a machine is down. The numbers are part of the file format.
 public enum DownCause: UInt8, Sendable, CaseIterable {
   case killed = 0
-  /// Its disk is full.
-  case diskFull = 1
   /// Its journal is damaged, so that it could contradict its earlier votes.
   case journalDamaged = 2
   /// The state that its journal builds on is missing.
@@ -80,6 +78,8 @@ public enum PlannedFaultKind: UInt8, Sendable, CaseIterable {
   case slowDisk = 10
   case flip = 11
   case reconfigure = 12
+  case cutClients = 13
+  case restartClients = 14
 }
 
 /// The result of a client's request or read. The numbers are part of the file format.

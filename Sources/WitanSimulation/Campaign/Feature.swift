@@ -100,6 +100,14 @@ public enum Feature: String, CaseIterable, Sendable {
   case batchDelay = "batch-delay"
   /// The application refuses some requests together that it accepts alone.
   case exclusiveRequests = "exclusive-requests"
+  /// Clients can't reach some replicas for a while.
+  case cutClients = "cut-clients"
+  /// Clients restart, and keep only their keys.
+  case restartClients = "restart-clients"
+  /// Each client has several requests and reads at once.
+  case manyCalls = "many-calls"
+  /// Frames pass through a node's inbox.
+  case inbox
 
   /// The probability of the feature in the default profile.
   var usualShare: Double {
@@ -116,6 +124,8 @@ public enum Feature: String, CaseIterable, Sendable {
     case .shortMemory: 0.1
     // Each message arrives several times.
     case .gossip: 0.05
+    // Each receiver decodes and verifies each frame.
+    case .inbox: 0.05
     case .bandwidth, .death, .lateSynchrony: 0.15
     case .weights, .epochs, .crash, .crashBetweenActions, .partition, .victims, .reconfiguration:
       0.3
@@ -127,7 +137,8 @@ public enum Feature: String, CaseIterable, Sendable {
   var isDrawnLast: Bool {
     switch self {
     case .ledger, .deposits, .judgedClaims, .slowVerdicts, .shortMemory, .gossip, .strategy, .costs,
-      .sustainedLoad, .trustedStart, .smallBlocks, .batchDelay, .exclusiveRequests:
+      .sustainedLoad, .trustedStart, .smallBlocks, .batchDelay, .exclusiveRequests, .cutClients,
+      .restartClients, .manyCalls, .inbox:
       true
     default: false
     }
@@ -202,6 +213,8 @@ extension Scenario {
     case .smallBlocks: return blockBytes < plain.blockBytes
     case .batchDelay: return batchDelay > 0
     case .exclusiveRequests: return exclusive > 0
+    case .manyCalls: return calls > 1
+    case .inbox: return delivery == .inbox
     default: return befalls { $0.feature == feature }
     }
   }
@@ -223,6 +236,8 @@ extension Fault {
     case .fullDisk: .fullDisk
     case .slowDisk: .slowDisk
     case .flip: .flip
+    case .cutClients: .cutClients
+    case .restartClients: .restartClients
     case .reconfigure: nil
     }
   }

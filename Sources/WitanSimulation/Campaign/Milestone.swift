@@ -62,7 +62,7 @@ public enum Milestone: String, CaseIterable, Sendable {
   case restart
   /// A machine restarted from a saved state.
   case restartFromState = "restart-from-state"
-  /// A machine crashed because its disk was full.
+  /// A write waited because the disk was full.
   case diskFull = "disk-full"
   /// A machine restarted without its journal, because that was damaged.
   case diskDamaged = "disk-damaged"

@@ -42,9 +42,9 @@ public struct MilestoneWatch: Sendable {
       places[node].executed = execution.sequence
       note(.decided)
       follow(execution)
-    case .died(let death):
+    case .diskFull: note(.diskFull)
+    case .died:
       note(.crash)
-      if death == .diskFull { note(.diskFull) }
       if places[node].isFetching { note(.crashInTransfer) }
       if places[node].asked != nil { note(.crashInViewChange) }
       places[node].isFetching = false

@@ -35,6 +35,7 @@ extension Scenario {
     draft.drawStrategies(&draw)
     draft.drawStraggler(&draw)
     draft.drawCosts(&draw)
+    draft.drawClients(&draw)
     self = draft.scenario
   }
 }

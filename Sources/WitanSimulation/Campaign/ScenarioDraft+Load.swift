@@ -58,6 +58,28 @@ extension ScenarioDraft {
     if scenario.checkpoint <= 8, draw.chance(0.75) { scenario.epoch = scenario.checkpoint }
   }
 
+  /// What happens to clients, and how their frames and the replicas' arrive.
+  mutating func drawClients(_ draw: inout Draw) {
+    if draw.chance(profile.share(of: .cutClients)) {
+      let all = 0..<scenario.machines
+      let unreached = NodeSet(draw.shuffled(all).prefix(draw.integer(in: 1...all.count)))
+      let begins = moment(&draw)
+      scenario.faults.append(
+        Fault(.cutClients(unreached), from: begins, until: end(of: begins, &draw)))
+    }
+    if draw.chance(profile.share(of: .restartClients)) {
+      scenario.faults.append(Fault(.restartClients, from: moment(&draw)))
+    }
+    scenario.faults.sort { $0.begins < $1.begins }
+    // The ledger's clients wait for each result, and so do those that pause.
+    if draw.chance(profile.share(of: .manyCalls)), !scenario.application.hasClaims,
+      !scenario.features.contains(.shortMemory), scenario.clients <= 5
+    {
+      scenario.calls = draw.integer(in: 2...4)
+    }
+    if draw.chance(profile.share(of: .inbox)), scenario.replicas <= 7 { scenario.delivery = .inbox }
+  }
+
   /// Starts from trusted checkpoints. The reserve then starts late, without a journal.
   mutating func drawStart(_ draw: inout Draw) {
     guard draw.chance(profile.share(of: .trustedStart)), scenario.reserve > 0 || !damaged.isEmpty

@@ -284,7 +284,8 @@ extension Fault.Effect {
     case .slowDisk(let nodes, let span):
       return whole(change(nodes)) ? .slowDisk(change(nodes), span) : nil
     case .flip(let nodes): return whole(change(nodes)) ? .flip(change(nodes)) : nil
-    case .reconfigure: return self
+    case .cutClients(let nodes): return whole(change(nodes)) ? .cutClients(change(nodes)) : nil
+    case .restartClients, .reconfigure: return self
     }
   }
 

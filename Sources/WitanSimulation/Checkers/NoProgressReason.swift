@@ -21,7 +21,7 @@ struct Connections: Sendable {
     self.members = members
     let live = cluster.machines.indices.filter { node in
       !faulty.contains(node) && cluster.machines[node].state == .running
-        && members.seat(of: cluster.machines[node].id) != nil
+        && !cluster.machines[node].disk.isFull && members.seat(of: cluster.machines[node].id) != nil
     }
     func power(of nodes: some Sequence<Int>) -> VotingPower {
       nodes.reduce(0) { sum, node in

@@ -178,7 +178,8 @@ public struct Oracle: Sendable {
       linearisability.observe(observation)
       state.observe(observation)
     case .unfit, .lapsed: durability.observe(observation)
-    case .delivered, .lost, .died, .paused, .resumed, .planned, .requested, .fired, .stands,
+    case .delivered, .lost, .died, .diskFull, .paused, .resumed, .planned, .requested, .fired,
+      .stands,
       .accounted, .parted, .written:
       break
     }

@@ -194,7 +194,7 @@ extension Cluster {
     case .wake(let delay):
       queue.schedule(ScheduledEvent(.adversary, node: index).ticket, at: now + delay)
     case .crash(let span):
-      die(index, .killed)
+      die(index)
       let event = ScheduledEvent(.adversary, node: index, number: Self.restartNumber)
       queue.schedule(event.ticket, at: now + span)
     }

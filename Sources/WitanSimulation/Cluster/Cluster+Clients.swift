@@ -29,6 +29,16 @@ extension Cluster {
     for effect in effects { perform(effect, of: client) }
   }
 
+  /// Replaces a client's session by a new one with the same key, as after a crash. Its numbers begin
+  /// at the time of day, in about nanoseconds.
+  mutating func restart(client: Int) {
+    for tag in clients[client].session.tags { ask(client, .abandon(tag: tag)) }
+    clients[client].session = ClientSession(
+      genesis: genesis, from: configuration.start == .checkpoint ? recentCheckpoint : nil,
+      signer: clients[client].signer, timeOfDay: now, firstNumber: (now.rawValue + 1) << 10,
+      scheme: scheme, proving: application.proofCheck)
+  }
+
   private mutating func emitCall(_ input: ClientSession.Input, of client: Int) {
     switch input {
     case .submit, .read, .abandon: emit(.clients, machines.count + client, .called(input))

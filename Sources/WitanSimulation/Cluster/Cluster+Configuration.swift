@@ -33,6 +33,8 @@ extension Cluster {
     public var exclusive = 0.0
     /// The starting point of a machine that restarts without a journal.
     public var start = Scenario.Start.genesis
+    /// The way in which frames reach a host.
+    public var delivery = Scenario.Delivery.direct
     /// The number of additional accounts in a ledger, which make its state large.
     public var accounts = 0
     /// Whether ``StateChecker`` records a ledger's state transitions.

@@ -157,7 +157,8 @@ extension Cluster {
       emitLoss(place, to: node)
       return packets.settle(place)
     }
-    if connectionKeys != nil, !hasConnection(for: place, to: node) {
+    let isStalled = !machines[node].disk.stalled.isEmpty && packets[place].sender < machines.count
+    if isStalled || connectionKeys != nil && !hasConnection(for: place, to: node) {
       emitLoss(place, to: node)
       return packets.settle(place)
     }
@@ -175,6 +176,7 @@ extension Cluster {
 
   /// Passes a packet to a replica, if it passes verification.
   mutating func open(_ place: UInt32, at index: Int) {
+    let usesInbox = configuration.delivery == .inbox && machines[index].isHonest
     if !packets.isJudged(place, by: machines[index].host.engine.replica.verifier.horizon) {
       form(machines[index].host.engine.replica.verifier, opinionOn: place)
     }
@@ -185,8 +187,9 @@ extension Cluster {
         return
       }
       watchVote(message.value, at: index)
-      return deliver(message, at: index)
+      return usesInbox ? queueFrame(place, at: index) : deliver(message, at: index)
     }
+    guard !usesInbox else { return queueFrame(place, at: index) }
     switch packets.opinion(at: place) {
     case .request(let request)?:
       emit(.deliveries, index, .requested(request.value))
@@ -195,6 +198,40 @@ extension Cluster {
     case .refused(let rejection)?: emitRejection(rejection, place, at: index)
     case nil: break
     }
+  }
+
+  /// Passes a packet's bytes to the host, which has them checked in its own order.
+  @inline(never)
+  private mutating func queueFrame(_ place: UInt32, at index: Int) {
+    let client = Inbox<[UInt8]>.Source.client(UInt64(packets[place].sender))
+    let event: HostEvent
+    switch packets.content(at: place) {
+    case .message(let message): event = .frame(message.encoded, from: .replica(sender(of: place)))
+    case .frame(let bytes): event = .frame(bytes, from: .replica(sender(of: place)))
+    case .query(let query): event = .frame(Call.query(query).encoded, from: client)
+    case .request(let request):
+      emit(.deliveries, index, .requested(request))
+      event = .frame(Call.request(request).encoded, from: client)
+    case .reply, .answer: return
+    }
+    machines[index].host.checksAtOnce = configuration.cores
+    handle(event, at: index)
+  }
+
+  /// Checks take up to two signatures' time, and end in any order, as on a node's threads.
+  mutating func beginCheck(of frame: Unchecked, at index: Int) {
+    machines[index].looked &+= 1
+    machines[index].checks[machines[index].looked] = frame
+    let span = Micros(machines[index].lookDraw.integer(in: 0...150))
+    let event = ScheduledEvent(.checked, node: index, number: machines[index].looked)
+    queue.schedule(event.ticket, at: now + span)
+  }
+
+  mutating func endCheck(_ event: ScheduledEvent) {
+    guard isAwake(event.node, for: event),
+      let frame = machines[event.node].checks.removeValue(forKey: event.number)
+    else { return }
+    handle(.checked(frame.checked()), at: event.node)
   }
 
   private mutating func isHeard(_ message: Message, in place: UInt32, at index: Int) -> Bool {

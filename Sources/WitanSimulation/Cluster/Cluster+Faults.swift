@@ -112,7 +112,7 @@ extension Cluster {
   }
 
   /// Crashes a machine, which loses all that isn't on its disk.
-  public mutating func crash(_ id: ReplicaID) { die(Int(id.rawValue), .killed) }
+  public mutating func crash(_ id: ReplicaID) { die(Int(id.rawValue)) }
 
   /// Crashes a machine after a number of actions.
   public mutating func crash(_ id: ReplicaID, afterActions count: Int) {
@@ -147,9 +147,12 @@ extension Cluster {
     machines[machine].clock.step(by: step)
   }
 
-  /// Fills a machine's disk, or frees it. A machine crashes when a write fails.
+  /// Fills a machine's disk, or frees it. Like a node, a machine waits for space, and drops the
+  /// messages of replicas meanwhile.
   public mutating func setDisk(_ machine: Int, isFull: Bool) {
     machines[machine].disk.isFull = isFull
+    for event in machines[machine].disk.stalled { queue.schedule(event.ticket, at: now) }
+    machines[machine].disk.stalled = []
   }
 
   /// Changes the time that a machine's disk needs for a sync.
@@ -164,7 +167,7 @@ extension Cluster {
     machines[machine].diskDraw = diskDraw
   }
 
-  mutating func die(_ index: Int, _ death: Observation.Death) {
+  mutating func die(_ index: Int) {
     guard machines[index].isUp else { return }
     for ticket in machines[index].missed {
       guard let event = ScheduledEvent(ticket: ticket) else { continue }
@@ -174,18 +177,18 @@ extension Cluster {
       case .adversary: queue.schedule(ticket, at: now)
       case .gossip, .relay, .acquaintance: discard(event)
       case .alarm, .clientTimer, .clientTurn, .written, .saved, .planned, .heartbeat,
-        .publication, .discovery, .churn, .look:
+        .publication, .discovery, .churn, .look, .checked:
         break
       }
     }
     machines[index].die()
     resetProcessor(at: index)
     leaveGossip(index)
-    emit(.reports, index, .died(death))
+    emit(.reports, index, .died)
   }
 
   /// The latest stable checkpoint of a running correct machine, as an operator would fetch it.
-  private var recentCheckpoint: TrustedCheckpoint? {
+  var recentCheckpoint: TrustedCheckpoint? {
     let faulty = faulty
     return machines.indices.filter { machines[$0].isUp && !faulty.contains($0) }.compactMap {
       let members = replica(at: $0).currentMembers

@@ -53,7 +53,7 @@ extension Cluster {
     while let action = machines[index].host.next() {
       // Only machines with a pending crash count their actions.
       if machines[index].actionsLeft != nil, !machines[index].survivesAction() {
-        return die(index, .killed)
+        return die(index)
       }
       watchJournal(action, at: index)
       perform(consume action, at: index)
@@ -77,8 +77,7 @@ extension Cluster {
     case .answer(let answer): send(answer, from: index)
     case .ask(let question): ask(question, at: index)
     case .report(let report): note(report, at: index)
-    // Frames are verified on arrival, once for all receivers.
-    case .check: break
+    case .check(let frame): beginCheck(of: frame, at: index)
     }
   }
 
@@ -97,10 +96,8 @@ extension Cluster {
   // MARK: Disks
 
   private mutating func write(_ records: [Journal.Record], isWhole: Bool, at index: Int) {
-    guard machines[index].disk.write(records, isWhole: isWhole) else {
-      return die(index, .diskFull)
-    }
-    if machines[index].disk.syncTime == 0 {
+    machines[index].disk.write(records, isWhole: isWhole)
+    if machines[index].disk.syncTime == 0, !machines[index].disk.isFull {
       finishWriting(at: index)
     } else {
       schedule(.written, at: index)
@@ -125,7 +122,7 @@ extension Cluster {
       emit(.seam, index, .reached(sequence, root: root))
     }
     machines[index].disk.save(application, at: sequence)
-    if machines[index].disk.syncTime == 0 {
+    if machines[index].disk.syncTime == 0, !machines[index].disk.isFull {
       finishSaving(at: index)
     } else {
       schedule(.saved, at: index)
@@ -143,10 +140,14 @@ extension Cluster {
       at: now + machines[index].disk.syncTime)
   }
 
-  /// A disk has finished a write.
+  /// A disk has finished a write, unless it is full.
   mutating func written(_ event: ScheduledEvent) {
     guard machines[event.node].life == event.number, isAwake(event.node, for: event) else {
       return
+    }
+    guard !machines[event.node].disk.isFull else {
+      emit(.reports, event.node, .diskFull)
+      return machines[event.node].disk.stalled.append(event)
     }
     if event.kind == .written {
       finishWriting(at: event.node)

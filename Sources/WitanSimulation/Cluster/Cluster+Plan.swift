@@ -79,7 +79,7 @@ extension Cluster {
         if let count, machines[node].isUp {
           machines[node].actionsLeft = count
         } else {
-          die(node, .killed)
+          die(node)
         }
       }
     case .pause(let nodes): for node in nodes { pause(node) }
@@ -89,26 +89,28 @@ extension Cluster {
     case .fullDisk(let nodes): for node in nodes { setDisk(node, isFull: true) }
     case .slowDisk(let nodes, let span): for node in nodes { setDisk(node, syncTime: span) }
     case .flip(let nodes): for node in nodes { flipBit(node) }
+    case .cutClients(let nodes):
+      let all = NodeSet(machines.count..<machines.count + clients.count)
+      network.cut([
+        Cut(cause: cause, senders: all, receivers: nodes),
+        Cut(cause: cause, senders: nodes, receivers: all),
+      ])
+    case .restartClients: for client in clients.indices { restart(client: client) }
     case .reconfigure(let seats): reconfigure(seats)
     }
   }
 
   private mutating func end(_ fault: PlannedFault, cause: Int) {
     switch fault.effect {
-    case .partition, .cut, .clog, .link: mend(cause)
+    case .partition, .cut, .clog, .link, .cutClients: mend(cause)
     case .crash(let nodes, _): for node in nodes { _ = restart(node) }
     case .pause(let nodes): for node in nodes { resume(node) }
     case .drift(let nodes, _): for node in nodes { setClock(node, drift: 0) }
-    case .fullDisk(let nodes):
-      for node in nodes {
-        setDisk(node, isFull: false)
-        // A machine that crashed because of it restarts.
-        _ = restart(node)
-      }
+    case .fullDisk(let nodes): for node in nodes { setDisk(node, isFull: false) }
     case .slowDisk(let nodes, _):
       for node in nodes { setDisk(node, syncTime: configuration.usualSyncTime) }
     case .step(let nodes, let micros): for node in nodes { setClock(node, step: 0 &- micros) }
-    case .swizzle, .flip, .reconfigure: break
+    case .swizzle, .flip, .restartClients, .reconfigure: break
     }
   }
 

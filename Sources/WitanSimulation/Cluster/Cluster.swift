@@ -343,6 +343,7 @@ public struct Cluster: Sendable {
     case .acquaintance: receiveDiscovery(event)
     case .discovery: discoverPeers(event)
     case .churn: comeOrGo(event)
+    case .checked: endCheck(event)
     case .look: endLook(event)
     case .verified: endVerifying(event)
     }

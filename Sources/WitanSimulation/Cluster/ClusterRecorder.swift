@@ -104,8 +104,8 @@ public struct ClusterRecorder: Sendable {
         value: request.number)
     case .fired(let timer): replicas.record(.timerFired, actor: actor, detail: timer.rawValue)
     // The replica's reports cover blocks, pages contain events already, and lost state,
-    // receipts and answers concern checkers only.
-    case .validated, .executed, .written, .lapsed, .presented, .answered: break
+    // receipts, answers and waiting writes concern checkers only.
+    case .validated, .executed, .written, .lapsed, .presented, .answered, .diskFull: break
     case .reached(let sequence, let root):
       replicas.record(.checkpointReached, slot: sequence, actor: actor, value: root.mark)
     case .installed(let state):
@@ -129,8 +129,7 @@ public struct ClusterRecorder: Sendable {
     switch event {
     case .started(let life):
       replicas.record(.machineStarted, actor: actor, value: UInt64(life))
-    case .died(.killed): died(.killed)
-    case .died(.diskFull): died(.diskFull)
+    case .died: died(.killed)
     case .unfit(.journalDamaged), .unfit(.journalUnreadable), .unfit(.outdatedStart):
       died(.journalDamaged)
     case .unfit(.stateLost): died(.stateLost)
@@ -228,6 +227,8 @@ extension PlannedFaultKind {
       case .fullDisk: .fullDisk
       case .slowDisk: .slowDisk
       case .flip: .flip
+      case .cutClients: .cutClients
+      case .restartClients: .restartClients
       case .reconfigure: .reconfigure
       }
   }

@@ -28,7 +28,9 @@ public struct Observation: Sendable {
     /// A machine started; `life` counts its restarts.
     case started(life: UInt32)
     /// A machine crashed.
-    case died(Death)
+    case died
+    /// A write waits, because the machine's disk is full.
+    case diskFull
     /// A machine couldn't be restarted.
     case unfit(Unfitness)
     /// A machine's journal lacks something that binds its replica, or its state is inconsistent.
@@ -65,14 +67,6 @@ public struct Observation: Sendable {
     indirect case parted([Int])
     /// A page of recorded events.
     case written([WitanEvents.Event])
-  }
-
-  /// The reason for a crash.
-  public enum Death: Equatable, Sendable {
-    /// An injected crash.
-    case killed
-    /// A write failed because the disk was full.
-    case diskFull
   }
 
   /// The reason why a machine can't be restarted with its disk.

@@ -44,17 +44,17 @@ struct Disk: Sendable {
   /// The duration of a write.
   var syncTime: Micros = 0
   var isFull = false
+  /// The ends of the writes that wait for space.
+  var stalled: [ScheduledEvent] = []
 
   /// Whether nothing was ever written.
   var isUnused: Bool { journal.isEmpty && writing == nil && !isMissing }
 
   // MARK: Writing
 
-  /// Begins to append records, or to replace the journal; returns false if the disk is full.
-  mutating func write(_ records: consuming [Journal.Record], isWhole: Bool) -> Bool {
-    guard !isFull else { return false }
+  /// Begins to append records, or to replace the journal.
+  mutating func write(_ records: consuming [Journal.Record], isWhole: Bool) {
     writing = (records, isWhole)
-    return true
   }
 
   /// Completes the write; returns the number of records.
@@ -111,7 +111,7 @@ struct Disk: Sendable {
   @discardableResult
   mutating func losePower(_ draw: inout Draw) -> Bool {
     if saving != nil, draw.chance(0.5) { _ = finishSaving() }
-    saving = nil
+    (saving, stalled) = (nil, [])
     guard let (records, isWhole) = writing.take(), !records.isEmpty else { return true }
     // A missing journal is created as a whole, too.
     if isWhole || isMissing {

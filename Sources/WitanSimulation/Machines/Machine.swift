@@ -44,7 +44,9 @@ package struct Machine: Sendable {
   var missed: [UInt64] = []
   /// The requests and blocks that its application is validating, by number.
   var looks: [UInt32: Question] = [:]
-  /// The number of the last validation, in all lives.
+  /// The frames from its inbox that are being checked, by number.
+  var checks: [UInt32: Unchecked] = [:]
+  /// The number of the last validation or check, in all lives.
   var looked: UInt32 = 0
   /// The time and number of the next alarm.
   var alarm: (due: Micros, number: UInt32)?
@@ -105,7 +107,7 @@ package struct Machine: Sendable {
     actionsLeft = nil
     disk.losePower(&diskDraw)
     missed.removeAll()
-    looks.removeAll()
+    (looks, checks) = ([:], [:])
     falseVoteDetector = examiner?.voteWatch
     alarm = nil
   }

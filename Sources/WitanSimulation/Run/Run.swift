@@ -49,6 +49,8 @@ public struct Run: Sendable {
   public struct Load: Sendable {
     /// The number of operations in a request.
     public var operations = 1
+    /// The number of requests and reads that each client has at once.
+    public var calls = 1
     /// The maximum number of requests.
     public var asks = UInt64.max
     /// The number of keys, at most 256. With few keys, concurrent requests conflict.
@@ -150,7 +152,9 @@ public struct Run: Sendable {
     members = cluster.genesis.members
     executed = Array(repeating: 0, count: cluster.machineCount)
     draw = cluster.draw.split("load")
-    for client in 0..<configuration.clients { askNext(client) }
+    for client in 0..<configuration.clients {
+      for _ in 0..<load.calls { askNext(client) }
+    }
   }
 
   // MARK: Results
@@ -412,7 +416,7 @@ public struct Run: Sendable {
     if !isAsking { resting = [] }
     for client in cluster.clients.indices
     where cluster.unfinished(of: client) == 0 && !resting.contains(where: { $0.client == client }) {
-      askNext(client)
+      for _ in 0..<load.calls { askNext(client) }
     }
   }
 

@@ -91,7 +91,7 @@ package struct FaultForm: Sendable {
     },
     FaultForm(
       name: "full-disk", usage: "1",
-      help: "writes fail"
+      help: "writes wait for space"
     ) { (words) throws(Diagnostic) in
       .fullDisk(try words.nodes())
     },
@@ -112,6 +112,16 @@ package struct FaultForm: Sendable {
     ) { (words) throws(Diagnostic) in
       .flip(try words.nodes())
     },
+    FaultForm(
+      name: "cut-clients", usage: "1,2",
+      help: "no messages between these replicas and the clients"
+    ) { (words) throws(Diagnostic) in
+      .cutClients(try words.nodes())
+    },
+    FaultForm(
+      name: "restart-clients", usage: "",
+      help: "the clients lose everything but their keys"
+    ) { _ in .restartClients },
     FaultForm(
       name: "reconfigure", usage: "0 1 2* 4:2",
       help: "ask for these members from the next epoch, with their weights; * replaces the key"
@@ -204,6 +214,8 @@ extension Fault.Effect: CustomStringConvertible {
     case .fullDisk(let nodes): "full-disk \(nodes)"
     case .slowDisk(let nodes, let span): "slow-disk \(nodes) \(span)"
     case .flip(let nodes): "flip \(nodes)"
+    case .cutClients(let nodes): "cut-clients \(nodes)"
+    case .restartClients: "restart-clients"
     case .reconfigure(let seats):
       "reconfigure "
         + seats.map {

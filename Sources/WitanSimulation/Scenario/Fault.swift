@@ -29,6 +29,10 @@ public struct Fault: Hashable, Sendable {
     case slowDisk(NodeSet, Micros)
     /// Flips a bit on disks, which is detected at the next restart.
     case flip(NodeSet)
+    /// Drops messages between machines and all clients.
+    case cutClients(NodeSet)
+    /// Restarts all clients. They keep only their keys.
+    case restartClients
     /// Requests other members for the next epoch.
     case reconfigure([Seat])
 
@@ -80,7 +84,7 @@ extension Fault.Effect {
   /// Whether it needs no duration.
   public var isMomentary: Bool {
     switch self {
-    case .step, .flip, .reconfigure: true
+    case .step, .flip, .restartClients, .reconfigure: true
     default: false
     }
   }
@@ -95,8 +99,10 @@ extension Fault.Effect {
     case .cut(let from, let to), .clog(let from, let to), .link(let from, let to, _):
       NodeSet(Array(from) + Array(to))
     case .swizzle(let nodes), .crash(let nodes, _), .pause(let nodes), .drift(let nodes, _),
-      .step(let nodes, _), .fullDisk(let nodes), .slowDisk(let nodes, _), .flip(let nodes):
+      .step(let nodes, _), .fullDisk(let nodes), .slowDisk(let nodes, _), .flip(let nodes),
+      .cutClients(let nodes):
       nodes
+    case .restartClients: []
     case .reconfigure(let seats): NodeSet(seats.map(\.machine))
     }
   }

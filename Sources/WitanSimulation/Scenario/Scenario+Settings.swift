@@ -38,6 +38,7 @@ extension Scenario {
       "exclusive", \.exclusive, .probability,
       "share of requests of which the application accepts only one in a block"),
     Setting("start", \.start, .oneOf(), "starting point of a replica without a journal"),
+    Setting("delivery", \.delivery, .oneOf(), "whether frames pass through a node's inbox"),
     Setting("sync", \.sync, .duration(), "time a disk needs for a sync"),
     Setting(
       "costs", \.costs, .costs,
@@ -49,6 +50,7 @@ extension Scenario {
   private static let load: [Setting<Scenario>] = [
     Setting("blocks", \.blocks, .integer(1...1_000_000_000), "number of blocks to decide"),
     Setting("clients", \.clients, .integer(1...1_000), "number of clients"),
+    Setting("calls", \.calls, .integer(1...64), "requests and reads that each client has at once"),
     Setting("claims", \.claims, .integer(1...1_000), "operations in each request"),
     Setting(
       "endurance", \.endurance, .duration(),

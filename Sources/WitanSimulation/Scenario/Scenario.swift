@@ -31,11 +31,19 @@ public struct Scenario: Hashable, Sendable {
     case real
   }
 
-  /// The starting point of a replica without a journal: a newcomer, or a member that lost its disk.
+  /// The starting point of a newcomer, a member that lost its disk, or a restarted client.
   public enum Start: String, CaseIterable, Sendable {
     case genesis
     /// The latest stable checkpoint of a correct replica, which it trusts.
     case checkpoint
+  }
+
+  /// The way in which frames reach a host.
+  public enum Delivery: String, CaseIterable, Sendable {
+    /// In the order of arrival. Each is verified once for all receivers, which is faster.
+    case direct
+    /// As bytes through the host's ``Inbox``, with several checks at once, as on a node.
+    case inbox
   }
 
   /// The comment at the beginning of the text.
@@ -51,12 +59,15 @@ public struct Scenario: Hashable, Sendable {
   /// The number of operations in a request.
   public var claims = 4
   public var clients = 1
+  /// The number of requests and reads that each client has at once.
+  public var calls = 1
   /// The time after which a client abandons a request; nil is never.
   public var endurance: Micros?
   /// The time for which clients continue at full speed after the blocks are decided and the faults
   /// have ended.
   public var sustain: Micros = 0
   public var start = Start.genesis
+  public var delivery = Delivery.direct
   /// The share of requests of which the application accepts only one in a block.
   public var exclusive = 0.0
   /// The quality of all links.
@@ -148,7 +159,7 @@ public struct Scenario: Hashable, Sendable {
     configuration.clients = clients
     configuration.application = application
     configuration.judging = judge
-    configuration.look = look
+    (configuration.look, configuration.delivery) = (look, delivery)
     (configuration.start, configuration.exclusive) = (start, exclusive)
     if topology == .gossip {
       configuration.topology = .gossip(gossip)

@@ -38,6 +38,8 @@ struct ScheduledEvent: Equatable, Sendable {
     case look
     /// A core has verified a packet. The number is the packet's index.
     case verified
+    /// A frame from a host's inbox was checked. The number identifies the check.
+    case checked
   }
 
   let kind: Kind

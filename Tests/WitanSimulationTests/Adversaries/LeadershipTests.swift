@@ -44,4 +44,30 @@ import WitanSimulation
       clients: 4, latency: latency, patience: .seconds(100), for: span)
     #expect(2 * normal >= control, "\(normal) of \(control)")
   }
+
+  /// The time for 320 blocks in epochs of 16, each of which ends with a change of weights.
+  private func timeWithShortEpochs(_ text: String) throws -> Micros {
+    var scenario = try Scenario(parsing: "checkpoint 8\nwindow 16\nepoch 16\nblocks 320\n" + text)
+    scenario.faults = (0..<200 as Range<UInt64>).map { step in
+      let seats = (0..<4).map { Fault.Effect.Seat($0, weight: $0 == 1 ? 900 + step : 1_000) }
+      return Fault(.reconfigure(seats), from: .milliseconds(500 * step))
+    }
+    var run = try Run(scenario, isChecked: false, keepsLog: false)
+    run.run(until: .seconds(100))
+    #expect(run.cluster.replica(at: 1).epoch >= 15)
+    return try #require(run.targetDecidedAt)
+  }
+
+  @Test func `a slow leader gets no more time than a correct one needs for an epoch`() throws {
+    let usual = try timeWithShortEpochs("")
+    let attacked = try timeWithShortEpochs("adversary delay pre-prepare,new-view by 75% on 0")
+    #expect(attacked > usual && attacked < usual * 3 / 2)
+  }
+
+  @Test func `short epochs leave time for blocks that take long to validate`() throws {
+    let scenario = try Scenario(
+      parsing: "checkpoint 1\nwindow 2\nepoch 1\nblocks 12\nlook fixed:1500ms\nlimit 120s")
+    var run = try Run(scenario)
+    #expect(run.complete(scenario).isLive)
+  }
 }

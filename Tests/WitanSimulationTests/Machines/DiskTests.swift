@@ -18,9 +18,9 @@ import WitanLedgerSimulation
   /// A disk with `count` records and a write in progress.
   private func disk(with count: Int, writing others: Range<Int>, isWhole: Bool = false) -> Disk {
     var disk = Disk()
-    let hasRoom = disk.write(Array(Self.records.prefix(count)), isWhole: false)
-    #expect(hasRoom && disk.finishWriting() == count)
-    _ = disk.write(Array(Self.records[others]), isWhole: isWhole)
+    disk.write(Array(Self.records.prefix(count)), isWhole: false)
+    #expect(disk.finishWriting() == count)
+    disk.write(Array(Self.records[others]), isWhole: isWhole)
     return disk
   }
 
@@ -93,7 +93,7 @@ import WitanLedgerSimulation
       var draw = Draw(seed: seed)
       disk.losePower(&draw)
       let kept = try disk.records().count
-      _ = disk.write(Array(Self.records[kept..<4]), isWhole: false)
+      disk.write(Array(Self.records[kept..<4]), isWhole: false)
       #expect(disk.finishWriting() == 4)
       #expect(try disk.records() == Array(Self.records[..<4]))
     }
@@ -121,7 +121,7 @@ import WitanLedgerSimulation
 
   @Test func `a malformed record with a valid checksum isn't disk damage`() throws {
     var cluster = try Cluster(.init(replicas: 4, seed: 1))
-    _ = cluster.machines[2].disk.write([Self.unreadable], isWhole: true)
+    cluster.machines[2].disk.write([Self.unreadable], isWhole: true)
     _ = cluster.machines[2].disk.finishWriting()
     #expect(throws: Disk.Damage.malformed(record: 0)) { try cluster.machines[2].disk.records() }
     cluster.crash(2)
@@ -136,16 +136,5 @@ import WitanLedgerSimulation
     let isFlipped = disk.flipBit(&draw)
     #expect(!isFlipped)
     #expect(try disk.records().isEmpty)
-  }
-
-  @Test func `a full disk rejects writes and keeps its records`() throws {
-    var disk = disk(with: 1, writing: 1..<1)
-    _ = disk.finishWriting()
-    disk.isFull = true
-    let refused = !disk.write([Self.records[1]], isWhole: false)
-    disk.isFull = false
-    let taken = disk.write([Self.records[1]], isWhole: false)
-    #expect(refused && taken && disk.finishWriting() == 2)
-    #expect(try disk.records() == Array(Self.records[..<2]))
   }
 }

@@ -76,6 +76,8 @@ import WitanSimulation
       1s..2s full-disk 1
       1s.. slow-disk 1 5ms
       4s flip 9
+      1s..2s cut-clients 0,1
+      2s restart-clients
       3s reconfigure 0 1 2 7:2
 
       """

@@ -36,8 +36,8 @@ struct Story: Sendable {
     case transfers(NodeSet)
     /// These replicas find their disk damaged: `unfit 3`.
     case unfit(NodeSet)
-    /// These replicas crash because of a full disk: `dies 3`.
-    case dies(NodeSet)
+    /// These replicas wait because of a full disk: `stalls 3`.
+    case stalls(NodeSet)
     /// Malformed or unsigned messages are rejected: `refuses`.
     case refuses
   }
@@ -90,7 +90,7 @@ struct Story: Sendable {
     case ("epoch", 2): return .epoch(UInt64(try number(words[1])))
     case ("transfers", 2): return .transfers(try NodeSet(parsing: words[1]))
     case ("unfit", 2): return .unfit(try NodeSet(parsing: words[1]))
-    case ("dies", 2): return .dies(try NodeSet(parsing: words[1]))
+    case ("stalls", 2): return .stalls(try NodeSet(parsing: words[1]))
     default: throw Nonsense(line: line)
     }
   }

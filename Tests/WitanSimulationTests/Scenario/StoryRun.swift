@@ -16,7 +16,7 @@ struct StoryRun {
     mutating func note(_ observation: Observation) {
       switch observation.event {
       case .unfit: unfit.insert(observation.node)
-      case .died(.diskFull): fullDisks.insert(observation.node)
+      case .diskFull: fullDisks.insert(observation.node)
       case .installed: transferred.insert(observation.node)
       case .report(.rejected(.malformed, _, _)), .report(.rejected(.badSignature, _, _)):
         damaged += 1
@@ -93,7 +93,8 @@ struct StoryRun {
       return unless(
         nodes.allSatisfy(record.transferred.contains), "transferred: \(record.transferred)")
     case .unfit(let nodes): return unless(record.unfit == nodes, "unfit: \(record.unfit)")
-    case .dies(let nodes): return unless(record.fullDisks == nodes, "died: \(record.fullDisks)")
+    case .stalls(let nodes):
+      return unless(record.fullDisks == nodes, "stalled: \(record.fullDisks)")
     case .refuses: return unless(record.damaged > 0, "nothing was refused")
     }
   }
