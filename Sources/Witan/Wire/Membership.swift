@@ -96,7 +96,7 @@ public struct Membership: Sendable, Canonical {
   }
 
   /// The total voting power of the members among these replicas.
-  func power(of ids: some Sequence<ReplicaID>) -> VotingPower {
+  package func power(of ids: some Sequence<ReplicaID>) -> VotingPower {
     ids.reduce(0) { sum, id in seat(of: id).map { sum + self[$0].power } ?? sum }
   }
 

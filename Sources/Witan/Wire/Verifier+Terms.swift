@@ -47,16 +47,20 @@ extension Verifier {
   }
 }
 
-extension Verifier.Term {
-  /// The trusted checkpoint may be within the term. Later ones are then certified by the members
-  /// themselves.
-  init(from checkpoint: TrustedCheckpoint) {
-    let certificate = checkpoint.certificate
-    self.init(
-      epoch: certificate.summary.epoch, members: checkpoint.members,
-      start: certificate.summary.digest,
-      before: certificate.endsEpoch ? certificate.sequence : certificate.sequence.previous,
+extension TrustedCheckpoint {
+  /// The checkpoint may be within a term. Later ones are then certified by the members themselves.
+  /// Former members get an empty term: they can serve the state, and certify nothing.
+  var terms: [Verifier.Term] {
+    let state = certificate.summary
+    let term = Verifier.Term(
+      epoch: state.epoch, members: members, start: state.digest,
+      before: certificate.endsEpoch ? state.sequence : state.sequence.previous,
       isWhole: certificate.endsEpoch)
+    guard let formerMembers else { return [term] }
+    let former = Verifier.Term(
+      epoch: certificate.epoch, members: formerMembers, start: state.digest, before: state.sequence,
+      isWhole: false, end: state)
+    return [former, term]
   }
 }
 

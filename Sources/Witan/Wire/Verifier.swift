@@ -43,7 +43,7 @@ public struct Verifier: Sendable {
     self.scheme = scheme
     parameters = genesis.parameters
     chain = genesis.digest
-    terms = [checkpoint.map { Term(from: $0) } ?? Term(epoch: 0, members: genesis.members)]
+    terms = checkpoint?.terms ?? [Term(epoch: 0, members: genesis.members)]
     if case .simulated = scheme {
       verifiedVotes = nil
     } else {

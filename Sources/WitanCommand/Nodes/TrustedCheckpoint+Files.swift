@@ -19,17 +19,22 @@ extension TrustedCheckpoint {
   /// the members of the checkpoint from which it started.
   init(latestIn folder: String, of genesis: Genesis, from start: TrustedCheckpoint?) throws {
     var latest: CheckpointCertificate?
-    var memberships = [genesis.members.digest: genesis.members]
-    if let start { memberships[start.members.digest] = start.members }
+    var memberships: [Epoch: Membership] = [0: genesis.members]
+    if let start {
+      memberships[start.certificate.epoch] = start.formerMembers
+      memberships[start.certificate.summary.epoch] = start.members
+    }
     let problems = try DataFolder(folder).readAuditRecords { record in
       switch record {
       case .stable(let certificate) where certificate.sequence > latest?.sequence ?? 0:
         latest = certificate
-      case .epoch(let change): memberships[change.members.digest] = change.members
+      case .epoch(let change): memberships[change.certificate.summary.epoch] = change.members
       default: break
       }
     }
-    guard let latest, let members = memberships[latest.summary.members] else {
+    guard let latest, let members = memberships[latest.summary.epoch],
+      members.digest == latest.summary.members
+    else {
       throw problems.last
         ?? Diagnostic(
           "it has no stable checkpoint of this network",
@@ -38,6 +43,6 @@ extension TrustedCheckpoint {
             : "give the --checkpoint from which its node started, or another folder",
           in: folder)
     }
-    try self.init(latest, members: members)
+    try self.init(latest, members: members, formerMembers: memberships[latest.epoch])
   }
 }

@@ -89,10 +89,13 @@ public enum NoProgressReason: Hashable, Sendable, CustomStringConvertible {
         faulty.contains($0) && cluster.machines[$0].id == member.id
       } ? sum + member.power : sum
     }
+    // Members that lost their journal count as faulty until they vote again.
+    let voters = connections.core.filter { !cluster.replica(at: $0).hasLostVotes }
+    let voting = connections.members.power(of: voters.map(cluster.name(of:)))
     if lying > quorum.faultBound {
       self = .tooManyFaulty(lying, bound: quorum.faultBound)
-    } else if !connections.hasQuorum {
-      self = .noQuorum(connected: connections.power, needed: quorum.threshold)
+    } else if !quorum.isReached(by: voting) {
+      self = .noQuorum(connected: voting, needed: quorum.threshold)
     } else {
       return nil
     }

@@ -42,7 +42,9 @@ struct ProgressChecker: Sendable {
     var busySince: Micros?
     /// The time during which it had accepted a block and not seen it decided.
     var work: Micros = 0
+    /// The bound from the longest turn that was seen in the view or just before, and from the latest.
     var allowed: Micros = 0
+    var latest: Micros = 0
   }
 
   /// A member without its journal, and the position by which it must vote again.
@@ -106,7 +108,7 @@ struct ProgressChecker: Sendable {
       (decided[node], turns[node]) = (max(decided[node], summary.sequence), Turn())
     case .report(.enteredView), .report(.enteredEpoch), .report(.suspected), .report(.turnEnded),
       .report(.votesAgain), .started, .resumed:
-      turns[node] = Turn()
+      turns[node] = Turn(allowed: turns[node].latest, latest: turns[node].latest)
     default: break
     }
   }
@@ -122,12 +124,13 @@ struct ProgressChecker: Sendable {
       return nil
     }
     var pace = Pace()
-    var shortest = Micros(.max)
+    var shortest = cluster.configuration.parameters.patience
     for node in voters.core {
       let (clock, patience) = (cluster.machines[node].clock, cluster.replica(at: node).patience)
       let turn = clock.span(cluster.replica(at: node).turn)
       pace.include(Pace(turn: turn, patience: clock.span(patience)))
-      turns[node].allowed = max(turns[node].allowed, turn + turn / 2)
+      turns[node].latest = turn + turn / 2
+      turns[node].allowed = max(turns[node].allowed, turns[node].latest)
       shortest = min(shortest, patience)
     }
     interval = shortest / 2 + 1

@@ -103,14 +103,18 @@ public struct StateChecker: Checker {
         if let question { check(answer, to: question, at: sequence, observation) }
       default: break
       }
-    case .presented(let receipt, let isForged): check(receipt, isForged: isForged, observation)
+    case .presented(let receipt, let isForged, let start):
+      check(receipt, isForged: isForged, from: start, observation)
     default: break
     }
   }
 
   /// Checks that a session's receipt is valid, and that a valid one is true.
-  private mutating func check(_ receipt: Receipt, isForged: Bool, _ observation: Observation) {
-    var light = LightClient(genesis: context.genesis, timeOfDay: 0, scheme: context.scheme)
+  private mutating func check(
+    _ receipt: Receipt, isForged: Bool, from start: TrustedCheckpoint?, _ observation: Observation
+  ) {
+    var light = LightClient(
+      genesis: context.genesis, from: start, timeOfDay: 0, scheme: context.scheme)
     let (sequence, request) = (receipt.sequence, receipt.request)
     do { try light.verify(receipt) } catch {
       guard !isForged else { return }

@@ -11,8 +11,9 @@ extension Cluster {
     forged.request = Request(
       number: request.number, expiry: request.expiry, operations: request.operations + [[0]],
       signer: clients[client].signer, chain: genesis.digest)
-    emit(.clients, machines.count + client, .presented(receipt, isForged: false))
-    emit(.clients, machines.count + client, .presented(forged, isForged: true))
+    let (node, start) = (machines.count + client, clients[client].trusted)
+    emit(.clients, node, .presented(receipt, isForged: false, from: start))
+    emit(.clients, node, .presented(forged, isForged: true, from: start))
   }
 
   /// A client that has sent two requests with one number claims equal replies for both.

@@ -5,6 +5,8 @@ import WitanCrypto
 package struct ClientMachine: Sendable {
   package let signer: Signer
   var session: ClientSession
+  /// The checkpoint from which the session started. Its receipts are verified from there.
+  var trusted: TrustedCheckpoint?
   /// Its activity; nil if it only waits for calls.
   var activity: Cluster.Activity?
   /// The number of its next turn. Events for earlier ones are ignored.
@@ -33,8 +35,9 @@ extension Cluster {
   /// at the time of day, in about nanoseconds.
   mutating func restart(client: Int) {
     for tag in clients[client].session.tags { ask(client, .abandon(tag: tag)) }
+    clients[client].trusted = configuration.start == .checkpoint ? recentCheckpoint : nil
     clients[client].session = ClientSession(
-      genesis: genesis, from: configuration.start == .checkpoint ? recentCheckpoint : nil,
+      genesis: genesis, from: clients[client].trusted,
       signer: clients[client].signer, timeOfDay: now, firstNumber: (now.rawValue + 1) << 10,
       scheme: scheme, proving: application.proofCheck)
   }

@@ -191,9 +191,9 @@ extension Cluster {
   var recentCheckpoint: TrustedCheckpoint? {
     let faulty = faulty
     return machines.indices.filter { machines[$0].isUp && !faulty.contains($0) }.compactMap {
-      let members = replica(at: $0).currentMembers
+      let (members, verifier) = (replica(at: $0).currentMembers, machines[$0].host.verifier)
       return machines[$0].host.stableCheckpoint.flatMap {
-        try? TrustedCheckpoint($0, members: members)
+        try? TrustedCheckpoint($0, members: members, formerMembers: verifier.members(of: $0.epoch))
       }
     }.max { $0.certificate.sequence < $1.certificate.sequence }
   }

@@ -52,7 +52,7 @@ public struct Observation: Sendable {
     /// A client's request or read finished.
     indirect case finished(Cluster.Finished)
     /// A client shows a receipt to a third party. It may have assembled it dishonestly.
-    indirect case presented(Receipt, isForged: Bool)
+    indirect case presented(Receipt, isForged: Bool, from: TrustedCheckpoint? = nil)
     /// A planned fault began or ended.
     case planned(Int, begins: Bool)
     /// A running machine received a client's request.

@@ -18,12 +18,16 @@ struct JournalWatch: Sendable {
   private var reproposed: [Run.EpochView: SequenceNumber] = [:]
   /// Statements about sequences up to here are no longer kept or checked.
   private var floor: SequenceNumber = 0
+  /// The view and the stable checkpoint of the last synced rewrite. It replaces the records of
+  /// earlier votes, and the comparison with the running replica covers those.
+  private var rewritten: (epoch: Epoch, view: View, stable: SequenceNumber) = (0, 0, 0)
+  private var isRewriting = false
 
   /// A write begins. After a restart, the first one replaces the journal.
   mutating func begin(_ records: [Journal.Record], isWhole: Bool) {
     if isWhole { journal = Journal.Recovery() }
     for record in records { journal.absorb(record) }
-    writing = records
+    (writing, isRewriting) = (records, isWhole)
   }
 
   /// The write is synced.
@@ -49,12 +53,32 @@ struct JournalWatch: Sendable {
       default: break
       }
     }
+    if isRewriting { for record in writing { note(rewritten: record) } }
     writing = []
+  }
+
+  private mutating func note(rewritten record: Journal.Record) {
+    switch record {
+    case .stable(let certificate): rewritten.stable = max(rewritten.stable, certificate.sequence)
+    case .leftView(let change): note(rewritten: change.statement)
+    case .opened(let newView): note(rewritten: newView.statement)
+    default: break
+    }
+  }
+
+  private mutating func note(rewritten statement: Statement) {
+    guard (statement.epoch, statement.view) > (rewritten.epoch, rewritten.view) else { return }
+    (rewritten.epoch, rewritten.view) = (statement.epoch, statement.view)
   }
 
   func justifies(_ statement: Statement) -> Bool {
     guard statement.sequence > floor || floor == 0 else { return true }
+    let isReplaced =
+      statement.sequence <= rewritten.stable
+      || statement.epoch == rewritten.epoch && statement.view < rewritten.view
     switch statement.kind {
+    case .prePrepare where isReplaced, .prepare where isReplaced, .commit where isReplaced:
+      return true
     case .prePrepare, .prepare:
       return justified.contains(statement.with(kind: .prepare))
         || statement.sequence <= reproposed[.init(epoch: statement.epoch, view: statement.view)]

@@ -16,7 +16,7 @@ import WitanSimulation
     var refused = 0
     for observation in cluster.takeObservations() {
       oracle.observe(observation)
-      guard case .presented(let receipt, _) = observation.event else { continue }
+      guard case .presented(let receipt, _, _) = observation.event else { continue }
       blind.observe(observation)
       var light = LightClient(genesis: cluster.genesis, timeOfDay: 0, scheme: oracle.context.scheme)
       if (try? light.verify(receipt)) == nil { refused += 1 } else { valid.append(receipt) }
