@@ -17,6 +17,8 @@ struct ProgressChecker: Sendable {
     case block(SequenceNumber, node: Int)
     /// The certificate for a checkpoint that a quorum has executed.
     case checkpoint(SequenceNumber)
+    /// The same while a member waits for a view, and therefore asks in every round.
+    case votes(SequenceNumber, node: Int)
   }
 
   private struct OpenWait: Sendable {
@@ -154,9 +156,14 @@ struct ProgressChecker: Sendable {
         present.append(.request(client: client, digest: digest))
       }
     }
+    let checkpoint = SequenceNumber(reached / step * step)
+    for node in voters.nodes where checkpoint > stable && cluster.replica(at: node).phase != .active
+    {
+      present.append(.votes(checkpoint, node: node))
+    }
     waits.removeAll { open in
       switch open.wait {
-      case .request, .answer: !present.contains(open.wait)
+      case .request, .answer, .votes: !present.contains(open.wait)
       case .block(let sequence, let node):
         !voters.core.contains(node) || cluster.replica(at: node).executed >= sequence
       case .checkpoint(let sequence): stable >= sequence
@@ -172,7 +179,6 @@ struct ProgressChecker: Sendable {
     for (node, own) in zip(voters.core, executed) where own < furthest && !lagging.contains(node) {
       present.append(.block(furthest, node: node))
     }
-    let checkpoint = SequenceNumber(reached / step * step)
     if checkpoint > stable, !awaitsCheckpoint { present.append(.checkpoint(checkpoint)) }
     for wait in present where !waits.contains(where: { $0.wait == wait }) {
       waits.append(OpenWait(wait: wait, since: cluster.now, epoch: voters.epoch, pace: pace))
@@ -182,7 +188,10 @@ struct ProgressChecker: Sendable {
 
   private func overdueWait(in cluster: Cluster, _ voters: Voters) -> String? {
     // No bound is shorter, and computing them is expensive.
-    let old = waits.filter { cluster.now - $0.since > $0.pace.turn * 2 }
+    let old = waits.filter { open in
+      if case .votes = open.wait { return true }
+      return cluster.now - open.since > open.pace.turn * 2
+    }
     guard !old.isEmpty else { return nil }
     let bound = ProgressBound(for: cluster)
     for open in old {
@@ -198,6 +207,11 @@ struct ProgressChecker: Sendable {
           )
         case .checkpoint(let sequence):
           ("the checkpoint at \(sequence)", Self.repair(open.pace, voters, bound))
+        case .votes(let sequence, let node):
+          (
+            "the checkpoint at \(sequence), which \(cluster.name(of: node)) asks for,",
+            (open.pace.patience + bound.exchange) * (2 * bound.repetitions * voters.laps)
+          )
         }
       guard cluster.now - open.since > allowed else { continue }
       return "\(what) has waited for \(cluster.now - open.since), allowed were \(allowed)"
@@ -286,6 +300,9 @@ private struct Voters {
       (times.max() ?? 0) - (times.min() ?? 0) <= cluster.machines[0].host.clockTolerance
     else { return nil }
   }
+
+  /// The number of rounds in which a status reaches all members, sixteen at a time.
+  var laps: UInt64 { UInt64((members.count + 15) / 16) }
 
   /// The number of the other members.
   var others: UInt64 { UInt64(members.count - nodes.count) }
