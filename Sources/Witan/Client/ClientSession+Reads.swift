@@ -27,6 +27,9 @@ extension ClientSession {
     var seen: SequenceNumber = 0
     var generation: UInt64 = 0
     var asked: ReplicaID?
+    var askedAt: Micros = 0
+    /// The members that weren't asked in this round yet.
+    var unasked: [ReplicaID] = []
     var attempts: UInt64 = 0
     var refusal: Refusal?
 
@@ -82,6 +85,8 @@ extension ClientSession {
 
   private mutating func query(_ mode: Query.Mode, _ question: [UInt8]) -> Query {
     queryNumber &+= 1
+    // Otherwise only a faulty member might be left, which answers fast and from old states.
+    if queryNumber.isMultiple(of: 256) { slowMembers = [] }
     return Query(
       number: queryNumber, mode: mode, knownEpoch: light.epoch, content: question,
       signer: signer, chain: light.verifier.chain)
@@ -98,6 +103,7 @@ extension ClientSession {
     if reads[index].isFast {
       order(readAt: index, into: &effects)
     } else {
+      if let asked = reads[index].asked { slowMembers.insert(asked) }
       askNext(at: index, into: &effects)
     }
   }
@@ -213,14 +219,21 @@ extension ClientSession {
       finish(readAt: index, .unanswered(reads[index].refusal), into: &effects)
       return
     }
-    // Each read starts with another member, to share the load.
-    let turn = (reads[index].query.number &+ reads[index].attempts) % count
+    reads[index].unasked.removeAll { [members] in members.seat(of: $0) == nil }
+    if reads[index].unasked.isEmpty {
+      // Each read starts with another member, to share the load. Slow ones come last: most seats
+      // may belong to light, faulty members.
+      let (all, first) = (members.members.map(\.id), Int(reads[index].query.number % count))
+      let order = all[first...] + all[..<first]
+      reads[index].unasked =
+        order.filter { !slowMembers.contains($0) } + order.filter(slowMembers.contains)
+    }
     reads[index].attempts += 1
-    ask(members.members[Int(turn)].id, at: index, into: &effects)
+    ask(reads[index].unasked.removeFirst(), at: index, into: &effects)
   }
 
   private mutating func ask(_ replica: ReplicaID, at index: Int, into effects: inout [Effect]) {
-    reads[index].asked = replica
+    (reads[index].asked, reads[index].askedAt) = (replica, now)
     effects.append(.ask(reads[index].query, replica))
     setReadTimer(at: index, into: &effects)
   }
@@ -230,6 +243,9 @@ extension ClientSession {
   ) {
     let known = light.epoch
     let query = reads[index].query
+    if answer.signer == reads[index].asked, now - reads[index].askedAt > pacing.wait(after: 0) / 4 {
+      slowMembers.insert(answer.signer)
+    }
     let fault: LightClient.Fault
     do {
       let bytes = try light.verify(answer, to: query, proving: checkProof)

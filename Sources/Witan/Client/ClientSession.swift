@@ -94,6 +94,8 @@ public struct ClientSession: Sendable {
   // Reads.
   var reads: [PendingRead] = []
   var queryNumber: UInt64
+  /// The members that recently answered a certified read late, or not at all.
+  var slowMembers: Set<ReplicaID> = []
   var followsAgainAt: Micros = 0
   private var generation: UInt64 = 0
 

@@ -93,6 +93,12 @@ public struct CertificateChecker: Checker {
       let certificate = manifest.body.certificate, certificate.sequence > decided,
       var light = lights.last, (try? light.verify(certificate)) != nil
     else { return }
+    // Former members may misuse their keys before any correct replica knows that their term is over.
+    if certificate.epoch == epoch, let members = light.verifier.members(of: epoch),
+      context.faultyPower(among: members) > members.quorum.faultBound
+    {
+      return
+    }
     findings.add(
       .certificate, at: observation, certificate.sequence,
       detail: "light clients accept its state, though nothing is decided after \(decided)")

@@ -163,7 +163,7 @@ public struct Oracle: Sendable {
     progress?.observe(observation)
     switch observation.event {
     case .sent(let message, _): observe(message, observation)
-    case .replied, .answered, .presented: state.observe(observation)
+    case .replied, .answered, .presented, .clientRestarted: state.observe(observation)
     case .executed(let execution): observe(execution, observation)
     case .validated: validity.observe(observation)
     case .reached: state.observe(observation)
@@ -179,8 +179,7 @@ public struct Oracle: Sendable {
       state.observe(observation)
     case .unfit, .lapsed: durability.observe(observation)
     case .delivered, .lost, .died, .diskFull, .paused, .resumed, .planned, .requested, .fired,
-      .stands,
-      .accounted, .parted, .written:
+      .stands, .accounted, .parted, .written:
       break
     }
   }

@@ -47,6 +47,8 @@ struct ProgressChecker: Sendable {
     /// The bound from the longest turn that was seen in the view or just before, and from the latest.
     var allowed: Micros = 0
     var latest: Micros = 0
+    /// Whether it was seen without a seat. Its reports arrive later than the seat.
+    var isFollowing = false
   }
 
   /// A member without its journal, and the position by which it must vote again.
@@ -133,6 +135,7 @@ struct ProgressChecker: Sendable {
       pace.include(Pace(turn: turn, patience: clock.span(patience)))
       turns[node].latest = turn + turn / 2
       turns[node].allowed = max(turns[node].allowed, turns[node].latest)
+      if !cluster.replica(at: node).hasSeat { turns[node].isFollowing = true }
       shortest = min(shortest, patience)
     }
     interval = shortest / 2 + 1
@@ -238,7 +241,7 @@ struct ProgressChecker: Sendable {
   private func endlessTurn(in cluster: Cluster, _ voters: Voters) -> String? {
     // A new member has no turns to end while it follows an earlier epoch.
     let overdue = voters.nodes.filter { turns[$0].work > turns[$0].allowed }
-    guard let node = overdue.first(where: { cluster.replica(at: $0).hasSeat })
+    guard let node = overdue.first(where: { !turns[$0].isFollowing })
     else { return nil }
     let (turn, view) = (turns[node], cluster.replica(at: node).view)
     return

@@ -95,6 +95,7 @@ public struct StateChecker: Checker {
     case .called(.read(let tag, let key, .certified(let since))):
       questions[QuestionName(node: node, tag: tag)] = Question(
         key: key, since: max(since, shown[node] ?? 0))
+    case .clientRestarted: shown[node] = nil
     case .finished(let finished):
       let question = questions.removeValue(forKey: QuestionName(node: node, tag: finished.tag))
       switch finished.completion {

@@ -35,6 +35,7 @@ extension Cluster {
   /// at the time of day, in about nanoseconds.
   mutating func restart(client: Int) {
     for tag in clients[client].session.tags { ask(client, .abandon(tag: tag)) }
+    emit(.clients, machines.count + client, .clientRestarted)
     clients[client].trusted = configuration.start == .checkpoint ? recentCheckpoint : nil
     clients[client].session = ClientSession(
       genesis: genesis, from: clients[client].trusted,

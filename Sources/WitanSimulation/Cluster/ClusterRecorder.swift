@@ -105,7 +105,9 @@ public struct ClusterRecorder: Sendable {
     case .fired(let timer): replicas.record(.timerFired, actor: actor, detail: timer.rawValue)
     // The replica's reports cover blocks, pages contain events already, and lost state,
     // receipts, answers and waiting writes concern checkers only.
-    case .validated, .executed, .written, .lapsed, .presented, .answered, .diskFull: break
+    case .validated, .executed, .written, .lapsed, .presented, .answered, .diskFull,
+      .clientRestarted:
+      break
     case .reached(let sequence, let root):
       replicas.record(.checkpointReached, slot: sequence, actor: actor, value: root.mark)
     case .installed(let state):

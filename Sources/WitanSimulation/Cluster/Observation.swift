@@ -47,6 +47,8 @@ public struct Observation: Sendable {
     indirect case answered(Answer)
     /// A client's user submits, reads or abandons something.
     indirect case called(ClientSession.Input)
+    /// A client was restarted, and remembers nothing.
+    case clientRestarted
     /// A client sent a request to the replicas.
     case asked(Request)
     /// A client's request or read finished.

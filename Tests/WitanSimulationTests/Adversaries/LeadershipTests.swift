@@ -70,4 +70,14 @@ import WitanSimulation
     var run = try Run(scenario)
     #expect(run.complete(scenario).isLive)
   }
+
+  @Test func `light members that withhold answers cost a client little`() throws {
+    let spans = try ["", "adversary omit answer on 1-5"].map { attack in
+      let cluster = "replicas 7\nweights 20,1,1,1,1,1,20\ncheckpoint 4\nwindow 8\nblocks 200\n"
+      var run = try Run(Scenario(parsing: cluster + attack), isChecked: false, keepsLog: false)
+      run.run(until: .seconds(100))
+      return try #require(run.targetDecidedAt)
+    }
+    #expect(spans[1] < spans[0] * 5 / 4)
+  }
 }
