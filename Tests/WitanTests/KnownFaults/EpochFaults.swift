@@ -156,7 +156,8 @@ struct EpochFaults {
     #expect(cluster[0].stableCheckpoint?.sequence == 4 && cluster[2].stableCheckpoint == nil)
     cluster.delivers = { _ in true }
     try cluster.submit(cluster.request(5))
-    cluster.elapse(.seconds(5))
+    // Less than a turn, which is short with such epochs.
+    cluster.elapse(.milliseconds(350))
     #expect(cluster.haveExecuted(5))
     #expect(cluster.views == [0, 0, 0])
   }
