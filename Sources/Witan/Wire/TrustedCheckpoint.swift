@@ -8,7 +8,7 @@ public struct TrustedCheckpoint: Equatable, Sendable, Canonical {
   public let certificate: CheckpointCertificate
   /// The members of the next sequence.
   public let members: Membership
-  /// The members of the epoch that the checkpoint ends. Nobody else may have its state yet.
+  /// The members of the epoch that the checkpoint ends. They may be the only ones with its state.
   public let formerMembers: Membership?
 
   /// Throws if the state names other members. `formerMembers` only count at the end of an epoch.

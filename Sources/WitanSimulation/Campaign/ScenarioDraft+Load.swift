@@ -58,7 +58,7 @@ extension ScenarioDraft {
     if scenario.checkpoint <= 8, draw.chance(0.75) { scenario.epoch = scenario.checkpoint }
   }
 
-  /// What happens to clients, and how their frames and the replicas' arrive.
+  /// Faults of clients, several calls at once, and delivery through the inbox.
   mutating func drawClients(_ draw: inout Draw) {
     if draw.chance(profile.share(of: .cutClients)) {
       let all = 0..<scenario.machines
