@@ -19,6 +19,22 @@ struct StateTransfer: Sendable {
   /// few places.
   private static let chance = 32
 
+  /// A member that may have the state.
+  struct Peer: Sendable {
+    let id: ReplicaID
+    /// Its part of the voting power, on a scale that is the same in all epochs.
+    let share: UInt64
+
+    static func all(of members: Membership) -> [Peer] {
+      members.members.map {
+        let scaled = $0.power.rawValue.multipliedFullWidth(by: 1 << 32)
+        return Peer(id: $0.id, share: members.quorum.total.rawValue.dividingFullWidth(scaled).0 + 1)
+      }
+    }
+
+    static func share(of peers: [Peer]) -> UInt64 { peers.reduce(0) { $0 + $1.share } }
+  }
+
   private enum Piece: UInt8 {
     case missing, asked, here
   }
@@ -141,7 +157,7 @@ struct StateTransfer: Sendable {
   /// Selects the chunks to request now, and a peer for each. Peers that sent invalid chunks are
   /// excluded.
   mutating func nextQuestions(
-    peers: [ReplicaID], now: Micros, patience: Micros
+    peers: [Peer], now: Micros, patience: Micros
   ) -> [(ChunkAddress, ReplicaID)] {
     let patience = self.patience(atLeast: patience)
     let pending = requests.count
@@ -156,15 +172,17 @@ struct StateTransfer: Sendable {
       timeouts = min(timeouts + 1, Self.timeoutLimit)
       isTried = true
     }
-    var candidates = peers.filter { !invalidSenders.contains($0) }
+    var candidates = peers.filter { !invalidSenders.contains($0.id) }
     if candidates.isEmpty {
       invalidSenders = []
       candidates = peers
     }
     guard !candidates.isEmpty, missing > 0 else { return [] }
-    let prompt = candidates.filter { unanswered[$0] == nil }
+    let prompt = candidates.filter { unanswered[$0.id] == nil }
     let isBeginning = pieces.count - missing <= Self.breadth
-    if !prompt.isEmpty, isBeginning || !turn.isMultiple(of: Self.chance) { candidates = prompt }
+    // Correct members with a third of the power have the state. Less may all be faulty, or lack it.
+    let hasHolder = Peer.share(of: prompt) * 3 >= Peer.share(of: candidates)
+    if hasHolder, isBeginning || !turn.isMultiple(of: Self.chance) { candidates = prompt }
     var questions: [(ChunkAddress, ReplicaID)] = []
     var looked = 0
     while requests.count < Self.breadth, looked < pieces.count {
@@ -180,13 +198,21 @@ struct StateTransfer: Sendable {
     return questions
   }
 
-  private mutating func nextPeer(among candidates: [ReplicaID]) -> ReplicaID {
-    if let source, askedOfSource < Self.breadth, candidates.contains(source) {
+  /// Selects peers in proportion to their power: any number of light members may be faulty, or lag.
+  private mutating func nextPeer(among candidates: [Peer]) -> ReplicaID {
+    if let source, askedOfSource < Self.breadth, candidates.contains(where: { $0.id == source }) {
       askedOfSource += 1
       return source
     }
     turn &+= 1
-    return candidates[turn % candidates.count]
+    // Multiples of the golden ratio are spread evenly, however few they are.
+    let fraction = UInt64(turn) &* 0x9E37_79B9_7F4A_7C15
+    var rest = fraction.multipliedFullWidth(by: Peer.share(of: candidates)).high
+    for peer in candidates {
+      if rest < peer.share { return peer.id }
+      rest -= peer.share
+    }
+    return candidates[0].id
   }
 
   /// Whether this chunk was requested from this peer and hasn't arrived.

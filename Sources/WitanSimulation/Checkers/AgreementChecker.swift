@@ -18,7 +18,7 @@ public struct AgreementChecker: Checker {
   private struct Standing: Sendable {
     var executed: SequenceNumber = 0
     var last: Digest
-    /// The highest sequence number in any life.
+    /// The highest sequence number that it executed or fetched, in any life.
     var furthest: SequenceNumber = 0
     /// Whether the position is known: not between a start and the restored state.
     var isKnown = true
@@ -50,8 +50,10 @@ public struct AgreementChecker: Checker {
     guard context.isCorrect(observation.node) else { return }
     switch observation.event {
     case .executed(let execution): executed(execution, observation)
-    case .installed(let summary):
-      installed(summary, observation)
+    case .installed(let summary): installed(summary, observation)
+    // A fetched state is saved before its installation is reported.
+    case .report(.transferBegan(let sequence)):
+      standings[observation.node].furthest = max(standings[observation.node].furthest, sequence)
     case .started: standings[observation.node].isKnown = false
     case .restored(let sequence, _): restored(sequence, observation)
     default: break

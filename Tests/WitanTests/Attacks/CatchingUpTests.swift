@@ -43,6 +43,33 @@ struct CatchingUpTests {
     #expect(cluster[last].executed == 2)
   }
 
+  // Red if members are asked in turn, regardless of their power.
+  @Test("Many light members that serve no state cost few time-outs", arguments: 0..<8)
+  func lightServers(firstCorrect: Int) throws {
+    var weights = Array(repeating: UInt64(1), count: 41)
+    for index in 0..<3 { weights[(firstCorrect * 5 + index) % 41] = 26 }
+    let authority = SimulatedAuthority(seed: 3)
+    let members = try Membership(
+      weights.enumerated().map {
+        let id = ReplicaID(rawValue: UInt32($0))
+        return Member(id: id, key: authority.signer(UInt64($0)).publicKey, power: VotingPower($1))
+      })
+    let cluster = try ManualCluster()
+    var transfer = StateTransfer()
+    let summary = cluster.summary(at: 4, chunks: 2, sessionChunks: 0)
+    transfer.begin(cluster.certificate(summary), from: 40)
+    var now: Micros = 0
+    while !transfer.isComplete, now < .seconds(2) {
+      let asked = transfer.nextQuestions(
+        peers: StateTransfer.Peer.all(of: members), now: now, patience: .milliseconds(100))
+      for (address, peer) in asked where weights[Int(peer.rawValue)] > 1 {
+        transfer.settle(address, at: now)
+      }
+      now = now + .milliseconds(10)
+    }
+    #expect(transfer.isComplete)
+  }
+
   // Red if silent members are asked as often as others.
   @Test("A member that serves no state delays few chunks")
   func silentServer() throws {

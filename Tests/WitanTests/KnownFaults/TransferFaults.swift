@@ -189,3 +189,8 @@ struct TransferFaults {
     #expect(cluster.haveExecuted(5))
   }
 }
+
+extension StateTransfer.Peer: ExpressibleByIntegerLiteral {
+  /// A peer with the same power as all others.
+  public init(integerLiteral id: UInt32) { self.init(id: ReplicaID(rawValue: id), share: 1) }
+}
