@@ -1,4 +1,4 @@
-// swift-tools-version: 6.1
+// swift-tools-version: 6.2
 import PackageDescription
 
 /// A target's dependencies say exactly what it may import; nothing imports upwards.
@@ -10,8 +10,12 @@ let package = Package(
     .library(name: "WitanLedger", targets: ["WitanLedger"]),
     .library(name: "WitanRollup", targets: ["WitanRollup"]),
     .library(name: "WitanEvents", targets: ["WitanEvents", "WitanEventFiles"]),
+    .library(name: "WitanClient", targets: ["WitanClient"]),
     .library(name: "WitanNode", targets: ["WitanNode"]),
+    .library(name: "WitanNodeProofs", targets: ["WitanNodeProofs"]),
     .library(name: "WitanService", targets: ["WitanService"]),
+    .library(name: "WitanLedgerNode", targets: ["WitanLedgerNode"]),
+    .library(name: "WitanRollupNode", targets: ["WitanRollupNode"]),
     .library(name: "WitanSimulation", targets: ["WitanSimulation", "WitanDraw"]),
     .library(name: "WitanLedgerSimulation", targets: ["WitanLedgerSimulation"]),
     .library(name: "PropertyKit", targets: ["PropertyKit"]),
@@ -19,8 +23,10 @@ let package = Package(
     .library(name: "WitanNodeTesting", targets: ["WitanNodeTesting"]),
     .library(name: "FuzzTargets", targets: ["FuzzTargets", "WitanDraw"]),
     .executable(name: "witan", targets: ["WitanCommand"]),
+    .executable(name: "witan-bench", targets: ["Benchmarks"]),
   ],
   traits: [
+    .trait(name: "Optimised", description: "The engine and simulator are fast in debug builds."),
     .trait(name: "Logging", description: "Nodes log to a Logger of swift-log."),
     .trait(name: "Metrics", description: "Nodes report their counters to swift-metrics."),
     .trait(name: "ServiceLifecycle", description: "A node is a Service with a graceful shutdown."),
@@ -52,7 +58,9 @@ let package = Package(
     .target(name: "WitanEvents", dependencies: ["Witan", "WitanCrypto", "WitanText"]),
     .target(
       name: "WitanEventFiles", dependencies: ["CSQLite", "Witan", "WitanEvents", "WitanText"]),
-    .target(name: "WitanReport", dependencies: ["Witan", "WitanDraw", "WitanEvents", "WitanText"]),
+    .target(
+      name: "WitanReport",
+      dependencies: ["CDashboard", "Witan", "WitanDraw", "WitanEvents", "WitanText"]),
     .target(
       name: "WitanSimulation",
       dependencies: [
@@ -71,38 +79,68 @@ let package = Package(
         "WitanProofs", "WitanRollup", "WitanSimulation", "WitanText",
       ]),
     .target(
+      name: "WitanClient", dependencies: ["CTransport", "Witan", "WitanCrypto", "WitanText"]),
+    .target(
       name: "WitanNode",
       dependencies: [
-        "CTransport", "Witan", "WitanCrypto", "WitanEventFiles", "WitanEvents", "WitanLedger",
-        "WitanNetwork",
-        "WitanProofs", "WitanText",
+        "Witan", "WitanClient", "WitanCrypto", "WitanText",
         .product(name: "Logging", package: "swift-log", condition: .when(traits: ["Logging"])),
         .product(name: "Metrics", package: "swift-metrics", condition: .when(traits: ["Metrics"])),
         .product(
           name: "ServiceLifecycle", package: "swift-service-lifecycle",
           condition: .when(traits: ["ServiceLifecycle"])),
       ]),
+    .target(
+      name: "WitanNodeProofs", dependencies: ["Witan", "WitanCrypto", "WitanNode", "WitanProofs"]),
     .target(name: "CDashboard", exclude: ["Assets"]),
     .target(
       name: "WitanService",
       dependencies: [
-        "CDashboard", "CMicroHTTPD", "Witan", "WitanCrypto", "WitanEventFiles", "WitanEvents",
-        "WitanLedger", "WitanNode", "WitanProofs", "WitanReport", "WitanRollup", "WitanText",
+        "CDashboard", "CMicroHTTPD", "Witan", "WitanCrypto", "WitanEvents", "WitanNode",
+        "WitanText",
       ]),
+    // Without package access, these two can only use what any other application can.
+    .target(
+      name: "WitanLedgerNode",
+      dependencies: [
+        "WitanEvents", "WitanLedger", "WitanNode", "WitanNodeProofs", "WitanProofs", "WitanService",
+        "WitanText",
+      ],
+      packageAccess: false),
+    .target(
+      name: "WitanRollupNode",
+      dependencies: ["WitanNode", "WitanRollup", "WitanService", "WitanText"],
+      packageAccess: false),
+    .target(
+      name: "WitanLedgerStore",
+      dependencies: ["Witan", "WitanCrypto", "WitanEventFiles", "WitanEvents", "WitanLedger"]),
     .executableTarget(
       name: "WitanCommand",
       dependencies: [
-        "CSodium", "CZ3", "Witan", "WitanCrypto", "WitanDraw", "WitanEventFiles", "WitanEvents",
-        "WitanLedger", "WitanLedgerSimulation", "WitanNetwork", "WitanNode", "WitanProofs",
-        "WitanReport", "WitanRollup", "WitanRollupSimulation", "WitanService", "WitanSimulation",
+        "Witan", "WitanClient", "WitanCrypto", "WitanDraw", "WitanEventFiles", "WitanEvents",
+        "WitanLedger", "WitanLedgerNode", "WitanLedgerSimulation", "WitanLedgerStore",
+        "WitanNetwork", "WitanNode", "WitanNodeProofs", "WitanProofs",
+        "WitanReport", "WitanRollup", "WitanRollupNode", "WitanRollupSimulation", "WitanService",
+        "WitanSimulation",
         "WitanText",
       ]),
-    .target(name: "PropertyKit", dependencies: ["WitanDraw"], path: "Tests/PropertyKit"),
+    .executableTarget(
+      name: "Benchmarks",
+      dependencies: [
+        "WitanClient", "WitanEventFiles", "WitanEvents", "WitanLedger", "WitanLedgerSimulation",
+        "WitanNode",
+        "WitanNodeProofs", "WitanProofs", "WitanRollupSimulation", "WitanSimulation", "WitanText",
+      ], path: "Tests/Benchmarks"),
+    .target(name: "Sweeps", path: "Tests/Sweeps"),
+    .target(name: "Shrinking", dependencies: ["WitanDraw"], path: "Tests/Shrinking"),
+    .target(
+      name: "PropertyKit", dependencies: ["Shrinking", "WitanDraw"], path: "Tests/PropertyKit"),
     .target(name: "CInterception", path: "Tests/CInterception"),
     .target(
       name: "WitanTesting",
       dependencies: [
-        "CInterception", "PropertyKit", "Witan", "WitanCrypto", "WitanSimulation", "WitanText",
+        "CInterception", "PropertyKit", "Witan", "WitanDraw", "WitanEvents", "WitanNetwork",
+        "WitanSimulation", "WitanText",
       ], path: "Tests/WitanTesting"),
     .target(
       name: "WitanNodeTesting", dependencies: ["CInterception", "PropertyKit", "WitanNode"],
@@ -110,19 +148,20 @@ let package = Package(
     .target(
       name: "FuzzTargets",
       dependencies: [
-        "CTransport", "Witan", "WitanCrypto", "WitanDraw", "WitanEvents", "WitanLedger",
-        "WitanLedgerSimulation", "WitanNetwork", "WitanNode", "WitanProofs", "WitanRollup",
+        "CTransport", "Shrinking", "Witan", "WitanClient", "WitanCrypto", "WitanDraw",
+        "WitanEvents", "WitanLedger", "WitanLedgerSimulation", "WitanNetwork", "WitanNode",
+        "WitanProofs", "WitanRollup", "WitanService",
         "WitanSimulation", "WitanText",
       ],
       path: "Tests/FuzzTargets"),
     .testTarget(name: "WitanTextTests", dependencies: ["Witan", "WitanEvents", "WitanText"]),
-    .testTarget(name: "WitanDrawTests", dependencies: ["WitanDraw"]),
+    .testTarget(name: "WitanDrawTests", dependencies: ["Shrinking", "WitanDraw"]),
     .testTarget(name: "PropertyKitTests", dependencies: ["PropertyKit", "WitanDraw"]),
     .testTarget(name: "WitanTestingTests", dependencies: ["WitanNodeTesting", "WitanTesting"]),
     .testTarget(name: "WitanCryptoTests", dependencies: ["WitanCrypto", "CSodium"]),
     .testTarget(
       name: "WitanTests",
-      dependencies: ["PropertyKit", "Witan", "WitanCrypto", "WitanDraw"],
+      dependencies: ["Sweeps", "PropertyKit", "Witan", "WitanCrypto", "WitanDraw"],
       resources: [.copy("Transcripts"), .copy("Golden")]),
     .testTarget(
       name: "WitanProofsTests",
@@ -131,7 +170,7 @@ let package = Package(
       name: "WitanLedgerTests",
       dependencies: [
         "PropertyKit", "Witan", "WitanCrypto", "WitanDraw", "WitanEventFiles", "WitanEvents",
-        "WitanLedger", "WitanNode", "WitanProofs",
+        "WitanLedger", "WitanLedgerStore", "WitanProofs",
       ]),
     .testTarget(
       name: "WitanRollupTests",
@@ -156,8 +195,9 @@ let package = Package(
     .testTarget(
       name: "WitanSimulationTests",
       dependencies: [
-        "WitanSimulation", "Witan", "WitanCrypto", "WitanDraw", "WitanEvents", "WitanLedger",
-        "WitanLedgerSimulation", "WitanNetwork", "WitanProofs", "WitanText",
+        "Sweeps", "WitanSimulation", "Witan", "WitanCrypto", "WitanDraw", "WitanEvents",
+        "WitanLedger",
+        "WitanLedgerSimulation", "WitanNetwork", "WitanProofs", "WitanTesting", "WitanText",
       ],
       exclude: ["Campaign/Found"], resources: [.copy("Stories")]),
     .testTarget(
@@ -169,25 +209,30 @@ let package = Package(
     .testTarget(
       name: "WitanNodeTests",
       dependencies: [
-        "CTransport", "PropertyKit", "WitanNode", "Witan", "WitanCommand", "WitanCrypto",
+        "Sweeps", "CTransport", "PropertyKit", "WitanNode", "Witan", "WitanCommand", "WitanCrypto",
         "WitanDraw",
-        "WitanEventFiles", "WitanEvents", "WitanLedger", "WitanProofs",
+        "WitanClient", "WitanLedger", "WitanNodeProofs", "WitanProofs",
       ]),
     .testTarget(
       name: "WitanServiceTests",
-      dependencies: ["WitanEvents", "WitanLedger", "WitanNode", "WitanService", "WitanText"]),
+      dependencies: [
+        "PropertyKit", "WitanDraw", "WitanEvents", "WitanLedger", "WitanLedgerNode", "WitanNode",
+        "WitanService", "WitanText",
+      ]),
     .testTarget(
       name: "WitanCommandTests",
       dependencies: [
-        "WitanCommand", "Witan", "WitanCrypto", "WitanDraw", "WitanEventFiles", "WitanEvents",
+        "Sweeps", "WitanCommand", "Witan", "WitanCrypto", "WitanDraw", "WitanEventFiles",
+        "WitanEvents",
         "WitanNetwork", "WitanNode", "WitanReport", "WitanRollup", "WitanRollupSimulation",
         "WitanLedgerSimulation", "WitanSimulation", "WitanText",
       ],
-      exclude: ["Experiments/Files", "Golden"]),
+      exclude: ["Experiments/Files"]),
     .testTarget(
       name: "SystemTests",
       dependencies: [
-        "Witan", "WitanCommand", "WitanCrypto", "WitanDraw", "WitanLedgerSimulation", "WitanNode",
+        "Sweeps", "Witan", "WitanCommand", "WitanCrypto", "WitanDraw", "WitanLedgerSimulation",
+        "WitanNode",
         "WitanSimulation",
         "WitanText",
       ],
@@ -205,6 +250,13 @@ let package = Package(
   ],
   swiftLanguageModes: [.v6]
 )
+
+// A debug build of these takes twelve times as long for an attack.
+let simulated = ["Witan", "WitanCrypto", "WitanDraw", "WitanNetwork", "WitanSimulation"]
+for target in package.targets where simulated.contains(target.name) {
+  let flags = ["-O", "-whole-module-optimization"]
+  target.swiftSettings = [.unsafeFlags(flags, .when(traits: ["Optimised"]))]
+}
 
 // `.ci/test` names test targets here, so that only they and their dependencies are built.
 if let wanted = Context.environment["WITAN_TEST_TARGETS"]?.split(separator: ",").map(String.init) {

@@ -1,10 +1,15 @@
-// swift-tools-version: 6.1
+// swift-tools-version: 6.2
 import PackageDescription
 
 /// One program for all targets. The environment selects the target.
 let package = Package(
   name: "Fuzz",
-  dependencies: [.package(name: "Witan", path: "..")],
+  traits: [.trait(name: "Optimised", description: "The engine and the simulator are optimised.")],
+  dependencies: [
+    .package(
+      name: "Witan", path: "..",
+      traits: [.trait(name: "Optimised", condition: .when(traits: ["Optimised"]))])
+  ],
   targets: [
     .target(name: "CCounters"),
     .executableTarget(

@@ -16,6 +16,12 @@ static const struct {
   {"style.css", (const unsigned char[]){
 #embed "Assets/style.css" suffix(, 0)
   }},
+  {"charts.css", (const unsigned char[]){
+#embed "Assets/charts.css" suffix(, 0)
+  }},
+  {"charts.js", (const unsigned char[]){
+#embed "Assets/charts.js" suffix(, 0)
+  }},
   {"icon.svg", (const unsigned char[]){
 #embed "Assets/icon.svg" suffix(, 0)
   }},

@@ -1,5 +1,5 @@
 import Glibc
-import WitanNode
+import WitanNodeProofs
 
 @main
 enum EntryPoint {

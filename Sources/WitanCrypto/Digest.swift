@@ -21,7 +21,4 @@ public struct Digest: Hashable, Comparable, Sendable, FixedBytes {
 
   @inlinable
   public func hash(into hasher: inout Hasher) { storage.hash(into: &hasher) }
-
-  @inlinable
-  public func _rawHashValue(seed: Int) -> Int { storage._rawHashValue(seed: seed) }
 }

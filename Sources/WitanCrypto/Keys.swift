@@ -17,9 +17,6 @@ public struct PublicKey: Hashable, Comparable, Sendable, FixedBytes {
 
   @inlinable
   public func hash(into hasher: inout Hasher) { storage.hash(into: &hasher) }
-
-  @inlinable
-  public func _rawHashValue(seed: Int) -> Int { storage._rawHashValue(seed: seed) }
 }
 
 @frozen
@@ -43,10 +40,5 @@ public struct Signature: Hashable, Sendable, FixedBytes {
   public func hash(into hasher: inout Hasher) {
     low.hash(into: &hasher)
     high.hash(into: &hasher)
-  }
-
-  @inlinable
-  public func _rawHashValue(seed: Int) -> Int {
-    low._rawHashValue(seed: high._rawHashValue(seed: seed))
   }
 }

@@ -31,7 +31,7 @@ public struct RingSignature: Hashable, Sendable {
   public init?(
     _ message: [UInt8], by secret: Ed25519.SecretKey, in ring: [PublicKey], scope: Digest
   ) {
-    guard let place = ring.firstIndex(of: secret.publicKey),
+    guard let position = ring.firstIndex(of: secret.publicKey),
       let context = RingContext(message, ring, scope)
     else { return nil }
     let scalar = secret.scalar
@@ -48,15 +48,15 @@ public struct RingSignature: Hashable, Sendable {
     var challenge = context.challenge(transcript, left, right)
     var first = challenge
     for step in 1...ring.count {
-      let index = (place + step) % ring.count
+      let index = (position + step) % ring.count
       if index == 0 { first = challenge }
-      guard index != place else { break }
+      guard index != position else { break }
       guard let next = context.next(transcript, challenge, responses[index], index, tag) else {
         return nil
       }
       challenge = next
     }
-    responses[place] = nonce - challenge * scalar
+    responses[position] = nonce - challenge * scalar
     self.init(tag: tag, challenge: first, responses: responses)
   }
 

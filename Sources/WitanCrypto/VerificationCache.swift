@@ -9,14 +9,9 @@ public final class VerificationCache: Sendable {
   /// Digests of verified questions; the first 16 bits select the slot.
   private let known: Mutex<[Digest]>
   private let capacity: Int
-  private let skips: (@Sendable (PublicKey) -> Bool)?
 
   /// Creates an empty cache with a capacity between 1 and 65,536 entries.
-  public convenience init(capacity: Int = 1 << 12) { self.init(capacity: capacity, skipping: nil) }
-
-  /// Only for benchmarks: all signatures of the skipped keys count as valid.
-  package init(capacity: Int, skipping skips: (@Sendable (PublicKey) -> Bool)?) {
-    self.skips = skips
+  public init(capacity: Int = 1 << 12) {
     self.capacity = max(1, min(capacity, 1 << 16))
     known = Mutex(Array(repeating: .zero, count: self.capacity))
   }
@@ -24,20 +19,17 @@ public final class VerificationCache: Sendable {
   /// Whether `question` is cached or `isSo` returns true. Different questions must have different
   /// digests.
   public func holds(_ question: Digest, or isSo: () -> Bool) -> Bool {
-    let place = Int(question.withBytes { $0.loadUnaligned(as: UInt16.self) }) % capacity
-    if known.withLock({ $0[place] == question }) { return true }
+    let index = Int(question.withBytes { $0.loadUnaligned(as: UInt16.self) }) % capacity
+    if known.withLock({ $0[index] == question }) { return true }
     guard isSo() else { return false }
-    known.withLock { $0[place] = question }
+    known.withLock { $0[index] = question }
     return true
   }
-
-  fileprivate func isSkipped(_ key: PublicKey) -> Bool { skips?(key) ?? false }
 
   /// The same result as ``SignatureScheme/ed25519``.
   func verifies(
     _ signature: Signature, of message: UnsafeRawBufferPointer, by key: PublicKey
   ) -> Bool {
-    if isSkipped(key) { return true }
     // Keys and signatures have fixed lengths, so the concatenation is unambiguous.
     var hash = SHA256()
     hash.update(key)
@@ -51,13 +43,13 @@ extension SignatureScheme {
   /// Verifies a signature by `key` with `check`, unless it is cached. A hit doesn't read the message:
   /// `digest` and `context` together must determine the key, the signature and the message.
   package func verifies(
-    _ digest: Digest, in context: Digest, by key: PublicKey, with check: (SignatureScheme) -> Bool
+    _ digest: Digest, in context: Digest, with check: (SignatureScheme) -> Bool
   ) -> Bool {
     guard case .remembered(let cache) = self else { return check(self) }
     // Shorter than a key and a signature, so that it equals no other question.
     var hash = SHA256()
     hash.update(context)
     hash.update(digest)
-    return cache.isSkipped(key) || cache.holds(hash.finish()) { check(.ed25519) }
+    return cache.holds(hash.finish()) { check(.ed25519) }
   }
 }

@@ -32,7 +32,7 @@ extension Draw {
 
   // MARK: - Spans
 
-  /// Groups the choices of the body. Spans don't change the choices; a ``Shrinker`` removes, moves
+  /// Groups the choices of the body. Spans don't change the choices; a shrinker removes, moves
   /// and clears them as a whole.
   @inlinable
   public mutating func span<Value, Failure: Error>(

@@ -4,6 +4,8 @@ public struct Recording: Hashable, Sendable, Codable {
     public var value: UInt64
     /// The largest possible value.
     public var bound: UInt64
+
+    package init(value: UInt64, bound: UInt64) { (self.value, self.bound) = (value, bound) }
   }
 
   /// A group of choices, such as those of an element, a list or a command.

@@ -51,7 +51,7 @@ struct Xoshiro256: Sendable {
 /// The generator SplitMix64 (Steele, Lea and Flood): a scrambled counter. Its 2⁶⁴ words are all
 /// different.
 @usableFromInline
-struct SplitMix64 {
+package struct SplitMix64 {
   @usableFromInline var state: UInt64
 
   @inlinable
@@ -66,7 +66,7 @@ struct SplitMix64 {
   /// The word that follows this state. The function is a bijection, and each input bit affects each
   /// output bit.
   @inlinable
-  static func scramble(_ state: UInt64) -> UInt64 {
+  package static func scramble(_ state: UInt64) -> UInt64 {
     var word = state &+ 0x9e37_79b9_7f4a_7c15
     word = (word ^ (word >> 30)) &* 0xbf58_476d_1ce4_e5b9
     word = (word ^ (word >> 27)) &* 0x94d0_49bb_1331_11eb

@@ -26,7 +26,7 @@ public struct Fingerprint: Hashable, Sendable, CustomStringConvertible {
   }
 
   /// Sets the part that an event carries.
-  public mutating func take(_ event: Event) {
+  public mutating func add(_ event: Event) {
     guard event.detail < 4 else { return }
     words[Int(event.detail)] = event.value
   }

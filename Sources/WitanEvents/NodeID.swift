@@ -1,5 +1,3 @@
-import Witan
-
 /// The number of a node in a log: a validator, a prover, a user or a machine.
 @frozen
 public struct NodeID: Hashable, Comparable, Sendable, CustomStringConvertible {

@@ -1,8 +1,6 @@
 import Witan
-import WitanCrypto
 import WitanEvents
 import WitanLedger
-import WitanProofs
 import WitanSimulation
 
 extension ReplicatedApplication {

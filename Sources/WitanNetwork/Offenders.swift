@@ -26,7 +26,7 @@ struct Offenders: Sendable {
     }
   }
 
-  mutating func note(_ machine: NodeIndex, at now: Micros) {
+  mutating func record(_ machine: NodeIndex, at now: Micros) {
     if let index = entries.firstIndex(where: { $0.machine == machine }) {
       entries[index].offences += 1
       entries[index].last = now

@@ -1,3 +1,2 @@
-// An application needs the core's types as well: one import is enough.
-@_exported import Witan
-@_exported import WitanCrypto
+// An application needs the client's and the core's types as well: one import is enough.
+@_exported import WitanClient

@@ -1,6 +1,5 @@
-import WitanSimulation
-import WitanText
 import WitanDraw
+import WitanSimulation
 
 /// The gossip network of validators: mesh links, and lazy links that carry announcements only.
 ///

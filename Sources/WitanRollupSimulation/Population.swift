@@ -1,4 +1,3 @@
-import Witan
 import WitanDraw
 
 /// The validators with their profiles, faults and presence.

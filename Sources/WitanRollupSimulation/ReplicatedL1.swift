@@ -1,7 +1,6 @@
-import WitanSimulation
 import Witan
-import WitanCrypto
 import WitanRollup
+import WitanSimulation
 
 /// An L1 that is a PBFT cluster, with the rollup's contracts as its application.
 ///
@@ -226,8 +225,8 @@ struct ReplicatedL1: RollupL1 {
       do throws(ContractRefusal) { result = .success(try contracts.perform(request)) } catch {
         result = .failure(error)
       }
-      guard let place = tickets.firstIndex(where: { $0.request == request }) else { continue }
-      let ticket = tickets.remove(at: place)
+      guard let index = tickets.firstIndex(where: { $0.request == request }) else { continue }
+      let ticket = tickets.remove(at: index)
       outcomes.append(L1Outcome(transaction: ticket.transaction, result: result, fee: 0))
     }
     contracts.end(execution.header)

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanDraw
 import WitanRollup
 

@@ -1,7 +1,5 @@
 import Witan
-import WitanDraw
 import WitanEvents
-import WitanLedger
 import WitanProofs
 import WitanRollup
 

@@ -1,7 +1,5 @@
 import Witan
-import WitanCrypto
 import WitanEvents
-import WitanLedger
 import WitanRollup
 
 extension RollupRun {
@@ -10,15 +8,15 @@ extension RollupRun {
     while l1.nextTime <= time {
       let tick = l1.nextTime
       finishProofs(upTo: tick)
-      for observation in try l1.advance() { note(observation) }
+      for observation in try l1.advance() { record(observation) }
       let now = max(tick, l1.knownSince)
-      noteFinalised(l1.final.head.proven, at: now)
+      recordFinalised(l1.final.head.proven, at: now)
       if scenario.proving != .off { finalizeEpochs(at: now) }
     }
     finishProofs(upTo: time)
   }
 
-  mutating func note(_ observation: L1Result) {
+  mutating func record(_ observation: L1Result) {
     let now = observation.time
     let height = observation.block.height.rawValue
     if observation.takenBack > 0 {
@@ -29,19 +27,19 @@ extension RollupRun {
       record(.l1Reorganised, at: now, value: height, hops: observation.takenBack)
     }
     record(.l1Block, at: now, value: height, hops: observation.outcomes.count)
-    note(observation.events, height, at: now)
+    record(observation.events, height, at: now)
     for outcome in observation.outcomes {
       if outcome.fee > 0 {
         record(.l1FeePaid, at: now, actor: outcome.transaction.sender, value: outcome.fee)
       }
       switch outcome.result {
-      case .success(let events): note(events, height, at: now)
-      case .failure(let refusal): note(refusal, of: outcome, height, at: now)
+      case .success(let events): record(events, height, at: now)
+      case .failure(let refusal): record(refusal, of: outcome, height, at: now)
       }
     }
   }
 
-  private mutating func note(
+  private mutating func record(
     _ refusal: ContractRefusal, of outcome: L1Outcome, _ height: UInt64, at now: Micros
   ) {
     metrics.refusals[refusal, default: 0] += 1
@@ -62,13 +60,13 @@ extension RollupRun {
     }
   }
 
-  private mutating func note(
+  private mutating func record(
     _ events: [ContractEvent], _ height: UInt64, at now: Micros
   ) {
     for event in events {
       switch event {
       case .pendingBlockProcessed(let number, let slot, let proposer):
-        notePending(number, slot, node(proposer), height, at: now)
+        recordPending(number, slot, node(proposer), height, at: now)
       case .provenBlockProcessed(let number, let coordinator):
         record(.provenBlock, at: now, actor: node(coordinator), value: number.rawValue)
         lastProven = now
@@ -97,7 +95,7 @@ extension RollupRun {
     }
   }
 
-  private mutating func notePending(
+  private mutating func recordPending(
     _ number: BlockNumber, _ slot: SlotNumber, _ proposer: Int?, _ height: UInt64, at now: Micros
   ) {
     guard let block = l1.contracts.block(number) else { return }

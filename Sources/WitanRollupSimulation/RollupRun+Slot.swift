@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanDraw
 import WitanEvents
 import WitanLedger
@@ -14,14 +13,14 @@ extension RollupRun {
     var known = max(start, l1.knownSince)
     if scenario.selection == .fernet, l1.isPrompt {
       enterLottery(slot, at: known)
-      for observation in try l1.settle() { note(observation) }
+      for observation in try l1.settle() { record(observation) }
       known = max(known, l1.knownSince)
     }
     guard let (proposer, rank) = leader(of: slot, at: known) else {
       metrics.missedSlots += 1
       return false
     }
-    let begin = max(known + patience(of: rank), syncedAt[proposer])
+    let begin = max(known + delay(of: rank), syncedAt[proposer])
     if scenario.selection == .fernet {
       record(.blockRevealed, at: begin, actor: proposer, hops: rank, slot: slot)
     }
@@ -47,7 +46,7 @@ extension RollupRun {
   }
 
   /// Each uncle waits a quarter of the slot for those before it.
-  private func patience(of rank: Int) -> Micros { scenario.slot / 4 * UInt64(rank) }
+  private func delay(of rank: Int) -> Micros { scenario.slot / 4 * UInt64(rank) }
 
   /// A block with the data of its proposal.
   struct Prepared {
@@ -97,7 +96,7 @@ extension RollupRun {
         }
       }
       if proposes(node, in: slot) { return (node, rank) }
-      fail(slot, .revealing, at: start + patience(of: rank + 1), by: node)
+      fail(slot, .revealing, at: start + delay(of: rank + 1), by: node)
     }
     return nil
   }
@@ -196,8 +195,8 @@ extension RollupRun {
     if population.isWrong[proposer] { header.stateRoot = .zero }
     return Prepared(
       header: header, effects: writer.bytes, time: time, transactions: transactions,
-      closing: table.start(of: slot) + scenario.window + patience(of: rank),
-      deadline: table.start(of: slot) + scenario.deadline + patience(of: rank), opening: opening)
+      closing: table.start(of: slot) + scenario.window + delay(of: rank),
+      deadline: table.start(of: slot) + scenario.deadline + delay(of: rank), opening: opening)
   }
 
   /// Lets the committee verify and attest; returns the arrivals at the proposer, its own
@@ -291,11 +290,11 @@ extension RollupRun {
   ) {
     guard let seats = committeeSeats else { return }
     let threshold = seats.threshold
-    let places = Dictionary(grouping: seats.members.indices) { seats.members[$0] }
+    let indexes = Dictionary(grouping: seats.members.indices) { seats.members[$0] }
     // An attestation counts for each seat of its validator.
     let ordered = votes.sorted { $0.time == $1.time ? $0.node < $1.node : $0.time < $1.time }
       .flatMap { vote in
-        places[keys[vote.node], default: []].map { (node: vote.node, time: vote.time, seat: $0) }
+        indexes[keys[vote.node], default: []].map { (node: vote.node, time: vote.time, seat: $0) }
       }
     let inTime = ordered.filter { $0.time <= block.deadline }
     guard inTime.count >= threshold else {

@@ -1,11 +1,8 @@
-import WitanText
 import Witan
-import WitanCrypto
 import WitanDraw
 import WitanEvents
-import WitanLedger
-import WitanProofs
 import WitanRollup
+import WitanText
 
 /// A simulation of a rollup's validators, slot by slot.
 ///
@@ -186,12 +183,12 @@ public struct RollupRun: Sendable {
   /// Continues L1 without new slots until every pending block is final or can't become final, and
   /// all rounds have ended.
   public mutating func settle(into sink: (ArraySlice<Event>) -> Void) throws {
-    let patience = UInt64(scenario.l1 == .modelled ? scenario.l1Finality : 1) + 8
+    let margin = UInt64(scenario.l1 == .modelled ? scenario.l1Finality : 1) + 8
     let end = table.start(of: slot)
-    let last = end + scenario.l1Interval * patience
+    let last = end + scenario.l1Interval * margin
     var quiet: UInt64 = 0
     var known = tips
-    while l1.nextTime <= last || quiet < patience {
+    while l1.nextTime <= last || quiet < margin {
       try advanceL1(upTo: l1.nextTime)
       let tips = tips
       quiet = tips == known && proving.isIdle ? quiet + 1 : 0
@@ -279,7 +276,7 @@ public struct RollupRun: Sendable {
         sentAt: time))
   }
 
-  mutating func noteFinalised(_ number: BlockNumber, at time: Micros) {
+  mutating func recordFinalised(_ number: BlockNumber, at time: Micros) {
     guard number > finalised else { return }
     finalised = number
     record(.finalisedBlock, at: time, value: number.rawValue)

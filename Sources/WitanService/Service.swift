@@ -1,11 +1,8 @@
 import CDashboard
 import Glibc
 import Synchronization
-import Witan
-import WitanCrypto
 import WitanEvents
 import WitanNode
-import WitanReport
 import WitanText
 
 /// JSON-RPC methods, other paths and the dashboard's files, behind one set of limits.
@@ -194,7 +191,7 @@ package final class Service: HTTPHandler {
   private func answer(_ request: HTTPRequest) -> HTTPResponse {
     // A body in chunks hasn't announced its size.
     if request.length == 0 { _ = spend(request.body.count / Self.bytesPerPoint, of: request) }
-    let answer = rpc.answer(request.body) { (call) throws(JSONRPC.Failure) in
+    let answer = rpc.answer(request.body) { (call) throws(RPCFailure) in
       let method = methods[call.method]
       guard spend((method?.cost ?? .medium).rawValue, of: request) else { throw .overRate }
       guard let method else { return try answerUnknown(call) }
@@ -218,10 +215,10 @@ package final class Service: HTTPHandler {
       .bytes(answer ?? []), type: "application/json", status: answer == nil ? 204 : 200)
   }
 
-  private func answerUnknown(_ call: JSONRPC.Call) throws(JSONRPC.Failure) -> JSON {
-    try JSONRPC.Failure.catching {
+  private func answerUnknown(_ call: JSONRPC.Call) throws(RPCFailure) -> JSON {
+    try RPCFailure.catching {
       if let answer = try offer.fallback?(call) { return answer }
-      throw JSONRPC.Failure.unknown(call.method, among: offer.methods.map(\.name))
+      throw RPCFailure.unknown(call.method, among: offer.methods.map(\.name))
     }
   }
 
@@ -239,12 +236,7 @@ package final class Service: HTTPHandler {
 
   private static func asset(_ path: String) -> HTTPResponse? {
     let name = path == "/" ? "index.html" : String(path.dropFirst())
-    let text: String? =
-      switch name {
-      case "charts.css": ChartStyle.css
-      case "charts.js": "export function animate(root) {\n\(ChartScript.javaScript)}\n"
-      default: witan_asset(name).map { String(cString: $0) }
-      }
+    let text = witan_asset(name).map { String(cString: $0) }
     guard let text, let type = types[String(name.split(separator: ".").last ?? "")] else {
       return nil
     }

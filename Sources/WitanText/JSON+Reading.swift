@@ -1,13 +1,13 @@
 extension JSON {
   /// A syntax error.
-  package struct Malformed: Error, Hashable, Sendable {
-    package let offset: Int
+  public struct Malformed: Error, Hashable, Sendable {
+    public let offset: Int
     /// The expected token.
-    package let expected: String
+    public let expected: String
   }
 
   /// Parses a JSON text. Numbers without a point or an exponent become integers.
-  package init(parsing text: some StringProtocol) throws(Malformed) {
+  public init(parsing text: some StringProtocol) throws(Malformed) {
     var reader = JSONReader(Array(text.utf8), isLocating: false)
     self = try reader.whole()
   }
@@ -20,17 +20,17 @@ extension JSON {
     return (try reader.whole(), reader.offsets)
   }
 
-  package subscript(key: String) -> JSON? {
+  public subscript(key: String) -> JSON? {
     guard case .object(let members) = self else { return nil }
     return members.first { $0.key == key }?.value
   }
 
-  package var string: String? { if case .string(let text) = self { text } else { nil } }
+  public var string: String? { if case .string(let text) = self { text } else { nil } }
 
-  package var bool: Bool? { if case .bool(let truth) = self { truth } else { nil } }
+  public var bool: Bool? { if case .bool(let truth) = self { truth } else { nil } }
 
   /// The value if it is a non-negative integer.
-  package var unsigned: UInt64? {
+  public var unsigned: UInt64? {
     switch self {
     case .integer(let number): UInt64(exactly: number)
     case .unsigned(let number): number
@@ -39,10 +39,10 @@ extension JSON {
   }
 
   /// Empty unless this is an object.
-  package var members: [Member] { if case .object(let members) = self { members } else { [] } }
+  public var members: [Member] { if case .object(let members) = self { members } else { [] } }
 
   /// The value if it is any number.
-  package var real: Double? {
+  public var real: Double? {
     switch self {
     case .integer(let number): Double(number)
     case .unsigned(let number): Double(number)
@@ -51,7 +51,7 @@ extension JSON {
     }
   }
 
-  package var array: [JSON]? { if case .array(let values) = self { values } else { nil } }
+  public var array: [JSON]? { if case .array(let values) = self { values } else { nil } }
 }
 
 /// A parser over the bytes of a JSON text.

@@ -1,5 +1,5 @@
 /// A JSON value. Objects keep the order of their keys, so that equal values have equal texts.
-package enum JSON: Hashable, Sendable {
+public enum JSON: Hashable, Sendable {
   case null
   case bool(Bool)
   case integer(Int64)
@@ -10,20 +10,20 @@ package enum JSON: Hashable, Sendable {
   case array([JSON])
   case object([Member])
 
-  package struct Member: Hashable, Sendable {
-    package var key: String
-    package var value: JSON
+  public struct Member: Hashable, Sendable {
+    public var key: String
+    public var value: JSON
 
-    package init(key: String, value: JSON) { (self.key, self.value) = (key, value) }
+    public init(key: String, value: JSON) { (self.key, self.value) = (key, value) }
   }
 
   /// `null` if there is no value.
-  package static func optional<Value>(_ value: Value?, _ make: (Value) -> JSON) -> JSON {
+  public static func optional<Value>(_ value: Value?, _ make: (Value) -> JSON) -> JSON {
     value.map(make) ?? .null
   }
 
   /// The JSON text without spaces.
-  package var text: String {
+  public var text: String {
     // Appending to a string takes several times as long as appending to an array.
     var bytes: [UInt8] = []
     bytes.reserveCapacity(512)
@@ -103,23 +103,23 @@ extension JSON: ExpressibleByNilLiteral, ExpressibleByBooleanLiteral, Expressibl
   ExpressibleByFloatLiteral, ExpressibleByStringInterpolation, ExpressibleByArrayLiteral,
   ExpressibleByDictionaryLiteral
 {
-  package init(nilLiteral: ()) { self = .null }
-  package init(booleanLiteral value: Bool) { self = .bool(value) }
-  package init(integerLiteral value: Int64) { self = .integer(value) }
-  package init(floatLiteral value: Double) { self = .number(value) }
-  package init(stringLiteral value: String) { self = .string(value) }
-  package init(arrayLiteral values: JSON...) { self = .array(values) }
-  package init(dictionaryLiteral members: (String, JSON)...) {
+  public init(nilLiteral: ()) { self = .null }
+  public init(booleanLiteral value: Bool) { self = .bool(value) }
+  public init(integerLiteral value: Int64) { self = .integer(value) }
+  public init(floatLiteral value: Double) { self = .number(value) }
+  public init(stringLiteral value: String) { self = .string(value) }
+  public init(arrayLiteral values: JSON...) { self = .array(values) }
+  public init(dictionaryLiteral members: (String, JSON)...) {
     self = .object(members.map(Member.init))
   }
 
-  package static func count(_ value: some BinaryInteger) -> JSON {
+  public static func count(_ value: some BinaryInteger) -> JSON {
     Int64(exactly: value).map(JSON.integer) ?? .unsigned(UInt64(clamping: value))
   }
 
-  package static func list<Element>(_ elements: [Element], _ make: (Element) -> JSON) -> JSON {
+  public static func list<Element>(_ elements: [Element], _ make: (Element) -> JSON) -> JSON {
     .array(elements.map(make))
   }
 
-  package static func strings(_ values: [String]) -> JSON { .array(values.map(JSON.string)) }
+  public static func strings(_ values: [String]) -> JSON { .array(values.map(JSON.string)) }
 }

@@ -16,6 +16,11 @@ package enum Suggestion {
     return best?.candidate
   }
 
+  /// A question about the nearest candidate, as the remedy of an error.
+  package static func remedy(for word: String, among candidates: [String]) -> String? {
+    nearest(to: word, among: candidates).map { "did you mean \($0)?" }
+  }
+
   /// The optimal string alignment distance: insertions, deletions, replacements and swaps.
   package static func distance(_ left: String, _ right: String) -> Int {
     let a = Array(left)

@@ -169,7 +169,7 @@ extension ValueKind where Value: Sendable {
       candidates: .words(words.map { Candidate($0) }),
       parse: { (text) throws(Diagnostic) in
         if let index = words.firstIndex(of: text) { return values[index] }
-        let guess = Suggestion.nearest(to: text, among: words).map { "did you mean \($0)?" }
+        let guess = Suggestion.remedy(for: text, among: words)
         if let guess {
           throw Diagnostic("is not one of \(words.joined(separator: ", "))", remedy: guess)
         }

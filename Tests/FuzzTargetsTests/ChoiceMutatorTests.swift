@@ -22,7 +22,7 @@ import WitanDraw
     var description: String { "\(groups)" }
 
     func check(_ trace: inout StateTrace) throws(Finding) {
-      trace.note(UInt64(groups.count))
+      trace.record(UInt64(groups.count))
       let sum = groups.joined().reduce(0) { $0 + Int($1) }
       try expect(sum < 1_500, "sum", "\(sum)")
     }

@@ -23,7 +23,7 @@ import WitanDraw
       var right: UInt64 = 0
       for (index, step) in steps.enumerated() {
         right = step == (right * 7 + 3) % 10 ? right + 1 : 0
-        trace.note(right, after: index + 1)
+        trace.record(right, after: index + 1)
         try expect(right < 9, "open", "after \(index + 1) steps")
       }
     }
@@ -86,8 +86,8 @@ import WitanDraw
     var frontier = Frontier(limit: 2)
     for (state, steps, byte) in [(7, 9, 1), (7, 4, 2), (7, 6, 3), (8, 1, 4), (9, 1, 5)] {
       var trace = StateTrace()
-      trace.note(UInt64(state), after: steps)
-      trace.note(1_000)
+      trace.record(UInt64(state), after: steps)
+      trace.record(1_000)
       frontier.add(trace, of: [UInt8(byte)])
     }
     var random = Draw(seed: 1)

@@ -48,7 +48,7 @@ struct TillCase: DrawnCase {
       }
       guard till.sum == model else { throw Finding("sum", "\(till.sum) instead of \(model)") }
       // Inputs that reach a new state are kept, and others continue from this step.
-      trace.note(UInt64(model.bitWidth - model.leadingZeroBitCount), after: index + 1)
+      trace.record(UInt64(model.bitWidth - model.leadingZeroBitCount), after: index + 1)
     }
   }
 }

@@ -215,14 +215,14 @@ import Testing
 
   @Test func `health problems fail a property unless they are allowed`() {
     func health(
-      _ checks: PropertyOptions.HealthCheck..., patience: Duration = .seconds(60),
+      _ checks: PropertyOptions.HealthCheck..., timeLimit: Duration = .seconds(60),
       body: @escaping @Sendable (inout Draw) throws -> Void
     ) -> [String] {
       let report = examine(
         options {
           $0.allowed = Set(checks)
           $0.choices = 50
-          $0.patience = patience
+          $0.timeLimit = timeLimit
         }, body)
       return report.failures.map(\.failure.identity)
     }
@@ -239,8 +239,8 @@ import Testing
     #expect(health(body: long) == ["size"])
     #expect(health(.size, body: long) == [])
     let slow: @Sendable (inout Draw) throws -> Void = { usleep(UInt32(20_000 + $0.next() % 2)) }
-    #expect(health(patience: .milliseconds(100), body: slow) == ["slowness"])
-    #expect(health(.slowness, patience: .milliseconds(100), body: slow) == [])
+    #expect(health(timeLimit: .milliseconds(100), body: slow) == ["slowness"])
+    #expect(health(.slowness, timeLimit: .milliseconds(100), body: slow) == [])
     #expect(health { _ in } == ["degeneracy"])
     let narrow: @Sendable (inout Draw) throws -> Void = { _ = $0.choice(upTo: 999) { _ in 5 } }
     #expect(health(body: narrow) == ["degeneracy"])

@@ -56,7 +56,7 @@ struct RingBuffer {
   private var places = [Int](repeating: 0, count: 4)
   private var (head, tail, count) = (0, 0, 0)
 
-  private func next(_ place: Int) -> Int { place + 1 >= places.count - 1 ? 0 : place + 1 }
+  private func next(_ index: Int) -> Int { index + 1 >= places.count - 1 ? 0 : index + 1 }
 
   mutating func push(_ number: Int) -> Bool {
     guard count < places.count else { return false }

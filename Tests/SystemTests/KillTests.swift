@@ -1,9 +1,11 @@
 import Glibc
+import Sweeps
 import Testing
 import Witan
 import WitanDraw
 
 @testable import WitanCommand
+@testable import WitanClient
 @testable import WitanNode
 
 extension ProcessTests {
@@ -25,7 +27,7 @@ extension ProcessTests {
           for index in victims { cluster.kill(index) }
           if damagesDisk, victims.contains(1) {
             if round == 1 { try DiskFault.copyData(of: cluster) }
-            try draw.pick(DiskFault.allCases)?.apply(to: cluster)
+            try draw.pick(DiskFault.allCases.sweep(every: 2))?.apply(to: cluster)
           }
           try await Task.sleep(for: .milliseconds(draw.integer(in: 0...400)))
           for index in victims { try cluster.start(index) }
@@ -67,7 +69,9 @@ extension ProcessTests {
     }
 
     // Red if the node votes at once, or can't start.
-    @Test("A node whose disk fails joins again by itself", arguments: DiskFault.allCases)
+    @Test(
+      "A node whose disk fails joins again by itself", arguments: DiskFault.allCases.sweep(every: 2)
+    )
     func diskFault(fault: DiskFault) async throws {
       let cluster = try ProcessCluster(4)
       let client = try cluster.client()

@@ -1,10 +1,12 @@
 import Glibc
+import Sweeps
 import Testing
 import Witan
 import WitanCrypto
 import WitanText
 
 @testable import WitanCommand
+@testable import WitanClient
 @testable import WitanNode
 
 extension ProcessTests {
@@ -30,7 +32,7 @@ extension ProcessTests {
       let cluster = try ProcessCluster(4, epochLength: 64)
       let folder = cluster.folder.path
       func changeMembers(_ words: String...) throws {
-        _ = try cluster.witan(["client", "--cluster", folder, "members"] + words)
+        _ = try cluster.witan(["network", "--cluster", folder] + words)
       }
       func waitForEpoch(_ epoch: UInt64) async throws {
         while try await cluster.status(of: 3)?["epoch"]?.unsigned ?? 0 < epoch {
@@ -43,14 +45,14 @@ extension ProcessTests {
 
         // r1 gets another key: it restarts with it once the epoch has begun.
         _ = try cluster.witan(["keygen", "--out", "\(folder)/r1/key2"])
-        try changeMembers("replace", "1=\(folder)/r1/key2")
+        try changeMembers("replace", "1", "\(folder)/r1/key2")
         try await waitForEpoch(2)
         cluster.stop(1)
         try cluster.start(1, ["--key", "\(folder)/r1/key2", "--replica", "1"])
 
         // Each change builds on the one before, also within an epoch.
         try changeMembers("remove", "0")
-        try changeMembers("add", "5=\(folder)/r1/key")
+        try changeMembers("add", "5", "\(folder)/r1/key")
         try changeMembers("remove", "5")
         try await waitForEpoch(3)
         cluster.stop(0)
@@ -240,7 +242,9 @@ extension ProcessTests {
       }
     }
 
-    @Test("One Byzantine node of any kind stops nothing", arguments: NodeAdversary.allCases)
+    @Test(
+      "One Byzantine node of any kind stops nothing",
+      arguments: NodeAdversary.allCases.reversed().sweep(every: 3))
     func adversary(kind: NodeAdversary) async throws {
       let cluster = try ProcessCluster(4)
       try await cluster.expectService()

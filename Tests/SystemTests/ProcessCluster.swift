@@ -6,6 +6,7 @@ import WitanCrypto
 import WitanText
 
 @testable import WitanCommand
+@testable import WitanClient
 @testable import WitanNode
 
 /// The tests with processes. They run one after the other, because each keeps all processors busy.
@@ -65,12 +66,13 @@ final class ProcessCluster {
 
   /// `arguments` are added to those of a usual start.
   func start(_ index: Int, _ arguments: [String] = [], environment: [String] = []) throws {
-    let place = "\(folder.path)/r\(index)"
+    let position = "\(folder.path)/r\(index)"
     while processes.count <= index { processes.append(nil) }
     processes[index] = try ChildProcess(
-      environment + [try #require(Self.witan), "node", "--config", "\(place)/config"] + arguments,
+      environment + [try #require(Self.witan), "node", "run", "--config", "\(position)/config"]
+        + arguments,
       executable: "/usr/bin/env",
-      log: "\(place)/log")
+      log: "\(position)/log")
   }
 
   /// Lets a node finish.
@@ -104,10 +106,10 @@ final class ProcessCluster {
 
   /// The peak of a node's memory in MiB, and the number of its open files.
   func usage(of index: Int) throws -> (memory: Int, files: Int) {
-    let place = "/proc/\(try #require(processes[index]).id)"
-    let words = try TextFile.read("\(place)/status", limit: 1 << 16).split { $0.isWhitespace }
+    let position = "/proc/\(try #require(processes[index]).id)"
+    let words = try TextFile.read("\(position)/status", limit: 1 << 16).split { $0.isWhitespace }
     let peak = try #require(words.drop { $0 != "VmHWM:" }.dropFirst().first.flatMap { Int($0) })
-    return (peak >> 10, try File.names(in: "\(place)/fd").count)
+    return (peak >> 10, try File.names(in: "\(position)/fd").count)
   }
 
   /// Runs `witan client load` in another process, and returns the operations per second.
@@ -144,8 +146,9 @@ final class ProcessCluster {
     try TextFile.write(
       "genesis ../genesis\nkey key\ndata data\nreplica 4\nlisten 127.0.0.1:0\npeers 2=\(folder.peers[2].address)\n",
       to: "\(place)/config")
-    _ = try witan(["client", "--cluster", folder.path, "members", "add", "4=\(place)/key"])
-    try start(4, ["--new"])
+    _ = try witan(["network", "--cluster", folder.path, "add", "4", "\(place)/key"])
+    _ = try witan(["node", "init", "--config", "\(place)/config"])
+    try start(4)
   }
 
   /// Runs `body` while clients write, and checks that their history is linearisable.
@@ -187,4 +190,18 @@ final class ProcessCluster {
         && !$0.contains(" can't reach ")
     }
   }
+}
+
+extension ClusterFolder {
+  /// Creates a cluster in a new folder below `parent`.
+  init(
+    below parent: String, replicas: Int, port: UInt16, epochLength: UInt64 = 0,
+    application: NodeApplication = .store
+  ) throws {
+    try self.init(
+      creating: TextFile.makeFolder(below: parent), replicas: replicas, port: port,
+      epochLength: epochLength, application: application)
+  }
+
+  func delete() { TextFile.deleteFolder(path) }
 }

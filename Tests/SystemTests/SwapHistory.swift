@@ -24,12 +24,12 @@ struct SwapHistory: Sendable {
     while !isOver() {
       let new = "\(name).\(history.swaps.count)"
       let operation = KeyValueStore.Operation.put(key: [1], value: Array(new.utf8))
-      let start = Clock.wall.nanoseconds
+      let start = Stopwatch.wall.nanoseconds
       let old = try await client.submit(operation.bytes)
       history.swaps.append(
         Swap(
           old: String(decoding: old, as: UTF8.self), new: new, start: start,
-          end: Clock.wall.nanoseconds))
+          end: Stopwatch.wall.nanoseconds))
     }
     return history
   }

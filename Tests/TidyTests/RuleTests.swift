@@ -6,46 +6,10 @@ import Testing
     rule.check(Repository(SourceFile(path, text))).map(\.description)
   }
 
-  @Test func `a file that is too long is found`() {
-    let path = "Sources/Witan/Long.swift"
-    let long = String(repeating: "\n", count: 500)
-    #expect(
-      findings(.shortFiles, long, at: path) == [
-        "\(path): has 501 lines, 500 are allowed; split it by subject"
-      ])
-    #expect(findings(.shortFiles, String(long.dropLast()), at: path) == [])
-  }
-
-  @Test func `a function that is too long is found`() {
-    let path = "Sources/Witan/Long.swift"
-    func source(_ head: String, _ lines: Int) -> String {
-      "struct S {\n  \(head) {\n" + String(repeating: "    work()\n", count: lines - 2) + "  }\n}\n"
-    }
-    for head in ["func long(_ a: [Int] = { [] }()) throws -> Int", "init()", "var long: Int"] {
-      #expect(findings(.shortFunctions, source(head, 71), at: path).count == 1, "\(head)")
-      #expect(findings(.shortFunctions, source(head, 70), at: path) == [], "\(head)")
-    }
-    #expect(
-      findings(.shortFunctions, source("func long()", 71), at: path) == [
-        "\(path):2: func long has 71 lines, 70 are allowed; split it"
-      ])
-    let wrapped = source("func wrapped(\n    _ a: Int\n  ) -> A\n  where A: B\n  {", 68)
-    #expect(findings(.shortFunctions, wrapped.replacing("{ {", with: "{"), at: path).count == 1)
-  }
-
   @Test func `T13 a domain tag with two purposes is found`() {
     let path = "Sources/Witan/A.swift"
     #expect(findings(.domainTags, "f(\"witan/1a\")\ng(\"witan/1a\")", at: path).count == 1)
     #expect(findings(.domainTags, "f(\"witan/1a\")\ng(\"witan/1A\")", at: path) == [])
-  }
-
-  @Test func `long types and closures aren't functions`() {
-    let body = String(repeating: "    work()\n", count: 80)
-    for head in ["struct S", "protocol P", "let a = b", "extension A where B: C"] {
-      #expect(findings(.shortFunctions, "  \(head) {\n\(body)  }\n", at: "A.swift") == [])
-    }
-    let requirement = "  func required()\n\n  struct S {\n\(body)  }\n"
-    #expect(findings(.shortFunctions, requirement, at: "A.swift") == [])
   }
 
   @Test func `an import that makes a pure module impure is found`() {
@@ -64,57 +28,11 @@ import Testing
     #expect(findings(.layers, "import Foundation", at: "Tests/WitanTests/A.swift") == [])
   }
 
-  @Test func `a module without a landing page is found`() {
-    let code = SourceFile("Sources/WitanNews/A.swift", "")
-    let path = "Sources/WitanNews/WitanNews.docc/WitanNews.md"
-    #expect(Rule.landingPages.check(Repository(code)).map(\.path) == [path])
-    let wrong = SourceFile(path, "# News\n")
-    #expect(Rule.landingPages.check(Repository(code, wrong)).count == 1)
-    let right = SourceFile(path, "# ``WitanNews``\n\nWhat it is.\n")
-    #expect(Rule.landingPages.check(Repository(code, right)) == [])
-    let library = SourceFile("Sources/CSodium/module.modulemap", "")
-    #expect(Rule.landingPages.check(Repository(library)) == [])
-  }
-
-  @Test func `a mark left behind is found`() {
-    for mark in ["TODO", "FIXME", "XXX", "HACK"] {
-      let text = "let a = 1\n// \(mark): later\n"
-      #expect(findings(.noMarks, text, at: "Sources/Witan/A.swift").count == 1)
-      #expect(findings(.noMarks, text, at: "README.md").count == 1)
-    }
-    #expect(findings(.noMarks, "let HACKED = todo", at: "Sources/Witan/A.swift") == [])
-  }
-
-  @Test func `a name that says nothing is found`() {
-    let path = "Sources/Witan/A.swift"
-    for name in ["ByteUtils", "TestHelper", "SessionManager", "Common", "MiscTypes", "HashUtility"]
-    {
-      #expect(findings(.plainNames, "struct \(name) {}", at: path).count == 1, "\(name)")
-      #expect(findings(.plainNames, "", at: "Sources/Witan/\(name)/A.swift").count == 1)
-      #expect(findings(.plainNames, "", at: "Sources/Witan/\(name).swift").count == 1)
-    }
-    for text in ["struct Commonwealth {}", "FileManager.default", "// class FooManager"] {
-      #expect(findings(.plainNames, text, at: path) == [], "\(text)")
-    }
-  }
-
   @Test func `a fatal error is found`() {
     let text = "fatalError(\"no\")"
     #expect(findings(.noFatalErrors, text, at: "Sources/Witan/A.swift").count == 1)
     #expect(findings(.noFatalErrors, "// \(text)", at: "Sources/Witan/A.swift") == [])
     #expect(findings(.noFatalErrors, text, at: "Tests/WitanTests/A.swift") == [])
-  }
-
-  @Test func `vague words in comments are found`() {
-    let path = "Sources/WitanDraw/A.swift"
-    for text in [
-      "/// Whoever calls it.", "a() // so many", "/// What it does.", "/// A sum comes to 3.",
-    ] {
-      #expect(findings(.plainWords, text, at: path).count == 1, "\(text)")
-    }
-    for text in ["/// A number.", "/// Whether it is one.", "let nobody = 1"] {
-      #expect(findings(.plainWords, text, at: path) == [], "\(text)")
-    }
   }
 
   @Test func `mutants that don't apply or lack a description are found`() {

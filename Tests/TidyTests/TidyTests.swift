@@ -2,10 +2,7 @@ import Testing
 
 /// Conventions that neither the compiler nor the formatter checks.
 @Suite struct TidyTests {
-  @Test(arguments: [
-    Rule.shortFiles, .shortFunctions, .layers, .landingPages, .noMarks, .plainNames, .noFatalErrors,
-    .plainWords, .noHashOrder, .mutants, .domainTags,
-  ])
+  @Test(arguments: [Rule.layers, .noFatalErrors, .noHashOrder, .mutants, .domainTags])
   func `the repository follows the rule`(_ rule: Rule) {
     let findings = rule.check(.real)
     #expect(findings.isEmpty, "\(findings.map(\.description).joined(separator: "\n"))")

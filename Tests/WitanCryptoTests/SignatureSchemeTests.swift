@@ -68,11 +68,11 @@ import WitanCrypto
   @Test("A signature that is cached by its digest counts only for that digest and context")
   func cachedByDigest() {
     let scheme = SignatureScheme.remembered(VerificationCache())
-    let (key, a, b) = (Self.signers[0].publicKey, SHA256.hash([1]), SHA256.hash([2]))
-    #expect(scheme.verifies(a, in: b, by: key) { _ in true })
-    #expect(scheme.verifies(a, in: b, by: key) { _ in false })
+    let (a, b) = (SHA256.hash([1]), SHA256.hash([2]))
+    #expect(scheme.verifies(a, in: b) { _ in true })
+    #expect(scheme.verifies(a, in: b) { _ in false })
     for (digest, context) in [(a, a), (b, b), (b, a), (a, a)] {
-      #expect(!scheme.verifies(digest, in: context, by: key) { _ in false })
+      #expect(!scheme.verifies(digest, in: context) { _ in false })
     }
   }
 

@@ -1,3 +1,4 @@
+import Shrinking
 import Testing
 import WitanDraw
 
@@ -130,9 +131,9 @@ import WitanDraw
     }
     var wrong = 0
     let token = Array(Choices([1, 2, 3, 500]).token)
-    for place in token.indices {
+    for index in token.indices {
       var typo = token
-      typo[place] = typo[place] == "x" ? "y" : "x"
+      typo[index] = typo[index] == "x" ? "y" : "x"
       wrong += Choices(token: String(typo)) == nil ? 0 : 1
     }
     #expect(wrong == 0)

@@ -1,3 +1,4 @@
+import Shrinking
 import Testing
 import WitanDraw
 

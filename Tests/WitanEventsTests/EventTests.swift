@@ -83,23 +83,4 @@ import WitanDraw
       #expect(released == expected)
     }
   }
-
-  @Test func `a log returns its events across chunks`() {
-    var log = EventLog()
-    let events = (0..<140_000).map { Event(.slotStart, at: Micros(UInt64($0)), value: UInt64($0)) }
-    log.append(contentsOf: events[..<1])
-    log.append(contentsOf: events[1..<133_000])
-    log.append(contentsOf: events[133_000...])
-    #expect(log.count == events.count && log.elementsEqual(events))
-    #expect(log[65_536].value == 65_536)
-  }
-
-  @Test func `a copied log is independent of the original`() {
-    var log = EventLog()
-    log.append(contentsOf: [Event(.slotStart, at: 1)])
-    var copy = log
-    log.append(contentsOf: [Event(.slotStart, at: 2)])
-    copy.append(contentsOf: [Event(.slotEnd, at: 3)])
-    #expect(log.map(\.time) == [1, 2] && copy.map(\.time) == [1, 3])
-  }
 }

@@ -16,18 +16,18 @@ public struct TransportSetup: Sendable {
 /// Tests a ``Transport`` between three replicas with random frames, restarts and impostors, and
 /// records an issue for the first failure. Connections of clients aren't tested.
 ///
-/// - Parameter patience: The time within which a repeated frame must arrive, and `send` must return.
+/// - Parameter time-out: The time within which a repeated frame must arrive, and `send` must return.
 public func checkTransport(
-  patience: Duration = .seconds(20), sourceLocation: SourceLocation = #_sourceLocation,
+  timeLimit: Duration = .seconds(20), sourceLocation: SourceLocation = #_sourceLocation,
   _ make: @escaping @Sendable (TransportSetup) throws -> any Transport
 ) async {
   let options = PropertyOptions.current {
-    ($0.cases, $0.failures, $0.threads, $0.patience) = (20, 1, 1, .seconds(600))
+    ($0.cases, $0.failures, $0.threads, $0.timeLimit) = (20, 1, 1, .seconds(600))
   }
   let report = await examine(options, name: "transport", sourceLocation: sourceLocation) {
     draw async throws in
     let steps = try draw("steps", .arrays(of: TransportStep.all, count: 0...5))
-    var check = try TransportCheck(patience: patience, make: make)
+    var check = try TransportCheck(timeLimit: timeLimit, make: make)
     try check.run(steps)
   }
   report.record(at: sourceLocation)
@@ -64,7 +64,7 @@ private struct TransportCheck {
     let deliveries = Mutex<Set<Delivery>>([])
   }
 
-  private let patience: Duration
+  private let timeLimit: Duration
   private let make: (TransportSetup) throws -> any Transport
   private let genesis: Genesis
   /// The last key is the impostor's. The fourth member never runs.
@@ -76,8 +76,8 @@ private struct TransportCheck {
   /// The frames that were sent, and the failure if one must not arrive.
   private var sent: [Delivery: Failure?] = [:]
 
-  init(patience: Duration, make: @escaping (TransportSetup) throws -> any Transport) throws {
-    (self.patience, self.make) = (patience, make)
+  init(timeLimit: Duration, make: @escaping (TransportSetup) throws -> any Transport) throws {
+    (self.timeLimit, self.make) = (timeLimit, make)
     genesis = try Genesis(
       name: "transport", members: zip(ids, keys).map { Member(id: $0, key: $1.publicKey) },
       parameters: Parameters(), applicationRoot: .zero)
@@ -163,13 +163,15 @@ private struct TransportCheck {
       transports[Int(frames[0].sender.rawValue)]?
         .send(frames.map { OutgoingFrame($0.bytes, to: .replica($0.receiver), isBulk: isBulk) })
     }
-    if time > patience { throw Failure(check: "wait", "blocked sender: `send` waited for \(time)") }
+    if time > timeLimit {
+      throw Failure(check: "wait", "blocked sender: `send` waited for \(time)")
+    }
   }
 
   /// Frames may be lost, so they are repeated until they arrive.
   private mutating func deliver(_ sizes: [Int], from: Int, to: Int, isBulk: Bool = false) throws {
     var missing = frames(sizes, from: from, to: to)
-    let end = ContinuousClock.now + patience
+    let end = ContinuousClock.now + timeLimit
     for round in 0... {
       if round.isMultiple(of: 20) { try send(missing, isBulk: isBulk) }
       usleep(5_000)
@@ -180,7 +182,7 @@ private struct TransportCheck {
       throw Failure(
         check: "loss",
         "lost frame: \(first.bytes.count) bytes from \(first.sender) to \(first.receiver) were "
-          + "repeated for \(patience) and never arrived")
+          + "repeated for \(timeLimit) and never arrived")
     }
   }
 

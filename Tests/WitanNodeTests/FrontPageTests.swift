@@ -3,6 +3,7 @@ import Testing
 import Witan
 import WitanCrypto
 import WitanNode
+import WitanNodeProofs
 
 // readme
 /// Runs a replica until the task is cancelled.
@@ -28,24 +29,31 @@ func makePool() -> ProofPool {
 }
 // page
 
+// page
+/// `pending` is the adjudicator that the application asks for rulings.
+func judgeClaims(with pending: PendingRulings, in configuration: inout NodeConfiguration) {
+  configuration.responder = { wake in ClaimResponder(pending, wake: wake) }
+}
+// page
+
 @Suite struct FrontPageTests {
   @Test func `the front page's code compiles and is used by these tests`() throws {
     let here = URL(filePath: #filePath)
     let folder = here.deletingLastPathComponent()
     let root = folder.deletingLastPathComponent().deletingLastPathComponent()
     func text(_ file: URL) throws -> String { try String(contentsOf: file, encoding: .utf8) }
-    let page = try text(root.appending(path: "Sources/WitanNode/WitanNode.docc/WitanNode.md"))
+    let page = try text(
+      root.appending(path: "Sources/WitanNodeProofs/WitanNodeProofs.docc/WitanNodeProofs.md"))
     let shown = page.components(separatedBy: "```swift\n").dropFirst().map {
       $0.components(separatedBy: "```")[0]
     }
-    let node = try text(folder.appending(path: "Application/TestNode.swift"))
-    let compiled = try [node, text(here)].flatMap { source in
+    let compiled = try [text(here)].flatMap { source in
       // The page shows the lines between two marks.
       source.components(separatedBy: "// page\n").enumerated().filter { $0.offset % 2 == 1 }
         .map(\.element)
     }
     #expect(shown.map(Self.words) == compiled.map(Self.words))
-    #expect(shown.count == 3)
+    #expect(shown.count == 2)
   }
 
   @Test("README's node and client work")

@@ -3,6 +3,7 @@ import PropertyKit
 import Testing
 import WitanCrypto
 
+@testable import WitanClient
 @testable import WitanNode
 
 /// Key files are private, durable and checked.

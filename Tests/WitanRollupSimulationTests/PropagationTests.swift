@@ -135,8 +135,8 @@ import WitanDraw
       propagation.spread(from: 9, to: some, over: mesh, tenths: 10, losing: &losses)
       return propagation.deliveries
     }
-    for (place, link) in mesh.rows[9].enumerated() {
-      let (near, far) = (deliveries[place % 2], deliveries[1 - place % 2])
+    for (index, link) in mesh.rows[9].enumerated() {
+      let (near, far) = (deliveries[index % 2], deliveries[1 - index % 2])
       #expect(near[Int(link.end)].arrival == 10_000 && near[Int(link.end)].hops == 1)
       #expect(far[Int(link.end)].arrival > 10_000)
     }

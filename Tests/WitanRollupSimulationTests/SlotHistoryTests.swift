@@ -25,7 +25,7 @@ import WitanEvents
   func `runs of failed slots match the simulation`(_ index: Int) throws {
     let done = try FinishedRun(Self.networks[index])
     var history = SlotHistory()
-    history.take(contentsOf: done.log)
+    history.add(contentsOf: done.log)
     let runs = done.run.result.failedRuns
     #expect(history.failedRuns.map { Int($0.value) } == runs.map(\.length))
     #expect(history.failedRuns.map { Int($0.count) } == runs.map(\.count))
@@ -48,7 +48,7 @@ import WitanEvents
     var view = MeshView()
     var (count, largest, checks) = (1, 12, 0)
     for event in done.log {
-      view.take(event)
+      view.add(event)
       if event.kind == .partitionChanged { (count, largest) = (Int(event.hops), Int(event.value)) }
       guard event.kind == .slotEnd else { continue }
       let parts = view.parts.compactMap { $0 }

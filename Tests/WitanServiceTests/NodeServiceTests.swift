@@ -5,6 +5,7 @@ import WitanLedger
 import WitanNode
 import WitanText
 
+@testable import WitanLedgerNode
 @testable import WitanService
 
 @Suite struct NodeServiceTests {
@@ -32,7 +33,8 @@ import WitanText
     let service = try NodeService(
       ledger,
       NodeConfiguration(
-        genesis: genesis, key: keys[0], folder: folder, listeningAt: anywhere, peers: [:]), http)
+        genesis: genesis, key: keys[0], folder: folder, listeningAt: anywhere, peers: [:]), http,
+      hooks: .ledger)
     let running = Task { try await service.run() }
     while service.address == nil || service.health.obstacle != nil {
       try await Task.sleep(for: .milliseconds(10))
@@ -48,7 +50,7 @@ import WitanText
           chain: chain
         ).encoded)
     }
-    #expect(throws: JSONRPC.Failure.self) {
+    #expect(throws: RPCFailure.self) {
       try client.call("node_sendTransaction", [transaction(by: 1, on: .zero)])
     }
     var digest: JSON = nil
@@ -99,7 +101,7 @@ import WitanText
           results: [], time: 0))
     }
     change(&batch)
-    duties.take(batch)
+    duties.add(batch)
     duties.advance(to: .seconds(10), connected: connected)
     return duties.watch.report().validators
   }
@@ -137,12 +139,13 @@ import WitanText
     ).status
     func firing(wrong: Int, free: UInt64) -> [String] {
       var validator = Validator(id: 0, key: keys[0].publicKey, owner: keys[0].publicKey)
-      for index in 0..<100 { validator.accuracy.note(isCorrect: index >= wrong, window: 100) }
+      for index in 0..<100 { validator.accuracy.record(isCorrect: index >= wrong, window: 100) }
       var health = NodeHealth(genesis, status)
       health.update(
-        at: 1, status, .init(members: genesis.members, evidence: [], validators: [validator]),
-        disk: (free << 30, 100 << 30))
-      return health.alerts.filter { $0.problem != nil && $0.name != "no_quorum" }.map(\.name)
+        at: 1, status, .init(members: genesis.members, evidence: []), disk: (free << 30, 100 << 30))
+      let isInaccurate = ServiceHooks<Ledger>.inaccuracy(of: [validator]) != nil
+      return (isInaccurate ? ["low_accuracy"] : [])
+        + health.alerts.filter { $0.problem != nil && $0.name != "no_quorum" }.map(\.name)
     }
     #expect(firing(wrong: 5, free: 5) == [])
     #expect(firing(wrong: 6, free: 4) == ["low_accuracy", "low_disk_space"])

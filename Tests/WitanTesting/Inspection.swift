@@ -121,10 +121,10 @@ struct Inspection<Application: StateMachine> {
 
   /// Orders recur, and often only permute the bytes. State outside the application moves on.
   private func cause(of one: [Output], _ other: [Output]) -> String {
-    let place = zip(one, other).prefix { $0 == $1 }.count
-    let values = repeated(48).map { $0[place].bytes }
+    let index = zip(one, other).prefix { $0 == $1 }.count
+    let values = repeated(48).map { $0[index].bytes }
     let changes = zip(values, values.dropFirst()).count { $0 != $1 }
-    let isPermuted = Set((values + [one[place].bytes]).map { $0.sorted() }).count == 1
+    let isPermuted = Set((values + [one[index].bytes]).map { $0.sorted() }).count == 1
     return isPermuted || changes >= 2 * Set(values).count
       ? "it probably depends on the order of a `Dictionary` or `Set`: sort the keys"
       : "`apply` probably has a side effect: it uses a global variable, a file or a random number "

@@ -56,7 +56,7 @@ private struct DirectTransport: Transport {
   private func `a mistake is named`(_ mistake: DirectTransport.Mistake) async {
     let receivers = DirectTransport.Receivers()
     let text = await issues {
-      await checkTransport(patience: .seconds(mistake == .lost ? 2 : 20)) {
+      await checkTransport(timeLimit: .seconds(mistake == .lost ? 2 : 20)) {
         DirectTransport(setup: $0, receivers: receivers, mistake: mistake)
       }
     }

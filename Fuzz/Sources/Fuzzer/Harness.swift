@@ -39,7 +39,7 @@ final class Harness: @unchecked Sendable {
   func test(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     let bytes = Array(UnsafeBufferPointer(start: start, count: count))
     var trace = StateTrace()
-    defer { progress?.note(trace) }
+    defer { progress?.record(trace) }
     switch target.run(bytes, noting: &trace) {
     case .passed:
       if reportsStates {

@@ -14,7 +14,7 @@ struct Progress {
 
   init(descriptor: Int32) { self.descriptor = descriptor }
 
-  mutating func note(_ trace: StateTrace) {
+  mutating func record(_ trace: StateTrace) {
     executions += 1
     for visit in trace.visits where states.count < Self.stateLimit { states.insert(visit.state) }
     let seconds = (.now - start) / .seconds(1)

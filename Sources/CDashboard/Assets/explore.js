@@ -105,7 +105,7 @@ export default async function (root, query) {
   const { kinds } = await settings()
   const [place, problem] = [h('div'), problems()]
   const choice = h('select', { 'aria-label': 'Run', onchange: () => open(+choice.value) })
-  const picker = h('input.hidden', { type: 'file', accept: '.sqlite,.jsonl,.csv', onchange: () =>
+  const picker = h('input.hidden', { type: 'file', accept: '.sqlite', onchange: () =>
     problem.guard(async () => picker.files[0] && open(await upload(picker.files[0]))) })
 
   async function open(id) {

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// Finds the members that forked a network, from the records of its replicas.
 ///
 /// ```swift
@@ -7,7 +5,7 @@ import WitanCrypto
 /// for archive in archives {                     // of as many replicas as possible; none is trusted
 ///   for record in archive { audit.add(record) } // see `Journal.Record.isForAudits`
 /// }
-/// audit.verdict().culprits
+/// audit.findings().culprits
 /// ```
 ///
 /// If two blocks were decided at one sequence, and faulty members have at most 2f voting power,
@@ -84,7 +82,7 @@ public struct Audit: Sendable {
     case .stable(let certificate): add(certificate)
     case .epoch(let change): add(change.certificate)
     case .accepted(let proposal): add(proposal.signed)
-    case .block, .checkpoint, .silence: break
+    case .block, .checkpoint, .rejoining: break
     }
   }
 
@@ -156,8 +154,8 @@ public struct Audit: Sendable {
   @discardableResult
   public mutating func add(_ signed: SignedStatement) -> Bool {
     guard signed.statement.kind.isExclusive else { return false }
-    let place = Position(signed)
-    if let first = statements[place] {
+    let index = Position(signed)
+    if let first = statements[index] {
       if first.statement == signed.statement { return true }
       guard isSigned(signed) else { return false }
       conflicts.append(.conflict(first, signed))
@@ -165,7 +163,7 @@ public struct Audit: Sendable {
       return true
     }
     guard isSigned(signed) else { return false }
-    statements[place] = signed
+    statements[index] = signed
     keepCommit(signed)
     return true
   }
@@ -192,7 +190,7 @@ public struct Audit: Sendable {
   // MARK: The verdict
 
   /// The result of an audit.
-  public struct Verdict: Equatable, Sendable {
+  public struct Findings: Equatable, Sendable {
     /// Two different blocks that were decided at one sequence.
     public struct Violation: Equatable, Sendable {
       /// The decision in the earlier view.
@@ -216,13 +214,13 @@ public struct Audit: Sendable {
   }
 
   /// Everything that the records so far prove.
-  public func verdict() -> Verdict {
+  public func findings() -> Findings {
     var whole = self
     for newView in newViews { whole.addProposals(of: newView) }
     return whole.judge()
   }
 
-  private func judge() -> Verdict {
+  private func judge() -> Findings {
     var proofs: [ReplicaID: Evidence] = [:]
     for proof in conflicts where proofs[proof.culprit] == nil {
       if isProof(proof) { proofs[proof.culprit] = proof }
@@ -231,16 +229,16 @@ public struct Audit: Sendable {
       proofs[viewChange.signer] = omission(in: viewChange)
     }
     for proof in overstays where proofs[proof.culprit] == nil { proofs[proof.culprit] = proof }
-    return Verdict(
+    return Findings(
       violations: violations, evidence: proofs.values.sorted { $0.culprit < $1.culprit })
   }
 
-  private var violations: [Verdict.Violation] {
+  private var violations: [Findings.Violation] {
     let ordered = decisions.sorted { ($0.sequence, $0.view) < ($1.sequence, $1.view) }
-    var violations: [Verdict.Violation] = []
+    var violations: [Findings.Violation] = []
     for (first, second) in zip(ordered, ordered.dropFirst())
     where first.sequence == second.sequence && first.digest != second.digest {
-      violations.append(Verdict.Violation(first: first, second: second))
+      violations.append(Findings.Violation(first: first, second: second))
     }
     return violations
   }

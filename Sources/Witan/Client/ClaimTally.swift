@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// The members' answers to one question. Only a member's latest answer counts, so that none counts
 /// twice (F13).
 struct ClaimTally<Claim: Hashable & Sendable>: Sendable {
@@ -13,7 +11,7 @@ struct ClaimTally<Claim: Hashable & Sendable>: Sendable {
   func claim(of seat: Seat) -> Claim? { claims[seat.index] }
 
   /// Replaces a member's claim. Returns the voting power of all members with the same claim.
-  mutating func note(_ claim: Claim, of seat: Seat, members: Membership) -> VotingPower {
+  mutating func record(_ claim: Claim, of seat: Seat, members: Membership) -> VotingPower {
     let power = members[seat].power
     if let earlier = claims[seat.index] {
       let left = (powers[earlier] ?? power).rawValue - power.rawValue
@@ -52,7 +50,7 @@ struct ExecutedClaims: Sendable {
   }
 
   /// Records a member's report.
-  mutating func note(_ sequence: SequenceNumber, of seat: Seat, members: Membership) {
+  mutating func record(_ sequence: SequenceNumber, of seat: Seat, members: Membership) {
     guard let claim = claims[seat.index] else {
       claims[seat.index] = sequence
       heard += members[seat].power
@@ -95,7 +93,7 @@ struct ClientPacing: Sendable {
 
   /// Records a response time. Only for messages that weren't repeated: otherwise it is unknown
   /// which one was answered.
-  mutating func note(_ sample: Micros) {
+  mutating func record(_ sample: Micros) {
     guard let smoothed else {
       self.smoothed = sample
       deviation = sample / 2
@@ -109,7 +107,7 @@ struct ClientPacing: Sendable {
   /// The time to wait after a number of unsuccessful repetitions.
   func wait(after repetitions: UInt64) -> Micros {
     let base =
-      smoothed.map { max(options.patienceFloor, $0 * 2 + deviation * 4) } ?? options.patience
-    return min(options.patienceCeiling, base * (1 << min(repetitions, 20)))
+      smoothed.map { max(options.minimumTimeout, $0 * 2 + deviation * 4) } ?? options.timeout
+    return min(options.maximumTimeout, base * (1 << min(repetitions, 20)))
   }
 }

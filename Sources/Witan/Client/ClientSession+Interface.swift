@@ -1,5 +1,3 @@
-import WitanCrypto
-
 extension ClientSession {
   /// Local settings of a client. They needn't agree with those of others.
   public struct Options: Sendable {
@@ -10,11 +8,11 @@ extension ClientSession {
     /// The maximum number of reads in progress, including those that wait to be ordered.
     public var readLimit = 64
     /// The time to wait for an answer before response times are known.
-    public var patience: Micros = .seconds(1)
+    public var timeout: Micros = .seconds(1)
     /// The minimum time to wait for an answer.
-    public var patienceFloor: Micros = .milliseconds(50)
+    public var minimumTimeout: Micros = .milliseconds(50)
     /// The maximum time between two repetitions.
-    public var patienceCeiling: Micros = .seconds(30)
+    public var maximumTimeout: Micros = .seconds(30)
     /// The time without an answer after which the session first asks for the network's latest
     /// sequence. A request that is signed for an old sequence would already be expired.
     public var probeInterval: Micros = .seconds(5)

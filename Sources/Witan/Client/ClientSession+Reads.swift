@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// Fast and certified reads, and queries for epoch changes.
 extension ClientSession {
   /// A member's answer to a fast read.
@@ -131,8 +129,8 @@ extension ClientSession {
     switch reads[index].kind {
     case .fast(let operation, let agreement, let tally):
       count(answer, readAt: index, operation, agreement, tally, into: &effects)
-    case .certified: takeCertified(answer, readAt: index, into: &effects)
-    case .lineage: takeLineage(answer, readAt: index, into: &effects)
+    case .certified: receiveCertified(answer, readAt: index, into: &effects)
+    case .lineage: receiveLineage(answer, readAt: index, into: &effects)
     }
   }
 
@@ -166,12 +164,12 @@ extension ClientSession {
       return
     }
     guard let seat = verified.seat else { return }
-    executed.note(statement.sequence, of: seat, members: members)
+    executed.record(statement.sequence, of: seat, members: members)
     let isOld = statement.sequence < reads[index].seen
     let claim = isOld ? .nothing(seat) : claim(of: answer, by: seat, agreement)
     if case .refused(let refusal) = answer.body.outcome { reads[index].refusal = refusal }
     var tally = tally
-    let power = tally.note(claim, of: seat, members: members)
+    let power = tally.record(claim, of: seat, members: members)
     reads[index].kind = .fast(operation: operation, agreement, tally)
     if case .result = claim, members.quorum.isReached(by: power),
       case .result(let bytes) = answer.body.outcome
@@ -238,7 +236,7 @@ extension ClientSession {
     setReadTimer(at: index, into: &effects)
   }
 
-  private mutating func takeCertified(
+  private mutating func receiveCertified(
     _ answer: Answer, readAt index: Int, into effects: inout [Effect]
   ) {
     let known = light.epoch
@@ -293,7 +291,7 @@ extension ClientSession {
     ask(replica, at: reads.count - 1, into: &effects)
   }
 
-  private mutating func takeLineage(
+  private mutating func receiveLineage(
     _ answer: Answer, readAt index: Int, into effects: inout [Effect]
   ) {
     let known = light.epoch

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 extension ClientSession {
   /// A member's reply to the current request.
   enum Claim: Hashable, Sendable {
@@ -148,18 +146,18 @@ extension ClientSession {
       return
     }
     do throws(Rejection) {
-      take(try light.verifier.verify(reply), into: &effects)
+      receive(try light.verifier.verify(reply), into: &effects)
     } catch { effects.append(.report(reply.signer, .answer(error))) }
   }
 
-  private mutating func take(_ reply: Verified<Reply>, into effects: inout [Effect]) {
+  private mutating func receive(_ reply: Verified<Reply>, into effects: inout [Effect]) {
     guard let seat = reply.seat else { return }
-    executed.note(reply.value.statement.sequence, of: seat, members: members)
+    executed.record(reply.value.statement.sequence, of: seat, members: members)
     switch phase {
     case .idle: return
     case .probing(let bundle):
       guard members.quorum.isReached(by: executed.heard) else { return }
-      if repetitions == 0 { pacing.note(now - sentAt) }
+      if repetitions == 0 { pacing.record(now - sentAt) }
       confirmedAt = now
       sign(bundle, into: &effects)
     case .requesting(let outstanding):
@@ -185,7 +183,7 @@ extension ClientSession {
     if case .ran? = outstanding.tally.claim(of: seat), case .refused = claim {
       return  // Said before it ran, and late.
     }
-    let power = outstanding.tally.note(claim, of: seat, members: members)
+    let power = outstanding.tally.record(claim, of: seat, members: members)
     phase = .requesting(outstanding)
     if case .ran = claim { confirmations[seat] = reply }
     let isQuorum = members.quorum.isReached(by: power)
@@ -244,7 +242,7 @@ extension ClientSession {
     // A reply can't be older than its request.
     light.confirm(at: light.timeOfDay - (now - sentAt))
     if repetitions == 0 {
-      pacing.note(now - sentAt)
+      pacing.record(now - sentAt)
       pacing.backoff = 0
     } else if wasTooEarly {
       pacing.backoff += 1

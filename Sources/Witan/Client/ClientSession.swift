@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// A client as a value: inputs in, effects out. It has bundles of operations executed exactly once,
 /// and reads the state. It doesn't trust any single replica, and none can block it.
 ///

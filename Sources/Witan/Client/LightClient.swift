@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// Verifies what a network has decided, starting from its genesis. It doesn't trust any replica,
 /// and can ask any of them.
 ///
@@ -80,7 +78,7 @@ public struct LightClient: Sendable {
         throw .gap(from: updated.epoch, to: change.certificate.epoch)
       }
       if let fault = updated.verifier.fault(of: change) { throw .certificate(fault) }
-      try updated.note(change.certificate)
+      try updated.record(change.certificate)
       updated.verifier.learn(change)
       updated.lineage.append(change)
     }
@@ -117,7 +115,7 @@ public struct LightClient: Sendable {
   public mutating func verify(_ certificate: CheckpointCertificate) throws(Fault) {
     try checkEpoch(of: certificate)
     if let fault = verifier.fault(of: certificate) { throw .certificate(fault) }
-    try note(certificate)
+    try record(certificate)
   }
 
   /// Checks one replica's certified answer to a query, and returns the proven result.
@@ -152,7 +150,7 @@ public struct LightClient: Sendable {
       do { try check(query.content, bytes, certification.proof, state) } catch {
         throw .unproved(error)
       }
-      try note(certification.certificate)
+      try record(certification.certificate)
       return bytes
     }
   }
@@ -176,7 +174,7 @@ public struct LightClient: Sendable {
 
   /// Two certified states after one sequence prove that more than f members, by voting power, are
   /// faulty.
-  private mutating func note(_ certificate: CheckpointCertificate) throws(Fault) {
+  private mutating func record(_ certificate: CheckpointCertificate) throws(Fault) {
     if let latest, latest.sequence == certificate.sequence,
       latest.summary.digest != certificate.summary.digest
     {

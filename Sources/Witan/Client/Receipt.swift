@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// Proof that a request was executed, and of its outcome: the signed replies of a quorum. A
 /// ``ClientSession`` creates one for each bundle that is executed.
 ///

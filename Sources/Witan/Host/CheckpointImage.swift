@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// A replica's own state at a checkpoint: the journal's checkpoint record, combined with all
 /// records before it.
 public struct CheckpointImage: Equatable, Sendable {

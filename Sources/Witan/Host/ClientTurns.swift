@@ -1,9 +1,7 @@
-import WitanCrypto
-
 /// The default order of proposals: clients take turns, each with its oldest request. A flood delays
 /// other clients by one request per turn.
 public struct ClientTurns: RequestQueue {
-  private struct Place {
+  private struct Position {
     let handle: FairQueue<Digest>.Handle
     let size: Int
     let client: PublicKey
@@ -14,22 +12,22 @@ public struct ClientTurns: RequestQueue {
 
   private var queue = FairQueue<Digest>(quantum: Self.turn, least: Self.turn)
   private var shares = FairShares<PublicKey>()
-  private var places: [Digest: Place] = [:]
+  private var positions: [Digest: Position] = [:]
 
   public init() {}
 
   /// Adds a request to its client's queue, unless it is already waiting.
   public mutating func append(_ request: Request, weight: Void = ()) {
-    guard places[request.digest] == nil else { return }
+    guard positions[request.digest] == nil else { return }
     let size = request.footprint
     let lane = shares.add(size, of: request.client)
     let handle = queue.append(request.digest, size: size, to: lane)
-    places[request.digest] = Place(handle: handle, size: size, client: request.client)
+    positions[request.digest] = Position(handle: handle, size: size, client: request.client)
   }
 
   public mutating func remove(_ digests: [Digest]) {
     for digest in digests {
-      guard let place = places.removeValue(forKey: digest) else { continue }
+      guard let place = positions.removeValue(forKey: digest) else { continue }
       _ = queue.remove(place.handle)
       shares.remove(place.size, of: place.client)
     }
@@ -45,7 +43,7 @@ public struct ClientTurns: RequestQueue {
   public mutating func next(count: Int, room: inout Int) -> [Digest] {
     var chosen: [Digest] = []
     while chosen.count < count, let (digest, size, _, _) = queue.next(atMost: room) {
-      if let place = places.removeValue(forKey: digest) { shares.remove(size, of: place.client) }
+      if let place = positions.removeValue(forKey: digest) { shares.remove(size, of: place.client) }
       chosen.append(digest)
       room -= size
     }

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// The part of a ``Host`` that doesn't depend on the application's type: the replica and its
 /// timers, the journal, and the clients' requests, sessions and queries.
 @usableFromInline
@@ -8,7 +6,6 @@ package struct Engine: Sendable {
   @usableFromInline
   enum Step: Sendable {
     case act(HostAction)
-    case ask(Question)
     /// Keep a copy of the application's state for a checkpoint.
     case keepState(SequenceNumber, mayEndEpoch: Bool)
     case releaseStates(before: SequenceNumber)
@@ -91,6 +88,8 @@ package struct Engine: Sendable {
 
   mutating func add(_ step: consuming Step) { gate.add(step) }
 
+  mutating func ask(_ question: consuming Question) { gate.add(.act(.ask(question))) }
+
   /// Removes and returns the next step without copying it. Writes come last, so that each contains
   /// as many records as possible.
   @usableFromInline
@@ -127,20 +126,18 @@ package struct Engine: Sendable {
     case .persist(let record): gate.add(record, sessions: sessions.image.sessions)
     case .send(let message, let receiver): add(.act(.send(message, to: receiver)))
     case .report(let report): add(.act(.report(report)))
-    case .propose(let count, let bytes):
-      room = (count, bytes)
-      add(.ask(.assemble(count: count, bytes: bytes)))
+    case .ask(let question):
+      if case .assemble(let count, let bytes) = question { room = (count, bytes) }
+      ask(question)
     case .beganView:
       let requests = mempool.beginView()
-      if !requests.isEmpty { add(.ask(.returned(requests))) }
+      if !requests.isEmpty { ask(.returned(requests)) }
     case .proposed(let block):
-      withdraw(mempool.noteProposed(block.requests.lazy.map(\.digest)).map(\.digest))
+      withdraw(mempool.recordProposed(block.requests.lazy.map(\.digest)).map(\.digest))
     case .returned(let requests):
-      let ready = mempool.noteReturned(requests.lazy.map(\.digest))
-      if !ready.isEmpty { add(.ask(.returned(ready))) }
+      let ready = mempool.recordReturned(requests.lazy.map(\.digest))
+      if !ready.isEmpty { ask(.returned(ready)) }
     case .discard(let digest): if mempool.remove(digest) { withdraw([digest]) }
-    case .validate(let block): add(.ask(.validate(block)))
-    case .dismiss(let digests): withdraw(digests)
     case .serve(let ticket): serve(ticket)
     case .beginInstall(let summary):
       fetched = summary
@@ -152,7 +149,7 @@ package struct Engine: Sendable {
       let execution = Execution(
         block: block, requests: plan.running, isCheckpoint: isCheckpoint, mayEndEpoch: mayEndEpoch)
       executing = (plan, execution)
-      add(.ask(.execute(execution)))
+      ask(.execute(execution))
     case .releaseStates(let sequence):
       sessionImages.removeAll { $0.sequence < sequence }
       add(.releaseStates(before: sequence))
@@ -162,7 +159,7 @@ package struct Engine: Sendable {
   }
 
   mutating func withdraw(_ digests: [Digest]) {
-    if !digests.isEmpty { add(.ask(.withdraw(digests))) }
+    if !digests.isEmpty { ask(.withdraw(digests)) }
   }
 
   // MARK: Events
@@ -172,19 +169,19 @@ package struct Engine: Sendable {
     now = Moment(uptime: max(now.uptime, moment.uptime), timeOfDay: moment.timeOfDay)
     switch consume event {
     case .message(let message): receive(message)
-    case .request(let request): take(request.value, isForwarded: false)
-    case .query(let query, let connection): take(query.value, from: connection)
+    case .request(let request): receive(request.value, isForwarded: false)
+    case .query(let query, let connection): receive(query.value, from: connection)
     case .alarm: fireTimers()
     case .written(let size):
-      gate.noteWritten(journalSize: size)
+      gate.recordWritten(journalSize: size)
       if let began = writeBegan.take() { replica.pacemaker.addSync(now.uptime - began) }
-    case .archived: gate.noteArchived()
-    case .saved(let sequence): noteSaved(sequence)
+    case .archived: gate.recordArchived()
+    case .saved(let sequence): recordSaved(sequence)
     case .response(let response): respond(response)
     case .frame(let frame, let source): receive(frame, from: source)
     case .checked(let checked): receive(checked)
     }
-    noteDemand()
+    recordDemand()
   }
 
   /// Returns false if there is neither a step nor a new alarm, as after most votes.
@@ -192,14 +189,14 @@ package struct Engine: Sendable {
   mutating func deliver(_ message: Verified<Message>, at moment: Moment) -> Bool {
     now = Moment(uptime: max(now.uptime, moment.uptime), timeOfDay: moment.timeOfDay)
     receive(message)
-    noteDemand()
+    recordDemand()
     return gate.hasWork || inbox != nil || alarm != replica.timers.first?.due
   }
 
   @inline(__always)
   private mutating func receive(_ message: Verified<Message>) {
     if case .request(let request) = message.value {
-      take(request, isForwarded: true)
+      receive(request, isForwarded: true)
     } else if !gate.isFull {
       feed(.message(message))
     }
@@ -237,9 +234,9 @@ package struct Engine: Sendable {
     checks = max(0, checks - 1)
     switch checked.result {
     case .message(let message): receive(message)
-    case .request(let request): take(request.value, isForwarded: false)
+    case .request(let request): receive(request.value, isForwarded: false)
     case .query(let query):
-      if case .client(let connection) = checked.source { take(query.value, from: connection) }
+      if case .client(let connection) = checked.source { receive(query.value, from: connection) }
     case .refused(let rejection):
       inbox?.charge(rejection, to: checked.source)
       report(rejection)
@@ -249,8 +246,8 @@ package struct Engine: Sendable {
   // MARK: The application's responses
 
   @usableFromInline
-  mutating func respond(_ response: consuming Response) {
-    switch consume response {
+  mutating func respond(_ response: Response) {
+    switch response {
     case .admitted(let digest):
       mempool.admit(digest, at: now.uptime)
       // The request may have been proposed or executed in the meantime.
@@ -260,16 +257,16 @@ package struct Engine: Sendable {
       let requests = proposable(digests)
       // The application chose only requests that can't run any more: ask again.
       guard digests.isEmpty || !requests.isEmpty else {
-        return add(.ask(.assemble(count: room.count, bytes: room.bytes)))
+        return ask(.assemble(count: room.count, bytes: room.bytes))
       }
       // Otherwise the replica would ask for the same requests again.
-      noteDemand()
+      recordDemand()
       feed(.proposal(requests))
-    case .validated(let digest, let verdict): feed(.validated(digest, verdict))
+    case .validated: feed(.response(response))
     case .executed(let result): finish(result)
     case .answered(let ticket, let result): answer(ticket, result)
     }
-    noteDemand()
+    recordDemand()
   }
 
   /// A block was executed: replies to its clients, and takes a checkpoint if one is due.
@@ -292,7 +289,7 @@ package struct Engine: Sendable {
 
   /// The host has kept the application's state for a checkpoint. It is saved before the replica
   /// votes for it.
-  mutating func noteKept(
+  mutating func recordKept(
     _ sequence: SequenceNumber, root: Digest, chunks: Int, nextMembers: [Member]?
   ) {
     let changes = sessions.takeCheckpoint()
@@ -315,7 +312,7 @@ package struct Engine: Sendable {
     add(.act(.save(sequence)))
   }
 
-  private mutating func noteSaved(_ sequence: SequenceNumber) {
+  private mutating func recordSaved(_ sequence: SequenceNumber) {
     guard let state = unsaved, saving == sequence else { return }
     saving = nil
     guard !isReplaced else {
@@ -345,17 +342,17 @@ package struct Engine: Sendable {
         pageSlots: SessionImage.pageSlots(replica.parameters), proof: chunk.proof, at: Int(index),
         of: Int(fetched.sessionChunks), root: fetched.sessionsRoot) ?? false
     if isValid { fetchedSessions[Int(index)] = sessions?.sessions ?? [] }
-    noteVerifying(chunk, isValid: isValid)
+    recordVerifying(chunk, isValid: isValid)
   }
 
   /// A chunk of the state that is being fetched was verified.
-  mutating func noteVerifying(_ chunk: StateChunk, isValid: Bool) {
+  mutating func recordVerifying(_ chunk: StateChunk, isValid: Bool) {
     guard let fetched else { return }
     feed(.chunkVerified(chunk.address, of: fetched.sequence, isValid: isValid))
   }
 
   /// The application has installed a state, or failed to.
-  mutating func noteInstalled(_ summary: CheckpointSummary, succeeded: Bool) {
+  mutating func recordInstalled(_ summary: CheckpointSummary, succeeded: Bool) {
     let list = SessionList(fetchedSessions.joined())
     (fetched, fetchedSessions) = (nil, [])
     guard succeeded,

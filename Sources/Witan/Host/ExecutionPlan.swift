@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// A decided block for the application to execute.
 public struct Execution: Sendable {
   let block: Block
@@ -33,7 +31,7 @@ struct ExecutionPlan: Sendable {
     // Each new client in this block takes a session, and there may be too few left.
     let isCrowded = sessions.room < requests.count
     var newcomers = 0
-    for (place, request) in requests.enumerated() {
+    for (index, request) in requests.enumerated() {
       var judgement = sessions.judge(request, at: sequence)
       if let number = ranHere[request.client], request.number <= number {
         judgement = .refused(.stale)
@@ -51,13 +49,13 @@ struct ExecutionPlan: Sendable {
       if judgement != .run, judgements.isEmpty {
         judgements = Array(repeating: .run, count: requests.count)
       }
-      if !judgements.isEmpty { judgements[place] = judgement }
+      if !judgements.isEmpty { judgements[index] = judgement }
     }
     self.judgements = judgements
   }
 
-  func judgement(at place: Int) -> SessionTable.Judgement {
-    judgements.isEmpty ? .run : judgements[place]
+  func judgement(at index: Int) -> SessionTable.Judgement {
+    judgements.isEmpty ? .run : judgements[index]
   }
 
   var running: [Request] {

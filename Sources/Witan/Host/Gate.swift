@@ -92,12 +92,12 @@ struct Gate: Sendable {
     return journal.next(archivingUntil: end)
   }
 
-  mutating func noteWritten(journalSize: Int) {
-    journal.noteWritten(journalSize: journalSize)
+  mutating func recordWritten(journalSize: Int) {
+    journal.recordWritten(journalSize: journalSize)
     synced = writing
   }
 
-  mutating func noteArchived() { journal.noteArchived() }
+  mutating func recordArchived() { journal.recordArchived() }
 }
 
 extension Replica {
@@ -132,7 +132,7 @@ extension Engine.Step {
     case .act(.reply), .act(.report(.executed)), .act(.save), .keepState: false
     case .act(.answer(let answer)):
       answer.body.certification != nil || !answer.body.lineage.isEmpty
-    case .ask(let question): if case .execute = question { true } else { false }
+    case .act(.ask(let question)): if case .execute = question { true } else { false }
     default: true
     }
   }

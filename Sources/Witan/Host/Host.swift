@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// A replica with its application, as a value without I/O.
 ///
 /// ```
@@ -62,7 +60,7 @@ public struct Host<Application: StateMachine>: Sendable {
   /// that it lacks.
   ///
   /// If the journal is missing or damaged, pass `hasLostVotes: true` and no records. The replica then
-  /// fetches the state, and votes only when it can't contradict an earlier vote (see ``Silence``).
+  /// fetches the state, and votes only when it can't contradict an earlier vote (see ``Rejoining``).
   ///
   /// `nonce` must differ in each run of a replica. Pass a random number; the default is the time of
   /// day.
@@ -183,10 +181,9 @@ public struct Host<Application: StateMachine>: Sendable {
   public mutating func next() -> HostAction? {
     while let step = engine.next() {
       switch consume step {
-      case .act(let action): return action
-      case .ask(let question):
-        guard delegated.isDisjoint(with: question.topics) else { return .ask(question) }
+      case .act(.ask(let question)) where delegated.isDisjoint(with: question.topics):
         if let response = respond(to: question) { engine.respond(response) }
+      case .act(let action): return action
       case let step: perform(step)
       }
     }
@@ -205,16 +202,16 @@ public struct Host<Application: StateMachine>: Sendable {
     switch consume step {
     case .keepState(let sequence, let mayEndEpoch):
       let image = hosted.keepState()
-      engine.noteKept(
+      engine.recordKept(
         sequence, root: image.root, chunks: image.count,
         nextMembers: mayEndEpoch ? application.nextMembers : nil)
     case .releaseStates(let sequence): hosted.releaseStates(before: sequence)
     case .serve(let ticket): serve(ticket)
     case .beginInstall(let summary): hosted.beginInstall(summary)
-    case .verifyChunk(let chunk): engine.noteVerifying(chunk, isValid: hosted.take(chunk))
+    case .verifyChunk(let chunk): engine.recordVerifying(chunk, isValid: hosted.store(chunk))
     case .finishInstall(let summary):
-      engine.noteInstalled(summary, succeeded: hosted.finishInstall())
-    case .act, .ask: break
+      engine.recordInstalled(summary, succeeded: hosted.finishInstall())
+    case .act: break
     }
   }
 

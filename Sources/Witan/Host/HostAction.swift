@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// An action that the node performs for its ``Host``. Actions can be performed immediately and in
 /// any order: those that depend on a write are returned only after the write was reported.
 public enum HostAction: Sendable {

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// The application with its queue of requests and its states at checkpoints.
 @usableFromInline
 package struct HostedApplication<Application: StateMachine>: Sendable {
@@ -114,7 +112,7 @@ package struct HostedApplication<Application: StateMachine>: Sendable {
   package mutating func beginInstall(_ summary: CheckpointSummary) { fetched = (summary, [:]) }
 
   /// Stores a chunk of that state. Returns false if the chunk isn't valid.
-  package mutating func take(_ chunk: StateChunk) -> Bool {
+  package mutating func store(_ chunk: StateChunk) -> Bool {
     guard let summary = fetched?.summary, case .application(let index) = chunk.address,
       latest.verifies(
         chunk.bytes, proof: chunk.proof, at: Int(index), of: Int(summary.applicationChunks),

@@ -90,7 +90,7 @@ extension Replica {
     let restored = Replica(
       genesis: genesis, from: checkpoint, identity: id, signer: signer, others: keyring,
       scheme: verifier.scheme, recovering: journal)
-    if restored.silence != silence { return "that it has lost an earlier journal" }
+    if restored.rejoining != rejoining { return "that it has lost an earlier journal" }
     if restored.epoch != epoch { return "that epoch \(epoch) began" }
     if restored.window.low != window.low { return "the stable checkpoint at \(window.low)" }
     if restored.openedBy?.newView.signed != openedBy?.newView.signed {

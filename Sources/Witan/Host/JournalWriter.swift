@@ -39,7 +39,7 @@ struct JournalWriter: Sendable {
   }
 
   /// The number of sequences with separate records.
-  var sequences: Int { fold.places.count }
+  var sequences: Int { fold.positions.count }
   /// Whether all added records are durable.
   var isDurable: Bool { durable == appended }
   /// Whether a write can begin.
@@ -101,9 +101,9 @@ struct JournalWriter: Sendable {
     return .write(pending)
   }
 
-  mutating func noteArchived() { isWriting = false }
+  mutating func recordArchived() { isWriting = false }
 
-  mutating func noteWritten(journalSize: Int) {
+  mutating func recordWritten(journalSize: Int) {
     isWriting = false
     durable = sent
     size = journalSize

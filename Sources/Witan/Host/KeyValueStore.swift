@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// The example application: a key-value store with a digest of all executed requests, so that two
 /// replicas have equal states only if they ran the same requests in the same order.
 ///

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 extension Replica {
   /// The maximum number of requests that wait at a replica.
   public static var waitingLimit: Int { Mempool.countLimit }
@@ -20,43 +18,43 @@ struct Mempool: Sendable {
     /// The time at which the request arrived, or was admitted by the application.
     var since: Micros
     /// The time that the application needed to admit it, or nil while it is pending.
-    var look: Micros?
+    var validationTime: Micros?
     /// Whether a block of the current view contains it.
     var isProposed = false
     var forwardedAt: Micros?
 
-    var isReady: Bool { look != nil && !isProposed }
+    var isReady: Bool { validationTime != nil && !isProposed }
   }
 
   /// Requests in order of arrival. Removed ones are nil until the list is compacted.
   private var entries: [Entry?] = []
   private var head = 0
-  private var places: [Digest: Int] = [:]
+  private var indexes: [Digest: Int] = [:]
   private var shares = FairShares<PublicKey>(countLimit: Self.countLimit, byteLimit: Self.byteLimit)
   /// The requests that the application hasn't admitted or declined yet.
-  private var looking = (count: 0, bytes: 0)
+  private var validating = (count: 0, bytes: 0)
   /// The number of requests that could be proposed now.
   private(set) var ready = 0
 
-  var count: Int { places.count }
+  var count: Int { indexes.count }
   var bytes: Int { shares.bytes }
 
   func count(of client: PublicKey) -> Int { shares.count(of: client) }
 
-  subscript(digest: Digest) -> Request? { places[digest].flatMap { entries[$0]?.request } }
+  subscript(digest: Digest) -> Request? { indexes[digest].flatMap { entries[$0]?.request } }
 
   func isProposed(_ digest: Digest) -> Bool {
-    places[digest].flatMap { entries[$0]?.isProposed } ?? false
+    indexes[digest].flatMap { entries[$0]?.isProposed } ?? false
   }
 
   /// Adds a request, which the application then has to admit. Returns false if it is already here.
   mutating func add(_ request: Request, at now: Micros) throws(Refusal) -> Bool {
-    guard places[request.digest] == nil else { return false }
+    guard indexes[request.digest] == nil else { return false }
     let size = request.footprint
     guard shares.refusal(of: size, for: request.client) == nil else { throw .busy }
     shares.add(size, of: request.client)
-    looking = (looking.count + 1, looking.bytes + size)
-    places[request.digest] = entries.count
+    validating = (validating.count + 1, validating.bytes + size)
+    indexes[request.digest] = entries.count
     entries.append(Entry(request: request, since: now))
     return true
   }
@@ -64,8 +62,8 @@ struct Mempool: Sendable {
   /// Removes the latest request if it isn't admitted yet and such requests take half of the room.
   /// Call this before `add`: requests that take long to admit leave half of the room to others.
   mutating func makeRoom() -> Request? {
-    guard looking.count > Self.countLimit / 2 || looking.bytes > Self.byteLimit / 2,
-      let last = entries.last, let last, last.look == nil
+    guard validating.count > Self.countLimit / 2 || validating.bytes > Self.byteLimit / 2,
+      let last = entries.last, let last, last.validationTime == nil
     else { return nil }
     remove(last.request.digest)
     return last.request
@@ -75,12 +73,13 @@ struct Mempool: Sendable {
   /// that.
   @discardableResult
   mutating func admit(_ digest: Digest, at now: Micros) -> Bool {
-    guard let place = places[digest], let entry = entries[place], entry.look == nil else {
+    guard let index = indexes[digest], let entry = entries[index], entry.validationTime == nil
+    else {
       return false
     }
-    entries[place]?.look = now - entry.since
-    entries[place]?.since = now
-    looking = (looking.count - 1, looking.bytes - entry.request.footprint)
+    entries[index]?.validationTime = now - entry.since
+    entries[index]?.since = now
+    validating = (validating.count - 1, validating.bytes - entry.request.footprint)
     if !entry.isProposed { ready += 1 }
     return true
   }
@@ -89,15 +88,15 @@ struct Mempool: Sendable {
   /// here.
   @discardableResult
   mutating func remove(_ digest: Digest) -> Bool {
-    guard let place = places.removeValue(forKey: digest), let entry = entries[place] else {
+    guard let index = indexes.removeValue(forKey: digest), let entry = entries[index] else {
       return false
     }
     let size = entry.request.footprint
     shares.remove(size, of: entry.request.client)
-    if entry.look == nil { looking = (looking.count - 1, looking.bytes - size) }
+    if entry.validationTime == nil { validating = (validating.count - 1, validating.bytes - size) }
     if entry.isReady { ready -= 1 }
-    entries[place] = nil
-    if place == head || entries.count > 2 * count + 1_024 { compact() }
+    entries[index] = nil
+    if index == head || entries.count > 2 * count + 1_024 { compact() }
     return true
   }
 
@@ -107,39 +106,39 @@ struct Mempool: Sendable {
     guard entries.count > 2 * count + 1_024 else { return }
     entries = entries[head...].filter { $0 != nil }
     head = 0
-    for (place, entry) in entries.enumerated() {
-      if let entry { places[entry.request.digest] = place }
+    for (index, entry) in entries.enumerated() {
+      if let entry { indexes[entry.request.digest] = index }
     }
   }
 
   // MARK: Proposals
 
   /// Marks the requests of a block as proposed. Returns those that were ready.
-  mutating func noteProposed(_ digests: some Sequence<Digest>) -> [Request] {
+  mutating func recordProposed(_ digests: some Sequence<Digest>) -> [Request] {
     var taken: [Request] = []
     for digest in digests {
-      guard let place = places[digest], let entry = entries[place], !entry.isProposed else {
+      guard let index = indexes[digest], let entry = entries[index], !entry.isProposed else {
         continue
       }
       if entry.isReady {
         ready -= 1
         taken.append(entry.request)
       }
-      entries[place]?.isProposed = true
+      entries[index]?.isProposed = true
     }
     return taken
   }
 
   /// Marks requests as no longer proposed. Returns all ready requests of their clients in order of
   /// arrival, since a client's requests can run only in the order of their numbers.
-  mutating func noteReturned(_ digests: some Sequence<Digest>) -> [Request] {
+  mutating func recordReturned(_ digests: some Sequence<Digest>) -> [Request] {
     var clients: Set<PublicKey> = []
     for digest in digests {
-      guard let place = places[digest], let entry = entries[place], entry.isProposed else {
+      guard let index = indexes[digest], let entry = entries[index], entry.isProposed else {
         continue
       }
-      entries[place]?.isProposed = false
-      guard entry.look != nil else { continue }
+      entries[index]?.isProposed = false
+      guard entry.validationTime != nil else { continue }
       ready += 1
       clients.insert(entry.request.client)
     }
@@ -153,8 +152,8 @@ struct Mempool: Sendable {
   /// A new view begins: no request is proposed in it or forwarded to its leader. Returns the
   /// requests that are ready again.
   mutating func beginView() -> [Request] {
-    for place in entries.indices.dropFirst(head) { entries[place]?.forwardedAt = nil }
-    return noteReturned(
+    for index in entries.indices.dropFirst(head) { entries[index]?.forwardedAt = nil }
+    return recordReturned(
       entries[head...].compactMap { $0 }.filter(\.isProposed).map(\.request.digest))
   }
 
@@ -167,7 +166,7 @@ struct Mempool: Sendable {
     /// Whether the leader hasn't proposed requests that were forwarded earlier.
     var isOverdue = false
     /// The longest time that the application needed to admit such a request.
-    var look: Micros = 0
+    var validationTime: Micros = 0
   }
 
   /// Finds requests that have waited for a proposal for at least `span`, oldest first. They are
@@ -182,8 +181,8 @@ struct Mempool: Sendable {
     var overdue = OverdueRequests()
     var void: [Digest] = []
     var size = 0
-    for place in entries.indices.dropFirst(head) {
-      guard let entry = entries[place], entry.isReady, now - entry.since >= span else { continue }
+    for index in entries.indices.dropFirst(head) {
+      guard let entry = entries[index], entry.isReady, now - entry.since >= span else { continue }
       guard !isVoid(entry.request) else {
         void.append(entry.request.digest)
         continue
@@ -196,11 +195,11 @@ struct Mempool: Sendable {
       if isDue, hasRoom {
         size += entry.request.footprint
         overdue.requests.append(entry.request)
-        entries[place]?.forwardedAt = now
+        entries[index]?.forwardedAt = now
       }
-      guard entries[place]?.forwardedAt != nil else { continue }
+      guard entries[index]?.forwardedAt != nil else { continue }
       overdue.isOverdue = true
-      overdue.look = max(overdue.look, entry.look ?? 0)
+      overdue.validationTime = max(overdue.validationTime, entry.validationTime ?? 0)
     }
     for digest in void { remove(digest) }
     return (overdue, void)

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// A question that a host asks its application. If its topic is in ``Host/delegated``, the node
 /// receives it as an `.ask` action, and returns the ``Response`` later.
 public enum Question: Sendable {

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// An event of a replica, for monitoring. The protocol doesn't depend on reports. `indirect`, so
 /// that copies are cheap.
 public indirect enum Report: Sendable {

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// The order in which requests are proposed.
 ///
 /// Every request must be returned eventually, no matter how many are added after it: replicas

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// The sizes of a host's collections, for checks that they stay within their bounds.
 public struct ResourceUsage: Equatable, Sendable {
   /// The size of one collection.
@@ -41,7 +39,7 @@ extension Engine {
     // The replica and its journal share the storage of a block. Tiny windows need a few more blocks.
     let (blocks, slots) = (replica.window.blocks, max(8, parameters.window))
     var seen: Set<Digest> = []
-    let bytes = (blocks + gate.journal.fold.places.flatMap(\.blocks)).reduce(0) {
+    let bytes = (blocks + gate.journal.fold.positions.flatMap(\.blocks)).reduce(0) {
       $0 + (seen.insert($1.digest).inserted ? $1.footprint : 0)
     }
     return ResourceUsage(counts: [

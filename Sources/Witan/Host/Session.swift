@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// The last executed request of a client.
 struct Session: Equatable, Sendable, Canonical {
   let client: PublicKey

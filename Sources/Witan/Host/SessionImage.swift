@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// The sessions at a checkpoint, split into chunks under a Merkle root for state transfer.
 ///
 /// ```

@@ -36,9 +36,9 @@ struct SessionList: Equatable, Sendable {
     for (index, page) in pages.enumerated() {
       let before = old.indices.contains(index) ? old[index] : []
       guard page != before else { continue }
-      for (place, session) in page.enumerated()
-      where !before.indices.contains(place) || before[place] != session {
-        changed.append(.init(slot: index * Self.pageSize + place, session: session))
+      for (position, session) in page.enumerated()
+      where !before.indices.contains(position) || before[position] != session {
+        changed.append(.init(slot: index * Self.pageSize + position, session: session))
       }
     }
     return SessionChanges(isWhole: base == nil, count: count, entries: changed)

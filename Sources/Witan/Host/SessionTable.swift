@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// The clients' sessions, which ensure that every request runs at most once. The table is
 /// replicated: it changes only with executed blocks and is certified by checkpoints, so that all
 /// replicas decide alike.
@@ -161,15 +159,15 @@ public struct SessionTable: Sendable {
   }
 
   /// Hashes the sessions in these slots, which must be in ascending order, and updates the image.
-  private mutating func hash(_ places: [Int]) {
+  private mutating func hash(_ indexes: [Int]) {
     var writer = ByteWriter()
-    for slot in places {
+    for slot in indexes {
       writer.reset()
       writer.write(sessions[slot])
       digests[slot] = writer.withBytes { SHA256.hash($0) }
       sizes[slot] = writer.count
     }
-    image.update(to: sessions, digests: digests, sizes: sizes, changed: places)
+    image.update(to: sessions, digests: digests, sizes: sizes, changed: indexes)
   }
 
   /// Restores the sessions of a checkpoint. Throws if they aren't valid or don't match the root.

@@ -20,16 +20,16 @@ struct SortedEntries {
     self.count = Int(count)
   }
 
-  func entry(at place: Int) throws(Unproved) -> KeyValueStore.Entry {
-    let start = place == 0 ? 0 : try end(at: place - 1)
-    let end = try end(at: place)
+  func entry(at index: Int) throws(Unproved) -> KeyValueStore.Entry {
+    let start = index == 0 ? 0 : try end(at: index - 1)
+    let end = try end(at: index)
     let base = Self.endsOffset + 8 * count
     guard start < end else { throw .malformed(.invalid("end of an entry")) }
     return try Self.decode(source(base + start..<base + end))
   }
 
-  private func end(at place: Int) throws(Unproved) -> Int {
-    let offset = Self.endsOffset + 8 * place
+  private func end(at index: Int) throws(Unproved) -> Int {
+    let offset = Self.endsOffset + 8 * index
     let end: UInt64 = try Self.decode(source(offset..<offset + 8))
     // No snapshot is longer. This also rules out overflows below.
     guard end < UInt64(Bounds.chunks) * UInt64(ChunkTree.chunkSize) else {
@@ -54,15 +54,15 @@ struct SortedEntries {
   }
 
   /// The value of a key, given the index at which it is or would be.
-  func finding(of key: [UInt8], at place: Int) throws(Unproved) -> KeyValueStore.Finding {
-    guard (0...count).contains(place) else { throw .irrelevant("the place") }
-    if place < count {
-      let entry = try entry(at: place)
+  func finding(of key: [UInt8], at index: Int) throws(Unproved) -> KeyValueStore.Finding {
+    guard (0...count).contains(index) else { throw .irrelevant("the place") }
+    if index < count {
+      let entry = try entry(at: index)
       if entry.key == key { return .value(entry.value) }
       guard key.lexicographicallyPrecedes(entry.key) else { throw .irrelevant("the entry") }
     }
-    if place > 0 {
-      let before = try entry(at: place - 1)
+    if index > 0 {
+      let before = try entry(at: index - 1)
       guard before.key.lexicographicallyPrecedes(key) else { throw .irrelevant("the entry before") }
     }
     return .absent

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// An application. Its state depends only on the executed requests and their order.
 ///
 /// A ``Host`` runs it, orders the requests, keeps the states of checkpoints, and splits them into

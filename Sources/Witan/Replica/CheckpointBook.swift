@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// This replica's own state after a sequence, as digests.
 struct OwnState: Sendable {
   let summary: CheckpointSummary
@@ -64,7 +62,7 @@ struct CheckpointBook: Sendable {
   }
 
   /// Records this replica's own state after a sequence.
-  mutating func note(_ image: OwnState) {
+  mutating func record(_ image: OwnState) {
     candidates[candidateIndex(image.summary.sequence)].image = image
   }
 
@@ -92,7 +90,7 @@ struct CheckpointBook: Sendable {
   var leastServed: SequenceNumber { earlier.first?.summary.sequence ?? 0 }
 
   /// Records that another replica fetches a state, or is about to.
-  mutating func noteAsked(at now: Micros) { askedAt = now }
+  mutating func recordAsked(at now: Micros) { askedAt = now }
 
   /// The state that a quorum voted for at a sequence within the window.
   func quorumDigest(at sequence: SequenceNumber, members: Membership) -> Digest? {
@@ -107,7 +105,7 @@ struct CheckpointBook: Sendable {
 
   /// Records a vote for a checkpoint beyond the window. Only a member's highest claim counts, since
   /// a faulty member can invent them.
-  mutating func noteClaim(_ vote: SignedStatement, seat: Seat) -> VoteTally.Outcome {
+  mutating func recordClaim(_ vote: SignedStatement, seat: Seat) -> VoteTally.Outcome {
     let statement = vote.statement
     if claims.isEmpty { claims = Array(repeating: nil, count: peers) }
     if let claim = claims[seat.index], claim.sequence >= statement.sequence {

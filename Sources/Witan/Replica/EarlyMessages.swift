@@ -5,7 +5,7 @@
 /// two votes and one proposal for each slot. Further messages, and repeated ones, are dropped and
 /// retransmitted later.
 struct EarlyMessages: Sendable {
-  private struct Place: Hashable, Sendable {
+  private struct Position: Hashable, Sendable {
     let kind: StatementKind
     let epoch: Epoch
     let view: View
@@ -15,7 +15,7 @@ struct EarlyMessages: Sendable {
   private let messageQuota: Int
   private let byteQuota: Int
   private var kept: [[Verified<Message>]]
-  private var places: [Set<Place>]
+  private var positions: [Set<Position>]
   private var bytes: [Int]
   private(set) var isEmpty = true
 
@@ -24,7 +24,7 @@ struct EarlyMessages: Sendable {
     // Two full blocks, or a window of smaller ones.
     byteQuota = 2 * Int(parameters.blockByteLimit) + 256 * Int(parameters.window)
     kept = Array(repeating: [], count: peers)
-    places = Array(repeating: [], count: peers)
+    positions = Array(repeating: [], count: peers)
     bytes = Array(repeating: 0, count: peers)
   }
 
@@ -39,8 +39,8 @@ struct EarlyMessages: Sendable {
     guard let statement = message.value.signed?.statement else { return false }
     let size = Self.size(of: message.value)
     guard kept[seat.index].count < messageQuota, bytes[seat.index] + size <= byteQuota,
-      places[seat.index].insert(
-        Place(
+      positions[seat.index].insert(
+        Position(
           kind: statement.kind, epoch: statement.epoch, view: statement.view,
           sequence: statement.sequence)
       ).inserted
@@ -58,7 +58,7 @@ struct EarlyMessages: Sendable {
     for index in kept.indices {
       all.append(contentsOf: kept[index])
       kept[index].removeAll(keepingCapacity: true)
-      places[index].removeAll(keepingCapacity: true)
+      positions[index].removeAll(keepingCapacity: true)
       bytes[index] = 0
     }
     isEmpty = true

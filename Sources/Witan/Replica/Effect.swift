@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// An instruction from a replica to its host. Large values are indirect, so that effects are small.
 ///
 /// The host's `Gate` delays effects until the records that they may depend on are durable.
@@ -8,8 +6,8 @@ enum Effect: Sendable {
   case persist(Journal.Record)
   /// Send to a member, or to all others.
   case send(Message, to: ReplicaID?)
-  /// Choose the requests of the next block. `bytes` limits their footprint.
-  case propose(count: Int, bytes: Int)
+  /// Ask the application to assemble or validate a block, or withdraw such a question.
+  case ask(Question)
   /// A view began, or a state was installed. No request is proposed, except in the blocks that
   /// follow as `.proposed`.
   case beganView
@@ -19,10 +17,6 @@ enum Effect: Sendable {
   case returned([Request])
   /// The application refused a block with only this request. Forget it: it may never be valid.
   case discard(Digest)
-  /// Ask the application to validate a block.
-  case validate(Block)
-  /// The verdicts on these blocks are no longer needed.
-  case dismiss([Digest])
   /// Execute a decided block. The next one follows once this one's result is reported.
   case execute(Block, isCheckpoint: Bool, mayEndEpoch: Bool)
   /// The states of earlier checkpoints are no longer needed.

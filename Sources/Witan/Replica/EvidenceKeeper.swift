@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// The evidence that a replica has gathered: one piece of each kind against each member is enough.
 struct EvidenceKeeper: Sendable {
   private struct Charge: Hashable {

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// An input of a replica. Large values are indirect, so that inputs are small.
 enum Input: Sendable {
   case message(Verified<Message>)
@@ -7,10 +5,10 @@ enum Input: Sendable {
   case timer(Timer)
   /// The number of waiting requests has changed.
   case demand(Demand)
-  /// The response to `.propose`: the requests of the next block.
+  /// The response to `.assemble`: the requests of the next block.
   case proposal([Request])
-  /// The response to `.validate`.
-  case validated(Digest, Verdict)
+  /// The application's response to `.validate`.
+  case response(Response)
   /// The response to `.execute`, with the state if a checkpoint follows the block.
   indirect case executed(SequenceNumber, StateDigests?)
   /// The response to `.serve`, or nil if the state is no longer kept.
@@ -46,7 +44,7 @@ struct Demand: Equatable, Sendable {
   /// Whether the leader hasn't proposed a request that was forwarded to it.
   var isOverdue = false
   /// The longest time that the application needed to admit such a request.
-  var look: Micros = 0
+  var validationTime: Micros = 0
 
   init() {}
 

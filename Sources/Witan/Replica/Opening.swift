@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// A new-view with all view-changes that it names, in its order.
 struct OpenedView: Sendable {
   let newView: NewView
@@ -48,7 +46,7 @@ struct Opening: Sendable {
   }
 
   /// Adds a view-change. Returns false if the new-view doesn't name it, or it already is here.
-  mutating func take(_ viewChange: ViewChange) -> Bool {
+  mutating func add(_ viewChange: ViewChange) -> Bool {
     guard
       let index = newView.body.viewChanges.firstIndex(where: { $0.signer == viewChange.signer }),
       newView.body.viewChanges[index].statement == viewChange.statement, found[index] == nil

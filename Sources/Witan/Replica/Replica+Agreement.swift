@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// Normal-case operation: OSDI '99 §4.2, with a validation of the block between its proposal and
 /// the prepare.
 ///
@@ -236,7 +234,7 @@ extension Replica {
     } else {
       window[sequence].proposal?.state = .asked
       awaitedVerdicts.append((block.digest, sequence))
-      effects.append(.validate(block))
+      effects.append(.ask(.validate(block)))
     }
   }
 
@@ -250,13 +248,13 @@ extension Replica {
     guard window.contains(sequence), window[sequence].state == .asked,
       window[sequence].proposedDigest == digest
     else { return .unexpectedAnswer }
-    let look = now - (window[sequence].proposedAt ?? now)
-    window[sequence].proposal?.look = look
-    pacemaker.addLook(look)
+    let validationTime = now - (window[sequence].proposedAt ?? now)
+    window[sequence].proposal?.validationTime = validationTime
+    pacemaker.addValidationTime(validationTime)
     window[sequence].proposal?.state = verdict == .valid ? .valid : .invalid
     switch verdict {
     case .valid:
-      proposer.noteValid()
+      proposer.recordValid()
       advance(from: sequence, into: &effects)
     case .invalid(let reason):
       effects.report(.refusedBlock(sequence, digest, reason))
@@ -277,7 +275,7 @@ extension Replica {
     let over = awaitedVerdicts.filter { $0.sequence <= last }
     guard !over.isEmpty else { return }
     awaitedVerdicts.removeAll { $0.sequence <= last }
-    effects.append(.dismiss(over.map(\.digest)))
+    effects.append(.ask(.withdraw(over.map(\.digest))))
   }
 
   // MARK: Votes
@@ -328,7 +326,7 @@ extension Replica {
 
   private mutating func prepare(at sequence: SequenceNumber, into effects: inout Effects) {
     guard let proposal = window[sequence].proposal else { return }
-    noteRoundProgress()
+    recordRoundProgress()
     let digest = proposal.header.digest
     (window[sequence].isPrepared, window[sequence].isAnchored) = (true, true)
     let certificate = PreparedCertificate(
@@ -382,7 +380,7 @@ extension Replica {
     // The application may be slower than others. It would never catch up if it had to validate all
     // blocks.
     if let awaited = awaitedVerdicts.first(where: { $0.sequence == sequence }) {
-      effects.append(.dismiss([awaited.digest]))
+      effects.append(.ask(.withdraw([awaited.digest])))
     }
   }
 }

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// Fetching blocks of which only the digest is known: a view began with them, or a quorum committed
 /// to them.
 extension Replica {
@@ -46,7 +44,7 @@ extension Replica {
     guard window.contains(sequence) else {
       return sequence <= window.low ? .staleSequence : .unsolicited
     }
-    if takeForOpening(block, into: &effects) { return nil }
+    if addToOpening(block, into: &effects) { return nil }
     // A quorum's commits decide a block even if its proposal never arrived.
     if window[sequence].proposal == nil, !window[sequence].isDecided, !endsEpoch(before: sequence),
       window[sequence].commits.digest(reaching: quorum, members: members) == block.digest

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// Checkpoints and garbage collection: OSDI '99 §4.3.
 extension Replica {
   // MARK: Votes
@@ -29,7 +27,7 @@ extension Replica {
     // A later state may have been certified while this one was saved. Its record is still needed,
     // because later records only contain the changes since.
     guard header.height >= window.low else { return }
-    checkpoints.note(OwnState(summary: summary, nextMembers: next))
+    checkpoints.record(OwnState(summary: summary, nextMembers: next))
     if let seat = current.seat, header.height > window.low {
       let vote = sign(.checkpoint, view: 0, sequence: header.height, digest: summary.digest)
       // Executing a block again, after a restart or on a replaced state, may lead to another state.
@@ -59,7 +57,7 @@ extension Replica {
     let isBeyond = statement.sequence > window.high
     let outcome =
       isBeyond
-      ? checkpoints.noteClaim(vote, seat: seat)
+      ? checkpoints.recordClaim(vote, seat: seat)
       : checkpoints.add(vote, seat: seat, members: members)
     guard outcome == .counted else { return refuse(vote, outcome, into: &effects) }
     if !isBeyond { stabilise(at: statement.sequence, into: &effects) }
@@ -204,7 +202,7 @@ extension Replica {
   /// Enters an epoch at view 0, without votes and locks.
   mutating func enter(_ epoch: Epoch, members: Membership, into effects: inout Effects) {
     pacemaker.endView(of: currentLeader, isTimeout: false, among: self.members)
-    if silence != nil { limitSilenceToEpoch() }
+    if rejoining != nil { limitRejoiningToEpoch() }
     resetPeers(in: epoch, members: members)
     (view, votedView, phase) = (0, 0, .active)
     openedBy = nil

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// Messages that arrive before they can be counted.
 extension Replica {
   /// The result for a message that can't be counted now: the reason, or nil if it is stored for

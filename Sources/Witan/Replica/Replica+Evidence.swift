@@ -1,5 +1,3 @@
-import WitanCrypto
-
 extension Replica {
   /// Stores evidence that this replica found, and sends it to the others, so that they don't follow
   /// a convicted leader either. An omission isn't sent, because it contains a whole view-change.

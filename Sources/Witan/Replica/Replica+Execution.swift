@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// Execution: strictly in order, each sequence once, one at a time (OSDI '99 §4.2).
 extension Replica {
   /// Executes the next decided block, unless another one is being executed or the state is being
@@ -30,8 +28,8 @@ extension Replica {
     execution.inFlight = nil
     execution.executed = sequence
     execution.lastBlock = block.digest
-    noteRoundProgress()
-    pacemaker.noteProgress(at: now)
+    recordRoundProgress()
+    pacemaker.recordProgress(at: now)
     if let state { takeCheckpoint(after: block.header, state, into: &effects) }
     return nil
   }

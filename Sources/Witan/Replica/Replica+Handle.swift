@@ -1,5 +1,3 @@
-import WitanCrypto
-
 extension Replica {
   /// Sets the first timers. After a restart, also sends the last votes again and continues
   /// execution.
@@ -7,7 +5,7 @@ extension Replica {
     self.now = now
     run = (nonce, now)
     pacemaker.beginView(at: now)
-    if let silence { effects.append(.persist(.silence(silence))) }
+    if let rejoining { effects.append(.persist(.rejoining(rejoining))) }
     // It may be a trusted checkpoint. Without it, later locks would seem to have a gap below them.
     if let stable, stable.sequence > execution.executed, !stable.endsEpoch {
       effects.append(.persist(.stable(stable)))
@@ -34,10 +32,11 @@ extension Replica {
       guard timers[timer] != nil else { return }
       timers.cancel(timer)
       fire(timer, into: &effects)
-    case .demand(let demand): note(demand)
+    case .demand(let demand): record(demand)
     case .proposal(let requests): rejection = propose(requests, into: &effects)
-    case .validated(let digest, let verdict):
+    case .response(.validated(let digest, let verdict)):
       rejection = validated(digest, verdict, into: &effects)
+    case .response: rejection = .unexpectedAnswer
     case .executed(let sequence, let state):
       rejection = executed(sequence, state, into: &effects)
     case .chunkVerified(let address, let sequence, let isValid):
@@ -96,7 +95,7 @@ extension Replica {
 
   /// Performs the steps that may follow from any input: executes, proposes, and watches the leader.
   mutating func settle(into effects: inout Effects) {
-    if silence != nil { endSilence(into: &effects) }
+    if rejoining != nil { endRejoining(into: &effects) }
     executeNext(into: &effects)
     askForRequests(into: &effects)
     watchLeader()

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// The chain of locks, in which each one follows the previous one.
 extension Replica {
   /// Replaces a slot's lock. Each lock is written after its block, and a restart derives none.

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// Opening and entering a view: OSDI '99 §4.4. A new-view only names its view-changes (TOCS '02
 /// §4.5), so that a replica waits until it has all of them.
 ///
@@ -50,7 +48,7 @@ extension Replica {
 
   /// Stores a block that was requested to open a view. Returns false if it wasn't. Each member's
   /// latest view-change can cause one request per sequence.
-  mutating func takeForOpening(_ block: Block, into effects: inout Effects) -> Bool {
+  mutating func addToOpening(_ block: Block, into effects: inout Effects) -> Bool {
     guard phase == .changingView, isLeader, isMissing(block.header),
       requestedBlocks.remove(block.digest) != nil
     else { return false }
@@ -103,7 +101,7 @@ extension Replica {
     }
     for named in newView.body.viewChanges { checkForConflict(named, into: &effects) }
     var opening = Opening(newView)
-    for viewChange in viewChanges.viewChanges(for: statement.view) { _ = opening.take(viewChange) }
+    for viewChange in viewChanges.viewChanges(for: statement.view) { _ = opening.add(viewChange) }
     if let opened = opening.whole { return enterIfSound(opened, into: &effects) }
     waitFor(view: statement.view, into: &effects)
     awaited = opening
@@ -251,7 +249,7 @@ extension Replica {
     endTerm(into: &effects)
     effects.append(.beganView)
     pacemaker.beginView(at: now)
-    noteRoundProgress()
+    recordRoundProgress()
   }
 
   /// Accepts the selected blocks as this view's proposals. Their order and digests are computed
@@ -290,8 +288,8 @@ extension Replica {
 extension ViewChange {
   /// The lock at a sequence.
   func lock(at sequence: SequenceNumber) -> Lock? {
-    let place = sequence.distance(after: body.stable?.sequence ?? 0)
-    return place > 0 && place <= body.locks.count ? body.locks[Int(place - 1)] : nil
+    let index = sequence.distance(after: body.stable?.sequence ?? 0)
+    return index > 0 && index <= body.locks.count ? body.locks[Int(index - 1)] : nil
   }
 
   func isLocked(on header: BlockHeader) -> Bool {

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// The state of a leader. Its proposals are handled like any other from the moment they are made;
 /// its vote is the pre-prepare.
 struct Proposer: Sendable {
@@ -19,7 +17,7 @@ struct Proposer: Sendable {
   /// block the limit doubles.
   var limit = UInt32.max
 
-  mutating func noteValid() { limit = limit > .max / 2 ? .max : limit * 2 }
+  mutating func recordValid() { limit = limit > .max / 2 ? .max : limit * 2 }
 
   /// A view begins or ends.
   mutating func reset() {
@@ -69,14 +67,14 @@ extension Replica {
   /// requests are waiting.
   mutating func askForRequests(into effects: inout Effects) {
     guard proposer.demand.ready > 0, phase == .active, isLeader, execution.isTrusted,
-      !proposer.isAsking, !proposer.isWaiting || proposer.hasWaited, let place = nextPlace
+      !proposer.isAsking, !proposer.isWaiting || proposer.hasWaited, let index = nextPlace
     else { return }
     // After a refusal, a block may be refused again, and would take the next ones along.
     guard proposer.limit > 1 || awaitedVerdicts.isEmpty else { return }
     // A block costs as much as many requests. These gather while an earlier block is undecided.
     let count = Int(min(parameters.blockRequestLimit, proposer.limit))
     let gathers =
-      parameters.batchDelay > 0 && proposer.demand.ready < count && place > firstUndecided
+      parameters.batchDelay > 0 && proposer.demand.ready < count && index > firstUndecided
     if gathers, proposer.isWaiting { return }
     if gathers, !proposer.hasWaited {
       proposer.hasWaited = true
@@ -87,7 +85,7 @@ extension Replica {
     timers.cancel(.propose)
     proposer.hasWaited = false
     proposer.isAsking = true
-    effects.append(.propose(count: count, bytes: Int(parameters.blockByteLimit)))
+    effects.append(.ask(.assemble(count: count, bytes: Int(parameters.blockByteLimit))))
   }
 
   private mutating func wait(for span: Micros) {
@@ -112,7 +110,7 @@ extension Replica {
     else {
       if !requests.isEmpty { effects.append(.returned(requests)) }
       // The application may hold requests back for a while: ask again later.
-      if isLeader { wait(for: parameters.patienceFloor / 4) }
+      if isLeader { wait(for: parameters.minimumViewTimeout / 4) }
       return nil
     }
     let block = Block(
@@ -142,7 +140,7 @@ extension Replica {
     }
     let dropped = awaitedVerdicts.filter { $0.sequence >= first }
     awaitedVerdicts.removeAll { $0.sequence >= first }
-    if !dropped.isEmpty { effects.append(.dismiss(dropped.map(\.digest))) }
+    if !dropped.isEmpty { effects.append(.ask(.withdraw(dropped.map(\.digest)))) }
     effects.append(.returned(requests))
     // The requests have waited already.
     (proposer.limit, proposer.hasWaited) = (UInt32(max(1, refused.count / 2)), true)

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// Restart: the replica continues where its journal ends, bound by everything that it may have
 /// signed (F19, F29).
 extension Replica {
@@ -20,7 +18,7 @@ extension Replica {
     window = SlotWindow(low: stable?.sequence ?? 0, size: parameters.window)
     restoreView(recovery)
     restoreVotes(on: recovery.images.map(\.summary))
-    for place in recovery.places { restore(place) }
+    for position in recovery.positions { restore(position) }
   }
 
   /// Starts the window at a trusted checkpoint. Its state, or a later one, is fetched from the
@@ -80,7 +78,7 @@ extension Replica {
     }
   }
 
-  private mutating func restore(_ place: Journal.Recovery.Place) {
+  private mutating func restore(_ place: Journal.Recovery.Position) {
     let sequence = place.sequence
     guard window.keeps(sequence) else { return }
     let lock = place.lock?.epoch == current.epoch ? place.lock : nil

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// View changes: OSDI '99 §4.4 and §4.5.2, with a lock for every sequence (see `Selection`).
 extension Replica {
 
@@ -14,11 +12,11 @@ extension Replica {
     }
     // A replica that joins others was usually about to time out itself.
     let waited = suspicion == nil ? 0 : now - (wait()?.since ?? now)
-    let isTimeout = waited > pacemaker.patience / 2
+    let isTimeout = waited > pacemaker.viewTimeout / 2
     pacemaker.endView(of: currentLeader, isTimeout: isTimeout, among: members)
     endTerm(into: &effects)
     (view, phase) = (next, .changingView)
-    noteRoundProgress()
+    recordRoundProgress()
     let viewChange = seal(
       .viewChange, ViewChangeBody(stable: stable, locks: locks), view: next,
       sequence: stable?.sequence ?? 0)
@@ -78,7 +76,7 @@ extension Replica {
     let statement = viewChange.statement
     if let fault = wrongEpoch(statement.epoch) { return fault }
     // A new-view may name a view-change that its signer has since replaced by one for a later view.
-    let isAwaited = awaited?.take(viewChange) ?? false
+    let isAwaited = awaited?.add(viewChange) ?? false
     let rejection = gather(viewChange, seat: seat, isRelayed: isRelayed, into: &effects)
     guard isAwaited else { return rejection }
     enterIfWhole(into: &effects)

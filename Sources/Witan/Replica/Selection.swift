@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// The blocks that a new view must propose again, computed from a quorum's view-changes (the set O
 /// of OSDI '99 §4.4). A pure function that the leader and every backup compute.
 ///

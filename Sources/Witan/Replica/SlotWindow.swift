@@ -88,11 +88,11 @@ struct SlotWindow: Sendable {
     var entered = max(floor, oldEnd).next
     covered = max(covered, floor.next)
     while covered <= min(sequence, oldEnd) {
-      let place = index(of: covered)
-      ring[place].retire()
+      let position = index(of: covered)
+      ring[position].retire()
       var (prepares, commits) = (VoteTally(), VoteTally())
-      swap(&prepares, &ring[place].prepares)
-      swap(&commits, &ring[place].commits)
+      swap(&prepares, &ring[position].prepares)
+      swap(&commits, &ring[position].commits)
       if entered <= end {
         swap(&prepares, &ring[index(of: entered)].prepares)
         swap(&commits, &ring[index(of: entered)].commits)
@@ -107,8 +107,8 @@ struct SlotWindow: Sendable {
   private mutating func renew(after sequence: SequenceNumber) {
     var next = sequence.next
     while next <= end {
-      let place = index(of: next)
-      ring[place].reuse(for: next)
+      let position = index(of: next)
+      ring[position].reuse(for: next)
       next = next.next
     }
   }
@@ -142,9 +142,9 @@ struct SlotWindow: Sendable {
   mutating func trim(to bytes: Int, executed: SequenceNumber) {
     var (sequence, total) = (min(low, end), 0)
     while sequence > floor {
-      let place = index(of: sequence)
-      total += ring[place].footprint
-      if total > bytes, sequence <= executed { ring[place].reuse(for: sequence) }
+      let position = index(of: sequence)
+      total += ring[position].footprint
+      if total > bytes, sequence <= executed { ring[position].reuse(for: sequence) }
       sequence = sequence.previous
     }
   }

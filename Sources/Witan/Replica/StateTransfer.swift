@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// Fetches the state at a certified checkpoint, in chunks from several peers at once.
 ///
 /// ```
@@ -135,7 +133,7 @@ struct StateTransfer: Sendable {
   }
 
   /// The time to wait for a chunk.
-  private func patience(atLeast least: Micros) -> Micros {
+  private func timeout(atLeast least: Micros) -> Micros {
     max(least, took * 2) * (1 << timeouts)
   }
 
@@ -157,12 +155,12 @@ struct StateTransfer: Sendable {
   /// Selects the chunks to request now, and a peer for each. Peers that sent invalid chunks are
   /// excluded.
   mutating func nextQuestions(
-    peers: [Peer], now: Micros, patience: Micros
+    peers: [Peer], now: Micros, timeout: Micros
   ) -> [(ChunkAddress, ReplicaID)] {
-    let patience = self.patience(atLeast: patience)
+    let timeout = self.timeout(atLeast: timeout)
     let pending = requests.count
     requests.removeAll { request in
-      guard !request.isVerifying, now - request.askedAt >= patience else { return false }
+      guard !request.isVerifying, now - request.askedAt >= timeout else { return false }
       if pieces[request.piece] == .asked { pieces[request.piece] = .missing }
       unanswered[request.peer, default: 0] += 1
       if request.peer == source { source = nil }
@@ -222,7 +220,7 @@ struct StateTransfer: Sendable {
 
   /// Marks a chunk as being verified. It isn't requested from other peers meanwhile, so that none
   /// of them is blamed for it.
-  mutating func noteVerifying(_ address: ChunkAddress) {
+  mutating func recordVerifying(_ address: ChunkAddress) {
     let index = piece(at: address)
     for position in requests.indices where requests[position].piece == index {
       requests[position].isVerifying = true

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// The latest view-change of each member. A member with a huge view number occupies only its own
 /// place (F24, F43).
 struct ViewChangeBook: Sendable {

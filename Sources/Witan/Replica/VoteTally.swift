@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// One kind of vote in one view at one sequence, at most one from each seat.
 ///
 /// Votes that arrive before the proposal are stored by digest. Once the proposal is known, only

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// A block's place in the chain, and a commitment to its requests. Its digest identifies the block.
 public struct BlockHeader: Hashable, Sendable, Canonical {
   public let height: SequenceNumber

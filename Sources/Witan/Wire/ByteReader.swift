@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// Decodes canonical bytes. No input makes it trap, and nothing is allocated before enough bytes
 /// are known to be there.
 public struct ByteReader {

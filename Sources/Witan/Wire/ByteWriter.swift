@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// Encodes canonical bytes: little-endian integers of fixed width, and 32-bit counts before lists.
 public struct ByteWriter: Sendable {
   /// The first byte of every frame.

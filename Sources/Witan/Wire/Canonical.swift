@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// A value with exactly one encoding: decoding and encoding are inverse to each other.
 public protocol Canonical: Sendable {
   func encode(to writer: inout ByteWriter)

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// The replicated state after a sequence, as digests. Checkpoints certify this.
 public struct CheckpointSummary: Hashable, Sendable, Canonical {
   /// The last executed sequence.

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// Bytes split into chunks of equal size under a Merkle root, so that each chunk can be verified
 /// separately.
 public struct ChunkTree: Sendable {

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// Proof that a block was decided: the commits of a quorum. Only the epoch's members are needed to
 /// verify it.
 public struct CommitCertificate: Equatable, Sendable, Canonical {

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// The reason why evidence isn't valid.
 public enum EvidenceFault: Error, Hashable, Sendable, CustomStringConvertible {
   /// The statements have different signers or subjects.

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// Portable proof that a replica is faulty, which can be verified with the genesis. There is never
 /// evidence against a correct replica, because it persists each binding statement before it sends
 /// it. `indirect`, because evidence is large and rare.

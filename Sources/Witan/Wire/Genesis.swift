@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// The initial configuration of a network, and the only thing that a light client has to trust.
 ///
 /// All signatures cover its digest, so that a message that was signed for one network isn't valid
@@ -85,7 +83,7 @@ public enum ImpossibleGenesis: Error, Hashable, Sendable, CustomStringConvertibl
   /// The name of a parameter whose value isn't valid.
   public enum Rule: Hashable, Sendable {
     case checkpointInterval, window, epochLength, blockRequestLimit, blockByteLimit
-    case requestByteLimit, replyByteLimit, sessionLimit, sessionHorizon, patience, batchDelay
+    case requestByteLimit, replyByteLimit, sessionLimit, sessionHorizon, viewTimeout, batchDelay
   }
 
   public var description: String {
@@ -113,9 +111,9 @@ extension ImpossibleGenesis.Rule: CustomStringConvertible {
     case .sessionLimit:
       "sessionLimit must be from 1 to 1048576, and that many sessions with replies of replyByteLimit must fit in 2^30 bytes"
     case .sessionHorizon: "sessionHorizon must be from window to 2^40 sequences"
-    case .patience:
-      "patience must be at least patienceFloor (itself above 0) and at most patienceCeiling, and that at most a day"
-    case .batchDelay: "batchDelay must be at most patienceFloor"
+    case .viewTimeout:
+      "viewTimeout must be at least minimumViewTimeout (itself above 0) and at most maximumViewTimeout, and that at most a day"
+    case .batchDelay: "batchDelay must be at most minimumViewTimeout"
     }
   }
 }

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// The records that a replica needs after a restart to never contradict itself.
 public enum Journal {
   /// An entry of the journal. Large values are indirect, so that effects and lists of records are
@@ -26,7 +24,7 @@ public enum Journal {
     /// The beginning of an epoch.
     indirect case epoch(EpochChange)
     /// This replica has lost an earlier journal, and doesn't vote yet. Nil once it does.
-    indirect case silence(Silence?)
+    indirect case rejoining(Rejoining?)
   }
 }
 
@@ -39,7 +37,7 @@ extension Journal.Record {
   public var isForAudits: Bool {
     switch self {
     case .viewChange, .opened, .leftView, .locked, .decided, .stable, .epoch: true
-    case .accepted, .block, .checkpoint, .silence: false
+    case .accepted, .block, .checkpoint, .rejoining: false
     }
   }
 }
@@ -81,9 +79,9 @@ extension Journal.Record: Canonical {
     case .stable(let certificate): writer.write(tag: 8, certificate)
     case .epoch(let change): writer.write(tag: 9, change)
     case .viewChange(let viewChange): writer.write(tag: 10, viewChange)
-    case .silence(let silence):
+    case .rejoining(let rejoining):
       writer.write(UInt8(11))
-      writer.write(silence)
+      writer.write(rejoining)
     }
   }
 
@@ -100,7 +98,7 @@ extension Journal.Record: Canonical {
     case 8: self = .stable(try CheckpointCertificate(from: &reader))
     case 9: self = .epoch(try EpochChange(from: &reader))
     case 10: self = .viewChange(try Sealed(from: &reader))
-    case 11: self = .silence(try reader.readOptional("silence"))
+    case 11: self = .rejoining(try reader.readOptional("rejoining"))
     case let tag: throw .unknownTag(tag, of: "record")
     }
   }

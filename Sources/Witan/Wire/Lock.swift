@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// Proof that a block was prepared or decided, which binds its holder in all later views.
 ///
 /// A replica that learned of a decision from others has no prepares to show, only commits.

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// A member of an epoch.
 public struct Member: Hashable, Sendable, Canonical {
   public let id: ReplicaID

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// A binary Merkle tree. Updates take time proportional to the changes.
 ///
 /// A leaf commits to its index and content, an inner node to its two children, and the root to the

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// An unverified message between replicas. A replica only accepts verified ones.
 ///
 /// `indirect`, because a message is created once and then passed on many times.

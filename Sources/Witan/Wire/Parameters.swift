@@ -24,17 +24,17 @@ public struct Parameters: Hashable, Sendable, Canonical {
   /// longer is removed.
   public var sessionHorizon: UInt64 = 1 << 16
   /// The view time-out until round trips are measured. A leader's turn is four times as long.
-  public var patience: Micros = .seconds(2)
+  public var viewTimeout: Micros = .seconds(2)
   /// The minimum view time-out.
-  public var patienceFloor: Micros = .milliseconds(200)
+  public var minimumViewTimeout: Micros = .milliseconds(200)
   /// The maximum view time-out, however slow the network is and however many views have failed.
-  public var patienceCeiling: Micros = .seconds(120)
+  public var maximumViewTimeout: Micros = .seconds(120)
   /// The longest time that a leader gathers requests while its previous block is undecided. An idle
   /// network never waits. Real nodes should use 10 to 20 ms: they then sign far fewer blocks.
   public var batchDelay: Micros = 0
 
   /// The length of a leader's turn, unless the network is so slow that two time-outs are longer.
-  public var turn: Micros { patience * 4 }
+  public var turn: Micros { viewTimeout * 4 }
 
   /// The nominal size of the window: a full block in each slot.
   public var windowBytes: Int {
@@ -53,9 +53,9 @@ public struct Parameters: Hashable, Sendable, Canonical {
     writer.write(replyByteLimit)
     writer.write(sessionLimit)
     writer.write(sessionHorizon)
-    writer.write(patience)
-    writer.write(patienceFloor)
-    writer.write(patienceCeiling)
+    writer.write(viewTimeout)
+    writer.write(minimumViewTimeout)
+    writer.write(maximumViewTimeout)
     writer.write(batchDelay)
   }
 
@@ -69,9 +69,9 @@ public struct Parameters: Hashable, Sendable, Canonical {
     replyByteLimit = try reader.readUInt32()
     sessionLimit = try reader.readUInt32()
     sessionHorizon = try reader.readUInt64()
-    patience = try Micros(from: &reader)
-    patienceFloor = try Micros(from: &reader)
-    patienceCeiling = try Micros(from: &reader)
+    viewTimeout = try Micros(from: &reader)
+    minimumViewTimeout = try Micros(from: &reader)
+    maximumViewTimeout = try Micros(from: &reader)
     batchDelay = try Micros(from: &reader)
   }
 
@@ -99,10 +99,11 @@ public struct Parameters: Hashable, Sendable, Canonical {
       ),
       (sessionHorizon >= window && sessionHorizon <= 1 << 40, .sessionHorizon),
       (
-        patienceFloor > 0 && patienceFloor <= patience && patience <= patienceCeiling
-          && patienceCeiling <= .seconds(86_400), .patience
+        minimumViewTimeout > 0 && minimumViewTimeout <= viewTimeout
+          && viewTimeout <= maximumViewTimeout
+          && maximumViewTimeout <= .seconds(86_400), .viewTimeout
       ),
-      (batchDelay <= patienceFloor, .batchDelay),
+      (batchDelay <= minimumViewTimeout, .batchDelay),
     ]
     return rules.first { !$0.0 }.map { .parameter($0.1) }
   }

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// Proof that a block was prepared: the leader's proposal and the prepares of a quorum (OSDI '99
 /// §4.2). No other block can be prepared in that view at that sequence.
 public struct PreparedCertificate: Equatable, Sendable, Canonical {

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// A client's signed question about the state.
 public struct Query: Equatable, Sendable, Canonical {
   /// The way in which the answer is verified.

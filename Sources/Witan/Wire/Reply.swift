@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// The reason why a request or query was refused. The raw values are part of the encoding.
 public enum Refusal: UInt8, Error, CaseIterable, Sendable, CustomStringConvertible {
   /// The replica's queues, or the client's share of them, are full. Try again later.

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// A client's signed list of operations, which is executed as a unit and at most once. Copies share
 /// their storage.
 public struct Request: Equatable, Sendable {
@@ -90,7 +88,7 @@ public struct Request: Equatable, Sendable {
   public var operationBytes: Int { operations.reduce(0) { $0 + $1.count } }
 
   func isSigned(chain: Digest, scheme: SignatureScheme) -> Bool {
-    scheme.verifies(digest, in: chain, by: client) { scheme in
+    scheme.verifies(digest, in: chain) { scheme in
       storage.content.signedBytes(chain: chain).withBytes {
         scheme.verifies(signature, of: $0, by: client)
       }

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// The part of a message after its signed statement. The statement contains its digest.
 public protocol StatementBody: Canonical, Equatable {
   var statementDigest: Digest { get }

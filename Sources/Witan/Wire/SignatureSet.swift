@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// The signatures of several members for the same statement.
 public struct SignatureSet: Equatable, Sendable, Canonical {
   public let seats: SeatSet

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// Chunks of a snapshot with their Merkle paths.
 ///
 /// The proof doesn't say where in the chunks an answer is. The client derives the positions from

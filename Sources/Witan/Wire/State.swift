@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// Identifies a chunk of a checkpoint's state.
 public enum ChunkAddress: Hashable, Sendable, Canonical {
   case sessions(UInt32)

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// The kind of a signed statement. The raw values are part of the encoding.
 public enum StatementKind: UInt8, CaseIterable, Sendable {
   /// The leader proposes a block: ⟨PRE-PREPARE, v, n, d⟩ (OSDI '99 §4.2).

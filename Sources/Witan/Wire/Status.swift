@@ -32,8 +32,8 @@ public struct StatusBody: StatementBody {
   /// that was offline would receive each block from every member.
   func asksForBlocks(of seat: Seat, among members: Int) -> Bool {
     let asked = min(members, Self.seatsAsked)
-    let place = (seat.index + members - Int(firstSeat) % members) % members
-    return place < asked && place.isMultiple(of: max(1, asked / 3))
+    let index = (seat.index + members - Int(firstSeat) % members) % members
+    return index < asked && index.isMultiple(of: max(1, asked / 3))
   }
 
   public func encode(to writer: inout ByteWriter) {

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// A recent state that is trusted because of its source, not its signatures: for example the
 /// operator's own replica, or several independent ones with the same ``digest``. Clients and
 /// replicas that were offline for longer than the trusting period start from one.

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// Verification of replies and answers, for clients.
 extension Verifier {
   /// Checks the signer's membership, its signature, and the size of the result.

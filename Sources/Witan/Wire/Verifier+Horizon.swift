@@ -1,5 +1,3 @@
-import WitanCrypto
-
 extension Verifier {
   /// The epochs that a verifier knows. Verifiers of one network with equal horizons always give
   /// equal results.

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 extension Verifier {
   func check(_ request: Request) throws(Rejection) {
     // Decoding ensures this, but the request may have been created in memory.

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// Limits certificates to the term of the members that signed them. The keys of former members may
 /// have been lost or sold, and prove nothing about later blocks.
 extension Verifier {

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// Verifies messages. Only this type creates ``Verified`` values. It can be copied and used by
 /// several threads in parallel, and changes only when an epoch begins.
 public struct Verifier: Sendable {

@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// ⟨VIEW-CHANGE, v+1, n, C, P, i⟩ (OSDI '99 §4.4): what binds a replica in the next view.
 public typealias ViewChange = Sealed<ViewChangeBody>
 

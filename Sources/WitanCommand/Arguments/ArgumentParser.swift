@@ -21,7 +21,7 @@ struct ArgumentParser<Root: Sendable>: Sendable {
         break
       }
       if argument.hasPrefix("-"), argument != "-" {
-        try takeOption(argument, &rest, &given, into: &root)
+        try parseOption(argument, &rest, &given, into: &root)
       } else {
         operands.append(argument)
       }
@@ -29,7 +29,7 @@ struct ArgumentParser<Root: Sendable>: Sendable {
     try take(operands, into: &root)
   }
 
-  private func takeOption(
+  private func parseOption(
     _ argument: String, _ rest: inout ArraySlice<String>, _ given: inout Set<String>,
     into root: inout Root
   ) throws(Diagnostic) {

@@ -4,7 +4,6 @@ enum Chapter: String, CaseIterable, Sendable {
   case prove = "Prove"
   case rollUp = "Roll up"
   case run = "Run"
-  case measure = "Measure"
   case learn = "Learn"
 }
 

@@ -18,9 +18,12 @@ struct HelpPage: Sendable {
     sections += syntax.discussion.map { $0.wrapped(to: Self.width) }
     let widest = syntax.subcommands.map(\.name.displayWidth).max()
     sections += Chapter.allCases.map { chapter in
-      let commands = syntax.subcommands.filter { $0.chapter == chapter }
+      let commands = syntax.subcommands.filter {
+        (syntax.path.count == 1 ? $0 : syntax).chapter == chapter
+      }
       return Self.list(
-        chapter.rawValue, commands.map { ($0.name, $0.summary) }, palette, widest: widest)
+        syntax.path.count == 1 ? chapter.rawValue : "Commands",
+        commands.map { ($0.name, $0.summary) }, palette, widest: widest)
     }
     sections.append(Self.list("Arguments", syntax.operands, palette))
     sections += syntax.options.grouped(by: \.group).map { Self.list($0, $1, palette) }

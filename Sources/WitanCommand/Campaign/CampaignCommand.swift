@@ -18,6 +18,7 @@ enum CampaignCommand {
     var shrinking = 2_000
     var isDry = false
     var isFree = false
+    /// The goal of a search.
     var goal: StrategySearch.Goal?
     var replicas: Int?
     /// The file of the cluster that a search attacks.
@@ -25,6 +26,29 @@ enum CampaignCommand {
   }
 
   static let defaultCount: UInt64 = 1_000
+
+  /// The options of both campaigns and searches.
+  private static let shared: [Parameter<Options>] = [
+    .option(
+      "count", \.count, .integer(1...1_000_000_000_000),
+      "number of scenarios; default: \(defaultCount), or unlimited with --for"),
+    .option("for", \.span, .duration(), "time after which no more scenarios are started, like 10m"),
+    .option("seed", \.seed, .seed, "seed of the first scenario"),
+    .jobs(\.jobs),
+    .flag("free", \.isFree, "let signatures, execution and syncs take no virtual time"),
+    .option(
+      "save", \.folder, .text("DIR", .files),
+      "folder for failing scenarios; default: the current one"),
+    .option(
+      "shrink", \.shrinking, .integer(0...1_000_000), "maximum runs to shrink a failing scenario"),
+  ]
+
+  private static let own: [Parameter<Options>] = [
+    .option("shard", \.shard, .shard, "part to run, like 2/4: every fourth, from the second"),
+    .option("profile", \.profile, .oneOf(placeholder: "NAME"), Profile.help),
+    .option("out", \.out, .file, "journal of the results; the same call resumes from it"),
+    .flag("dry-run", \.isDry, "print the scenarios without running them"),
+  ]
 
   static let command: Command = Command(
     "campaign", .study, "run many random scenarios in parallel",
@@ -35,62 +59,53 @@ enum CampaignCommand {
         + "with 3 if safety was violated, with 4 if only liveness was. The canary profile exceeds "
         + "the fault bound, and exits with 0 only if that leads to violations; the forks profile, "
         + "only if audits convict the guilty of each fork.",
-      "With --search, members within the fault bound look for the strategy that does the most "
-        + "harm: scenarios that reach new situations or do more harm are mutated. The search ends "
-        + "at the first violation, and prints the worst scenario that it found.",
     ],
-    options: Options(),
-    parameters: [
-      .option(
-        "count", \.count, .integer(1...1_000_000_000_000),
-        "number of scenarios; default: \(defaultCount), or unlimited with --for"),
-      .option(
-        "for", \.span, .duration(), "time after which no more scenarios are started, like 10m"),
-      .option("seed", \.seed, .seed, "seed of the first scenario"),
-      .jobs(\.jobs),
-      .option("shard", \.shard, .shard, "part to run, like 2/4: every fourth, from the second"),
-      .option("profile", \.profile, .oneOf(placeholder: "NAME"), Profile.help),
-      .flag("free", \.isFree, "let signatures, execution and syncs take no virtual time"),
-      .option(
-        "search", \.goal, .oneOf(placeholder: "GOAL"),
-        "search for the worst attack on liveness, safety or throughput"),
-      .option(
-        "replicas", \.replicas, .integer(4...100),
-        "replicas in a search; default: 4 and 7, or 4 for throughput"),
-      .option(
-        "scenario", \.cluster, .file,
-        "cluster that a search attacks, beginning with its adversaries; default: drawn ones"),
-      .option("out", \.out, .file, "journal of the results; the same call resumes from it"),
-      .option(
-        "save", \.folder, .text("DIR", .files),
-        "folder for failing scenarios; default: the current one"),
-      .option(
-        "shrink", \.shrinking, .integer(0...1_000_000), "maximum runs to shrink a failing scenario"),
-      .flag("dry-run", \.isDry, "print the scenarios without running them"),
-    ],
+    options: Options(), parameters: shared + own,
     examples: [
       Example("witan campaign --count 10000", "runs 10,000 scenarios and prints their coverage"),
       Example(
         "witan campaign --profile byzantine --for 60m --out night.jsonl",
         "runs Byzantine scenarios for an hour; the same call resumes"),
       Example(
-        "witan campaign --search liveness --replicas 7 --for 10m",
-        "finds how long two of seven members can delay a request"),
-      Example(
         "witan campaign --profile canary --count 200",
         "tests that the checkers find violations beyond the fault bound"),
     ],
-    subcommands: [merge]
+    subcommands: [search, TwinsCommand.command, ShrinkCommand.command, merge]
   ) { options, output in
-    if let goal = options.goal { return try SearchRun(goal, options, output).complete() }
-    guard options.replicas == nil, options.cluster == nil else {
-      throw Diagnostic(
-        "\(options.cluster == nil ? "--replicas" : "--scenario") requires a search",
-        remedy: "add --search liveness, safety or throughput")
-    }
     guard options.isDry else { return try CampaignRun(options, output).complete() }
     CampaignRun(options, output).printScenarios()
     return .success
+  }
+
+  private static let target: [Parameter<Options>] = [
+    .operand(
+      \.goal, .oneOf(placeholder: "GOAL"), isRequired: true, "liveness, safety or throughput"),
+    .option(
+      "replicas", \.replicas, .integer(4...100),
+      "number of replicas; default: 4 and 7, or 4 for throughput"),
+    .option(
+      "scenario", \.cluster, .file,
+      "cluster to attack, beginning with its adversaries; default: drawn ones"),
+  ]
+
+  private static let search: Command = Command(
+    "search", .study, "search for the worst attack within the fault bound",
+    discussion: [
+      "Scenarios that reach new situations or do more harm are mutated. The search ends at the "
+        + "first violation, and prints the worst scenario that it found."
+    ],
+    options: Options(), parameters: target + shared,
+    examples: [
+      Example(
+        "witan campaign search liveness --replicas 7 --for 10m",
+        "finds how long two of seven members can delay a request"),
+      Example(
+        "witan campaign search throughput --scenario own.scenario --count 500",
+        "finds the share of the throughput that faulty members can cost"),
+    ]
+  ) { options, output in
+    guard let goal = options.goal else { return .usage }
+    return try SearchRun(goal, options, output).complete()
   }
 
   private struct MergeOptions: Hashable, Sendable {

@@ -1,3 +1,4 @@
+import WitanClient
 import WitanLedgerSimulation
 import WitanSimulation
 import WitanText
@@ -17,7 +18,7 @@ struct CampaignRun {
   }
 
   func complete() throws -> ExitCode {
-    let start = Clock.wall.nanoseconds
+    let start = Stopwatch.wall.nanoseconds
     // Fails before hours of work, not after.
     if let folder = options.folder { try TextFile.makeFolder(folder) }
     var summary = CampaignSummary(plan)
@@ -25,7 +26,7 @@ struct CampaignRun {
     let isResumed = summary.scenarios > 0
     if isResumed { output.note("resuming after \(Human.count(summary.scenarios)) scenarios") }
     try explore(&summary, journal, since: start)
-    let wall = Double(Clock.wall.nanoseconds - start) / 1e9
+    let wall = Double(Stopwatch.wall.nanoseconds - start) / 1e9
     try shrink(&summary, journal)
     let report = CampaignReport(
       summary: summary, files: save(summary), wallSeconds: isResumed ? nil : wall)

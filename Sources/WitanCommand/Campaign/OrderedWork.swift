@@ -42,14 +42,15 @@ extension OrderedWork {
     _ title: String, _ range: WorkRange, _ output: Output, _ tasks: @escaping () -> Task?,
     by body: @escaping @Sendable (Task) -> Result, deliver: (Task, Result) throws -> Bool
   ) throws {
-    let start = Clock.wall.nanoseconds
+    let start = Stopwatch.wall.nanoseconds
     let progress = output.progress(title)
     var done = range.done
     let (deadline, isInterrupted) = (range.deadline ?? .max, output.isInterrupted)
-    try run({ Clock.wall.nanoseconds < deadline && !isInterrupted() ? tasks() : nil }, by: body) {
+    try run({ Stopwatch.wall.nanoseconds < deadline && !isInterrupted() ? tasks() : nil }, by: body)
+    {
       task, result in
       done += 1
-      let now = Clock.wall.nanoseconds
+      let now = Stopwatch.wall.nanoseconds
       let speed = Double(done - range.done) / max(1e-9, Double(now - start) / 1e9)
       let left = [
         range.total.map { Double($0 - min($0, done)) / speed },

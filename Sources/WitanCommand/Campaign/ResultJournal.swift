@@ -59,16 +59,16 @@ struct ResultJournal<Results: JournalledResults> {
     for path in paths {
       let part = try read(path)
       let first = parts.first ?? part
-      let place = Diagnostic.Location(file: path)
+      let index = Diagnostic.Location(file: path)
       guard part.subject.text == first.subject.text, part.shard.count == first.shard.count else {
         throw Diagnostic(
           "it belongs to another \(Results.command) than \(paths[0].quotedPath)",
-          remedy: "give the parts of one \(Results.command)", at: place)
+          remedy: "give the parts of one \(Results.command)", at: index)
       }
       if let other = parts.firstIndex(where: { $0.shard == part.shard }) {
         throw Diagnostic(
           "it holds the same part as \(paths[other].quotedPath)", remedy: "give each part once",
-          at: place)
+          at: index)
       }
       parts.append(part)
     }

@@ -1,8 +1,8 @@
-import Witan
+import WitanClient
 import WitanSimulation
 import WitanText
 
-/// `witan campaign --search`: a search for strategies, from its first scenario to its report.
+/// `witan campaign search`: a search for strategies, from its first scenario to its report.
 struct SearchRun {
   private let options: CampaignCommand.Options
   private let output: Output
@@ -10,13 +10,6 @@ struct SearchRun {
 
   init(_ goal: StrategySearch.Goal, _ options: CampaignCommand.Options, _ output: Output) throws {
     (self.options, self.output) = (options, output)
-    let unused = [
-      ("--profile", options.profile != .default), ("--shard", options.shard != Shard()),
-      ("--out", options.out != nil), ("--dry-run", options.isDry),
-    ]
-    if let (name, _) = unused.first(where: \.1) {
-      throw Diagnostic("\(name) has no effect on a search", remedy: "remove it, or --search")
-    }
     guard options.cluster == nil || options.replicas == nil else {
       throw Diagnostic("--scenario determines the replicas", remedy: "remove --replicas")
     }
@@ -47,11 +40,11 @@ struct SearchRun {
   }
 
   func complete() throws -> ExitCode {
-    let start = Clock.wall.nanoseconds
+    let start = Stopwatch.wall.nanoseconds
     if let folder = options.folder { try TextFile.makeFolder(folder) }
     var search = StrategySearch(in: arena, seed: options.seed)
     try explore(&search, until: options.span.map { start + $0.rawValue * 1_000 })
-    let wall = Double(Clock.wall.nanoseconds - start) / 1e9
+    let wall = Double(Stopwatch.wall.nanoseconds - start) / 1e9
     guard let found = search.worst else { return .usage }
     if let violation = found.verdict { output.note("shrinking: \(violation)".onOneLine) }
     let worst = try search.shrunk(found, budget: options.shrinking)
@@ -102,7 +95,7 @@ struct SearchRun {
   }
 
   private static func isOver(_ deadline: UInt64?) -> Bool {
-    deadline.map { Clock.wall.nanoseconds >= $0 } ?? false
+    deadline.map { Stopwatch.wall.nanoseconds >= $0 } ?? false
   }
 
   /// The harm in one sentence. `control` is the same scenario without Byzantine replicas.

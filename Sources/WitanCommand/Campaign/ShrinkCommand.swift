@@ -1,7 +1,7 @@
 import WitanSimulation
 import WitanText
 
-/// `witan shrink`
+/// `witan campaign shrink`
 enum ShrinkCommand {
   struct Options: Hashable, Sendable {
     var file: String?
@@ -27,8 +27,10 @@ enum ShrinkCommand {
       .option("budget", \.budget, .integer(1...10_000_000), "maximum number of runs"),
     ],
     examples: [
-      Example("witan shrink found.scenario --out small.scenario", "writes the smallest scenario"),
-      Example("witan shrink found.scenario --json | jq -r .scenario", "prints only the scenario"),
+      Example(
+        "witan campaign shrink found.scenario --out small.scenario", "writes the smallest scenario"),
+      Example(
+        "witan campaign shrink found.scenario --json | jq -r .scenario", "prints only the scenario"),
     ]
   ) { options, output in
     guard let file = options.file else { return .usage }

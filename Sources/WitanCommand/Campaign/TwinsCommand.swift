@@ -1,13 +1,14 @@
+import WitanClient
 import WitanSimulation
 import WitanText
 
-/// `witan twins`
+/// `witan campaign twins`
 enum TwinsCommand {
   struct Options: Hashable, Sendable {
     var replicas = 4
     var rounds = 4
     var twins = 1
-    var limit: UInt64?
+    var count: UInt64?
     var jobs: Int?
     var budget = 300
     var out: String?
@@ -27,7 +28,7 @@ enum TwinsCommand {
       .option("rounds", \.rounds, .integer(1...16), "number of rounds"),
       .option("twins", \.twins, .integer(1...8), "number of replicas with a twin"),
       .option(
-        "limit", \.limit, .integer(1...UInt64.max),
+        "count", \.count, .integer(1...UInt64.max),
         "maximum number of scenarios, taken evenly from all; default: all"),
       .jobs(\.jobs),
       .option(
@@ -35,8 +36,10 @@ enum TwinsCommand {
       .option("out", \.out, .file, "file for a failing scenario, which is also printed"),
     ],
     examples: [
-      Example("witan twins --rounds 4", "runs all scenarios of four replicas and four rounds"),
-      Example("witan twins --twins 2 --out fork.scenario", "finds a fork beyond the fault bound"),
+      Example(
+        "witan campaign twins --rounds 4", "runs all scenarios of four replicas and four rounds"),
+      Example(
+        "witan campaign twins --twins 2 --out fork.scenario", "finds a fork beyond the fault bound"),
     ]
   ) { options, output in
     guard
@@ -62,15 +65,15 @@ enum TwinsCommand {
   private static func run(
     _ space: TwinsSpace, _ options: Options, _ output: Output
   ) throws -> ExitCode {
-    let start = Clock.wall.nanoseconds
-    let total = min(space.count, options.limit ?? .max)
-    var (place, begun, done): (UInt64, UInt64, UInt64) = (0, 0, 0)
+    let start = Stopwatch.wall.nanoseconds
+    let total = min(space.count, options.count ?? .max)
+    var (index, begun, done): (UInt64, UInt64, UInt64) = (0, 0, 0)
     var found: Finding?
     try OrderedWork(size: options.jobs).run("scenarios", WorkRange(total: total), output) {
       () -> Scenario? in
-      while begun < total, place < space.places {
-        place += 1
-        guard let scenario = space.scenario(at: place - 1) else { continue }
+      while begun < total, index < space.places {
+        index += 1
+        guard let scenario = space.scenario(at: index - 1) else { continue }
         begun += 1
         return scenario
       }
@@ -82,7 +85,7 @@ enum TwinsCommand {
       found = finding
       return finding == nil
     }
-    let wall = Double(Clock.wall.nanoseconds - start) / 1e9
+    let wall = Double(Stopwatch.wall.nanoseconds - start) / 1e9
     return try report(found, of: space, done: done, wall: wall, options, output)
   }
 

@@ -1,5 +1,3 @@
-import WitanCrypto
-import WitanEvents
 import WitanNode
 import WitanText
 

@@ -26,7 +26,7 @@ enum ReplayCommand {
     parameters: [
       .operand(
         \.file, .file, isRequired: true,
-        "a scenario, or events in a .sqlite, .jsonl or .csv file"),
+        "a scenario, or events in a .sqlite file"),
       .option("at", \.instant, .duration(), "instant to show, like 2.5s; default: the end"),
       .option("replica", \.replica, .integer(0...100_000), "replica to show; default: all"),
       .flag("follow", \.follows, "print the events after that instant"),
@@ -87,7 +87,7 @@ enum ReplayCommand {
       view.show(options.replica, digest: run.cluster.account.digest.hex, to: output)
     }
     if let instant = options.instant {
-      run.advance(scenario, until: instant) { recorder.note($0, nil) }
+      run.advance(scenario, until: instant) { recorder.record($0, nil) }
       show(run)
       guard options.follows else {
         try recorder.finish(&run)
@@ -97,9 +97,9 @@ enum ReplayCommand {
     }
     var code = ExitCode.success
     if let end = options.end {
-      run.advance(scenario, until: end) { recorder.note($0, output) }
+      run.advance(scenario, until: end) { recorder.record($0, output) }
     } else {
-      let outcome = run.complete(scenario, onObservations: { recorder.note($0, output) })
+      let outcome = run.complete(scenario, onObservations: { recorder.record($0, output) })
       let judgement = Run.Judgement(of: run, scenario, outcome)
       code = ExitCode(isSafe: judgement.isSafe, isLive: judgement.isLive)
     }
@@ -128,12 +128,13 @@ extension ReplayCommand.Options {
         "--events needs a scenario, and \(file.quotedPath) already contains events",
         remedy: "give a scenario")
     }
-    guard try !EventsCommand.isOfReplicas(file) else {
-      return try EventReplay(
-        path: file, output: output, machine: replica, instant: instant, follows: follows, end: end
-      ).show()
+    guard !follows else {
+      throw Diagnostic("--follow needs a scenario", remedy: "use witan events timeline", in: file)
     }
-    guard let replica, !follows else {
+    guard try !EventsCommand.isOfReplicas(file) else {
+      return try EventReplay(path: file, output: output, machine: replica, instant: instant).show()
+    }
+    guard let replica else {
       throw Diagnostic(
         "it contains events of validators, which are shown one at a time",
         remedy: "give --replica N, or use witan events", in: file)

@@ -1,5 +1,4 @@
 import WitanSimulation
-import WitanText
 
 /// `witan simulate`
 enum SimulateCommand {
@@ -37,7 +36,7 @@ enum SimulateCommand {
       return .success
     }
     let request = try ScenarioRequest(options)
-    if let path = options.savedLedger { try LedgerPlace.prepare(path) }
+    if let path = options.savedLedger { _ = try SavedLedger.emptyStore(in: path) }
     var run = try request.begin()
     let scenario = request.scenario
     if options.adversaries != nil, !request.unusedAdversaries.isEmpty {
@@ -51,7 +50,7 @@ enum SimulateCommand {
       output: output
     ).complete(&run)
     if let path = options.savedLedger {
-      try output.save(despite: code) { try LedgerPlace.save(run, to: path) }
+      try output.save(despite: code) { try SavedLedger.save(run, to: path) }
     }
     return code
   }

@@ -2,7 +2,6 @@ import Glibc
 import WitanEvents
 import WitanNode
 import WitanService
-import WitanText
 
 /// `witan dashboard`: the dashboard without a node.
 enum DashboardCommand {
@@ -15,7 +14,7 @@ enum DashboardCommand {
   private static let usualAddress = Address(host: "127.0.0.1", port: 8700)
 
   static let command: Command = Command(
-    "dashboard", .run, "simulate, explore and watch in a browser",
+    "dashboard", .study, "simulate, explore and watch in a browser",
     discussion: [
       "Serves until it is interrupted. Simulations run as processes of witan, and give the same results as "
         + "the commands that the page shows. Their files are deleted at the end.",
@@ -55,7 +54,9 @@ enum DashboardCommand {
     }
     if let file = options.events, options.node == nil {
       offer.methods.append(
-        .getSlashable(memory: 1_000) { try lab.ask(["inactivity", file, "--window", "\($0)"]) })
+        .getSlashable(memory: 1_000) {
+          try lab.ask(["events", file, "inactivity", "--window", "\($0)"])
+        })
     }
     if let node = options.node {
       // The token isn't passed on, so calls can only read.

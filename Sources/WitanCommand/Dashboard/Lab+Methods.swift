@@ -132,7 +132,8 @@ extension Lab {
       try TextFile.write(arguments.text("text"), to: file)
       return LabRun.Plan(
         model: model, title: String(scenario.story.first?.prefix(80) ?? "Scenario"),
-        arguments: model == "shrink" ? ["shrink", file] : ["simulate", "--scenario", file],
+        arguments: model == "shrink"
+          ? ["campaign", "shrink", file] : ["simulate", "--scenario", file],
         length: model == "shrink" ? 0 : scenario.blocks)
     case let model:
       throw Diagnostic(
@@ -175,7 +176,7 @@ extension Lab {
         "lab_getSlashable", "The result of node_getSlashable at the end of a rollup's run.",
         [Self.id],
         returns: .any, cost: .high
-      ) { [self] arguments in try ask(["inactivity", run(arguments).events]) },
+      ) { [self] arguments in try ask(["events", run(arguments).events, "inactivity"]) },
     ]
   }
 

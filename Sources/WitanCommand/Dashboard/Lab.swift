@@ -1,7 +1,6 @@
 import Glibc
 import Synchronization
 import WitanEventFiles
-import WitanEvents
 import WitanNode
 import WitanService
 import WitanText
@@ -67,9 +66,8 @@ final class Lab: Sendable {
   /// Reads a file of events. Given `bytes`, they are its content.
   @discardableResult
   func open(_ path: String, named title: String, bytes: [UInt8]? = nil) throws -> LabRun {
-    let format = try EventFormat(of: path)
-    return try start { folder in
-      let file = bytes == nil ? path : "\(folder)/events.\(format.rawValue)"
+    try start { folder in
+      let file = bytes == nil ? path : "\(folder)/events.sqlite"
       if let bytes { try TextFile.write(bytes, to: file) }
       do throws(Diagnostic) { _ = try EventReader(path: file).next() } catch {
         throw Diagnostic(error.problem, remedy: error.remedy, in: title)

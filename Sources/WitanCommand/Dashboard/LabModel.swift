@@ -1,5 +1,3 @@
-import WitanRollupSimulation
-import WitanSimulation
 import WitanText
 
 /// A simulation that the dashboard offers. Its controls are the options of its command.
@@ -105,7 +103,7 @@ private enum LabStops {
 extension LabModel<RollupOptions> {
   static let rollup = LabModel(
     "rollup", "Rollup validators", RollupOptions(),
-    RollupOptions.parameters.filter { $0.syntax.name != "cluster" },
+    RollupOptions.parameters.filter { $0.syntax.name != "preset" },
     presets: [
       Preset("Public network", [:]),
       Preset("Many lazy validators", ["honest": "0.6", "lazy": "0.35", "epochs": "16"]),

@@ -1,6 +1,5 @@
 import Glibc
 import Synchronization
-import Witan
 import WitanEventFiles
 import WitanEvents
 import WitanNode
@@ -94,7 +93,7 @@ final class LabRun: Sendable {
       reader = reader ?? (try? EventReader(path: events))
       let batch = try reader?.next() ?? []
       if !batch.isEmpty {
-        take(batch)
+        add(batch)
       } else if isOver {
         return try process.map(finish) ?? ()
       } else {
@@ -128,13 +127,13 @@ final class LabRun: Sendable {
   private struct Failure: Error, CustomStringConvertible { let description: String }
 
   /// Works on a copy, so that requests needn't wait. Only this thread changes the state.
-  private func take(_ batch: [Event]) {
+  private func add(_ batch: [Event]) {
     var state = state
     let isCluster = batch.contains(where: \.kind.isOfReplicas)
     state.report = state.report ?? (isCluster ? ClusterReport() : ValidatorNetworkReport())
     // A single event of a hostile file can take long.
     for event in batch where !isCancelled.load(ordering: .relaxed) {
-      state.report?.take(event)
+      state.report?.add(event)
       state.end = event.time
       if event.kind == .slotEnd || event.kind == .decided {
         state.slots = max(state.slots, UInt64(event.slot))
@@ -149,9 +148,9 @@ final class LabRun: Sendable {
   /// The report after its second pass.
   private func completed(_ report: some EventReport) throws -> any EventReport {
     var report = report
-    let filters = report.beginCloserLook()
+    let filters = report.beginSecondPass()
     guard !filters.isEmpty else { return report }
-    for event in try read(filters) { report.lookCloser(at: event) }
+    for event in try read(filters) { report.addInSecondPass(at: event) }
     return report
   }
 

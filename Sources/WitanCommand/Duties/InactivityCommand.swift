@@ -1,10 +1,9 @@
-import WitanEventFiles
-import WitanText
 import Witan
+import WitanEventFiles
 import WitanEvents
-import WitanSimulation
+import WitanText
 
-/// `witan inactivity`: validators that missed duties, with the reasons.
+/// `witan events inactivity`: validators that missed duties, with the reasons.
 enum InactivityCommand {
   struct Options: Sendable {
     var file: String?
@@ -14,7 +13,6 @@ enum InactivityCommand {
     var node: Int?
     var epoch: UInt64?
     var validator: Int?
-    var answers = false
   }
 
   static let command: Command = Command(
@@ -23,8 +21,7 @@ enum InactivityCommand {
       "The list is based on what one trusted node received by gossip and from L1. It has every validator "
         + "that missed a duty since it was last active; the slasher decides whom to slash. No attestation "
         + "is due without exactly one valid block, and a proposal that the node received isn't missed.",
-      "--json prints the result of node_getSlashable. --rpc answers JSON-RPC 2.0 requests on standard "
-        + "input, one per line, from the events recorded so far.",
+      "--json prints the result of node_getSlashable, which witan dashboard --events serves.",
     ],
     options: Options(),
     parameters: [
@@ -40,35 +37,30 @@ enum InactivityCommand {
       .option(
         "validator", \.validator, .integer(0...100_000),
         "show which nodes received this validator's attestations"),
-      .flag("rpc", \.answers, "answer JSON-RPC requests on standard input"),
     ],
     examples: [
-      Example("witan inactivity run.sqlite", "inactive validators, longest streak first"),
+      Example("witan events run.sqlite inactivity", "inactive validators, longest streak first"),
       Example(
-        "witan inactivity run.sqlite --json | jq -r '.validators[].address'",
+        "witan events run.sqlite inactivity --json | jq -r '.validators[].address'",
         "prints their addresses for witan slash"),
       Example(
-        "echo '{\"method\": \"node_getSlashable\"}' | witan inactivity run.sqlite --rpc",
-        "the same with JSON-RPC"),
-      Example(
-        "witan inactivity run.sqlite --epoch 3 --node 7",
+        "witan events run.sqlite inactivity --epoch 3 --node 7",
         "prints the duties of an epoch as node 7 saw them"),
     ]
   ) { options, output in
     guard let file = options.file else { return .usage }
     try options.check()
-    guard !options.answers else { return try answer(options, from: file, output) }
     let log = try EventLog(of: file, output)
     let node = try node(options.node, among: log.listeners, of: file)
     if let validator = options.validator {
       var book = DutyBook()
-      book.take(log)
+      book.add(log)
       DutyPage(output).show(book.attestations(of: NodeID(validator)), of: validator)
     } else if let epoch = options.epoch {
       try show(epoch, of: log, seenBy: node, output)
     } else {
       var watch = InactivityWatch(trusting: node)
-      watch.take(log)
+      watch.add(log)
       let report = watch.report(window: options.window)
       DutyPage(output).show(report, seenBy: node, window: options.window)
       output.record(report.json)
@@ -97,7 +89,7 @@ enum InactivityCommand {
     _ epoch: UInt64, of log: EventLog, seenBy node: NodeID, _ output: Output
   ) throws {
     var book = DutyBook(observer: node)
-    book.take(log)
+    book.add(log)
     var back = 0
     while let view = book.view(back: back, seenBy: node), view.number > epoch { back += 1 }
     guard let view = book.view(back: back, seenBy: node), view.number == epoch,
@@ -110,35 +102,13 @@ enum InactivityCommand {
     }
     DutyPage(output).show(view, beside: real)
   }
-
-  /// Answers requests until the input ends. The file may still be written to.
-  private static func answer(
-    _ options: Options, from file: String, _ output: Output
-  ) throws -> ExitCode {
-    let node =
-      try options.node.map { NodeID($0) }
-      ?? node(nil, among: EventLog(contentsOf: file).listeners, of: file)
-    var watch = InactivityWatch(trusting: node)
-    let events = try EventReader(path: file)
-    let rpc = JSONRPC()
-    var requests = RequestReader(descriptor: 0, limit: rpc.bodyLimit)
-    while let request = requests.next() {
-      guard !request.allSatisfy({ $0 == 0x20 || $0 == 0x0D }) else { continue }
-      try watch.take(events)
-      let answer = rpc.answer(request) { (call) throws(JSONRPC.Failure) in
-        try watch.answer(call, window: options.window)
-      }
-      if let answer { output.reply(answer) }
-    }
-    return .success
-  }
 }
 
 extension InactivityCommand.Options {
   /// Refuses options that the selected output would ignore.
   fileprivate func check() throws(Diagnostic) {
     let questions: [(name: String, isAsked: Bool, heeded: [String])] = [
-      ("rpc", answers, ["window", "node"]), ("validator", validator != nil, []),
+      ("validator", validator != nil, []),
       ("epoch", epoch != nil, ["node"]),
     ]
     guard let question = questions.first(where: { $0.isAsked }) else { return }

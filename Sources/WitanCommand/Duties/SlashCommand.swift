@@ -1,10 +1,8 @@
-import WitanText
-import Witan
-import WitanCrypto
 import WitanEvents
 import WitanNode
 import WitanRollup
 import WitanService
+import WitanText
 
 /// `witan slash`: one call of the slasher contract for several validators.
 enum SlashCommand {
@@ -19,7 +17,7 @@ enum SlashCommand {
   }
 
   static let command: Command = Command(
-    "slash", .run, "slash validators with one transaction",
+    "slash", .rollUp, "slash validators with one transaction",
     discussion: [
       "Signs one call of the slasher contract, sends it to a node that runs the application rollup, waits "
         + "for its block, and prints the outcome for each address. Exits with 1 if the call was refused.",
@@ -64,8 +62,8 @@ enum SlashCommand {
     node.token = try options.tokenFile.map(ServiceOptions.token)
     do {
       return try slash(addresses, as: key, at: node, options, output)
-    } catch let failure as JSONRPC.Failure {
-      guard failure.code == JSONRPC.Failure.unauthorisedCode else {
+    } catch let failure as RPCFailure {
+      guard failure.code == RPCFailure.unauthorisedCode else {
         throw Diagnostic.environment(
           "\(node) answered: \(failure.detail.harmless)", remedy: "try another node")
       }

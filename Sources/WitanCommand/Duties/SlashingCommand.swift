@@ -1,9 +1,8 @@
-import WitanText
 import Witan
 import WitanEvents
-import WitanSimulation
+import WitanText
 
-/// `witan slashing`: a comparison of slashing models on a recorded run.
+/// `witan events slashing`: a comparison of slashing models on a recorded run.
 enum SlashingCommand {
   enum Choice: Hashable, Sendable {
     /// Print all models.
@@ -40,11 +39,11 @@ enum SlashingCommand {
         "others", \.others, .integer(0...1_000), "number of other nodes whose views are compared"),
     ],
     examples: [
-      Example("witan slashing --model list", "describe all models"),
-      Example("witan slashing run.sqlite", "compare four models"),
+      Example("witan events slashing --model list", "describe all models"),
+      Example("witan events run.sqlite slashing", "compare four models"),
       Example(
-        "witan slashing run.sqlite --model streak:4,payload-largest:40 --json",
-        "a strict model and one with votes, as JSON"),
+        "witan events run.sqlite slashing --model streak:4,payload-largest:40",
+        "a strict model and one with votes"),
     ]
   ) { options, output in
     guard case .models(let names) = options.models else {
@@ -61,7 +60,7 @@ enum SlashingCommand {
       names.compactMap { name in NamedModel.model(called: name).map { (name, $0) } },
       trusting: node,
       comparedWith: Array(listeners.filter { $0 != node }.prefix(options.others)))
-    trial.take(log)
+    trial.add(log)
     SlashingReport(trial.outcomes, node: node, slots: trial.slots).show(output)
     return .success
   }
@@ -111,10 +110,10 @@ extension ValueKind where Value == SlashingCommand.Choice {
     let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
     let name = String(parts.first ?? "")
     guard let item = NamedModel.all.first(where: { $0.name == name }) else {
-      let guess = Suggestion.nearest(to: name, among: NamedModel.all.map(\.name))
+      let guess = Suggestion.remedy(for: name, among: NamedModel.all.map(\.name))
       throw Diagnostic(
         "has \(name.quoted), which isn't a model",
-        remedy: guess.map { "did you mean \($0)?" } ?? "see witan slashing --model list")
+        remedy: guess ?? "see witan events slashing --model list")
     }
     guard parts.count == 2 else { return }
     guard let number = item.number else {

@@ -6,18 +6,8 @@ import WitanSimulation
 
 /// The options of `witan events`.
 struct EventsOptions: Sendable {
-  enum Question: String, CaseIterable, Sendable {
-    /// The results of all slots, or the stages of one.
-    case key
-    case timeline
-    case summary
-    case view
-    case monitor
-    case export
-  }
-
   var file: String?
-  var question: Question? = .summary
+  var isExport = false
   var slots: ClosedRange<UInt32>?
   var validator: UInt32?
   /// The validator to compare with; ``NodeID/noNode`` for all of them.
@@ -34,13 +24,9 @@ struct EventsOptions: Sendable {
   var follows = false
   var format: EventFormat?
   var out: String?
-  var isForPrometheus = false
 
   static let parameters: [Parameter<EventsOptions>] = [
-    .operand(\.file, .file, isRequired: true, "a .sqlite, .jsonl or .csv file of events"),
-    .operand(
-      \.question, .oneOf(placeholder: "QUESTION"), isRequired: false,
-      "key, timeline, summary, view, monitor or export"),
+    .operand(\.file, .file, isRequired: true, "a .sqlite file of events"),
     .option("slot", \.slots, .slots, "slot or range of slots: 5 or 5..9"),
     .option(
       "validator", \.validator, .integer(0...UInt32.max - 1), "validator whose view is shown"),
@@ -54,13 +40,12 @@ struct EventsOptions: Sendable {
       "against", \.comparison, .comparison,
       "compare a validator's attestations with those of another one, or of all"),
     .option(
-      "limit", \.limit, .integer(0...1_000_000_000),
+      "count", \.limit, .integer(0...1_000_000_000),
       "number of lines, 0 for all (default: 50)"),
     .option("offset", \.offset, .integer(0...1_000_000_000), "number of lines to skip"),
     .flag("follow", \.follows, "print new events until the recording ends"),
     .option("format", \.format, .oneOf(), "format of an export"),
     .option("out", \.out, .file, "file for an export (default: standard output)"),
-    .flag("prometheus", \.isForPrometheus, "print metrics in Prometheus' text format"),
   ]
 }
 
@@ -79,14 +64,8 @@ extension EventsOptions {
 
   /// The number of lines. JSON and exports have no default limit.
   func limit(for output: Output) -> Int {
-    let limit = limit ?? (output.printsJSON || follows || question == .export ? 0 : 50)
+    let limit = limit ?? (output.printsJSON || follows || isExport ? 0 : 50)
     return limit == 0 ? .max : limit
-  }
-
-  func replay(_ file: String, _ output: Output) -> EventReplay {
-    var replay = EventReplay(path: file, output: output)
-    (replay.machine, replay.instant) = (validator.map(Int.init), instant)
-    return replay
   }
 
   /// Refuses contradictory options.
@@ -94,43 +73,15 @@ extension EventsOptions {
     if let start, let end, end < start {
       throw Diagnostic("--until \(end) is before --from \(start)", remedy: "give a later time")
     }
-    if comparison != nil || epoch != nil, validator == nil || question != .summary {
+    if comparison != nil || epoch != nil, validator == nil {
       throw Diagnostic(
         comparison == nil
           ? "--epoch selects an epoch of a validator's summary"
           : "--against compares two validators' attestations",
-        remedy: "use it with summary --validator N")
-    }
-    if follows, question != .timeline, question != .export, question != .monitor {
-      throw Diagnostic(
-        "--follow works with timeline, monitor and export", remedy: "use one of them")
-    }
-    if isForPrometheus, question != .monitor {
-      throw Diagnostic("--prometheus works with monitor only", remedy: "use monitor")
+        remedy: "add --validator N")
     }
     if format == .sqlite, out == nil {
       throw Diagnostic("a database can't be printed", remedy: "give --out FILE.sqlite")
-    }
-    try checkRestrictions()
-  }
-
-  /// Refuses options that the query would ignore.
-  private func checkRestrictions() throws(Diagnostic) {
-    let question = question ?? .summary
-    let many: Set<Question> = [.timeline, .summary, .export]
-    let given: [(name: String, isGiven: Bool, questions: Set<Question>)] = [
-      ("slot", slots != nil, many.union([.key])),
-      ("validator", validator != nil, many.union([.view])),
-      ("at", instant != nil, follows ? [.view] : [.view, .monitor]),
-      ("from", start != nil, many), ("until", end != nil, many),
-      ("kind", !kinds.isEmpty, validator == nil ? many : [.timeline, .export]),
-      ("format", format != nil, [.export]), ("out", out != nil, [.export]),
-    ]
-    for option in given where option.isGiven && !option.questions.contains(question) {
-      let others = Question.allCases.filter(option.questions.contains).map(\.rawValue)
-      throw Diagnostic(
-        "--\(option.name) doesn't go with \(question.rawValue)",
-        remedy: "leave it out, or use \(others.listed(by: "or"))")
     }
   }
 }

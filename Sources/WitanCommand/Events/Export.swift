@@ -1,8 +1,7 @@
-import WitanEventFiles
-import WitanText
 import Glibc
-import Witan
+import WitanEventFiles
 import WitanEvents
+import WitanText
 
 /// `witan events FILE export`: events in another format, or a selection.
 struct Export {

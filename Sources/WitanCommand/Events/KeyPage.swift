@@ -26,7 +26,7 @@ struct KeyPage {
       EventFilter([.attestationReceived], slots: slot...slot),
     ]
     try EventsCommand.read(file, filters, output: output) { event in
-      results.take(event)
+      results.add(event)
       if event.slot == slot, EventKinds.key.contains(event.kind) { steps.append(event) }
       return true
     }
@@ -66,7 +66,7 @@ struct KeyPage {
       EventFilter([.attestationReceived], slots: start...last),
     ]
     try EventsCommand.read(file, filters, output: output) { event in
-      results.take(event)
+      results.add(event)
       return true
     }
     let slots = results.slots.filter { $0.start != nil && $0.slot >= start }
@@ -74,7 +74,7 @@ struct KeyPage {
     if slots.count > limit {
       output.line(
         output.paint(
-          "… and more: --offset \(options.offset + limit) goes on, --limit 0 prints all", .faint))
+          "… and more: --offset \(options.offset + limit) goes on, --count 0 prints all", .faint))
     }
   }
 

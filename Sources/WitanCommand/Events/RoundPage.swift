@@ -1,6 +1,6 @@
-import WitanText
 import Witan
 import WitanEvents
+import WitanText
 
 /// `witan events FILE key` for a PBFT cluster: all decided blocks, or the stages of one.
 struct RoundPage {
@@ -9,7 +9,7 @@ struct RoundPage {
 
   func print(to output: Output) throws {
     var limits = Monitor.Limits()
-    limits.rounds = MonitorPage.mostRounds
+    limits.rounds = 1_000_000
     var monitor = Monitor(limits: limits)
     var steps: [Event] = []
     let slot = options.slots.flatMap { $0.count == 1 ? $0.lowerBound : nil }
@@ -18,7 +18,7 @@ struct RoundPage {
       EventFilter([.machinePresent]),
     ]
     try EventsCommand.read(file, filters, output: output) { event in
-      monitor.note(event)
+      monitor.record(event)
       if event.slot == slot, EventKinds.key.contains(event.kind) { steps.append(event) }
       return true
     }

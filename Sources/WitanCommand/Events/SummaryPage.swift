@@ -23,9 +23,9 @@ struct SummaryPage {
     var results = SlotResults()
     var monitor = Monitor()
     try EventsCommand.read(file, [options.filter], output: output) { event in
-      tally.take(event)
-      results.take(event)
-      monitor.note(event)
+      tally.add(event)
+      results.add(event)
+      monitor.record(event)
       return true
     }
     let slots = results.slots.filter { $0.start != nil }
@@ -115,7 +115,7 @@ struct SummaryPage {
 
   private func duties(seenBy validator: NodeID, _ output: Output) throws {
     var book = DutyBook(observer: validator)
-    try read(seenBy: validator, output) { book.take($0) }
+    try read(seenBy: validator, output) { book.add($0) }
     let epochs = book.views(seenBy: validator, slots: options.slots ?? 0...UInt32.max).filter {
       options.epoch == nil || options.epoch == $0.number
     }
@@ -140,7 +140,7 @@ struct SummaryPage {
       ObservedSlots(of: validator), ObservedSlots(of: other == .noNode ? nil : other),
     ]
     for index in observed.indices {
-      try read(seenBy: observed[index].validator, output) { observed[index].take($0) }
+      try read(seenBy: observed[index].validator, output) { observed[index].add($0) }
     }
     let discrepancies = observed[0].discrepancies(with: observed[1]).filter {
       (options.epoch == nil || observed[0].epoch(of: $0.slot) == options.epoch)

@@ -1,8 +1,7 @@
-import WitanEventFiles
-import WitanText
 import Glibc
-import Witan
+import WitanEventFiles
 import WitanEvents
+import WitanText
 
 /// `witan events FILE timeline`: a line per event, with the number of attestations so far.
 struct TimelinePage {
@@ -20,7 +19,7 @@ struct TimelinePage {
       let events = try reader.next()
       for event in events {
         let isMeant = options.times?.contains(event.time) ?? true
-        guard let entry = timeline.take(event), isMeant,
+        guard let entry = timeline.add(event), isMeant,
           options.kinds.isEmpty || options.kinds.contains(event.kind)
         else { continue }
         switch page.next() {
@@ -50,7 +49,9 @@ struct TimelinePage {
     }
     let count = entry.attestations.map { "[\($0)/\(entry.committee)]" } ?? ""
     let slot = event.slot == Event.noSlot ? "" : "slot \(event.slot)"
-    let since = entry.sinceStart.map { "+\(Human.decimal(Double($0.rawValue) / 1e6, places: 3))" }
+    let since = entry.sinceStart.map {
+      "+\(Human.decimal(Double($0.rawValue) / 1e6, places: 3))"
+    }
     let clock = Human.decimal(Double(event.time.rawValue) / 1e6, places: 3)
     let width = "[\(entry.committee)/\(entry.committee)]".count
     var line = output.paint(clock.padded(to: 10, .right), .faint)
@@ -63,9 +64,9 @@ struct TimelinePage {
   }
 }
 
-/// Selects lines by `--offset` and `--limit`.
+/// Selects lines by `--offset` and `--count`.
 struct PageCounter {
-  enum Place { case before, within, after }
+  enum Position { case before, within, after }
 
   private let offset: Int
   private let limit: Int
@@ -77,7 +78,7 @@ struct PageCounter {
     limit = options.limit(for: output)
   }
 
-  mutating func next() -> Place {
+  mutating func next() -> Position {
     count += 1
     if count <= offset { return .before }
     isCut = count - offset > limit
@@ -88,7 +89,7 @@ struct PageCounter {
   func finish(_ output: Output) {
     if isCut {
       output.line(
-        output.paint("… and more: --offset \(offset + limit) goes on, --limit 0 prints all", .faint)
+        output.paint("… and more: --offset \(offset + limit) goes on, --count 0 prints all", .faint)
       )
     } else if count <= offset {
       output.line(

@@ -89,12 +89,11 @@ struct ExperimentRun {
   private func checkFigures(_ results: ExperimentResults) throws {
     let keys = results.figures.map(\.key)
     for (index, name) in experiment.figures.enumerated() where !keys.contains(name) {
-      let guess = Suggestion.nearest(to: name, among: keys)
+      let guess = Suggestion.remedy(for: name, among: keys)
       throw file.error(
         Diagnostic(
           ["figures", "\(index)"], "is \(name.quoted), which isn't a figure",
-          remedy: guess.map { "did you mean \($0)?" }
-            ?? "give one of \(keys.joined(separator: ", "))"))
+          remedy: guess ?? "give one of \(keys.joined(separator: ", "))"))
     }
   }
 }

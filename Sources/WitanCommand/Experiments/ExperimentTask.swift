@@ -1,10 +1,9 @@
+import Witan
+import WitanEvents
 import WitanReport
 import WitanRollupSimulation
-import WitanText
-import Witan
-import WitanCrypto
-import WitanEvents
 import WitanSimulation
+import WitanText
 
 /// One run of an experiment: a scenario, configured by the options of its command.
 enum ExperimentTask: Sendable {
@@ -78,11 +77,10 @@ enum ExperimentTask: Sendable {
     let known = parameters.filter { !refused.contains($0.syntax.name) }
     for setting in settings {
       guard let parameter = known.first(where: { $0.syntax.name == setting.name }) else {
-        let guess = Suggestion.nearest(to: setting.name, among: known.map(\.syntax.name))
+        let guess = Suggestion.remedy(for: setting.name, among: known.map(\.syntax.name))
         throw Diagnostic(
           setting.path, "isn't a setting",
-          remedy: guess.map { "did you mean \($0)?" }
-            ?? "see witan \(subject.rawValue) --help for the options")
+          remedy: guess ?? "see witan \(subject.rawValue) --help for the options")
       }
       let isRepeatable = parameter.syntax.role == .repeatableOption
       for text in isRepeatable ? setting.values : [setting.values.joined(separator: ",")] {
@@ -126,8 +124,8 @@ enum ExperimentTask: Sendable {
       let models = names.compactMap { name in NamedModel.model(called: name).map { (name, $0) } }
       var trial = SlashingTrial(models, trusting: NodeID(0))
       try run.complete { events in
-        history.take(contentsOf: events)
-        if !models.isEmpty { trial.take(events) }
+        history.add(contentsOf: events)
+        if !models.isEmpty { trial.add(events) }
       }
       var figures = history.figures
       figures.values.insert(contentsOf: trial.outcomes.flatMap(\.figures), at: 0)

@@ -65,16 +65,16 @@ enum ReportCommand {
     let progress = output.progress("reading")
     var (story, events, count) = (beginning, first, 0)
     while !events.isEmpty {
-      story.take(contentsOf: events)
+      story.add(contentsOf: events)
       count += events.count
       progress.update(count, detail: "events")
       events = try reader.next()
     }
-    let details = story.beginCloserLook()
+    let details = story.beginSecondPass()
     if !details.isEmpty {
       let reader = try EventReader(path: path, matching: details)
       while case let events = try reader.next(), !events.isEmpty {
-        for event in events { story.lookCloser(at: event) }
+        for event in events { story.addInSecondPass(at: event) }
       }
     }
     progress.finish()
@@ -92,7 +92,7 @@ enum ReportCommand {
     guard let command, command.isOnlyCall(of: "witan") else {
       return [
         .heading("Reproduce"),
-        .text("Only .sqlite files record the command that made the events."),
+        .text("The file doesn't record the command that made the events."),
       ]
     }
     return [

@@ -1,24 +1,22 @@
 import Synchronization
-import Witan
-import WitanCrypto
 import WitanNode
 
-/// A way in which a real node misbehaves, for tests of the others.
+/// A way in which a real node misbehaves, for tests of the others. The names are those of the
+/// simulator's adversaries.
 enum NodeAdversary: String, CaseIterable, Sendable {
   /// It receives everything and sends nothing.
   case silent
   /// It sends everything 150 ms late: just within the shortest time-out.
-  case slow
+  case slow = "slow-leader"
   /// It ignores half of the replicas.
-  case partial
+  case partial = "selective-sends"
   /// It sends random bytes instead of each second frame.
-  case garbage
+  case garbage = "mutations"
   /// It sends each frame ten times.
-  case repeating
-  /// It votes for two blocks at each sequence.
-  case equivocating
-  /// The same, but some replicas receive both votes, and so have evidence against it.
-  case doubleVoting = "double-voting"
+  case repeating = "repeater"
+  /// It votes for two blocks at each sequence. Some replicas receive both votes, and so have
+  /// evidence against it.
+  case doubleVoting = "double-voter"
 }
 
 /// Carries the frames of a Byzantine node.
@@ -61,7 +59,6 @@ final class ByzantineTransport: Transport {
           return frame.replacing(frame.bytes.map { _ in .random(in: 0...255) })
         })
     case .repeating: for _ in 0..<10 { honest.send(frames) }
-    case .equivocating: honest.send(frames.map(equivocation))
     case .doubleVoting: honest.send(frames.flatMap { [$0, equivocation($0)] })
     }
   }

@@ -1,15 +1,29 @@
-import Witan
-import WitanCrypto
 import WitanLedger
+import WitanLedgerNode
 import WitanNode
+import WitanNodeProofs
 import WitanProofs
 import WitanText
 
-/// `witan client prove`: the deposit for a claim, the claim, and the verdicts that settle it.
+/// `witan ledger prove`: the deposit for a claim, the claim, and the verdicts that settle it.
 struct ClaimSubmission {
-  private var options: ClientCommand.Options
+  static let command: Command = .client(
+    "prove", "have a network check claims, and pay its validators",
+    discussion: ["The key needs tokens; with --cluster it is by default the owner's."],
+    options: [String](), parameters: [.operands(\.self, .file, atLeastOne: true, "claims")],
+    examples: [
+      Example("witan ledger --cluster net prove theorem.smt2", "proves a claim as the owner"),
+      Example("witan ledger --cluster net prove *.smt2 --key me.key", "proves several"),
+    ]
+  ) { paths, options, output in
+    try options.expect(.ledger)
+    let submission = try ClaimSubmission(options)
+    return try paths.map { try submission.run($0, output) }.first { $0 != .success } ?? .success
+  }
 
-  init(_ options: ClientCommand.Options) throws(Diagnostic) {
+  private var options: ClientOptions
+
+  private init(_ options: ClientOptions) throws(Diagnostic) {
     self.options = options
     self.options.key = options.key ?? options.cluster.map { "\($0)/owner.key" }
     guard self.options.key != nil else {
@@ -29,7 +43,7 @@ struct ClaimSubmission {
     let (client, signer) = (try options.client(), Signer(try options.secret()))
     let prove = LedgerOperation.prove(SignedClaim(claim, author: signer, chain: genesis.digest))
     let deposit = try Ledger(LedgerGenesis()).deposit(for: prove, by: signer.publicKey)
-    let (proved, settled, verdicts) = try ClientCommand.wait {
+    let (proved, settled, verdicts) = try options.wait {
       try await Self.submit(deposit, "deposit", with: client)
       let proved = try await Self.submit(prove, "claim", with: client)
       let verdicts = await Self.verdicts(on: claim.digest, with: client)

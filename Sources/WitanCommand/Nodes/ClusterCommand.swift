@@ -1,5 +1,4 @@
 import Glibc
-import Witan
 import WitanNode
 import WitanText
 
@@ -54,7 +53,7 @@ enum ClusterCommand {
     for peer in folder.peers {
       let place = "\(path)/\(peer.replica)"
       let arguments = [
-        "node", "--config", "\(place)/config", "--http", http(peer), "--token-file",
+        "node", "run", "--config", "\(place)/config", "--http", http(peer), "--token-file",
         try folder.tokenFile(),
       ]
       nodes.append((peer, try ChildProcess(arguments, log: "\(place)/log")))
@@ -87,7 +86,7 @@ enum ClusterCommand {
   private static func suggestion(for folder: ClusterFolder, at http: String) throws -> String {
     switch try NodeApplication(of: folder.genesis) {
     case .store: "witan client --cluster \(folder.path.quotedPath) submit colour blue"
-    case .ledger: "witan client --cluster \(folder.path.quotedPath) prove CLAIM.smt2"
+    case .ledger: "witan ledger --cluster \(folder.path.quotedPath) prove CLAIM.smt2"
     case .rollup: "curl http://\(http) -d '{\"method\": \"node_getSlashable\"}'"
     }
   }

@@ -1,6 +1,4 @@
 import Glibc
-import Witan
-import WitanCrypto
 import WitanNode
 import WitanText
 
@@ -71,16 +69,6 @@ struct ClusterFolder: Sendable {
     try TextFile.write(genesis.encoded, to: "\(path)/genesis")
   }
 
-  /// Creates a cluster in a new folder below `parent`, for a benchmark or a test.
-  init(
-    below parent: String, replicas: Int, port: UInt16, epochLength: UInt64 = 0,
-    application: NodeApplication = .store
-  ) throws {
-    try self.init(
-      creating: TextFile.makeFolder(below: parent), replicas: replicas, port: port,
-      epochLength: epochLength, application: application)
-  }
-
   private static func makeKey(_ file: String? = nil) throws -> PublicKey {
     guard let key = Ed25519.SecretKey.random() else {
       throw Diagnostic.environment(
@@ -101,8 +89,6 @@ struct ClusterFolder: Sendable {
     try TextFile.write("\(Self.makeKey().hex)\n", to: file)
     return file
   }
-
-  func delete() { TextFile.deleteFolder(path) }
 
   var addresses: [ReplicaID: Address] {
     Dictionary(peers.map { ($0.replica, $0.address) }) { _, last in last }

@@ -1,11 +1,10 @@
 import Glibc
-import Witan
-import WitanCrypto
 import WitanNode
+import WitanNodeProofs
 import WitanProofs
 import WitanText
 
-/// `witan doctor`: examines a machine and the settings of its node.
+/// `witan node doctor`: examines a machine and the settings of its node.
 enum DoctorCommand {
   private struct Call: Sendable {
     var options = NodeCommand.Options()
@@ -22,7 +21,7 @@ enum DoctorCommand {
   static let command: Command = Command(
     "doctor", .run, "check this machine and a node's settings",
     discussion: [
-      "Takes the same settings as witan node, and checks those that it gets. It changes nothing, and the node "
+      "Takes the same settings as witan node run, and checks those that it gets. It changes nothing, and the node "
         + "may be running. Exits with 5 if something is wrong."
     ],
     options: Call(),
@@ -30,8 +29,8 @@ enum DoctorCommand {
       .option("config", \.config, .file, "file with settings")
     ],
     examples: [
-      Example("witan doctor", "checks the machine alone"),
-      Example("witan doctor --config net/r0/config", "also checks a node and its connections"),
+      Example("witan node doctor", "checks the machine alone"),
+      Example("witan node doctor --config net/r0/config", "also checks a node and its connections"),
     ]
   ) { call, output in
     var options = call.options
@@ -97,7 +96,7 @@ enum DoctorCommand {
         remedy: "check its permissions, or give another --data")
     }
     let free = UInt64(space.f_bavail) * UInt64(space.f_frsize)
-    let time = times.median
+    let time = times.sorted()[times.count / 2]
     let text = "a sync takes \(Human.time(nanoseconds: time)); \(Human.bytes(free)) free"
     let remedy: String? =
       if free < 1 << 30 {
@@ -132,13 +131,14 @@ enum DoctorCommand {
       findings.append(
         Finding(
           subject: "journal", text: hasJournal ? "it exists" : "there is none",
-          remedy: hasJournal ? nil : "start a new key's node with --new; otherwise it follows first"
+          remedy: hasJournal
+            ? nil : "for a new key call witan node init; otherwise it follows first"
         ))
     }
     guard let key, let peers = options.peers else { return findings }
     let client = try Client(
       genesis: genesis, peers: Dictionary(peers.map { ($0.replica, $0.address) }) { $1 }, key: key)
-    let statuses = try ClientCommand.wait { await client.statuses(within: .seconds(2)) }
+    let statuses = try ClientOptions().wait { await client.statuses(within: .seconds(2)) }
     return findings
       + peers.map { peer in
         let block = statuses[peer.replica]?["executed"]?.text

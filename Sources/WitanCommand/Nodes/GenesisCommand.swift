@@ -1,10 +1,8 @@
 import Glibc
-import Witan
-import WitanCrypto
 import WitanNode
 import WitanText
 
-/// `witan genesis`
+/// `witan network create`
 enum GenesisCommand {
   struct Options: Sendable {
     var keys: [String]?
@@ -16,7 +14,7 @@ enum GenesisCommand {
   }
 
   static let command: Command = Command(
-    "genesis", .run, "create the initial configuration of a network",
+    "create", .run, "create the genesis of a network",
     discussion: [
       "All nodes and clients of a network start with the same genesis. The members are numbered from 0 in "
         + "the order of their keys. 3f + 1 members tolerate f faulty ones.",
@@ -39,10 +37,10 @@ enum GenesisCommand {
     ],
     examples: [
       Example(
-        "witan genesis --keys a.key,b.key,c.key,d.key --out network.genesis",
+        "witan network create --keys a.key,b.key,c.key,d.key --out genesis",
         "a network of four members"),
       Example(
-        "witan genesis --keys a.key,b.key --epoch-length 256 --out pair.genesis",
+        "witan network create --keys a.key,b.key --epoch-length 256 --out genesis",
         "a pair whose members can change later"),
     ]
   ) { options, output in

@@ -55,13 +55,13 @@ struct Layers<Root: Sendable> {
     where !line.allSatisfy(\.isWhitespace) && !line.hasPrefix("#") {
       let words = line.split(separator: " ", maxSplits: 1)
       let name = words.first.map(String.init) ?? ""
-      let place = Diagnostic.Location(file: file, line: index + 1)
+      let position = Diagnostic.Location(file: file, line: index + 1)
       guard names.contains(name), words.count == 2 else {
-        let guess = Suggestion.nearest(to: name, among: names).map { "did you mean \($0)?" }
+        let guess = Suggestion.remedy(for: name, among: names)
         throw Diagnostic(
           names.contains(name) ? "\(name) has no value" : "\(name.quoted) isn't a setting",
           remedy: names.contains(name) ? "add one" : guess ?? "give \(names.listed(by: "or"))",
-          at: place)
+          at: position)
       }
       settings[name] = (index + 1, words[1].trimmingSpaces)
     }

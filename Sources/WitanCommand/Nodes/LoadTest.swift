@@ -1,6 +1,4 @@
 import Glibc
-import Witan
-import WitanCrypto
 import WitanNode
 import WitanText
 
@@ -16,8 +14,8 @@ struct LoadTest: Sendable {
 
     /// The latency that this share of the requests didn't exceed.
     func latency(_ share: Double) -> Double {
-      let place = Int(share * Double(latencies.count - 1))
-      return latencies.isEmpty ? 0 : Double(latencies[place])
+      let index = Int(share * Double(latencies.count - 1))
+      return latencies.isEmpty ? 0 : Double(latencies[index])
     }
 
     static func += (a: inout Tally, b: Tally) {
@@ -28,16 +26,45 @@ struct LoadTest: Sendable {
     }
   }
 
-  private let options: ClientCommand.Options
+  struct Options: Sendable {
+    var clients = 16
+    var size: UInt64 = 128
+    var bundle = 1
+    var sharing = 1
+    var duration: Micros = .seconds(10)
+  }
 
-  init(_ options: ClientCommand.Options) { self.options = options }
+  private static let parameters: [Parameter<Options>] = [
+    .option("clients", \.clients, .integer(1...10_000), "number of clients"),
+    .option(
+      "sharing", \.sharing, .integer(1...Client.sharingLimit),
+      "number of clients that share connections"),
+    .option("size", \.size, .size(1...(1 << 15)), "size of each value"),
+    .option("bundle", \.bundle, .integer(1...4_096), "number of operations in each request"),
+    .option("for", \.duration, .duration(.milliseconds(100)...Micros.seconds(86_400)), "duration"),
+  ]
+
+  static let command: Command = .client(
+    "load", "measure the throughput and the latency", options: Options(), parameters: parameters,
+    examples: [
+      Example("witan client --cluster net load --clients 1", "measures the latency"),
+      Example(
+        "witan client --cluster net load --clients 64 --bundle 16", "measures the throughput"),
+    ]
+  ) { options, network, output in
+    try network.expect(.store)
+    return try LoadTest(options: options, network: network).run(output)
+  }
+
+  let options: Options
+  let network: ClientOptions
 
   private func makeClients() throws -> [Client] {
     var clients: [Client] = []
     for number in 0..<options.clients {
       let other = number.isMultiple(of: options.sharing) ? nil : clients.last
       clients.append(
-        try other.map { try Client(key: options.secret(), sharing: $0) } ?? options.client())
+        try other.map { try Client(key: network.secret(), sharing: $0) } ?? network.client())
     }
     return clients
   }
@@ -47,7 +74,7 @@ struct LoadTest: Sendable {
     let clients = try makeClients()
     let connecting = Micros.milliseconds(200 + 30 * UInt64(clients.count / options.sharing))
     let total = ConditionLock(Tally())
-    let began = ConditionLock(Clock.wall.nanoseconds)
+    let began = ConditionLock(Stopwatch.wall.nanoseconds)
     var signals = Signals()
     try signals.run {
       // The handshakes aren't measured.
@@ -56,19 +83,29 @@ struct LoadTest: Sendable {
           group.addTask { _ = await clients[first].statuses(within: connecting) }
         }
       }
-      let start = Clock.wall.nanoseconds
+      let start = Stopwatch.wall.nanoseconds
       began.enter { $0 = start }
       let end = start + options.duration.rawValue * 1_000
-      await withTaskGroup(of: Tally.self) { group in
+      await withTaskGroup(of: Tally?.self) { group in
         for (number, client) in clients.enumerated() {
           group.addTask { await use(client, number, until: end) }
         }
-        for await tally in group { total.enter { $0 += tally } }
+        // Requests that are open at the end are given up after the time-out.
+        group.addTask {
+          try? await Task.sleep(for: .microseconds((options.duration + network.timeout).rawValue))
+          return nil
+        }
+        var open = clients.count
+        for await tally in group {
+          if let tally { total.enter { $0 += tally } }
+          open = tally == nil ? 0 : open - 1
+          if open == 0 { group.cancelAll() }
+        }
       }
     }
     var tally = total.enter { $0 }
     tally.latencies.sort()
-    return (tally, Double(Clock.wall.nanoseconds - began.enter(\.self)) / 1e9)
+    return (tally, Double(Stopwatch.wall.nanoseconds - began.enter(\.self)) / 1e9)
   }
 
   func run(_ output: Output) throws -> ExitCode {
@@ -93,12 +130,12 @@ struct LoadTest: Sendable {
     let operations = (0..<options.bundle).map { place in
       KeyValueStore.Operation.put(key: Array("load \(number) \(place)".utf8), value: value).bytes
     }
-    while !Task.isCancelled, Clock.wall.nanoseconds < end {
-      let start = Clock.wall.nanoseconds
+    while !Task.isCancelled, Stopwatch.wall.nanoseconds < end {
+      let start = Stopwatch.wall.nanoseconds
       do throws(ClientFailure) {
         _ = try await client.submit(operations)
         tally.operations += operations.count
-        tally.latencies.append(Clock.wall.nanoseconds - start)
+        tally.latencies.append(Stopwatch.wall.nanoseconds - start)
       } catch {
         guard !Task.isCancelled else { break }
         tally.errors += 1

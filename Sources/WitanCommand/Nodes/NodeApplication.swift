@@ -1,7 +1,6 @@
-import Witan
-import WitanCrypto
 import WitanLedger
 import WitanNode
+import WitanNodeProofs
 import WitanProofs
 import WitanRollup
 import WitanText
@@ -55,21 +54,23 @@ enum NodeApplication: String, CaseIterable, Sendable {
       : try Self.ledger(members, owner).root
   }
 
-  /// The first state, with worker processes for its claims.
-  static func firstState(of genesis: Genesis) throws -> any StateMachine {
-    let (kind, members) = (try Self(of: genesis), genesis.members.members)
-    guard kind != .store else { return KeyValueStore() }
-    let (owner, pool) = (try Founding(decoding: genesis.application).owner, ProofPool.ownWorkers())
+  /// Worker processes with the solver that the genesis names.
+  static func pool(for genesis: Genesis) throws -> ProofPool {
+    let pool = ProofPool.ownWorkers()
     do throws(ProofRulesFault) { _ = try ProofRules(of: genesis, judgedBy: pool) } catch {
       throw Diagnostic.environment("\(error)", remedy: "install the network's version of Z3")
     }
-    guard kind == .ledger else {
-      return try contracts(
-        members, owner, .init(chain: genesis.digest, scheme: .ed25519, adjudicator: pool))
-    }
-    var ledger = try ledger(members, owner)
-    ledger.network = try Ledger.Network(genesis: genesis, adjudicator: PendingRulings(pool))
-    return ledger
+    return pool
+  }
+
+  static func ledger(of genesis: Genesis) throws -> Ledger {
+    try ledger(genesis.members.members, Founding(decoding: genesis.application).owner)
+  }
+
+  static func contracts(of genesis: Genesis) throws -> Contracts {
+    try contracts(
+      genesis.members.members, Founding(decoding: genesis.application).owner,
+      .init(chain: genesis.digest, scheme: .ed25519, adjudicator: pool(for: genesis)))
   }
 
   private static func ledger(_ members: [Member], _ owner: PublicKey) throws -> Ledger {

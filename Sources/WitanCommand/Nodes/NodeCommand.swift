@@ -1,7 +1,7 @@
 import Glibc
-import Witan
-import WitanCrypto
+import WitanLedgerNode
 import WitanNode
+import WitanRollupNode
 import WitanService
 import WitanText
 
@@ -24,9 +24,7 @@ enum NodeCommand {
     var options = Options()
     var config: String?
     var printsConfig = false
-    var isNew = false
     var adversary: NodeAdversary?
-    var like: PublishedBenchmark?
   }
 
   static let parameters: [Parameter<Options>] =
@@ -51,33 +49,60 @@ enum NodeCommand {
     ] + ServiceOptions.parameters(default: "none").map { $0.lifted(into: \.service) }
 
   static let command: Command = Command(
-    "node", .run, "run a replica on this machine",
+    "node", .run, "set up, run and check a replica on this machine",
+    examples: [
+      Example("witan node init --data data", "creates the data folder for a new key"),
+      Example("witan node run --config r0/config", "runs a node"),
+    ], subcommands: [initialise, serve, DoctorCommand.command])
+
+  private static let config: Parameter<Call> = .option(
+    "config", \.config, .file, "file with settings")
+
+  private static let initialise: Command = Command(
+    "init", .run, "create the data folder for a key that has never been used",
     discussion: [
-      "Runs until it is interrupted. Each option can also be a variable of the environment, like "
+      "If the data is lost later, don't call this again. Just run the node: it follows the others, "
+        + "and votes again once it can't contradict what it signed before."
+    ],
+    options: Call(),
+    parameters: parameters.filter { $0.syntax.name == "data" }.map { $0.lifted(into: \.options) }
+      + [config],
+    examples: [
+      Example("witan node init --data data", "creates the folder"),
+      Example("witan node init --config r4/config", "creates the one that the file names"),
+    ]
+  ) { call, output in
+    var (options, layers) = (call.options, Layers(parameters))
+    try layers.complete(&options, from: call.config)
+    let folder = try need(options.data, "data")
+    try DataFolder.create(folder)
+    output.show([Fact("data", .string(folder), "created")])
+    return .success
+  }
+
+  private static let serve: Command = Command(
+    "run", .run, "run a replica until it is interrupted",
+    discussion: [
+      "Each option can also be a variable of the environment, like "
         + "WITAN_LISTEN, or a line of the --config file, like listen 127.0.0.1:7600. Options come first, "
         + "then the environment, then the file.",
-      "The first call needs --new. If the data is lost later, call it without: the replica then follows the "
-        + "others, and votes again once it can't contradict what it signed before.",
+      "Before the first run, create the data folder with witan node init.",
     ],
     options: Call(),
     parameters: parameters.map { $0.lifted(into: \.options) } + [
-      .option("config", \.config, .file, "file with settings"),
+      config,
       .option(
         "adversary", \.adversary, .oneOf(placeholder: "NAME"),
         "misbehave in this way, to test the other nodes"),
-      .option(
-        "like", \.like, .oneOf(placeholder: "SYSTEM"),
-        "skip signature checks, for witan bench node --like"),
-      .flag("new", \.isNew, "create the data folder, for a key that has never been used"),
       .flag("print-config", \.printsConfig, "print the settings and their sources, and exit"),
     ],
     examples: [
-      Example("witan node --config r0/config", "runs a node of a cluster"),
+      Example("witan node run --config r0/config", "runs a node of a cluster"),
       Example(
-        "witan node --config r0/config --http 8600",
+        "witan node run --config r0/config --http 8600",
         "also serves JSON-RPC, metrics and the dashboard"),
       Example(
-        "WITAN_LOG=debug witan node --config r0/config --print-config",
+        "WITAN_LOG=debug witan node run --config r0/config --print-config",
         "shows where each setting comes from"),
     ]
   ) { call, output in
@@ -89,11 +114,6 @@ enum NodeCommand {
       return .success
     }
     var configuration = try configuration(options)
-    if let like = call.like {
-      try like.apply(to: &configuration)
-      output.warning("THIS NODE ACCEPTS FORGED MESSAGES. Use it only for benchmarks.")
-    }
-    if call.isNew, let data = options.data { try DataFolder.create(data) }
     if let adversary = call.adversary {
       output.warning("THIS NODE IS BYZANTINE (\(adversary)). Use it only to test a network.")
       configuration.transport = ByzantineTransport(
@@ -103,14 +123,25 @@ enum NodeCommand {
     // A node outlives the reader of its log.
     signal(SIGPIPE, SIG_IGN)
     let http = try options.service.http.map(options.service.configuration)
-    let application = try NodeApplication.firstState(of: configuration.genesis)
-    try signals.run { [configuration] in try await run(application, configuration, http) }
+    let running = configuration
+    switch try NodeApplication(of: running.genesis) {
+    case .store:
+      try signals.run { try await run(KeyValueStore(), running, http, ServiceHooks(name: "store")) }
+    case .ledger:
+      let ledger = try configuration.judgeClaims(
+        of: NodeApplication.ledger(of: running.genesis),
+        in: NodeApplication.pool(for: running.genesis))
+      try signals.run { [configuration] in try await run(ledger, configuration, http, .ledger) }
+    case .rollup:
+      let contracts = try NodeApplication.contracts(of: running.genesis)
+      try signals.run { try await run(contracts, running, http, .rollup) }
+    }
     return .success
   }
 
-  private static func run(
-    _ application: some StateMachine, _ configuration: NodeConfiguration,
-    _ http: ServiceConfiguration?
+  private static func run<Application>(
+    _ application: Application, _ configuration: NodeConfiguration, _ http: ServiceConfiguration?,
+    _ hooks: ServiceHooks<Application>
   ) async throws {
     // Buffers are reused under load, but the memory of a burst of frames isn't kept for ever.
     FreedMemory.keep()
@@ -124,16 +155,17 @@ enum NodeCommand {
     guard let http else { return try await Node(application, configuration).run() }
     let lab = Lab()
     defer { lab.close() }
-    try await NodeService(application, configuration, http).run(adding: lab.offer)
+    try await NodeService(application, configuration, http, hooks: hooks).run(adding: lab.offer)
+  }
+
+  private static func need<Value>(_ value: Value?, _ name: String) throws(Diagnostic) -> Value {
+    guard let value else {
+      throw Diagnostic("--\(name) is missing", remedy: "give it, or a --config file that has it")
+    }
+    return value
   }
 
   private static func configuration(_ options: Options) throws -> NodeConfiguration {
-    func need<Value>(_ value: Value?, _ name: String) throws(Diagnostic) -> Value {
-      guard let value else {
-        throw Diagnostic("--\(name) is missing", remedy: "give it, or a --config file that has it")
-      }
-      return value
-    }
     let key: Ed25519.SecretKey
     do { key = try KeyFile.read(from: need(options.key, "key")) } catch let error as KeyFile.Failure
     {

@@ -1,5 +1,3 @@
-import Witan
-import WitanCrypto
 import WitanNode
 import WitanText
 
@@ -49,13 +47,27 @@ extension ValueKind where Value == [Peer] {
 }
 
 extension Genesis {
-  /// Reads a genesis that `witan genesis` wrote.
+  /// Reads a genesis that `witan network create` wrote.
   init(file path: String) throws {
     do {
       try self.init(decoding: TextFile.readBytes(path, limit: 1 << 24))
     } catch let error as Malformed {
       throw Diagnostic(
-        "it isn't a genesis: \(error)", remedy: "create one with witan genesis", in: path)
+        "it isn't a genesis: \(error)", remedy: "create one with witan network create", in: path)
+    }
+  }
+}
+
+extension TrustedCheckpoint {
+  /// Reads a file of `witan client checkpoint`.
+  init(file: String) throws {
+    do { try self.init(decoding: TextFile.readBytes(file, limit: 1 << 24)) } catch let error
+      as Malformed
+    {
+      throw Diagnostic(
+        "it isn't a checkpoint: \(error)", remedy: "give a file of witan client checkpoint",
+        in: file
+      )
     }
   }
 }

@@ -1,20 +1,47 @@
-import Witan
-import WitanCrypto
 import WitanNode
 import WitanText
 
 /// `witan client verify` and `audit`: checks files with nothing but the genesis.
 struct OfflineCheck {
+  private struct Options: Sendable {
+    var paths: [String] = []
+    var archives: [String]?
+  }
+
+  static let verify: Command = .client(
+    "verify", "check receipts, with nothing but the genesis", options: Options(),
+    parameters: [.operands(\.paths, .file, atLeastOne: true, "files from submit --receipt")],
+    network: ClientOptions.offline,
+    examples: [
+      Example("witan client --genesis genesis verify a.receipt", "exits with 1 if it is invalid"),
+      Example("witan client --cluster net verify *.receipt", "checks several"),
+    ]
+  ) { try OfflineCheck($0, $1, $2).verifyReceipts() }
+
+  static let audit: Command = .client(
+    "audit", "check certified blocks, and name who caused a fork", options: Options(),
+    parameters: [
+      .operands(\.paths, .file, atLeastOne: true, "blocks from node_getCertificate"),
+      .option(
+        "archives", \.archives,
+        .list(of: .text("FOLDER", .files), count: 1...4_096, example: "r0/data,r1/data"),
+        "data folders of nodes, for a fork across views"),
+    ], network: ClientOptions.offline,
+    examples: [
+      Example("witan client --genesis genesis audit a.block b.block", "exits with 3 after a fork"),
+      Example(
+        "witan client --cluster net audit a.block b.block --archives net/r0/data",
+        "also reads a node's view-changes"),
+    ]
+  ) { try OfflineCheck($0, $1, $2).auditBlocks() }
+
   private let paths: [String]
   private let archives: [String]
   private let output: Output
   private let start: LightClient
 
-  init(_ paths: [String], _ options: ClientCommand.Options, _ output: Output) throws {
-    guard !paths.isEmpty else {
-      throw Diagnostic("\(options.words[0]) has no file", remedy: "give the files to check")
-    }
-    (self.paths, archives, self.output) = (paths, options.archives ?? [], output)
+  private init(_ own: Options, _ options: ClientOptions, _ output: Output) throws {
+    (paths, archives, self.output) = (own.paths, own.archives ?? [], output)
     // Proofs don't expire, although their signers may have left since.
     start = try LightClient(
       genesis: options.genesisAlone(),
@@ -82,7 +109,7 @@ struct OfflineCheck {
   private func reportFork(_ blocks: [CertifiedBlock], _ verifier: Verifier) throws -> Bool {
     var audit = Audit(verifier)
     for block in blocks { audit.add(block.certificate) }
-    let forks = audit.verdict().violations
+    let forks = audit.findings().violations
     // A correct member may commit two blocks in two views. Only the view-changes in between show
     // which members hid the first block.
     func isBetween(_ statement: Statement) -> Bool {
@@ -106,7 +133,7 @@ struct OfflineCheck {
       }
       for problem in problems { output.warning(problem.problem) }
     }
-    let verdict = audit.verdict()
+    let verdict = audit.findings()
     for violation in forks {
       let culprits = verdict.culprits.map(\.description)
       output.line()

@@ -1,5 +1,3 @@
-import WitanText
-
 extension String {
   /// The number of terminal columns that the text fills.
   var displayWidth: Int { reduce(0) { $0 + $1.displayWidth } }

@@ -1,4 +1,5 @@
 import Glibc
+import WitanClient
 
 /// The output streams of a command, and what they can display.
 struct Environment {
@@ -24,7 +25,7 @@ struct Environment {
       outputIsTerminal: isatty(STDOUT_FILENO) == 1, errorsAreTerminal: isatty(STDERR_FILENO) == 1,
       refusesColor: variable("NO_COLOR")?.isEmpty == false || variable("TERM") == "dumb",
       columns: variable("COLUMNS").flatMap { Int($0) } ?? terminalWidth,
-      isInterrupted: { Interrupt.poll() }, now: { Clock.wall.nanoseconds })
+      isInterrupted: { Interrupt.poll() }, now: { Stopwatch.wall.nanoseconds })
   }
 
   private static var terminalWidth: Int? {

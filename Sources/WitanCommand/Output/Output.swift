@@ -54,12 +54,8 @@ final class Output {
 
   /// Prints a JSON value on a line, and flushes.
   func record(_ value: JSON) {
-    if printsJSON { reply(Array(value.text.utf8)) }
-  }
-
-  /// Prints a line with and without `--json`, and flushes.
-  func reply(_ bytes: [UInt8]) {
-    environment.output.write(String(decoding: bytes, as: UTF8.self) + "\n")
+    guard printsJSON else { return }
+    environment.output.write(value.text + "\n")
     environment.output.flush()
   }
 

@@ -1,5 +1,6 @@
 import Glibc
 import Synchronization
+import WitanClient
 
 /// Ctrl-C for commands that sum up before they end. It ends all other commands at once, and so does
 /// a second one.
@@ -17,7 +18,7 @@ enum Interrupt {
   }()
 
   private static func receive() {
-    let now = Clock.wall.nanoseconds
+    let now = Stopwatch.wall.nanoseconds
     let (isFirst, first) = arrival.compareExchange(expected: 0, desired: now, ordering: .relaxed)
     // `timeout` sends the signal twice: to the process, and to its group.
     if !isFirst, now > first + 300_000_000 { end() }

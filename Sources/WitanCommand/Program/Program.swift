@@ -61,26 +61,25 @@ extension Program {
   /// throws.
   func resolve(_ arguments: [String], _ path: inout [String]) throws(Diagnostic) -> Command.Call {
     var rest = arguments[...]
-    let options = try takeGlobalOptions(&rest)
+    let options = try parseGlobalOptions(&rest)
     if options.version { return Command.Call(shared: options.shared, body: printVersion) }
     let isNamed = rest.first != nil && rest.first != "--help" && rest.first != "-h"
     guard isNamed else { return page(of: path, options.shared) }
 
-    var level = commands
-    var current: Command?
-    while let word = rest.first, let next = level.first(where: { $0.name == word }) {
-      rest.removeFirst()
-      path.append(word)
-      current = next
-      level = next.subcommands
+    guard var current = commands.first(where: { $0.name == rest.first }) else {
+      throw .unknownCommand(rest.first ?? "", among: commands.map(\.name))
     }
-    guard let current else { throw .unknownCommand(rest.first ?? "", among: commands.map(\.name)) }
+    path.append(rest.removeFirst())
+    while let (index, next) = current.subcommand(in: rest) {
+      path.append(rest.remove(at: index))
+      current = next
+    }
     if ArgumentParser<SharedOptions>.asksForHelp(Array(rest)) {
       return page(of: path, options.shared)
     }
     guard let parse = current.parse else {
       let names = current.subcommands.map(\.name)
-      guard let word = rest.first else {
+      guard let word = current.words(in: rest).last.map({ rest[$0] }) else {
         throw Diagnostic("a command is missing", remedy: "give \(names.listed(by: "or"))")
       }
       throw .unknownCommand(word, among: names)
@@ -98,7 +97,7 @@ extension Program {
     ]
   }
 
-  private func takeGlobalOptions(
+  private func parseGlobalOptions(
     _ rest: inout ArraySlice<String>
   ) throws(Diagnostic) -> GlobalOptions {
     let parser = ArgumentParser<GlobalOptions>(
@@ -133,8 +132,32 @@ extension Program {
 
 extension Diagnostic {
   static func unknownCommand(_ word: String, among names: [String]) -> Diagnostic {
-    let guess = Suggestion.nearest(to: word, among: names).map { "did you mean \($0)?" }
+    let guess = Suggestion.remedy(for: word, among: names)
     let choices = names.isEmpty ? "remove it" : "give \(names.listed(by: "or"))"
     return Diagnostic("there is no command \(word.quoted)", remedy: guess ?? choices)
+  }
+}
+
+extension Command {
+  /// The positions at which a subcommand may be named. Options may come first, as in `witan client
+  /// --cluster net status`, and so may a file that all subcommands read: `witan events FILE key`.
+  fileprivate func words(in arguments: ArraySlice<String>) -> ArraySlice<Int> {
+    guard !subcommands.isEmpty else { return [] }
+    let syntax = describe([])
+    let valued = (syntax.tree.flatMap(\.options) + syntax.shared).filter(\.takesValue).map {
+      "--\($0.name)"
+    }
+    let words = arguments.prefix { $0 != "--" }.indices.filter { index in
+      !arguments[index].hasPrefix("-")
+        && (index == arguments.startIndex || !valued.contains(arguments[index - 1]))
+    }
+    let sharesFile = syntax.subcommands.allSatisfy { $0.operands.first?.candidates == .files }
+    return words.prefix(sharesFile ? 2 : 1)
+  }
+
+  fileprivate func subcommand(in arguments: ArraySlice<String>) -> (index: Int, Command)? {
+    words(in: arguments).lazy.compactMap { index in
+      subcommands.first { $0.name == arguments[index] }.map { (index, $0) }
+    }.first
   }
 }

@@ -1,4 +1,4 @@
-import WitanNode
+import WitanNodeProofs
 import WitanProofs
 import WitanText
 
@@ -22,7 +22,7 @@ struct GivenClaim: Sendable {
     } catch {
       // An invalid script is an invalid claim, not a usage error.
       if case .script = error { throw Unreadable(name: name, fault: "\(error)") }
-      throw Diagnostic("\(error)", remedy: "see witan help block", in: name)
+      throw Diagnostic("\(error)", remedy: "see witan help judge", in: name)
     }
   }
 

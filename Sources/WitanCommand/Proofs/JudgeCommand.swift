@@ -1,4 +1,5 @@
 import WitanNode
+import WitanNodeProofs
 import WitanProofs
 import WitanText
 

@@ -6,23 +6,15 @@ enum ProveCommand {
   private struct Options: Sendable {}
 
   static let command: Command = Command(
-    "prove", .prove, "prove properties of the protocol",
-    examples: [
-      Example("witan prove protocol", "proves the quorum rule and the view change"),
-      Example("witan prove protocol --json", "prints the proofs as JSON Lines"),
-    ],
-    subcommands: [protocolCommand])
-
-  private static let protocolCommand: Command = Command(
-    "protocol", .prove, "prove the quorum rule and the view change with Z3",
+    "prove", .prove, "prove the quorum rule and the view change with Z3",
     discussion: [
       "The quorum rule is proved from the code that replicas run, for any number of replicas and any "
         + "weights. Exits with 1 if a proof fails."
     ],
     options: Options(), parameters: [],
     examples: [
-      Example("witan prove protocol", "prints each statement and its assumptions"),
-      Example("witan prove protocol --json", "prints the proofs as JSON Lines"),
+      Example("witan prove", "prints each statement and its assumptions"),
+      Example("witan prove --json", "prints the proofs as JSON Lines"),
     ]
   ) { _, output in
     let proofs: [ProtocolProof]

@@ -2,7 +2,7 @@ import WitanEvents
 import WitanRollupSimulation
 import WitanText
 
-/// The options of `witan fernet`.
+/// The options of `witan rollup fernet`.
 struct FernetOptions: Sendable {
   var changes: [SettingChange<FernetScenario>] = []
   var traces = false
@@ -21,7 +21,7 @@ struct FernetOptions: Sendable {
     + FernetScenario.settings.map { .setting($0, of: FernetScenario(), \.changes) }
 }
 
-/// `witan fernet`: the economic model of sequencer selection.
+/// `witan rollup fernet`: the economic model of sequencer selection.
 enum FernetCommand {
   static let command: Command = Command(
     "fernet", .rollUp, "simulate the economy of sequencers and provers",
@@ -34,12 +34,12 @@ enum FernetCommand {
     options: FernetOptions(),
     parameters: FernetOptions.parameters,
     examples: [
-      Example("witan fernet", "ten sequencers and ten provers for 1,000 blocks of L1"),
+      Example("witan rollup fernet", "ten sequencers and ten provers for 1,000 blocks of L1"),
       Example(
-        "witan fernet --propose profit --post-bond profit --gas-pattern shock",
+        "witan rollup fernet --propose profit --post-bond profit --gas-pattern shock",
         "agents that seek profit, while gas is expensive"),
       Example(
-        "witan fernet --timesteps 20 --reveal 0.5 --uncles 1 --trace",
+        "witan rollup fernet --timesteps 20 --reveal 0.5 --uncles 1 --trace",
         "a few rounds, phase by phase"),
     ]
   ) { options, output in

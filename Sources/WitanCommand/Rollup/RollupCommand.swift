@@ -1,9 +1,8 @@
-import WitanEventFiles
-import WitanRollupSimulation
-import Witan
-import WitanCrypto
+import WitanClient
 import WitanDraw
+import WitanEventFiles
 import WitanEvents
+import WitanRollupSimulation
 import WitanSimulation
 
 /// `witan rollup`: a simulation of a rollup's validators.
@@ -22,7 +21,7 @@ enum RollupCommand {
     examples: [
       Example("witan rollup", "100 validators for 40 slots"),
       Example(
-        "witan rollup --cluster local --tps 50:4", "four validators on one machine, under load"),
+        "witan rollup --preset local --tps 50:4", "four validators on one machine, under load"),
       Example(
         "witan rollup --offline-sequencers 20 --invalid-blocks 5 --json | jq .metrics",
         "metrics with offline validators and invalid blocks, as JSON"),
@@ -30,7 +29,7 @@ enum RollupCommand {
         "witan rollup --selection fernet --events out.jsonl",
         "record a run with proposers drawn by lottery"),
     ],
-    subcommands: [StressCommand.command]
+    subcommands: [FernetCommand.command, StressCommand.command]
   ) { options, output in
     let scenario = try options.scenario()
     if Micros(scenario.latency.sample(.max / 2 + .max / 100)) < scenario.latencyFloor {
@@ -46,7 +45,7 @@ enum RollupCommand {
   static func run(
     _ scenario: RollupScenario, events file: EventWriter?, output: Output
   ) throws -> RollupReport {
-    let start = Clock.wall.nanoseconds
+    let start = Stopwatch.wall.nanoseconds
     var run = try RollupRun(scenario)
     var hash = SHA256()
     let take = { (events: ArraySlice<Event>) in
@@ -65,6 +64,6 @@ enum RollupCommand {
     try file?.finish()
     return RollupReport(
       scenario: scenario, metrics: run.metrics, result: run.result, digest: hash.finish(),
-      events: run.eventCount, wallMillis: Double(Clock.wall.nanoseconds - start) / 1e6)
+      events: run.eventCount, wallMillis: Double(Stopwatch.wall.nanoseconds - start) / 1e6)
   }
 }

@@ -20,7 +20,7 @@ struct RollupOptions: Sendable {
     if !changes.contains(where: { $0.name == "honest" }) { scenario.shares.honest = max(0, rest) }
     if let flaw = scenario.flaw {
       let given = changes.filter { flaw.subject.contains($0.name) }.map(\.spelling)
-      let subject = given.isEmpty ? "--cluster \(cluster.rawValue)" : given.joined(separator: " ")
+      let subject = given.isEmpty ? "--preset \(cluster.rawValue)" : given.joined(separator: " ")
       throw Diagnostic("\(subject): \(flaw.problem)", remedy: flaw.remedy)
     }
     return scenario
@@ -28,13 +28,13 @@ struct RollupOptions: Sendable {
 
   /// The command that repeats the run.
   var command: String {
-    let base = cluster == .devnet ? [] : ["--cluster \(cluster.rawValue)"]
+    let base = cluster == .devnet ? [] : ["--preset \(cluster.rawValue)"]
     return (["witan rollup"] + base + changes.map(\.call)).joined(separator: " ")
   }
 
   static let parameters: [Parameter<RollupOptions>] =
     [
-      .option("cluster", \.cluster, .oneOf(), "preset to start from; other options change it"),
+      .option("preset", \.cluster, .oneOf(), "preset to start from; other options change it"),
       .option("events", \.events, .file, "record all events in this .sqlite, .jsonl or .csv"),
     ] + RollupScenario.settings.map { .setting($0, of: RollupCluster.devnet.scenario, \.changes) }
 }

@@ -1,10 +1,8 @@
+import Witan
+import WitanEvents
+import WitanRollup
 import WitanRollupSimulation
 import WitanText
-import WitanEvents
-import Witan
-import WitanCrypto
-import WitanRollup
-import WitanSimulation
 
 /// The output of `witan rollup`.
 struct RollupReport {

@@ -1,8 +1,7 @@
+import Witan
+import WitanEvents
 import WitanRollupSimulation
 import WitanText
-import WitanEvents
-import Witan
-import WitanSimulation
 
 /// `witan rollup stress`: stress tests over ranges of validators, provers and slot times.
 enum StressCommand {

@@ -1,7 +1,6 @@
+import WitanEvents
 import WitanReport
 import WitanRollupSimulation
-import WitanEvents
-import WitanSimulation
 import WitanText
 
 /// The results of the stress tests by number of validators, as HTML.

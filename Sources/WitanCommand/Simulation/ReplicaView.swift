@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanEvents
 import WitanSimulation
 import WitanText
@@ -32,7 +31,7 @@ struct ReplicaView {
       .init("replica"), .init(""), .init("view", .right), .init("leader"),
       .init("executed", .right), .init("stable", .right), .init("waiting", .right),
     ]
-    if inside != nil { columns.append(.init("patience", .right)) }
+    if inside != nil { columns.append(.init("time-out", .right)) }
     var table = Table(columns + [.init("in progress")])
     for machine in book.roster.machines {
       guard let page = book[machine] else { continue }
@@ -47,7 +46,7 @@ struct ReplicaView {
         .init(leader(at: machine)), .init("\(page.executed)"), .init("\(page.stable)"),
         .init("\(page.waiting)"),
       ]
-      if let replica = replica(at: machine) { row.append(.init(Human.time(replica.patience))) }
+      if let replica = replica(at: machine) { row.append(.init(Human.time(replica.viewTimeout))) }
       table.append(row + [.init((shown + more).joined(separator: ", "))])
     }
     return table
@@ -93,8 +92,8 @@ struct ReplicaView {
       .text("window", "#\(page.stable.next) to #\(page.stable.advanced(by: book.window))"),
       Fact("waiting", .unsigned(page.waiting), "waiting", page.waiting.counted("request")),
       Fact(
-        "patienceMillis", .optional(replica) { .millis($0.patience) },
-        replica == nil ? nil : "patience", replica.map { Human.time($0.patience) }),
+        "viewTimeoutMillis", .optional(replica) { .millis($0.viewTimeout) },
+        replica == nil ? nil : "time-out", replica.map { Human.time($0.viewTimeout) }),
       Fact(
         "convicted", .strings(convicted), convicted.isEmpty ? nil : "convicted",
         convicted.joined(separator: ", ")),

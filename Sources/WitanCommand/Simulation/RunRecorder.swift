@@ -1,4 +1,3 @@
-import Witan
 import WitanEventFiles
 import WitanEvents
 import WitanSimulation
@@ -35,7 +34,7 @@ struct RunRecorder {
   }
 
   /// Records observations, and prints their trace if there is an output.
-  mutating func note(_ observations: [Observation], _ output: Output?) {
+  mutating func record(_ observations: [Observation], _ output: Output?) {
     guard recorder != nil else {
       for page in observations.lazy.compactMap(\.page) { write(page) }
       return
@@ -43,7 +42,7 @@ struct RunRecorder {
     var remarks: [Int: Trace.Remark] = [:]
     for observation in observations {
       let index = recorder?.events.count ?? 0
-      recorder?.note(observation)
+      recorder?.record(observation)
       if trace != nil, output != nil, recorder?.events.count ?? 0 > index {
         remarks[index] = observation.remark(in: scenario)
       }
@@ -64,8 +63,8 @@ struct RunRecorder {
 
   private mutating func distribute(_ remarks: [Int: Trace.Remark] = [:], _ output: Output? = nil) {
     let events = recorder?.events ?? []
-    trace?.note(events[...], remarks: remarks, output)
-    if book != nil { for event in events { book?.note(event) } }
+    trace?.record(events[...], remarks: remarks, output)
+    if book != nil { for event in events { book?.record(event) } }
     write(events)
     recorder?.removeAll()
   }

@@ -1,8 +1,6 @@
 import Witan
-import WitanCrypto
 import WitanEvents
 import WitanLedgerSimulation
-import WitanProofs
 import WitanSimulation
 import WitanText
 

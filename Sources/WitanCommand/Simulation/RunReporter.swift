@@ -1,4 +1,4 @@
-import Witan
+import WitanClient
 import WitanEventFiles
 import WitanEvents
 import WitanSimulation
@@ -16,7 +16,7 @@ struct RunReporter {
   let output: Output
 
   func complete(_ run: inout Run) throws -> ExitCode {
-    let start = Clock.wall.nanoseconds
+    let start = Stopwatch.wall.nanoseconds
     var recorder: RunRecorder?
     if traces || events != nil {
       let file = try events.map { try EventWriter(path: $0, command: command) }
@@ -30,15 +30,15 @@ struct RunReporter {
       )
     }
     let outcome = run.complete(
-      scenario, onDecision: { log.note($0) },
+      scenario, onDecision: { log.record($0) },
       onObservations: {
-        recorder?.note($0, output)
+        recorder?.record($0, output)
         log.update($0)
       }, unless: output.isInterrupted)
     log.finish()
     let recording = Result { try recorder?.finish(&run) }
     let judgement = Run.Judgement(of: run, scenario, outcome)
-    let wall = Double(Clock.wall.nanoseconds - start) / 1e6
+    let wall = Double(Stopwatch.wall.nanoseconds - start) / 1e6
     if traces { output.line() }
     let report = RunReport(
       scenario: scenario, run: run, judgement: judgement, wallMillis: wall,
@@ -76,7 +76,7 @@ struct BlockLog {
     progress = output.progress("deciding")
   }
 
-  mutating func note(_ block: Run.DecidedBlock) {
+  mutating func record(_ block: Run.DecidedBlock) {
     count += 1
     guard isShown else { return }
     let isNew = view != block.view

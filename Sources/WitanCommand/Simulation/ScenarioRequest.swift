@@ -43,7 +43,7 @@ struct ScenarioRequest {
   /// Starts a run.
   func begin() throws -> Run {
     do {
-      return try Run(scenario, keepsHistory: options.savedLedger != nil)
+      return try Run(scenario)
     } catch let fault as ImpossibleGenesis {
       throw Diagnostic("the cluster can't start", remedy: fault.description)
     }

@@ -68,11 +68,24 @@ struct SimulateOptions: Sendable {
         "crash replicas and restart them: 2@1s..4s; without an end they stay down"),
       .option("scenario", \.file, .file, "start from this scenario; other options change it"),
       .option("save-scenario", \.savedScenario, .file, "write the scenario to this file"),
-      .option(
-        "save-ledger", \.savedLedger, .file,
-        "write the ledger and its history to this folder, or its state to FILE.snapshot"),
+      .option("save-ledger", \.savedLedger, .file, "write the last ledger to this folder"),
       .option("events", \.events, .file, "record all events in this .sqlite, .jsonl or .csv"),
       .flag("free", \.isFree, "remove the scenario's costs: work takes no virtual time"),
       .flag("trace", \.traces, "print every event, except repetitions"),
-    ] + Scenario.settings.map { .setting($0, of: plain, \.changes) }
+    ]
+    + Scenario.settings.map { $0.name == "judge" ? judge($0) : .setting($0, of: plain, \.changes) }
+
+  /// The setting with one more value, `auto`, which leaves the choice to ``ScenarioRequest``.
+  private static func judge(_ setting: Setting<Scenario>) -> Parameter<SimulateOptions> {
+    let given = Parameter<SimulateOptions>.setting(setting, of: plain, \.changes)
+    var syntax = given.syntax
+    syntax.placeholder = "auto|" + syntax.placeholder
+    syntax.candidates = .words(
+      [Candidate("auto")] + ClaimJudge.allCases.map { Candidate($0.rawValue) })
+    syntax.help += "; auto takes that of --scenario, or else Z3 if it needs only seconds"
+    return Parameter(syntax: syntax, defaultText: { _ in "auto" }) {
+      (options, text) throws(Diagnostic) in
+      if text != "auto" { try given.apply(&options, text) }
+    }
+  }
 }

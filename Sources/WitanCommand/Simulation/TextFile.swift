@@ -109,12 +109,6 @@ enum TextFile {
     try? ChildProcess(["-rf", path], executable: "/bin/rm", log: "/dev/null").wait()
   }
 
-  /// Whether a path names a regular file that isn't empty.
-  static func hasContent(_ path: String) -> Bool {
-    var status = stat()
-    return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFREG && status.st_size > 0
-  }
-
   static func isFolder(_ path: String) -> Bool {
     var status = stat()
     return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
@@ -131,12 +125,12 @@ enum TextFile {
   private static func failure(_ verb: String, _ path: String) -> any Error {
     let code = errno
     let problem = "can't \(verb) it: \(String(cString: strerror(code)))"
-    let place = Diagnostic.Location(file: path)
+    let index = Diagnostic.Location(file: path)
     switch code {
     case ENOENT, ENOTDIR, EISDIR, EACCES, EPERM, ENAMETOOLONG, ELOOP:
-      return Diagnostic(problem, remedy: "check the path", at: place)
+      return Diagnostic(problem, remedy: "check the path", at: index)
     default:
-      return Diagnostic.environment(problem, remedy: "check the disk, and try again", at: place)
+      return Diagnostic.environment(problem, remedy: "check the disk, and try again", at: index)
     }
   }
 }

@@ -42,11 +42,11 @@ struct Trace {
   }
 
   /// Prints the events of one instant, if there is an output.
-  mutating func note(
+  mutating func record(
     _ events: ArraySlice<Event>, remarks: [Int: Remark] = [:], _ output: Output?
   ) {
     for (index, event) in zip(events.indices, events) {
-      roster.note(event)
+      roster.record(event)
       if event.kind == .machinePresent { width = max(width, name(event.actor).displayWidth) }
       if event.kind == .messageReceived {
         arrival = TraceEntry(event, name, remarks[index], after: [])

@@ -59,7 +59,7 @@ extension ValueKind where Value == SimulateOptions.AdversaryChoice {
         if text == "list" { return .list }
         let given = text.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
         for name in given where !names.contains(name) {
-          let guess = Suggestion.nearest(to: name, among: names).map { "did you mean \($0)?" }
+          let guess = Suggestion.remedy(for: name, among: names)
           throw Diagnostic(
             given.count == 1
               ? "is not an adversary" : "has \(name.quoted), which is not an adversary",

@@ -2,20 +2,26 @@ import WitanEvents
 import WitanText
 import Witan
 
-/// Reads events from a file in any ``EventFormat``, in batches. The file may still be written to.
+/// Reads events from a `.sqlite` file, in batches. The file may still be written to.
 ///
 /// ```swift
 /// let reader = try EventReader(path: "run.sqlite")
 /// while case let events = try reader.next(), !events.isEmpty { … }
 /// ```
 public final class EventReader {
-  private let source: any EventSource
   private let path: String
+  private let table: EventTable
   private let filters: [EventFilter]
   /// Later events can't match.
   private let end: Micros
-  private var latest: Micros = 0
-  private var hasSeenEnd = false
+  /// The number of the last event that was examined.
+  private var latest: Int64
+  /// The number of events examined at a time: few at first, in case the caller needs no more.
+  private var stride: Int64 = 256
+  /// The error after which nothing more can be read.
+  private var damage: Diagnostic?
+  /// The time of the last event that was returned.
+  private var time: Micros = 0
 
   /// Opens a file for the events that match any of the filters.
   public init(
@@ -23,64 +29,76 @@ public final class EventReader {
   ) throws(Diagnostic) {
     self.path = path
     self.filters = filters
+    table = try EventTable(path)
     end = filters.map { $0.times?.upperBound ?? Micros(.max) }.max() ?? 0
-    source =
-      switch try EventFormat(of: path) {
-      case .sqlite: try EventTableReader(path, matching: filters)
-      case .jsonLines: try EventTextReader(path, isJSON: true)
-      case .csv: try EventTextReader(path, isJSON: false)
-      }
+    let start: Micros = filters.map { $0.times?.lowerBound ?? 0 }.min() ?? 0
+    latest = start > 0 ? try table.lastID(at: start - 1) : 0
   }
 
   /// The next batch; empty at the end. To follow a file that grows, call it again later.
   public func next() throws(Diagnostic) -> [Event] {
-    var events: [Event] = []
-    repeat {
-      events = latest <= end ? try source.next() : []
-      guard !events.isEmpty else { return [] }
-      try check(events)
-      // A database has applied the filters already.
-      if !(source is EventTableReader) { events.removeAll { !filters.contains($0) } }
-    } while events.isEmpty
+    let events = try nextBatch()
+    for event in events {
+      guard event.time >= time else {
+        throw Diagnostic(
+          path,
+          problem: "its events aren't in order: one at \(time) comes before one at \(event.time)",
+          remedy: "sort them by their time")
+      }
+      time = event.time
+    }
     return events
   }
 
-  private func check(_ events: [Event]) throws(Diagnostic) {
-    for event in events {
-      guard event.time >= latest else {
-        throw Diagnostic(
-          path,
-          problem: "its events aren't in order: one at \(latest) comes before one at \(event.time)",
-          remedy: "sort them by their time")
+  private func nextBatch() throws(Diagnostic) -> [Event] {
+    do throws(Diagnostic) {
+      while try hasMore() {
+        let events: [EventTable.Row]
+        (events, latest) = try table.events(after: latest, count: stride, matching: filters)
+        stride = 1 << 14
+        if !events.isEmpty { return events.map(\.event) }
       }
-      latest = event.time
-      if event.kind == .simulationEnd { hasSeenEnd = true }
+    } catch {
+      guard error.cause == .damage, latest > 0 else { throw error }
+      damage = error
     }
+    return []
+  }
+
+  /// Whether there are unread events that may match.
+  private func hasMore() throws(Diagnostic) -> Bool {
+    guard damage == nil, let next = try table.time(after: latest) else { return false }
+    return next <= end
   }
 
   /// Whether the recording is complete and all of it was read.
-  public var isOver: Bool { hasSeenEnd || source.isOver }
+  public var isOver: Bool {
+    // The end is checked first: it is written together with the last events.
+    (try? table.ended()) != nil && (try? hasMore()) != true
+  }
 
   /// The command that produces the same events again, if it was recorded.
-  public var command: String? { source.command }
+  public var command: String? { table.command }
 
   /// A sentence about events that are missing after those that were read; nil for a complete file.
-  public var shortfall: String? { source.shortfall }
-}
-
-protocol EventSource: AnyObject {
-  func next() throws(Diagnostic) -> [Event]
-  var isOver: Bool { get }
-  var shortfall: String? { get }
-  var command: String? { get }
-}
-
-extension EventSource {
-  var command: String? { nil }
+  public var shortfall: String? {
+    let name = path.quotedPath
+    let known = Human.count(latest)
+    if let damage { return "\(name) is damaged after \(known) events: \(damage.problem)" }
+    do throws(Diagnostic) {
+      let count = try table.lastID()
+      guard let ended = try table.ended() else {
+        return
+          "\(name) is still written to, or was left unfinished; it has \(Human.count(count)) events"
+      }
+      return ended == count
+        ? nil : "\(name) has \(Human.count(count)) of \(Human.count(ended)) events"
+    } catch { return "\(name) is damaged: \(error.problem)" }
+  }
 }
 
 extension EventLog {
-  /// Reads all events of a file in any ``EventFormat``. If the file was cut short, ``shortfall``
+  /// Reads all events of a `.sqlite` file. If some are missing, ``shortfall``
   /// says so.
   public init(contentsOf path: String) throws(Diagnostic) {
     self.init()
@@ -92,7 +110,7 @@ extension EventLog {
 
 extension InactivityWatch {
   /// Reads the events that were added to a file since the last call.
-  public mutating func take(_ reader: EventReader) throws(Diagnostic) {
-    while case let events = try reader.next(), !events.isEmpty { take(events[...]) }
+  public mutating func add(_ reader: EventReader) throws(Diagnostic) {
+    while case let events = try reader.next(), !events.isEmpty { add(events[...]) }
   }
 }

@@ -4,20 +4,18 @@ import Glibc
 
 final class EventTextWriter: EventTarget {
   private let file: ClaimedFile
-  private let encoder: EventLineEncoder
+  private let lines: EventLines
   private var pending: [UInt8] = []
 
-  init(_ file: ClaimedFile, isJSON: Bool) {
+  init(_ file: ClaimedFile, as format: EventFormat) {
     self.file = file
-    encoder = EventLineEncoder(isJSON: isJSON)
-    if !isJSON { pending += Array("\(EventField.header)\n".utf8) }
+    lines = EventLines(format)
+    pending = Array((lines.header ?? "").utf8)
   }
 
   func write(_ events: ArraySlice<Event>) throws(Diagnostic) {
-    for event in events {
-      encoder.append(event, to: &pending)
-      if pending.count >= 1 << 16 { try flush() }
-    }
+    pending += lines.text(of: events).utf8
+    if pending.count >= 1 << 16 { try flush() }
   }
 
   func flush() throws(Diagnostic) {

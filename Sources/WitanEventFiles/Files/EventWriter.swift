@@ -20,8 +20,8 @@ public final class EventWriter {
   private var latest: Micros = 0
 
   /// Creates a file, replacing a file of events at the same path. Refuses to replace any other
-  /// file, and one that is being written. The format follows from the extension unless it is given. `command` is recorded in a
-  /// database.
+  /// file, and one that is being written. The format follows from the extension unless it is given.
+  /// `command` is recorded in a database.
   public init(
     path: String, as format: EventFormat? = nil, command: String? = nil
   ) throws(Diagnostic) {
@@ -31,18 +31,15 @@ public final class EventWriter {
     target =
       switch format {
       case .sqlite: try EventTableWriter(file, command: command)
-      case .jsonLines: EventTextWriter(file, isJSON: true)
-      case .csv: EventTextWriter(file, isJSON: false)
+      case .jsonLines, .csv: EventTextWriter(file, as: format)
       }
   }
 
   /// Refuses to overwrite a file that isn't a log of events.
   private static func check(_ path: String) throws(Diagnostic) {
-    guard try !DatabaseHeader(path).isOfEvents else { return }
-    let lines = try LineReader(path)
-    _ = try lines.fill()
-    let first = String(decoding: lines.next() ?? lines.rest, as: UTF8.self)
-    guard first.contains(EventField.time.column), first.contains(EventField.kind.column) else {
+    guard try !EventSchema.isFormat(of: path) else { return }
+    let start = try SQLite.peek(at: path, count: 100).bytes
+    guard EventLines.isStart(String(decoding: start, as: UTF8.self)) else {
       throw Diagnostic(
         path, problem: "it isn't a file of events", remedy: "give another name")
     }

@@ -1,6 +1,7 @@
 import CSQLite
 import Witan
 import WitanEvents
+import WitanText
 
 /// The tables of a database of events. <doc:Files> describes them. Increase `version` with every
 /// change.
@@ -29,6 +30,8 @@ enum EventSchema {
       CREATE TABLE kinds (
         kind INTEGER PRIMARY KEY, event_type TEXT NOT NULL, value TEXT, detail TEXT, hops TEXT)
       """)
+    // Messages are nine of ten events, and aren't worth an index.
+    try database.run("CREATE INDEX by_kind ON log (kind) WHERE kind NOT IN (10, 12, 18, 79, 80)")
     try database.run("CREATE TABLE recording (ended INTEGER, command TEXT)")
     try database.run(
       "INSERT INTO recording VALUES (NULL, ?1)", [command.map(SQLite.Value.text) ?? .null])
@@ -48,32 +51,6 @@ enum EventSchema {
         [.integer(Int64(kind.rawValue)), .text(layout.name)]
           + [layout.value, layout.detail, layout.hops].map { .text($0 ?? "") })
     }
-    try database.run("COMMIT")
-  }
-
-  /// Messages are nine of ten events, and aren't worth an index.
-  @inline(__always)
-  static func isIndexed(_ kind: EventKind) -> Bool {
-    switch kind {
-    case .blockReceived, .attestationReceived, .messageDropped, .messageReceived, .messageLost:
-      false
-    default: true
-    }
-  }
-
-  /// Ends a recording, and registers the index at its root page. `CREATE INDEX` would read all rows
-  /// again.
-  static func complete(_ database: SQLite, events: UInt64, index: UInt32) throws(SQLite.Failure) {
-    try database.run("PRAGMA writable_schema = ON")
-    try database.run("BEGIN EXCLUSIVE")
-    try database.run("UPDATE recording SET ended = ?1", [.integer(Int64(events))])
-    try database.run(
-      """
-      INSERT INTO sqlite_master VALUES ('index', 'by_kind', 'log', ?1,
-        'CREATE INDEX by_kind ON log (kind) WHERE kind NOT IN (10, 12, 18, 79, 80)')
-      """, [.integer(Int64(index))])
-    // Any new number makes open connections read the schema again.
-    try database.run("PRAGMA schema_version = 100")
     try database.run("COMMIT")
   }
 
@@ -108,5 +85,14 @@ enum EventSchema {
       throw unreadable("the \(name) of event \(row.integer(0)) can't be")
     }
     return number
+  }
+}
+
+extension EventSchema {
+  /// Whether a file begins as a database of events does.
+  static func isFormat(of path: String) throws(Diagnostic) -> Bool {
+    let bytes = try SQLite.peek(at: path, count: 72).bytes
+    return bytes.starts(with: "SQLite format 3\0".utf8)
+      && bytes[68..<72].reduce(0) { $0 << 8 | Int($1) } == Int(applicationID)
   }
 }

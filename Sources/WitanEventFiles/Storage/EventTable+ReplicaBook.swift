@@ -9,17 +9,7 @@ extension ReplicaBook {
     of machine: NodeID? = nil, at time: Micros, in path: String
   ) throws(Diagnostic) {
     self.init()
-    if try EventFormat(of: path) == .sqlite {
-      let table = try EventTable(path)
-      if !table.isCut {
-        for event in try table.memories(of: machine, at: time) { note(event) }
-        return
-      }
-    }
-    let reader = try EventReader(path: path, matching: [EventFilter(times: 0...time)])
-    while case let events = try reader.next(), !events.isEmpty {
-      for event in events { note(event) }
-    }
+    for event in try EventTable(path).memories(of: machine, at: time) { record(event) }
   }
 }
 
@@ -47,7 +37,7 @@ extension EventTable {
     var rows = try indexedEvents(in: 1...end, matching: EventFilter(.ofNetworks))
     rows += try indexedEvents(in: 1...end, matching: EventFilter(.ofStandings, node: machine))
     var roster = ReplicaRoster()
-    for row in rows { roster.note(row.event) }
+    for row in rows { roster.record(row.event) }
     let machines = machine.map { [$0] } ?? roster.machines
     // Blocks are kept from the stable checkpoint on. Start at the oldest checkpoint of all
     // machines.

@@ -9,18 +9,7 @@ extension ValidatorView {
     of validator: NodeID, at time: Micros, in path: String, memory: UInt32 = Self.usualMemory
   ) throws(Diagnostic) {
     self.init(of: validator, memory: memory)
-    if try EventFormat(of: path) == .sqlite {
-      let table = try EventTable(path)
-      if !table.isCut {
-        take(contentsOf: try table.memories(of: validator, at: time, memory: memory))
-        return
-      }
-    }
-    let filters = [
-      EventFilter(node: validator, times: 0...time), EventFilter(.actions, times: 0...time),
-    ]
-    let reader = try EventReader(path: path, matching: filters)
-    while case let events = try reader.next(), !events.isEmpty { take(contentsOf: events) }
+    add(contentsOf: try EventTable(path).memories(of: validator, at: time, memory: memory))
   }
 }
 

@@ -11,25 +11,18 @@ final class EventTable {
     let event: Event
   }
 
-  /// Whether the file is shorter than its header states.
-  let isCut: Bool
   private let path: String
   private let database: SQLite
 
   init(_ path: String) throws(Diagnostic) {
     self.path = path
-    let header = try DatabaseHeader(path)
-    guard header.isOfEvents else {
+    guard try EventSchema.isFormat(of: path) else {
       throw Diagnostic(
         path, problem: "it isn't a database of events",
-        remedy: "give a file that witan wrote with --events")
+        remedy: "give a .sqlite file that witan wrote with --events")
     }
-    isCut = header.isCutShort
     do throws(SQLite.Failure) {
-      database =
-        isCut
-        ? try SQLite(remainsOf: path, byteCount: header.wholeBytes)
-        : try SQLite(path: path, isReadOnly: true)
+      database = try SQLite(path: path, isReadOnly: true)
       var version: Int64 = 0
       var tables = 0
       try database.run("PRAGMA user_version") { version = $0.integer(0) }
@@ -107,7 +100,7 @@ extension EventTable {
   ) throws(Diagnostic) -> (events: [Row], last: Int64) {
     var (end, receiver, isBounded) = (Int64.max, Int64?.none, false)
     // A damaged file has no known end. Its events are read one by one, as far as they go.
-    if !isCut, let newest = try? lastID(),
+    if let newest = try? lastID(),
       let next = try number("SELECT id FROM log WHERE id > ?1 ORDER BY id LIMIT 1", id),
       next <= newest
     {
@@ -124,8 +117,8 @@ extension EventTable {
         """)
       // Ends the read transaction, so that the next query sees new events.
       defer { rows.reset() }
-      for (place, value) in [id, end, receiver, count].enumerated() {
-        rows.bind(value, at: Int32(place + 1))
+      for (index, value) in [id, end, receiver, count].enumerated() {
+        rows.bind(value, at: Int32(index + 1))
       }
       var (events, last) = ([Row](), id)
       do throws(SQLite.Failure) {

@@ -20,8 +20,6 @@ package final class SQLite: @unchecked Sendable {
   }
 
   private var handle: OpaquePointer?
-  /// The mapped file, if the database is read from memory.
-  private var remains = UnsafeMutableRawBufferPointer(start: nil, count: 0)
   private var statements: [StaticKey: OpaquePointer] = [:]
   /// Statements that contain names from data.
   private var composed: [String: OpaquePointer] = [:]
@@ -44,33 +42,10 @@ package final class SQLite: @unchecked Sendable {
     sqlite3_busy_timeout(handle, Self.busyMillis)
   }
 
-  /// Opens the complete pages of a truncated file without changing the file.
-  package init(remainsOf path: String, byteCount: Int) throws(Failure) {
-    let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-    defer { close(descriptor) }
-    let base = mmap(nil, byteCount, PROT_READ | PROT_WRITE, MAP_PRIVATE, descriptor, 0)
-    guard let base, base != MAP_FAILED else {
-      throw Failure(code: SQLITE_CANTOPEN, text: String(cString: strerror(errno)))
-    }
-    remains = UnsafeMutableRawBufferPointer(start: base, count: byteCount)
-    // A database in memory has no WAL file, whatever its header states.
-    (remains[18], remains[19]) = (1, 1)
-    var code = sqlite3_open_v2(":memory:", &handle, SQLITE_OPEN_READWRITE, nil)
-    if code == SQLITE_OK {
-      code = sqlite3_deserialize(
-        handle, "main", base.assumingMemoryBound(to: UInt8.self), Int64(byteCount),
-        Int64(byteCount), UInt32(SQLITE_DESERIALIZE_READONLY))
-    }
-    guard code == SQLITE_OK else { throw failure(code) }
-    // Ignore the number of pages in the header: it is known to be wrong.
-    try run("PRAGMA writable_schema = ON")
-  }
-
   deinit {
     for statement in statements.values { sqlite3_finalize(statement) }
     for statement in composed.values { sqlite3_finalize(statement) }
     sqlite3_close_v2(handle)
-    munmap(remains.baseAddress, remains.count)
   }
 
   private func failure(_ code: Int32) -> Failure {
@@ -143,12 +118,12 @@ package final class SQLite: @unchecked Sendable {
     fileprivate let handle: OpaquePointer
 
     /// Places are counted from one.
-    package func bind(_ number: Int64?, at place: Int32) {
+    package func bind(_ number: Int64?, at index: Int32) {
       // Binding fails only for an invalid place, and places are literals.
       if let number {
-        sqlite3_bind_int64(handle, place, number)
+        sqlite3_bind_int64(handle, index, number)
       } else {
-        sqlite3_bind_null(handle, place)
+        sqlite3_bind_null(handle, index)
       }
     }
 
@@ -191,17 +166,17 @@ package final class SQLite: @unchecked Sendable {
     // SQLite copies the value, which may not outlive this call.
     let copies = unsafeBitCast(-1, to: sqlite3_destructor_type.self)
     for (index, value) in values.enumerated() {
-      let place = Int32(index + 1)
+      let position = Int32(index + 1)
       let code: Int32
       switch value {
-      case .integer(let number): code = sqlite3_bind_int64(statement.handle, place, number)
+      case .integer(let number): code = sqlite3_bind_int64(statement.handle, position, number)
       case .blob(let bytes):
         code = bytes.withUnsafeBytes {
-          sqlite3_bind_blob(statement.handle, place, $0.baseAddress, Int32($0.count), copies)
+          sqlite3_bind_blob(statement.handle, position, $0.baseAddress, Int32($0.count), copies)
         }
-      case .real(let number): code = sqlite3_bind_double(statement.handle, place, number)
-      case .text(let text): code = sqlite3_bind_text(statement.handle, place, text, -1, copies)
-      case .null: code = sqlite3_bind_null(statement.handle, place)
+      case .real(let number): code = sqlite3_bind_double(statement.handle, position, number)
+      case .text(let text): code = sqlite3_bind_text(statement.handle, position, text, -1, copies)
+      case .null: code = sqlite3_bind_null(statement.handle, position)
       }
       guard code == SQLITE_OK else { throw failure(code) }
     }

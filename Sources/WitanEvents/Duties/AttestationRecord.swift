@@ -1,5 +1,3 @@
-import Witan
-
 /// A validator's duty to attest in a slot, with the nodes that did and didn't receive its
 /// attestation.
 public struct AttestationRecord: Hashable, Sendable {

@@ -37,30 +37,30 @@ public struct DutyBook: Sendable {
     self.observer = observer
   }
 
-  public mutating func take(_ event: Event) {
+  public mutating func add(_ event: Event) {
     switch event.kind {
-    case .attestationReceived: noteAttestation(event, seenBy: event.subject)
-    case .blockReceived, .blockProposed: noteBlock(event)
-    case .attestationCreated: noteAttestation(event, seenBy: event.actor)
+    case .attestationReceived: recordAttestation(event, seenBy: event.subject)
+    case .blockReceived, .blockProposed: recordBlock(event)
+    case .attestationCreated: recordAttestation(event, seenBy: event.actor)
     case .attestationOnL1:
       guard let (epoch, slot) = place(of: event.slot),
         let seat = seat(of: event.actor, in: epoch)
       else { return }
       _ = epochs[epoch].slots[slot].attested.insert(seat, in: SlotDuties.onL1)
-    case .equivocationSeen: noteDoubt(event)
+    case .equivocationSeen: recordDoubt(event)
     case .callRefused where event.detail == Self.effectsUnavailable:
       guard let (epoch, slot) = place(of: event.slot) else { return }
-      epochs[epoch].slots[slot].note(.withheldData, by: event.actor, at: event.time)
+      epochs[epoch].slots[slot].record(.withheldData, by: event.actor, at: event.time)
     case .epochStart, .committeeMember, .slotStart, .proposerAssigned, .slotEnd, .simulationEnd:
-      noteTime(event)
-    case .l1Block, .pendingBlock, .blockHash: noteL1(event)
-    case .simulationStart, .validatorKey, .nodeOnline, .nodeOffline: notePresence(event)
+      recordTime(event)
+    case .l1Block, .pendingBlock, .blockHash: recordL1(event)
+    case .simulationStart, .validatorKey, .nodeOnline, .nodeOffline: recordPresence(event)
     default: break
     }
   }
 
-  public mutating func take(_ log: EventLog) {
-    for event in log { take(event) }
+  public mutating func add(_ log: EventLog) {
+    for event in log { add(event) }
   }
 
   /// The L1 rule that refuses a block without available effects.
@@ -115,7 +115,7 @@ public struct DutyBook: Sendable {
 
 extension DutyBook {
   @inline(__always)
-  private mutating func noteAttestation(_ event: Event, seenBy node: NodeID) {
+  private mutating func recordAttestation(_ event: Event, seenBy node: NodeID) {
     let isOwn = event.kind == .attestationCreated
     // Most events of a log are attestations that other nodes received.
     let row = row(of: node)
@@ -127,10 +127,10 @@ extension DutyBook {
       !epochs[epoch].slots[slot].attested.insert(seat, in: SlotDuties.row(of: row))
     else { return }
     // Nodes record each attestation once: a second one is for another block.
-    epochs[epoch].slots[slot].note(.doubleAttestation, by: event.actor, at: event.time)
+    epochs[epoch].slots[slot].record(.doubleAttestation, by: event.actor, at: event.time)
   }
 
-  private mutating func noteBlock(_ event: Event) {
+  private mutating func recordBlock(_ event: Event) {
     let isOwn = event.kind == .blockProposed
     let row = row(of: isOwn ? event.actor : event.subject)
     guard row != nil || isOwn, let (epoch, slot) = place(of: event.slot) else { return }
@@ -140,12 +140,12 @@ extension DutyBook {
       if event.detail == 1 { epochs[epoch].slots[slot].isWrong = true }
     }
     guard let row, row < epochs[epoch].slots[slot].nodes.count else { return }
-    epochs[epoch].slots[slot].noteBlock(of: event.actor, at: event.time, by: row)
+    epochs[epoch].slots[slot].recordBlock(of: event.actor, at: event.time, by: row)
   }
 
-  private mutating func noteDoubt(_ event: Event) {
+  private mutating func recordDoubt(_ event: Event) {
     guard let (epoch, slot) = place(of: event.slot) else { return }
-    epochs[epoch].slots[slot].note(.equivocation, by: event.subject, at: event.time)
+    epochs[epoch].slots[slot].record(.equivocation, by: event.subject, at: event.time)
     guard let row = row(of: event.actor), row < epochs[epoch].slots[slot].nodes.count else {
       return
     }
@@ -154,7 +154,7 @@ extension DutyBook {
 }
 
 extension DutyBook {
-  private mutating func noteTime(_ event: Event) {
+  private mutating func recordTime(_ event: Event) {
     switch event.kind {
     case .epochStart: openEpoch(event)
     case .committeeMember:
@@ -202,7 +202,7 @@ extension DutyBook {
     epochs[epochs.count - 1].slots.append(slot)
   }
 
-  private mutating func noteL1(_ event: Event) {
+  private mutating func recordL1(_ event: Event) {
     switch event.kind {
     case .l1Block: syncPoint.l1Block = event.value
     case .pendingBlock:
@@ -213,11 +213,11 @@ extension DutyBook {
       if epochs[epoch].slots[slot].author == .noNode {
         epochs[epoch].slots[slot].author = event.actor
       }
-    default: syncPoint.l2BlockHash.take(event)
+    default: syncPoint.l2BlockHash.add(event)
     }
   }
 
-  private mutating func notePresence(_ event: Event) {
+  private mutating func recordPresence(_ event: Event) {
     if event.kind == .simulationStart {
       let count = min(event.value, UInt64(Self.validatorLimit))
       if count > 0 { _ = enrol(NodeID(Int(count) - 1), at: event.time) }
@@ -226,21 +226,21 @@ extension DutyBook {
     guard enrol(event.subject, at: event.time) else { return }
     let index = Int(event.subject.rawValue)
     switch event.kind {
-    case .validatorKey: validators[index].key.take(event)
+    case .validatorKey: validators[index].key.add(event)
     case .nodeOnline:
       validators[index].isOnline = true
       validators[index].wasOnline = true
-      notePresence(of: event.subject, true, at: event.time)
+      recordPresence(of: event.subject, true, at: event.time)
     default:
       validators[index].isOnline = false
       // A node that was offline before the first epoch never was online.
       if epochs.isEmpty { validators[index].wasOnline = false }
-      notePresence(of: event.subject, false, at: event.time)
+      recordPresence(of: event.subject, false, at: event.time)
     }
   }
 
   /// A node that left or joined during a slot wasn't online for all of it.
-  private mutating func notePresence(of node: NodeID, _ isOnline: Bool, at time: Micros) {
+  private mutating func recordPresence(of node: NodeID, _ isOnline: Bool, at time: Micros) {
     guard let row = row(of: node), let epoch = epochs.indices.last,
       let slot = epochs[epoch].slots.indices.last,
       row < epochs[epoch].slots[slot].nodes.count

@@ -1,5 +1,3 @@
-import Witan
-
 /// The committee and the slots of an epoch.
 struct EpochDuties: Sendable {
   /// More members than any committee has.

@@ -78,7 +78,7 @@ public struct EpochView: Sendable {
     for slot in epoch.slots {
       offences += slot.offences
       if slot.pendingAt != nil { blocksOnL1 += 1 }
-      note(slot, SlotView(slot, seenBy: node?.row))
+      record(slot, SlotView(slot, seenBy: node?.row))
     }
   }
 
@@ -86,7 +86,7 @@ public struct EpochView: Sendable {
     results[slot * members.count + seat]
   }
 
-  private mutating func note(_ slot: SlotDuties, _ view: SlotView) {
+  private mutating func record(_ slot: SlotDuties, _ view: SlotView) {
     if view.hasBlock { blocks += 1 }
     for seat in members.indices {
       var result: DutyResult = []
@@ -112,7 +112,7 @@ public struct EpochView: Sendable {
           members[seat].attestationsMissed += 1
         }
       }
-      members[seat].note(result)
+      members[seat].record(result)
       results.append(result)
     }
   }
@@ -120,7 +120,7 @@ public struct EpochView: Sendable {
 
 extension EpochView.Member {
   /// A validator that misses one duty and fulfils another in the same slot is active.
-  fileprivate mutating func note(_ result: DutyResult) {
+  fileprivate mutating func record(_ result: DutyResult) {
     if !result.isDisjoint(with: .activity) {
       isActive = true
       streak = 0

@@ -1,4 +1,3 @@
-import WitanText
 import Witan
 
 /// Validators that missed duties since they were last active, as one node saw it, with the
@@ -53,7 +52,7 @@ public struct Inactivity: Hashable, Sendable {
 ///
 /// ```swift
 /// var watch = InactivityWatch(trusting: NodeID(0))
-/// watch.take(log)
+/// watch.add(log)
 /// watch.report(window: 50).validators
 /// ```
 ///
@@ -78,28 +77,28 @@ public struct InactivityWatch: Sendable {
     book = DutyBook(observer: node)
   }
 
-  public mutating func take(_ event: Event) {
-    book.take(event)
+  public mutating func add(_ event: Event) {
+    book.add(event)
     guard event.kind == .epochStart else { return }
     while book.isCrowded(by: memory) {
       if let view = book.view(book.epochs[0], seenBy: node) {
-        past.note(view, book.epochs[0], isInWindow: false)
+        past.record(view, book.epochs[0], isInWindow: false)
         past.forgetMisses()
       }
       book.forgetEpoch()
     }
   }
 
-  public mutating func take(_ events: ArraySlice<Event>) {
-    for event in events { take(event) }
+  public mutating func add(_ events: ArraySlice<Event>) {
+    for event in events { add(event) }
   }
 
-  public mutating func take(_ log: EventLog) {
-    for event in log { take(event) }
+  public mutating func add(_ log: EventLog) {
+    for event in log { add(event) }
   }
 
   /// Finishes the present epoch now, because all of its attestations have been taken.
-  public mutating func finishEpoch() { book.take(Event(.simulationEnd, at: 0)) }
+  public mutating func finishEpoch() { book.add(Event(.simulationEnd, at: 0)) }
 
   /// The inactive validators after the last finished epoch. `window` is the number of epochs for
   /// rates.
@@ -107,7 +106,7 @@ public struct InactivityWatch: Sendable {
     var roll = past
     for index in 0..<book.overCount {
       guard let view = book.view(book.epochs[index], seenBy: node) else { continue }
-      roll.note(view, book.epochs[index], isInWindow: index >= book.overCount - window)
+      roll.record(view, book.epochs[index], isInWindow: index >= book.overCount - window)
     }
     return Inactivity(synchedTo: book.syncPoint, validators: roll.entries(book.validators))
   }

@@ -49,14 +49,14 @@ struct SlotDuties: Sendable {
   static func row(of node: Int) -> Int { firstNode + node }
 
   /// Records an offence once.
-  mutating func note(_ kind: Offence.Kind, by validator: NodeID, at time: Micros) {
+  mutating func record(_ kind: Offence.Kind, by validator: NodeID, at time: Micros) {
     guard validator.rawValue < DutyBook.validatorLimit,
       !offences.contains(where: { $0.kind == kind && $0.validator == validator })
     else { return }
     offences.append(Offence(kind: kind, validator: validator, slot: number, time: time))
   }
 
-  mutating func noteBlock(of validator: NodeID, at time: Micros, by node: Int) {
+  mutating func recordBlock(of validator: NodeID, at time: Micros, by node: Int) {
     if author == .noNode { author = validator }
     let since = UInt32(clamping: (time - start).rawValue)
     nodes[node].arrival = min(nodes[node].arrival, since)

@@ -21,7 +21,7 @@ struct ValidatorSet: Sendable {
   /// All misses, each linked to the validator's previous one.
   private var misses: [(miss: Inactivity.Miss, before: Int32)] = []
 
-  mutating func note(_ view: EpochView, _ epoch: EpochDuties, isInWindow: Bool) {
+  mutating func record(_ view: EpochView, _ epoch: EpochDuties, isInWindow: Bool) {
     for (seat, member) in view.members.enumerated() {
       let index = Int(member.validator.rawValue)
       while totals.count <= index { totals.append(Totals()) }
@@ -31,14 +31,14 @@ struct ValidatorSet: Sendable {
         totals[index].attestationsDue += Int32(member.attestationsDue)
         totals[index].attestationsMissed += Int32(member.attestationsMissed)
       }
-      for (place, slot) in epoch.slots.enumerated() {
-        note(view.result(ofSeat: seat, inSlot: place), of: index, slot, view.observer)
+      for (position, slot) in epoch.slots.enumerated() {
+        record(view.result(ofSeat: seat, inSlot: position), of: index, slot, view.observer)
       }
     }
   }
 
   /// A validator that misses one duty and fulfils another in the same slot is active.
-  private mutating func note(
+  private mutating func record(
     _ result: DutyResult, of index: Int, _ slot: SlotDuties, _ observer: NodeID?
   ) {
     if result.contains(.proposed) { totals[index].proposedAt = slot.start }

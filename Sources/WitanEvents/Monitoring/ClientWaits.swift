@@ -14,19 +14,19 @@ public struct ClientWaits: Sendable {
   public init() {}
 
   /// Repetitions of a pending request are ignored.
-  public mutating func noteRequest(of client: Int, at time: Micros) {
+  public mutating func recordRequest(of client: Int, at time: Micros) {
     guard pending[client] == nil else { return }
-    if pending.isEmpty, time > lastEnd { noteDecision(at: time) }
+    if pending.isEmpty, time > lastEnd { recordDecision(at: time) }
     pending[client] = time
   }
 
-  public mutating func noteEnd(of client: Int, at time: Micros) {
+  public mutating func recordEnd(of client: Int, at time: Micros) {
     guard let sent = pending.removeValue(forKey: client) else { return }
     requests.append((sent, time - sent))
     lastEnd = time
   }
 
-  public mutating func noteDecision(at time: Micros) {
+  public mutating func recordDecision(at time: Micros) {
     longest = longestStall(until: time)
     stalledSince = time
   }

@@ -5,7 +5,7 @@ import Witan
 ///
 /// ```swift
 /// var monitor = Monitor()
-/// for event in events { monitor.note(event) }
+/// for event in events { monitor.record(event) }
 /// print(monitor.rounds.last?.duration, monitor.requestsPerSecond, monitor.metrics)
 /// ```
 ///
@@ -88,25 +88,25 @@ public struct Monitor: Sendable {
 
   // MARK: Updates
 
-  public mutating func note(_ event: Event) {
+  public mutating func record(_ event: Event) {
     now = max(now, event.time)
     guard Self.sources.contains(event.kind) else { return }
     switch event.kind {
     case .machinePresent:
-      roster.note(event)
+      roster.record(event)
       machines[event.actor] = true
     case .machineStarted, .machineResumed: machines[event.actor] = true
     case .machineDied, .machineHalted: machines[event.actor] = false
     case .mempoolChanged:
       mempools[event.actor] = Mempool(requests: event.value, permille: event.hops)
     case .faultProved: proved(event)
-    case .evidencePiece: takePiece(event)
-    case .verdictGiven, .rewardPaid, .slashed: noteLedger(event)
-    default: if !roster.lies(event.actor) { noteRound(event) }
+    case .evidencePiece: addPiece(event)
+    case .verdictGiven, .rewardPaid, .slashed: recordLedger(event)
+    default: if !roster.lies(event.actor) { recordRound(event) }
     }
   }
 
-  private mutating func noteRound(_ event: Event) {
+  private mutating func recordRound(_ event: Event) {
     switch event.kind {
     case .epochEntered: epochs[event.actor] = event.value
     case .proposalAccepted:
@@ -160,8 +160,8 @@ public struct Monitor: Sendable {
   }
 
   private mutating func change(_ event: Event, _ body: (inout Round) -> Void) {
-    guard let sequence = event.sequence, let place = round(at: sequence) else { return }
-    body(&rounds[place])
+    guard let sequence = event.sequence, let index = round(at: sequence) else { return }
+    body(&rounds[index])
   }
 
   // MARK: Faults
@@ -177,18 +177,18 @@ public struct Monitor: Sendable {
   }
 
   /// The pieces of a proof follow the event of the fault.
-  private mutating func takePiece(_ event: Event) {
-    guard let place = proving, incidents[place].witness == event.actor,
-      incidents[place].proof.count < ReplicaRecorder.proofLimit
+  private mutating func addPiece(_ event: Event) {
+    guard let index = proving, incidents[index].witness == event.actor,
+      incidents[index].proof.count < ReplicaRecorder.proofLimit
     else { return }
-    incidents[place].proof += (0..<UInt64(min(event.detail, 8))).map {
+    incidents[index].proof += (0..<UInt64(min(event.detail, 8))).map {
       UInt8(truncatingIfNeeded: event.value >> (8 * $0))
     }
   }
 
   // MARK: Ledger
 
-  private mutating func noteLedger(_ event: Event) {
+  private mutating func recordLedger(_ event: Event) {
     if event.slot != Event.noSlot {
       let isNext = book.map { event.slot > $0.slot } ?? true
       if isNext { book = (event.slot, event.actor) }
@@ -202,7 +202,7 @@ public struct Monitor: Sendable {
     case .slashed: earnings[replica, default: Earnings()].slashed &+= event.value
     default:
       let before = accuracy[replica, default: Accuracy()].permille
-      accuracy[replica, default: Accuracy()].note(
+      accuracy[replica, default: Accuracy()].record(
         event.detail != 0, window: limits.accuracyWindow)
       let after = accuracy[replica]?.permille ?? 1_000
       guard after < limits.accuracyFloor, before >= limits.accuracyFloor else { return }

@@ -82,7 +82,7 @@ extension Monitor {
       count == 0 ? 1_000 : UInt64(right.nonzeroBitCount) * 1_000 / UInt64(count)
     }
 
-    mutating func note(_ isRight: Bool, window: Int) {
+    mutating func record(_ isRight: Bool, window: Int) {
       let window = min(max(1, window), 128)
       count = min(count + 1, window)
       right = right << 1 | (isRight ? 1 : 0)

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 extension StatementKind {
   package var name: String {
@@ -30,12 +29,12 @@ extension Evidence {
   package var words: String {
     switch self {
     case .conflict(let first, let second):
-      "signed two that exclude each other: \(first.statement.words), and \(second.statement.words)"
+      "signed two conflicting messages: \(first.statement.words), and \(second.statement.words)"
     case .omission(let commit, let viewChange):
       "committed to \(commit.statement.digest.short) at #\(commit.statement.sequence) in view "
-        + "\(commit.statement.view), and hid it when it left for view \(viewChange.statement.view)"
+        + "\(commit.statement.view), but left it out of its view-change for view \(viewChange.statement.view)"
     case .overstay(let vote, _, let state):
-      "signed \(vote.statement.words) after its term, which ended at #\(state.sequence)"
+      "signed \(vote.statement.words) after its membership had ended at #\(state.sequence)"
     }
   }
 }
@@ -57,10 +56,11 @@ extension Event {
     let place = "\(sequence.map { " at #\($0)" } ?? "") in view \(hops)"
     let fault = ProvedFault(rawValue: detail)
     if let kind = fault.conflict {
-      return "signed two that exclude each other: \(kind.name)s\(place)"
+      return "signed two conflicting \(kind.name) messages\(place)"
     }
-    if fault == .overstay { return "voted\(place) after its term" }
+    if fault == .overstay { return "voted\(place) after its membership had ended" }
     return fault == .omission
-      ? "committed\(place), and hid it when it left" : "vouched for a false block\(place)"
+      ? "committed\(place), but left that out of its view-change"
+      : "voted for an invalid block\(place)"
   }
 }

@@ -4,7 +4,7 @@ import Witan
 ///
 /// ```swift
 /// var book = ReplicaBook()
-/// for event in log.prefix(while: { $0.time <= instant }) { book.note(event) }
+/// for event in log.prefix(while: { $0.time <= instant }) { book.record(event) }
 /// print(book[NodeID(1)]?.view)
 /// ```
 public struct ReplicaBook: Sendable {
@@ -39,12 +39,12 @@ public struct ReplicaBook: Sendable {
   /// A voting power as a decimal number of votes.
   public func votes(_ power: VotingPower) -> String { power.votes(ofOne: powerOfOne) }
 
-  public mutating func note(_ event: Event) {
+  public mutating func record(_ event: Event) {
     now = max(now, event.time)
     switch event.kind {
     case .networkBegan: (powerOfOne, window) = (max(1, event.value), UInt64(event.hops))
     case .machinePresent:
-      roster.note(event)
+      roster.record(event)
       pages[event.actor] = ReplicaPage(name: event.subject.replica, window: window)
     case .memberSeated:
       if !seatings.isEmpty { seatings[seatings.count - 1].seating.seat(event) }
@@ -54,8 +54,8 @@ public struct ReplicaBook: Sendable {
         seatings.append((epoch, Seating()))
         if seatings.count > Self.rememberedEpochs { seatings.removeFirst() }
       }
-      pages[event.actor]?.note(event)
-    default: pages[event.actor]?.note(event)
+      pages[event.actor]?.record(event)
+    default: pages[event.actor]?.record(event)
     }
   }
 }

@@ -51,7 +51,7 @@ public struct ReplicaPage: Sendable {
 
   // MARK: Updates
 
-  mutating func note(_ event: Event) {
+  mutating func record(_ event: Event) {
     switch event.kind {
     case .messageSent: vote(event, of: name)
     case .messageReceived: vote(event, of: event.subject.replica)
@@ -67,11 +67,11 @@ public struct ReplicaPage: Sendable {
       let culprit = event.subject.replica
       if !convicted.contains(culprit) { convicted.append(culprit) }
     default:
-      if let sequence = event.sequence { note(event, at: sequence) }
+      if let sequence = event.sequence { record(event, at: sequence) }
     }
   }
 
-  private mutating func note(_ event: Event, at sequence: SequenceNumber) {
+  private mutating func record(_ event: Event, at sequence: SequenceNumber) {
     let inView = View(UInt64(event.hops))
     switch event.kind {
     case .proposalAccepted:

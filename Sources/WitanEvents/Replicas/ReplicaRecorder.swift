@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// Records the messages and reports of replicas as events.
 ///
@@ -119,16 +118,16 @@ public struct ReplicaRecorder: Sendable {
   }
 
   /// Records a host's action if there is an event for it.
-  public mutating func note(_ action: HostAction, by actor: NodeID) {
+  public mutating func record(_ action: HostAction, by actor: NodeID) {
     switch action {
     case .send(let message, let receiver): sent(message, by: actor, to: receiver)
-    case .report(let report): note(report, by: actor)
+    case .report(let report): record(report, by: actor)
     case .write, .rewrite, .archive, .save, .deleteStates, .reply, .answer, .check, .ask: break
     }
   }
 
   /// Records changes of the mempool and of the awaited view.
-  public mutating func note(_ gauges: ReplicaGauges, by actor: NodeID) {
+  public mutating func record(_ gauges: ReplicaGauges, by actor: NodeID) {
     let before = self.gauges.updateValue(gauges, forKey: actor) ?? ReplicaGauges()
     if gauges.waiting != before.waiting {
       record(
@@ -142,7 +141,7 @@ public struct ReplicaRecorder: Sendable {
 
   // MARK: Reports
 
-  public mutating func note(_ report: Report, by actor: NodeID) {
+  public mutating func record(_ report: Report, by actor: NodeID) {
     switch report {
     case .rejected(let rejection, let kind, let sender):
       record(

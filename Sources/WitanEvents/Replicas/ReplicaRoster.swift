@@ -29,7 +29,7 @@ public struct ReplicaRoster: Sendable {
     return node == .noNode || number < end ? "c?" : "c\(number - end)"
   }
 
-  public mutating func note(_ event: Event) {
+  public mutating func record(_ event: Event) {
     guard event.kind == .machinePresent, event.actor != .noNode else { return }
     entries[event.actor] = Entry(name: event.subject.replica, lies: event.detail != 0)
     end = max(end, Int(event.actor.rawValue) + 1)

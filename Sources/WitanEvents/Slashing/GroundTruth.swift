@@ -16,7 +16,7 @@ struct GroundTruth: Sendable {
   private(set) var faults: [NodeID: Fault] = [:]
   private var firstFaults: [NodeID: Micros] = [:]
 
-  mutating func note(_ epoch: EpochDuties, _ view: EpochView, _ validators: [ValidatorRecord]) {
+  mutating func record(_ epoch: EpochDuties, _ view: EpochView, _ validators: [ValidatorRecord]) {
     for (seat, member) in epoch.members.enumerated() {
       switch epoch.profiles[seat] {
       case 0 where !validators[Int(member.rawValue)].wasOnline: faults[member] = .absent

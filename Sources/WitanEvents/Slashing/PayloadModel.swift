@@ -1,5 +1,3 @@
-import Witan
-
 /// Proposers vote on payloads, which are lists of validators to slash, each from its own view.
 ///
 /// ```
@@ -64,19 +62,19 @@ public struct PayloadModel: SlashingModel {
   private mutating func beginRound(_ number: UInt32) {
     guard rounds.last?.number != number else { return }
     rounds.append(VotingRound(number: number, length: roundLength))
-    for place in payloads.indices { payloads[place].votes = 0 }
+    for index in payloads.indices { payloads[index].votes = 0 }
   }
 
-  private mutating func cast(voteFor place: Int, in slot: UInt32) -> [Slash] {
-    payloads[place].votes += 1
-    let isExecuted = payloads[place].votes > roundLength / 2
-    payloads[place].isExecuted = isExecuted
+  private mutating func cast(voteFor index: Int, in slot: UInt32) -> [Slash] {
+    payloads[index].votes += 1
+    let isExecuted = payloads[index].votes > roundLength / 2
+    payloads[index].isExecuted = isExecuted
     let round = rounds.count - 1
-    let members = payloads[place].members
+    let members = payloads[index].members
     let ballot =
-      rounds[round].ballots.firstIndex { $0.payload == place } ?? rounds[round].ballots.count
+      rounds[round].ballots.firstIndex { $0.payload == index } ?? rounds[round].ballots.count
     if ballot == rounds[round].ballots.count {
-      rounds[round].ballots.append(.init(payload: place, members: members))
+      rounds[round].ballots.append(.init(payload: index, members: members))
     }
     rounds[round].ballots[ballot].slots.append(slot)
     rounds[round].ballots[ballot].isExecuted = isExecuted

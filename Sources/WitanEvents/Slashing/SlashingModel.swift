@@ -1,5 +1,3 @@
-import Witan
-
 /// A rule for slashing validators, applied to a recorded run.
 ///
 /// A model judges each finished epoch. A model with votes is also asked at each slot.

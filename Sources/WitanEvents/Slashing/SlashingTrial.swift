@@ -56,8 +56,8 @@ public struct SlashingTrial: Sendable {
     }
   }
 
-  public mutating func take(_ event: Event) {
-    book.take(event)
+  public mutating func add(_ event: Event) {
+    book.add(event)
     switch event.kind {
     case .epochStart:
       while book.isCrowded(by: PayloadModel.lookBack) { book.forgetEpoch() }
@@ -71,12 +71,12 @@ public struct SlashingTrial: Sendable {
     }
   }
 
-  public mutating func take(_ events: ArraySlice<Event>) {
-    for event in events { take(event) }
+  public mutating func add(_ events: ArraySlice<Event>) {
+    for event in events { add(event) }
   }
 
-  public mutating func take(_ log: EventLog) {
-    for event in log { take(event) }
+  public mutating func add(_ log: EventLog) {
+    for event in log { add(event) }
   }
 
   /// Judges the epochs that have finished since the last call.
@@ -85,17 +85,17 @@ public struct SlashingTrial: Sendable {
     heard = book.heardCount
     for back in (0..<new).reversed() {
       guard let real = book.view(back: back, seenBy: nil) else { continue }
-      truth.note(book.epochs[book.overCount - 1 - back], real, book.validators)
+      truth.record(book.epochs[book.overCount - 1 - back], real, book.validators)
       if let view = book.view(back: back, seenBy: node) {
         for index in cases.indices {
           cases[index].execute(cases[index].model.judge(view), at: time)
         }
       }
-      for (place, other) in others.enumerated() {
+      for (position, other) in others.enumerated() {
         guard let view = book.view(back: back, seenBy: other) else { continue }
         for index in cases.indices {
-          let slashes = cases[index].copies[place].judge(view)
-          cases[index].accused[place].formUnion(slashes.map(\.validator))
+          let slashes = cases[index].copies[position].judge(view)
+          cases[index].accused[position].formUnion(slashes.map(\.validator))
         }
       }
     }

@@ -15,7 +15,7 @@ public struct EventTally: EventView {
   /// The kinds that occurred, by raw value.
   public var kinds: [EventKind] { EventKind.allCases.filter { self[$0] > 0 } }
 
-  public mutating func take(_ event: Event) {
+  public mutating func add(_ event: Event) {
     count += 1
     counts[Int(event.kind.rawValue)] += 1
     first = first ?? event.time

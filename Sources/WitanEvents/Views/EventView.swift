@@ -2,11 +2,11 @@
 /// equal view.
 public protocol EventView: Sendable {
   /// Updates the view with an event that isn't earlier than those before.
-  mutating func take(_ event: Event)
+  mutating func add(_ event: Event)
 }
 
 extension EventView {
-  public mutating func take(contentsOf events: some Sequence<Event>) {
-    for event in events { take(event) }
+  public mutating func add(contentsOf events: some Sequence<Event>) {
+    for event in events { add(event) }
   }
 }

@@ -46,9 +46,9 @@ public struct ObservedSlot: Hashable, Sendable {
   /// Whether the observer knows of a block, from a peer or from L1.
   public var hasBlock: Bool { block != nil || number != nil }
 
-  mutating func note(_ attestation: ObservedMessage) {
+  mutating func record(_ attestation: ObservedMessage) {
     if authors.insert(attestation.author).inserted { attestations.append(attestation) }
   }
 
-  mutating func note(onL1 author: NodeID) { onL1.append(author) }
+  mutating func record(onL1 author: NodeID) { onL1.append(author) }
 }

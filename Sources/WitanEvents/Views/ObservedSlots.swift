@@ -45,22 +45,22 @@ public struct ObservedSlots: EventView {
     epochs.elements.first { $0.number == number }?.committee ?? []
   }
 
-  public mutating func take(_ event: Event) {
+  public mutating func add(_ event: Event) {
     let slot = event.slot
     guard slot != Event.noSlot else { return }
     switch event.kind {
     case .epochStart: epochs[slot, default: ObservedEpoch()].number = event.value
     case .committeeMember: epochs[slot, default: ObservedEpoch()].committee.append(event.subject)
     case .slotStart: begin(slot, at: event.time)
-    case .proposerAssigned: note(slot) { $0.proposer = event.subject }
-    case .pendingBlock: note(slot) { $0.number = event.value }
-    case .attestationOnL1: note(slot) { $0.note(onL1: event.actor) }
+    case .proposerAssigned: record(slot) { $0.proposer = event.subject }
+    case .pendingBlock: record(slot) { $0.number = event.value }
+    case .attestationOnL1: record(slot) { $0.record(onL1: event.actor) }
     case .blockProposed, .blockReceived:
       guard sees(event, made: .blockProposed) else { return }
-      note(slot) { $0.block = $0.block ?? ObservedMessage(of: event) }
+      record(slot) { $0.block = $0.block ?? ObservedMessage(of: event) }
     case .attestationCreated, .attestationReceived:
       guard sees(event, made: .attestationCreated) else { return }
-      note(slot) { $0.note(ObservedMessage(of: event)) }
+      record(slot) { $0.record(ObservedMessage(of: event)) }
     default: return
     }
   }
@@ -82,7 +82,7 @@ public struct ObservedSlots: EventView {
   }
 
   /// Late events of forgotten slots are ignored.
-  private mutating func note(_ slot: UInt32, _ change: (inout ObservedSlot) -> Void) {
+  private mutating func record(_ slot: UInt32, _ change: (inout ObservedSlot) -> Void) {
     if memory < .max, let last = table.slots.last, last >= memory, slot <= last - memory { return }
     change(&table[slot, default: ObservedSlot(slot: slot)])
   }

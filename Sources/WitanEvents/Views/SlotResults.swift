@@ -55,7 +55,7 @@ public struct SlotResults: EventView {
 
   public subscript(slot: UInt32) -> SlotResult? { results[slot] }
 
-  public mutating func take(_ event: Event) {
+  public mutating func add(_ event: Event) {
     switch event.kind {
     case .epochStart: epoch = event.value
     case .committeeSelected: committee = Int(event.hops)

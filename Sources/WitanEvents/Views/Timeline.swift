@@ -48,7 +48,7 @@ public struct Timeline: Sendable {
   }
 
   /// Updates the timeline; returns an entry if the event belongs to it.
-  public mutating func take(_ event: Event) -> Entry? {
+  public mutating func add(_ event: Event) -> Entry? {
     if event.kind == .committeeSelected { committee = Int(event.hops) }
     if let slots, event.slot == Event.noSlot || !slots.contains(event.slot) { return nil }
     if let validator {

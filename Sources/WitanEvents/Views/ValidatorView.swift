@@ -46,7 +46,7 @@ public struct ValidatorView: EventView {
     return Set(sightings.map(\.relay)).subtracting([.noNode]).sorted()
   }
 
-  public mutating func take(_ event: Event) {
+  public mutating func add(_ event: Event) {
     switch event.kind {
     case .pendingBlock: learn(event.value, \.pending)
     case .provenBlock: learn(event.value, \.proven)
@@ -58,7 +58,7 @@ public struct ValidatorView: EventView {
     case .nodeSynced where event.subject == validator: isCatchingUp = false
     default: break
     }
-    observed.take(event)
+    observed.add(event)
   }
 
   private mutating func learn(_ number: UInt64, _ chain: WritableKeyPath<Tips, UInt64>) {
@@ -85,7 +85,7 @@ extension EventLog {
       guard event.time <= time else { break }
       // Most events are messages to other validators.
       if event.subject == validator || !EventKinds.arrivals.contains(event.kind) {
-        view.take(event)
+        view.add(event)
       }
     }
     return view

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// The economic rules of a ledger, fixed in its genesis.
 public struct Economy: Equatable, Sendable, Canonical {

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanProofs
 
 /// The ledger as a replicated application.

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// A tree as a state for checkpoints: certified by its root, and transferred in chunks.
 public struct LedgerImage: StateImage {

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// The record at a key of the state, or its absence, with a proof that can be checked against a
 /// trusted root.
@@ -21,9 +20,6 @@ public struct LedgerProof: Equatable, Sendable, Canonical {
 
   private static let magic = Array("witan-proof 1\n".utf8)
 
-  /// Whether the bytes start with the header of a proof file.
-  public static func hasHeader(_ bytes: [UInt8]) -> Bool { bytes.starts(with: magic) }
-
   public func encode(to writer: inout ByteWriter) {
     for byte in Self.magic { writer.write(byte) }
     writer.write(key)
@@ -38,38 +34,6 @@ public struct LedgerProof: Equatable, Sendable, Canonical {
     key = try StateKey(from: &reader)
     root = try reader.readFixed()
     proof = try TreeProof(from: &reader)
-  }
-}
-
-/// A complete state with its height, as a file.
-public struct LedgerSnapshot: Sendable {
-  public let height: SequenceNumber
-  public let tree: MerkleTree
-
-  private static let magic = Array("witan-state 1\n".utf8)
-
-  public init(height: SequenceNumber, tree: MerkleTree) {
-    self.height = height
-    self.tree = tree
-  }
-
-  /// Whether the bytes start with the header of a state file.
-  public static func hasHeader(_ bytes: [UInt8]) -> Bool { bytes.starts(with: magic) }
-
-  /// The file: height, root and entries.
-  public func bytes() throws(TreeFault) -> [UInt8] {
-    Self.magic + height.encoded + tree.root.bytes + (try tree.flattened())
-  }
-
-  /// Reads a state file; throws if the entries don't match the stated root.
-  public init(_ bytes: [UInt8]) throws {
-    let start = Self.magic.count
-    guard Self.hasHeader(bytes), bytes.count > start + 40 else { throw Malformed.truncated }
-    height = try SequenceNumber(decoding: Array(bytes[start..<start + 8]))
-    tree = try MerkleTree(flattened: Array(bytes[(start + 40)...]))
-    guard tree.root.bytes.elementsEqual(bytes[(start + 8)..<(start + 40)]) else {
-      throw Malformed.invalid("root of a state")
-    }
   }
 }
 

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// Anonymous attribution of theorems by ring signatures.
 extension Draft {

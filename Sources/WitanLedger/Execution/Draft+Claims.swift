@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// Claim settlement and rewards.
 ///
@@ -102,7 +101,7 @@ extension Draft {
       var validator = try validator(verdict.signer)
       let id = validator.id
       let isRight = verdict.outcome == outcome
-      validator.accuracy.note(isCorrect: isRight, window: context.economy.accuracyWindow)
+      validator.accuracy.record(isCorrect: isRight, window: context.economy.accuracyWindow)
       let accuracy = validator.accuracy.permille
       let share = isRight ? shares[seat].share(accuracy, of: 1_000) : 0
       validator.earned = validator.earned.tallied(with: share)

@@ -1,6 +1,4 @@
 import Witan
-import WitanCrypto
-import WitanProofs
 
 /// Fees and deposits.
 extension Draft {

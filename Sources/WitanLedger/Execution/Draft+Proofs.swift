@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanProofs
 
 /// Claims that every replica judged before it voted, and votes for invalid blocks.

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanProofs
 
 /// An offence for which a validator is slashed. Its digest doesn't depend on the evidence, so that

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// Registration and stake.
 extension Draft {
@@ -20,10 +19,10 @@ extension Draft {
   /// otherwise the roster could be filled for free.
   mutating func enroll(_ id: ReplicaID) throws(LedgerRefusal) {
     var roster = try roster()
-    let place = roster.firstIndex { $0 >= id } ?? roster.endIndex
-    if place < roster.endIndex, roster[place] == id { return }
+    let index = roster.firstIndex { $0 >= id } ?? roster.endIndex
+    if index < roster.endIndex, roster[index] == id { return }
     guard roster.count < Record.rosterLimit else { throw .crowded }
-    roster.insert(id, at: place)
+    roster.insert(id, at: index)
     try set(.roster, .roster(roster))
   }
 

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// The changes of one request, applied atomically.
 struct Draft {
@@ -13,7 +12,7 @@ struct Draft {
   private let read: (Digest) throws(LedgerRefusal) -> Record?
   private var entries: [Entry] = []
   /// Index of `entries`, used beyond `linearSearchLimit` entries; below that a linear search is faster.
-  private var places: [Digest: Int] = [:]
+  private var indexes: [Digest: Int] = [:]
   private static let linearSearchLimit = 16
 
   init(_ read: @escaping (Digest) throws(LedgerRefusal) -> Record?) { self.read = read }
@@ -30,15 +29,15 @@ struct Draft {
     let digest = key.digest
     let known =
       entries.count <= Self.linearSearchLimit
-      ? entries.firstIndex { $0.key == digest } : places[digest]
+      ? entries.firstIndex { $0.key == digest } : indexes[digest]
     if let known { return known }
     let record = try read(digest)
     entries.append(Entry(key: digest, before: record, now: record))
     let place = entries.count - 1
     if entries.count == Self.linearSearchLimit + 1 {
-      for (place, entry) in entries.enumerated() { places[entry.key] = place }
+      for (place, entry) in entries.enumerated() { indexes[entry.key] = place }
     } else if entries.count > Self.linearSearchLimit {
-      places[digest] = place
+      indexes[digest] = place
     }
     return place
   }

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// Execution of a block.
 extension Ledger {

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanProofs
 
 /// The ledger: accounts, stakes, claims, rewards and slashing. It runs in replicas, or standalone

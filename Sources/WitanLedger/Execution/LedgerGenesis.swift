@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// The initial state of a ledger.
 public struct LedgerGenesis: Sendable {

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanProofs
 
 /// An operation of the ledger, in the name of the request's client.

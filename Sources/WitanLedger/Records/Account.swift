@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// The balance and next nonce of a key.
 public struct Account: Equatable, Sendable, Canonical {

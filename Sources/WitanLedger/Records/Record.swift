@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanProofs
 
 /// A record of the state. Large payloads are indirect to keep accounts, the most common records,

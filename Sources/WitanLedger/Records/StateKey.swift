@@ -1,6 +1,4 @@
 import Witan
-import WitanCrypto
-import WitanProofs
 
 /// The key of a record. Records are stored under its hash, so clients can't choose their place in
 /// the tree.

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// The authorship of a statement, which several claims may prove.
 public struct Theorem: Equatable, Sendable {

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// A validator: it stakes tokens, votes and checks claims.
 public struct Validator: Equatable, Sendable, Canonical {
@@ -93,7 +92,7 @@ public struct Accuracy: Equatable, Sendable, Canonical {
   public var permille: UInt64 { count == 0 ? 1_000 : UInt64(correct) * 1_000 / UInt64(count) }
 
   /// Adds a verdict, and drops the oldest if the window is full.
-  public mutating func note(isCorrect: Bool, window: UInt8) {
+  public mutating func record(isCorrect: Bool, window: UInt8) {
     let length = min(max(window, 1), UInt8(Self.longestWindow))
     older = older << 1 | newer >> 63
     newer = newer << 1 | (isCorrect ? 1 : 0)

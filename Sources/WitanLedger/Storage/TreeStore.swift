@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// Storage for tree nodes by digest, and for roots by height.
 ///
@@ -133,47 +132,6 @@ public struct TreeStore<Backing: NodeBacking> {
 }
 
 extension TreeStore: Sendable where Backing: Sendable {}
-
-extension TreeStore {
-  /// Reads every node of every tree, and returns the number of entries in the latest one. Throws
-  /// for the first missing or damaged node.
-  public func verify() throws(TreeFault) -> Int {
-    var seen: Set<Digest> = []
-    var entries = 0
-    for (index, root) in try roots().reversed().enumerated() {
-      let isLatest = index == 0
-      guard try !tree(root).isEmpty else { continue }
-      var ahead = [Node.stub(Stub(digest: root.root, weight: root.weight))]
-      while let node = ahead.popLast() {
-        guard seen.insert(node.digest).inserted else { continue }
-        guard case .stub(let stub) = node else { continue }
-        switch try backing.source.node(stub) {
-        case .leaf: if isLatest { entries += 1 }
-        case .fork(let fork): ahead += [fork.right, fork.left]
-        case .stub: break
-        }
-      }
-    }
-    return entries
-  }
-
-  /// Restores nodes from a peer's proof under the root of a height. Stored nodes keep their
-  /// reference count. Missing nodes get a count of one, so a node that had more references may go
-  /// missing again when another height is released.
-  public mutating func repair(with piece: TreeProof, at height: UInt64) throws(TreeFault) {
-    guard let root = try roots().first(where: { $0.height == height }) else { return }
-    let shown = try piece.tree(under: root.root)
-    try change { (store) throws(TreeFault) in
-      guard let top = shown.top else { return }
-      var ahead = [top]
-      while let node = ahead.popLast() {
-        guard !node.isStub else { continue }
-        try store.backing.keep(node.digest, node.stored)
-        if case .fork(let fork) = node { ahead += [fork.right, fork.left] }
-      }
-    }
-  }
-}
 
 extension Node {
   var isStub: Bool {

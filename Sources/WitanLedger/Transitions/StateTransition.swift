@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// The changes of a block, verifiable with nothing but the previous root.
 ///

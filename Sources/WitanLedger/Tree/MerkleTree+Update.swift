@@ -29,9 +29,9 @@ extension MerkleTree {
     }
     var edits: [Edit] = []
     edits.reserveCapacity(changes.count)
-    for (place, index) in order.enumerated() {
+    for (position, index) in order.enumerated() {
       let change = changes[index]
-      let next = place + 1
+      let next = position + 1
       if next < order.count, changes[order[next]].key == change.key { continue }
       if let value = change.value, value.count > Self.valueLimit {
         throw .longValue(change.key, count: value.count)
@@ -128,26 +128,5 @@ extension MerkleTree {
       }
       return low
     }
-  }
-}
-
-extension MerkleTree {
-  /// The number of nodes that aren't shared with an older version, which is the minimum number of
-  /// hashes for the update.
-  public func newNodes(since old: MerkleTree) -> Int {
-    var ahead: [(old: Node?, new: Node)] = top.map { [(old.top, $0)] } ?? []
-    var fresh = 0
-    while let (old, new) = ahead.popLast() {
-      if let old, old.isSame(as: new) { continue }
-      fresh += 1
-      guard case .fork(let fork) = new else { continue }
-      // If the old tree forks at another depth, its node may match either side.
-      if case .fork(let other)? = old, other.depth == fork.depth {
-        ahead += [(other.left, fork.left), (other.right, fork.right)]
-      } else {
-        ahead += [(old, fork.left), (old, fork.right)]
-      }
-    }
-    return fresh
   }
 }

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// A sparse Merkle tree over 256-bit keys, as a value type with cheap copies.
 ///

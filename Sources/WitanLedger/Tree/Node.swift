@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// A node of a tree: an entry, a fork, or a stub for a part that isn't loaded.
 enum Node: Sendable {
@@ -21,16 +20,6 @@ enum Node: Sendable {
     case .leaf(let leaf): leaf.weight
     case .fork(let fork): fork.weight
     case .stub(let stub): stub.weight
-    }
-  }
-
-  /// Whether both are the same object, untouched by updates.
-  func isSame(as other: Node) -> Bool {
-    switch (self, other) {
-    case (.leaf(let one), .leaf(let other)): one.isSame(as: other)
-    case (.fork(let one), .fork(let other)): one === other
-    case (.stub(let one), .stub(let other)): one === other
-    default: false
     }
   }
 }
@@ -79,8 +68,6 @@ struct Leaf: @unchecked Sendable {
       UnsafeBufferPointer(start: bytes, count: Int(header.pointee.count)).elementsEqual(other)
     }
   }
-
-  func isSame(as other: Leaf) -> Bool { buffer === other.buffer }
 
   static func digest(key: Digest, value: [UInt8]) -> Digest {
     withUnsafeTemporaryAllocation(byteCount: 33 + value.count, alignment: 8) { buffer in
@@ -145,8 +132,8 @@ final class Stub: Sendable {
 extension Digest {
   /// The bit at a position, starting with the most significant bit of the first byte.
   @inline(__always)
-  func bit(_ place: Int) -> Bool {
-    withBytes { $0[place >> 3] >> UInt8(7 - place & 7) & 1 == 1 }
+  func bit(_ index: Int) -> Bool {
+    withBytes { $0[index >> 3] >> UInt8(7 - index & 7) & 1 == 1 }
   }
 
   /// The first bit at which two keys differ; 256 if they are equal.

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// Chunks of a tree for state transfer, each verifiable against the root.
 ///

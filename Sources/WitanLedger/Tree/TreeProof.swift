@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// A partial tree with digests in place of hidden parts. It proves the values of keys, or their
 /// absence.
@@ -36,27 +35,27 @@ public struct TreeProof: Equatable, Sendable {
   public func value(of key: Digest, under root: Digest) throws(TreeFault) -> [UInt8]? {
     let shown = folded
     guard shown == root else { throw .otherRoot(shown: shown, expected: root) }
-    var place = 0
-    while parts.indices.contains(place) {
-      switch parts[place] {
+    var index = 0
+    while parts.indices.contains(index) {
+      switch parts[index] {
       case .leaf(let other, let value): return other == key ? value : nil
       case .stub(let digest, _): throw .notShown(digest)
       case .fork(let depth):
-        place += 1
-        if key.bit(Int(depth)) { place = end(ofPartAt: place) }
+        index += 1
+        if key.bit(Int(depth)) { index = end(ofPartAt: index) }
       }
     }
     return nil
   }
 
   /// The index after a subtree.
-  private func end(ofPartAt place: Int) -> Int {
-    var (place, awaited) = (place, 1)
-    while awaited > 0, place < parts.count {
-      if case .fork = parts[place] { awaited += 1 } else { awaited -= 1 }
-      place += 1
+  private func end(ofPartAt index: Int) -> Int {
+    var (index, awaited) = (index, 1)
+    while awaited > 0, index < parts.count {
+      if case .fork = parts[index] { awaited += 1 } else { awaited -= 1 }
+      index += 1
     }
-    return place
+    return index
   }
 
   /// The root digest, computed without building nodes.

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanProofs
 
 /// The result of checking a claim. It depends only on the claim, so all correct validators find the
@@ -68,7 +67,7 @@ public struct SignedOutcome: Hashable, Sendable, Canonical {
     isSigned(by: key, chain: network.genesis.digest, scheme: network.scheme)
   }
 
-  package func isSigned(by key: PublicKey, chain: Digest, scheme: SignatureScheme) -> Bool {
+  public func isSigned(by key: PublicKey, chain: Digest, scheme: SignatureScheme) -> Bool {
     Self.signedBytes(outcome, chain: chain).withUnsafeBytes {
       scheme.verifies(signature, of: $0, by: key)
     }

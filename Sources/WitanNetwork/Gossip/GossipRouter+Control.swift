@@ -6,14 +6,14 @@ extension GossipRouter {
   mutating func receive(
     _ control: GossipControl, from slot: Int, at now: Micros, into effects: inout [Effect]
   ) {
-    for subscription in control.subscriptions { note(subscription, of: slot) }
+    for subscription in control.subscriptions { record(subscription, of: slot) }
     receive(graft: control.graft, from: slot, at: now, into: &effects)
     for prune in control.prune { receive(prune: prune, from: slot, at: now) }
     receive(have: control.have, from: slot, into: &effects)
     receive(want: control.want, from: slot, into: &effects)
   }
 
-  private mutating func note(_ subscription: GossipControl.Subscription, of slot: Int) {
+  private mutating func record(_ subscription: GossipControl.Subscription, of slot: Int) {
     guard subscription.isSubscribed else {
       guard let topic = index(of: subscription.topic) else { return }
       topics[topic].subscribers.remove(slot)

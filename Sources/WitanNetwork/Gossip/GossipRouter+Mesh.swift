@@ -137,15 +137,15 @@ extension GossipRouter {
     let outbound = members[..<parameters.degree].count { peers[$0].isOutbound }
     // Replace random neighbours by outbound ones until there are D_out.
     var missing = parameters.degreeOut - outbound
-    var place = parameters.degree - 1
+    var index = parameters.degree - 1
     var late = parameters.degree
-    while missing > 0, late < members.count, place >= 0 {
+    while missing > 0, late < members.count, index >= 0 {
       if !peers[members[late]].isOutbound {
         late += 1
-      } else if peers[members[place]].isOutbound {
-        place -= 1
+      } else if peers[members[index]].isOutbound {
+        index -= 1
       } else {
-        members.swapAt(place, late)
+        members.swapAt(index, late)
         missing -= 1
       }
     }

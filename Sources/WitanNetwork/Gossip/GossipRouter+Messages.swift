@@ -17,7 +17,7 @@ extension GossipRouter {
     // Messages of topics without subscription are ignored.
     guard let topic = index(of: message.topic), topics[topic].isJoined else { return }
     if let place = seen.find(message.id) {
-      noteDuplicate(place, from: slot, at: now, into: &effects)
+      recordDuplicate(place, from: slot, at: now, into: &effects)
       return
     }
     let peer = peers[slot].node
@@ -35,10 +35,10 @@ extension GossipRouter {
   }
 
   /// A neighbour that sends a copy of a message shares the blame if the message is invalid.
-  private mutating func noteDuplicate(
-    _ place: Int, from slot: Int, at now: Micros, into effects: inout [Effect]
+  private mutating func recordDuplicate(
+    _ position: Int, from slot: Int, at now: Micros, into effects: inout [Effect]
   ) {
-    let (entry, peer) = (seen[place], peers[slot].node)
+    let (entry, peer) = (seen[position], peers[slot].node)
     if entry.verdict == .rejected { return blame(peer, at: now, into: &effects) }
     guard entry.verdict == .pending,
       let index = pending.firstIndex(where: { $0.message.id == entry.id }),
@@ -50,23 +50,23 @@ extension GossipRouter {
   mutating func judge(
     _ id: MessageID, _ judgement: Judgement, at now: Micros, into effects: inout [Effect]
   ) {
-    guard let place = seen.find(id) else { return }
+    guard let position = seen.find(id) else { return }
     guard let index = pending.firstIndex(where: { $0.message.id == id }) else {
       // The message was forwarded before it was judged, or was judged twice.
-      guard judgement == .reject, seen[place].verdict == .accepted, seen[place].first != node
+      guard judgement == .reject, seen[position].verdict == .accepted, seen[position].first != node
       else { return }
-      seen[place].verdict = .rejected
-      return blame(seen[place].first, at: now, into: &effects)
+      seen[position].verdict = .rejected
+      return blame(seen[position].first, at: now, into: &effects)
     }
     let waiting = pending.remove(at: index)
     switch judgement {
-    case .ignore: seen[place].verdict = .ignored
+    case .ignore: seen[position].verdict = .ignored
     case .reject:
-      seen[place].verdict = .rejected
+      seen[position].verdict = .rejected
       for peer in [waiting.from] + waiting.others { blame(peer, at: now, into: &effects) }
     case .accept:
-      seen[place].verdict = .accepted
-      keep(waiting.message, place)
+      seen[position].verdict = .accepted
+      keep(waiting.message, position)
       guard let topic = self.index(of: waiting.message.topic), topics[topic].isJoined else {
         return
       }
@@ -98,7 +98,7 @@ extension GossipRouter {
   }
 
   private mutating func remember(
-    _ message: GossipMessage<Payload>, verdict: SeenMessages.Verdict, from peer: NodeIndex,
+    _ message: GossipMessage<Payload>, verdict: SeenMessages.Status, from peer: NodeIndex,
     at now: Micros
   ) {
     seen.insert(
@@ -107,8 +107,8 @@ extension GossipRouter {
     if verdict == .accepted, let place = seen.find(message.id) { keep(message, place) }
   }
 
-  private mutating func keep(_ message: GossipMessage<Payload>, _ place: Int) {
+  private mutating func keep(_ message: GossipMessage<Payload>, _ index: Int) {
     guard let kept = history.keep(message) else { return }
-    (seen[place].window, seen[place].place) = kept
+    (seen[index].window, seen[index].place) = kept
   }
 }

@@ -151,7 +151,7 @@ extension GossipRouter {
 
   /// Counts an invalid message against the neighbour that sent it.
   mutating func blame(_ peer: NodeIndex, at now: Micros, into effects: inout [Effect]) {
-    offenders.note(peer, at: now)
+    offenders.record(peer, at: now)
     guard let slot = peers.slot(of: peer), !peers[slot].isBanned,
       offenders.isBanned(peer, at: now)
     else { return }

@@ -19,6 +19,15 @@ public struct NodeIndex: Hashable, Comparable, Sendable, CustomStringConvertible
   public var description: String { rawValue.description }
 }
 
+extension NodeIndex: Canonical {
+  public func encode(to writer: inout ByteWriter) { writer.write(UInt32(bitPattern: rawValue)) }
+
+  public init(from reader: inout ByteReader) throws(Malformed) {
+    guard let index = Int32(exactly: try reader.readUInt32()) else { throw .invalid("machine") }
+    self.init(index)
+  }
+}
+
 /// A channel for messages. Subscribers get all messages of a topic.
 public struct Topic: Hashable, Comparable, Sendable, CustomStringConvertible,
   ExpressibleByIntegerLiteral

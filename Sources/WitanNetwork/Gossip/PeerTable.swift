@@ -21,14 +21,14 @@ struct PeerTable: Sendable {
   private var free: [Int] = []
   /// Node numbers in ascending order, with the slot of each for a binary search.
   private var order: [Int32] = []
-  private var places: [Int32] = []
+  private var indexes: [Int32] = []
 
   var slots: SlotSet { taken }
 
   func slot(of node: NodeIndex) -> Int? {
     let position = position(of: node.rawValue)
     guard position < order.count, order[position] == node.rawValue else { return nil }
-    return Int(places[position])
+    return Int(indexes[position])
   }
 
   subscript(slot: Int) -> Peer {
@@ -44,14 +44,14 @@ struct PeerTable: Sendable {
     taken.insert(slot)
     let position = position(of: node.rawValue)
     order.insert(node.rawValue, at: position)
-    places.insert(Int32(slot), at: position)
+    indexes.insert(Int32(slot), at: position)
     return slot
   }
 
   mutating func remove(_ slot: Int) {
     let position = position(of: peers[slot].node.rawValue)
     order.remove(at: position)
-    places.remove(at: position)
+    indexes.remove(at: position)
     taken.remove(slot)
     free.append(slot)
   }

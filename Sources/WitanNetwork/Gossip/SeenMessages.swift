@@ -13,10 +13,10 @@ struct SeenMessages: Sendable {
     /// The position in the history, if the message was accepted.
     var window: UInt32
     var place: UInt32
-    var verdict: Verdict
+    var verdict: Status
   }
 
-  enum Verdict: UInt8 { case pending, accepted, ignored, rejected }
+  enum Status: UInt8 { case pending, accepted, ignored, rejected }
 
   /// Enough for 500 messages per second for two minutes; at most 3 MiB.
   static let limit = 1 << 16

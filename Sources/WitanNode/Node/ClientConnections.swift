@@ -1,5 +1,3 @@
-import WitanCrypto
-
 /// The connections over which clients expect replies and answers.
 ///
 /// Anyone can repeat a client's frame, and must not take its reply away with that. So each connection
@@ -20,7 +18,7 @@ struct ClientConnections {
   }
 
   /// Beyond these numbers the oldest is forgotten.
-  static let keysPerConnection = 64
+  static let keysPerConnection = Client.sharingLimit
   static let callsPerConnection = 128
 
   private var open: [UInt64: Traffic] = [:]

@@ -1,5 +1,3 @@
-import Witan
-import WitanCrypto
 import WitanText
 
 /// The settings of a ``Node``.
@@ -26,8 +24,13 @@ public struct NodeConfiguration: Sendable {
   public var clientLimit = 4_096
   /// Receives messages for the operator.
   public var log: LogHandler = { _, _ in }
-  /// Most requests arrive twice: from their client, and in a block.
-  package var verified = VerificationCache(capacity: 1 << 16)
+  /// Creates a ``Responder``, if the application can't answer all questions at once. The responder
+  /// calls `wake`, on any thread, when it has delayed responses.
+  public var responder: (@Sendable (_ wake: @escaping @Sendable () -> Void) -> any Responder)?
+  /// Further questions that clients may ask this node with `Client.ask`, by method. Each handler
+  /// gets up to 400 bytes from any stranger, runs on the replica's thread, and returns nil if it has
+  /// no answer yet.
+  public var questions: [String: @Sendable ([UInt8]) -> [UInt8]?] = [:]
   package var observer: (any NodeObserver)?
 
   /// The node stores its data in `folder`, which no other node may use. Create it once for each key
@@ -43,7 +46,7 @@ public struct NodeConfiguration: Sendable {
 
 extension NodeConfiguration {
   /// The replica's ID. Throws if the genesis has no member with its key.
-  package var id: ReplicaID {
+  public var id: ReplicaID {
     get throws(Diagnostic) {
       let member = genesis.members.members.first { $0.key == key.publicKey }
       guard let id = identity ?? member?.id else {
@@ -64,15 +67,3 @@ extension NodeConfiguration {
       clientLimit: clientLimit)
   }
 }
-
-/// The importance of a log message, as in swift-log.
-public enum LogLevel: String, CaseIterable, Comparable, Sendable {
-  case trace, debug, info, notice, warning, error, critical
-
-  public static func < (a: LogLevel, b: LogLevel) -> Bool {
-    allCases.firstIndex(of: a) ?? 0 < allCases.firstIndex(of: b) ?? 0
-  }
-}
-
-/// Called on any thread. It must return quickly.
-public typealias LogHandler = @Sendable (LogLevel, String) -> Void

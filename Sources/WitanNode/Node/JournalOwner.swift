@@ -1,5 +1,3 @@
-import Witan
-import WitanCrypto
 import WitanText
 
 /// The first record of a node's journal: the network and the replica whose votes follow. With another

@@ -1,5 +1,3 @@
-import Witan
-
 /// Events for the replica's thread.
 final class Mailbox: Sendable {
   enum Event: Sendable {

@@ -1,6 +1,3 @@
-import Synchronization
-import Witan
-import WitanCrypto
 import WitanText
 
 /// A replica of an application on this machine, with its disk, network and threads.
@@ -13,6 +10,8 @@ public final class Node<Application: StateMachine>: Sendable {
   private let application: Application
   private let configuration: NodeConfiguration
   let identity: ReplicaID
+  /// Most requests arrive twice: from their client, and in a block.
+  private let verified = VerificationCache(capacity: 1 << 16)
   private let mailbox = Mailbox()
   private let published = PublishedState()
   private let inspections = Inspections<Application>()
@@ -100,7 +99,7 @@ public final class Node<Application: StateMachine>: Sendable {
     try Host(
       genesis: configuration.genesis, from: configuration.checkpoint, identity: identity,
       signer: Signer(configuration.key),
-      scheme: .remembered(configuration.verified), journal: records ?? [],
+      scheme: .remembered(verified), journal: records ?? [],
       hasLostVotes: records == nil, nonce: .random(in: 0 ... .max), at: SystemClock.now
     ) { try $0.map(state) ?? application }
   }

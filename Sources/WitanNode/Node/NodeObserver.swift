@@ -1,5 +1,4 @@
 import Synchronization
-import Witan
 
 /// A recorder of a node's work. It is called on the replica's thread, and must return quickly.
 package protocol NodeObserver: Sendable {

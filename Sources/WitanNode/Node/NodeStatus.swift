@@ -1,5 +1,4 @@
 import Synchronization
-import Witan
 
 /// A node's present state.
 public struct NodeStatus: Sendable {

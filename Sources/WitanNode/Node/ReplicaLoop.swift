@@ -1,5 +1,3 @@
-import Witan
-import WitanCrypto
 import WitanText
 
 /// Runs a host on the calling thread. This thread never waits for the disk, the network or many
@@ -13,8 +11,8 @@ final class ReplicaLoop<Application: StateMachine> {
   private let published: PublishedState
   private let inspections: Inspections<Application>
   private let observer: (any NodeObserver)?
-  /// Nil unless the application is a ledger with claims.
-  private var claims: NodeClaims?
+  private var responder: (any Responder)?
+  private let handlers: [String: @Sendable ([UInt8]) -> [UInt8]?]
   /// Writes to the journal and the archive, in order.
   private let journal: WorkerPool
   /// Saves and deletes states, which may take longer than a vote can wait.
@@ -50,10 +48,9 @@ final class ReplicaLoop<Application: StateMachine> {
     (self.transport, self.mailbox, self.published) = (transport, mailbox, published)
     owner = JournalOwner(genesis: configuration.genesis.digest, replica: host.replica.id).record
     (self.inspections, observer) = (inspections, configuration.observer)
-    claims = NodeClaims(
-      for: host.application, of: host.replica.id, Signer(configuration.key)
-    ) { mailbox.append(.wake) }
-    if claims != nil || observer != nil { self.host.delegated = .all }
+    responder = configuration.responder? { mailbox.append(.wake) }
+    handlers = configuration.questions
+    if responder != nil || observer != nil { self.host.delegated = .all }
     checkerCount = max(1, configuration.checkingThreads ?? SystemThread.processors)
     journal = try WorkerPool(threads: 1)
     states = try WorkerPool(threads: 1)
@@ -96,7 +93,7 @@ final class ReplicaLoop<Application: StateMachine> {
   }
 
   private func resume() {
-    for response in claims?.responder.resume({ host.respond(to: $0) }) ?? [] {
+    for response in responder?.resume({ host.respond(to: $0) }) ?? [] {
       host.handle(.response(response), at: SystemClock.now)
     }
     for inspect in inspections.take() { inspect(host) }
@@ -135,7 +132,7 @@ final class ReplicaLoop<Application: StateMachine> {
     case .frame(let frame, .client(let connection)) where NodeQuestion.isQuestion(frame):
       guard questions.take(at: SystemClock.uptime), let (id, question) = NodeQuestion.read(frame)
       else { return }
-      let answer = host.answer(question, id: id, status: published.status, claims: claims)
+      let answer = Array((["id": .unsigned(id), "result": result(of: question)] as JSON).text.utf8)
       _ = questions.charge(NodeQuestion.surcharge(for: answer), at: SystemClock.uptime)
       outgoing.append(OutgoingFrame(answer, to: .client(connection)))
     case .frame(let frame, let source):
@@ -155,6 +152,11 @@ final class ReplicaLoop<Application: StateMachine> {
       metrics.droppedFrames += UInt64(count)
       log(.notice, "dropped \(count) frames for \(id), which doesn't read them")
     }
+  }
+
+  private func result(of question: NodeQuestion) -> JSON {
+    guard question.method != "status" else { return published.status.json }
+    return .optional(handlers[question.method]?(question.argument)) { .string(Hex.encode($0)) }
   }
 
   // MARK: Actions
@@ -258,18 +260,17 @@ final class ReplicaLoop<Application: StateMachine> {
       send(answer.encoded, for: .init(key: body.client, number: body.number, isQuery: true))
     case .check(let frame): unchecked.append(frame)
     case .ask(let question): ask(question)
-    case .report(let report): note(report)
+    case .report(let report): record(report)
     }
   }
 
   private func ask(_ question: Question) {
     let response =
-      claims == nil
+      responder == nil
       ? host.respond(to: question)
-      : claims?.responder.respond(to: question) { host.respond(to: $0) }
+      : responder?.respond(to: question) { host.respond(to: $0) }
     guard let response else { return }
     if case .execute(let execution) = question, case .executed(let result) = response {
-      claims?.note(execution)
       observer?.executed(execution, with: result.results, on: host)
     }
     host.handle(.response(response), at: SystemClock.now)
@@ -327,7 +328,7 @@ final class ReplicaLoop<Application: StateMachine> {
     }
   }
 
-  private func note(_ report: Report) {
+  private func record(_ report: Report) {
     switch report {
     case .executed(let execution):
       metrics.executedBlocks += 1

@@ -1,5 +1,3 @@
-import Witan
-
 extension Report {
   /// The message for the operator, or nil if there is none.
   var logMessage: (LogLevel, String)? {

@@ -1,7 +1,5 @@
 import Glibc
 import Synchronization
-import Witan
-import WitanCrypto
 import WitanText
 
 /// A node's data in a folder.

@@ -1,5 +1,4 @@
 import Glibc
-import WitanCrypto
 
 /// The end of a journal, as this machine remembers it until it is switched off.
 ///

@@ -1,5 +1,4 @@
 import Glibc
-import WitanCrypto
 import WitanText
 
 /// A file to which records are appended, and in which a write that a crash interrupted can be told
@@ -62,14 +61,14 @@ final class RecordFile {
     size = 2 * Self.sector
     while let batch = try nextBatch(in: bytes) {
       var records: [[UInt8]] = []
-      var place = 0
-      while place + 4 <= batch.count {
+      var index = 0
+      while index + 4 <= batch.count {
         let length = batch.withUnsafeBytes {
-          Int(UInt32(littleEndian: $0.loadUnaligned(fromByteOffset: place, as: UInt32.self)))
+          Int(UInt32(littleEndian: $0.loadUnaligned(fromByteOffset: index, as: UInt32.self)))
         }
-        guard place + 4 + length <= batch.count else { throw damage(at: size / Self.sector) }
-        records.append(Array(batch[place + 4..<place + 4 + length]))
-        place += 4 + length
+        guard index + 4 + length <= batch.count else { throw damage(at: size / Self.sector) }
+        records.append(Array(batch[index + 4..<index + 4 + length]))
+        index += 4 + length
       }
       take(records, chain)
     }
@@ -131,9 +130,9 @@ final class RecordFile {
     var sectors: [UInt8] = []
     sectors.reserveCapacity(content.count / Self.content * Self.sector)
     var number = first
-    for place in stride(from: 0, to: content.count, by: Self.content) {
+    for index in stride(from: 0, to: content.count, by: Self.content) {
       content.withUnsafeBytes { bytes in
-        let part = UnsafeRawBufferPointer(rebasing: bytes[place..<place + Self.content])
+        let part = UnsafeRawBufferPointer(rebasing: bytes[index..<index + Self.content])
         sectors.append(contentsOf: part)
         checksum(of: part, at: number).withBytes { sectors.append(contentsOf: $0[..<16]) }
       }

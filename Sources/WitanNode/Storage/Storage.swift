@@ -1,5 +1,3 @@
-import Witan
-
 /// A node's disk. ``DataFolder`` is the usual one.
 ///
 /// Each method returns once its data is on stable storage. A node calls the methods for the journal

@@ -1,6 +1,4 @@
 import Glibc
-import Witan
-import WitanCrypto
 import WitanText
 
 /// Accepts a node's connections, serves those of clients, and hands the others to its
@@ -132,7 +130,7 @@ final class Exchange: @unchecked Sendable {
       }
       clients.insert(connection.number)
     case .frame(let frame):
-      guard !members.takeAddresses(frame, from: connection),
+      guard !members.receiveAddresses(frame, from: connection),
         !NodeQuestion.isQuestion(frame)
           || guests.allowsQuestion(from: connection.origin, at: SystemClock.uptime)
       else { return }

@@ -1,5 +1,3 @@
-import Witan
-import WitanCrypto
 import WitanText
 
 /// TLS connections over TCP, on one thread.

@@ -1,6 +1,3 @@
-import Witan
-import WitanCrypto
-
 /// Carries frames between a node, other replicas and clients. Frames may be lost, repeated and
 /// reordered. ``TCPTransport`` is the usual one.
 public protocol Transport: Sendable {
@@ -15,20 +12,6 @@ public protocol Transport: Sendable {
 
   /// Closes all connections.
   func stop()
-}
-
-/// An event of a ``Transport``.
-public enum TransportEvent: Sendable {
-  /// A frame, with the replica or connection that was authenticated as its source.
-  case frame([UInt8], from: Inbox<[UInt8]>.Source)
-  /// The connection of a client has ended.
-  case clientLeft(UInt64)
-  case connected(ReplicaID)
-  case disconnected(ReplicaID, reason: String)
-  /// Several attempts to connect have failed. Further failures aren't reported until one succeeds.
-  case unreachable(ReplicaID, at: Address, reason: String)
-  /// A queue was full, and its oldest frames were dropped.
-  case dropped(ReplicaID, frames: Int)
 }
 
 /// A frame with its receiver.

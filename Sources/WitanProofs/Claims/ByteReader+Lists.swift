@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 extension ByteReader {
   /// Reads a count and the raw bytes of each value.

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 extension Claim {
   /// The identity of the statement: the normalised script, and whether it is claimed to be

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// A statement that a solver can check: that a script's assertions contradict each other, or that a
 /// given assignment satisfies them.

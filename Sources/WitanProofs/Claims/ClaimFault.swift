@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// The reason why a claim, and any block that contains it, is invalid.
 public enum ClaimFault: Error, Hashable, Sendable, CustomStringConvertible {

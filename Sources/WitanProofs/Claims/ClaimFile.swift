@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// A claim as an `.smt2` file. Fields that SMT-LIB doesn't have are stored in a header of
 /// `set-info` commands, which solvers ignore.

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// The header of a claim file.
 struct ClaimHeader {

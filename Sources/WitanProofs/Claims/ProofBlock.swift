@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// A signed batch of claims, as stored in a `.block` file.
 ///

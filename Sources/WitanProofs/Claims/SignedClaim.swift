@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// A claim with the signatures of its author and all parties.
 public struct SignedClaim: Hashable, Sendable, Canonical {

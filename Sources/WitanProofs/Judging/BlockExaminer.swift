@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// Decides whether a replica may vote for a batch of claims. Cheap checks of all claims come first,
 /// so that an invalid block rarely reaches the solver.
@@ -55,14 +54,14 @@ public struct BlockExaminer: Sendable {
 
   /// The fault of a list of requests, with the indices of the fewest requests that prove it; nil if
   /// there is none.
-  public func findFault(in requests: [Request]) -> (fault: BlockFault, places: [Int])? {
+  public func findFault(in requests: [Request]) -> (fault: BlockFault, indexes: [Int])? {
     guard let fault = examine(requests: requests).fault else { return nil }
     // The request of each claim. After an operation that can't be decoded the counts are upper
     // bounds, but no later claim is looked up.
     var owners: [Int] = []
-    for (place, request) in requests.enumerated() {
+    for (position, request) in requests.enumerated() {
       let count = (try? claims(of: [request]).count) ?? request.operations.count
-      owners += Array(repeating: place, count: count)
+      owners += Array(repeating: position, count: count)
     }
     switch fault {
     case .claim(let index, .repeated(let other)), .claim(let index, .conflict(let other, _)):

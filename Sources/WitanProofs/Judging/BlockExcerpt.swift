@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// Some requests of a block with a proof that they belong to it, to keep evidence small.
 public struct BlockExcerpt: Equatable, Sendable, Canonical {
@@ -8,23 +7,23 @@ public struct BlockExcerpt: Equatable, Sendable, Canonical {
   /// The digests of all requests of the block.
   public let digests: [Digest]
   /// The indices of the included requests, ascending.
-  public let places: [Int]
+  public let indexes: [Int]
   /// The included requests.
   public let requests: [Request]
 
   /// Extracts the requests at these indices.
-  public init(_ block: Block, at places: [Int]) {
+  public init(_ block: Block, at indexes: [Int]) {
     header = block.header
     digests = block.requests.map(\.digest)
-    self.places = Set(places).intersection(block.requests.indices).sorted()
-    requests = self.places.map { block.requests[$0] }
+    self.indexes = Set(indexes).intersection(block.requests.indices).sorted()
+    requests = self.indexes.map { block.requests[$0] }
   }
 
   public func encode(to writer: inout ByteWriter) {
     writer.write(header)
     writer.write(digests)
-    writer.writeCount(places.count)
-    for (place, request) in zip(places, requests) {
+    writer.writeCount(indexes.count)
+    for (place, request) in zip(indexes, requests) {
       writer.write(UInt32(place))
       writer.write(request)
     }
@@ -37,19 +36,19 @@ public struct BlockExcerpt: Equatable, Sendable, Canonical {
     var hash = SHA256()
     for digest in digests { hash.update(digest) }
     guard header.payload == hash.finish() else { throw .invalid("block's payload") }
-    var places: [Int] = []
+    var indexes: [Int] = []
     var requests: [Request] = []
     let kept = try reader.readCount("requests of an excerpt", limit: digests.count, minimumSize: 4)
     for _ in 0..<kept {
-      let place = Int(try reader.readUInt32())
+      let index = Int(try reader.readUInt32())
       let request = try Request(from: &reader)
-      guard digests.indices.contains(place), digests[place] == request.digest,
-        places.last.map({ $0 < place }) ?? true
+      guard digests.indices.contains(index), digests[index] == request.digest,
+        indexes.last.map({ $0 < index }) ?? true
       else { throw .invalid("request of an excerpt") }
-      places.append(place)
+      indexes.append(index)
       requests.append(request)
     }
-    self.places = places
+    self.indexes = indexes
     self.requests = requests
   }
 }

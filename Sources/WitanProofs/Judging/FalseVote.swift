@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// Evidence that a replica voted for an invalid block: its signed pre-prepare or prepare, and the
 /// invalid part of the block.

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// Detects votes for blocks that this replica refused, whether the vote or the refusal comes first.
 ///
@@ -39,9 +38,9 @@ public struct FalseVoteDetector: Sendable {
   /// nothing if the block's claims aren't the reason, or if other replicas may judge differently.
   public mutating func refuse(_ block: Block, _ examiner: BlockExaminer) -> [FalseVote] {
     guard !refused.contains(where: { $0.header.digest == block.digest }),
-      let (fault, places) = examiner.findFault(in: block.requests), fault.isReproducible
+      let (fault, indexes) = examiner.findFault(in: block.requests), fault.isReproducible
     else { return [] }
-    let excerpt = BlockExcerpt(block, at: places)
+    let excerpt = BlockExcerpt(block, at: indexes)
     if refused.count >= memory.blocks { refused.removeFirst() }
     refused.append(excerpt)
     return votes.filter { $0.statement.digest == block.digest }

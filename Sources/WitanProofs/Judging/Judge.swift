@@ -46,9 +46,9 @@ public struct Judge: Adjudicator {
     return MeasuredRuling(ruling, statistics: statistics)
   }
 
-  /// Judges a claim; `look` can inspect the solver before it is released.
+  /// Judges a claim; `inspect` can inspect the solver before it is released.
   private func ruling(
-    on claim: Claim, in context: inout SolverContext?, look: (borrowing Solver) -> Void
+    on claim: Claim, in context: inout SolverContext?, inspect: (borrowing Solver) -> Void
   ) -> Ruling {
     let script: Script
     do throws(ScriptRefusal) { script = try Script(claim.script) } catch {
@@ -58,7 +58,7 @@ public struct Judge: Adjudicator {
       try checkSorts(in: script)
       switch claim.expectation {
       case .unsatisfiable:
-        return try contradiction(in: script, of: claim, context.takeOrMake(), look: look)
+        return try contradiction(in: script, of: claim, context.takeOrMake(), inspect: inspect)
       case .satisfiable(let witness):
         return try satisfaction(of: script, by: witness, claim, in: &context)
       }
@@ -80,12 +80,13 @@ public struct Judge: Adjudicator {
   }
 
   private func contradiction(
-    in script: Script, of claim: Claim, _ context: SolverContext, look: (borrowing Solver) -> Void
+    in script: Script, of claim: Claim, _ context: SolverContext,
+    inspect: (borrowing Solver) -> Void
   ) throws(SolverFault) -> Ruling {
     let solver = try Solver(
       in: context, strategy: SolverStrategy(for: script), budget: claim.budget)
     try solver.add(script)
-    defer { look(solver) }
+    defer { inspect(solver) }
     // Z3 simplifies assertions as they are added; its own limit applies only to the search.
     let budget = UInt64(claim.budget)
     let answer = try solver.resources < budget ? solver.check() : .overBudget

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// The rules for judging claims. They are part of the genesis, so that replicas with different
 /// rules never form a network.

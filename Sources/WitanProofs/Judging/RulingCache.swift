@@ -1,6 +1,5 @@
 import Synchronization
 import Witan
-import WitanCrypto
 
 /// A bounded, thread-safe cache of rulings. Keys include the solver's version.
 ///

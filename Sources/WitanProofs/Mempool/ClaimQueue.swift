@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// The order in which a replica proposes requests. Requests with claims are ordered by descending
 /// difficulty; others take turns by client.
@@ -39,7 +38,7 @@ public struct ClaimQueue: RequestQueue {
   }
 
   /// The number of blocks in which a claim can be skipped.
-  static let patience: UInt64 = 8
+  static let maximumWait: UInt64 = 8
 
   private var others = ClientTurns()
   private var claims: ProofMempool<Bundle>
@@ -52,7 +51,7 @@ public struct ClaimQueue: RequestQueue {
     // The consensus core limits the number of requests and removes obsolete ones. Requests that
     // spend the same item go into different blocks, where the second one is refused visibly.
     var limits = MempoolLimits.boundless
-    limits.patience = Self.patience
+    limits.maximumWait = Self.maximumWait
     claims = ProofMempool(limits: limits)
   }
 

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// A proved item that waits for a block.
 public protocol PendingProof: Sendable {
@@ -31,7 +30,7 @@ public struct MempoolLimits: Hashable, Sendable {
   /// The time after which a waiting claim expires.
   public var lifetime = Micros.seconds(600)
   /// The number of blocks in which a claim can be skipped before it goes first; nil for no limit.
-  public var patience: UInt64?
+  public var maximumWait: UInt64?
   /// Whether claims that spend the same item are removed. Otherwise they are kept, but never put
   /// into the same block.
   public var refusesConflicts = true

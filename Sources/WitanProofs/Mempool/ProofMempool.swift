@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// Proved claims waiting for a block, by descending difficulty.
 ///
@@ -182,12 +181,12 @@ public struct ProofMempool<Item: PendingProof>: Sendable {
 
   /// Adds claims first that were skipped too often, oldest first.
   private mutating func takeOverdue(into draft: inout Draft, count: Int) {
-    guard let patience = limits.patience else { return }
+    guard let maximumWait = limits.maximumWait else { return }
     for age in ages[firstAge...] {
       guard draft.items.count < count else { return }
       guard let entry = entries[age.digest], !entry.isTaken else { continue }
       // All later claims are younger.
-      guard drafts &- entry.draft > patience else { return }
+      guard drafts &- entry.draft > maximumWait else { return }
       guard draft.add(entry.item, entry.bytes) else { continue }
       entries[age.digest]?.isTaken = true
       order.remove(at: place(of: entry.rank))

@@ -35,7 +35,9 @@ public struct ProtocolProof: Hashable, Sendable {
     var details: [String] = []
     if found == .sat { details = try example(solver.model()) }
     if found == .unsat {
-      details = ["these can't hold together: \(try solver.unsatCore().joined(separator: "; "))"]
+      details = [
+        "a counterexample would need all of these, which contradict each other: \(try solver.unsatCore().joined(separator: "; "))"
+      ]
     }
     return ProtocolProof(
       statement: statement, scope: scope, expected: expected, found: found, details: details,

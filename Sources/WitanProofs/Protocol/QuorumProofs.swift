@@ -33,23 +33,23 @@ enum QuorumProofs {
   static func all() throws(SolverFault) -> [ProtocolProof] {
     [
       try meeting(
-        threshold.term, "two quorums meet in a correct replica", "all n and all weights", .unsat),
+        threshold.term, "any two quorums share a correct replica", "all n and all weights", .unsat),
       try ask(
-        "a quorum of correct replicas exists while the faulty weigh at most f", .unsat,
+        "the correct replicas form a quorum if the faulty ones have at most f voting power", .unsat,
         [
           ("there is a member", total.term >= 1),
-          ("the correct don't make a quorum", total.term - bound.term < threshold.term),
+          ("the correct replicas don't form a quorum", total.term - bound.term < threshold.term),
         ]),
       try ask(
-        "f + 1 include a correct replica, and the rule leaves less than a third to the faulty",
+        "the fault bound f is less than a third of the voting power",
         .unsat,
         [
           ("there is a member", total.term >= 1),
-          ("f is a third or more", bound.term * 3 >= total.term),
+          ("f is at least a third of the voting power", bound.term * 3 >= total.term),
         ]),
       try words(),
       try meeting(
-        bound.term * 2 + 1, "the formula 2f + 1 alone fails", "n = 5", .sat,
+        bound.term * 2 + 1, "quorums of 2f + 1 need not share a correct replica", "n = 5", .sat,
         [("there are five of weight one", total.term .== 5)]),
     ]
   }
@@ -68,11 +68,11 @@ enum QuorumProofs {
   ) throws(SolverFault) -> ProtocolProof {
     let assumptions: [(name: String, term: Term)] = [
       ("there is a member", total.term >= 1),
-      ("no part weighs less than nothing", Term.all(parts.map { $0 >= 0 })),
-      ("the parts are all members", Term.sum(parts) .== total.term),
+      ("no voting power is negative", Term.all(parts.map { $0 >= 0 })),
+      ("each member is in A, in B, in both or in neither", Term.sum(parts) .== total.term),
       ("A is a quorum", parts[0] + parts[2] >= quorum),
       ("B is a quorum", parts[1] + parts[2] >= quorum),
-      ("all that A and B share may be faulty", parts[2] <= bound.term),
+      ("the members in both A and B have at most f voting power", parts[2] <= bound.term),
     ]
     return try ProtocolProof.ask(
       statement, scope: scope, expecting: expected, assumptions + more
@@ -94,12 +94,12 @@ enum QuorumProofs {
     let limit = Term(.literal("\(VotingPower.totalLimit.rawValue)"), .int)
     let outside = threshold.results.map { $0 < 0 || $0 > greatest }
     return try ProtocolProof.ask(
-      "no step of the rule leaves the 64 bits of a machine word",
+      "computing a quorum never overflows 64 bits",
       scope: "all weights up to 2^62 - 1 together", expecting: .unsat,
       [
         ("there is a member", total.term >= 1),
-        ("they weigh what members may", total.term <= limit),
-        ("some step leaves the word", Term.any(outside)),
+        ("the total voting power is within its limit", total.term <= limit),
+        ("some step overflows", Term.any(outside)),
       ])
   }
 }

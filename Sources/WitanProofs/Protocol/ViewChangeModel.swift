@@ -147,7 +147,7 @@ struct ViewChangeModel {
     let statement =
       keepsCertificateRule
       ? "no two correct replicas decide different values across a view change"
-      : "without the rule of prepared certificates they do"
+      : "correct replicas can decide different values if a new view ignores prepared certificates"
     return try ProtocolProof.ask(
       statement, scope: "n = 4, two views, two values",
       expecting: keepsCertificateRule ? .unsat : .sat, rules, example: run)

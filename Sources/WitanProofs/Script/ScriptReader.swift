@@ -86,9 +86,9 @@ struct ScriptReader {
     try close()
     if let kind { written = [(kind, text(start..<position))] }
     // Commands are in order, so newlines are counted once.
-    let place = tokens[start].start
-    line += bytes[counted..<place].count { $0 == UInt8(ascii: "\n") }
-    counted = place
+    let index = tokens[start].start
+    line += bytes[counted..<index].count { $0 == UInt8(ascii: "\n") }
+    counted = index
     commands += written.map { Script.Command(kind: $0.kind, text: $0.text, line: line) }
   }
 

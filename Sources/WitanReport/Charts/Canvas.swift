@@ -1,4 +1,4 @@
-/// An SVG drawing whose classes are styled by ``ChartStyle``.
+/// An SVG drawing whose classes are styled by `charts.css`.
 ///
 /// Coordinates are written with one decimal digit and computed from integers, so that the same
 /// data gives the same bytes on every machine.

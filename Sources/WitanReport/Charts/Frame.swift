@@ -72,13 +72,13 @@ struct Frame: Sendable {
     guard ticksAcross else { return }
     var free = -Double.infinity
     for tick in x.ticks {
-      let place = self.across(tick.value)
-      canvas.line(place, bottom, place, bottom + 4, "axis")
+      let index = self.across(tick.value)
+      canvas.line(index, bottom, index, bottom + 4, "axis")
       // Skip labels that would overlap. The tick stays.
       let half = Canvas.width(of: tick.text) / 2
-      guard place - half > free else { continue }
-      canvas.text(tick.text, min(place, right - half + 12), bottom + 17, "label", .middle)
-      free = place + half + 6
+      guard index - half > free else { continue }
+      canvas.text(tick.text, min(index, right - half + 12), bottom + 17, "label", .middle)
+      free = index + half + 6
     }
   }
 }

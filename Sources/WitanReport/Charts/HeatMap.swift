@@ -118,12 +118,12 @@ package struct HeatMap: Chart {
     }
     var free = -Double.infinity
     for (column, name) in columns.enumerated() {
-      let (place, half) = (
+      let (index, half) = (
         left + cell.width * (Double(column) + 0.5), Canvas.width(of: name) / 2
       )
-      guard place - half > free else { continue }
-      canvas.text(name, place, bottom + 16, "label", .middle)
-      free = place + half + 8
+      guard index - half > free else { continue }
+      canvas.text(name, index, bottom + 16, "label", .middle)
+      free = index + half + 8
     }
   }
 

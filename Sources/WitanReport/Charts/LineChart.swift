@@ -83,12 +83,12 @@ package struct LineChart: Chart {
     let frame = frame
     var groups: [(number: Int, equals: [Line])] = []
     for (number, line) in lines.enumerated() {
-      let place = groups.firstIndex { _, equals in
+      let index = groups.firstIndex { _, equals in
         equals[0].points.elementsEqual(line.points) {
           $0.x == $1.x && abs(frame.up($0.y) - frame.up($1.y)) < 2.5
         }
       }
-      if let place { groups[place].equals.append(line) } else { groups.append((number, [line])) }
+      if let index { groups[index].equals.append(line) } else { groups.append((number, [line])) }
     }
     return groups
   }
@@ -108,9 +108,9 @@ package struct LineChart: Chart {
     for limit in limits { draw(limit, in: frame, on: &canvas) }
     let groups = distinctLines
     let hasWhiskers = lines.contains { $0.points.contains { $0.range != nil } }
-    for (place, (number, equals)) in groups.enumerated() {
+    for (index, (number, equals)) in groups.enumerated() {
       // Whiskers at the same place stand side by side.
-      let shift = hasWhiskers ? 3.5 * (Double(place) - Double(groups.count - 1) / 2) : 0
+      let shift = hasWhiskers ? 3.5 * (Double(index) - Double(groups.count - 1) / 2) : 0
       draw(equals[0], number, shiftedBy: shift, in: frame, on: &canvas)
     }
   }

@@ -13,7 +13,7 @@ package struct Experiment: Sendable {
     case rollup
     /// `witan simulate`.
     case simulate
-    /// `witan fernet`.
+    /// `witan rollup fernet`.
     case fernet
   }
 

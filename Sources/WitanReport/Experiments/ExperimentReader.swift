@@ -50,10 +50,10 @@ private struct ExperimentReader {
     _ object: JSON, at path: [String], among names: [String]
   ) throws(Diagnostic) {
     for member in try members(object, at: path) where !names.contains(member.key) {
-      let guess = Suggestion.nearest(to: member.key, among: names)
+      let guess = Suggestion.remedy(for: member.key, among: names)
       throw Diagnostic(
         path + [member.key], "isn't known",
-        remedy: guess.map { "did you mean \($0)?" } ?? "give \(names.joined(separator: ", "))")
+        remedy: guess ?? "give \(names.joined(separator: ", "))")
     }
   }
 
@@ -117,9 +117,9 @@ private struct ExperimentReader {
   func settings(_ json: JSON, at path: [String]) throws(Diagnostic) -> [Experiment.Setting] {
     var settings: [Experiment.Setting] = []
     for member in try members(json, at: path) {
-      let place = path + [member.key]
+      let index = path + [member.key]
       settings.append(
-        .init(name: member.key, values: try values(member.value, at: place), path: place))
+        .init(name: member.key, values: try values(member.value, at: index), path: index))
     }
     return settings
   }
@@ -171,14 +171,6 @@ extension ExperimentReader {
 
   func readPoints(into experiment: inout Experiment) throws(Diagnostic) {
     let design = try text("design") ?? "grid"
-    if let list = file["points"]?.array {
-      guard file["vary"] == nil, file["design"] == nil else {
-        throw Diagnostic(
-          ["points"], "lists points where others are asked for too",
-          remedy: "leave \"vary\" and \"design\" out, or the list")
-      }
-      return try readList(list, into: &experiment)
-    }
     var spans: [Span] = []
     for member in try members(file["vary"] ?? .object([]), at: ["vary"]) {
       let span = try span(member.value, of: member.key)
@@ -223,27 +215,6 @@ extension ExperimentReader {
     return levels.reduce([Experiment.Point(levels: [])]) { points, levels in
       points.flatMap { point in levels.map { .init(levels: point.levels + [$0]) } }
     }
-  }
-
-  private func readList(
-    _ list: [JSON], into experiment: inout Experiment
-  ) throws(Diagnostic) {
-    var rows: [[Experiment.Setting]] = []
-    for (index, json) in list.enumerated() {
-      rows.append(try settings(json, at: ["points", "\(index)"]))
-    }
-    let names = rows.first?.map(\.name) ?? []
-    guard !names.isEmpty else {
-      throw Diagnostic(["points"], "lists nothing", remedy: "give [{\"loss\": 0.1}, …]")
-    }
-    for (index, row) in rows.enumerated() where row.map(\.name) != names {
-      throw Diagnostic(
-        ["points", "\(index)"], "doesn't set the same as the first one",
-        remedy: "set \(names.joined(separator: ", ")), in this order")
-    }
-    let columns = names.indices.map { column in Span.levels(of: rows.map { [$0[column]] }) }
-    experiment.dimensions = zip(names, columns).map { Span.list($1).dimension($0) }
-    experiment.points = rows.indices.map { row in .init(levels: columns.map { $0[row] }) }
   }
 
   private func span(_ json: JSON, of name: String) throws(Diagnostic) -> Span {

@@ -23,20 +23,20 @@ package struct ClusterReport: EventReport {
     monitor = Monitor(limits: limits)
   }
 
-  package mutating func take(_ event: Event) {
+  package mutating func add(_ event: Event) {
     events += 1
     switch event.kind {
     case .messageSent: messages[Int(event.detail)].x += 1
     case .messageReceived: messages[Int(event.detail)].y += 1
     case .messageLost: messages[Int(event.detail)].z += 1
-    case .requestSent: waits.noteRequest(of: Int(event.actor.rawValue), at: event.time)
-    case .askingEnded: waits.noteEnd(of: Int(event.actor.rawValue), at: event.time)
+    case .requestSent: waits.recordRequest(of: Int(event.actor.rawValue), at: event.time)
+    case .askingEnded: waits.recordEnd(of: Int(event.actor.rawValue), at: event.time)
     default:
       let rounds = monitor.rounds.total
-      monitor.note(event)
-      if monitor.rounds.total > rounds { waits.noteDecision(at: event.time) }
-      viewTimeline.take(event)
-      waiting.take(event)
+      monitor.record(event)
+      if monitor.rounds.total > rounds { waits.recordDecision(at: event.time) }
+      viewTimeline.add(event)
+      waiting.add(event)
     }
   }
 
@@ -73,7 +73,7 @@ package struct ClusterReport: EventReport {
 
   /// Selects the messages of a decision with median latency, and those of the first view change
   /// that led to one.
-  package mutating func beginCloserLook() -> [EventFilter] {
+  package mutating func beginSecondPass() -> [EventFilter] {
     let rounds = monitor.rounds.filter { $0.duration != nil }
       .sorted { ($0.duration ?? 0, $0.sequence) < ($1.duration ?? 0, $1.sequence) }
     if !rounds.isEmpty {
@@ -109,12 +109,12 @@ package struct ClusterReport: EventReport {
     guard let round = monitor.rounds.first(where: { $0.sequence == block }) else { return nil }
     var flow = flow(of: round)
     let slot = Event.slot(block)
-    flow.take(contentsOf: try read(EventFilter(slots: slot...slot, times: flow.times)))
+    flow.add(contentsOf: try read(EventFilter(slots: slot...slot, times: flow.times)))
     return flow.diagram
   }
 
-  package mutating func lookCloser(at event: Event) {
-    for index in flows.indices { flows[index].take(event) }
+  package mutating func addInSecondPass(at event: Event) {
+    for index in flows.indices { flows[index].add(event) }
   }
 
   // MARK: Decisions

@@ -22,7 +22,7 @@ struct DutyTable: Sendable {
     columns = Self.ranges(slots, width)
     let ranks = Dictionary(uniqueKeysWithValues: members.enumerated().map { ($1, $0 / height) })
     var sums = [(done: Int, all: Int)](repeating: (0, 0), count: rows.count * columns.count)
-    var place = 0
+    var index = 0
     for epoch in epochs {
       for slot in 0..<epoch.slots.count {
         for (seat, member) in epoch.members.enumerated() {
@@ -30,11 +30,11 @@ struct DutyTable: Sendable {
           guard result.contains(.attestationDue), let row = ranks[member.validator] else {
             continue
           }
-          let cell = row * columns.count + place / width
+          let cell = row * columns.count + index / width
           sums[cell].all += 1
           if result.contains(.attested) { sums[cell].done += 1 }
         }
-        place += 1
+        index += 1
       }
     }
     shares = sums.map { $0.all == 0 ? nil : Double($0.done) / Double($0.all) }

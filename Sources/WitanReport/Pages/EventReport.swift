@@ -8,12 +8,12 @@ package protocol EventReport: EventView {
   var blocks: [Page.Block] { get }
   /// Called after all events were read. Returns filters for events that the report needs a second
   /// time.
-  mutating func beginCloserLook() -> [EventFilter]
+  mutating func beginSecondPass() -> [EventFilter]
   /// Takes an event of the second pass.
-  mutating func lookCloser(at event: Event)
+  mutating func addInSecondPass(at event: Event)
 }
 
 extension EventReport {
-  package mutating func beginCloserLook() -> [EventFilter] { [] }
-  package mutating func lookCloser(at event: Event) {}
+  package mutating func beginSecondPass() -> [EventFilter] { [] }
+  package mutating func addInSecondPass(at event: Event) {}
 }

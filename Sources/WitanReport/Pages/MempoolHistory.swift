@@ -11,17 +11,17 @@ struct MempoolHistory: EventView {
   private var step: Micros = .milliseconds(10)
   private var waiting: [NodeID: UInt64] = [:]
 
-  mutating func take(_ event: Event) {
+  mutating func add(_ event: Event) {
     while event.time.rawValue / step.rawValue >= Self.most { coarsen() }
-    let place = Int(event.time.rawValue / step.rawValue)
-    if heights.count <= place {
+    let index = Int(event.time.rawValue / step.rawValue)
+    if heights.count <= index {
       // The size holds until the next event.
       let height = waiting.values.max() ?? 0
-      heights += Array(repeating: height, count: place + 1 - heights.count)
+      heights += Array(repeating: height, count: index + 1 - heights.count)
     }
     guard event.kind == .mempoolChanged else { return }
     waiting[event.actor] = event.value
-    heights[place] = max(heights[place], event.value)
+    heights[index] = max(heights[index], event.value)
   }
 
   private mutating func coarsen() {

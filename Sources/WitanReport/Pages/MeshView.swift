@@ -1,6 +1,4 @@
 import WitanEvents
-import WitanText
-import Witan
 
 /// The mesh of validators: links, presence and partitions.
 package struct MeshView: EventView {
@@ -14,7 +12,7 @@ package struct MeshView: EventView {
 
   package init() {}
 
-  package mutating func take(_ event: Event) {
+  package mutating func add(_ event: Event) {
     switch event.kind {
     case .simulationStart:
       let count = min(Int(clamping: event.value), Self.most)

@@ -57,17 +57,17 @@ struct MessageFlow: EventView {
     machines = ([first] + others).sorted()
   }
 
-  mutating func take(_ event: Event) {
+  mutating func add(_ event: Event) {
     guard times.contains(event.time), slot == nil || event.slot == slot else { return }
     switch event.kind {
     case .messageSent:
       guard let name = roster.name(of: event.actor) else { return }
       sent[SentMessage(event, by: name), default: []].append((event.actor, event.time))
     case .messageReceived, .messageLost: arrive(event)
-    case .decided: note(event, "decided")
-    case .leaderSuspected: note(event, "suspects \(event.subject.replica)")
-    case .viewEntered: note(event, "enters view \(event.value)")
-    case .machineDied: note(event, "stops")
+    case .decided: record(event, "decided")
+    case .leaderSuspected: record(event, "suspects \(event.subject.replica)")
+    case .viewEntered: record(event, "enters view \(event.value)")
+    case .machineDied: record(event, "stops")
     default: return
     }
   }
@@ -87,7 +87,7 @@ struct MessageFlow: EventView {
         arrived: event.kind == .messageReceived ? event.time : nil, kind: kind))
   }
 
-  private mutating func note(_ event: Event, _ text: String) {
+  private mutating func record(_ event: Event, _ text: String) {
     guard machines.contains(event.actor), !isFull else { return }
     marks.append((event.actor, event.time, text))
   }

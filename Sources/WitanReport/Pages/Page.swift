@@ -1,3 +1,5 @@
+import CDashboard
+
 /// An HTML page without external resources.
 package struct Page: Sendable {
   package enum Block: Sendable {
@@ -31,15 +33,20 @@ package struct Page: Sendable {
     <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width">
     <title>\(title.markup)</title>
     <style>
-    \(ChartStyle.css)\(Self.css)</style></head><body>
+    \(Self.asset("charts.css"))\(Self.css)</style></head><body>
     <header><h1>\(title.markup)</h1><p>\(summary.markup)</p>\(contents)</header>
     <main>
     \(body)</main>
-    <script>
-    const root = document
-    \(ChartScript.javaScript)\(Self.script)</script></body></html>
+    <script type="module">
+    \(Self.asset("charts.js"))animate(document)
+    \(Self.script)</script></body></html>
 
     """
+  }
+
+  /// A file that reports share with the dashboard.
+  private static func asset(_ name: String) -> String {
+    witan_asset(name).map { String(cString: $0) } ?? ""
   }
 
   private var headings: [String] {

@@ -15,12 +15,12 @@ package struct PartitionHistory: EventView {
 
   package init() {}
 
-  package mutating func take(_ event: Event) {
+  package mutating func add(_ event: Event) {
     switch event.kind {
     case .slotEnd: close(event)
     // The file has another run, whose network can't be combined with this one.
     case .simulationStart where !moments.isEmpty: break
-    default: mesh.take(event)
+    default: mesh.add(event)
     }
   }
 

@@ -7,7 +7,7 @@ struct SlashingSection: EventView {
   private var trial = SlashingTrial(
     NamedModel.all.map { ($0.name, $0.model()) }, trusting: NodeID(0))
 
-  mutating func take(_ event: Event) { trial.take(event) }
+  mutating func add(_ event: Event) { trial.add(event) }
 
   /// The models that slash honest validators; nil if there is none.
   var alarm: Page.Block? {
@@ -30,7 +30,7 @@ struct SlashingSection: EventView {
     var blocks: [Page.Block] = [
       .text(
         "Models use the view of validator 0, or votes. A validator is faulty if the simulation made it "
-          + "lazy, Byzantine, absent or an offender. witan slashing has more options."),
+          + "lazy, Byzantine, absent or an offender. witan events slashing has more options."),
       .table(table(outcomes)),
     ]
     let charts = [

@@ -56,7 +56,7 @@ package struct SlotHistory: EventView {
     }
   }
 
-  package mutating func take(_ event: Event) {
+  package mutating func add(_ event: Event) {
     events += 1
     end = max(end, event.time)
     // Most events are attestations, of which only those at the proposer matter here.
@@ -65,7 +65,7 @@ package struct SlotHistory: EventView {
         event.slot == proposal.slot ? proposal.proposer : results[event.slot]?.proposer ?? .noNode
       guard event.subject == proposer else { return }
     }
-    results.take(event)
+    results.add(event)
     switch event.kind {
     case .simulationStart: validators = Int(clamping: event.value)
     case .epochStart: committee = []
@@ -85,7 +85,7 @@ package struct SlotHistory: EventView {
     default:
       if event.kind == .blockProposed { proposal = (event.slot, event.actor, event.time) }
       let proposer = results[event.slot]?.proposer
-      change(event.slot) { $0.take(event, proposer: proposer) }
+      change(event.slot) { $0.add(event, proposer: proposer) }
     }
   }
 
@@ -108,7 +108,7 @@ package struct SlotHistory: EventView {
 }
 
 extension SlotHistory.Record {
-  fileprivate mutating func take(_ event: Event, proposer: NodeID?) {
+  fileprivate mutating func add(_ event: Event, proposer: NodeID?) {
     switch event.kind {
     case .blockProposed: transactions = event.value
     case .attestationCreated:

@@ -13,11 +13,11 @@ package struct ValidatorNetworkReport: EventReport {
 
   package init() {}
 
-  package mutating func take(_ event: Event) {
-    history.take(event)
-    duties.take(event)
-    moments.take(event)
-    slashing.take(event)
+  package mutating func add(_ event: Event) {
+    history.add(event)
+    duties.add(event)
+    moments.add(event)
+    slashing.add(event)
   }
 
   package let title = "Rollup validators"
@@ -81,14 +81,14 @@ package struct ValidatorNetworkReport: EventReport {
     var entries: [LaneChart.Entry] = []
     let slots = history.slots
     let lanes = Self.outcomes.filter { outcome in slots.contains { $0.result.outcome == outcome } }
-    for (place, slot) in slots.enumerated() {
+    for (position, slot) in slots.enumerated() {
       let fate = Self.outcomes.firstIndex(of: slot.result.outcome) ?? 0
       let lane = lanes.firstIndex(of: slot.result.outcome) ?? 0
       if let last = entries.last, last.kind == fate {
-        entries[entries.count - 1].until = Double(place + 1)
+        entries[entries.count - 1].until = Double(position + 1)
       } else {
         entries.append(
-          .init(lane: lane, from: Double(place), until: Double(place + 1), kind: fate))
+          .init(lane: lane, from: Double(position), until: Double(position + 1), kind: fate))
       }
     }
     for index in entries.indices {

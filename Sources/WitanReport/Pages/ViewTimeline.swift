@@ -41,7 +41,7 @@ struct ViewTimeline: EventView {
   private var end: Micros = 0
   private var isCut = false
 
-  mutating func take(_ event: Event) {
+  mutating func add(_ event: Event) {
     end = max(end, event.time)
     switch event.kind {
     case .machinePresent where stays.count < Self.most.machines:
@@ -52,9 +52,9 @@ struct ViewTimeline: EventView {
     case .viewAwaited: change(event) { ($0.view, $0.isOpen) = (event.value, false) }
     case .viewEntered:
       change(event) { ($0.view, $0.isOpen, $0.leader) = (event.value, true, event.subject.replica) }
-      note(event) { $0.opened = $0.opened ?? event.time }
+      record(event) { $0.opened = $0.opened ?? event.time }
     case .leaderSuspected: suspect(event)
-    case .decided: note(event) { $0.decided = $0.decided ?? event.time }
+    case .decided: record(event) { $0.decided = $0.decided ?? event.time }
     case .faultProved: mark(event)
     default: return
     }
@@ -108,13 +108,13 @@ struct ViewTimeline: EventView {
   }
 
   /// Updates the change to the event's view.
-  private mutating func note(_ event: Event, _ body: (inout Change) -> Void) {
+  private mutating func record(_ event: Event, _ body: (inout Change) -> Void) {
     let view = event.kind == .decided ? UInt64(event.hops) : event.value
     let epoch = epochs[event.actor] ?? 0
     guard view > 0,
-      let place = changes.lastIndex(where: { $0.epoch == epoch && UInt64($0.view) == view })
+      let index = changes.lastIndex(where: { $0.epoch == epoch && UInt64($0.view) == view })
     else { return }
-    body(&changes[place])
+    body(&changes[index])
   }
 
   // MARK: Chart

@@ -1,6 +1,3 @@
-import Witan
-import WitanCrypto
-
 /// L1 as seen by the rollup: the contracts' state after each block from the last final one to the
 /// head.
 ///

@@ -1,6 +1,4 @@
 import Witan
-import WitanCrypto
-import WitanProofs
 
 /// The key of a record in the contracts' state.
 enum ContractKey: Hashable, Sendable {

@@ -1,6 +1,4 @@
 import Witan
-import WitanCrypto
-import WitanLedger
 
 /// Proof bonds of an epoch.
 ///

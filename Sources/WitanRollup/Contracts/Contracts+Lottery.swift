@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// The lottery round of a slot.
 ///
@@ -33,8 +32,8 @@ extension ContractDraft {
       rules.selection.verify(entry, for: slot, in: committee)
     }
     guard isProved else { throw .badScore }
-    let place = round.entries.firstIndex { entry.leads($0) } ?? round.entries.count
-    round.entries.insert(entry, at: place)
+    let index = round.entries.firstIndex { entry.leads($0) } ?? round.entries.count
+    round.entries.insert(entry, at: index)
     if round.entries.count > uncles + 1 { round.entries.removeLast() }
     try write(round, to: .round(slot))
     events.append(.entered(slot, sender))

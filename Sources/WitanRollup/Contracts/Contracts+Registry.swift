@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanLedger
 
 /// The validator registry.
@@ -111,7 +110,7 @@ extension ContractDraft {
 
 /// Committee selection, including the inactivity rule.
 ///
-/// After `patience` whole epochs without an accepted block, the next committee is drawn only from
+/// After `idleEpochs` whole epochs without an accepted block, the next committee is drawn only from
 /// validators seen in those epochs: they declared themselves present or became active. If there are
 /// none, it is drawn from all validators. The restriction remains, and other validators return by
 /// declaring themselves present. A committee is never larger than its pool, so a single remaining
@@ -126,8 +125,8 @@ extension ContractDraft {
     // Validators couldn't declare presence in skipped epochs either.
     if epoch > head.nextEpoch { head.quietSince = epoch }
     let quiet = epoch.rawValue - min(epoch.rawValue, head.quietSince.rawValue)
-    if quiet >= rules.patience {
-      let since = Epoch(epoch.rawValue - rules.patience)
+    if quiet >= rules.idleEpochs {
+      let since = Epoch(epoch.rawValue - rules.idleEpochs)
       if since > head.seenSince {
         head.seenSince = since
         events.append(.committeeNarrowed(since: since))
@@ -148,8 +147,8 @@ extension ContractDraft {
     _ epoch: Epoch, from count: UInt64, seenSince: Epoch
   ) throws(ContractRefusal) -> [PublicKey] {
     var lottery = Lottery(seed: try nextSeed().value, size: rules.committeeSize)
-    for place in 0..<count {
-      let key = try validator(at: place)
+    for index in 0..<count {
+      let key = try validator(at: index)
       guard let stake: StakeRecord = try peek(.stake(key)) else { throw .unreadable }
       if stake.lastSeen >= seenSince { lottery.add(rules.tickets(of: stake, in: epoch), of: key) }
     }
@@ -160,8 +159,8 @@ extension ContractDraft {
     return Array(winners.suffix(first) + winners.dropLast(first))
   }
 
-  private func validator(at place: UInt64) throws(ContractRefusal) -> PublicKey {
-    guard let stored: StoredKey = try peek(.seat(place)) else { throw .unreadable }
+  private func validator(at index: UInt64) throws(ContractRefusal) -> PublicKey {
+    guard let stored: StoredKey = try peek(.seat(index)) else { throw .unreadable }
     return stored.key
   }
 }

@@ -1,6 +1,4 @@
 import Witan
-import WitanCrypto
-import WitanLedger
 
 /// The pending and proven chains. Each guard enforces a confirmation rule.
 extension ContractDraft {

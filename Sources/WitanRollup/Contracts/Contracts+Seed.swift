@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// The seed of the next committee, while its contributions are collected.
 ///

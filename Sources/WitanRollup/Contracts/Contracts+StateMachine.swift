@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanLedger
 
 /// The contracts as a replicated application, which makes a cluster an L1 chain.

@@ -1,6 +1,4 @@
 import Witan
-import WitanCrypto
-import WitanLedger
 
 /// Read access to the contracts.
 extension Contracts {

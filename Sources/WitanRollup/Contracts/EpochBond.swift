@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanLedger
 
 /// A prover's bond for an epoch.

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanLedger
 
 /// The header of a rollup block.

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanLedger
 
 /// The rules of the contracts, fixed when they are created.
@@ -48,7 +47,7 @@ public struct RollupRules: Equatable, Sendable {
   /// The number of epochs for which a stake is held after its validator left.
   public var graceEpochs: UInt64 = 2
   /// The number of whole epochs without a block after which absent validators are no longer drawn.
-  public var patience: UInt64 = 2
+  public var idleEpochs: UInt64 = 2
   /// The number of slots within which a block can be revealed after its own slot, with a lottery.
   public var revealSlots: UInt64 = 3
   /// The penalty for a leader that reveals no block in time, in basis points of its stake.
@@ -109,7 +108,7 @@ public struct RollupRules: Equatable, Sendable {
       return "approvals must be between 1 and the number of owners"
     }
     if minimumStake == 0 { return "the minimum stake must be above zero" }
-    if patience == 0 { return "patience must be at least one epoch" }
+    if idleEpochs == 0 { return "time-out must be at least one epoch" }
     let shares = [
       slashShare, silenceShare, uncleShare, bonds?.coordinatorShare ?? 0, bonds?.proverShare ?? 0,
     ]

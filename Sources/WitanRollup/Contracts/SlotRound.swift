@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanProofs
 
 /// The lottery of a slot with its results.

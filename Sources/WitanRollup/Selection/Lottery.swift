@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// A verifiable draw among tickets, in which the lowest scores win.
 ///
@@ -25,8 +24,8 @@ public struct Lottery: Sendable {
       hash.update(holder)
       withUnsafeBytes(of: ticket) { hash.update($0) }
       let score = hash.finish()
-      let place = best.lastIndex { $0.score < score }.map { $0 + 1 } ?? 0
-      best.insert((score, holder), at: place)
+      let index = best.lastIndex { $0.score < score }.map { $0 + 1 } ?? 0
+      best.insert((score, holder), at: index)
       if best.count > size { best.removeLast() }
     }
   }

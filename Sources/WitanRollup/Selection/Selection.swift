@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// The rule that selects the proposers of a slot.
 public protocol Selection: Sendable {

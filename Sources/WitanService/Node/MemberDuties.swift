@@ -1,5 +1,3 @@
-import Witan
-import WitanCrypto
 import WitanEvents
 import WitanNode
 
@@ -60,7 +58,7 @@ struct MemberDuties {
     enrol(genesis.members, at: genesis.timestamp)
   }
 
-  mutating func take(_ batch: NodeRecorder.Batch) {
+  mutating func add(_ batch: NodeRecorder.Batch) {
     let judged = waiting.first.map { Event.slot($0.header.height) } ?? last
     waiting += batch.blocks.map {
       Summary(header: $0.header, members: $0.members, signers: $0.signers, time: $0.time)
@@ -97,7 +95,7 @@ struct MemberDuties {
   private mutating func enrol(_ members: Membership, at time: Micros) {
     for member in members.members {
       let event = Event(.validatorKey, at: time, subject: NodeID(member.id))
-      for part in Fingerprint(member.key.bytes)?.events(like: event) ?? [] { watch.take(part) }
+      for part in Fingerprint(member.key.bytes)?.events(like: event) ?? [] { watch.add(part) }
     }
   }
 
@@ -111,9 +109,9 @@ struct MemberDuties {
   private mutating func judge(_ block: Summary, _ connected: Set<ReplicaID>) {
     let slot = Event.slot(block.header.height)
     guard let round = rounds[slot], round.isWitnessed, slot < Event.noSlot else { return }
-    func note(_ kind: EventKind, by actor: NodeID = .noNode, to subject: NodeID = .noNode) {
+    func record(_ kind: EventKind, by actor: NodeID = .noNode, to subject: NodeID = .noNode) {
       let value = kind == .epochStart ? epochs : block.header.height.rawValue
-      watch.take(
+      watch.add(
         Event(kind, at: block.time, slot: slot, actor: actor, subject: subject, value: value))
     }
     if let epoch,
@@ -125,29 +123,29 @@ struct MemberDuties {
     if epoch == nil {
       epoch = OpenEpoch(members: block.members.digest, began: block.time, first: slot, next: slot)
       enrol(block.members, at: block.time)
-      note(.epochStart)
-      for member in block.members.members { note(.committeeMember, to: NodeID(member.id)) }
+      record(.epochStart)
+      for member in block.members.members { record(.committeeMember, to: NodeID(member.id)) }
       epochs += 1
     }
     epoch?.next = slot + 1
     let proposer = NodeID(block.header.proposer)
-    note(.slotStart)
-    note(.proposerAssigned, to: round.silentLeader.map { NodeID($0) } ?? proposer)
-    note(.blockReceived, by: proposer, to: node)
-    note(.attestationCreated, by: node)
+    record(.slotStart)
+    record(.proposerAssigned, to: round.silentLeader.map { NodeID($0) } ?? proposer)
+    record(.blockReceived, by: proposer, to: node)
+    record(.attestationCreated, by: node)
     for member in block.members.members.map(\.id) where NodeID(member) != node {
       if round.voters.contains(NodeID(member)) || block.signers.contains(member) {
         missed[member] = nil
       } else if hasMissedCorrectProposer(member, in: block) || !connected.contains(member) {
         continue
       }
-      note(.attestationReceived, by: NodeID(member), to: node)
+      record(.attestationReceived, by: NodeID(member), to: node)
     }
-    for signer in block.signers { note(.attestationOnL1, by: NodeID(signer)) }
-    note(.l1Block)
-    note(.pendingBlock, by: proposer)
+    for signer in block.signers { record(.attestationOnL1, by: NodeID(signer)) }
+    record(.l1Block)
+    record(.pendingBlock, by: proposer)
     let hash = Fingerprint(block.header.digest.bytes)?.events(
       like: Event(.blockHash, at: block.time))
-    for part in hash ?? [] { watch.take(part) }
+    for part in hash ?? [] { watch.add(part) }
   }
 }

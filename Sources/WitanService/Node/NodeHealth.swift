@@ -1,5 +1,3 @@
-import Witan
-import WitanLedger
 import WitanNode
 import WitanText
 
@@ -17,8 +15,9 @@ struct NodeHealth: Sendable {
   struct Inspection: Sendable {
     let members: Membership
     let evidence: [Evidence]
-    /// Empty unless the application is a ledger.
-    var validators: [Validator] = []
+    /// Those of the application.
+    var alerts: [Alert] = []
+    var gauges: [NodeStatus.Metric] = []
   }
 
   private(set) var inspection: Inspection
@@ -61,10 +60,7 @@ struct NodeHealth: Sendable {
   }
 
   var alerts: [Alert] {
-    [
-      Alert(
-        name: "low_accuracy", rule: "Less than 95 % of a validator's latest verdicts were right.",
-        problem: inaccuracy),
+    inspection.alerts + [
       Alert(
         name: "no_progress", rule: "Requests wait, and no block was executed for 10 seconds.",
         problem: stall),
@@ -78,12 +74,6 @@ struct NodeHealth: Sendable {
         name: "low_disk_space", rule: "Less than 1 GiB or 5 % of the data folder's disk is free.",
         problem: shortage),
     ]
-  }
-
-  private var inaccuracy: String? {
-    let low = inspection.validators.filter { $0.accuracy.permille < 950 }
-    let texts = low.map { "\($0.id) has an accuracy of \($0.accuracy.permille / 10) %" }
-    return texts.isEmpty ? nil : texts.joined(separator: "; ")
   }
 
   private var stall: String? {

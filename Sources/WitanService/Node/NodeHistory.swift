@@ -1,5 +1,3 @@
-import Witan
-import WitanCrypto
 import WitanEvents
 import WitanNode
 
@@ -41,12 +39,12 @@ struct NodeHistory {
     duties = MemberDuties(of: replica, in: genesis)
   }
 
-  mutating func take(_ batch: NodeRecorder.Batch) {
+  mutating func add(_ batch: NodeRecorder.Batch) {
     for event in batch.events {
       events.append(event)
-      monitor.note(event)
+      monitor.record(event)
     }
-    duties.take(batch)
+    duties.add(batch)
     keep(batch.blocks)
     guard !batch.refusals.isEmpty else { return }
     let refusals = Dictionary(grouping: batch.refusals, by: \.client)
@@ -81,7 +79,7 @@ struct NodeHistory {
   /// Call this once per second.
   mutating func sample(at now: Micros, _ status: NodeStatus) {
     // Any event sets the monitor's clock, so that its rates fall on an idle network.
-    monitor.note(Event(.timerFired, at: now))
+    monitor.record(Event(.timerFired, at: now))
     duties.advance(to: now, connected: status.connected)
     let count = Int(clamping: monitor.rounds.total - sampled.rounds)
     let spans = monitor.rounds.suffix(count).compactMap(\.duration).sorted()

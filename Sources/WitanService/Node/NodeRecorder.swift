@@ -1,8 +1,5 @@
 import Synchronization
-import Witan
-import WitanCrypto
 import WitanEvents
-import WitanLedger
 import WitanNode
 
 /// Collects a node's work on the replica's thread. Other threads take it and do all the rest.
@@ -22,7 +19,10 @@ final class NodeRecorder: NodeObserver {
     var executed: SequenceNumber = 0
   }
 
+  typealias Hook = @Sendable (any StateMachine, Execution, NodeID, inout ReplicaRecorder) -> Void
+
   private let node: NodeID
+  private let hook: Hook?
   private let state: Mutex<State>
   /// The time of day at uptime zero. The times of events must not go back when the clock is set.
   private let boot = SystemClock.timeOfDay - SystemClock.uptime
@@ -30,8 +30,8 @@ final class NodeRecorder: NodeObserver {
   /// Limits the memory if no batch is taken for long.
   private static let eventLimit = 1 << 18
 
-  init(of replica: ReplicaID, in genesis: Genesis) {
-    node = NodeID(replica)
+  init(of replica: ReplicaID, in genesis: Genesis, hook: Hook? = nil) {
+    (node, self.hook) = (NodeID(replica), hook)
     var first = State()
     first.recorder.now = SystemClock.timeOfDay
     first.recorder.began(genesis)
@@ -57,7 +57,9 @@ final class NodeRecorder: NodeObserver {
     }
   }
 
-  func note(waiting: Int) { record { $0.recorder.note(ReplicaGauges(waiting: waiting), by: node) } }
+  func record(waiting: Int) {
+    record { $0.recorder.record(ReplicaGauges(waiting: waiting), by: node) }
+  }
 
   func received(_ message: Message) {
     record { $0.recorder.received(message, by: node, from: .noNode) }
@@ -70,7 +72,7 @@ final class NodeRecorder: NodeObserver {
       record { $0.batch.refusals.append(reply.body) }
     case .send, .report:
       record { state in
-        state.recorder.note(action, by: node)
+        state.recorder.record(action, by: node)
         guard case .report(.suspected(let leader, _, let reason)) = action else { return }
         switch reason {
         case .noProgress, .viewNeverOpened: state.batch.silences.append((leader, state.executed))
@@ -85,42 +87,14 @@ final class NodeRecorder: NodeObserver {
     guard let decision = host.decision(at: execution.sequence),
       let members = host.verifier.members(of: decision.certificate.epoch)
     else { return }
-    let ledger = type(of: host.application) == Ledger.self ? host.application as? Ledger : nil
     record { state in
       state.executed = execution.sequence
       state.batch.blocks.append(
         ExecutedBlock(
           decision: decision, members: members, requests: execution.requests, results: results,
           time: state.recorder.now))
-      if let ledger { note(ledger, after: execution, in: &state.recorder) }
+      hook?(host.application, execution, node, &state.recorder)
     }
-  }
-
-  private func note(
-    _ ledger: Ledger, after execution: Execution, in recorder: inout ReplicaRecorder
-  ) {
-    func record(_ kind: EventKind, _ id: ReplicaID, _ value: UInt64, _ detail: UInt8 = 0) {
-      recorder.record(
-        kind, slot: execution.sequence, actor: node, subject: NodeID(id), value: value,
-        detail: detail)
-    }
-    for event in ledger.events {
-      switch event {
-      case .confirmed(let id, let claim): record(.verdictGiven, id, claim.mark, 1)
-      case .outvoted(let id, let claim): record(.verdictGiven, id, claim.mark)
-      case .earned(let id, let amount): record(.rewardPaid, id, amount.units)
-      case .slashed(let id, let offence, let amount):
-        record(.slashed, id, amount.units, offence.rawValue)
-      case .inaccurate, .rewarded, .doubleSpent: break
-      }
-    }
-    guard let examiner = ledger.network?.examiner,
-      let claims = try? examiner.claims(of: execution.requests), !claims.isEmpty
-    else { return }
-    let rulings = examiner.adjudicator.rulings(on: claims.map(\.claim))
-    recorder.record(
-      .claimsProved, slot: execution.sequence, actor: node,
-      value: rulings.reduce(0) { $0 &+ $1.difficulty }, hops: claims.count)
   }
 }
 

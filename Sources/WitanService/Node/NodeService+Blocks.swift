@@ -1,5 +1,3 @@
-import Witan
-import WitanCrypto
 import WitanEvents
 import WitanNode
 import WitanText
@@ -81,7 +79,7 @@ extension NodeService {
       let verified: Verified<Request>
       do { verified = try verifier.verify(Request(decoding: arguments.bytes("transaction"))) } catch
       {
-        throw JSONRPC.Failure.parameters("the transaction isn't valid on this network: \(error)")
+        throw RPCFailure.parameters("the transaction isn't valid on this network: \(error)")
       }
       let request = verified.value
       history {
@@ -105,10 +103,10 @@ extension NodeService {
     ) { [self] arguments in
       guard let digest = Digest(bytes: arguments.bytes("digest")) else { return nil }
       return history { history -> JSON in
-        if let (block, place) = history.execution(of: digest) {
+        if let (block, index) = history.execution(of: digest) {
           return [
             "status": "executed", "block": .unsigned(block.header.height.rawValue),
-            "result": .hex(block.results[place]), "reason": nil,
+            "result": .hex(block.results[index]), "reason": nil,
           ]
         }
         return .optional(history.submissions.last { $0.digest == digest && !$0.isForgotten }) {
@@ -154,7 +152,7 @@ extension NodeService {
     ) { [self] arguments in
       let query = arguments.bytes("query")
       guard query.count <= Bounds.queryBytes else {
-        throw JSONRPC.Failure.parameters("a query has \(Bounds.queryBytes) bytes at most")
+        throw RPCFailure.parameters("a query has \(Bounds.queryBytes) bytes at most")
       }
       let (block, answer) = try inspect { ($0.replica.executed, $0.application.answer(query)) }
       return ["block": .unsigned(block.rawValue), "answer": .hex(answer)]

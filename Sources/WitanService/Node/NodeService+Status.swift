@@ -1,10 +1,5 @@
-import Witan
-import WitanCrypto
-import WitanEventFiles
 import WitanEvents
-import WitanLedger
 import WitanNode
-import WitanRollup
 import WitanText
 
 /// Methods about the node and its members.
@@ -15,13 +10,9 @@ extension NodeService {
 
   private var getStatus: RPCMethod {
     let genesis = configuration.genesis
-    let kinds: [(type: Any.Type, name: String)] = [
-      (KeyValueStore.self, "store"), (Ledger.self, "ledger"), (Contracts.self, "rollup"),
-    ]
-    let application = kinds.first { $0.type == Application.self }?.name ?? "\(Application.self)"
     let constants: JSON = [
       "network": .string(genesis.name), "chain": .hex(genesis.digest.bytes),
-      "application": .string(application),
+      "application": .string(hooks.name),
       "requestLifetime": .unsigned(genesis.parameters.sessionHorizon),
     ]
     let result: Schema = [
@@ -132,7 +123,7 @@ extension NodeService {
     ) { [self] arguments in
       let kinds = try (arguments["kinds"].array ?? []).map { name in
         do throws(Diagnostic) { return try EventKind(named: name.string ?? "") } catch {
-          throw JSONRPC.Failure.parameters("\((name.string ?? "").quoted) \(error)")
+          throw RPCFailure.parameters("\((name.string ?? "").quoted) \(error)")
         }
       }
       let (wanted, limit) = (

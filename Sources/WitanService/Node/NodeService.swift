@@ -1,10 +1,7 @@
 import Glibc
 import Synchronization
-import Witan
 import WitanEvents
-import WitanLedger
 import WitanNode
-import WitanRollup
 import WitanText
 
 /// A node with JSON-RPC, metrics, health checks and the dashboard over HTTP.
@@ -16,6 +13,7 @@ import WitanText
 public final class NodeService<Application: StateMachine>: Sendable {
   public let node: Node<Application>
   let configuration: NodeConfiguration
+  let hooks: ServiceHooks<Application>
   private let http: ServiceConfiguration
   private let recorder: NodeRecorder
   private let past: Mutex<NodeHistory>
@@ -24,14 +22,20 @@ public final class NodeService<Application: StateMachine>: Sendable {
 
   /// Has no side effects. Throws if the node's configuration can't work.
   public init(
-    _ application: Application, _ configuration: NodeConfiguration, _ http: ServiceConfiguration
+    _ application: Application, _ configuration: NodeConfiguration, _ http: ServiceConfiguration,
+    hooks: ServiceHooks<Application> = ServiceHooks()
   ) throws(Diagnostic) {
     let replica = try configuration.id
     var observed = configuration
-    recorder = NodeRecorder(of: replica, in: configuration.genesis)
+    let hook = hooks.record.map { record -> NodeRecorder.Hook in
+      { state, execution, node, recorder in
+        if let state = state as? Application { record(state, execution, node, &recorder) }
+      }
+    }
+    recorder = NodeRecorder(of: replica, in: configuration.genesis, hook: hook)
     observed.observer = recorder
     node = try Node(application, observed)
-    (self.configuration, self.http) = (configuration, http)
+    (self.configuration, self.http, self.hooks) = (configuration, http, hooks)
     past = Mutex(NodeHistory(of: replica, in: configuration.genesis))
     checked = Mutex(NodeHealth(configuration.genesis, node.status))
   }
@@ -61,29 +65,24 @@ public final class NodeService<Application: StateMachine>: Sendable {
     try await node.run()
   }
 
-  var methods: [RPCMethod] {
-    var methods = nodeMethods + blockMethods + monitoringMethods
-    if let service = self as? NodeService<Ledger> { methods += service.ledgerMethods }
-    if let service = self as? NodeService<Contracts> { methods += service.rollupMethods }
-    return methods
-  }
+  var methods: [RPCMethod] { nodeMethods + blockMethods + monitoringMethods + hooks.methods(self) }
 
   // MARK: State
 
   /// Uses the history, up to the latest event.
   func history<Value: Sendable>(_ body: (inout NodeHistory) -> Value) -> Value {
     past.withLock { history in
-      history.take(recorder.take())
+      history.add(recorder.take())
       return body(&history)
     }
   }
 
   var health: NodeHealth { checked.withLock { $0 } }
 
-  /// Copies values from the host.
-  func inspect<Value: Sendable>(
+  /// Copies values from the host, on the replica's thread. Votes wait meanwhile.
+  public func inspect<Value: Sendable>(
     _ body: @escaping @Sendable (Host<Application>) -> Value
-  ) throws(JSONRPC.Failure) -> Value {
+  ) throws(RPCFailure) -> Value {
     guard let value = node.inspect(body) else {
       throw .unavailable("the replica doesn't answer; it may be starting")
     }
@@ -95,7 +94,7 @@ public final class NodeService<Application: StateMachine>: Sendable {
     var due = recorder.now
     repeat {
       let (now, status) = (recorder.now, node.status)
-      recorder.note(waiting: status.waitingRequests)
+      recorder.record(waiting: status.waitingRequests)
       let isDue = now >= due
       history { if isDue { $0.sample(at: now, status) } }
       if isDue { due = max(due + .seconds(1), now + .milliseconds(500)) }
@@ -105,14 +104,21 @@ public final class NodeService<Application: StateMachine>: Sendable {
   }
 
   private func check(at now: Micros) {
+    let needsState = !hooks.alerts.isEmpty || !hooks.gauges.isEmpty
     let found = node.inspect { host in
-      let replica = host.replica
-      let ledger = Application.self == Ledger.self ? host.application as? Ledger : nil
-      return (replica.currentMembers, replica.gatheredEvidence, ledger)
+      (
+        host.replica.currentMembers, host.replica.gatheredEvidence,
+        needsState ? host.application : nil
+      )
     }
-    let inspection = found.map { members, evidence, ledger in
-      NodeHealth.Inspection(
-        members: members, evidence: evidence, validators: (try? ledger?.validators()) ?? [])
+    let inspection = found.map { members, evidence, state in
+      var inspection = NodeHealth.Inspection(members: members, evidence: evidence)
+      guard let state else { return inspection }
+      inspection.alerts = hooks.alerts.map {
+        NodeHealth.Alert(name: $0.name, rule: $0.rule, problem: try? $0.problem(state))
+      }
+      inspection.gauges = hooks.gauges.compactMap { try? ($0.name, $0.help, $0.value(state)) }
+      return inspection
     }
     var space = statvfs()
     let isFolder = (configuration.storage as? DataFolder).map { statvfs($0.path, &space) == 0 }
@@ -146,6 +152,9 @@ public final class NodeService<Application: StateMachine>: Sendable {
     }
     for (name, help, value) in status.gauges {
       page.gauge("witan_\(name)", help) { $0.sample(value) }
+    }
+    for (name, help, value) in health.inspection.gauges {
+      page.gauge(name, help) { $0.sample(value) }
     }
     page.gauge("witan_ready", "Whether /readyz succeeds.") {
       $0.sample(health.obstacle == nil ? 1 : 0)

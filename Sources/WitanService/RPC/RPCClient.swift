@@ -1,6 +1,4 @@
 import Glibc
-import Witan
-import WitanEvents
 import WitanNode
 import WitanText
 
@@ -11,7 +9,7 @@ package struct RPCClient: Sendable, CustomStringConvertible {
   package var token: String?
 
   private static let answerLimit = 32 << 20
-  private static let patience: Micros = .seconds(10)
+  private static let timeout: Micros = .seconds(10)
 
   /// Takes a URL like `http://127.0.0.1:8600`.
   package init(url: String) throws(Diagnostic) {
@@ -31,7 +29,7 @@ package struct RPCClient: Sendable, CustomStringConvertible {
 
   package var description: String { "http://\(address)\(path == "/" ? "" : path)" }
 
-  /// Throws a `JSONRPC.Failure` if the server returns one, and a `Diagnostic` without an answer.
+  /// Throws a `RPCFailure` if the server returns one, and a `Diagnostic` without an answer.
   package func call(_ method: String, _ parameters: JSON = []) throws -> JSON {
     let body: JSON = ["jsonrpc": "2.0", "id": 1, "method": .string(method), "params": parameters]
     let text = try post(body.text)
@@ -40,7 +38,7 @@ package struct RPCClient: Sendable, CustomStringConvertible {
     guard let error = answer?["error"], case .integer(let code)? = error["code"] else {
       throw failure("it answered \(String(text.prefix { !$0.isNewline }).quoted)")
     }
-    throw JSONRPC.Failure(
+    throw RPCFailure(
       code: Int(code), message: error["message"]?.string ?? "", detail: error["data"]?.string ?? "")
   }
 
@@ -63,7 +61,7 @@ package struct RPCClient: Sendable, CustomStringConvertible {
     }
     var response: [UInt8] = []
     var buffer = [UInt8](repeating: 0, count: 1 << 16)
-    let deadline = SystemClock.uptime + Self.patience
+    let deadline = SystemClock.uptime + Self.timeout
     while case let count = recv(socket, &buffer, buffer.count, 0), count != 0 {
       guard count > 0, SystemClock.uptime < deadline else { throw failure("it doesn't answer") }
       guard response.count < Self.answerLimit else { throw failure("its answer is too long") }
@@ -79,7 +77,7 @@ package struct RPCClient: Sendable, CustomStringConvertible {
     let peer: SocketAddress
     do { peer = try address.resolved() } catch { throw failure("\(error)") }
     let socket = socket(peer.family, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
-    var limit = timeval(tv_sec: Int(Self.patience.rawValue / 1_000_000), tv_usec: 0)
+    var limit = timeval(tv_sec: Int(Self.timeout.rawValue / 1_000_000), tv_usec: 0)
     for option in [SO_SNDTIMEO, SO_RCVTIMEO] {
       setsockopt(socket, SOL_SOCKET, option, &limit, socklen_t(MemoryLayout<timeval>.size))
     }

@@ -2,21 +2,21 @@ import WitanEvents
 import WitanText
 
 /// A JSON-RPC method: its description and its handler.
-package struct RPCMethod: Sendable {
-  package struct Parameter: Sendable {
+public struct RPCMethod: Sendable {
+  public struct Parameter: Sendable {
     let name: String
     let schema: Schema
     let help: String
     /// The value if none is given; nil if one is required.
     let fallback: JSON?
 
-    package init(_ name: String, _ schema: Schema, default fallback: JSON? = nil, _ help: String) {
+    public init(_ name: String, _ schema: Schema, default fallback: JSON? = nil, _ help: String) {
       (self.name, self.schema, self.help, self.fallback) = (name, schema, help, fallback)
     }
   }
 
   /// The share of ``ServiceConfiguration/rate`` that a call uses.
-  package enum Cost: Int, Sendable {
+  public enum Cost: Int, Sendable {
     /// Reads a few counters.
     case low = 1
     /// Asks the replica's thread, or returns a block.
@@ -26,25 +26,25 @@ package struct RPCMethod: Sendable {
   }
 
   /// The parameters of a call by name. Each has been checked against its schema.
-  package struct Arguments {
+  public struct Arguments {
     fileprivate var values: [String: JSON] = [:]
 
-    package subscript(name: String) -> JSON { values[name] ?? .null }
-    package func count(_ name: String) -> Int { Int(clamping: self[name].unsigned ?? 0) }
-    package func text(_ name: String) -> String { self[name].string ?? "" }
-    package func bytes(_ name: String) -> [UInt8] { self[name].bytes ?? [] }
+    public subscript(name: String) -> JSON { values[name] ?? .null }
+    public func count(_ name: String) -> Int { Int(clamping: self[name].unsigned ?? 0) }
+    public func text(_ name: String) -> String { self[name].string ?? "" }
+    public func bytes(_ name: String) -> [UInt8] { self[name].bytes ?? [] }
   }
 
-  package let name: String
+  public let name: String
   package let result: Schema
   let summary: String
   let parameters: [Parameter]
   let cost: Cost
   package var needsToken: Bool
-  /// May throw a `JSONRPC.Failure`, or a `Diagnostic` about the parameters.
+  /// May throw a `RPCFailure`, or a `Diagnostic` about the parameters.
   private let handler: @Sendable (Arguments) throws -> JSON
 
-  package init(
+  public init(
     _ name: String, _ summary: String, _ parameters: [Parameter] = [], returns result: Schema,
     cost: Cost = .medium, needsToken: Bool = false,
     _ handler: @escaping @Sendable (Arguments) throws -> JSON
@@ -53,12 +53,12 @@ package struct RPCMethod: Sendable {
     (self.cost, self.needsToken, self.handler) = (cost, needsToken, handler)
   }
 
-  package func call(_ given: JSON?) throws(JSONRPC.Failure) -> JSON {
+  package func call(_ given: JSON?) throws(RPCFailure) -> JSON {
     let arguments = try arguments(given ?? [])
-    return try JSONRPC.Failure.catching { try handler(arguments) }
+    return try RPCFailure.catching { try handler(arguments) }
   }
 
-  private func arguments(_ given: JSON) throws(JSONRPC.Failure) -> Arguments {
+  private func arguments(_ given: JSON) throws(RPCFailure) -> Arguments {
     let names = parameters.map(\.name)
     let isKnown =
       given.array.map { $0.count <= names.count }
@@ -105,14 +105,14 @@ extension JSON {
   fileprivate var isObject: Bool { if case .object = self { true } else { false } }
 }
 
-extension JSONRPC.Failure {
+extension RPCFailure {
   package static let unauthorisedCode = -32_001
 
   static func unauthorised(_ detail: String) -> Self {
     Self(code: unauthorisedCode, message: "Unauthorised", detail: detail)
   }
 
-  package static func unavailable(_ detail: String) -> Self {
+  public static func unavailable(_ detail: String) -> Self {
     Self(code: -32_002, message: "Unavailable", detail: detail)
   }
 

@@ -6,7 +6,7 @@ import WitanText
 /// ```swift
 /// let peers: Schema = [["replica": .count, "address": .optional(.text)]]
 /// ```
-package indirect enum Schema: Sendable {
+public indirect enum Schema: Sendable {
   case any
   case flag
   case integer(ClosedRange<UInt64>)
@@ -19,11 +19,11 @@ package indirect enum Schema: Sendable {
   /// An object with exactly these members.
   case object([(key: String, value: Schema)])
 
-  package static let count = integer(0...UInt64.max)
+  public static let count = integer(0...UInt64.max)
   /// A digest or a public key.
-  package static let digest = hex(bytes: 32)
+  public static let digest = hex(bytes: 32)
   /// A value in Witan's binary encoding.
-  package static let encoded = hex(bytes: nil)
+  public static let encoded = hex(bytes: nil)
 
   package func accepts(_ value: JSON) -> Bool {
     switch self {
@@ -82,16 +82,16 @@ package indirect enum Schema: Sendable {
 }
 
 extension Schema: ExpressibleByArrayLiteral, ExpressibleByDictionaryLiteral {
-  package init(arrayLiteral elements: Schema...) { self = .list(elements.first ?? .any) }
+  public init(arrayLiteral elements: Schema...) { self = .list(elements.first ?? .any) }
 
-  package init(dictionaryLiteral members: (String, Schema)...) {
+  public init(dictionaryLiteral members: (String, Schema)...) {
     self = .object(members.map { (key: $0.0, value: $0.1) })
   }
 }
 
 extension JSON {
-  package static func hex(_ bytes: [UInt8]) -> JSON { .string("0x" + Hex.encode(bytes)) }
+  public static func hex(_ bytes: [UInt8]) -> JSON { .string("0x" + Hex.encode(bytes)) }
 
   /// The bytes of a string of hexadecimal digits, with or without `0x`.
-  package var bytes: [UInt8]? { string.flatMap { Hex.decode($0.trimmingPrefix("0x")) } }
+  public var bytes: [UInt8]? { string.flatMap { Hex.decode($0.trimmingPrefix("0x")) } }
 }

@@ -1,6 +1,4 @@
 import Witan
-import WitanCrypto
-import WitanDraw
 
 /// Controls a Byzantine machine. It stands between the shipped replica and the network: it sees
 /// what the replica sends and receives, and can send anything that its coalition's keys can sign.

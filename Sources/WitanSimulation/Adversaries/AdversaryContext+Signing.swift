@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 extension AdversaryContext {
   /// The same message with another statement, signed anew; nil for a client's request. A message

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanDraw
 
 /// An adversary's view of the cluster, and the actions it takes.
@@ -43,7 +42,7 @@ public struct AdversaryContext: Sendable {
   /// Its last stable checkpoint; nil at the genesis.
   public internal(set) var stableCheckpoint: CheckpointCertificate?
   /// The time that it currently waits for progress.
-  public let patience: Micros
+  public let viewTimeout: Micros
   /// The machine that sent the message that has arrived.
   public internal(set) var sender: Int?
   /// The digest of the genesis.
@@ -99,7 +98,7 @@ public struct AdversaryContext: Sendable {
     members = replica.currentMembers
     executed = replica.executed
     lastBlock = replica.lastBlock
-    patience = replica.patience
+    viewTimeout = replica.viewTimeout
     chain = genesis.digest
     parameters = genesis.parameters
     self.examiner = examiner
@@ -189,7 +188,7 @@ public struct AdversaryContext: Sendable {
 /// Adversaries that share their keys and the messages they see.
 public struct Coalition: Sendable {
   /// The epoch, view and sequence number of a proposal.
-  public struct Place: Hashable, Sendable {
+  public struct Position: Hashable, Sendable {
     public let epoch: Epoch
     public let view: View
     public internal(set) var sequence: SequenceNumber
@@ -207,19 +206,19 @@ public struct Coalition: Sendable {
   /// The messages that any of them sent or received, latest last.
   public private(set) var heard: [Message] = []
   /// The second blocks that they proposed.
-  public private(set) var secondBlocks: [Place: Sealed<Block>] = [:]
+  public private(set) var secondBlocks: [Position: Sealed<Block>] = [:]
 
   /// The number of messages and of blocks remembered.
   static let memory = 1_024
 
   /// Remembers a second block, and forgets old ones.
-  mutating func propose(_ block: Sealed<Block>, at place: Place) {
+  mutating func propose(_ block: Sealed<Block>, at index: Position) {
     if secondBlocks.count >= Self.memory {
       secondBlocks = secondBlocks.filter {
-        place.sequence.distance(after: $0.key.sequence) < UInt64(Self.memory / 2)
+        index.sequence.distance(after: $0.key.sequence) < UInt64(Self.memory / 2)
       }
     }
-    secondBlocks[place] = block
+    secondBlocks[index] = block
   }
 
   public mutating func remember(_ message: Message) {

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// Votes for two blocks. If its coalition proposed a second block, each half gets the vote for its
 /// own; otherwise all replicas get both votes.
@@ -23,23 +22,23 @@ struct DoubleVoter: Adversary {
 extension AdversaryContext {
   /// The digest of the coalition's second block for the place of a vote.
   func secondBlock(at vote: Statement) -> Digest? {
-    coalition.secondBlocks[Coalition.Place(vote)]?.body.digest
+    coalition.secondBlocks[Coalition.Position(vote)]?.body.digest
   }
 
   /// A second valid block for the same place: the requests reversed, a later timestamp, and the
   /// previous second block as parent if there is one. Later calls return the same block.
   mutating func secondBlock(beside proposal: Sealed<Block>) -> Sealed<Block>? {
-    let place = Coalition.Place(proposal.statement)
-    if let known = coalition.secondBlocks[place] { return known }
-    var before = place
-    before.sequence = place.sequence.previous
+    let index = Coalition.Position(proposal.statement)
+    if let known = coalition.secondBlocks[index] { return known }
+    var before = index
+    before.sequence = index.sequence.previous
     let parent = coalition.secondBlocks[before]?.body.header
     let block = proposal.body.with(
       previous: parent?.digest,
       timestamp: max(proposal.body.header.timestamp + 1, parent?.timestamp ?? 0),
       requests: proposal.body.requests.reversed())
     guard let second = reseal(proposal, block) else { return nil }
-    coalition.propose(second, at: place)
+    coalition.propose(second, at: index)
     return second
   }
 }

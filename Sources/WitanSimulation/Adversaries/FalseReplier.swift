@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanDraw
 
 /// Sends clients false results, some for sequence numbers not yet executed, and refusals. Proofs
@@ -31,9 +30,9 @@ struct FalseReplier: Adversary {
     _ question: Question, honestly response: Response?, _ context: inout AdversaryContext
   ) -> Response? {
     if let stable = context.stableCheckpoint,
-      let place = past.lastIndex(where: { $0.sequence == stable.sequence })
+      let index = past.lastIndex(where: { $0.sequence == stable.sequence })
     {
-      past[place].certificate = stable
+      past[index].certificate = stable
     }
     switch question {
     case .execute(let execution):

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// Votes for false states: another digest, a checkpoint where none is due, or one far ahead.
 struct FalseCheckpointVoter: Adversary {

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanDraw
 
 /// Floods its peers with every kind of message: votes for future views and sequence numbers,

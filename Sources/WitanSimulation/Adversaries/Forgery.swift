@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanDraw
 
 /// Replaces certificates, locks and decisions by forged ones: with a wrong, missing or repeated
@@ -193,8 +192,8 @@ struct Forger: Adversary {
       let other = Seat(context.draw.integer(in: 0...context.members.count - 1))
       signatures[index] = signatures[(index + 1) % signatures.count]
       if kept.insert(other) {
-        let place = kept.prefix { $0 < other }.count
-        signatures.insert(signatures[min(place, signatures.count - 1)], at: place)
+        let position = kept.prefix { $0 < other }.count
+        signatures.insert(signatures[min(position, signatures.count - 1)], at: position)
       }
     }
     return SignatureSet(seats: kept, signatures: signatures)

@@ -25,7 +25,7 @@ struct FormerMember: Adversary {
   }
 
   mutating func receives(_ message: Message, _ context: inout AdversaryContext) -> Bool {
-    retirement.note(message)
+    retirement.record(message)
     guard case .status(let status) = message, !status.body.probe.isAnswer,
       status.statement.epoch < context.epoch, retirement.pastTerm(&context) != nil
     else { return true }
@@ -67,7 +67,7 @@ struct Retirement: Sendable {
     return term
   }
 
-  mutating func note(_ message: Message) {
+  mutating func record(_ message: Message) {
     if message.isVote, let vote = message.signed, let term, vote.statement.epoch > term.epoch {
       successors.insert(Int(vote.signer.rawValue))
     }

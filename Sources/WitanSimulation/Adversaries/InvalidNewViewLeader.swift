@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// Opens views with invalid new-views: blocks dropped or replaced, too few or repeated
 /// view-changes, or those of an earlier view. It also opens views that it doesn't lead.
@@ -50,7 +49,9 @@ struct InvalidNewViewLeader: Adversary {
     }
     context.pass(.newView(lie), to: audience)
     // No other replica keeps the old view-changes.
-    for old in past { context.pass(.viewChange(old), to: audience, after: context.patience / 16) }
+    for old in past {
+      context.pass(.viewChange(old), to: audience, after: context.viewTimeout / 16)
+    }
     return true
   }
 

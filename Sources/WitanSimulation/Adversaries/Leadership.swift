@@ -1,6 +1,4 @@
-import WitanText
 import Witan
-import WitanCrypto
 
 /// Proposes no requests of every second client.
 struct Censor: Adversary {

@@ -18,7 +18,7 @@ public struct MisbehaviourCounts: Hashable, Sendable {
   public var isEmpty: Bool { self == MisbehaviourCounts() }
 
   /// Counts the actions taken in place of a message.
-  mutating func note(
+  mutating func record(
     _ acts: [AdversaryContext.Act], insteadOf message: Message, for audience: Audience,
     among names: some Sequence<ReplicaID>
   ) {
@@ -34,11 +34,11 @@ public struct MisbehaviourCounts: Hashable, Sendable {
     {
       withheld += 1
     }
-    note(acts, but: message)
+    record(acts, but: message)
   }
 
   /// Counts the actions taken besides sending `message`.
-  mutating func note(_ acts: [AdversaryContext.Act], but message: Message? = nil) {
+  mutating func record(_ acts: [AdversaryContext.Act], but message: Message? = nil) {
     for act in acts {
       switch act {
       case .send(let other, let audience, _):
@@ -52,12 +52,12 @@ public struct MisbehaviourCounts: Hashable, Sendable {
   }
 
   /// Counts a changed or withheld reply.
-  mutating func note(sent: SignedStatement?, insteadOf honest: SignedStatement) {
+  mutating func record(sent: SignedStatement?, insteadOf honest: SignedStatement) {
     if let sent { if sent != honest { fabricated += 1 } } else { withheld += 1 }
   }
 
   /// Counts a changed response of the application.
-  mutating func note(answer: Response?, insteadOf honest: Response?) {
+  mutating func record(answer: Response?, insteadOf honest: Response?) {
     let isSame =
       switch (answer, honest) {
       case (nil, nil): true

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// Repeats each member's queries and answers to all others, faster than allowances refill. If
 /// replicas charged the signer for repeated messages, correct members would soon refuse each

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanDraw
 
 /// Replays messages that its coalition sent or received.

@@ -54,8 +54,8 @@ struct Triggered<Inner: Adversary>: Adversary {
   }
 
   mutating func receives(_ message: Message, _ context: inout AdversaryContext) -> Bool {
-    if trigger.phase == .retired { retirement.note(message) }
-    if target == .laggards { notePosition(in: message, context) }
+    if trigger.phase == .retired { retirement.record(message) }
+    if target == .laggards { recordPosition(in: message, context) }
     guard isOn(message, &context) else { return true }
     let isHeard = inner.receives(message, &context)
     restrain(&context, isOn: true)
@@ -94,7 +94,7 @@ struct Triggered<Inner: Adversary>: Adversary {
   }
 
   /// A replica lags from a status that shows it behind until its next commit that doesn't.
-  private mutating func notePosition(in message: Message, _ context: AdversaryContext) {
+  private mutating func recordPosition(in message: Message, _ context: AdversaryContext) {
     guard message.kind == .status || message.kind == .commit, let signed = message.signed else {
       return
     }

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// Withholds blocks for which it has a prepared certificate.
 ///
@@ -46,7 +45,7 @@ struct BlockWithholder: Adversary {
 
   mutating func receives(_ message: Message, _ context: inout AdversaryContext) -> Bool {
     switch message {
-    case .prePrepare(let proposal): note(proposal.body, context)
+    case .prePrepare(let proposal): record(proposal.body, context)
     case .prepare(let vote) where withheld.contains(vote.statement.digest):
       keepCertificate(of: vote.statement, context)
       return false
@@ -58,7 +57,7 @@ struct BlockWithholder: Adversary {
   mutating func send(_ message: Message, to audience: Audience, _ context: inout AdversaryContext) {
     switch message {
     case .prePrepare(let proposal):
-      note(proposal.body, context)
+      record(proposal.body, context)
       let isWithheld = withheld.contains(proposal.body.digest)
       context.pass(message, to: isWithheld ? audience.among(context.smallestQuorum) : audience)
       let isWithdrawal = proposal.body.requests.contains { $0.operations == Self.withdrawal }
@@ -78,7 +77,7 @@ struct BlockWithholder: Adversary {
     }
   }
 
-  private mutating func note(_ block: Block, _ context: AdversaryContext) {
+  private mutating func record(_ block: Block, _ context: AdversaryContext) {
     let isOwn = block.requests.contains { request in
       request.operations == [Self.write] && context.coalition.hasKey(request.client)
     }

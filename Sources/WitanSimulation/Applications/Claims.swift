@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 // The simulator's view of claims and accounts. WitanLedgerSimulation implements it, so that other
 // applications need neither the ledger nor Z3.

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// The application of a simulated cluster: a built-in one, or any other state machine.
 public struct ReplicatedApplication: StateMachine {

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanDraw
 
 /// An application with the operations that its clients send. Clusters and scenarios run one.

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanDraw
 
 /// Writes and reads of a key-value store.

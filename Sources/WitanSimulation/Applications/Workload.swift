@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanDraw
 
 /// The first state of an application, and the behaviour of its clients.

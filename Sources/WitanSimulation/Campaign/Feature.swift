@@ -17,7 +17,7 @@ public enum Feature: String, CaseIterable, Sendable {
   case epochs
   case reconfiguration
   /// Short initial time-outs.
-  case shortPatience = "short-patience"
+  case shortViewTimeout = "short-view-timeout"
   /// Few requests in a block.
   case smallBatch = "small-batch"
   /// Variable latency.
@@ -114,7 +114,7 @@ public enum Feature: String, CaseIterable, Sendable {
     switch self {
     case .smallWindow: 0.8
     case .ledger: 0.25
-    case .manyClients, .shortPatience, .jitter, .adversary, .manyReplicas, .costs: 0.5
+    case .manyClients, .shortViewTimeout, .jitter, .adversary, .manyReplicas, .costs: 0.5
     case .coalition, .trigger, .strategy: 0.4
     case .trustedStart: 0.5
     case .realSignatures: 0.02
@@ -180,12 +180,12 @@ extension Scenario {
     case .manyReplicas: return replicas > plain.replicas
     case .weights: return Set(weights).count > 1
     case .manyClients: return clients > plain.clients
-    case .impatientClients: return endurance != nil
+    case .impatientClients: return clientTimeout != nil
     case .smallWindow: return checkpoint < plain.checkpoint
     case .epochs: return epoch > 0
     case .reconfiguration:
       return befalls { if case .reconfigure = $0.effect { true } else { false } }
-    case .shortPatience: return patience < plain.patience
+    case .shortViewTimeout: return viewTimeout < plain.viewTimeout
     case .smallBatch: return batch < plain.batch
     case .jitter: if case .fixed = quality.latency { return false } else { return true }
     case .loss: return quality.loss > 0
@@ -203,7 +203,7 @@ extension Scenario {
     case .ledger: return application.hasClaims
     case .deposits: return application == .deposits
     case .judgedClaims: return judge != .none
-    case .slowVerdicts: return look != nil
+    case .slowVerdicts: return validationTime != nil
     case .shortMemory: return horizon < plain.horizon
     case .gossip: return topology == .gossip
     case .strategy: return adversaries.contains { $0.tactic != nil }

@@ -89,16 +89,16 @@ public struct Milestones: Hashable, Sendable {
   public init() {}
 
   mutating func insert(_ milestone: Milestone) {
-    bits |= 1 << UInt64(Self.places[milestone] ?? 63)
+    bits |= 1 << UInt64(Self.indexes[milestone] ?? 63)
   }
 
   public func contains(_ milestone: Milestone) -> Bool {
-    bits & 1 << UInt64(Self.places[milestone] ?? 63) != 0
+    bits & 1 << UInt64(Self.indexes[milestone] ?? 63) != 0
   }
 
   /// Its members, in the order of ``Milestone/allCases``.
   public var all: [Milestone] { Milestone.allCases.filter(contains) }
 
-  private static let places = Dictionary(
+  private static let indexes = Dictionary(
     uniqueKeysWithValues: Milestone.allCases.enumerated().map { ($1, $0) })
 }

@@ -1,9 +1,8 @@
 import Witan
-import WitanCrypto
 
 /// Collects the milestones that the correct machines of a run reach.
 public struct MilestoneWatch: Sendable {
-  private struct Place: Sendable {
+  private struct Position: Sendable {
     var executed: SequenceNumber = 0
     /// The view that it asked for; nil in an open view.
     var asked: View?
@@ -12,7 +11,7 @@ public struct MilestoneWatch: Sendable {
   }
 
   public private(set) var reached = Milestones()
-  private var places: [Place]
+  private var positions: [Position]
   private var proposedIn: [Digest: View] = [:]
   private var members: Membership
   private let horizon: UInt64
@@ -21,7 +20,7 @@ public struct MilestoneWatch: Sendable {
   private var sessions: [PublicKey: SequenceNumber] = [:]
 
   init(of cluster: Cluster) {
-    places = Array(repeating: Place(), count: cluster.machineCount)
+    positions = Array(repeating: Position(), count: cluster.machineCount)
     members = cluster.genesis.members
     horizon = cluster.genesis.parameters.sessionHorizon
   }
@@ -29,36 +28,36 @@ public struct MilestoneWatch: Sendable {
   /// The number of proposals remembered.
   private static let proposalLimit = 4_096
 
-  mutating func note(_ milestone: Milestone) { reached.insert(milestone) }
+  mutating func record(_ milestone: Milestone) { reached.insert(milestone) }
 
   /// Processes an observation of a correct machine or a client.
   mutating func observe(_ observation: Observation) {
     let node = observation.node
     if case .finished(let finished) = observation.event { return observe(finished.completion) }
-    guard places.indices.contains(node) else { return }
+    guard positions.indices.contains(node) else { return }
     switch observation.event {
     case .report(let report): observe(report, at: node)
     case .executed(let execution):
-      places[node].executed = execution.sequence
-      note(.decided)
+      positions[node].executed = execution.sequence
+      record(.decided)
       follow(execution)
-    case .diskFull: note(.diskFull)
+    case .diskFull: record(.diskFull)
     case .died:
-      note(.crash)
-      if places[node].isFetching { note(.crashInTransfer) }
-      if places[node].asked != nil { note(.crashInViewChange) }
-      places[node].isFetching = false
-      places[node].asked = nil
-    case .unfit: note(.diskDamaged)
-    case .denounced: note(.falseVote)
-    case .started(let life) where life > 0: note(.restart)
+      record(.crash)
+      if positions[node].isFetching { record(.crashInTransfer) }
+      if positions[node].asked != nil { record(.crashInViewChange) }
+      positions[node].isFetching = false
+      positions[node].asked = nil
+    case .unfit: record(.diskDamaged)
+    case .denounced: record(.falseVote)
+    case .started(let life) where life > 0: record(.restart)
     case .restored(let sequence, _):
-      places[node].executed = sequence
-      if sequence > 0 { note(.restartFromState) }
-    case .installed(let summary): places[node].executed = summary.sequence
+      positions[node].executed = sequence
+      if sequence > 0 { record(.restartFromState) }
+    case .installed(let summary): positions[node].executed = summary.sequence
     // Requests with number 0 only query the network's sequence number, and are expired on purpose.
     case .replied(let reply):
-      if reply.body.outcome == .refused(.expired), reply.body.number > 0 { note(.requestExpired) }
+      if reply.body.outcome == .refused(.expired), reply.body.number > 0 { record(.requestExpired) }
     default: break
     }
   }
@@ -68,13 +67,13 @@ public struct MilestoneWatch: Sendable {
     frontier = execution.sequence
     for request in execution.requests { sessions[request.client] = frontier }
     let isForgotten = sessions.values.contains { frontier.distance(after: $0) > horizon }
-    if isForgotten { note(.sessionForgotten) }
+    if isForgotten { record(.sessionForgotten) }
   }
 
   private mutating func observe(_ completion: ClientSession.Completion) {
     switch completion {
-    case .unknown: note(.unknownFate)
-    case .unanswered: note(.unanswered)
+    case .unknown: record(.unknownFate)
+    case .unanswered: record(.unanswered)
     default: break
     }
   }
@@ -82,64 +81,64 @@ public struct MilestoneWatch: Sendable {
   private mutating func observe(_ report: Report, at node: Int) {
     switch report {
     case .accepted(let sequence, let digest, let view):
-      if sequence > places[node].executed.next { note(.pipelined) }
+      if sequence > positions[node].executed.next { record(.pipelined) }
       if proposedIn.count < Self.proposalLimit {
         proposedIn[digest] = min(view, proposedIn[digest] ?? view)
       }
     case .prepared(_, let digest, let view):
-      if let first = proposedIn[digest], first < view { note(.carriedOver) }
+      if let first = proposedIn[digest], first < view { record(.carriedOver) }
     case .suspected(_, let view, let reason):
       leave(for: view, at: node)
       observe(reason)
     case .turnEnded(_, let view):
       leave(for: view, at: node)
-      note(.turnOver)
+      record(.turnOver)
     case .enteredView(_, let view, _):
-      if view > 0 { note(.viewOpened) }
-      places[node].asked = nil
+      if view > 0 { record(.viewOpened) }
+      positions[node].asked = nil
     case .enteredEpoch(let epoch, let members): observe(epoch, members, at: node)
     case .stable:
-      note(.checkpoint)
-      if places[node].asked != nil { note(.checkpointInViewChange) }
+      record(.checkpoint)
+      if positions[node].asked != nil { record(.checkpointInViewChange) }
     case .transferBegan:
-      places[node].isFetching = true
-      if places[node].asked != nil { note(.transferInViewChange) }
+      positions[node].isFetching = true
+      if positions[node].asked != nil { record(.transferInViewChange) }
     case .transferEnded:
-      places[node].isFetching = false
-      note(.stateTransfer)
-    case .votesAgain: note(.votesAgain)
-    case .evidence: note(.evidence)
-    case .invalidChunk: note(.stateLie)
-    case .refusedBlock: note(.blockRefused)
-    case .rejected(let rejection, _, _): if rejection.provesFault { note(.refusal) }
+      positions[node].isFetching = false
+      record(.stateTransfer)
+    case .votesAgain: record(.votesAgain)
+    case .evidence: record(.evidence)
+    case .invalidChunk: record(.stateLie)
+    case .refusedBlock: record(.blockRefused)
+    case .rejected(let rejection, _, _): if rejection.provesFault { record(.refusal) }
     case .decided, .executed, .impossibleMembers, .diverged: break
     }
   }
 
   private mutating func leave(for view: View, at node: Int) {
-    if places[node].asked != nil { note(.viewChangesInARow) }
-    places[node].asked = view
-    if places.contains(where: { $0.asked.map { $0 != view } ?? false }) {
-      note(.viewChangesAtOnce)
+    if positions[node].asked != nil { record(.viewChangesInARow) }
+    positions[node].asked = view
+    if positions.contains(where: { $0.asked.map { $0 != view } ?? false }) {
+      record(.viewChangesAtOnce)
     }
   }
 
   private mutating func observe(_ epoch: Epoch, _ members: Membership, at node: Int) {
-    guard epoch > places[node].epoch else { return }
-    note(.epoch)
-    if places[node].asked != nil { note(.epochInViewChange) }
-    places[node].asked = nil
-    places[node].epoch = epoch
-    if members.members != self.members.members { note(.membersChanged) }
+    guard epoch > positions[node].epoch else { return }
+    record(.epoch)
+    if positions[node].asked != nil { record(.epochInViewChange) }
+    positions[node].asked = nil
+    positions[node].epoch = epoch
+    if members.members != self.members.members { record(.membersChanged) }
     self.members = members
   }
 
   private mutating func observe(_ reason: Suspicion) {
     switch reason {
-    case .noProgress: note(.leaderIdle)
-    case .equivocated: note(.leaderEquivocated)
-    case .broke: note(.leaderBroke)
-    case .refusedBlock: note(.blockRefused)
+    case .noProgress: record(.leaderIdle)
+    case .equivocated: record(.leaderEquivocated)
+    case .broke: record(.leaderBroke)
+    case .refusedBlock: record(.blockRefused)
     case .viewNeverOpened, .joined, .superseded: break
     }
   }

@@ -46,13 +46,13 @@ public enum Profile: String, CaseIterable, Sendable {
     case .byzantine:
       switch feature {
       case .adversary: 1
-      case .coalition, .trigger, .victims, .smallWindow, .shortPatience: 0.5
+      case .coalition, .trigger, .victims, .smallWindow, .shortViewTimeout: 0.5
       default: feature.usualShare / 2
       }
     case .strategies:
       switch feature {
       case .adversary, .strategy, .costs, .coalition: 1
-      case .smallWindow, .shortPatience, .deposits: feature.usualShare
+      case .smallWindow, .shortViewTimeout, .deposits: feature.usualShare
       // These take long, and have little to do with strategies.
       case .realSignatures, .judgedClaims, .gossip: 0
       case .ledger: 0.02
@@ -60,7 +60,7 @@ public enum Profile: String, CaseIterable, Sendable {
       }
     case .forks:
       switch feature {
-      case .adversary, .coalition, .trigger, .partition, .shortPatience, .jitter: 1
+      case .adversary, .coalition, .trigger, .partition, .shortViewTimeout, .jitter: 1
       case .manyReplicas, .weights, .smallWindow, .victims, .strategy, .costs: 0.5
       default: 0
       }
@@ -68,14 +68,14 @@ public enum Profile: String, CaseIterable, Sendable {
     case .crash: feature.isOfMachines ? 0.5 : feature.usualShare / 2
     case .viewchange:
       switch feature {
-      case .shortPatience, .smallWindow: 0.9
+      case .shortViewTimeout, .smallWindow: 0.9
       case .adversary, .crash, .pause, .partition, .slowLink: 0.5
       default: feature.usualShare / 2
       }
     case .twins:
       switch feature {
       case .adversary: 1
-      case .partition, .cut, .shortPatience: 0.6
+      case .partition, .cut, .shortViewTimeout: 0.6
       default: feature.usualShare / 2
       }
     case .overload:
@@ -87,7 +87,7 @@ public enum Profile: String, CaseIterable, Sendable {
     case .canary:
       switch feature {
       case .adversary: 1
-      case .manyReplicas, .weights, .manyClients, .smallWindow, .shortPatience, .jitter:
+      case .manyReplicas, .weights, .manyClients, .smallWindow, .shortViewTimeout, .jitter:
         feature.usualShare
       // These would only help the Byzantine replicas to stay undetected.
       case .slowVerdicts, .shortMemory, .gossip, .strategy, .sustainedLoad: 0

@@ -26,7 +26,7 @@ extension Scenario {
     draft.scenario.seed = 1 + draw.choice(upTo: 999_999)
     draft.drawApplication(&draw)
     draft.drawSustainedLoad(&draw)
-    draft.drawLooks(&draw)
+    draft.drawValidationTimes(&draw)
     draft.drawMemory(&draw)
     draft.drawTopology(&draw)
     draft.drawCustomAdversaries(&draw)
@@ -93,7 +93,9 @@ struct ScenarioDraft {
       scenario.clients = draw.integer(in: 2...(profile == .overload ? 32 : 5))
     }
     // From less than the shortest answer to long enough for a view change.
-    if has(.impatientClients) { scenario.endurance = .milliseconds(50 * draw.integer(in: 1...40)) }
+    if has(.impatientClients) {
+      scenario.clientTimeout = .milliseconds(50 * draw.integer(in: 1...40))
+    }
     if profile == .overload { scenario.claims = draw.integer(in: 4...64) }
     let hasEpochs = has(.epochs) || has(.reconfiguration)
     if has(.smallWindow) || hasEpochs {
@@ -103,7 +105,9 @@ struct ScenarioDraft {
     if hasEpochs { scenario.epoch = scenario.checkpoint * draw.integer(in: 1...4) }
     if has(.reconfiguration) { scenario.reserve = draw.integer(in: 0...2) }
     if has(.smallBatch) { scenario.batch = draw.integer(in: 1...4) }
-    if has(.shortPatience) { scenario.patience = .milliseconds(50 * draw.integer(in: 2...20)) }
+    if has(.shortViewTimeout) {
+      scenario.viewTimeout = .milliseconds(50 * draw.integer(in: 2...20))
+    }
     if has(.slowSyncs) { scenario.sync = .milliseconds(draw.integer(in: 1...20)) }
     if has(.realSignatures) { scenario.signatures = .real }
   }
@@ -130,11 +134,11 @@ struct ScenarioDraft {
   }
 
   /// The time to validate a request or block: often longer than agreement takes, but never enough
-  /// to exhaust the patience alone.
-  mutating func drawLooks(_ draw: inout Draw) {
+  /// to exhaust the view time-out alone.
+  mutating func drawValidationTimes(_ draw: inout Draw) {
     guard draw.chance(profile.share(of: .slowVerdicts)) else { return }
-    let longest = min(scenario.patience / 2, .milliseconds(10 * draw.integer(in: 1...20)))
-    scenario.look = .uniform(low: 0, high: longest.rawValue)
+    let longest = min(scenario.viewTimeout / 2, .milliseconds(10 * draw.integer(in: 1...20)))
+    scenario.validationTime = .uniform(low: 0, high: longest.rawValue)
   }
 
   /// Short sessions, with room for all clients and few more. The run lasts until a session expired,
@@ -172,7 +176,7 @@ struct ScenarioDraft {
   /// If all replicas and links are reliable, each node has few neighbours, so that relaying
   /// matters. With false neighbours and enough others, it has two more neighbours than there are
   /// unreliable replicas, which keeps the others connected. Otherwise each has many. Discovery is
-  /// drawn only where answers arrive once and in time: peers lose score otherwise.
+  /// drawn only where answers arrive once and in time.
   mutating func drawTopology(_ draw: inout Draw) {
     let hasFalseNeighbours = scenario.cast.contains(FalseNeighbour.name)
     // Newcomers could only be reached through the former members.

@@ -2,7 +2,7 @@ import Witan
 import WitanDraw
 
 extension ScenarioDraft {
-  /// Load for several turns. A turn costs as many blocks as fit into it, so the patience is short,
+  /// Load for several turns. A turn costs as many blocks as fit into it, so the view time-out is short,
   /// and fast networks, large clusters and expensive features are left out.
   mutating func drawSustainedLoad(_ draw: inout Draw) {
     let latency = Micros(scenario.quality.latency.sample(1 << 63))
@@ -10,7 +10,7 @@ extension ScenarioDraft {
     guard draw.chance(profile.share(of: .sustainedLoad)), scenario.replicas <= 7, !floods,
       latency > .milliseconds(2), scenario.judge == .none, scenario.signatures == .simulated
     else { return }
-    scenario.patience = .milliseconds(100)
+    scenario.viewTimeout = .milliseconds(100)
     let turn = max(.milliseconds(400), .milliseconds(200) + latency * 32)
     scenario.sustain = .milliseconds(turn.rawValue / 1_000 * draw.integer(in: 4...16))
   }
@@ -47,7 +47,7 @@ extension ScenarioDraft {
     else { return }
     let others = NodeSet(all.filter { $0 != straggler })
     let begins = moment(&draw) / 4
-    let returns = begins + scenario.patience + .milliseconds(draw.integer(in: 100...1_000))
+    let returns = begins + scenario.viewTimeout + .milliseconds(draw.integer(in: 100...1_000))
     let lossy = Fault.Effect.link(from: [straggler], to: others, Fault.LinkChange(loss: 0.8))
     scenario.faults = [
       Fault(.cut(from: others, to: [straggler]), from: begins, until: returns),

@@ -190,11 +190,11 @@ extension ScenarioShrinker {
     lower(\.window, from: 2)
     lower(\.epoch, from: 1)
     lower(\.blocks, from: 1)
-    for place in scenario.weights.indices {
-      for smaller in [1, scenario.weights[place] / 2]
-      where smaller >= 1 && smaller < scenario.weights[place] {
+    for index in scenario.weights.indices {
+      for smaller in [1, scenario.weights[index] / 2]
+      where smaller >= 1 && smaller < scenario.weights[index] {
         var candidate = scenario
-        candidate.weights[place] = smaller
+        candidate.weights[index] = smaller
         candidates.append(candidate)
       }
     }

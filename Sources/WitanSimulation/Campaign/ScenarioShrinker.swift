@@ -1,5 +1,4 @@
 import Witan
-import WitanDraw
 
 /// Reduces a failing scenario to the statements that its failure needs.
 ///

@@ -54,7 +54,7 @@ public struct Trial: Sendable {
     if !run.hasFound, !isDecided { Self.settle(&run, scenario) }
     // With checked claims, nothing else is settled.
     if scenario.judge != .none, try run.workload.hasPaidClaim(in: run) {
-      run.milestones?.note(.claimPaid)
+      run.milestones?.record(.claimPaid)
     }
     // The final requests aren't part of the scenario.
     reached = run.milestones?.reached ?? Milestones()
@@ -72,9 +72,9 @@ public struct Trial: Sendable {
     run.sustainLoad(for: scenario.sustain)
     let mended = run.settleMended(scenario, after: frozen.noProgressReason)
     if frozen.noProgressReason != nil || mended?.noProgressReason != nil {
-      run.milestones?.note(.excused)
+      run.milestones?.record(.excused)
     }
-    if (mended ?? frozen).isSettled { run.milestones?.note(.settled) }
+    if (mended ?? frozen).isSettled { run.milestones?.record(.settled) }
   }
 
   /// The first safety violation, or else the first violation.

@@ -78,8 +78,8 @@ public struct TwinsSpace: Sendable {
   /// The scenario at an index; nil if it equals that of another index with twins swapped.
   ///
   /// Consecutive indices give dissimilar scenarios, so that the first few are a sample of all.
-  public func scenario(at place: UInt64) -> Scenario? {
-    var number = places.dividingFullWidth((place % places).multipliedFullWidth(by: stride))
+  public func scenario(at index: UInt64) -> Scenario? {
+    var number = places.dividingFullWidth((index % places).multipliedFullWidth(by: stride))
       .remainder
     var draw = Draw(seed: number)
     let names = identities[Int(number % UInt64(identities.count))]
@@ -100,7 +100,7 @@ public struct TwinsSpace: Sendable {
     var scenario = Scenario()
     scenario.replicas = replicas
     scenario.quality.latency = .fixed(Self.delay.rawValue)
-    scenario.patience = .milliseconds(100)
+    scenario.viewTimeout = .milliseconds(100)
     (scenario.checkpoint, scenario.window) = (4, 8)
     scenario.claims = 1
     // More than can be decided, so that requests are pending in every round.

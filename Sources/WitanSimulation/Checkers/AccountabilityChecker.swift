@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// Accountability: evidence reported by correct replicas is valid and names only faulty replicas.
 /// After a fork with at most twice the fault bound faulty, the records on the disks of correct
@@ -14,7 +13,7 @@ public struct AccountabilityChecker: Checker {
   /// The proved votes for invalid blocks, one for each replica and block.
   public private(set) var falseVotes: [any Denunciation] = []
   /// The result of the audit after a fork.
-  public private(set) var verdict: Audit.Verdict?
+  public private(set) var verdict: Audit.Findings?
 
   /// The number of false votes that are kept.
   static let memory = 4_096
@@ -114,7 +113,7 @@ public struct AccountabilityChecker: Checker {
     for machine in cluster.machines.indices where context.isCorrect(machine) {
       for record in cluster.machines[machine].disk.recordsForAudits { audit.add(record) }
     }
-    let verdict = audit.verdict()
+    let verdict = audit.findings()
     self.verdict = verdict
     for culprit in verdict.culprits where !context.isFaulty(culprit) {
       findings.add(

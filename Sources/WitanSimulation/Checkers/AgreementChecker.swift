@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// Agreement: the applications of all correct machines execute one chain of blocks, without gaps,
 /// across restarts.
@@ -7,7 +6,7 @@ import WitanCrypto
 /// It compares the executed blocks rather than the replicas' reports, and remembers all sequence
 /// numbers, so that machines that join or return late are compared as well (F52).
 public struct AgreementChecker: Checker {
-  private struct Place: Sendable {
+  private struct Position: Sendable {
     let block: Digest
     /// The digests of the requests that ran, in order.
     let runs: [Digest]
@@ -26,7 +25,7 @@ public struct AgreementChecker: Checker {
 
   public var context: CheckerContext
   public private(set) var findings = Findings()
-  private var order: [Place?] = []
+  private var order: [Position?] = []
   private var standings: [Standing]
   /// The sequence numbers at which correct machines executed different blocks.
   public private(set) var forks: [SequenceNumber] = []
@@ -60,7 +59,7 @@ public struct AgreementChecker: Checker {
     }
   }
 
-  private func place(at sequence: SequenceNumber) -> Place? {
+  private func place(at sequence: SequenceNumber) -> Position? {
     let index = Int(clamping: sequence.rawValue) - 1
     return order.indices.contains(index) ? order[index] : nil
   }
@@ -124,7 +123,7 @@ public struct AgreementChecker: Checker {
     // A sequence number far ahead must not exhaust memory.
     guard sequence.distance(after: length) <= 1 << 20 else { return }
     while length < sequence { order.append(nil) }
-    order[Int(sequence.rawValue) - 1] = Place(
+    order[Int(sequence.rawValue) - 1] = Position(
       block: header.digest, runs: execution.requests.map(\.digest), timestamp: header.timestamp)
   }
 

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// Certificates: each decision and each stable checkpoint that a correct replica reports is signed
 /// by a quorum of its epoch's members. A light client verifies them from the genesis on; the quorum
@@ -78,7 +77,7 @@ public struct CertificateChecker: Checker {
     do throws(LightClient.Fault) {
       try lights[Int(certificate.epoch.rawValue)].verify(certificate, of: header)
       checkQuorum(certificate.commits, in: certificate.epoch, at: sequence, observation)
-      note(certificate)
+      record(certificate)
     } catch {
       findings.add(
         .certificate, at: observation, sequence,
@@ -136,7 +135,7 @@ public struct CertificateChecker: Checker {
     return isQuorum(certificate.commits, in: certificate.epoch)
   }
 
-  private mutating func note(_ certificate: CommitCertificate) {
+  private mutating func record(_ certificate: CommitCertificate) {
     var known = checked[certificate.sequence] ?? Checked(certificate: certificate)
     if known.certificate.digest != certificate.digest
       || known.certificate.view != certificate.view
@@ -157,9 +156,9 @@ public struct CertificateChecker: Checker {
 
   private mutating func check(_ certificate: CheckpointCertificate, _ observation: Observation) {
     guard certificate.epoch <= epoch else { return }
-    let place = Int(certificate.epoch.rawValue)
+    let index = Int(certificate.epoch.rawValue)
     do throws(LightClient.Fault) {
-      try lights[place].verify(certificate)
+      try lights[index].verify(certificate)
       checkQuorum(
         certificate.signatures, in: certificate.epoch, at: certificate.sequence, observation)
       if certificate.endsEpoch, endings[certificate.epoch] == nil {

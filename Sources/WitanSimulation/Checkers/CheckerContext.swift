@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// The genesis, the machines, the clients and the faulty replicas, which checkers know in advance.
 public struct CheckerContext: Sendable {

@@ -9,15 +9,15 @@ public struct Diagnosis: Sendable, CustomStringConvertible {
 
   /// Diagnoses the cluster's present state.
   public init(of cluster: Cluster) {
-    let look = Look(at: cluster)
+    let inspection = Inspection(at: cluster)
     sentences = [
-      look.power, look.absences, look.views, look.gaps, look.demand,
+      inspection.power, inspection.absences, inspection.views, inspection.gaps, inspection.demand,
     ].compactMap { $0 }
   }
 }
 
 /// Describes a cluster's present state.
-private struct Look {
+private struct Inspection {
   let cluster: Cluster
   let connections: Connections
   let correct: [Int]
@@ -72,8 +72,8 @@ private struct Look {
         ? "in view \(replica.view) under \(replica.currentLeader)"
         : "waiting for \(replica.currentLeader) to open view \(replica.view)"
       let epoch = replica.epoch == 0 ? "" : " of epoch \(replica.epoch)"
-      if let place = groups.firstIndex(where: { $0.text == text + epoch }) {
-        groups[place].nodes.append(node)
+      if let index = groups.firstIndex(where: { $0.text == text + epoch }) {
+        groups[index].nodes.append(node)
       } else {
         groups.append((text + epoch, [node]))
       }

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// Durability: across restarts, a correct machine never contradicts a signed statement, never votes
 /// in a view that it left, includes all its locks in every view-change, and never deletes a state
@@ -8,7 +7,7 @@ import WitanCrypto
 /// It checks the messages that left the machine, and knows nothing of journals. The simulated
 /// machine itself reports signatures that leave too early, and what a restart would lose.
 public struct DurabilityChecker: Checker {
-  private struct Place: Hashable {
+  private struct Position: Hashable {
     let kind: StatementKind
     let epoch: Epoch
     let view: View
@@ -17,7 +16,7 @@ public struct DurabilityChecker: Checker {
 
   /// The statements of one machine in all its lives.
   private struct Record {
-    var said: [Place: Digest] = [:]
+    var said: [Position: Digest] = [:]
     var room = 1 << 10
     /// The latest view in which it voted or that it asked for, and its epoch.
     var epoch: Epoch = 0
@@ -58,9 +57,9 @@ public struct DurabilityChecker: Checker {
         )
       }
       switch message {
-      case .prePrepare, .prepare, .commit, .checkpoint, .newView: note(signed, observation)
+      case .prePrepare, .prepare, .commit, .checkpoint, .newView: record(signed, observation)
       case .viewChange(let viewChange):
-        if note(signed, observation) { check(viewChange, observation) }
+        if record(signed, observation) { check(viewChange, observation) }
       default: break
       }
     case .report(.enteredEpoch(let epoch, let members)):
@@ -90,16 +89,16 @@ public struct DurabilityChecker: Checker {
 
   /// Remembers a statement; returns whether it is new.
   @discardableResult
-  private mutating func note(_ signed: SignedStatement, _ observation: Observation) -> Bool {
+  private mutating func record(_ signed: SignedStatement, _ observation: Observation) -> Bool {
     let (node, statement) = (observation.node, signed.statement)
     let isOnePerView = statement.kind == .viewChange || statement.kind == .newView
-    let place = Place(
+    let index = Position(
       kind: statement.kind, epoch: statement.epoch, view: statement.view,
       sequence: isOnePerView ? 0 : statement.sequence)
-    let first = records[node].said.updateValue(statement.digest, forKey: place)
+    let first = records[node].said.updateValue(statement.digest, forKey: index)
     if let first {
       if first != statement.digest {
-        records[node].said[place] = first
+        records[node].said[index] = first
         findings.add(
           .contradiction, at: observation, statement.sequence,
           detail:

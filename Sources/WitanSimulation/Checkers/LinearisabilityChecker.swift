@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// Linearisability: the clients' requests and answers are explained by an order in which each
 /// operation takes effect at one moment between request and answer. The order is searched for each
@@ -37,11 +36,6 @@ public struct LinearisabilityChecker: Checker {
     isOfRegisters = context.application.store != nil
   }
 
-  /// The number of keys that became too expensive to check.
-  public var keysGivenUp: Int {
-    histories.reduce(0) { $1.value.isGivenUp ? $0 + 1 : $0 }
-  }
-
   public mutating func observe(_ observation: Observation) {
     guard isOfRegisters else { return checkRealTime(observation) }
     switch observation.event {
@@ -76,7 +70,7 @@ public struct LinearisabilityChecker: Checker {
   }
 
   /// A request of an unknown or hostile client runs: its writes may take effect from now on.
-  mutating func note(stray request: Request) {
+  mutating func record(stray request: Request) {
     guard isOfRegisters, !honest.contains(request.client) else { return }
     names += 1
     for (key, action) in Self.effects(of: request.operations) {
@@ -96,8 +90,8 @@ public struct LinearisabilityChecker: Checker {
       case .get(let name): (key, action) = (name, .read)
       case .reconfigure, .impossible, .deposit, .withdraw, .nextMembers, nil: continue
       }
-      if let place = effects.firstIndex(where: { $0.key == key }) {
-        if action != .read { effects[place].action = action }
+      if let index = effects.firstIndex(where: { $0.key == key }) {
+        if action != .read { effects[index].action = action }
       } else {
         effects.append((key, action))
       }

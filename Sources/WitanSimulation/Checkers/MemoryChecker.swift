@@ -12,29 +12,30 @@ public struct MemoryChecker: Sendable {
   public init() {}
 
   /// Inspects a replica.
-  mutating func look(at host: Host<ReplicatedApplication>, of node: Int, at time: Micros) {
+  mutating func inspect(at host: Host<ReplicatedApplication>, of node: Int, at time: Micros) {
     looks += 1
-    for count in host.resourceUsage.exceeded { note(count, of: node, at: time) }
+    for count in host.resourceUsage.exceeded { record(count, of: node, at: time) }
     if let fault = host.replica.invariantFault {
       findings.add(.invariant, node: node, time: time, host.replica.executed, detail: fault)
     }
   }
 
-  mutating func note(_ count: ResourceUsage.Count, of node: Int, at time: Micros) {
+  mutating func record(_ count: ResourceUsage.Count, of node: Int, at time: Micros) {
     findings.add(
       .memory, node: node, time: time,
       detail: "holds \(count.held) \(count.name); at most \(count.bound) are allowed")
   }
 
   /// Inspects the correct ones among some machines.
-  mutating func look(at nodes: some Sequence<Int>, of cluster: Cluster, context: CheckerContext) {
+  mutating func inspect(at nodes: some Sequence<Int>, of cluster: Cluster, context: CheckerContext)
+  {
     let parameters = cluster.configuration.parameters
     // From the oldest state served to others, each up to a window below the next, to the highest
     // executed one, a window above.
     let states =
       Replica.servedStatesLimit * Int(parameters.window / max(1, parameters.checkpointInterval)) + 3
     for node in nodes where context.isCorrect(node) {
-      look(at: cluster.machines[node].host, of: node, at: cluster.now)
+      inspect(at: cluster.machines[node].host, of: node, at: cluster.now)
       let held = cluster.machines[node].disk.states.count
       if held > states {
         findings.add(

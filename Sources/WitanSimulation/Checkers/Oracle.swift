@@ -33,8 +33,8 @@ public struct Oracle: Sendable {
   private var corruptions = 0
   private var knownEpoch: Epoch = 0
   /// The number of events at the last inspection of a replica, and the next machine to inspect.
-  private var lookedAt: UInt64 = 0
-  private var nextLook = 0
+  private var inspectedAt: UInt64 = 0
+  private var nextInspected = 0
   /// A machine that has just suspected its leader, and still holds all of that leader's proposals.
   private var suspecting: Int?
   private var observations: [Observation] = []
@@ -115,13 +115,13 @@ public struct Oracle: Sendable {
   /// Processes observations that the caller took from the cluster. `inout` only to avoid copying
   /// the cluster.
   public mutating func watch(_ observations: [Observation], in cluster: inout Cluster) {
-    noteCorruptions(in: &cluster)
+    recordCorruptions(in: &cluster)
     for observation in observations { observe(observation) }
-    lookNowAndThen(at: &cluster)
+    inspectPeriodically(at: &cluster)
   }
 
   /// Exempts machines that became faulty.
-  mutating func noteCorruptions(in cluster: inout Cluster) {
+  mutating func recordCorruptions(in cluster: inout Cluster) {
     guard cluster.corruptions != corruptions else { return }
     corruptions = cluster.corruptions
     distrust(cluster.faulty)
@@ -132,28 +132,28 @@ public struct Oracle: Sendable {
   ///
   /// An inspection visits every slot of the window, which is expensive. Each replica is inspected
   /// every few dozen blocks.
-  mutating func lookNowAndThen(at cluster: inout Cluster) {
+  mutating func inspectPeriodically(at cluster: inout Cluster) {
     if let fork = unaudited.take() {
       accountability.audit(fork: fork.height, in: fork.epoch, of: cluster)
     }
     if let due = progress?.due, cluster.now >= due { inspectProgress(of: cluster) }
-    if let node = suspecting.take() { memory.look(at: [node], of: cluster, context: context) }
+    if let node = suspecting.take() { memory.inspect(at: [node], of: cluster, context: context) }
     let pause = max(128, cluster.configuration.parameters.window) * UInt64(cluster.machineCount)
-    guard cluster.events - lookedAt >= pause else { return }
-    lookedAt = cluster.events
-    memory.look(at: CollectionOfOne(nextLook), of: cluster, context: context)
-    nextLook = (nextLook + 1) % cluster.machineCount
+    guard cluster.events - inspectedAt >= pause else { return }
+    inspectedAt = cluster.events
+    memory.inspect(at: CollectionOfOne(nextInspected), of: cluster, context: context)
+    nextInspected = (nextInspected + 1) % cluster.machineCount
   }
 
   /// Checks the bounds on progress, if the faults have ended.
   mutating func inspectProgress(of cluster: Cluster) {
     guard isSafe, let detail = progress?.inspect(cluster, context) else { return }
-    noteStall("\(detail): \(Diagnosis(of: cluster))", at: cluster.now)
+    recordStall("\(detail): \(Diagnosis(of: cluster))", at: cluster.now)
   }
 
   /// Inspects all replicas.
-  public mutating func look(at cluster: Cluster) {
-    memory.look(at: 0..<cluster.machineCount, of: cluster, context: context)
+  public mutating func inspect(at cluster: Cluster) {
+    memory.inspect(at: 0..<cluster.machineCount, of: cluster, context: context)
   }
 
   public mutating func observe(_ observation: Observation) {
@@ -206,7 +206,7 @@ public struct Oracle: Sendable {
     validity.observe(observation)
     state.observe(observation)
     if state.frontier > frontier {
-      for request in execution.requests { linearisability.note(stray: request) }
+      for request in execution.requests { linearisability.record(stray: request) }
     }
   }
 
@@ -244,7 +244,7 @@ public struct Oracle: Sendable {
   }
 
   /// Records a liveness violation.
-  mutating func noteStall(_ detail: String, at time: Micros) {
+  mutating func recordStall(_ detail: String, at time: Micros) {
     progress = nil
     liveness.add(.liveness, node: 0, time: time, agreement.length, detail: detail)
   }

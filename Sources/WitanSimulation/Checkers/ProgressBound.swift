@@ -1,4 +1,3 @@
-import WitanNetwork
 import Witan
 
 /// An upper bound for the time until all pending requests are executed by all connected replicas,
@@ -11,18 +10,18 @@ import Witan
 ///   disk's sync, the application's longest validation, and the work for a full block and a
 ///   view-change with a window of locks. Retransmission intervals are at most 16
 ///   latencies (`Pacemaker`: latency plus four deviations of at most three latencies each) and half
-///   the patience ceiling. With loss p, r attempts fail with probability p^r; r is chosen so that
+///   the maximum view time-out. With loss p, r attempts fail with probability p^r; r is chosen so that
 ///   this is below one in a million.
-/// * **Finding neighbours**: with discovery, each node asks a bootstrap node at every eighth tick,
-///   and gives up unanswered requests after a while.
+/// * **Finding neighbours**: with discovery, each node asks the bootstrap nodes in turn: once to
+///   announce itself, and once to learn of the others.
 /// * **Coming together**: the measured delays may be anything up to the ceiling. Within two
 ///   ceilings replicas exchange their status and every fourth time their view-changes, and join the
 ///   highest view.
 /// * **Failing views**: each view whose leader is faulty, down or cut off costs at most the
-///   patience ceiling and an exchange. So do views whose leader is skipped by some replicas, which
+///   maximum view time-out and an exchange. So do views whose leader is skipped by some replicas, which
 ///   are within the fault bound. In round-robin order all of these may come in a row. The view of a
-///   correct leader needs three exchanges to open. Views that fail because the patience is shorter
-///   than an agreement cost at most twice the last one, since patience doubles.
+///   correct leader needs three exchanges to open. Views that fail because the view time-out is shorter
+///   than an agreement cost at most twice the last one, since it doubles.
 /// * **Catching up**: a manifest, its chunks (eight at a time) and the following blocks, up to a
 ///   window, four in each answer.
 /// * **Working off**: the pending requests fill a number of blocks, each with four exchanges.
@@ -55,8 +54,8 @@ public struct ProgressBound: Sendable {
     let connections = Connections(in: cluster)
     repetitions = cluster.network.qualities.map(Self.repetitions).max() ?? 1
     let delay = Self.delay(in: cluster)
-    let ceiling = Self.slowed(parameters.patienceCeiling, in: cluster)
-    let interval = min(ceiling / 2, delay * 16 + parameters.patienceFloor)
+    let ceiling = Self.slowed(parameters.maximumViewTimeout, in: cluster)
+    let interval = min(ceiling / 2, delay * 16 + parameters.minimumViewTimeout)
     exchange = delay + interval * (repetitions - 1)
     // The leaders whose views may fail: those outside the core, and as many more as the fault bound
     // tolerates.
@@ -83,8 +82,8 @@ public struct ProgressBound: Sendable {
     (catchingUp, workingOff) = (exchange * catching + ceiling, exchange * 4 * blocks)
     var acquaintance: [Part] = []
     if case .gossip(let gossip) = cluster.configuration.topology, gossip.bootstrap > 0 {
-      let silence = gossip.discovery.patience + gossip.discoveryInterval
-      let span = (silence + Self.delay(in: cluster) * 2) * (8 * repetitions)
+      let round = gossip.discoveryInterval + Self.delay(in: cluster) * 2
+      let span = round * (2 * UInt64(gossip.bootstrap) * repetitions)
       acquaintance.append(Part(name: "finding neighbours", span: span))
     }
     parts =
@@ -126,14 +125,15 @@ public struct ProgressBound: Sendable {
       delay = delay * 8 + (parameters.heartbeat + delay * 2) * UInt64(parameters.historyLength)
     }
     let sync = cluster.machines.map(\.disk.syncTime).max() ?? 0
-    let look = cluster.configuration.look.map { Micros($0.sample(.max - .max >> 20)) } ?? 0
+    let validationTime =
+      cluster.configuration.validationTime.map { Micros($0.sample(.max - .max >> 20)) } ?? 0
     let parameters = cluster.configuration.parameters
     let signatures =
       parameters.window * UInt64(cluster.machines.count) + UInt64(parameters.blockRequestLimit)
     let costs = cluster.costs
     let work = (costs.verify + costs.sign + costs.execute) * signatures
     // A sync may have to wait for the previous one.
-    return max(delay, 1) + sync * 2 + look + work
+    return max(delay, 1) + sync * 2 + validationTime + work
   }
 
   /// The duration of a span on the slowest clock.

@@ -1,10 +1,9 @@
 import Witan
-import WitanCrypto
 
 /// Liveness under load: while a quorum of correct members is connected and no fault changes, every
 /// ``Wait`` ends in time, every turn ends, and a member that lost its journal votes again.
 ///
-/// It inspects the replicas at intervals. Bounds count in the longest turn and patience that a
+/// It inspects the replicas at intervals. Bounds count in the longest turn and view time-out that a
 /// correct member has meanwhile, since earlier faults may have raised them. See <doc:Checks>.
 struct ProgressChecker: Sendable {
   /// A step that the correct members must take in bounded time.
@@ -28,13 +27,13 @@ struct ProgressChecker: Sendable {
     var pace: Pace
   }
 
-  /// The longest turn and patience during some time.
+  /// The longest turn and view time-out during some time.
   private struct Pace: Sendable {
     var turn: Micros = 0
-    var patience: Micros = 0
+    var viewTimeout: Micros = 0
 
     mutating func include(_ other: Pace) {
-      (turn, patience) = (max(turn, other.turn), max(patience, other.patience))
+      (turn, viewTimeout) = (max(turn, other.turn), max(viewTimeout, other.viewTimeout))
     }
   }
 
@@ -57,7 +56,7 @@ struct ProgressChecker: Sendable {
     var limit: (epoch: Epoch, view: View, stable: SequenceNumber)?
   }
 
-  /// The time between two inspections: half of the shortest patience.
+  /// The time between two inspections: half of the shortest view time-out.
   private(set) var interval: Micros
   /// The time of the next inspection.
   private(set) var due: Micros
@@ -73,7 +72,7 @@ struct ProgressChecker: Sendable {
   /// Creates a checker that begins when the last fault has begun or ended.
   init(for cluster: Cluster, from calm: Micros) {
     (self.calm, due) = (calm, calm)
-    interval = cluster.configuration.parameters.patienceFloor / 2 + 1
+    interval = cluster.configuration.parameters.minimumViewTimeout / 2 + 1
     turns = Array(repeating: Turn(), count: cluster.machineCount)
     decided = Array(repeating: 0, count: cluster.machineCount)
     rejoining = Array(repeating: nil, count: cluster.machineCount)
@@ -128,15 +127,19 @@ struct ProgressChecker: Sendable {
       return nil
     }
     var pace = Pace()
-    var shortest = cluster.configuration.parameters.patience
+    var shortest = cluster.configuration.parameters.viewTimeout
     for node in voters.core {
-      let (clock, patience) = (cluster.machines[node].clock, cluster.replica(at: node).patience)
+      let (clock, viewTimeout) = (
+        cluster.machines[node].clock, cluster.replica(at: node).viewTimeout
+      )
       let turn = clock.span(cluster.replica(at: node).turn)
-      pace.include(Pace(turn: turn, patience: clock.span(patience)))
+      pace.include(Pace(turn: turn, viewTimeout: clock.span(viewTimeout)))
       turns[node].latest = turn + turn / 2
       turns[node].allowed = max(turns[node].allowed, turns[node].latest)
-      if !cluster.replica(at: node).hasSeat { turns[node].isFollowing = true }
-      shortest = min(shortest, patience)
+      shortest = min(shortest, viewTimeout)
+    }
+    for node in turns.indices where !cluster.replica(at: node).hasSeat {
+      turns[node].isFollowing = true
     }
     interval = shortest / 2 + 1
     update(in: cluster, voters, pace)
@@ -213,7 +216,7 @@ struct ProgressChecker: Sendable {
         case .votes(let sequence, let node):
           (
             "the checkpoint at \(sequence), which \(cluster.name(of: node)) asks for,",
-            (open.pace.patience + bound.exchange) * (2 * bound.repetitions * voters.laps)
+            (open.pace.viewTimeout + bound.exchange) * (2 * bound.repetitions * voters.laps)
           )
         }
       guard cluster.now - open.since > allowed else { continue }
@@ -229,13 +232,13 @@ struct ProgressChecker: Sendable {
     let epochs =
       1 + min(voters.epoch.rawValue - min(voters.epoch, open.epoch).rawValue, voters.others)
     let views = (voters.longestRun + 2) * epochs + bound.repetitions - 1
-    return (open.pace.turn + open.pace.patience) * views + bound.workingOff
+    return (open.pace.turn + open.pace.viewTimeout) * views + bound.workingOff
       * (voters.longestRun + 1)
   }
 
   /// The time until an idle replica has sent its status to a correct member, and has the answer.
   private static func repair(_ pace: Pace, _ voters: Voters, _ bound: ProgressBound) -> Micros {
-    (pace.patience * 8 + bound.exchange) * (2 * bound.repetitions + voters.others)
+    (pace.viewTimeout * 8 + bound.exchange) * (2 * bound.repetitions + voters.others)
   }
 
   private func endlessTurn(in cluster: Cluster, _ voters: Voters) -> String? {

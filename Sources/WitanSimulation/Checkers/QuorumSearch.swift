@@ -17,20 +17,20 @@ struct QuorumSearch {
   let threshold: VotingPower
   /// The number of pairs to examine before giving up. A few cuts make a few circles; only dozens of
   /// members with individual cuts would take too long.
-  private var patience = 1 << 20
+  private var budget = 1 << 20
 
   init(threshold: VotingPower) { self.threshold = threshold }
 
   /// Circles that form a connected quorum; nil if there are none.
   mutating func quorum(of circles: [Circle]) -> [Circle]? {
-    patience -= circles.count * circles.count
-    guard patience > 0 else { return nil }
+    budget -= circles.count * circles.count
+    guard budget > 0 else { return nil }
     // Of two circles that aren't connected, one must be excluded.
     var (rest, lost) = (circles, VotingPower(0))
     var pair: (Circle, Circle)?
     while let one = rest.popLast() {
-      guard let place = rest.firstIndex(where: { !one.hears($0) }) else { continue }
-      let other = rest.remove(at: place)
+      guard let index = rest.firstIndex(where: { !one.hears($0) }) else { continue }
+      let other = rest.remove(at: index)
       lost = lost + min(one.power, other.power)
       pair = pair ?? (one, other)
     }

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// A plain and slow specification of valid view-changes and new-views (OSDI '99 §4.4, TOCS '02
 /// §4.5, and *Deviations* in the core's documentation). It shares no code with the replica but the

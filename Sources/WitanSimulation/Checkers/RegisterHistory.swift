@@ -65,8 +65,8 @@ struct RegisterHistory: Sendable {
 
   /// An operation was never sent, or a read wasn't answered: it had no effect.
   mutating func cancel(_ name: UInt64) {
-    guard !isGivenUp, let place = pending.firstIndex(where: { $0.name == name }) else { return }
-    let operation = pending.remove(at: place)
+    guard !isGivenUp, let index = pending.firstIndex(where: { $0.name == name }) else { return }
+    let operation = pending.remove(at: index)
     var left: Set<Configuration> = []
     // any order: a set becomes a set
     for var configuration in configurations {
@@ -80,10 +80,10 @@ struct RegisterHistory: Sendable {
 
   /// An operation is answered; a nil answer only confirms it. Returns whether an order explains it.
   mutating func end(_ name: UInt64, _ answer: [UInt8]?) -> Bool {
-    guard !isGivenUp, let place = pending.firstIndex(where: { $0.name == name }) else {
+    guard !isGivenUp, let index = pending.firstIndex(where: { $0.name == name }) else {
       return true
     }
-    let ended = pending[place]
+    let ended = pending[index]
     // Usually nothing else is pending.
     if pending.count == 1, configurations.count == 1, let only = configurations.first,
       only.done == SIMD16()
@@ -112,7 +112,7 @@ struct RegisterHistory: Sendable {
         return true
       }
     }
-    pending.remove(at: place)
+    pending.remove(at: index)
     guard !reached.isEmpty else {
       giveUp()
       return false
@@ -134,15 +134,15 @@ struct RegisterHistory: Sendable {
 
   /// Forgets values that the key can't have any more.
   private mutating func forgetValues() {
-    var places = [Word](repeating: 0, count: values.count + 1)
+    var indexes = [Word](repeating: 0, count: values.count + 1)
     var kept: [[UInt8]] = []
     func place(_ word: Word) -> Word {
       guard word != 0 else { return 0 }
-      if places[Int(word)] == 0 {
+      if indexes[Int(word)] == 0 {
         kept.append(values[Int(word) - 1])
-        places[Int(word)] = Word(kept.count)
+        indexes[Int(word)] = Word(kept.count)
       }
-      return places[Int(word)]
+      return indexes[Int(word)]
     }
     pending = pending.map { Pending(name: $0.name, seat: $0.seat, written: $0.written.map(place)) }
     // any order: indices of values are arbitrary

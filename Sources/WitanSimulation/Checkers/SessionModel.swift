@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// A plain specification of client sessions. A request runs if it hasn't expired and its number is
 /// above the last one of its client's session. A session expires when its last run is more than a

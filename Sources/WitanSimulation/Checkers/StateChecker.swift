@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// States: a reference application executes the agreed order once. The state of every machine at
 /// every checkpoint, every certified, installed or restored state, and every result sent to a

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// Validity: each executed block was approved by correct members and is valid; it contains only
 /// requests that clients signed and sent, and exactly those run that the sessions allow.
@@ -41,7 +40,7 @@ public struct ValidityChecker: Checker {
   public mutating func observe(_ observation: Observation) {
     switch observation.event {
     case .asked(let request):
-      if honest.contains(request.client) { note(request) }
+      if honest.contains(request.client) { record(request) }
     case .validated(let block, .valid):
       if context.isCorrect(observation.node) { approval(for: block, by: observation.node) }
     case .report(.enteredEpoch(let epoch, let members)):
@@ -65,7 +64,7 @@ public struct ValidityChecker: Checker {
     }
   }
 
-  private mutating func note(_ request: Request) {
+  private mutating func record(_ request: Request) {
     asked[request.digest] = request.expiry
     guard asked.count > askedLimit else { return }
     let frontier = frontier

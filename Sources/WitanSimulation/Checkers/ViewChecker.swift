@@ -1,11 +1,10 @@
 import Witan
-import WitanCrypto
 
 /// Views: a correct replica enters a view after the first only with a new-view that rests on valid
 /// view-changes of a quorum and proposes the blocks that follow from them. A ``ReferenceVerifier``
 /// checks the new-views that the replica itself received.
 public struct ViewChecker: Checker {
-  private struct Place: Hashable {
+  private struct Position: Hashable {
     let epoch: Epoch
     let view: View
   }
@@ -13,13 +12,13 @@ public struct ViewChecker: Checker {
   /// The identity of a view-change.
   private struct Name: Hashable {
     let signer: ReplicaID
-    let place: Place
+    let place: Position
     let sequence: SequenceNumber
     let digest: Digest
 
     init(_ signed: SignedStatement) {
       signer = signed.signer
-      place = Place(epoch: signed.statement.epoch, view: signed.statement.view)
+      place = Position(epoch: signed.statement.epoch, view: signed.statement.view)
       sequence = signed.statement.sequence
       digest = signed.statement.digest
     }
@@ -40,9 +39,9 @@ public struct ViewChecker: Checker {
   public private(set) var findings = Findings()
   private var memberships: [Epoch: Membership]
   /// The new-views for each view, latest last.
-  private var openings: [Place: [Opening]] = [:]
+  private var openings: [Position: [Opening]] = [:]
   /// The views with a valid new-view that was sent to all.
-  private var open: Set<Place> = []
+  private var open: Set<Position> = []
   /// The view-changes that were sent.
   private var asked: [Name: ViewChange] = [:]
   private let memory: Int
@@ -58,8 +57,8 @@ public struct ViewChecker: Checker {
 
   public mutating func observe(_ observation: Observation) {
     switch observation.event {
-    case .sent(.viewChange(let viewChange), _): note(viewChange)
-    case .sent(.newView(let newView), let receiver): note(newView, to: receiver)
+    case .sent(.viewChange(let viewChange), _): record(viewChange)
+    case .sent(.newView(let newView), let receiver): record(newView, to: receiver)
     case .report(.enteredEpoch(let epoch, let members)):
       if context.isCorrect(observation.node), memberships[epoch] == nil {
         memberships[epoch] = members
@@ -68,20 +67,20 @@ public struct ViewChecker: Checker {
     case .report(.enteredView(let epoch, let view, let leader))
     where view > 0 && context.isCorrect(observation.node)
       && leader != context.names[observation.node]:
-      checkEntry(Place(epoch: epoch, view: view), observation)
+      checkEntry(Position(epoch: epoch, view: view), observation)
     default: break
     }
   }
 
-  private mutating func note(_ viewChange: ViewChange) {
+  private mutating func record(_ viewChange: ViewChange) {
     // Floods of view-changes must not exhaust memory. New-views with missing ones aren't judged.
     if asked.count >= memory { asked.removeAll(keepingCapacity: true) }
     asked[Name(viewChange.signed)] = viewChange
   }
 
-  private mutating func note(_ newView: NewView, to receiver: ReplicaID?) {
+  private mutating func record(_ newView: NewView, to receiver: ReplicaID?) {
     let statement = newView.statement
-    let place = Place(epoch: statement.epoch, view: statement.view)
+    let place = Position(epoch: statement.epoch, view: statement.view)
     guard !open.contains(place), let members = memberships[statement.epoch],
       newView.signer == members[members.leader(of: statement.view)].id
     else { return }
@@ -102,7 +101,7 @@ public struct ViewChecker: Checker {
     openings[place] = known
   }
 
-  private mutating func checkEntry(_ place: Place, _ observation: Observation) {
+  private mutating func checkEntry(_ place: Position, _ observation: Observation) {
     guard !open.contains(place), let members = memberships[place.epoch] else { return }
     let verifier = ReferenceVerifier(
       context.genesis, scheme: context.scheme, epoch: place.epoch, members: members)

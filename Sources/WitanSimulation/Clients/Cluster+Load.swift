@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanDraw
 
 extension Cluster {
@@ -65,7 +64,7 @@ extension Cluster {
   }
 
   /// A client's request is finished.
-  mutating func noteFinished(_ client: Int) {
+  mutating func recordFinished(_ client: Int) {
     guard case .load(var loaded) = clients[client].activity else { return }
     guard let rest = loaded.nextAfterAnswer() else { return }
     clients[client].activity = .load(loaded)

@@ -1,6 +1,4 @@
 import Witan
-import WitanCrypto
-import WitanDraw
 
 /// The behaviour of a hostile client.
 public enum HostileBehaviour: String, CaseIterable, Hashable, Sendable {

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanEvents
 
 /// The traffic of a cluster, and the digest of its event log.
@@ -37,14 +36,14 @@ public struct Account: Sendable {
   }
 
   /// Removes and returns the recorded events, which the digest still covers.
-  mutating func takeEvents() -> [Event] {
+  package mutating func takeEvents() -> [Event] {
     let events = recorder?.events ?? []
     events.withUnsafeBytes { hash.update($0) }
     recorder?.removeAll()
     return events
   }
 
-  mutating func noteSent(_ message: Message, copies: Int, size: Int) {
+  mutating func recordSent(_ message: Message, copies: Int, size: Int) {
     total.add(copies, of: size)
     if let kind = message.kind { byKind[kind, default: Traffic()].add(copies, of: size) }
   }

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// Adversaries in a cluster.
 extension Cluster {
@@ -82,7 +81,7 @@ extension Cluster {
     }
     let own = machines[index].id
     let others = homes.indices.lazy.map { ReplicaID(UInt32($0)) }.filter { $0 != own }
-    machines[index].misbehaviour.note(
+    machines[index].misbehaviour.record(
       acts, insteadOf: message, for: Audience(receiver), among: others)
   }
 
@@ -90,8 +89,8 @@ extension Cluster {
   mutating func dishonest(_ reply: Reply, at index: Int) -> Reply? {
     var sent: Reply? = reply
     let acts = act(at: index) { sent = $0.replaceReply(reply, &$1) }
-    machines[index].misbehaviour.note(acts)
-    machines[index].misbehaviour.note(sent: sent?.signed, insteadOf: reply.signed)
+    machines[index].misbehaviour.record(acts)
+    machines[index].misbehaviour.record(sent: sent?.signed, insteadOf: reply.signed)
     return sent
   }
 
@@ -99,8 +98,8 @@ extension Cluster {
   mutating func dishonest(_ answer: Answer, at index: Int) -> Answer? {
     var sent: Answer? = answer
     let acts = act(at: index) { sent = $0.replaceAnswer(answer, &$1) }
-    machines[index].misbehaviour.note(acts)
-    machines[index].misbehaviour.note(sent: sent?.signed, insteadOf: answer.signed)
+    machines[index].misbehaviour.record(acts)
+    machines[index].misbehaviour.record(sent: sent?.signed, insteadOf: answer.signed)
     return sent
   }
 
@@ -117,8 +116,8 @@ extension Cluster {
       context.state = state
       given = adversary.answer(question, honestly: answer, &context)
     }
-    machines[index].misbehaviour.note(acts)
-    machines[index].misbehaviour.note(answer: given, insteadOf: answer)
+    machines[index].misbehaviour.record(acts)
+    machines[index].misbehaviour.record(answer: given, insteadOf: answer)
     return given
   }
 
@@ -130,7 +129,7 @@ extension Cluster {
       context.coalition.remember(message)
       isHeard = adversary.receives(message, &context)
     }
-    machines[index].misbehaviour.note(acts)
+    machines[index].misbehaviour.record(acts)
     if !isHeard { machines[index].misbehaviour.ignored += 1 }
     return isHeard && machines[index].isUp
   }
@@ -144,7 +143,7 @@ extension Cluster {
       _ = restart(event.node)
     } else {
       let acts = act(at: event.node) { $0.wake(&$1) }
-      machines[event.node].misbehaviour.note(acts)
+      machines[event.node].misbehaviour.record(acts)
     }
   }
 
@@ -187,8 +186,8 @@ extension Cluster {
       guard machines[index].state == .running else { return }
       // A request to its own machine arrives directly.
       if audience == .one(machines[index].id) {
-        let place = packets.add(.request(request), from: index, size: Self.clientMessageSize)
-        return schedule(place, for: index, at: now + delay)
+        let position = packets.add(.request(request), from: index, size: Self.clientMessageSize)
+        return schedule(position, for: index, at: now + delay)
       }
       sendRequest(request, from: index, to: receivers(of: audience, from: index), at: now + delay)
     case .wake(let delay):

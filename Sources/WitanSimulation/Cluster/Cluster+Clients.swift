@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// A simulated client with the shipped session.
 package struct ClientMachine: Sendable {
@@ -90,7 +89,7 @@ extension Cluster {
     case .finished(let tag, let completion):
       let finished = Finished(time: now, client: client, tag: tag, completion: completion)
       emit(.clients, machines.count + client, .finished(finished))
-      noteFinished(client)
+      recordFinished(client)
     case .cancelTimer, .congested, .relieved, .enteredEpoch, .report: break
     }
   }

@@ -28,7 +28,7 @@ extension Cluster {
     public var judging = ClaimJudge.none
     /// The time that applications need to validate a request or block, in microseconds; nil is
     /// none.
-    public var look: Distribution?
+    public var validationTime: Distribution?
     /// The share of requests of which the application accepts only one in a block.
     public var exclusive = 0.0
     /// The starting point of a machine that restarts without a journal.

@@ -14,14 +14,15 @@ package protocol SimulatedConnections: AnyObject, Sendable {
 extension Cluster {
   /// Passes a packet of another machine through a connection.
   @inline(never)
-  mutating func open(_ place: UInt32, at index: Int, over connections: any SimulatedConnections) {
+  mutating func open(_ position: UInt32, at index: Int, over connections: any SimulatedConnections)
+  {
     let frame: (bytes: [UInt8], isDamaged: Bool)
-    switch packets.content(at: place) {
+    switch packets.content(at: position) {
     case .message(let message): frame = (message.encoded, false)
     case .frame(let bytes): frame = (bytes, true)
-    case .request, .query, .reply, .answer: return open(place, at: index)
+    case .request, .query, .reply, .answer: return open(position, at: index)
     }
-    let sender = packets[place].sender
+    let sender = packets[position].sender
     let arrived = connections.carry(
       frame.bytes, from: (sender, machines[sender].life), to: (index, machines[index].life),
       isDamaged: frame.isDamaged)

@@ -8,11 +8,12 @@ import Witan
 /// ```
 extension Cluster {
   /// Queues a packet for verification.
-  mutating func enqueue(_ place: UInt32, at index: Int) {
-    guard machines[index].processor.enqueue(place, from: packets[place].sender, limit: queueLimit)
+  mutating func enqueue(_ position: UInt32, at index: Int) {
+    guard
+      machines[index].processor.enqueue(position, from: packets[position].sender, limit: queueLimit)
     else {
-      emitLoss(place, to: index)
-      return packets.settle(place)
+      emitLoss(position, to: index)
+      return packets.settle(position)
     }
     startVerifying(at: index)
   }
@@ -21,18 +22,18 @@ extension Cluster {
   private mutating func startVerifying(at index: Int) {
     let cores = configuration.cores
     while machines[index].processor.running.count < max(1, cores - 1),
-      let place = machines[index].processor.dequeue()
+      let position = machines[index].processor.dequeue()
     {
-      machines[index].processor.running.append(place)
-      let work = work(on: place, at: index)
+      machines[index].processor.running.append(position)
+      let work = work(on: position, at: index)
       let thread = machines[index].processor.busyUntil
       let end = cores == 1 ? max(now, thread) + work : max(now + work, thread)
-      queue.schedule(ScheduledEvent(.verified, node: index, number: place).ticket, at: end)
+      queue.schedule(ScheduledEvent(.verified, node: index, number: position).ticket, at: end)
     }
   }
 
-  mutating func work(on place: UInt32, at index: Int) -> Micros {
-    let content = packets.content(at: place)
+  mutating func work(on position: UInt32, at index: Int) -> Micros {
+    let content = packets.content(at: position)
     return machines[index].processor.work(on: content, at: costs)
   }
 

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanDraw
 
 /// Delivery of messages.
@@ -29,105 +28,105 @@ extension Cluster {
       configuration.keepsLog || network.conditions.nodeBandwidth != nil
       || network.conditions.quality.bandwidth != nil
     let size = Self.size(of: message, isWeighed: isWeighed)
-    let place = packets.add(.message(message), from: index, size: size)
+    let position = packets.add(.message(message), from: index, size: size)
     let copies: Int
     if let receiver {
       let targets = homes(of: receiver)
       copies = targets.count
       if gossipNetwork == nil {
-        route(place, from: index, to: targets, at: departure)
+        route(position, from: index, to: targets, at: departure)
       } else {
-        route(message, place, from: index, to: targets, at: departure)
+        route(message, position, from: index, to: targets, at: departure)
       }
     } else {
       copies = machines.count - 1
       if gossipNetwork == nil {
-        route(place, from: index, to: 0..<machines.count, at: departure)
+        route(position, from: index, to: 0..<machines.count, at: departure)
       } else {
-        route(message, place, from: index, to: Array(machines.indices), at: departure)
+        route(message, position, from: index, to: Array(machines.indices), at: departure)
       }
     }
-    if configuration.keepsLog { account.noteSent(message, copies: copies, size: size) }
-    settleUnsent(place)
+    if configuration.keepsLog { account.recordSent(message, copies: copies, size: size) }
+    settleUnsent(position)
   }
 
   /// Sends a request that a machine made itself.
   mutating func sendRequest(
     _ request: Request, from index: Int, to receivers: [ReplicaID], at departure: Micros
   ) {
-    let place = packets.add(.request(request), from: index, size: Self.clientMessageSize)
-    route(place, from: index, to: receivers.flatMap(homes(of:)), at: departure)
-    settleUnsent(place)
+    let position = packets.add(.request(request), from: index, size: Self.clientMessageSize)
+    route(position, from: index, to: receivers.flatMap(homes(of:)), at: departure)
+    settleUnsent(position)
   }
 
   mutating func send(_ content: Packet.Content, from index: Int, _ client: Int) {
-    let place = packets.add(content, from: index, size: Self.clientMessageSize)
+    let position = packets.add(content, from: index, size: Self.clientMessageSize)
     let departure = hasCosts ? spend(0, at: index) : now
-    route(place, from: index, to: CollectionOfOne(machines.count + client), at: departure)
-    settleUnsent(place)
+    route(position, from: index, to: CollectionOfOne(machines.count + client), at: departure)
+    settleUnsent(position)
   }
 
   /// The assumed size of messages from and to clients.
   static let clientMessageSize = 256
 
   mutating func route(
-    _ place: UInt32, from index: Int, to targets: some Sequence<Int>, at departure: Micros
+    _ position: UInt32, from index: Int, to targets: some Sequence<Int>, at departure: Micros
   ) {
     let message = network.nextMessage(from: index)
-    let size = packets[place].size
+    let size = packets[position].size
     let own = index < machines.count ? machines[index].id : nil
     for target in targets
     where target != index && (target >= machines.count || machines[target].id != own) {
       let fate = network.fate(of: message, from: index, to: target, bytes: size, at: departure)
       if let clog = fate.clog {
-        packets[place].pending += 1
-        network.hold(place, for: target, in: clog)
+        packets[position].pending += 1
+        network.hold(position, for: target, in: clog)
         continue
       }
       guard let arrival = fate.arrival else {
-        emitLoss(place, to: target)
+        emitLoss(position, to: target)
         continue
       }
       if let bit = fate.flippedBit {
-        damage(place, bit: bit, for: target, at: arrival)
+        damage(position, bit: bit, for: target, at: arrival)
       } else {
-        schedule(place, for: target, at: arrival)
+        schedule(position, for: target, at: arrival)
       }
-      if let echo = fate.echo { schedule(place, for: target, at: echo) }
+      if let echo = fate.echo { schedule(position, for: target, at: echo) }
     }
   }
 
   @inline(__always)
-  mutating func schedule(_ place: UInt32, for target: Int, at arrival: Micros) {
-    packets[place].pending += 1
-    queue.schedule(ScheduledEvent(.delivery, node: target, number: place).ticket, at: arrival)
+  mutating func schedule(_ index: UInt32, for target: Int, at arrival: Micros) {
+    packets[index].pending += 1
+    queue.schedule(ScheduledEvent(.delivery, node: target, number: index).ticket, at: arrival)
   }
 
   /// Removes a packet that has no receivers.
-  mutating func settleUnsent(_ place: UInt32) {
-    if packets[place].pending == 0 { packets.remove(place) }
+  mutating func settleUnsent(_ index: UInt32) {
+    if packets[index].pending == 0 { packets.remove(index) }
   }
 
   /// Delivers a packet with a flipped bit.
-  private mutating func damage(_ place: UInt32, bit: UInt64, for target: Int, at arrival: Micros) {
-    guard case .message(let message) = packets.content(at: place) else {
+  private mutating func damage(_ index: UInt32, bit: UInt64, for target: Int, at arrival: Micros) {
+    guard case .message(let message) = packets.content(at: index) else {
       // Damaged messages from and to clients are lost.
-      return emitLoss(place, to: target)
+      return emitLoss(index, to: target)
     }
     var bytes = message.encoded
     let flipped = bit % UInt64(bytes.count * 8)
     bytes[Int(flipped / 8)] ^= 1 << UInt8(flipped % 8)
-    let sender = packets[place].sender
+    let sender = packets[index].sender
     let damaged = packets.add(.frame(bytes), from: sender, size: bytes.count)
     schedule(damaged, for: target, at: arrival)
   }
 
-  mutating func emitLoss(_ place: UInt32, to target: Int) {
-    guard observed.contains(.deliveries), case .message(let message) = packets.content(at: place)
+  mutating func emitLoss(_ index: UInt32, to target: Int) {
+    guard observed.contains(.deliveries), case .message(let message) = packets.content(at: index)
     else {
       return
     }
-    let sender = packets[place].sender
+    let sender = packets[index].sender
     emit(.deliveries, target, .lost(message, from: sender))
   }
 
@@ -136,78 +135,80 @@ extension Cluster {
   /// A packet arrives at a node, which may still be receiving earlier ones.
   mutating func arrive(_ event: ScheduledEvent) {
     guard network.hasNarrowNodes else { return receive(event) }
-    let (node, place) = (event.node, event.number)
-    guard let time = network.receipt(at: node, bytes: packets[place].size, now: now) else {
-      emitLoss(place, to: node)
-      return packets.settle(place)
+    let (node, index) = (event.node, event.number)
+    guard let time = network.receipt(at: node, bytes: packets[index].size, now: now) else {
+      emitLoss(index, to: node)
+      return packets.settle(index)
     }
-    queue.schedule(ScheduledEvent(.receipt, node: node, number: place).ticket, at: time)
+    queue.schedule(ScheduledEvent(.receipt, node: node, number: index).ticket, at: time)
   }
 
   /// A node has received a packet.
   mutating func receive(_ event: ScheduledEvent) {
-    let (node, place) = (event.node, event.number)
-    if network.hasCuts, network.isCut(from: packets[place].sender, to: node) {
-      emitLoss(place, to: node)
-      return packets.settle(place)
+    let (node, index) = (event.node, event.number)
+    if network.hasCuts, network.isCut(from: packets[index].sender, to: node) {
+      emitLoss(index, to: node)
+      return packets.settle(index)
     }
-    guard node < machines.count else { return arrive(place, atClient: node - machines.count) }
+    guard node < machines.count else { return arrive(index, atClient: node - machines.count) }
     guard isAwake(node) else {
       if machines[node].state == .paused { return machines[node].missed.append(event.ticket) }
-      emitLoss(place, to: node)
-      return packets.settle(place)
+      emitLoss(index, to: node)
+      return packets.settle(index)
     }
-    let isStalled = !machines[node].disk.stalled.isEmpty && packets[place].sender < machines.count
-    if isStalled || connectionKeys != nil && !hasConnection(for: place, to: node) {
-      emitLoss(place, to: node)
-      return packets.settle(place)
+    let isStalled = !machines[node].disk.stalled.isEmpty && packets[index].sender < machines.count
+    if isStalled || connectionKeys != nil && !hasConnection(for: index, to: node) {
+      emitLoss(index, to: node)
+      return packets.settle(index)
     }
-    if hasCosts, machines[node].isHonest { return enqueue(place, at: node) }
-    hand(place, to: node)
+    if hasCosts, machines[node].isHonest { return enqueue(index, at: node) }
+    hand(index, to: node)
   }
 
   /// Hands a packet to a running machine's replica.
   @inline(__always)
-  mutating func hand(_ place: UInt32, to node: Int) {
+  mutating func hand(_ index: UInt32, to node: Int) {
     delivered += 1
-    if let connections { open(place, at: node, over: connections) } else { open(place, at: node) }
-    packets.settle(place)
+    if let connections { open(index, at: node, over: connections) } else { open(index, at: node) }
+    packets.settle(index)
   }
 
   /// Passes a packet to a replica, if it passes verification.
-  mutating func open(_ place: UInt32, at index: Int) {
+  mutating func open(_ position: UInt32, at index: Int) {
     let usesInbox = configuration.delivery == .inbox && machines[index].isHonest
-    if !packets.isJudged(place, by: machines[index].host.engine.replica.verifier.horizon) {
-      form(machines[index].host.engine.replica.verifier, opinionOn: place)
+    if !packets.isJudged(position, by: machines[index].host.engine.replica.verifier.horizon) {
+      form(machines[index].host.engine.replica.verifier, opinionOn: position)
     }
-    if let message = packets.message(at: place) {
+    if let message = packets.message(at: position) {
       if !machines[index].isHonest || observed.contains(.deliveries),
-        !isHeard(message.value, in: place, at: index)
+        !isHeard(message.value, in: position, at: index)
       {
         return
       }
       watchVote(message.value, at: index)
-      return usesInbox ? queueFrame(place, at: index) : deliver(message, at: index)
+      return usesInbox ? queueFrame(position, at: index) : deliver(message, at: index)
     }
-    guard !usesInbox else { return queueFrame(place, at: index) }
-    switch packets.opinion(at: place) {
+    guard !usesInbox else { return queueFrame(position, at: index) }
+    switch packets.opinion(at: position) {
     case .request(let request)?:
       emit(.deliveries, index, .requested(request.value))
       handle(.request(request), at: index)
-    case .query(let query)?: handle(.query(query, from: UInt64(packets[place].sender)), at: index)
-    case .refused(let rejection)?: emitRejection(rejection, place, at: index)
+    case .query(let query)?:
+      handle(.query(query, from: UInt64(packets[position].sender)), at: index)
+    case .refused(let rejection)?: emitRejection(rejection, position, at: index)
     case nil: break
     }
   }
 
   /// Passes a packet's bytes to the host, which has them checked in its own order.
   @inline(never)
-  private mutating func queueFrame(_ place: UInt32, at index: Int) {
-    let client = Inbox<[UInt8]>.Source.client(UInt64(packets[place].sender))
+  private mutating func queueFrame(_ position: UInt32, at index: Int) {
+    let client = Inbox<[UInt8]>.Source.client(UInt64(packets[position].sender))
     let event: HostEvent
-    switch packets.content(at: place) {
-    case .message(let message): event = .frame(message.encoded, from: .replica(sender(of: place)))
-    case .frame(let bytes): event = .frame(bytes, from: .replica(sender(of: place)))
+    switch packets.content(at: position) {
+    case .message(let message):
+      event = .frame(message.encoded, from: .replica(sender(of: position)))
+    case .frame(let bytes): event = .frame(bytes, from: .replica(sender(of: position)))
     case .query(let query): event = .frame(Call.query(query).encoded, from: client)
     case .request(let request):
       emit(.deliveries, index, .requested(request))
@@ -220,10 +221,10 @@ extension Cluster {
 
   /// Checks take up to two signatures' time, and end in any order, as on a node's threads.
   mutating func beginCheck(of frame: Unchecked, at index: Int) {
-    machines[index].looked &+= 1
-    machines[index].checks[machines[index].looked] = frame
-    let span = Micros(machines[index].lookDraw.integer(in: 0...150))
-    let event = ScheduledEvent(.checked, node: index, number: machines[index].looked)
+    machines[index].lastValidation &+= 1
+    machines[index].checks[machines[index].lastValidation] = frame
+    let span = Micros(machines[index].validationDraw.integer(in: 0...150))
+    let event = ScheduledEvent(.checked, node: index, number: machines[index].lastValidation)
     queue.schedule(event.ticket, at: now + span)
   }
 
@@ -234,21 +235,21 @@ extension Cluster {
     handle(.checked(frame.checked()), at: event.node)
   }
 
-  private mutating func isHeard(_ message: Message, in place: UInt32, at index: Int) -> Bool {
-    let sender = packets[place].sender
+  private mutating func isHeard(_ message: Message, in position: UInt32, at index: Int) -> Bool {
+    let sender = packets[position].sender
     emitDelivery(message, from: sender, to: index)
     return machines[index].isHonest || isHeard(message, from: sender, at: index)
   }
 
   /// Verifies a packet, and stores the result.
-  mutating func form(_ verifier: Verifier, opinionOn place: UInt32) {
+  mutating func form(_ verifier: Verifier, opinionOn index: UInt32) {
     var message: Verified<Message>?
     var opinion: Packet.Opinion?
     do throws(Rejection) {
-      switch packets.content(at: place) {
+      switch packets.content(at: index) {
       case .message(let unchecked):
-        message = try verifier.verify(unchecked, from: sender(of: place))
-      case .frame(let bytes): message = try verifier.verify(frame: bytes, from: sender(of: place))
+        message = try verifier.verify(unchecked, from: sender(of: index))
+      case .frame(let bytes): message = try verifier.verify(frame: bytes, from: sender(of: index))
       case .request(let request): opinion = .request(try verifier.verify(request))
       case .query(let query): opinion = .query(try verifier.verify(query))
       case .reply, .answer: throw .unsolicited
@@ -256,15 +257,15 @@ extension Cluster {
     } catch {
       opinion = .refused(error)
     }
-    packets.keep(message, opinion, by: verifier.horizon, at: place)
+    packets.keep(message, opinion, by: verifier.horizon, at: index)
   }
 
   /// The replica at the other end of the connection.
-  private func sender(of place: UInt32) -> ReplicaID { machines[packets[place].sender].id }
+  private func sender(of index: UInt32) -> ReplicaID { machines[packets[index].sender].id }
 
-  private mutating func emitRejection(_ rejection: Rejection, _ place: UInt32, at index: Int) {
+  private mutating func emitRejection(_ rejection: Rejection, _ position: UInt32, at index: Int) {
     var signed: SignedStatement?
-    if case .message(let message) = packets.content(at: place) { signed = message.signed }
+    if case .message(let message) = packets.content(at: position) { signed = message.signed }
     emit(
       .reports, index,
       .report(.rejected(rejection, kind: signed?.statement.kind, from: signed?.signer)))

@@ -1,10 +1,13 @@
-import WitanNetwork
 import Witan
-import WitanCrypto
 import WitanDraw
+import WitanNetwork
+import WitanText
 
 /// Peer discovery and churn.
 extension Cluster {
+  /// The maximum number of nodes with discovery. Each of them keeps the records of all others.
+  package static let discoveryLimit = 1_024
+
   // MARK: Inspecting
 
   /// The signed records of other nodes that a node keeps; empty without discovery.
@@ -21,27 +24,24 @@ extension Cluster {
   /// Starts discovery from a few bootstrap nodes.
   mutating func beginDiscovery(
     _ gossip: Gossip, among all: [Int], _ gossipNetwork: GossipNetwork<GossipPayload>
-  ) {
-    let draw = draw.split("discovery")
-    var discoveryNetwork = DiscoveryNetwork(
-      nodes: network.nodes, every: gossip.discoveryInterval, draw: draw)
-    let classes = gossipNetwork.reachability.classes
-    // Bootstrap nodes are busy: followers take this role if there are any.
-    let servers = lightClients.isEmpty ? all : all.filter { $0 >= machines.count }
-    let bootstrap = servers.filter { classes[$0] == .open }.prefix(gossip.bootstrap)
-    // Members communicate among themselves, and look for each other.
-    let members = lightClients.isEmpty ? [] : machines.map(\.signer.publicKey)
-    for node in all {
-      discoveryNetwork.add(
-        Discovery(
-          signer: signer(of: node), scheme: scheme, network: genesis.digest,
-          address: NodeIndex(node), isDialable: classes[node] == .open,
-          bootstrap: bootstrap.map { NodeIndex($0) },
-          sought: node < machines.count ? members : [], parameters: gossip.discovery,
-          draw: draw.split("node", UInt64(node))),
-        at: node)
+  ) throws(Diagnostic) {
+    guard all.count <= Self.discoveryLimit else {
+      throw Diagnostic(
+        "discovery is limited to \(Self.discoveryLimit) nodes",
+        remedy: "give fewer, or bootstrap 0")
     }
-    self.discoveryNetwork = discoveryNetwork
+    let dialable = all.filter { gossipNetwork.reachability.classes[$0] == .open }
+    // Bootstrap nodes are busy: followers take this role if there are any.
+    let servers = lightClients.isEmpty ? dialable : dialable.filter { $0 >= machines.count }
+    let keys = all.map { signer(of: $0).publicKey }
+    var books = [DiscoveryNetwork.Book?](repeating: nil, count: network.nodes)
+    for node in all {
+      books[node] = DiscoveryNetwork.Book(network: genesis.digest, members: keys, scheme: scheme)
+      books[node]?.announce(NodeIndex(node), by: signer(of: node), sequence: 1)
+    }
+    discoveryNetwork = DiscoveryNetwork(
+      books: books, bootstrap: Array(servers.prefix(gossip.bootstrap)),
+      dialable: NodeSet(dialable), every: gossip.discoveryInterval, draw: draw.split("discovery"))
   }
 
   /// The key of a machine or of a follower.

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanDraw
 
 /// Faults that are injected while a cluster runs.
@@ -74,17 +73,17 @@ extension Cluster {
     gossipNetwork?.transport.release(at: now, over: &network, into: &queue)
     discoveryNetwork?.transport.release(at: now, over: &network, into: &queue)
     directMessages.release(at: now, over: &network, into: &queue)
-    for (place, receiver) in freed {
-      let sender = packets[place].sender
+    for (index, receiver) in freed {
+      let sender = packets[index].sender
       let message = network.nextMessage(from: sender)
       let fate = network.fate(
-        of: message, from: sender, to: receiver, bytes: packets[place].size, at: now)
+        of: message, from: sender, to: receiver, bytes: packets[index].size, at: now)
       if let clog = fate.clog {
-        network.hold(place, for: receiver, in: clog)
+        network.hold(index, for: receiver, in: clog)
       } else if let arrival = fate.arrival {
-        queue.schedule(ScheduledEvent(.delivery, node: receiver, number: place).ticket, at: arrival)
+        queue.schedule(ScheduledEvent(.delivery, node: receiver, number: index).ticket, at: arrival)
       } else {
-        packets.settle(place)
+        packets.settle(index)
       }
     }
   }
@@ -177,7 +176,7 @@ extension Cluster {
       case .adversary: queue.schedule(ticket, at: now)
       case .gossip, .relay, .acquaintance: discard(event)
       case .alarm, .clientTimer, .clientTurn, .written, .saved, .planned, .heartbeat,
-        .publication, .discovery, .churn, .look, .checked:
+        .publication, .discovery, .churn, .validated, .checked:
         break
       }
     }

@@ -1,7 +1,6 @@
-import WitanNetwork
 import Witan
-import WitanCrypto
 import WitanDraw
+import WitanNetwork
 
 /// Broadcasts over gossip, and followers.
 extension Cluster {
@@ -30,10 +29,8 @@ extension Cluster {
     /// The number of bootstrap nodes; 0 disables discovery: nodes know some neighbours from the
     /// start.
     public var bootstrap = 0
-    /// The parameters of discovery.
-    public var discovery = Discovery.Parameters()
     /// The interval between discovery rounds.
-    public var discoveryInterval: Micros = .seconds(2)
+    public var discoveryInterval: Micros = .seconds(1)
     /// The time that followers stay online, in microseconds; nil is for ever.
     public var stay: Distribution?
     /// The time that they are offline in between.
@@ -45,7 +42,7 @@ extension Cluster {
   /// The topic of messages between replicas.
   static let agreementTopic: Topic = 0
   /// The topic of decisions.
-  static let decisionsTopic: Topic = 1
+  package static let decisionsTopic: Topic = 1
 
   // MARK: Inspecting
 
@@ -114,13 +111,13 @@ extension Cluster {
     if configuration.followers > 0 {
       for node in all { gossipNetwork.nodes[node].topics.append(Self.decisionsTopic) }
       // Missing decisions can't be requested after this time.
-      let patience = gossip.parameters.heartbeat * UInt64(gossip.parameters.historyLength + 1)
+      let timeout = gossip.parameters.heartbeat * UInt64(gossip.parameters.historyLength + 1)
       lightClients = Array(
-        repeating: Follower(genesis: genesis, scheme: scheme, patience: patience),
+        repeating: Follower(genesis: genesis, scheme: scheme, timeout: timeout),
         count: all.count)
     }
     if gossip.bootstrap > 0 {
-      beginDiscovery(gossip, among: all, gossipNetwork)
+      try beginDiscovery(gossip, among: all, gossipNetwork)
     } else {
       gossipNetwork.acquaint(members, draw: draw.split("members"))
       if configuration.followers > 0 {
@@ -185,7 +182,7 @@ extension Cluster {
   }
 
   /// Remembers a change of epochs for later announcements.
-  mutating func note(_ change: EpochChange) {
+  mutating func record(_ change: EpochChange) {
     guard change.certificate.epoch >= lineage.last?.certificate.epoch.next ?? 0 else { return }
     lineage.append(change)
   }
@@ -274,13 +271,13 @@ extension Cluster {
       if case .frame = content { return judge(delivery, .reject) }
       return judge(delivery, .accept)
     }
-    let place = packets.add(content, from: payload.sender, size: payload.size)
-    packets[place].pending = 1
+    let position = packets.add(content, from: payload.sender, size: payload.size)
+    packets[position].pending = 1
     if configuration.keepsLog, case .message(let message) = content {
-      account.noteSent(message, copies: 1, size: payload.size)
+      account.recordSent(message, copies: 1, size: payload.size)
     }
-    form(machines[index].host.engine.replica.verifier, opinionOn: place)
-    if case .refused(let rejection)? = packets.opinion(at: place) {
+    form(machines[index].host.engine.replica.verifier, opinionOn: position)
+    if case .refused(let rejection)? = packets.opinion(at: position) {
       // Unknown members or epochs may be known elsewhere; false messages are false everywhere.
       var isFalse = rejection.provesFault || rejection == .badSignature
       // Unreadable messages aren't relayed.
@@ -290,9 +287,9 @@ extension Cluster {
       judge(delivery, .accept)
     }
     delivered += 1
-    if hasCosts { spend(work(on: place, at: index), at: index) }
-    open(place, at: index)
-    packets.settle(place)
+    if hasCosts { spend(work(on: position, at: index), at: index) }
+    open(position, at: index)
+    packets.settle(position)
   }
 
   // MARK: Direct messages
@@ -309,17 +306,17 @@ extension Cluster {
 
   /// Sends a message to machines, through relays if necessary.
   mutating func route(
-    _ message: Message, _ place: UInt32, from index: Int, to targets: [Int], at departure: Micros
+    _ message: Message, _ position: UInt32, from index: Int, to targets: [Int], at departure: Micros
   ) {
     for target in targets {
       switch path(from: index, to: target) {
       case .direct, .reversed, .punched:
-        route(place, from: index, to: CollectionOfOne(target), at: departure)
+        route(position, from: index, to: CollectionOfOne(target), at: departure)
       case .relayed(let relay):
         directMessages.send(
           .init(
             content: .message(message, from: index, to: target), sender: index,
-            receiver: relay.offset, size: packets[place].size, service: .datagram),
+            receiver: relay.offset, size: packets[position].size, service: .datagram),
           at: departure, over: &network, into: &queue)
       case .none: break
       }

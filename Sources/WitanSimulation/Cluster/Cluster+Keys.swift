@@ -1,6 +1,4 @@
 import Witan
-import WitanCrypto
-import WitanNetwork
 
 /// Replaced keys. Once there is one, messages pass only where real nodes would have a connection.
 extension Cluster {
@@ -34,9 +32,9 @@ extension Cluster {
   }
 
   /// Whether either side can open a connection that carries this packet.
-  mutating func hasConnection(for place: UInt32, to receiver: Int) -> Bool {
-    guard case .message(let message) = packets.content(at: place) else { return true }
-    let (from, to) = (endpoint(packets[place].sender), endpoint(receiver))
+  mutating func hasConnection(for index: UInt32, to receiver: Int) -> Bool {
+    guard case .message(let message) = packets.content(at: index) else { return true }
+    let (from, to) = (endpoint(packets[index].sender), endpoint(receiver))
     return [true, false].contains { senderDials in
       let receiver = from.rule.owner(of: to.key, dialled: senderDials ? to.id : nil)
       let sender = to.rule.owner(of: from.key, dialled: senderDials ? nil : from.id)

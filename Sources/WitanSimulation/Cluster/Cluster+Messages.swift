@@ -1,9 +1,7 @@
-import WitanNetwork
 import Witan
-import WitanCrypto
-import WitanDraw
+import WitanNetwork
 
-/// Signed messages between nodes, for users of ``TestNetwork``.
+/// Signed messages between nodes, for users of `TestNetwork`.
 extension Cluster {
   /// The reason why a message can't be sent.
   public enum MessageError: Error, Equatable, Sendable, CustomStringConvertible {

@@ -37,7 +37,8 @@ extension Cluster {
       observed.contains(.seam) || hasCosts || !machines[index].isHonest
       || machines[index].falseVoteDetector != nil
       || machines[index].actionsLeft != nil
-    let topics: Question.Topics = isAsked ? .all : configuration.look == nil ? [] : .judging
+    let topics: Question.Topics =
+      isAsked ? .all : configuration.validationTime == nil ? [] : .judging
     guard machines[index].isObserved != isObserved || machines[index].host.delegated != topics
     else {
       return
@@ -76,12 +77,12 @@ extension Cluster {
     case .reply(let reply): send(reply, from: index)
     case .answer(let answer): send(answer, from: index)
     case .ask(let question): ask(question, at: index)
-    case .report(let report): note(report, at: index)
+    case .report(let report): record(report, at: index)
     case .check(let frame): beginCheck(of: frame, at: index)
     }
   }
 
-  private mutating func note(_ report: Report, at index: Int) {
+  private mutating func record(_ report: Report, at index: Int) {
     emit(.reports, index, .report(report))
     if case .transferEnded(let summary) = report { emit(.seam, index, .installed(summary)) }
     guard !lightClients.isEmpty else { return }
@@ -89,7 +90,7 @@ extension Cluster {
     if case .enteredEpoch(let epoch, _) = report, epoch > 0,
       let change = machines[index].host.change(to: epoch)
     {
-      note(change)
+      record(change)
     }
   }
 

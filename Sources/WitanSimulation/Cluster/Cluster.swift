@@ -1,8 +1,7 @@
-import WitanNetwork
 import Witan
-import WitanCrypto
 import WitanDraw
 import WitanEvents
+import WitanNetwork
 
 /// A cluster of shipped replicas on a simulated network: one thread, virtual time, one seed.
 ///
@@ -42,7 +41,7 @@ public struct Cluster: Sendable {
   /// The number of delivered messages.
   public internal(set) var delivered = 0
   /// The traffic, and the digest of the event log.
-  public internal(set) var account = Account()
+  public package(set) var account = Account()
   package var clients: [ClientMachine] = []
   private(set) var clientPlaces: [PublicKey: Int] = [:]
   var clientTimers: [ClientSession.Timer?] = []
@@ -244,7 +243,7 @@ public struct Cluster: Sendable {
 
   /// Reports a delivery. The fast path records it without creating an observation.
   mutating func emitDelivery(_ message: Message, from sender: Int, to node: Int) {
-    account.recorder?.noteDelivery(of: message, from: sender, to: node, at: now)
+    account.recorder?.recordDelivery(of: message, from: sender, to: node, at: now)
     guard watch.contains(.deliveries) else { return }
     observations.append(
       Observation(time: now, node: node, event: .delivered(message, from: sender)))
@@ -262,7 +261,7 @@ public struct Cluster: Sendable {
   private mutating func startRecorder() {
     account.recorder = ClusterRecorder(of: self)
     let past = configuration.keepsLog ? early : observations
-    account.recorder?.note(past)
+    account.recorder?.record(past)
     early = []
     observed.formUnion(ClusterRecorder.watch)
   }
@@ -282,7 +281,7 @@ public struct Cluster: Sendable {
 
   @inline(never)
   private mutating func write(_ observation: Observation) {
-    account.recorder?.note(observation)
+    account.recorder?.record(observation)
     // The first page waits for the first event, so that a record can begin after the setup.
     guard events > 0, account.recorder?.hasPage ?? false else { return }
     let page = account.takeEvents()
@@ -344,7 +343,7 @@ public struct Cluster: Sendable {
     case .discovery: discoverPeers(event)
     case .churn: comeOrGo(event)
     case .checked: endCheck(event)
-    case .look: endLook(event)
+    case .validated: endValidation(event)
     case .verified: endVerifying(event)
     }
     return true

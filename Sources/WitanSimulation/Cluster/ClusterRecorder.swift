@@ -1,6 +1,4 @@
-import WitanNetwork
 import Witan
-import WitanCrypto
 import WitanEvents
 
 /// Converts observations to events. Machines and clients appear as nodes, clients after machines.
@@ -20,7 +18,7 @@ import WitanEvents
 /// ```swift
 /// run.cluster.watch.formUnion(ClusterRecorder.watch)
 /// var recorder = ClusterRecorder(of: run.cluster)
-/// _ = run.complete(scenario, onObservations: { recorder.note($0) })
+/// _ = run.complete(scenario, onObservations: { recorder.record($0) })
 /// ```
 public struct ClusterRecorder: Sendable {
   /// The observations needed for a complete record.
@@ -78,17 +76,18 @@ public struct ClusterRecorder: Sendable {
   }
 
   /// Records a delivery.
-  mutating func noteDelivery(of message: Message, from sender: Int, to node: Int, at time: Micros) {
+  mutating func recordDelivery(of message: Message, from sender: Int, to node: Int, at time: Micros)
+  {
     replicas.now = time
     replicas.received(message, by: NodeID(node), from: NodeID(sender))
   }
 
-  public mutating func note(_ observations: [Observation]) {
-    for observation in observations { note(observation) }
+  public mutating func record(_ observations: [Observation]) {
+    for observation in observations { record(observation) }
   }
 
   /// Records an observation. The first event has its kind; others may add details.
-  public mutating func note(_ observation: Observation) {
+  public mutating func record(_ observation: Observation) {
     let actor = NodeID(observation.node)
     replicas.now = observation.time
     switch observation.event {
@@ -96,8 +95,8 @@ public struct ClusterRecorder: Sendable {
       replicas.received(message, by: actor, from: NodeID(sender))
     case .sent(let message, let receiver): replicas.sent(message, by: actor, to: receiver)
     case .lost(let message, let sender): replicas.lost(message, by: actor, from: NodeID(sender))
-    case .report(let report): replicas.note(report, by: actor)
-    case .stands(let gauges): replicas.note(gauges, by: actor)
+    case .report(let report): replicas.record(report, by: actor)
+    case .stands(let gauges): replicas.record(gauges, by: actor)
     case .requested(let request):
       replicas.record(
         .requestReceived, actor: actor, subject: clients[request.client] ?? .noNode,
@@ -117,14 +116,14 @@ public struct ClusterRecorder: Sendable {
       replicas.record(.stateRestored, slot: sequence, actor: actor, value: root.mark)
     case .denounced(let proof):
       replicas.proved(.falseVote, proof.vote, proof: proof.encoded, by: actor)
-    case .accounted(let account): note(account, by: actor)
+    case .accounted(let account): record(account, by: actor)
     case .started, .died, .unfit, .paused, .resumed, .planned, .parted:
-      noteMachine(observation.event, actor)
-    case .replied, .called, .asked, .finished: noteClient(observation.event, actor)
+      recordMachine(observation.event, actor)
+    case .replied, .called, .asked, .finished: recordClient(observation.event, actor)
     }
   }
 
-  private mutating func noteMachine(_ event: Observation.Event, _ actor: NodeID) {
+  private mutating func recordMachine(_ event: Observation.Event, _ actor: NodeID) {
     func died(_ cause: DownCause) {
       replicas.record(.machineDied, actor: actor, detail: cause.rawValue)
     }
@@ -151,7 +150,7 @@ public struct ClusterRecorder: Sendable {
     }
   }
 
-  private mutating func noteClient(_ event: Observation.Event, _ actor: NodeID) {
+  private mutating func recordClient(_ event: Observation.Event, _ actor: NodeID) {
     switch event {
     case .replied(let reply):
       replicas.record(
@@ -172,7 +171,7 @@ public struct ClusterRecorder: Sendable {
     }
   }
 
-  private mutating func note(_ account: BlockAccount, by actor: NodeID) {
+  private mutating func record(_ account: BlockAccount, by actor: NodeID) {
     if account.claims > 0 {
       replicas.record(
         .claimsProved, slot: account.sequence, actor: actor, value: account.difficulty,

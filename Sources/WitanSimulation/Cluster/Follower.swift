@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// A node that follows the decisions without a vote: a light client that receives decisions over
 /// gossip, verifies certificates and the chain, and relays only verified decisions.
@@ -19,14 +18,14 @@ public struct Follower: Sendable {
   /// The digest of the last block.
   private var tip: Digest
   /// The time to wait for a missing decision. Later it can't be requested any more.
-  private let patience: Micros
+  private let timeout: Micros
   /// Whether it was offline, and doesn't know what it missed.
   private var isBack = false
 
-  init(genesis: Genesis, scheme: SignatureScheme, patience: Micros) {
+  init(genesis: Genesis, scheme: SignatureScheme, timeout: Micros) {
     client = LightClient(genesis: genesis, timeOfDay: 0, scheme: scheme)
     tip = genesis.digest
-    self.patience = patience
+    self.timeout = timeout
   }
 
   public var height: SequenceNumber { head?.height ?? 0 }
@@ -50,8 +49,8 @@ public struct Follower: Sendable {
       default: return .reject
       }
     }
-    let place = ahead.firstIndex { $0.header.height > header.height } ?? ahead.count
-    ahead.insert((header, now), at: place)
+    let index = ahead.firstIndex { $0.header.height > header.height } ?? ahead.count
+    ahead.insert((header, now), at: index)
     advance(at: now)
     return .accept
   }
@@ -63,7 +62,7 @@ public struct Follower: Sendable {
       if next.height == height.next {
         guard next.previous == tip else { return }
       } else {
-        guard isBack || ahead.count > Self.aheadLimit || now - received > patience else { return }
+        guard isBack || ahead.count > Self.aheadLimit || now - received > timeout else { return }
         skipped += next.height.distance(after: height) - 1
       }
       head = next

@@ -1,6 +1,5 @@
-import WitanNetwork
 import Witan
-import WitanCrypto
+import WitanNetwork
 
 /// A message published over gossip, shared by all nodes that relay it.
 final class GossipPayload: Gossipable {

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanEvents
 
 /// Something that happened in a simulation, with its time and node.

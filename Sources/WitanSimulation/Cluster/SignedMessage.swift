@@ -1,6 +1,5 @@
-import WitanNetwork
 import Witan
-import WitanCrypto
+import WitanNetwork
 
 /// A signed application message between nodes, on a topic or to one node.
 public struct SignedMessage: Hashable, Sendable, Canonical {

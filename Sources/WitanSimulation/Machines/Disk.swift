@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanDraw
 
 /// A machine's disk: the journal, and the application's states at checkpoints.

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// Compares a replica with its journal. A lost lock or an early signature rarely causes a fork, and
 /// is therefore detected when it happens.
@@ -53,20 +52,20 @@ struct JournalWatch: Sendable {
       default: break
       }
     }
-    if isRewriting { for record in writing { note(rewritten: record) } }
+    if isRewriting { for record in writing { advance(past: record) } }
     writing = []
   }
 
-  private mutating func note(rewritten record: Journal.Record) {
+  private mutating func advance(past record: Journal.Record) {
     switch record {
     case .stable(let certificate): rewritten.stable = max(rewritten.stable, certificate.sequence)
-    case .leftView(let change): note(rewritten: change.statement)
-    case .opened(let newView): note(rewritten: newView.statement)
+    case .leftView(let change): advance(past: change.statement)
+    case .opened(let newView): advance(past: newView.statement)
     default: break
     }
   }
 
-  private mutating func note(rewritten statement: Statement) {
+  private mutating func advance(past statement: Statement) {
     guard (statement.epoch, statement.view) > (rewritten.epoch, rewritten.view) else { return }
     (rewritten.epoch, rewritten.view) = (statement.epoch, statement.view)
   }

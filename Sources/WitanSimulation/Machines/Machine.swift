@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanDraw
 import WitanEvents
 
@@ -43,11 +42,11 @@ package struct Machine: Sendable {
   /// The events that occurred while it was suspended.
   var missed: [UInt64] = []
   /// The requests and blocks that its application is validating, by number.
-  var looks: [UInt32: Question] = [:]
+  var validations: [UInt32: Question] = [:]
   /// The frames from its inbox that are being checked, by number.
   var checks: [UInt32: Unchecked] = [:]
   /// The number of the last validation or check, in all lives.
-  var looked: UInt32 = 0
+  var lastValidation: UInt32 = 0
   /// The time and number of the next alarm.
   var alarm: (due: Micros, number: UInt32)?
   var alarms: UInt32 = 0
@@ -73,7 +72,7 @@ package struct Machine: Sendable {
   /// The random failures of the disk.
   var diskDraw: Draw
   /// The random durations of validations.
-  var lookDraw: Draw
+  var validationDraw: Draw
 
   init(
     id: ReplicaID, signer: Signer, genesis: Genesis, scheme: SignatureScheme,
@@ -90,7 +89,7 @@ package struct Machine: Sendable {
     falseVoteDetector = examiner?.voteWatch
     self.diskDraw = diskDraw.split("disk")
     adversaryDraw = diskDraw.split("malice")
-    lookDraw = diskDraw.split("attention")
+    validationDraw = diskDraw.split("attention")
   }
 
   /// Counts an action down; returns false if the machine must crash instead.
@@ -107,7 +106,7 @@ package struct Machine: Sendable {
     actionsLeft = nil
     disk.losePower(&diskDraw)
     missed.removeAll()
-    (looks, checks) = ([:], [:])
+    (validations, checks) = ([:], [:])
     falseVoteDetector = examiner?.voteWatch
     alarm = nil
   }

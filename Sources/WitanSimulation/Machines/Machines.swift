@@ -3,7 +3,7 @@
 package struct Machines: RandomAccessCollection, Sendable {
   /// A machine on the heap. It is changed only if it is uniquely referenced, so that the collection
   /// has value semantics.
-  private final class Place: @unchecked Sendable {
+  private final class Position: @unchecked Sendable {
     let machine: UnsafeMutablePointer<Machine>
 
     init(_ machine: Machine) {
@@ -17,7 +17,7 @@ package struct Machines: RandomAccessCollection, Sendable {
     }
   }
 
-  private var places: [Place] = []
+  private var places: [Position] = []
 
   package var startIndex: Int { 0 }
   package var endIndex: Int { places.count }
@@ -35,9 +35,11 @@ package struct Machines: RandomAccessCollection, Sendable {
   }
 
   @inline(never)
-  private mutating func copy(_ index: Int) { places[index] = Place(places[index].machine.pointee) }
+  private mutating func copy(_ index: Int) {
+    places[index] = Position(places[index].machine.pointee)
+  }
 
   mutating func append(_ machine: Machine) {
-    places.append(Place(machine))
+    places.append(Position(machine))
   }
 }

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// The cores of a machine and the packets that wait for them.
 ///

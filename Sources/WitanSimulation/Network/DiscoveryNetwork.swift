@@ -1,16 +1,21 @@
-import WitanNetwork
 import Witan
-import WitanCrypto
 import WitanDraw
+import WitanNetwork
 
-/// Peer discovery over a simulated network: a ``Discovery`` for each node, and the messages between
-/// them.
+/// The signed address of a simulated machine.
+public typealias PeerRecord = SignedAddress<NodeIndex>
+
+/// Peer discovery over a simulated network: an `AddressBook` for each node, as on real nodes, and
+/// the frames between them.
 ///
 /// The owner provides the network and the event queue, and passes on the events. Only nodes that
-/// can be dialled are queried; answers return on the same link.
+/// can be dialled are asked; answers return on the same link.
 struct DiscoveryNetwork: Sendable {
+  typealias Book = AddressBook<NodeIndex>
+
   private struct Node: Sendable {
-    var discovery: Discovery
+    var book: Book
+    var round = 0
     var isUp = false
     /// The number of crashes. Events for earlier lives are ignored.
     var life: UInt32 = 0
@@ -20,20 +25,22 @@ struct DiscoveryNetwork: Sendable {
 
   /// The interval between discovery rounds.
   let interval: Micros
-  /// The messages on their way.
-  var transport = Transport<Discovery.Message>(.acquaintance)
+  /// The frames on their way.
+  var transport = Transport<[UInt8]>(.acquaintance)
   /// By node; nil for nodes without discovery.
   private var nodes: [Node?]
+  private let bootstrap: [Int]
+  private let dialable: NodeSet
+  private let total: Int
   private let draw: Draw
 
-  init(nodes count: Int, every interval: Micros, draw: Draw) {
-    self.interval = interval
+  init(
+    books: [Book?], bootstrap: [Int], dialable: NodeSet, every interval: Micros, draw: Draw
+  ) {
+    (self.bootstrap, self.dialable, self.interval) = (bootstrap, dialable, interval)
     self.draw = draw.split("rendezvous")
-    nodes = Array(repeating: nil, count: count)
-  }
-
-  mutating func add(_ discovery: Discovery, at node: Int) {
-    nodes[node] = Node(discovery: discovery)
+    nodes = books.map { $0.map { Node(book: $0) } }
+    total = books.count { $0 != nil }
   }
 
   mutating func corrupt(_ node: Int, _ misbehaviour: GossipMisbehaviour) {
@@ -44,7 +51,7 @@ struct DiscoveryNetwork: Sendable {
   func misbehaviour(of node: Int) -> UInt64 { nodes[node]?.misbehaviour?.count ?? 0 }
 
   /// The peers that a node knows.
-  func known(to node: Int) -> [PeerRecord] { nodes[node]?.discovery.known ?? [] }
+  func known(to node: Int) -> [PeerRecord] { nodes[node]?.book.records ?? [] }
 
   // MARK: Starting and stopping
 
@@ -75,65 +82,57 @@ struct DiscoveryNetwork: Sendable {
       return
     }
     queue.schedule(event.ticket, at: now + interval)
-    give(.tick, to: event.node, at: now, over: &network, into: &queue)
+    guard let round = nodes[event.node]?.round else { return }
+    nodes[event.node]?.round += 1
+    if Book.asks(inRound: round, isAnyMissing: known(to: event.node).count < total - 1) {
+      ask(event.node, at: now, over: &network, into: &queue)
+    }
   }
 
-  /// Starts a discovery round at once.
+  /// Has a node ask the next bootstrap node, and the next of those that it knows.
   mutating func ask(
     _ node: Int, at now: Micros, over network: inout Network, into queue: inout EventQueue
   ) {
-    guard nodes[node]?.isUp == true else { return }
-    give(.tick, to: node, at: now, over: &network, into: &queue)
+    guard let asker = nodes[node], asker.isUp else { return }
+    let known = asker.book.records.map(\.address.offset).filter(dialable.contains)
+    for peers in [bootstrap.filter { $0 != node }, known] where !peers.isEmpty {
+      let peer = peers[(node + asker.round) % peers.count]
+      send(asker.book.question, from: node, to: peer, at: now, over: &network, into: &queue)
+    }
   }
 
   /// A message arrives.
   mutating func arrive(
-    _ place: UInt32, at now: Micros, over network: inout Network, into queue: inout EventQueue
+    _ index: UInt32, at now: Micros, over network: inout Network, into queue: inout EventQueue
   ) {
-    guard let packet = transport.take(place, over: network), nodes[packet.receiver]?.isUp == true
+    guard let packet = transport.take(index, over: network), nodes[packet.receiver]?.isUp == true
     else { return }
-    give(
-      .received(packet.content, from: NodeIndex(packet.sender)), to: packet.receiver, at: now,
-      over: &network, into: &queue)
+    guard let answer = nodes[packet.receiver]?.book.receive(packet.content) else { return }
+    send(
+      falsified(answer, by: packet.receiver, at: now), from: packet.receiver, to: packet.sender,
+      at: now, over: &network, into: &queue)
   }
 
-  private mutating func give(
-    _ input: Discovery.Input, to node: Int, at now: Micros, over network: inout Network,
-    into queue: inout EventQueue
+  private mutating func send(
+    _ frame: [UInt8], from sender: Int, to receiver: Int, at now: Micros,
+    over network: inout Network, into queue: inout EventQueue
   ) {
-    var effects: [Discovery.Effect] = []
-    nodes[node]?.discovery.handle(input, at: now, into: &effects)
-    for case .send(let message, let machine) in effects {
-      let message = falsified(message, by: node, at: now)
-      transport.send(
-        .init(
-          content: message, sender: node, receiver: machine.offset, size: message.size,
-          service: .datagram), at: now, over: &network, into: &queue)
-    }
+    transport.send(
+      .init(
+        content: frame, sender: sender, receiver: receiver, size: frame.count, service: .datagram),
+      at: now, over: &network, into: &queue)
   }
 
   /// A false neighbour claims that all peers it knows have its own address.
-  private mutating func falsified(
-    _ message: Discovery.Message, by node: Int, at now: Micros
-  ) -> Discovery.Message {
-    guard case .found(let records, let answerer) = message,
-      nodes[node]?.misbehaviour?.strike(at: now) != nil
-    else { return message }
-    let forged = records.map { record in
+  private mutating func falsified(_ answer: [UInt8], by node: Int, at now: Micros) -> [UInt8] {
+    guard nodes[node]?.misbehaviour?.strike(at: now) != nil,
+      let records = try? Book.Message(decoding: answer).records
+    else { return answer }
+    let forged = records.map {
       PeerRecord(
-        subject: record.subject, address: NodeIndex(node), sequence: record.sequence &+ 1,
-        isDialable: true, signature: record.signature)
+        subject: $0.subject, address: NodeIndex(node), sequence: $0.sequence &+ 1,
+        signature: $0.signature)
     }
-    return .found(forged, answerer: answerer)
-  }
-}
-
-extension Discovery.Message {
-  /// The approximate encoded size.
-  fileprivate var size: Int {
-    switch self {
-    case .find: PublicKey.byteCount + PeerRecord.byteCount
-    case .found(let records, _): PeerRecord.byteCount * (records.count + 1)
-    }
+    return Book.Message(isQuestion: false, forged).encoded
   }
 }

@@ -8,7 +8,7 @@ extension GossipNetwork {
   mutating func acquaint(_ members: [Int], draw: Draw) {
     let relays = relays
     let isSmall = members.count <= 2 * parameters.degree + 1
-    for (place, node) in members.enumerated() {
+    for (index, node) in members.enumerated() {
       var draw = draw.split("neighbours", UInt64(node))
       var chosen = NodeSet(nodes[node].dials)
       chosen.insert(node)
@@ -21,7 +21,7 @@ extension GossipNetwork {
       }
       if isSmall {
         // One of two nodes dials, since both ends of a link count.
-        for other in members[(place + 1)...] { take(other) }
+        for other in members[(index + 1)...] { take(other) }
         continue
       }
       let target = nodes[node].dials.count + parameters.degree

@@ -186,9 +186,9 @@ struct GossipNetwork<Payload: Gossipable>: Sendable {
 
   /// A message of a neighbour arrives.
   mutating func arrive(
-    _ place: UInt32, at now: Micros, over network: inout Network, into queue: inout EventQueue
+    _ index: UInt32, at now: Micros, over network: inout Network, into queue: inout EventQueue
   ) {
-    guard let packet = transport.take(place, over: network) else { return }
+    guard let packet = transport.take(index, over: network) else { return }
     give(
       .received(packet.content, from: NodeIndex(packet.sender)), to: packet.receiver, at: now,
       over: &network, into: &queue)

@@ -77,12 +77,12 @@ struct Network: Sendable {
     sent = Array(repeating: 0, count: nodes)
     uplinks = Array(repeating: 0, count: nodes)
     downlinks = Array(repeating: 0, count: nodes)
-    lookAgain()
+    updateLinks()
   }
 
   var nodes: Int { sent.count }
 
-  private mutating func lookAgain() {
+  private mutating func updateLinks() {
     hasNarrowNodes = conditions.nodeBandwidth != nil
     hasCuts = !cuts.isEmpty
     isQuiet =
@@ -95,22 +95,22 @@ struct Network: Sendable {
   mutating func set(_ conditions: Conditions) {
     self.conditions = conditions
     lane = Lane(conditions.quality)
-    lookAgain()
+    updateLinks()
   }
 
   mutating func set(_ quality: LinkQuality, from: NodeSet, to: NodeSet, cause: Int) {
     rules.append(Rule(cause: cause, senders: from, receivers: to, lane: Lane(quality)))
-    lookAgain()
+    updateLinks()
   }
 
   mutating func cut(_ new: [Cut]) {
     cuts += new
-    lookAgain()
+    updateLinks()
   }
 
   mutating func clog(_ new: Clog) {
     clogs.append(new)
-    lookAgain()
+    updateLinks()
   }
 
   /// Removes the faults of a cause, or all; returns the held messages.
@@ -119,7 +119,7 @@ struct Network: Sendable {
     rules.removeAll { cause == nil || $0.cause == cause }
     let freed = clogs.filter { cause == nil || $0.cause == cause }.flatMap(\.held)
     clogs.removeAll { cause == nil || $0.cause == cause }
-    lookAgain()
+    updateLinks()
     return freed
   }
 

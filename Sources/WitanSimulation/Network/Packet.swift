@@ -47,11 +47,11 @@ struct PacketStore: Sendable {
 
   mutating func add(_ content: consuming Packet.Content, from sender: Int, size: Int) -> UInt32 {
     let label = Packet.Label(sender: sender, size: size)
-    if let place = free.popLast() {
-      labels[Int(place)] = label
-      contents[Int(place)] = content
-      horizons[Int(place)] = nil
-      return place
+    if let index = free.popLast() {
+      labels[Int(index)] = label
+      contents[Int(index)] = content
+      horizons[Int(index)] = nil
+      return index
     }
     labels.append(label)
     contents.append(content)
@@ -71,49 +71,49 @@ struct PacketStore: Sendable {
 
   /// The content of a packet.
   @inline(__always)
-  func content(at place: UInt32) -> Packet.Content { contents[Int(place)] }
+  func content(at index: UInt32) -> Packet.Content { contents[Int(index)] }
 
   /// Whether the result of a verifier with this horizon is stored.
   @inline(__always)
-  func isJudged(_ place: UInt32, by horizon: Verifier.Horizon) -> Bool {
-    horizons[Int(place)] == horizon
+  func isJudged(_ index: UInt32, by horizon: Verifier.Horizon) -> Bool {
+    horizons[Int(index)] == horizon
   }
 
   /// The valid message in a packet. The last arrival moves it out.
   @inline(__always)
-  mutating func message(at place: UInt32) -> Verified<Message>? {
-    guard labels[Int(place)].pending == 1 else { return messages[Int(place)] }
+  mutating func message(at index: UInt32) -> Verified<Message>? {
+    guard labels[Int(index)].pending == 1 else { return messages[Int(index)] }
     var message: Verified<Message>?
-    swap(&message, &messages[Int(place)])
+    swap(&message, &messages[Int(index)])
     return message
   }
 
   /// The result for a packet without a valid message.
   @inline(__always)
-  func opinion(at place: UInt32) -> Packet.Opinion? { opinions[Int(place)] }
+  func opinion(at index: UInt32) -> Packet.Opinion? { opinions[Int(index)] }
 
   /// Stores the result of a verification.
   mutating func keep(
     _ message: Verified<Message>?, _ opinion: Packet.Opinion?, by horizon: Verifier.Horizon,
-    at place: UInt32
+    at index: UInt32
   ) {
-    horizons[Int(place)] = horizon
-    messages[Int(place)] = message
-    opinions[Int(place)] = opinion
+    horizons[Int(index)] = horizon
+    messages[Int(index)] = message
+    opinions[Int(index)] = opinion
   }
 
   /// Counts an arrival; the last one removes the packet.
   @inline(__always)
-  mutating func settle(_ place: UInt32) {
-    labels[Int(place)].pending -= 1
-    if labels[Int(place)].pending <= 0 { remove(place) }
+  mutating func settle(_ index: UInt32) {
+    labels[Int(index)].pending -= 1
+    if labels[Int(index)].pending <= 0 { remove(index) }
   }
 
-  mutating func remove(_ place: UInt32) {
-    contents[Int(place)] = .frame([])
+  mutating func remove(_ index: UInt32) {
+    contents[Int(index)] = .frame([])
     // Usually the last receiver has moved them out; a check is cheaper than a write.
-    if messages[Int(place)] != nil { messages[Int(place)] = nil }
-    if opinions[Int(place)] != nil { opinions[Int(place)] = nil }
-    free.append(place)
+    if messages[Int(index)] != nil { messages[Int(index)] = nil }
+    if opinions[Int(index)] != nil { opinions[Int(index)] = nil }
+    free.append(index)
   }
 }

@@ -1,4 +1,3 @@
-import WitanNetwork
 import Witan
 
 /// The messages on their way over authenticated links, each to one node. A ``Packet``, by contrast,
@@ -85,16 +84,16 @@ struct Transport<Content: Sendable>: Sendable {
 
   /// Schedules an arrival regardless of the network's conditions.
   mutating func schedule(_ packet: Packet, at time: Micros, into queue: inout EventQueue) {
-    let place = free.popLast() ?? UInt32(packets.count)
-    if place == packets.count { packets.append(packet) } else { packets[Int(place)] = packet }
-    queue.schedule(ScheduledEvent(kind, node: packet.receiver, number: place).ticket, at: time)
+    let index = free.popLast() ?? UInt32(packets.count)
+    if index == packets.count { packets.append(packet) } else { packets[Int(index)] = packet }
+    queue.schedule(ScheduledEvent(kind, node: packet.receiver, number: index).ticket, at: time)
   }
 
   /// Removes an arrived message; nil if its link was cut in the meantime.
-  mutating func take(_ place: UInt32, over network: Network) -> Packet? {
-    guard let packet = packets[Int(place)] else { return nil }
-    packets[Int(place)] = nil
-    free.append(place)
+  mutating func take(_ index: UInt32, over network: Network) -> Packet? {
+    guard let packet = packets[Int(index)] else { return nil }
+    packets[Int(index)] = nil
+    free.append(index)
     return network.isCut(from: packet.sender, to: packet.receiver) ? nil : packet
   }
 

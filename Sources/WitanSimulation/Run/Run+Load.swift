@@ -43,7 +43,7 @@ extension Run {
       guard isWaiting || rounds > 0 else { return }
       if isUnderLoad { askIdleClients() }
       // The first rounds are short: under a flood, all time is expensive.
-      let floor = cluster.configuration.parameters.patienceFloor
+      let floor = cluster.configuration.parameters.minimumViewTimeout
       pass(until: cluster.now + (rounds > 0 ? min(interval, floor / 2) : interval))
       if rounds > 0 { (since, rounds) = (cluster.now, rounds - 1) }
     }

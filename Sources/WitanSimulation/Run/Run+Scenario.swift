@@ -26,7 +26,7 @@ extension Run {
     configuration.leavesTransitions = keepsHistory
     var load = Load()
     (load.operations, load.calls) = (scenario.claims, scenario.calls)
-    load.endurance = scenario.endurance
+    load.clientTimeout = scenario.clientTimeout
     // The session of a client without pauses never expires.
     if scenario.features.contains(.shortMemory) { load.rest = scenario.horizon }
     try self.init(configuration, blocks: scenario.blocks, load: load, isChecked: isChecked)
@@ -65,7 +65,7 @@ extension Run {
       until: scenario.limit, onDecision: onDecision, onObservations: onObservations,
       unless: isCancelled)
     guard isDone else {
-      oracle.look(at: cluster)
+      oracle.inspect(at: cluster)
       return Outcome(
         isLive: false, decidedAt: nil, noProgressReason: noProgressReason, diagnosis: diagnosis)
     }

@@ -30,7 +30,7 @@ extension Run {
         }
       }
     }
-    if let client = refused.first { noteRefusal(outcomes[client], of: client, "write anything") }
+    if let client = refused.first { recordRefusal(outcomes[client], of: client, "write anything") }
   }
 
   /// Repeats certified reads with growing pauses: lost checkpoint votes are repeated in answer to
@@ -54,7 +54,7 @@ extension Run {
       refused.removeAll { if case .unanswered? = outcomes[$0] { false } else { true } }
       guard let client = refused.first else { return }
       guard cluster.now < limit else {
-        return noteRefusal(outcomes[client], of: client, "read what is certified")
+        return recordRefusal(outcomes[client], of: client, "read what is certified")
       }
       pass(until: cluster.now + pause)
       pause = pause * 2
@@ -78,11 +78,11 @@ extension Run {
     return outcomes
   }
 
-  private mutating func noteRefusal(
+  private mutating func recordRefusal(
     _ refusal: ClientSession.Completion?, of client: Int, _ what: String
   ) {
     let reason = refusal.map { "\($0)" } ?? "missing"
-    oracle.noteStall(
+    oracle.recordStall(
       "nothing waits, but client \(client) can't \(what): the outcome is \(reason)", at: cluster.now
     )
   }

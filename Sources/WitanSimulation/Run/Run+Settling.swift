@@ -31,7 +31,7 @@ extension Run {
   ) -> Settlement {
     isAsking = false
     if rest == .healed { mend() }
-    takeStock(onDecision: onDecision, onObservations: onObservations)
+    processObservations(onDecision: onDecision, onObservations: onObservations)
     let noProgressReason = NoProgressReason(for: cluster)
     let bound = ProgressBound(for: cluster)
     let began = cluster.now
@@ -52,11 +52,11 @@ extension Run {
       pause = min(pause * 2, bound.exchange)
       while cluster.now < next, step(onDecision: onDecision, onObservations: onObservations) {}
     }
-    takeStock(onDecision: onDecision, onObservations: onObservations)
-    oracle.look(at: cluster)
+    processObservations(onDecision: onDecision, onObservations: onObservations)
+    oracle.inspect(at: cluster)
     let diagnosis = isSettled ? nil : self.diagnosis
     if !isSettled, noProgressReason == nil, !oracle.hasStalled {
-      oracle.noteStall(
+      oracle.recordStall(
         "\(rest == .healed ? "healed, " : "")after \(cluster.now - began), allowed were \(allowed): \(diagnosis?.description ?? "")",
         at: cluster.now)
     }

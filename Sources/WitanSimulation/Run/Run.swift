@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanDraw
 import WitanEvents
 
@@ -61,7 +60,7 @@ public struct Run: Sendable {
     /// the write.
     public var valueSize = 32
     /// The time after which a client abandons a request; nil is never.
-    public var endurance: Micros?
+    public var clientTimeout: Micros?
     /// The number of blocks for which a client pauses after each request. The first client never
     /// pauses.
     public var rest: UInt64 = 0
@@ -105,7 +104,7 @@ public struct Run: Sendable {
   public private(set) var claims = 0
   /// The behaviour of the faulty machines.
   public private(set) var culprits: [Culprit] = []
-  private var places: [Int: Int] = [:]
+  private var indexes: [Int: Int] = [:]
   private var corruptions = 0
   private var members: Membership
   private var epoch: Epoch = 0
@@ -199,7 +198,7 @@ public struct Run: Sendable {
     until limit: Micros, onDecision: (DecidedBlock) -> Void = { _ in },
     onObservations: ([Observation]) -> Void = { _ in }, unless isCancelled: () -> Bool = { false }
   ) {
-    defer { takeStock(onDecision: onDecision, onObservations: onObservations) }
+    defer { processObservations(onDecision: onDecision, onObservations: onObservations) }
     mayBeDone = true
     while !hasFound, !isCancelled() {
       if mayBeDone {
@@ -219,93 +218,95 @@ public struct Run: Sendable {
     while !hasFound, let next = cluster.nextTime(), next <= moment {
       step(onDecision: onDecision, onObservations: onObservations)
     }
-    takeStock(onDecision: onDecision, onObservations: onObservations)
+    processObservations(onDecision: onDecision, onObservations: onObservations)
     if !hasFound { cluster.wait(until: moment) }
   }
 
   /// Processes the next event; returns false if there is none. Mere records may be reported later,
-  /// by ``takeStock(onDecision:onObservations:)``.
+  /// by ``processObservations(onDecision:onObservations:)``.
   @discardableResult
   public mutating func step(
     onDecision: (DecidedBlock) -> Void = { _ in },
     onObservations: ([Observation]) -> Void = { _ in }
   ) -> Bool {
     guard cluster.step() else { return false }
-    if cluster.hasNews { takeStock(onDecision: onDecision, onObservations: onObservations) }
+    if cluster.hasNews {
+      processObservations(onDecision: onDecision, onObservations: onObservations)
+    }
     return true
   }
 
   /// Processes all pending observations.
-  public mutating func takeStock(
+  public mutating func processObservations(
     onDecision: (DecidedBlock) -> Void = { _ in },
     onObservations: ([Observation]) -> Void = { _ in }
   ) {
     while cluster.hasObservations {
       cluster.takeObservations(into: &observations)
       onObservations(observations)
-      noteCorruptions()
-      if isChecked { oracle.noteCorruptions(in: &cluster) }
+      recordCorruptions()
+      if isChecked { oracle.recordCorruptions(in: &cluster) }
       // Each observation goes to every observer before the next is read.
       var batch: [Observation] = []
       swap(&batch, &observations)
       postures?.observe(batch, in: cluster, oracle.context)
       for observation in batch {
         if isChecked { oracle.observe(observation) }
-        note(observation, onDecision)
+        record(observation, onDecision)
         if milestones != nil, !oracle.context.faulty.contains(observation.node) {
           milestones?.observe(observation)
         }
       }
-      if isChecked { oracle.lookNowAndThen(at: &cluster) }
+      if isChecked { oracle.inspectPeriodically(at: &cluster) }
       if let sought { hasFound = oracle.hasFound(sought) }
       swap(&batch, &observations)
     }
   }
 
-  private mutating func noteCorruptions() {
+  private mutating func recordCorruptions() {
     guard cluster.corruptions != corruptions else { return }
     corruptions = cluster.corruptions
     if !isChecked { oracle.distrust(cluster.faulty) }
-    for machine in cluster.faulty where places[machine] == nil {
-      places[machine] = culprits.count
+    for machine in cluster.faulty where indexes[machine] == nil {
+      indexes[machine] = culprits.count
       culprits.append(Culprit(machine: machine, name: cluster.name(of: machine)))
     }
   }
 
-  private mutating func note(_ observation: Observation, _ onDecision: (DecidedBlock) -> Void) {
+  private mutating func record(_ observation: Observation, _ onDecision: (DecidedBlock) -> Void) {
     switch observation.event {
-    case .asked: waits.noteRequest(of: observation.node, at: observation.time)
+    case .asked: waits.recordRequest(of: observation.node, at: observation.time)
     case .finished(let finished):
-      waits.noteEnd(of: observation.node, at: observation.time)
+      waits.recordEnd(of: observation.node, at: observation.time)
       guard isAsking else { return }
       if load.rest == 0 || finished.client == 0 { return askNext(finished.client) }
       resting.append((finished.client, decidedFinally))
     case .sent(let message, _):
-      if oracle.context.faulty.contains(observation.node), let place = places[observation.node],
+      if oracle.context.faulty.contains(observation.node), let index = indexes[observation.node],
         let kind = message.kind
       {
-        culprits[place].sent[kind, default: 0] += 1
+        culprits[index].sent[kind, default: 0] += 1
       }
-    case .executed(let execution): note(execution, observation, onDecision)
-    case .installed(let summary): note(observation.node, at: summary.sequence)
-    case .restored(let sequence, _): note(observation.node, at: sequence)
+    case .executed(let execution): record(execution, observation, onDecision)
+    case .installed(let summary): record(observation.node, at: summary.sequence)
+    case .restored(let sequence, _): record(observation.node, at: sequence)
     case .died, .started, .unfit, .paused, .resumed: mayBeDone = true
     case .report(let report):
-      if oracle.context.isCorrect(observation.node) { note(report, observation) }
+      if oracle.context.isCorrect(observation.node) { record(report, observation) }
     case .denounced(let proof):
       if oracle.context.isCorrect(observation.node) { charge(proof, at: observation.time) }
     default: break
     }
   }
 
-  private mutating func note(_ node: Int, at sequence: SequenceNumber) {
+  private mutating func record(_ node: Int, at sequence: SequenceNumber) {
     executed[node] = sequence
     if sequence >= target { mayBeDone = true }
   }
 
   // MARK: Counting
 
-  private mutating func note(_ report: Report, _ observation: Observation) {
+  private mutating func record(_ report: Report, _ observation: Observation) {
     switch report {
     case .accepted(_, let digest, _):
       if proposedAt[digest] == nil { proposedAt[digest] = observation.time }
@@ -341,8 +342,8 @@ public struct Run: Sendable {
     blame(proof.culprit) { $0.convictedAt = $0.convictedAt ?? time }
   }
 
-  private mutating func blame(_ name: ReplicaID, _ note: (inout Culprit) -> Void) {
-    for place in culprits.indices where culprits[place].name == name { note(&culprits[place]) }
+  private mutating func blame(_ name: ReplicaID, _ record: (inout Culprit) -> Void) {
+    for index in culprits.indices where culprits[index].name == name { record(&culprits[index]) }
   }
 
   /// The last sequence number executed by a quorum.
@@ -350,11 +351,11 @@ public struct Run: Sendable {
   /// The time of its execution.
   public private(set) var lastDecision: Micros?
 
-  private mutating func note(
+  private mutating func record(
     _ execution: Execution, _ observation: Observation, _ onDecision: (DecidedBlock) -> Void
   ) {
     let sequence = execution.sequence
-    note(observation.node, at: sequence)
+    record(observation.node, at: sequence)
     guard sequence > decidedFinally, oracle.context.isCorrect(observation.node) else { return }
     let name = cluster.machines[observation.node].id
     guard let seat = members.seat(of: name),
@@ -363,7 +364,7 @@ public struct Run: Sendable {
     pending[sequence]?.power += members[seat].power
     guard let progress = pending[sequence], isFinal(progress) else { return }
     (decidedFinally, lastDecision) = (sequence, observation.time)
-    waits.noteDecision(at: observation.time)
+    waits.recordDecision(at: observation.time)
     if sequence >= target, targetDecidedAt == nil { targetDecidedAt = observation.time }
     pending[sequence] = nil
     wakeRested()
@@ -423,7 +424,9 @@ public struct Run: Sendable {
   private mutating func askNext(_ client: Int) {
     guard asked < load.asks else { return }
     asked += 1
-    if let endurance = load.endurance { cluster.limitWait(of: client, for: asked, to: endurance) }
+    if let clientTimeout = load.clientTimeout {
+      cluster.limitWait(of: client, for: asked, to: clientTimeout)
+    }
     workload.ask(client, in: &self)
   }
 }

@@ -35,7 +35,7 @@ extension AdversaryRole: CustomStringConvertible {
     let name = try words.value("an adversary's name") { (text) throws(Diagnostic) in
       let names = (Adversaries.all + others).map(\.name) + Tactic.verbs
       guard !names.contains(text) else { return text }
-      let guess = Suggestion.nearest(to: text, among: names).map { "did you mean \($0)?" }
+      let guess = Suggestion.remedy(for: text, among: names)
       throw Diagnostic("isn't an adversary", remedy: guess ?? "give \(names.listed(by: "or"))")
     }
     let custom = others.first { $0.name == name }

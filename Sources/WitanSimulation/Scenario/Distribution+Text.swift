@@ -34,8 +34,9 @@ extension Distribution {
     }
   }
 
-  /// Parses a distribution of durations, in microseconds.
+  /// Parses a distribution of durations, in microseconds. A bare duration is a fixed one.
   package init(parsing text: String) throws(Diagnostic) {
+    let text = text.first?.isNumber == true ? "fixed:\(text)" : text
     let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
     let name = parts.first.map(String.init) ?? ""
     guard let shape = Shape(rawValue: name) else {

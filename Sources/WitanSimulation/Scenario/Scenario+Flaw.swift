@@ -45,11 +45,11 @@ extension Scenario {
 
   /// The settings that may cause an invalid genesis, the likeliest first.
   private static func settings(behind fault: ImpossibleGenesis) -> [String] {
-    let settings = ["checkpoint", "window", "epoch", "patience", "replicas"]
+    let settings = ["checkpoint", "window", "epoch", "view-timeout", "replicas"]
     return switch fault {
     case .parameter(.sessionHorizon): ["horizon"] + settings
     case .parameter(.sessionLimit): ["sessions"]
-    case .parameter(.batchDelay): ["batch-delay", "patience"]
+    case .parameter(.batchDelay): ["batch-delay", "view-timeout"]
     default: settings
     }
   }

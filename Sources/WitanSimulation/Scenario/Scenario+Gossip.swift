@@ -1,7 +1,4 @@
-import WitanNetwork
 import WitanText
-import Witan
-import WitanDraw
 
 extension Scenario {
   /// The sizes of gossip meshes.

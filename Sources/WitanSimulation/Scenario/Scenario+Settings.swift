@@ -29,11 +29,12 @@ extension Scenario {
       .list(of: .integer(1...1_000_000_000), count: 1...4_096, example: "1,1,2"),
       "voting power of each replica, like 1,1,1,2; equal by default"),
     applicationSetting(in: Catalogue()),
-    Setting("judge", \.judge, .oneOf(), "how claims are checked: by Z3, by a model, or not at all"),
+    Setting("judge", \.judge, .oneOf(), "how claims are checked: not at all, by a model, or by Z3"),
     Setting(
-      "signatures", \.signatures, .oneOf(), "signature scheme: Ed25519, or a fast simulation"),
+      "signatures", \.signatures, .oneOf(), "signature scheme: a fast simulation, or Ed25519"),
     Setting(
-      "look", \.look, .distribution, "time an application needs to validate a request or block"),
+      "validation-time", \.validationTime, .distribution,
+      "time an application needs to validate a request or block"),
     Setting(
       "exclusive", \.exclusive, .probability,
       "share of requests of which the application accepts only one in a block"),
@@ -53,7 +54,7 @@ extension Scenario {
     Setting("calls", \.calls, .integer(1...64), "requests and reads that each client has at once"),
     Setting("claims", \.claims, .integer(1...1_000), "operations in each request"),
     Setting(
-      "endurance", \.endurance, .duration(),
+      "client-timeout", \.clientTimeout, .duration(),
       "time after which a client abandons a request; default: never"),
     Setting(
       "sustain", \.sustain, .duration(),
@@ -112,7 +113,7 @@ extension Scenario {
       "horizon", \.horizon, .integer(2...(1 << 40)),
       "sequence numbers after which an idle client's session expires"),
     Setting("sessions", \.sessions, .integer(1...1_048_576), "maximum client sessions"),
-    Setting("patience", \.patience, .duration(), "initial time-out for a request"),
+    Setting("view-timeout", \.viewTimeout, .duration(), "initial time-out for a request"),
   ]
 
   private static let run: [Setting<Scenario>] = [

@@ -1,6 +1,5 @@
-import WitanText
 import Witan
-import WitanDraw
+import WitanText
 
 extension Scenario: CustomStringConvertible {
   /// The maximum length of a scenario text.
@@ -86,7 +85,7 @@ extension Scenario: CustomStringConvertible {
       places.faults.append(start)
     } else {
       let names = settings.map(\.name) + ["adversary"]
-      let guess = Suggestion.nearest(to: first, among: names).map { "did you mean \($0)?" }
+      let guess = Suggestion.remedy(for: first, among: names)
       throw start.error(
         "\(first.quoted) isn't a valid statement",
         remedy: guess ?? "begin with a setting, with 'adversary', or with a time like 1s..3s")
@@ -107,7 +106,7 @@ extension Scenario: CustomStringConvertible {
     let name = try words.word("a fault")
     guard let form = FaultForm.all.first(where: { $0.name == name }) else {
       let names = FaultForm.all.map(\.name)
-      let guess = Suggestion.nearest(to: name, among: names).map { "did you mean \($0)?" }
+      let guess = Suggestion.remedy(for: name, among: names)
       throw here.error(
         "\(name.quoted) isn't a fault",
         remedy: guess ?? "give \(names.listed(by: "or"))")

@@ -62,7 +62,7 @@ public struct Scenario: Hashable, Sendable {
   /// The number of requests and reads that each client has at once.
   public var calls = 1
   /// The time after which a client abandons a request; nil is never.
-  public var endurance: Micros?
+  public var clientTimeout: Micros?
   /// The time for which clients continue at full speed after the blocks are decided and the faults
   /// have ended.
   public var sustain: Micros = 0
@@ -90,7 +90,7 @@ public struct Scenario: Hashable, Sendable {
   /// The judge of a ledger's claims.
   public var judge = ClaimJudge.none
   /// The time that applications need to validate a request or block; nil is none.
-  public var look: Distribution?
+  public var validationTime: Distribution?
   /// The number of bootstrap nodes; 0 disables discovery: nodes know some neighbours from the
   /// start.
   public var bootstrap = 0
@@ -119,7 +119,7 @@ public struct Scenario: Hashable, Sendable {
   /// The maximum number of client sessions.
   public var sessions: UInt32 = 4_096
   /// The initial time-out for a request.
-  public var patience = Micros.seconds(2)
+  public var viewTimeout = Micros.seconds(2)
   /// The duration of a disk's sync.
   public var sync: Micros = 0
   /// The time that signing, verification, hashing, execution and syncs take.
@@ -159,7 +159,7 @@ public struct Scenario: Hashable, Sendable {
     configuration.clients = clients
     configuration.application = application
     configuration.judging = judge
-    (configuration.look, configuration.delivery) = (look, delivery)
+    (configuration.validationTime, configuration.delivery) = (validationTime, delivery)
     (configuration.start, configuration.exclusive) = (start, exclusive)
     if topology == .gossip {
       configuration.topology = .gossip(gossip)
@@ -182,9 +182,9 @@ public struct Scenario: Hashable, Sendable {
     configuration.parameters.batchDelay = batchDelay
     configuration.parameters.sessionHorizon = horizon
     configuration.parameters.sessionLimit = sessions
-    configuration.parameters.patience = patience
-    configuration.parameters.patienceFloor = min(
-      configuration.parameters.patienceFloor, patience)
+    configuration.parameters.viewTimeout = viewTimeout
+    configuration.parameters.minimumViewTimeout = min(
+      configuration.parameters.minimumViewTimeout, viewTimeout)
     return configuration
   }
 

@@ -57,15 +57,15 @@ package struct Arena: Sendable {
     scenario.replicas = replicas ?? (goal != .throughput && draw.chance(0.5) ? 7 : 4)
     guard goal != .throughput else {
       // A turn has about 40 blocks.
-      (scenario.patience, scenario.checkpoint, scenario.window) = (.milliseconds(500), 4, 8)
+      (scenario.viewTimeout, scenario.checkpoint, scenario.window) = (.milliseconds(500), 4, 8)
       scenario.blocks = 40 * UInt64(scenario.replicas)
       scenario.limit = .seconds(3_600)
       return scenario
     }
     // Most runs are short, and those of four replicas try what doesn't depend on their number.
     scenario.blocks = scenario.replicas > 4 && draw.chance(0.8) ? 3 : 12
-    // Delays for a given number of replicas are those with the default patience.
-    if goal == .safety || replicas == nil { scenario.patience = .milliseconds(300) }
+    // Delays for a given number of replicas are those with the default view time-out.
+    if goal == .safety || replicas == nil { scenario.viewTimeout = .milliseconds(300) }
     if draw.chance(0.3) { (scenario.checkpoint, scenario.window) = (4, 8) }
     if draw.chance(0.3) { scenario.clients = 2 }
     if draw.chance(0.3) { scenario.quality.latency = .uniform(low: 10_000, high: 30_000) }
@@ -76,7 +76,7 @@ package struct Arena: Sendable {
     if goal == .liveness, draw.chance(0.2) {
       // The load lasts until f + 2 leaders had their turns, which count only the time with work.
       let turns = UInt64((scenario.replicas - 1) / 3 + 2)
-      (scenario.clients, scenario.sustain) = (2, scenario.patience * 8 * turns)
+      (scenario.clients, scenario.sustain) = (2, scenario.viewTimeout * 8 * turns)
     }
     return scenario
   }
@@ -116,20 +116,20 @@ package struct Arena: Sendable {
     borrowingFrom other: Scenario, _ draw: inout Draw
   ) {
     let index = draw.integer(in: 0...scenario.adversaries.count - 1)
-    let place = draw.integer(in: 0...scenario.adversaries.count)
+    let position = draw.integer(in: 0...scenario.adversaries.count)
     var rule = scenario.adversaries[index]
     rule.machines = NodeSet(scenario.adversaries.flatMap(\.machines))
     switch draw.integer(in: 0...(goal == .safety && cluster == nil ? 15 : 13)) {
     case 0...3:
       rule = AdversaryRole(drawing: &draw, beside: rule, in: scenario, against: sent)
-      scenario.adversaries.insert(rule, at: place)
+      scenario.adversaries.insert(rule, at: position)
     case 4...7:
       guard var borrowed = draw.pick(other.adversaries),
         borrowed.isOfFormerMembers == rule.isOfFormerMembers
       else { return }
       borrowed.machines = rule.machines
       if other.machines != scenario.machines { borrowed.victims = nil }
-      scenario.adversaries.insert(borrowed, at: place)
+      scenario.adversaries.insert(borrowed, at: position)
     case 8...10:
       rule = scenario.adversaries[index]
       rule.mutate(&draw, in: scenario, against: sent)

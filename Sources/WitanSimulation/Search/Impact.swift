@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 
 /// The harm that a run's faults did, short of a violation, and the situations that they caused.
 package struct Impact: Checker {

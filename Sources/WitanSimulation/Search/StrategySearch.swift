@@ -75,12 +75,12 @@ package struct StrategySearch: Sendable {
   /// Scenarios that take about equally long to run.
   private struct Weight: Hashable {
     let machines: Int
-    let patience: Micros
+    let viewTimeout: Micros
     /// The shortest interval at which a rule sends.
     let period: Micros?
 
     init(_ scenario: Scenario) {
-      (machines, patience) = (scenario.machines, scenario.patience)
+      (machines, viewTimeout) = (scenario.machines, scenario.viewTimeout)
       period = scenario.adversaries.compactMap { $0.tactic?.kinds == nil ? nil : $0.tactic?.period }
         .min()
     }
@@ -94,7 +94,7 @@ package struct StrategySearch: Sendable {
   package private(set) var worst: Result?
   package private(set) var runs: UInt64 = 0
   private var niches: [Niche] = []
-  private var places: [UInt64: Int] = [:]
+  private var indexes: [UInt64: Int] = [:]
   private var efforts: [Weight: (runs: Double, events: Double)] = [:]
   /// The scenarios that run first: the given attack, and those that were just kept, each without one
   /// of its rules.
@@ -149,18 +149,18 @@ package struct StrategySearch: Sendable {
     }
     var isNews = false
     for situation in result.situations {
-      guard let place = places[situation] else {
-        places[situation] = niches.count
+      guard let position = indexes[situation] else {
+        indexes[situation] = niches.count
         niches.append(Niche(simplest: result, worst: result))
         isNews = true
         continue
       }
-      niches[place].visits += 1
-      if result.size.rules < niches[place].simplest.size.rules {
-        (niches[place].visits, isNews) = (1, true)
+      niches[position].visits += 1
+      if result.size.rules < niches[position].simplest.size.rules {
+        (niches[position].visits, isNews) = (1, true)
       }
-      if result.size < niches[place].simplest.size { niches[place].simplest = result }
-      if isWorse(result, than: niches[place].worst) { niches[place].worst = result }
+      if result.size < niches[position].simplest.size { niches[position].simplest = result }
+      if isWorse(result, than: niches[position].worst) { niches[position].worst = result }
     }
     let rules = result.scenario.adversaries
     for index in rules.indices where isNews && rules.count > 1 {

@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanDraw
 
 /// The messages that a coalition can make from its keys and from what it has heard.
@@ -105,10 +104,10 @@ extension AdversaryContext {
     var proposals: [Sealed<Block>] = []
     var prepares: [Statement: [SignedStatement]] = [:]
     for message in coalition.heard {
-      guard let place = message.signed?.statement, place.epoch == epoch, place.sequence > base
+      guard let index = message.signed?.statement, index.epoch == epoch, index.sequence > base
       else { continue }
       if case .prePrepare(let proposal) = message { proposals.append(proposal) }
-      if case .prepare(let vote) = message { prepares[place, default: []].append(vote) }
+      if case .prepare(let vote) = message { prepares[index, default: []].append(vote) }
     }
     return proposals.compactMap { proposal in
       let vote = Statement(

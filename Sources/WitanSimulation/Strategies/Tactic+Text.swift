@@ -7,7 +7,7 @@ extension Tactic: CustomStringConvertible {
   package static let forms: [(usage: String, help: String)] = [
     ("omit KINDS", "send none of these messages"),
     ("ignore KINDS", "hide them from its own replica"),
-    ("delay KINDS by 75%", "send them late, by this share of the patience"),
+    ("delay KINDS by 75%", "send them late, by this share of the view time-out"),
     ("alter KINDS to CHANGE", Alteration.allCases.map(\.rawValue).listed(by: "or")),
     ("equivocate KINDS", "send conflicting ones to half of the correct replicas"),
     ("present oldest|latest", "show these of the coalition's certificates in view-changes"),
@@ -73,7 +73,8 @@ extension Tactic: CustomStringConvertible {
     try words.expect("by")
     return try words.value("a percentage") { (text) throws(Diagnostic) in
       guard text.hasSuffix("%") else {
-        throw Diagnostic("isn't a percentage", remedy: "give a share of the patience, like 75%")
+        throw Diagnostic(
+          "isn't a percentage", remedy: "give a share of the view time-out, like 75%")
       }
       return try UInt64(parsing: String(text.dropLast()), in: 1...1_000)
     }
@@ -122,7 +123,7 @@ extension MessageKinds: CustomStringConvertible {
       } else if let index = Self.names.firstIndex(of: word) {
         kinds.append(Self.each[index])
       } else {
-        let guess = Suggestion.nearest(to: word, among: Self.names).map { "did you mean \($0)?" }
+        let guess = Suggestion.remedy(for: word, among: Self.names)
         throw Diagnostic(
           "isn't a list of kinds of message",
           remedy: guess ?? "give all, or some of \(Self.names.joined(separator: ","))")

@@ -7,7 +7,7 @@ public enum Tactic: Hashable, Sendable {
   case omit(MessageKinds)
   /// Hides these messages from its own replica. The coalition still knows them.
   case ignore(MessageKinds)
-  /// Sends these messages late, by a percentage of its replica's patience.
+  /// Sends these messages late, by a percentage of its replica's view time-out.
   case delay(MessageKinds, percent: UInt64)
   /// Changes one field of these messages, and signs them again.
   case alter(MessageKinds, Alteration)

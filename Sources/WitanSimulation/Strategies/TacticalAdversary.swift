@@ -1,5 +1,4 @@
 import Witan
-import WitanCrypto
 import WitanDraw
 
 /// Carries out a tactic.
@@ -35,7 +34,7 @@ struct TacticalAdversary: Adversary {
     switch tactic {
     case .omit: break
     case .delay(_, let percent):
-      context.pass(message, to: audience, after: context.patience * percent / 100)
+      context.pass(message, to: audience, after: context.viewTimeout * percent / 100)
     case .alter(_, let alteration):
       context.pass(context.altered(message, to: alteration) ?? message, to: audience)
     case .equivocate: context.pass(context.conflicting(with: message) ?? message, to: audience)

@@ -35,7 +35,7 @@ struct ScheduledEvent: Equatable, Sendable {
     /// A follower comes (1) or goes (0).
     case churn
     /// An application has validated something. The number identifies the validation.
-    case look
+    case validated
     /// A core has verified a packet. The number is the packet's index.
     case verified
     /// A frame from a host's inbox was checked. The number identifies the check.

@@ -42,9 +42,9 @@ struct ByzantineCase: DrawnCase {
     } catch {
       throw Finding("scenario", "\(error)")
     }
-    for posture in trial.postures { trace.note(posture) }
+    for posture in trial.postures { trace.record(posture) }
     // These include the longest wait, so that inputs that delay progress more are kept, too.
-    for situation in Impact(in: trial)?.situations ?? [] { trace.note(situation) }
+    for situation in Impact(in: trial)?.situations ?? [] { trace.record(situation) }
     if let violation = trial.verdict {
       throw Finding(violation.kind.rawValue, violation.description)
     }

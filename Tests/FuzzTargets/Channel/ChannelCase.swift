@@ -99,7 +99,7 @@ struct ChannelCase: DrawnCase {
       try expect(
         connection.hasSentOther || connection.sent.starts(with: connection.received), "integrity",
         "frames arrived that were never sent")
-      trace.note(UInt64(server.isOpen ? 1 : 0) << 8 | UInt64(min(255, connection.received.count)))
+      trace.record(UInt64(server.isOpen ? 1 : 0) << 8 | UInt64(min(255, connection.received.count)))
     }
   }
 

@@ -1,12 +1,13 @@
-import WitanLedgerSimulation
-import WitanText
+import Shrinking
 import Witan
 import WitanCrypto
 import WitanDraw
 import WitanEvents
 import WitanLedger
+import WitanLedgerSimulation
 import WitanProofs
 import WitanSimulation
+import WitanText
 
 extension Format {
   /// Gossip messages.

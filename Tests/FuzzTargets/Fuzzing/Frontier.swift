@@ -30,9 +30,9 @@ public struct Frontier: Sendable {
   public mutating func add(_ trace: StateTrace, of bytes: [UInt8]) {
     for visit in trace.visits {
       guard let steps = visit.steps else { continue }
-      if let place = indices[visit.state] {
-        paths[place].visits += 1
-        if steps < paths[place].steps { (paths[place].bytes, paths[place].steps) = (bytes, steps) }
+      if let index = indices[visit.state] {
+        paths[index].visits += 1
+        if steps < paths[index].steps { (paths[index].bytes, paths[index].steps) = (bytes, steps) }
       } else if paths.count < limit {
         indices[visit.state] = paths.count
         paths.append(Path(bytes: bytes, steps: steps))

@@ -1,3 +1,4 @@
+import Shrinking
 import WitanDraw
 
 /// A function to fuzz: it turns bytes into a case and checks the results.
@@ -153,7 +154,7 @@ public struct StateTrace: Sendable {
   public init() {}
 
   /// Records a state. With the number of steps, a search can continue from there: see ``Frontier``.
-  public mutating func note(_ state: UInt64, after steps: Int? = nil) {
+  public mutating func record(_ state: UInt64, after steps: Int? = nil) {
     if known.insert(state).inserted { visits.append(Visit(state: state, steps: steps)) }
   }
 }

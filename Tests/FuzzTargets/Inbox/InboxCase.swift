@@ -101,7 +101,7 @@ struct InboxCase: DrawnCase {
         model.charge(rejection, to: replica, isFault: isFault)
       case .beginEpoch(let mask): try model.beginEpoch(members(mask))
       }
-      trace.note(model.posture)
+      trace.record(model.posture)
     }
     while try model.take() {}
   }

@@ -54,14 +54,14 @@ struct InboxModel {
   var posture: UInt64 {
     var posture: UInt64 = 0
     for (lane, queue) in queues where !queue.isEmpty {
-      let place: UInt64 =
+      let index: UInt64 =
         switch lane {
         case .member: 0
         case .strangers: 1
         case .client: 2
         }
       let magnitude = UInt64(Int.bitWidth - queue.bytes.leadingZeroBitCount)
-      posture += 1 << (place * 4) + magnitude << (12 + place * 8)
+      posture += 1 << (index * 4) + magnitude << (12 + index * 8)
     }
     return posture
   }

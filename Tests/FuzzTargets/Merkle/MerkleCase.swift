@@ -106,7 +106,7 @@ struct MerkleCase: DrawnCase {
     for (tree, model) in past { try compare(tree, with: model) }
     try checkProofs(of: tree, model)
     try checkPieces(of: tree)
-    trace.note(UInt64(model.count) << 8 | UInt64(min(TreeChunk.count(of: tree), 255)))
+    trace.record(UInt64(model.count) << 8 | UInt64(min(TreeChunk.count(of: tree), 255)))
   }
 
   private func compare(_ tree: MerkleTree, with model: [Digest: [UInt8]]) throws(Finding) {

@@ -42,7 +42,7 @@ struct ReplicaCase: DrawnCase {
     guard var driver = ReplicaDriver(parameters) else { return }
     for (index, step) in steps.enumerated() {
       try driver.perform(step)
-      trace.note(driver.replica.posture(since: 0), after: index + 1)
+      trace.record(driver.replica.posture(since: 0), after: index + 1)
     }
     try driver.conclude()
   }

@@ -148,7 +148,7 @@ struct ReplicaDriver {
     while let action = host.next() {
       switch action {
       case .write(let records), .rewrite(let records):
-        for record in records { checker.note(record) }
+        for record in records { checker.record(record) }
         writing = action
       case .archive: writing = action
       case .save(let sequence): saving = sequence
@@ -168,10 +168,10 @@ struct ReplicaDriver {
     checker.check(message)
   }
 
-  private mutating func answer(from place: Int, _ refuses: Bool) {
+  private mutating func answer(from position: Int, _ refuses: Bool) {
     guard !questions.isEmpty else { return }
     // Only validations may overtake: everything else changes the application's state.
-    let index = min(place, questions.count - 1)
+    let index = min(position, questions.count - 1)
     let isValidation = if case .validate = questions[index] { true } else { false }
     let question = questions.remove(at: isValidation ? index : 0)
     if refuses, case .offer(let request) = question, postponed.insert(request.digest).inserted {

@@ -44,7 +44,7 @@ struct StatementChecker {
   mutating func approve(_ digest: Digest) { approved.insert(digest) }
 
   /// Records a journal entry: a lock or a decision proves that others found a block valid.
-  mutating func note(_ record: Journal.Record) {
+  mutating func record(_ record: Journal.Record) {
     switch record {
     case .locked(let lock): approved.insert(lock.header.digest)
     case .decided(let certificate): approved.insert(certificate.digest)
@@ -85,7 +85,7 @@ struct StatementChecker {
 
   /// Checks that neither an audit nor the replica itself has evidence against it.
   func conclude(_ replica: Replica) throws(Finding) {
-    let verdict = audit.verdict()
+    let verdict = audit.findings()
     try expect(!verdict.culprits.contains(name), "convicted", "by \(verdict.evidence)")
     try expect(
       !replica.gatheredEvidence.contains { $0.culprit == name }, "convicted", "by itself")

@@ -1,6 +1,7 @@
-import WitanText
 import Witan
 import WitanEvents
+import WitanService
+import WitanText
 
 extension FuzzTarget {
   static let rpc = FuzzTarget(
@@ -29,7 +30,7 @@ enum RpcChecks {
     for number in UInt32(0)..<2 {
       let start = slot * UInt64(number)
       func take(_ kind: EventKind, by actor: NodeID = .noNode, to subject: NodeID = .noNode) {
-        watch.take(
+        watch.add(
           Event(
             kind, at: start, slot: number, actor: actor, subject: subject, value: UInt64(number)))
       }
@@ -46,8 +47,13 @@ enum RpcChecks {
     return watch
   }()
 
+  private static let method = RPCMethod.getSlashable(memory: 100) { watch.report(window: $0).json }
+
   static func answer(_ body: [UInt8]) -> [UInt8]? {
-    JSONRPC().answer(body) { (call) throws(JSONRPC.Failure) in try watch.answer(call) }
+    JSONRPC().answer(body) { (call) throws(RPCFailure) in
+      guard call.method == method.name else { throw .unknown(call.method, among: [method.name]) }
+      return try method.call(call.parameters)
+    }
   }
 
   static func read(_ bytes: [UInt8]) -> JSON? {

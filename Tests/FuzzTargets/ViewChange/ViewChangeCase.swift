@@ -67,9 +67,9 @@ struct ViewChangeCase: DrawnCase {
         (fault == nil) == (objection == nil), "opening",
         "the verifier finds \(fault.map { "\($0)" } ?? "no fault"), the reference "
           + (objection ?? "no fault"))
-      trace.note(UInt64(selected.headers.count) << 8 | (fault == nil ? 1 : 2))
+      trace.record(UInt64(selected.headers.count) << 8 | (fault == nil ? 1 : 2))
     }
-    trace.note(1 << 32 | UInt64(accepted.count) << 8 | selected.base.rawValue)
+    trace.record(1 << 32 | UInt64(accepted.count) << 8 | selected.base.rawValue)
   }
 
   /// Whether the verifier accepts a message. Throws unless the reference agrees.

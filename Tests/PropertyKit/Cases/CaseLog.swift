@@ -63,7 +63,7 @@ final class CaseLog: Sendable {
   func leave() { update { $0.depth -= 1 } }
 
   /// Records a value that the property drew itself, but not the parts of the value.
-  func noteDrawn(_ name: String?, _ value: some Any) {
+  func recordDrawn(_ name: String?, _ value: some Any) {
     guard isExplaining else { return }
     let text = swiftLiteral(value)
     update { content in
@@ -97,7 +97,7 @@ extension Draw {
   }
 
   /// Adds a line to the report of a failure.
-  public func note(_ text: @autoclosure () -> String) {
+  public func record(_ text: @autoclosure () -> String) {
     guard let log, log.isExplaining else { return }
     let text = text()
     log.update { $0.notes.append(text) }

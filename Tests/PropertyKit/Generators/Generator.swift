@@ -102,7 +102,7 @@ extension Draw {
     log.enter()
     defer { log.leave() }
     let value = try spanned(generator)
-    log.noteDrawn(name, value)
+    log.recordDrawn(name, value)
     return value
   }
 

@@ -17,7 +17,7 @@ final class CaseProcess {
     var isExplaining: Bool
     var limit: Int
     /// The limit of the ``Watchdog``.
-    var patience: Duration
+    var timeLimit: Duration
   }
 
   /// The environment variable that names the property to run.
@@ -40,11 +40,12 @@ final class CaseProcess {
 
   deinit { stop() }
 
-  func run(_ source: CaseSource, isExplaining: Bool, limit: Int, patience: Duration) -> CaseResult {
+  func run(_ source: CaseSource, isExplaining: Bool, limit: Int, timeLimit: Duration) -> CaseResult
+  {
     let milliseconds = Int32(
-      clamping: Int(patience * Watchdog.waitingFactor / .milliseconds(1)) + 10_000)
+      clamping: Int(timeLimit * Watchdog.waitingFactor / .milliseconds(1)) + 10_000)
     let request = Request(
-      source: source, isExplaining: isExplaining, limit: limit, patience: patience)
+      source: source, isExplaining: isExplaining, limit: limit, timeLimit: timeLimit)
     guard let line = try? JSONEncoder().encode(request) else {
       return lost(source, "the request can't be encoded")
     }
@@ -56,13 +57,13 @@ final class CaseProcess {
         continue
       }
       // The process reports a case that hangs itself, with its choices, if it still can.
-      if let response = output.line(from: &buffer, patience: milliseconds) {
+      if let response = output.line(from: &buffer, timeLimit: milliseconds) {
         return (try? JSONDecoder().decode(CaseResult.self, from: Data(response)))
           ?? lost(source, "its response can't be decoded")
       }
       if process?.isRunning == true, !hasEnded() {
         stop()
-        return .lost(source, Failure(hangingFor: patience))
+        return .lost(source, Failure(hangingFor: timeLimit))
       }
       let (status, reason) = (process?.terminationStatus ?? 0, process?.terminationReason)
       stop()
@@ -115,7 +116,7 @@ final class CaseProcess {
     input = Descriptor(number: pipes[0].fileHandleForWriting.fileDescriptor)
     output = Descriptor(number: pipes[1].fileHandleForReading.fileDescriptor)
     // Skips the output of the test runner.
-    while let line = output.line(from: &buffer, patience: 60_000) {
+    while let line = output.line(from: &buffer, timeLimit: 60_000) {
       if line == Array(CaseServer.greeting.utf8) { return true }
     }
     stop()

@@ -25,8 +25,8 @@ enum CaseServer {
       let attempt = Attempt(
         request.source, isExplaining: request.isExplaining, limit: request.limit)
       printed.reset()
-      let hangs = pool.run([attempt], watchdog: Watchdog(limit: request.patience)) != nil
-      if hangs { attempt.end(.failed(Failure(hangingFor: request.patience))) }
+      let hangs = pool.run([attempt], watchdog: Watchdog(limit: request.timeLimit)) != nil
+      if hangs { attempt.end(.failed(Failure(hangingFor: request.timeLimit))) }
       guard var result = attempt.result else { break }
       if pool.threadsLeft == 0 {
         pools.removeFirst()

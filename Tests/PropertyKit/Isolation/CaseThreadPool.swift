@@ -53,7 +53,7 @@ final class CaseThreadPool: @unchecked Sendable {
     let ended = Descriptor(number: wake.reading)
     var watchdog = watchdog
     for _ in present {
-      while !ended.readByte(patience: 50) {
+      while !ended.readByte(timeLimit: 50) {
         guard let hanging = watchdog.hanging(among: present) else { continue }
         work.withLock { $0.waiting = [] }
         for thread in present { thread.abandon() }

@@ -20,7 +20,7 @@ final class Evaluator {
   }
 
   /// The time limit of a case. It is much shorter after a hang, so that the hang can be shrunk.
-  private var patience: Duration {
+  private var timeLimit: Duration {
     hasHung ? min(options.hanging, .seconds(max(0.1, 20 * slowest))) : options.hanging
   }
 
@@ -30,32 +30,32 @@ final class Evaluator {
     let attempts = sources.map { Attempt($0, isExplaining: isExplaining, limit: options.choices) }
     if let pool, !isPoolLost {
       let hanging = pool.run(
-        attempts, watchdog: Watchdog(limit: patience), stopsAtFailure: options.failures == 1)
+        attempts, watchdog: Watchdog(limit: timeLimit), stopsAtFailure: options.failures == 1)
       isPoolLost = hanging != nil || pool.signal != nil
       if let hanging {
         let finished = attempts.compactMap(\.result)
-        finished.forEach(note)
+        finished.forEach(record)
         return finished + [result(ofHanging: hanging.source)]
       }
     }
     var results: [CaseResult] = []
     for attempt in attempts {
       guard let result = result(of: attempt, isExplaining) else { continue }
-      note(result)
+      record(result)
       results.append(result)
       if let failure = result.failure, failure.kind == .hang || options.failures == 1 { break }
     }
     return results
   }
 
-  private func note(_ result: CaseResult) {
+  private func record(_ result: CaseResult) {
     if result.failure == nil { slowest = max(slowest, result.seconds) }
     if result.failure?.kind == .hang { hasHung = true }
   }
 
   /// Another process records the choices: the thread that hangs may still change them here.
   private func result(ofHanging source: CaseSource) -> CaseResult {
-    let failure = Failure(hangingFor: patience)
+    let failure = Failure(hangingFor: timeLimit)
     print("◆ \(site.title): a case \(failure); shrinking it")
     hasHung = true
     if let again = runInProcess(source, false), again.failure == failure { return again }
@@ -90,7 +90,7 @@ final class Evaluator {
   private func runInProcess(_ source: CaseSource, _ isExplaining: Bool) -> CaseResult? {
     guard let process else { return nil }
     var result = process.run(
-      source, isExplaining: isExplaining, limit: options.choices, patience: patience)
+      source, isExplaining: isExplaining, limit: options.choices, timeLimit: timeLimit)
     if result.unrecorded != nil, case .choices(let choices) = source {
       result.recording = Recording(replaying: choices)
       result.unrecorded = nil

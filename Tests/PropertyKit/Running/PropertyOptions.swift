@@ -7,7 +7,7 @@ public struct PropertyOptions: Sendable {
   public enum HealthCheck: String, Sendable, CaseIterable {
     /// Most cases are discarded.
     case discards
-    /// The cases don't finish within ``PropertyOptions/patience``.
+    /// The cases don't finish within ``PropertyOptions/timeLimit``.
     case slowness
     /// Many cases make more choices than the limit.
     case size
@@ -35,7 +35,7 @@ public struct PropertyOptions: Sendable {
   /// The time limit for shrinking each failure.
   public var shrinkingTime: Duration = .seconds(20)
   /// The time limit for all cases.
-  public var patience: Duration = .seconds(60)
+  public var timeLimit: Duration = .seconds(60)
   /// The processor time after which a case counts as hanging. A case that waits has ten times as
   /// long.
   public var hanging: Duration = .seconds(30)
@@ -90,7 +90,7 @@ public struct PropertyOptions: Sendable {
       return .seconds(number * (unit ?? 1))
     }
     // More cases may take longer.
-    if let newCases, newCases > cases { patience *= newCases / max(1, cases) + 1 }
+    if let newCases, newCases > cases { timeLimit *= newCases / max(1, cases) + 1 }
     (seed, cases, time) = (newSeed ?? seed, newCases ?? cases, newTime ?? time)
   }
 }

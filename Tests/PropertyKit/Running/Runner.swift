@@ -117,7 +117,7 @@ struct Runner {
         options.time == nil ? min(32, max(1, wanted - tally.cases)) : max(32, 4 * options.threads)
       let batch = (index..<(index + size)).map(source)
       index += size
-      for result in evaluator.run(batch) { note(result) }
+      for result in evaluator.run(batch) { record(result) }
       if firstFailure == nil, !findings.isEmpty { firstFailure = index }
       if isSmall == nil {
         isSmall = space <= Double(options.cases)
@@ -148,9 +148,9 @@ struct Runner {
     if let firstFailure, index >= max(2 * firstFailure, min(options.cases, 200)) { return false }
     if let time = options.time { return elapsed < time }
     if tally.cases >= wanted { return false }
-    if elapsed > options.patience {
+    if elapsed > options.timeLimit {
       if findings.isEmpty, tally.cases < options.cases {
-        let progress = "\(tally.cases) of \(options.cases) cases ran in \(options.patience)"
+        let progress = "\(tally.cases) of \(options.cases) cases ran in \(options.timeLimit)"
         warn(.slowness, "only \(progress); use fewer or faster ones")
       }
       return false
@@ -162,7 +162,7 @@ struct Runner {
     return false
   }
 
-  mutating func note(_ result: CaseResult) {
+  mutating func record(_ result: CaseResult) {
     if tally.cases + tally.discarded == 0, result.failure == nil { simplest = result.recording }
     tally.add(result)
     keep(result)
@@ -196,8 +196,8 @@ struct Runner {
       every.add(result)
       keep(result)
       let entries = result.recording.entries
-      next = entries.lastIndex { $0.value < $0.bound }.map { place in
-        entries[..<place].map(\.value) + [entries[place].value + 1]
+      next = entries.lastIndex { $0.value < $0.bound }.map { index in
+        entries[..<index].map(\.value) + [entries[index].value + 1]
       }
     }
     tally = every

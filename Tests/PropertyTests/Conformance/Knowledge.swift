@@ -194,7 +194,7 @@ struct Knowledge {
 
   /// Whether a block was prepared or decided in some view.
   func isLocked(_ digest: Digest, at sequence: SequenceNumber, with own: ReplicaID) -> Bool {
-    places(of: digest, at: sequence).contains { fixture in
+    positions(of: digest, at: sequence).contains { fixture in
       isPrepared(digest, at: sequence, epoch: fixture.epoch, view: fixture.view, with: own)
     } || isDecided(digest, at: sequence)
   }
@@ -204,7 +204,7 @@ struct Knowledge {
   func isDecided(
     _ digest: Digest, at sequence: SequenceNumber, with own: ReplicaID? = nil
   ) -> Bool {
-    places(of: digest, at: sequence).contains { fixture in
+    positions(of: digest, at: sequence).contains { fixture in
       isQuorum(
         Statement(
           .commit, epoch: fixture.epoch, view: fixture.view, sequence: sequence, digest: digest),
@@ -213,17 +213,17 @@ struct Knowledge {
   }
 
   /// The views with statements about a block.
-  private func places(
+  private func positions(
     of digest: Digest, at sequence: SequenceNumber
-  ) -> Set<Place> {
-    var places: Set<Place> = []
+  ) -> Set<Position> {
+    var positions: Set<Position> = []
     for fact in facts where fact.statement.digest == digest && fact.statement.sequence == sequence {
-      places.insert(Place(epoch: fact.statement.epoch, view: fact.statement.view))
+      positions.insert(Position(epoch: fact.statement.epoch, view: fact.statement.view))
     }
-    return places
+    return positions
   }
 
-  private struct Place: Hashable {
+  private struct Position: Hashable {
     let epoch: Epoch
     let view: View
   }

@@ -84,7 +84,7 @@ struct RuleBook {
       fault = breach(of: message, signed.statement, by: name, witness)
     }
     if let fault {
-      note(fault, "sends \(signed.statement.kind) \(signed.statement.fixture)", observation)
+      record(fault, "sends \(signed.statement.kind) \(signed.statement.fixture)", observation)
     }
     if signed.statement.kind == .viewChange || signed.statement.kind == .newView,
       signed.signer == name
@@ -269,14 +269,14 @@ struct RuleBook {
     let step = "executes \(execution.sequence)"
     steps["execution", default: 0] += 1
     if execution.sequence != witness.executed.next {
-      note("after \(witness.executed) comes the next", step, observation)
+      record("after \(witness.executed) comes the next", step, observation)
     }
     let digest = execution.header.digest
     let mayCommit = witness.knowledge.isLocked(digest, at: execution.sequence, with: name)
     if !witness.knowledge.isDecided(
       digest, at: execution.sequence, with: mayCommit ? name : nil)
     {
-      note("a quorum's commits come before", step, observation)
+      record("a quorum's commits come before", step, observation)
     }
     witnesses[node].executed = execution.sequence
     witnesses[node].knowledge.learn(execution.header)
@@ -289,15 +289,15 @@ struct RuleBook {
     let stable = witnesses[node].knowledge.stable(with: ReplicaID(.max))
     let step = "installs the state after \(summary.sequence)"
     if !stable.contains(where: { $0.sequence == summary.sequence && $0.digest == summary.digest }) {
-      note("a quorum certified it", step, observation)
+      record("a quorum certified it", step, observation)
     }
     if summary.sequence < witnesses[node].executed {
-      note("what was executed isn't taken back", step, observation)
+      record("what was executed isn't taken back", step, observation)
     }
     witnesses[node].executed = summary.sequence
   }
 
-  private mutating func note(_ rule: String, _ step: String, _ observation: Observation) {
+  private mutating func record(_ rule: String, _ step: String, _ observation: Observation) {
     breaches.append(
       Breach(machine: observation.node, time: observation.time, rule: rule, step: step))
   }

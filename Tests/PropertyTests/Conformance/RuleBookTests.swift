@@ -20,7 +20,7 @@ import WitanLedgerSimulation
           replicas 4
           checkpoint 4
           window 8
-          patience 200ms
+          view-timeout 200ms
           300ms..3s crash 0
           """)
       scenario.seed = 7

@@ -14,7 +14,7 @@ import WitanSimulation
       scenario.claims = 1
       scenario.checkpoint = draw.integer(in: 1...4)
       scenario.window = 2 * scenario.checkpoint
-      scenario.patience = .milliseconds(300)
+      scenario.viewTimeout = .milliseconds(300)
       scenario.quality.loss = Double(draw.integer(in: 0...10)) / 100
       let away = draw.integer(in: 0...3)
       let from = Micros.milliseconds(draw.integer(in: 0...200))
@@ -25,7 +25,7 @@ import WitanSimulation
         scenario.adversaries = [AdversaryRole(role, machines: [away])]
       }
       scenario.seed = 1 + draw.choice(upTo: 999_999)
-      draw.note(scenario.description)
+      draw.record(scenario.description)
       let result = try ScenarioResult(scenario)
       #expect(result.violations.map(\.description) == [])
       #expect(result.isLive && result.decided >= SequenceNumber(scenario.blocks))

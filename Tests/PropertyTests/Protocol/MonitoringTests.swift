@@ -30,8 +30,8 @@ import WitanSimulation
       let outcome = run.complete(
         scenario, onDecision: { blocks.append($0) },
         onObservations: {
-          recorder.note($0)
-          for event in recorder.events { monitor.note(event) }
+          recorder.record($0)
+          for event in recorder.events { monitor.record(event) }
           recorder.removeAll()
         })
       (self.blocks, self.recorder, self.monitor) = (blocks, recorder, monitor)
@@ -40,13 +40,13 @@ import WitanSimulation
 
     mutating func advance(_ scenario: Scenario, until instant: Micros) {
       var recorder = recorder
-      run.advance(scenario, until: instant) { recorder.note($0) }
+      run.advance(scenario, until: instant) { recorder.record($0) }
       self.recorder = recorder
       take()
     }
 
     private mutating func take() {
-      for event in recorder.events { monitor.note(event) }
+      for event in recorder.events { monitor.record(event) }
       recorder.removeAll()
     }
   }
@@ -86,7 +86,7 @@ import WitanSimulation
       var scenario = Scenario()
       scenario.replicas = draw.integer(in: 4...7)
       scenario.blocks = draw.integer(in: 2...4)
-      scenario.patience = .milliseconds(300)
+      scenario.viewTimeout = .milliseconds(300)
       scenario.seed = 1 + draw.choice(upTo: 999_999)
       let dead = draw.integer(in: 0...(scenario.replicas - 1) / 3)
       scenario.faults = (0..<dead).map { Fault(.crash([$0]), from: 0) }
@@ -145,7 +145,7 @@ import WitanSimulation
       let names = ["equivocating-leader", "double-voter", "invalid-blocks", "wrong-verdicts"]
       var scenario = Self.ledger(&draw)
       scenario.replicas = draw.integer(in: 4...7)
-      scenario.patience = .milliseconds(300)
+      scenario.viewTimeout = .milliseconds(300)
       let attacker = draw.integer(in: 0...scenario.replicas - 1)
       let name = draw.pick(names) ?? names[0]
       scenario.adversaries = [AdversaryRole(name, machines: [attacker])]

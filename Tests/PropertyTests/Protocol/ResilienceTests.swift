@@ -11,13 +11,13 @@ import WitanSimulation
       scenario.replicas = draw.integer(in: 4...7)
       scenario.blocks = draw.integer(in: 2...4)
       scenario.claims = 1
-      scenario.patience = .milliseconds(100 * draw.integer(in: 2...10))
+      scenario.viewTimeout = .milliseconds(100 * draw.integer(in: 2...10))
       scenario.quality.latency = .fixed(draw.integer(in: 1_000...40_000))
       scenario.seed = 1 + draw.choice(upTo: 999_999)
       // The first leaders never start, up to the fault bound.
       let dead = draw.integer(in: 1...(scenario.replicas - 1) / 3)
       scenario.faults = (0..<dead).map { Fault(.crash([$0]), from: 0) }
-      draw.note(scenario.description)
+      draw.record(scenario.description)
       let result = try ScenarioResult(scenario)
       let leaders = Set((0..<dead).map { ReplicaID(UInt32($0)) })
       #expect(result.violations.map(\.description) == [])
@@ -43,12 +43,12 @@ import WitanSimulation
       scenario.limit = .seconds(120)
       scenario.seed = 1 + draw.choice(upTo: 999_999)
       var run = try Run(scenario, keepsLog: false)
-      let before = run.cluster.replica(at: 1).patience
+      let before = run.cluster.replica(at: 1).viewTimeout
       let outcome = run.complete(scenario)
       #expect(outcome.isLive && run.isSafe)
       for machine in 0..<4 {
-        #expect(run.cluster.replica(at: machine).patience >= .milliseconds(4 * latency))
-        #expect(run.cluster.replica(at: machine).patience >= min(before, .seconds(2)))
+        #expect(run.cluster.replica(at: machine).viewTimeout >= .milliseconds(4 * latency))
+        #expect(run.cluster.replica(at: machine).viewTimeout >= min(before, .seconds(2)))
       }
       // An agreement takes three delays and the request one more. The initial estimate may be too
       // short once, but not again.
@@ -64,7 +64,7 @@ import WitanSimulation
       scenario.replicas = draw.integer(in: 4...7)
       scenario.blocks = 1_000
       scenario.claims = 1
-      scenario.patience = .milliseconds(300)
+      scenario.viewTimeout = .milliseconds(300)
       scenario.limit = .seconds(2)
       scenario.seed = 1 + draw.choice(upTo: 999_999)
       let begins = Micros.milliseconds(draw.integer(in: 500...800))
@@ -72,7 +72,7 @@ import WitanSimulation
       let dead = draw.shuffled(Array(0..<scenario.replicas))
         .prefix(Int(bound.rawValue) + 1)
       scenario.faults = dead.sorted().map { Fault(.crash([$0]), from: begins) }
-      draw.note(scenario.description)
+      draw.record(scenario.description)
       let quorum = Quorum(total: VotingPower(UInt64(scenario.replicas)))
       try assume(!quorum.isReached(by: VotingPower(UInt64(scenario.replicas - dead.count))))
       let result = try ScenarioResult(scenario)

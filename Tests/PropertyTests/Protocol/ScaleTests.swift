@@ -9,7 +9,7 @@ import WitanSimulation
   func `P24 many members decide within seconds, however long their links take up to 100 ms`() {
     property { draw in
       var scenario = Scenario()
-      // `witan bench simulation` measures networks with thousands of members.
+      // `witan-bench simulation` measures networks with thousands of members.
       scenario.replicas = draw.integer(in: 7...13)
       scenario.blocks = 1
       scenario.claims = 1

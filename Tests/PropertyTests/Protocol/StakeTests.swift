@@ -21,7 +21,7 @@ import WitanSimulation
       try assume(UInt64(purses) * stake <= Quorum(total: total).faultBound.rawValue)
       scenario.blocks = draw.integer(in: 2...4)
       scenario.claims = 1
-      scenario.patience = .milliseconds(300)
+      scenario.viewTimeout = .milliseconds(300)
       let role = try draw(.elements(of: Adversaries.all.map(\.name)))
       scenario.adversaries = [
         AdversaryRole(role, machines: NodeSet(honest..<scenario.replicas), coalition: 0)
@@ -33,7 +33,7 @@ import WitanSimulation
         scenario.adversaries[0].trigger = Trigger(until: .milliseconds(300), chance: 0.25)
       }
       scenario.seed = 1 + draw.choice(upTo: 999_999)
-      draw.note(scenario.description)
+      draw.record(scenario.description)
       draw.cover(atLeast: 0.5, "most members lie", when: purses > honest)
       let result = try ScenarioResult(scenario)
       #expect(result.violations.map(\.description) == [])

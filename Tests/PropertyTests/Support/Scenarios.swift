@@ -24,7 +24,7 @@ extension Generator where Value == Scenario {
       scenario.replicas = draw.integer(in: 4...7)
       scenario.blocks = draw.integer(in: 2...4)
       scenario.claims = 1
-      scenario.patience = .milliseconds(300)
+      scenario.viewTimeout = .milliseconds(300)
       let most = Int(Double(scenario.replicas) * share.upperBound)
       let least = Int((Double(scenario.replicas) * share.lowerBound).rounded(.up))
       let count = draw.integer(in: least...max(least, most))

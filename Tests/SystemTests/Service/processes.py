@@ -104,11 +104,13 @@ class Network:
         for key in [*keys, self.owner]:
             witan("keygen", "--out", key)
         owner = [] if application == "store" else ["--owner", self.owner]
-        witan("genesis", "--keys", ",".join(map(str, keys)), "--name", name, "--application", application, *owner, "--out", self.genesis)
+        witan("network", "create", "--keys", ",".join(map(str, keys)), "--name", name, "--application", application, *owner, "--out", self.genesis)
         addresses = [f"127.0.0.1:{free_port()}" for _ in keys]
         self.known = ["--genesis", self.genesis, "--peers", ",".join(f"{index}={address}" for index, address in enumerate(addresses))]
+        for index in range(replicas):
+            witan("node", "init", "--data", self.folder / f"r{index}")
         self.nodes = [
-            Server(cleanup, "node", "--new", *self.known, "--key", key, "--data", self.folder / f"r{index}", "--listen",
+            Server(cleanup, "node", "run", *self.known, "--key", key, "--data", self.folder / f"r{index}", "--listen",
                    addresses[index], "--token-file", self.token_file, *options.get(index, []))
             for index, key in enumerate(keys)]
         wait_for(lambda: all(len(node.call("node_getStatus")["connected"]) == replicas - 1 for node in self.nodes))
@@ -117,4 +119,4 @@ class Network:
         return witan("client", *self.known, *words)
 
     def prove(self, claim):
-        return self.client("--key", self.owner, "prove", claim)
+        return witan("ledger", *self.known, "--key", self.owner, "prove", claim)

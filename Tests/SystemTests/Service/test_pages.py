@@ -175,9 +175,9 @@ class Pages(unittest.TestCase):
 
     def test_explore_a_file_of_a_cluster(self):
         place = folder(self.addCleanup)
-        witan("simulate", "--application", "store", "--crash", "0@1s..4s", "--events", place / "run.jsonl")
+        witan("simulate", "--application", "store", "--crash", "0@1s..4s", "--events", place / "run.sqlite")
         page = self.dashboard(page="#/explore")
-        page.get_by_label("Open a file of events").set_input_files(place / "run.jsonl")
+        page.get_by_label("Open a file of events").set_input_files(place / "run.sqlite")
         self.tab("A replica's view")
         page.get_by_role("slider", name="Time").fill("2000")
         expect(self.tile("state")).to_have_text("down")
@@ -205,7 +205,7 @@ class Pages(unittest.TestCase):
         self.assertFalse(witan("simulate", "--scenario", file, code=3)["safe"])
 
     def test_watch_a_cluster_with_a_byzantine_member(self):
-        network = Network(self.addCleanup, "ledger", name=HOSTILE, options={3: ["--adversary", "double-voting"]})
+        network = Network(self.addCleanup, "ledger", name=HOSTILE, options={3: ["--adversary", "double-voter"]})
         page = self.open(network.nodes[1].url)
         expect(page.get_by_role("heading", level=1)).to_have_text(f"{HOSTILE}: r1")
         for claim in CLAIMS[:2]:

@@ -25,15 +25,4 @@ extension Rule {
         problem: "\(module) must not import \(imported): it has to stay free of I/O and clocks")
     }
   }
-
-  static let landingPages = Rule("every module has a landing page") { repository in
-    // System libraries have a module map instead of code.
-    let modules = Set(repository.files.filter(\.isSwift).compactMap(\.module))
-    return modules.sorted().compactMap { module in
-      let path = "Sources/\(module)/\(module).docc/\(module).md"
-      let page = repository.files.first { $0.path == path }
-      if let page, page.text.hasPrefix("# ``\(module)``\n") { return nil }
-      return Finding(path: path, problem: "missing, or doesn't begin with # ``\(module)``")
-    }
-  }
 }

@@ -14,7 +14,7 @@ import WitanDraw
 
   @Test func `every shape is parsed`() throws {
     let cases: [(String, Distribution)] = [
-      ("fixed:20ms", .fixed(20_000)),
+      ("fixed:20ms", .fixed(20_000)), ("20ms", .fixed(20_000)),
       ("uniform:10ms..50ms", .uniform(low: 10_000, high: 50_000)),
       ("normal:50ms,20ms", .normal(mean: 50_000, deviation: 20_000)),
       ("exponential:30ms", .exponential(mean: 30_000)),
@@ -31,7 +31,7 @@ import WitanDraw
 
   @Test func `invalid distributions are refused with an example`() {
     #expect(fault("unifrom:1ms..2ms") == "isn't a distribution; did you mean uniform:10ms..50ms?")
-    #expect(fault("20ms").hasPrefix("isn't a distribution; give one like fixed:20ms, uniform:"))
+    #expect(fault("often").hasPrefix("isn't a distribution; give one like fixed:20ms, uniform:"))
     #expect(fault("").hasPrefix("isn't a distribution; give one like"))
     #expect(fault("fixed") == "lacks a duration; give it like fixed:20ms")
     #expect(fault("fixed:20") == "has '20', which has no unit; give it like fixed:20ms")

@@ -1,6 +1,5 @@
 @testable import WitanText
-import WitanEvents
-import Foundation
+import WitanSimulation
 import Testing
 
 @testable import WitanCommand
@@ -39,20 +38,26 @@ import Testing
         """)
   }
 
-  /// `WITAN_RECORD=1 swift test` records the pages in `Golden`, and fails as a reminder.
-  @Test(arguments: Program.witan.syntax.tree)
-  func `the page of every command is as recorded`(_ command: CommandSyntax) throws {
-    let lines = HelpPage(command).lines()
-    let page = lines.joined(separator: "\n") + "\n"
-    let name = command.path.joined(separator: "-") + ".txt"
-    let file = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-      .appending(path: "Golden/\(name)")
-    if ProcessInfo.processInfo.environment["WITAN_RECORD"] != nil {
-      try Data(page.utf8).write(to: file)
-      Issue.record("recorded \(name); look at it, and run again without WITAN_RECORD")
-      return
+  @Test func `there are nineteen commands, and an option has one kind of value in all`() {
+    #expect(Program.witan.commands.count == 19)
+    let options = Program.witan.syntax.tree.flatMap(\.options)
+    for (name, value) in [("cluster", "FOLDER"), ("limit", "TIME"), ("count", "N")] {
+      #expect(Set(options.filter { $0.name == name }.map(\.placeholder)) == [value])
     }
-    #expect(try String(contentsOf: file, encoding: .utf8) == page)
+    for adversary in NodeAdversary.allCases {
+      #expect(Adversaries.named(adversary.rawValue) != nil)
+    }
+  }
+
+  @Test(arguments: [
+    ("client --cluster status read status", "client read"), ("events a.sqlite key", "events key"),
+    ("events key a.sqlite --slot 1", "events key"), ("campaign --save search", "campaign"),
+    ("campaign --count 1 search safety", "campaign search"), ("rollup --preset local", "rollup"),
+  ])
+  func `a subcommand may follow options and a file`(_ line: String, _ command: String) throws {
+    var path = ["witan"]
+    _ = try Program.witan.resolve(line.split(separator: " ").map(String.init), &path)
+    #expect(path.joined(separator: " ") == "witan \(command)")
   }
 
   @Test(arguments: Program.witan.syntax.tree)
@@ -72,18 +77,18 @@ import Testing
     let needed = command.operands.filter {
       $0.role == .operand(.one) || $0.role == .operand(.some)
     }.map {
-      $0.candidates.words.first?.word ?? "x"
+      $0.candidates.words.first?.word ?? "1"
     }
     var path = ["witan"]
     _ = try Program.witan.resolve(Array(command.path.dropFirst()) + given + needed, &path)
   }
 
   @Test func `the description is available as JSON`() {
-    let session = Session("help", "bench", "--json")
-    #expect(session.output.hasPrefix(#"{"name":"witan bench","summary":"#))
+    let session = Session("help", "judge", "--json")
+    #expect(session.output.hasPrefix(#"{"name":"witan judge","summary":"#))
     #expect(session.output.filter(\.isNewline).count == 1)
-    let rounds = #"{"name":"--rounds","value":"N","help":"#
-    #expect(session.output.contains(rounds))
+    let jobs = #"{"name":"--jobs","value":"N","help":"#
+    #expect(session.output.contains(jobs))
   }
 }
 

@@ -10,12 +10,8 @@ import Testing
   init() throws { folder = try TemporaryFolder() }
 
   @Test(arguments: [
-    ("block make DIR/a.smt2 --key DIR/me.key --out DIR/me.key", "me.key"),
-    ("block make DIR/a.smt2 DIR/b.smt2 --key DIR/me.key --out DIR/b.smt2", "b.smt2"),
-    ("ledger proof DIR --validator 2 --out DIR/ledger.sqlite", "ledger.sqlite"),
-    ("ledger proof DIR/a.snapshot --validator 2 --out DIR/a.snapshot", "a.snapshot"),
     ("report DIR --out DIR/runs.jsonl", "runs.jsonl"),
-    ("shrink DIR/a.scenario --out DIR/a.scenario", "a.scenario"),
+    ("campaign shrink DIR/a.scenario --out DIR/a.scenario", "a.scenario"),
     ("simulate --scenario DIR/a.scenario --save-scenario DIR/./a.scenario", "a.scenario"),
   ])
   func `no command overwrites a file that it reads`(line: String, name: String) throws {
@@ -29,15 +25,15 @@ import Testing
   @Test(.enabled(if: ProcessRun.witan != nil, "the witan executable is missing"))
   func `standard input isn't overwritten`() throws {
     let executable = try #require(ProcessRun.witan)
-    let file = try folder.write("precious", to: "a.smt2")
-    let call = #""$0" block make - --key me.key --out "$1" < "$1""#
+    let file = try folder.write("precious", to: "a.scenario")
+    let call = #""$0" simulate --scenario - --save-scenario "$1" < "$1""#
     let run = try ProcessRun("/bin/bash", ["-c", call, executable, file])
     #expect(run.code == 2 && run.errors.contains("would overwrite a file that is read"))
-    #expect(try folder.text("a.smt2") == "precious")
+    #expect(try folder.text("a.scenario") == "precious")
   }
 
   @Test func `a device may be read and written`() {
     let session = Session(line: "report /dev/null --out /dev/null")
-    #expect(session.errors.contains("/dev/null: its extension isn't a format"))
+    #expect(session.errors.contains("/dev/null: it isn't a database of events"))
   }
 }

@@ -180,33 +180,33 @@ import WitanSimulation
     func write(_ text: String) throws -> String { try folder.write(text, to: "a.scenario") }
     let file = try write(
       "replicas 4\nseed 5\nadversary equivocating-leader on 0,1\n1s..2s crash 3\n")
-    let session = Session("shrink", file, "--out", small, "--budget", "60", "--json")
+    let session = Session("campaign", "shrink", file, "--out", small, "--budget", "60", "--json")
     #expect(session.code == .success)
     let json = try JSON(parsing: session.output)
     #expect(json["kind"]?.string == "fork")
     #expect((json["statements"]?.unsigned ?? 9) <= 3)
     #expect(Session("replay", small).code == .safety)
-    let unsaved = Session("shrink", file, "--out", "/nowhere/x", "--budget", "1")
+    let unsaved = Session("campaign", "shrink", file, "--out", "/nowhere/x", "--budget", "1")
     #expect(unsaved.code == .usage && unsaved.output.contains("adversary equivocating-leader"))
-    let correct = Session("shrink", try write("replicas 4\n"))
+    let correct = Session("campaign", "shrink", try write("replicas 4\n"))
     #expect(correct.code == .usage && correct.errors.contains("it doesn't fail"))
     let late = try write("blocks 30\nlimit 3s\n1s.. crash 0,1\n")
     #expect(Session("simulate", "--scenario", late).code == .liveness)
-    let refused = Session("shrink", late)
+    let refused = Session("campaign", "shrink", late)
     #expect(refused.code == .usage && refused.errors.contains(" of 30 blocks in time"))
   }
 
   @Test func `one twin does no harm, and two of four replicas fork`() throws {
-    let one = Session(line: "twins --rounds 2 --limit 12 --json")
+    let one = Session(line: "campaign twins --rounds 2 --count 12 --json")
     #expect(one.code == .success)
     let json = try JSON(parsing: one.output)
     #expect(json["scenarios"]?.unsigned == 12)
     #expect(json["of"]?.unsigned == 640)
     #expect(json["violations"] == [])
-    let two = Session(line: "twins --rounds 2 --twins 2 --budget 1 --out /nowhere/x")
+    let two = Session(line: "campaign twins --rounds 2 --twins 2 --budget 1 --out /nowhere/x")
     #expect(two.code == .safety)
     #expect(two.output.contains("adversary twins on"))
     #expect(two.errors.contains("warning: /nowhere/x: can't create it: No such file or directory"))
-    #expect(Session(line: "twins --rounds 16 --replicas 16").code == .usage)
+    #expect(Session(line: "campaign twins --rounds 16 --replicas 16").code == .usage)
   }
 }

@@ -9,10 +9,10 @@ import Testing
   init() throws { folder = try TemporaryFolder() }
 
   @Test func `a search reports a delay with its scenario, whatever the number of threads`() throws {
-    let cluster = try folder.write("blocks 2\npatience 300ms\n", to: "cluster.scenario")
+    let cluster = try folder.write("blocks 2\nview-timeout 300ms\n", to: "cluster.scenario")
     func search(_ options: String) throws -> JSON {
       let session = Session(
-        line: "campaign --search liveness --scenario \(cluster) --count 40 --json \(options)")
+        line: "campaign search liveness --scenario \(cluster) --count 40 --json \(options)")
       #expect(session.code == .success, "\(session.errors)")
       return try JSON(parsing: session.output)
     }
@@ -27,9 +27,10 @@ import Testing
 
   @Test func `a search begins with the given attack, if that is within the fault bound`() throws {
     func search(from rule: String, count: Int = 1) throws -> Session {
-      let file = try folder.write("blocks 2\npatience 300ms\nadversary \(rule)\n", to: "a.scenario")
+      let file = try folder.write(
+        "blocks 2\nview-timeout 300ms\nadversary \(rule)\n", to: "a.scenario")
       return Session(
-        line: "campaign --search liveness --scenario \(file) --count \(count) --shrink 0 --json")
+        line: "campaign search liveness --scenario \(file) --count \(count) --shrink 0 --json")
     }
     let given = try JSON(parsing: search(from: "slow-leader on 0").output)
     #expect(given["scenario"]?.string?.hasSuffix("adversary slow-leader on 0\n") == true)
@@ -41,9 +42,9 @@ import Testing
   }
 
   @Test(arguments: [
-    ("--search speed", "liveness"), ("--search safety --shard 1/2", "--shard has no effect"),
-    ("--replicas 7", "--replicas requires a search"),
-    ("--search liveness --replicas 7 --scenario a", "remove --replicas"),
+    ("search speed", "liveness"), ("search safety --shard 1/2", "there is no option --shard"),
+    ("--replicas 7", "there is no option --replicas"),
+    ("search liveness --replicas 7 --scenario a", "remove --replicas"),
   ])
   func `contradictory options are refused`(options: String, error: String) {
     let session = Session(line: "campaign \(options)")
@@ -78,7 +79,8 @@ import Testing
   @Test func `shrinking keeps the violation that the file or --kind names`() throws {
     let fork = "blocks 6\nlimit 2s\nclients 2\ncheckpoint 2\nwindow 4\nadversary twins on 0,1\n"
     func shrink(_ text: String, _ option: String = "") throws -> Session {
-      Session(line: "shrink \(try folder.write(text, to: "a.scenario")) --budget 2 \(option)")
+      Session(
+        line: "campaign shrink \(try folder.write(text, to: "a.scenario")) --budget 2 \(option)")
     }
     #expect(try shrink(fork).output.hasPrefix("# fork at node "))
     let other = try shrink(fork, "--kind state")

@@ -6,7 +6,7 @@ import WitanText
 
 @testable import WitanCommand
 
-/// `witan inactivity`, `witan events summary` and `witan report` read missed attestations from one
+/// `witan events inactivity`, `witan events summary` and `witan report` read missed attestations from one
 /// `DutyBook`, so they can't contradict each other.
 @Suite struct DutyAgreementTests {
   private func answers(_ line: String) throws -> [JSON] {
@@ -33,7 +33,7 @@ import WitanText
       }
     }
     let inactive = try #require(
-      try answers("inactivity \(file) --node \(node)").first?["validators"]?.array)
+      try answers("events inactivity \(file) --node \(node)").first?["validators"]?.array)
     let keys = try keys(in: file)
     #expect(!inactive.isEmpty && inactive.count < 50)
     for entry in inactive {
@@ -59,7 +59,7 @@ import WitanText
   private func keys(in file: String) throws -> [String: UInt64] {
     var keys: [NodeID: Fingerprint] = [:]
     for event in try EventLog(contentsOf: file) where event.kind == .validatorKey {
-      keys[event.subject, default: Fingerprint()].take(event)
+      keys[event.subject, default: Fingerprint()].add(event)
     }
     return Dictionary(
       uniqueKeysWithValues: keys.map { ($0.value.description, UInt64($0.key.rawValue)) })

@@ -28,9 +28,9 @@ import WitanSimulation
     let folder = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
     try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(at: folder) }
-    let run = folder.appending(path: "run.jsonl").path
+    let run = folder.appending(path: "run.sqlite").path
     let out = folder.appending(path: "out.\(ending)").path
-    let options = "--cluster local --epochs 1 --l1-finality 2 --proving off"
+    let options = "--preset local --epochs 1 --l1-finality 2 --proving off"
     #expect(Session(line: "rollup \(options) --events \(run)").code == .success)
     #expect(Session(line: "events \(run) export --out \(out)").code == .success)
     let frame = try Self.python(

@@ -21,7 +21,7 @@ import WitanSimulation
 
   /// Four honest validators for two slots.
   private static let small = """
-    "fixed": {"cluster": "local", "epochs": 1, "slots-per-epoch": 2, "l1-finality": 2, "proving": "off"}
+    "fixed": {"preset": "local", "epochs": 1, "slots-per-epoch": 2, "l1-finality": 2, "proving": "off"}
     """
 
   private static let sweep = """
@@ -40,7 +40,7 @@ import WitanSimulation
     #expect(lines.count == 1 + 3 * 2 * 3)
     #expect(
       lines[0].hasPrefix(
-        "point,trial,variant,seed,cluster,epochs,slots-per-epoch,l1-finality,proving,"
+        "point,trial,variant,seed,preset,epochs,slots-per-epoch,l1-finality,proving,"
           + "offline-sequencers,latency,sequencersAvailable,sequencersPerSession,failedBlocks,"))
     #expect(lines[1].hasPrefix("0,0,,1,local,1,2,2,off,0,fixed:1ms,4,4,0,"))
     #expect(lines[18].hasPrefix("5,2,,3,local,1,2,2,off,2,fixed:9ms,2,2,1,"))
@@ -275,8 +275,8 @@ import WitanSimulation
     ("{\"fixed\": {\"seed\": 9}}", "1:20: fixed.seed isn't a setting"),
     ("{\"compare\": {\"a\": {}}}", "1:13: compare "),
     (
-      "{\"fixed\": {\"cluster\": \"local\", \"epochs\": 1}, \"figures\": [\"failedBlock\"]}",
-      "1:58: figures.0 is 'failedBlock', which isn't a figure; did you mean failedBlocks?"
+      "{\"fixed\": {\"preset\": \"local\", \"epochs\": 1}, \"figures\": [\"failedBlock\"]}",
+      "1:57: figures.0 is 'failedBlock', which isn't a figure; did you mean failedBlocks?"
     ),
   ])
   func `errors in the description name their place`(

@@ -1,4 +1,5 @@
 import Foundation
+import Sweeps
 import Testing
 import WitanEventFiles
 import WitanEvents
@@ -35,8 +36,6 @@ import WitanEvents
     #expect(
       Session(line: "report \(path("run.sqlite")) --out \(path("run.html"))").code == .success)
     #expect(try !folder.text("run.html").contains("curl"))
-    #expect(try networkPage("run.csv").contains("Only .sqlite files record the command"))
-    #expect(try networkPage("run.jsonl").contains("<figure"))
   }
 
   @Test(arguments: [
@@ -50,14 +49,14 @@ import WitanEvents
     #expect(session.errors.hasPrefix("witan report: \(complaint)"), "\(session.errors)")
   }
 
-  @Test(.enabled(if: Browser.isThere, "chromium is missing"))
+  @Test(.sweep, .enabled(if: Browser.isThere, "chromium is missing"))
   func `the page's charts, tables and slider work in a browser`()
     throws
   {
     _ = try networkPage()
     // Moves the slider, and sorts a table.
     let reader = """
-      <script>
+      <script type="module">
       const slider = document.querySelector('.moment input');
       slider.value = 0; slider.oninput();
       document.body.dataset.before = document.querySelectorAll('.plot .p1').length;
@@ -85,7 +84,7 @@ import WitanEvents
     }
   }
 
-  @Test(.enabled(if: Browser.isThere, "chromium is missing"))
+  @Test(.sweep, .enabled(if: Browser.isThere, "chromium is missing"))
   func `a page about replicas shows messages, views and evidence`() throws {
     let call = "simulate --blocks 12 --judge simulated --adversary double-voter --crash 0@250ms..4s"
     #expect(Session(line: "\(call) --events \(path("run.sqlite"))").code == .success)

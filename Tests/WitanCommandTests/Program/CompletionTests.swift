@@ -5,52 +5,27 @@ import Testing
 @testable import WitanCommand
 
 @Suite struct CompletionTests {
-  private static let bash = "/bin/bash"
-  private static let hasBash = FileManager.default.isExecutableFile(atPath: bash)
+  @Test(arguments: [
+    ("", "simulate campaign"), ("simulate --signatures", "simulated real"),
+    ("simulate --signatures =", "simulated real"), ("simulate --replicas", ""),
+    ("--color", "never auto"), ("completions", "bash zsh"), ("help", "simulate campaign"),
+    ("client --cluster read", "submit read"), ("replay", ":files --at"),
+  ])
+  func `commands, options and values are offered`(line: String, first: String) {
+    let offers = Program.witan.syntax.offers(after: line.split(separator: " "))
+    #expect(offers.prefix(2).map(\.word).joined(separator: " ") == first)
+  }
 
-  private var script: String { Shell.bash.script(for: Program.witan.syntax) }
-
-  /// The offers of bash for the last word.
-  private func offers(_ words: String...) throws -> [String] {
-    let array = (["witan"] + words).map(\.shellQuoted).joined(separator: " ")
+  @Test func `bash completes with its script`() throws {
     let call = """
-      \(script)
-      COMP_WORDS=(\(array)); COMP_CWORD=\(words.count); COMPREPLY=()
+      witan() { "$0" "$@"; }
+      source <(witan completions bash)
+      COMP_WORDS=(witan simulate --signatures = r) COMP_CWORD=4
       _witan
-      printf '%s\\n' "${COMPREPLY[@]}"
+      echo "${COMPREPLY[@]}"
       """
-    let output = try ProcessRun(Self.bash, ["-c", call]).output
-    return output.split(separator: "\n").map(String.init)
-  }
-
-  @Test(arguments: Shell.allCases)
-  func `a script contains every command and option`(_ shell: Shell) {
-    let script = Session("completions", shell.rawValue).output
-    for command in Program.witan.syntax.tree {
-      for option in command.options { #expect(script.contains(option.name)) }
-      #expect(script.contains(command.name))
-    }
-    #expect(script == shell.script(for: Program.witan.syntax))
-  }
-
-  @Test(.enabled(if: hasBash)) func `bash can read its script`() throws {
-    for root in [Program.witan.syntax, Sample.program.syntax] {
-      let check = try ProcessRun(Self.bash, ["-n", "-c", Shell.bash.script(for: root)])
-      #expect(check.code == 0)
-      #expect(check.errors == "")
-    }
-  }
-
-  @Test(.enabled(if: hasBash)) func `bash offers commands, options and values`() throws {
-    #expect(try offers("si") == ["simulate"])
-    #expect(try offers("simulate", "--rep") == ["--replicas"])
-    #expect(try offers("simulate", "--signatures", "") == ["simulated", "real"])
-    #expect(try offers("simulate", "--signatures", "=") == ["simulated", "real"])
-    #expect(try offers("simulate", "--signatures", "=", "r") == ["real"])
-    #expect(try offers("simulate", "--replicas", "") == [])
-    #expect(try offers("--color", "n") == ["never"])
-    #expect(try offers("completions", "").prefix(3) == ["bash", "zsh", "fish"])
-    #expect(try offers("help", "be") == ["bench"])
+    let run = try ProcessRun("/bin/bash", ["-c", call, try #require(ProcessRun.witan)])
+    #expect(run.output == "real\n", "\(run.errors)")
   }
 
   @Test func `quotes in a description can't break a script`() {
@@ -69,22 +44,6 @@ import Testing
       "witan simulate --sa''ve-scenario=a", "witan keygen '--out' a",
     ] {
       #expect(!call.isOnlyCall(of: "witan"), "\(call)")
-    }
-  }
-
-  @Test(.enabled(if: FileManager.default.isExecutableFile(atPath: "/usr/bin/zsh")))
-  func `zsh can read its script`() throws {
-    for root in [Program.witan.syntax, Sample.program.syntax] {
-      let run = try ProcessRun("/usr/bin/zsh", ["-n", "-c", Shell.zsh.script(for: root)])
-      #expect(run.code == 0, "\(run.errors)")
-    }
-  }
-
-  @Test(.enabled(if: FileManager.default.isExecutableFile(atPath: "/usr/bin/fish")))
-  func `fish can read its script`() throws {
-    for root in [Program.witan.syntax, Sample.program.syntax] {
-      let run = try ProcessRun("/usr/bin/fish", ["-n", "-c", Shell.fish.script(for: root)])
-      #expect(run.code == 0, "\(run.errors)")
     }
   }
 }

@@ -6,7 +6,7 @@ struct InterruptTests {
   /// The first line arrives through a pipe while the command runs, and the summary after ctrl-C.
   @Test(arguments: [
     ("simulate --application store --blocks 1000000 --limit 100000s", "unknown: interrupted"),
-    ("fernet --timesteps 10000000 --trace", "rounds without a block"),
+    ("rollup fernet --timesteps 10000000 --trace", "rounds without a block"),
   ])
   func `ctrl-C prints a summary and ends the process by the signal`(call: String, summary: String)
     throws

@@ -22,8 +22,8 @@ import Testing
         try witan --help
 
         """)
-    #expect(Session("help", "bnech").errors.contains("did you mean bench?"))
-    #expect(Session("zzz").errors.contains("give simulate, replay, campaign, shrink, twins, "))
+    #expect(Session("help", "jugde").errors.contains("did you mean judge?"))
+    #expect(Session("zzz").errors.contains("give simulate, campaign, replay, "))
   }
 
   @Test func `errors are printed on standard error with --json too`() {

@@ -1,8 +1,8 @@
 @testable import WitanText
-import WitanEvents
 import Foundation
 import Testing
 import WitanCrypto
+import WitanEvents
 import WitanNode
 
 @testable import WitanCommand
@@ -70,42 +70,6 @@ struct ProofCommandTests {
     #expect(run.errors.contains("nowhere.smt2"))
   }
 
-  @Test func `a block is made, verified and printed`() throws {
-    let key = try writeKey()
-    let one = try file("one.smt2", Self.theorem)
-    let two = try file("two.smt2", "(set-info :status sat)\n" + Self.satisfiable)
-    let out = folder.path("all.block")
-    let made = try witan([
-      "block", "make", "--claims", one, two, "--key", key, "--out", out, "--json",
-    ])
-    #expect(made.code == 0, "\(made.errors)")
-    #expect(made.output.contains(#""claims":2"#))
-    let verified = try witan(["block", "verify", out, "--json"])
-    #expect(verified.code == 0, "\(verified.output)")
-    #expect(verified.output.contains(#""valid":true,"reason":null"#))
-    #expect(verified.output.contains(#""verdicts":["proved","proved"]"#))
-    let shown = try witan(["block", "show", out])
-    #expect(shown.output.contains("one.smt2"))
-    var bytes = try Data(contentsOf: URL(filePath: out))
-    bytes[bytes.count - 5] ^= 1
-    try bytes.write(to: URL(filePath: out))
-    let tampered = try witan(["block", "verify", out])
-    #expect(tampered.code == 1)
-    #expect(tampered.output.contains(#/valid +no/#))
-    try Data("witan block 1\nrubbish".utf8).write(to: URL(filePath: out))
-    #expect(try witan(["block", "verify", out]).code == 2)
-  }
-
-  @Test func `a refuted claim makes a block invalid`() throws {
-    let key = try writeKey()
-    let claims = [try file("one.smt2", Self.theorem), try file("two.smt2", Self.satisfiable)]
-    let out = folder.path("bad.block")
-    #expect(try witan(["block", "make"] + claims + ["--key", key, "--out", out]).code == 0)
-    let run = try witan(["block", "verify", out])
-    #expect(run.code == 1)
-    #expect(run.output.contains("claim 1: "))
-  }
-
   @Test func `control characters in a claim are escaped`() throws {
     // The single-character form of ESC [.
     let name = "|a\u{9B}31m|"
@@ -115,17 +79,8 @@ struct ProofCommandTests {
     #expect(!told.unicodeScalars.contains("\u{9B}"))
   }
 
-  @Test func `faults that need no solver are reported when a block is made`() throws {
-    let key = try writeKey()
-    let claim = try file("one.smt2", Self.theorem)
-    let out = folder.path("twice.block")
-    let run = try witan(["block", "make", claim, claim, "--key", key, "--out", out])
-    #expect(run.code == 0)
-    #expect(run.output.contains(#/invalid +claim 1: /#))
-  }
-
   @Test func `the protocol is proved`() throws {
-    let run = try witan(["prove", "protocol", "--json"])
+    let run = try witan(["prove", "--json"])
     #expect(run.code == 0, "\(run.output)")
     #expect(run.output.split(separator: "\n").count == 7)
     #expect(!run.output.contains(#""proved":false"#))
@@ -176,16 +131,13 @@ struct ProofCommandTests {
     #expect(try witan(["judge", path, "--statistics"]).output.contains("rlimit count"))
   }
 
-  @Test func `a key isn't overwritten, and signs a block`() throws {
+  @Test func `a key isn't overwritten`() throws {
     let key = folder.path("new.key")
     let made = try witan(["keygen", "--out", key, "--json"])
     #expect(made.code == 0)
     let publicKey = try #require(JSON(parsing: made.output.dropLast())["publicKey"]?.string)
     #expect(try witan(["keygen", "--out", key]).code == 2)
     #expect(try witan(["keygen"]).code == 2)
-    let claim = try file("one.smt2", Self.theorem)
-    let out = folder.path("one.block")
-    let block = try witan(["block", "make", claim, "--key", key, "--out", out, "--json"])
-    #expect(block.output.contains(publicKey))
+    #expect(try KeyFile.read(from: key).publicKey.hex == publicKey)
   }
 }

@@ -18,7 +18,7 @@ import WitanText
     ("A33 D37", "slots-per-epoch 2"), ("A34 D38", "committee 6"), ("A35", "attestation-window 1s"),
     ("A35 L1", "submission-deadline 1s"), ("A36", "epochs 2"), ("A37", "block-transactions 7"),
     ("A37 size", "transaction-size 1KiB"), ("D34", "provers 0"), ("D39", "p2p off"),
-    ("D40", "proving off"), ("D41", "fees off"), ("D42", "cluster local"),
+    ("D40", "proving off"), ("D41", "fees off"), ("D42", "preset local"),
   ]
 
   private static let fernet: [(requirement: String, option: String)] =
@@ -53,7 +53,7 @@ import WitanText
     "timesteps 150", "sequencers 4", "provers 2", "staking 0.95", "cooldown 10", "reveal 0.5",
     "propose 0.9", "prove 0.8",
   ]
-  private static let usual = (result(of: "rollup", network), result(of: "fernet", economy))
+  private static let usual = (result(of: "rollup", network), result(of: "rollup fernet", economy))
 
   @Test(arguments: rollup)
   func `each parameter of validators changes the run`(requirement: String, option: String) {
@@ -67,7 +67,7 @@ import WitanText
 
   @Test(arguments: fernet)
   func `each parameter of the economy changes the run`(requirement: String, option: String) {
-    #expect(Self.result(of: "fernet", Self.economy, option) != Self.usual.1)
+    #expect(Self.result(of: "rollup fernet", Self.economy, option) != Self.usual.1)
   }
 
   @Test func `stating a default changes nothing`() throws {
@@ -92,12 +92,13 @@ import WitanText
     ("--bond -1", "--bond -1 is not a number"),
   ])
   func `an invalid economy is refused`(options: String, complaint: String) {
-    let session = Session(line: "fernet \(options)")
-    #expect(session.code == .usage && session.errors.hasPrefix("witan fernet: \(complaint)"))
+    let session = Session(line: "rollup fernet \(options)")
+    #expect(session.code == .usage && session.errors.hasPrefix("witan rollup fernet: \(complaint)"))
   }
 
   @Test func `B22 a trace has a line for each phase`() throws {
-    let lines = Session(line: "fernet --timesteps 1 --trace --json").output.split(separator: "\n")
+    let lines = Session(line: "rollup fernet --timesteps 1 --trace --json").output.split(
+      separator: "\n")
     let phases = try lines.compactMap { try JSON(parsing: String($0))["phase"]?.string }
     #expect(
       phases == ["staking", "availability", "proposal", "bond", "reveal", "proof", "settlement"])

@@ -1,5 +1,6 @@
 import Foundation
 import Testing
+import WitanText
 
 @testable import WitanCommand
 
@@ -30,14 +31,14 @@ import Testing
     "--at 110ms --replica 1", "--at 1s --replica 2", "--at 1s", "--at 5s --replica 0",
   ])
   func `events show the same state as the replica itself`(_ options: String) throws {
-    let files = try Recorded(".jsonl")
+    let files = try Recorded(".sqlite")
     defer { files.remove() }
     /// Without the lines that need the replica itself.
     func lines(_ path: String) -> [String] {
       let words = "replay \(path) \(options)"
       let text = Session(line: words).output
       return text.split(separator: "\n").map(String.init).filter {
-        !$0.hasPrefix("patience") && !$0.hasPrefix("state ")
+        !$0.hasPrefix("time-out") && !$0.hasPrefix("state ")
       }
     }
     let (inside, recorded) = (lines(files.scenario.path), lines(files.events))
@@ -46,33 +47,13 @@ import Testing
       // Events don't contain the names of adversaries.
       #expect(zip(recorded, inside).allSatisfy { $0 == $1 || $0.hasPrefix("replica") })
     } else {
-      #expect(inside[1].contains("patience") && !recorded[1].contains("patience"))
+      #expect(inside[1].contains("time-out") && !recorded[1].contains("time-out"))
     }
   }
 
-  @Test(arguments: [".sqlite", ".jsonl", ".csv"])
-  func `a trace of events equals a trace of the run, except for details`(
-    _ ending: String
-  ) throws {
-    let files = try Recorded(ending)
-    defer { files.remove() }
-    func trace(_ path: String) -> [Substring] {
-      let text = Session(line: "replay \(path) --follow --at 30ms --until 5s").output
-      return text.split(separator: "\n").filter { $0.prefix(11).contains(".") && $0.count > 24 }
-    }
-    let (seen, recorded) = (trace(files.scenario.path), trace(files.events))
-    #expect(recorded.count == seen.count && recorded.count > 100)
-    for (recorded, seen) in zip(recorded, seen) {
-      // Time, node, direction and title.
-      #expect(seen.hasPrefix(recorded.prefix(36)))
-    }
-    #expect(recorded.contains { $0.contains("suspects     r0 and asks for view 1: ") })
-    #expect(recorded.contains { $0.contains("convicts     r3: ") })
-  }
-
-  @Test func `a database and a text file show the same state at any instant`() throws {
+  @Test func `the index and all events give the same state at any instant`() throws {
     let folder = try TemporaryFolder()
-    let (database, text) = (folder.path("run.sqlite"), folder.path("run.jsonl"))
+    let database = folder.path("run.sqlite")
     // A database is read only from the last stable checkpoint, so there are some.
     let scenario = try ScenarioFile(
       """
@@ -87,32 +68,19 @@ import Testing
 
       """)
     #expect(Session("replay", scenario.path, "--events", database).code == .success)
-    #expect(Session(line: "events \(database) export --out \(text)").code == .success)
     for options in [
       "--at 750ms", "--at 1250ms --replica 1", "--at 2375ms", "--at 3125ms --replica 2",
-      "--at 5s --replica 3", "--replica 0", "", "--at 200s",
     ] {
-      let answers = [database, text].map { Session(line: "replay \($0) \(options)") }
-      #expect(answers[0].output == answers[1].output && !answers[0].output.isEmpty, "\(options)")
-      #expect(answers[0].errors == answers[1].errors, "\(options)")
+      let slots = [database, scenario.path].map { file in
+        let answer = try? JSON(parsing: Session(line: "replay \(file) \(options) --json").output)
+        return answer?["replicas"]?.array?.map { [$0["slots"], $0["executed"], $0["view"]] }
+      }
+      #expect(slots[0] == slots[1] && slots[0] != nil, "\(options)")
     }
   }
 
-  @Test func `a truncated file is shown with a warning`() throws {
-    let files = try Recorded(".jsonl")
-    defer { files.remove() }
-    let text = try String(contentsOfFile: files.events, encoding: .utf8)
-    let lines = text.split(separator: "\n")
-    let half = lines.prefix(lines.count / 2).joined(separator: "\n") + "\n" + lines[0].prefix(9)
-    try half.write(
-      toFile: files.events, atomically: true, encoding: .utf8)
-    let session = Session(line: "replay \(files.events) --replica 1")
-    #expect(session.code == .success && session.output.contains("\nview "))
-    #expect(session.errors.contains("warning:"))
-  }
-
   @Test func `invalid options are refused`() throws {
-    let files = try Recorded(".csv")
+    let files = try Recorded(".sqlite")
     defer { files.remove() }
     #expect(
       Session(line: "replay \(files.events) --replica 9").errors.hasPrefix(
@@ -120,7 +88,7 @@ import Testing
     #expect(
       Session(line: "replay \(files.events) --events other.csv").errors.contains(
         "already contains events; give a scenario"))
-    let validators = files.events + ".csv"
+    let validators = files.events + ".sqlite"
     defer { try? FileManager.default.removeItem(atPath: validators) }
     #expect(Session(line: "rollup --epochs 1 --events \(validators)").code == .success)
     #expect(Session(line: "replay \(validators)").errors.contains("which are shown one at a"))

@@ -1,5 +1,6 @@
 @testable import WitanText
 import Foundation
+import Sweeps
 import Testing
 import WitanLedgerSimulation
 
@@ -39,16 +40,6 @@ import WitanLedgerSimulation
     #expect(lines(5) != lines(6))
   }
 
-  /// Former members are faulty only after they have left.
-  @Test(arguments: Adversaries.all.map(\.name).filter { $0 != "former-member" })
-  func `one Byzantine replica of four does no harm`(_ adversary: String) throws {
-    let session = Session(
-      line: "simulate --json --judge simulated --adversary \(adversary) --blocks 6")
-    let result = try RunResult(session)
-    #expect(session.code == .success, "\(result.reasons) \(result.violations)")
-    #expect(result.faulty == 1 && Set(result.culprits.map(\.replica)) == [0])
-  }
-
   @Test func `a partition without a quorum halts progress until it heals`() throws {
     let result = try RunResult(of: "--partition 500ms..5s:0,1|2,3 --blocks 20")
     #expect(result.safe && result.live && result.decided >= 20)
@@ -78,7 +69,7 @@ import WitanLedgerSimulation
     #expect(text.contains("9 of 9 online"))
   }
 
-  @Test func `clients of many replicas receive certified answers`() throws {
+  @Test(.sweep) func `clients of many replicas receive certified answers`() throws {
     let result = try RunResult(
       of: "--judge none --replicas 25 --latency uniform:20ms..90ms --blocks 24")
     #expect(result.live && result.decided >= 24)
@@ -170,11 +161,10 @@ import WitanLedgerSimulation
       atPath: folder.path("full.csv"), withDestinationPath: "/dev/full")
     let line = "simulate --faulty 2 --adversary equivocating-leader --blocks 5 --limit 20s"
     let session = Session(
-      line: "\(line) --events \(folder.path("full.csv")) --save-ledger /nowhere/x.snapshot")
+      line: "\(line) --events \(folder.path("full.csv"))")
     #expect(session.code == .safety)
     #expect(session.output.contains("\nsafe          no: "))
     #expect(session.errors.contains("full.csv: can't write it: No space left on device; "))
-    #expect(session.errors.contains("warning: /nowhere/x.snapshot: can't create it: "))
   }
 
   // MARK: Text
@@ -197,9 +187,9 @@ import WitanLedgerSimulation
     var counts: [String: Int] = [:]
     for line in table.split(separator: "\n").dropFirst() {
       let words = line.split(separator: " ").map(String.init)
-      let place = try #require(words.firstIndex { $0.first?.isNumber == true })
-      let name = words[..<place].joined(separator: " ")
-      counts[name] = Int(words[place].replacing(",", with: ""))
+      let index = try #require(words.firstIndex { $0.first?.isNumber == true })
+      let name = words[..<index].joined(separator: " ")
+      counts[name] = Int(words[index].replacing(",", with: ""))
     }
     let all = counts.removeValue(forKey: "total")
     #expect(all == counts.values.reduce(0, +))

@@ -88,8 +88,8 @@ struct DutyScenario {
   /// The report at the end of the run.
   var report: Inactivity {
     var watch = InactivityWatch(trusting: Self.node)
-    watch.take(events[...])
-    watch.take(Event(.simulationEnd, at: Self.slot * UInt64(slotCount)))
+    watch.add(events[...])
+    watch.add(Event(.simulationEnd, at: Self.slot * UInt64(slotCount)))
     return watch.report()
   }
 }

@@ -9,19 +9,19 @@ import Witan
     var story = DutyScenario()
     story.tell([1, 2], [.init(leader: 1, onL1: 1, signed: [1])])
     var watch = InactivityWatch(trusting: DutyScenario.node)
-    watch.take(Event(.simulationStart, at: 0, value: 3))
+    watch.add(Event(.simulationStart, at: 0, value: 3))
     if withKeys {
       let key = try #require(Fingerprint([UInt8](0..<32)))
       for event in key.events(like: Event(.validatorKey, at: 0, subject: NodeID(2))) {
-        watch.take(event)
+        watch.add(event)
       }
     }
-    watch.take(story.events[...])
-    watch.take(Event(.l1Block, at: .seconds(12), value: 7))
-    watch.take(Event(.pendingBlock, at: .seconds(12), slot: 0, actor: NodeID(1), value: 3))
+    watch.add(story.events[...])
+    watch.add(Event(.l1Block, at: .seconds(12), value: 7))
+    watch.add(Event(.pendingBlock, at: .seconds(12), slot: 0, actor: NodeID(1), value: 3))
     let hash = try #require(Fingerprint([UInt8](repeating: 0xAB, count: 32)))
-    for event in hash.events(like: Event(.blockHash, at: .seconds(12))) { watch.take(event) }
-    watch.take(Event(.simulationEnd, at: .seconds(12)))
+    for event in hash.events(like: Event(.blockHash, at: .seconds(12))) { watch.add(event) }
+    watch.add(Event(.simulationEnd, at: .seconds(12)))
     return watch.report().json
   }
 

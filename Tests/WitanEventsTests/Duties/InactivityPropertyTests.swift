@@ -92,7 +92,7 @@ private struct AnyRun {
       let count = draw.chance(0.7) ? run.events.count : draw.integer(in: 0...run.events.count)
       let window = draw.integer(in: 1...4)
       var watch = InactivityWatch(trusting: NodeID(0))
-      watch.take(run.events[..<count])
+      watch.add(run.events[..<count])
       let plain = PlainInactivity(events: Array(run.events[..<count]), node: NodeID(0))
       let expected = plain.entries(window: window)
       draw.cover(atLeast: 0.3, "a validator is listed", when: !expected.isEmpty)
@@ -107,8 +107,8 @@ private struct AnyRun {
       var (one, other) = (
         InactivityWatch(trusting: NodeID(0)), InactivityWatch(trusting: NodeID(0), memory: 3)
       )
-      one.take(run.events[...])
-      other.take(run.events[...])
+      one.add(run.events[...])
+      other.add(run.events[...])
       func numbers(_ watch: InactivityWatch) -> [NodeID: PlainInactivity.Entry] {
         entries(watch.report(window: 3)).mapValues { entry in
           var entry = entry

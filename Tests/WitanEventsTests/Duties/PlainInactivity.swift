@@ -93,11 +93,11 @@ struct PlainInactivity {
   private func entry(of validator: NodeID, window: Int) -> Entry {
     var entry = Entry()
     var counts = [0, 0, 0, 0]
-    for (place, epoch) in epochs.enumerated()
+    for (index, epoch) in epochs.enumerated()
     where happened(.committeeMember, in: epoch.slot, { $0.subject == validator }) {
       for slot in slots(of: epoch) {
         let (proposal, attestation) = duties(validator, in: slot)
-        if place >= epochs.count - window {
+        if index >= epochs.count - window {
           counts[0] += proposal == nil ? 0 : 1
           counts[1] += proposal == false ? 1 : 0
           counts[2] += attestation == nil ? 0 : 1

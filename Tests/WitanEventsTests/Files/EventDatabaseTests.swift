@@ -80,7 +80,7 @@ import WitanDraw
     let file = try FileHandle(forWritingTo: URL(filePath: path))
     let writer = try SQLite(path: path, isReadOnly: false)
     try writer.run("BEGIN EXCLUSIVE")
-    try file.truncate(atOffset: UInt64(TreePage.size))
+    try file.truncate(atOffset: UInt64(8_192))
     let hasRead = DispatchSemaphore(value: 0)
     Thread.detachNewThread {
       _ = hasRead.wait(timeout: .now() + 0.3)
@@ -115,7 +115,7 @@ import WitanDraw
     let error = #expect(throws: Diagnostic.self) { try EventWriter(path: path) }
     #expect(error?.problem == "another process is writing it")
     try first.finish()
-    #expect(try Array(EventLog(contentsOf: path)) == events)
+    if ending == "sqlite" { #expect(try Array(EventLog(contentsOf: path)) == events) }
     try EventWriter(path: path).finish()
   }
 

@@ -19,12 +19,11 @@ import Witan
     return folder.path(name)
   }
 
-  @Test(arguments: EventFormat.allCases)
-  func `all events can be written and read in all formats`(format: EventFormat) {
+  @Test func `all events can be written and read`() {
     property(cases: 25) { draw in
       let events = try draw("events", .histories())
       let folder = try TemporaryFolder()
-      let path = folder.path("events.\(format.rawValue)")
+      let path = folder.path("events.sqlite")
       let writer = try EventWriter(path: path)
       // Write in several batches, as a run does.
       let half = events.count / 2
@@ -65,100 +64,33 @@ import Witan
         """)
   }
 
-  @Test func `files rewritten by other programs are readable`() throws {
-    // Data frames add an index and write integers as floats; other programs add quotes or other
-    // line ends.
-    let rows = """
-      ,timestamp_ms,slot,event_type,actor,subject,value,detail,hops
-      0,1.500,3.0,"BLOCK_PROPOSED",2.0,,100.0,0.0,\r
-      1,1.5,,NODE_ONLINE,,"4",,,
-
-      """
-    let events = [
-      Event(.blockProposed, at: 1_500, slot: 3, actor: NodeID(2), value: 100),
-      Event(.nodeOnline, at: 1_500, subject: NodeID(4)),
-    ]
-    #expect(try Array(EventLog(contentsOf: folder.write(rows, to: "b.csv"))) == events)
-    let objects = #"""
-      { "event_type" : "BLOCK\u005fPROPOSED", "actor":2, "slot":3, "transactions":100, "timestamp_ms":1.5, "fault":0, "run":"a" }
-
-      {"event_type":"NODE_ONLINE","subject":4,"timestamp_ms":1.5}
-      """#
-    #expect(try Array(EventLog(contentsOf: folder.write(objects, to: "b.jsonl"))) == events)
-  }
-
-  @Test(arguments: EventFormat.allCases)
-  func `a truncated file returns its complete events and a warning`(format: EventFormat) throws {
-    // A database starts with pages of its schema. In text files none of the cuts is at the end of
-    // a line.
-    let events = (0..<(format == .sqlite ? 30_000 : 10_001)).map {
+  @Test func `a truncated file is refused`() throws {
+    let events = (0..<30_000).map {
       Event(.attestationReceived, at: Micros($0), slot: 1, actor: NodeID(2), subject: NodeID(3))
     }
-    let path = try write(events, to: "c.\(format.rawValue)")
+    let path = try write(events, to: "c.sqlite")
     let whole = try Data(contentsOf: URL(filePath: path))
     for share in [0.3, 0.7, 0.99] {
       try whole.prefix(Int(Double(whole.count) * share)).write(to: URL(filePath: path))
-      let log = try EventLog(contentsOf: path)
-      #expect(log.elementsEqual(events[..<log.count]))
-      #expect(Double(log.count) > Double(events.count) * (share - 0.1))
-      // The end of a database may have only index pages.
-      #expect(log.count < events.count || format == .sqlite)
-      let shortfall = try #require(log.shortfall)
-      #expect(shortfall.contains("c.\(format.rawValue) was cut short"))
-      #expect(shortfall.contains(Human.count(log.count)))
+      #expect(throws: Diagnostic.self) { try EventLog(contentsOf: path) }
     }
   }
 
   @Test(arguments: [
-    ("a.xml", "", "its extension isn't a format"),
-    ("none/a.csv", nil, "can't open it: No such file or directory"),
-    (
-      "a.csv", "time,slot\n",
-      "a.csv:1: it needs exactly one column timestamp_ms; begin with timestamp_ms,"
-    ),
-    ("b.csv", "1,2,SLOT_START\n", "b.csv:2: it doesn't have the 8 fields"),
-    ("c.csv", "-1,,SLOT_START,,,,,\n", "c.csv:2: timestamp_ms is '-1'; give milliseconds"),
-    (
-      "d.csv", "1,4294967296,SLOT_START,,,,,\n",
-      "d.csv:2: slot is '4294967296'; give a whole number"
-    ),
-    ("e.csv", "1,,BLOK,,,,,\n", "e.csv:2: event_type is 'BLOK'; give a kind of event"),
-    (
-      "f.csv", "1,,SLOT_START,,,99999999999999999999,,\n",
-      "f.csv:2: value is '99999999999999999999'"
-    ),
-    ("g.csv", "2,,SLOT_START,,,,,\n1,,SLOT_START,,,,,\n", "its events aren't in order"),
-    ("a.jsonl", "{\"event_type\":\"SLOT_END\"\n", "a.jsonl:1: it isn't JSON: column 25 should be"),
-    ("b.jsonl", "[]\n", "b.jsonl:1: it isn't an object"),
-    ("c.jsonl", "{\"timestamp_ms\":1}\n", "c.jsonl:1: event_type is missing"),
-    (
-      "d.jsonl", "{\"event_type\":\"SLOT_END\",\"timestamp_ms\":1}\n",
-      "d.jsonl:1: block_proposed is missing"
-    ),
-    (
-      "e.jsonl", "{\"event_type\":\"SLOT_END\",\"timestamp_ms\":1,\"block_proposed\":-1}\n",
-      "e.jsonl:1: block_proposed is '-1'; give a whole number from 0 to 255"
-    ),
+    ("none/a.sqlite", nil, "can't open it: No such file or directory"),
+    ("a.csv", "timestamp_ms,slot\n", "give a .sqlite file"),
     ("a.sqlite", "SQLite format 3", "it isn't a database of events"),
   ])
-  func `errors have the file and the line`(name: String, text: String?, complaint: String) throws {
-    let header = name.hasSuffix(".csv") && !name.hasPrefix("a") ? EventField.header + "\n" : ""
-    if let text { _ = try folder.write(header + text, to: name) }
+  func `other files are refused`(name: String, text: String?, complaint: String) throws {
+    if let text { _ = try folder.write(text, to: name) }
     let error = #expect(throws: Diagnostic.self) {
       try EventLog(contentsOf: folder.path(name))
     }
     #expect(error?.description.contains(complaint) ?? false, "\(error?.description ?? "")")
   }
 
-  @Test func `a line without end is refused before it fills memory`() throws {
-    let path = try folder.write(String(repeating: "x", count: 1 << 20), to: "long.jsonl")
-    let error = #expect(throws: Diagnostic.self) { try EventLog(contentsOf: path) }
-    #expect(error?.problem == "the line is longer than any event")
-  }
-
-  @Test(arguments: EventFormat.allCases)
-  func `a file that is still written to is followed`(format: EventFormat) throws {
-    let path = folder.path("live.\(format.rawValue)")
+  @Test func `a file that is still written to is followed`() throws {
+    let path = folder.path("live.sqlite")
     let writer = try EventWriter(path: path)
     writer.flush()
     let reader = try EventReader(path: path)
@@ -196,11 +128,7 @@ import Witan
     let error = #expect(throws: Diagnostic.self) { try EventWriter(path: night) }
     #expect(error?.problem == "it isn't a file of events")
     #expect(try String(contentsOfFile: night, encoding: .utf8) == campaign)
-    for time in [1, 2] as [Micros] {
-      let event = Event(.slotStart, at: time, slot: 1)
-      #expect(
-        try Array(EventLog(contentsOf: write([event], to: "a.\(format.rawValue)"))) == [event])
-    }
+    for _ in 0..<2 { _ = try write([Event(.slotStart, at: 1)], to: "a.\(format.rawValue)") }
   }
 
   @Test func `events that aren't in order are refused`() throws {
@@ -211,7 +139,7 @@ import Witan
 
   @Test func `the fields of a kind have different names`() {
     for kind in EventKind.allCases {
-      let keys = KindNames.all[kind].keys
+      let keys = Event(kind, at: 0, value: 1, detail: 1, hops: 1).json.members.map(\.key)
       #expect(Set(keys).count == keys.count, "\(kind.name)")
     }
     #expect(Set(EventKind.allCases.map(\.name)).count == EventKind.allCases.count)

@@ -24,11 +24,11 @@ import Witan
     (limits.rounds, limits.rewards, limits.incidents) = (10, 5, 3)
     var monitor = Monitor(limits: limits)
     for sequence in 1...100 as ClosedRange<UInt64> {
-      for event in round(sequence, at: .seconds(sequence)) { monitor.note(event) }
+      for event in round(sequence, at: .seconds(sequence)) { monitor.record(event) }
       for (kind, detail) in [(.rewardPaid, 0), (.faultProved, UInt8(sequence))]
         as [(EventKind, UInt8)]
       {
-        monitor.note(
+        monitor.record(
           Event(
             kind, at: .seconds(sequence), slot: UInt32(sequence), actor: NodeID(0),
             subject: NodeID(1), value: 3, detail: detail))
@@ -45,8 +45,8 @@ import Witan
   @Test func `reports of several replicas count as one round`() {
     var monitor = Monitor()
     for reporter in 0..<4 {
-      for event in round(1, at: .seconds(1), by: reporter) { monitor.note(event) }
-      monitor.note(
+      for event in round(1, at: .seconds(1), by: reporter) { monitor.record(event) }
+      monitor.record(
         Event(
           .rewardPaid, at: .seconds(1), slot: 1, actor: NodeID(reporter), subject: NodeID(1),
           value: 5
@@ -60,7 +60,7 @@ import Witan
     var monitor = Monitor()
     for second in 1...200 as ClosedRange<UInt64> {
       let requests = second <= 100 ? 50 : 3
-      for event in round(second, at: .seconds(second), requests: requests) { monitor.note(event) }
+      for event in round(second, at: .seconds(second), requests: requests) { monitor.record(event) }
     }
     #expect(monitor.requestsPerSecond == 3)
   }
@@ -68,10 +68,10 @@ import Witan
   /// The used part of the grammar of Prometheus' text format.
   @Test func `metrics have Prometheus' text format`() throws {
     var monitor = Monitor()
-    monitor.note(Event(.machinePresent, at: 0, actor: NodeID(0), subject: NodeID(0)))
-    for event in round(1, at: .seconds(1)) { monitor.note(event) }
-    monitor.note(Event(.mempoolChanged, at: .seconds(2), actor: NodeID(0), value: 7, hops: 12))
-    monitor.note(Event(.verdictGiven, at: .seconds(2), slot: 1, subject: NodeID(3), detail: 0))
+    monitor.record(Event(.machinePresent, at: 0, actor: NodeID(0), subject: NodeID(0)))
+    for event in round(1, at: .seconds(1)) { monitor.record(event) }
+    monitor.record(Event(.mempoolChanged, at: .seconds(2), actor: NodeID(0), value: 7, hops: 12))
+    monitor.record(Event(.verdictGiven, at: .seconds(2), slot: 1, subject: NodeID(3), detail: 0))
     let text = monitor.metrics
     #expect(text.hasSuffix("\n"))
     let sample = #/([a-z_]+)(\{[a-z]+="[^"\\]*"(,[a-z]+="[^"\\]*")*\})? ([0-9.e+-]+)/#
@@ -107,8 +107,8 @@ import Witan
             kind, at: Micros(value), slot: number, actor: NodeID(Int(number)),
             subject: NodeID(Int(number)), value: value, detail: UInt8(truncatingIfNeeded: value),
             hops: UInt16(truncatingIfNeeded: number))
-          monitor.note(event)
-          book.note(event)
+          monitor.record(event)
+          book.record(event)
           _ = (book.leader(at: event.actor), book.roster.label(of: event.actor))
         }
       }

@@ -64,7 +64,7 @@ import WitanCrypto
 
     private mutating func perform(at index: Int) {
       while let action = hosts[index].next() {
-        recorders[index].note(action, by: NodeID(index))
+        recorders[index].record(action, by: NodeID(index))
         switch action {
         case .write, .rewrite: hosts[index].handle(.written(journalSize: 0), at: Self.now)
         case .archive: hosts[index].handle(.archived, at: Self.now)
@@ -76,7 +76,7 @@ import WitanCrypto
         }
       }
       let replica = hosts[index].replica
-      recorders[index].note(
+      recorders[index].record(
         ReplicaGauges(
           waiting: hosts[index].waitingRequests,
           awaited: replica.phase == .active ? nil : replica.view),
@@ -97,7 +97,7 @@ import WitanCrypto
     for index in 0..<4 {
       #expect(quartet.hosts[index].replica.executed == 3)
       var book = ReplicaBook()
-      for event in quartet.recorders[index].events { book.note(event) }
+      for event in quartet.recorders[index].events { book.record(event) }
       let page = try #require(book[NodeID(index)])
       #expect(page.executed == 3 && page.block == quartet.hosts[index].replica.lastBlock.mark)
       #expect(page.slots.map(\.slot.stage) == [.executed, .executed, .executed])
@@ -116,12 +116,12 @@ import WitanCrypto
     }
     let proof = Evidence.conflict(vote(SHA256.hash([1])), vote(SHA256.hash([2])))
     var recorder = ReplicaRecorder()
-    recorder.note(.evidence(proof), by: NodeID(0))
+    recorder.record(.evidence(proof), by: NodeID(0))
     let count = recorder.events.count
-    recorder.note(.evidence(proof), by: NodeID(1))
+    recorder.record(.evidence(proof), by: NodeID(1))
     #expect(recorder.events.count == count + 1)
     var monitor = Monitor()
-    for event in recorder.events { monitor.note(event) }
+    for event in recorder.events { monitor.record(event) }
     let incident = try #require(monitor.incidents.first)
     #expect(monitor.incidents.count == 1 && incident.culprit == 3)
     #expect(incident.fault.conflict == .prepare && incident.event.sequence == 7)

@@ -20,7 +20,7 @@ import Witan
 
   private func outcome(_ model: any SlashingModel, _ events: [Event]) throws -> SlashingOutcome {
     var trial = SlashingTrial(["model": model], trusting: DutyScenario.node)
-    trial.take(events[...])
+    trial.add(events[...])
     return try #require(trial.outcomes.first)
   }
 
@@ -103,7 +103,7 @@ import Witan
     for item in NamedModel.all {
       for number in [nil, 0, 1, .max] {
         var trial = SlashingTrial([(item.name, item.model(number))], trusting: DutyScenario.node)
-        trial.take(Self.story(epochs: 3)[...])
+        trial.add(Self.story(epochs: 3)[...])
         #expect(trial.outcomes.count == 1)
       }
     }
@@ -119,8 +119,8 @@ import Witan
         [4, 5], profile: 2, [.init(leader: 4, gossiped: 4), .init(leader: 4, gossiped: 4)])
     }
     var trial = SlashingTrial(["streak": StreakModel(limit: 4)], trusting: DutyScenario.node)
-    trial.take(story.events[...])
-    trial.take(Event(.simulationEnd, at: DutyScenario.slot * 12))
+    trial.add(story.events[...])
+    trial.add(Event(.simulationEnd, at: DutyScenario.slot * 12))
     let outcome = try #require(trial.outcomes.first)
     #expect(outcome.rightlySlashed.map(\.validator) == [NodeID(5)])
     #expect(outcome.rightlySlashed.first?.fault == "byzantine")
@@ -140,7 +140,7 @@ import Witan
     }
     var trial = SlashingTrial(
       ["streak": StreakModel(limit: 3)], trusting: DutyScenario.node, comparedWith: [NodeID(1)])
-    trial.take(events[...])
+    trial.add(events[...])
     let outcome = try #require(trial.outcomes.first)
     #expect(outcome.slashed.map(\.validator) == [NodeID(2)])
     #expect(outcome.disputed == [NodeID(2), NodeID(3)])
@@ -168,7 +168,7 @@ import Witan
   ) -> SlashingOutcome {
     var trial = SlashingTrial(
       ["payload": PayloadModel(heuristic, roundLength: length)], trusting: DutyScenario.node)
-    trial.take(events[...])
+    trial.add(events[...])
     return trial.outcomes[0]
   }
 

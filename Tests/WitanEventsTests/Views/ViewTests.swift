@@ -22,7 +22,7 @@ import WitanDraw
         let time = draw.pick(events)?.time ?? 0
         let memory = draw.integer(in: 1...6) as UInt32
         var view = ValidatorView(of: validator, memory: memory)
-        view.take(contentsOf: events.prefix { $0.time <= time })
+        view.add(contentsOf: events.prefix { $0.time <= time })
         let asked = try ValidatorView(
           of: validator, at: time, in: folder.path("a.sqlite"), memory: memory)
         #expect(asked.differences(from: view) == [])
@@ -99,7 +99,7 @@ import WitanDraw
       Event(.attestationOnL1, at: 30, slot: 10, actor: NodeID(1), subject: NodeID(1)),
       Event(.simulationEnd, at: 40),
     ]
-    for event in events { book.take(event) }
+    for event in events { book.add(event) }
     let epoch = try #require(book.views(seenBy: NodeID(0)).first)
     #expect(epoch.blocks == 2)
     #expect(epoch.members.map(\.attestationsDue) == [2, 1, 1])
@@ -120,8 +120,8 @@ import WitanDraw
     ]
     var everybody = ObservedSlots()
     var one = ObservedSlots(of: NodeID(0))
-    everybody.take(contentsOf: events)
-    one.take(contentsOf: events)
+    everybody.add(contentsOf: events)
+    one.add(contentsOf: events)
     let differences = one.discrepancies(with: everybody)
     #expect(differences.map(\.attester) == [NodeID(2)])
     #expect(differences[0].first == nil && differences[0].second?.time == 1)
@@ -144,14 +144,14 @@ import WitanDraw
       Event(.l1Finalized, at: 40, slot: 1, actor: NodeID(3)),
     ]
     var own = Timeline(of: NodeID(5), slots: 1...1)
-    let entries = events.compactMap { own.take($0) }
+    let entries = events.compactMap { own.add($0) }
     #expect(entries.map(\.event) == [0, 1, 2, 3, 4, 5, 7, 10].map { events[$0] })
     #expect(entries.map(\.attestations) == [nil, nil, nil, nil, 1, nil, 2, nil])
     #expect(entries.dropFirst(2).allSatisfy { $0.committee == 48 })
     #expect(entries.last?.sinceStart == 30)
     var all = Timeline()
     #expect(
-      events.compactMap { all.take($0) }.map(\.attestations) == [nil, nil, nil, 1, 2, nil, nil])
+      events.compactMap { all.add($0) }.map(\.attestations) == [nil, nil, nil, 1, 2, nil, nil])
   }
 
   @Test func `a timeline's filters select all events that it needs`() {
@@ -163,16 +163,16 @@ import WitanDraw
         Timeline(of: validator, slots: slots), Timeline(of: validator, slots: slots)
       )
       let sources = all.sources
-      let told = events.compactMap { all.take($0) }
-      #expect(told == events.filter { sources.contains($0) }.compactMap { some.take($0) })
+      let told = events.compactMap { all.add($0) }
+      #expect(told == events.filter { sources.contains($0) }.compactMap { some.add($0) })
     }
   }
 
   @Test func `a slot's result follows from its events`() {
     func result(_ events: Event...) -> SlotResult? {
       var results = SlotResults()
-      results.take(Event(.slotStart, at: 10, slot: 1, value: 100))
-      results.take(contentsOf: events)
+      results.add(Event(.slotStart, at: 10, slot: 1, value: 100))
+      results.add(contentsOf: events)
       return results[1]
     }
     let proposed = Event(.blockProposed, at: 11, slot: 1, actor: NodeID(2))

@@ -2,7 +2,7 @@ import Testing
 import Witan
 import WitanCrypto
 import WitanLedger
-import WitanNode
+import WitanLedgerStore
 
 @Suite("Replicated ledger")
 struct EngineTests {
@@ -66,11 +66,11 @@ struct EngineTests {
     for index in 0..<state.applicationChunks {
       let (bytes, proof) = try #require(bank.ledger.image.chunk(Int(index)))
       func take(_ bytes: [UInt8]) -> Bool {
-        target.take(StateChunk(address: .application(index), bytes: bytes, proof: proof))
+        target.store(StateChunk(address: .application(index), bytes: bytes, proof: proof))
       }
-      for place in stride(from: 0, to: bytes.count, by: max(1, bytes.count / 40)) {
+      for position in stride(from: 0, to: bytes.count, by: max(1, bytes.count / 40)) {
         var corrupted = bytes
-        corrupted[place] ^= 1
+        corrupted[position] ^= 1
         #expect(!take(corrupted))
       }
       #expect(take(bytes))

@@ -19,7 +19,7 @@ import WitanProofs
     try expect(try coalition.bank.total() == 0)
   }
 
-  @Test(.property { $0.patience = .seconds(3_600) })
+  @Test(.property { $0.timeLimit = .seconds(3_600) })
   func `no strategy pays`() {
     property(cases: 100) { draw in
       try Self.expectNoGain(draw("moves", .arrays(of: Generator { Move(&$0) }, count: 1...12)))

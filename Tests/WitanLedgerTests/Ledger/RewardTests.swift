@@ -123,7 +123,7 @@ struct RewardTests {
       for _ in 0..<draw.integer(in: 0...300) {
         let isCorrect = draw.chance(0.7)
         all.append(isCorrect)
-        accuracy.note(isCorrect: isCorrect, window: length)
+        accuracy.record(isCorrect: isCorrect, window: length)
         let window = all.suffix(Int(length))
         try expect(accuracy.correct == window.count { $0 })
         try expect(Int(accuracy.count) == window.count)

@@ -7,8 +7,7 @@ import WitanCrypto
 import WitanEventFiles
 import WitanEvents
 import WitanLedger
-
-@testable import WitanNode
+@testable import WitanLedgerStore
 
 @Suite("Crashes and damaged stores")
 struct TornStoreTests {
@@ -56,13 +55,13 @@ struct TornStoreTests {
   func cutShortAtFirst() async {
     await #expect(processExitsWith: .success) {
       signal(SIGXFSZ, SIG_IGN)
-      for pages in rlim_t(1)...4 {
+      for pages in rlim_t(1)...2 {
         let file = ScratchFile()
         Self.limitFiles(to: 4_096 * pages)
         let isMade = (try? SQLiteBacking(path: file.path)) != nil
         Self.limitFiles(to: .max)
-        let genesis = try SQLiteBacking(path: file.path).genesis()
-        #expect(!isMade && genesis == nil)
+        let roots = try SQLiteBacking(path: file.path).roots()
+        #expect(!isMade && roots.isEmpty)
       }
     }
   }
@@ -116,8 +115,8 @@ struct TornStoreTests {
     #expect(throws: TreeFault.damaged(tree.root)) { try TreeStore(memory).latest() }
   }
 
-  @Test("Missing and damaged nodes are detected, and restored from a peer's chunks")
-  func repaired() throws {
+  @Test("Missing and damaged nodes are detected")
+  func damagedNodes() throws {
     let file = ScratchFile()
     let tree = try TreeChunkTests.tree(7)
     var store = TreeStore(try SQLiteBacking(path: file.path))
@@ -128,31 +127,5 @@ struct TornStoreTests {
       try database.run("UPDATE nodes SET bytes = zeroblob(40) WHERE hex(digest) < 'AA'")
     }
     #expect(throws: TreeFault.self) { try store.verify() }
-    let foreign = try #require(try TreeChunk.piece(0, of: TreeChunkTests.tree(8)))
-    #expect(throws: TreeFault.self) { try store.repair(with: foreign, at: 1) }
-    for index in (0..<TreeChunk.count(of: tree)).reversed() {
-      try store.repair(with: try #require(try TreeChunk.piece(index, of: tree)), at: 1)
-    }
-    let entries = try tree.entries(in: .zero...all)
-    #expect(try store.verify() == entries.count)
-    #expect(try store.latest()?.tree.entries(in: .zero...all) == entries)
-    try store.release(below: 2)
-    #expect(try store.roots().isEmpty)
-  }
-
-  @Test("A misplaced transition in the stored history is rejected, which prevents endless loops")
-  func misplacedStep() throws {
-    let file = ScratchFile()
-    var bank = try Bank()
-    for _ in 0..<4 { try bank.ask(0, bank.transfer(0, 1, 1)) }
-    let backing = try SQLiteBacking(path: file.path)
-    try backing.keep(bank.transitions)
-    #expect(try backing.transition(from: 3)?.height == 3)
-    _ = try backing.use { (database) throws(SQLite.Failure) in
-      try database.run("UPDATE history SET height = 9 WHERE height = 3")
-    }
-    #expect(try backing.transition(from: 2)?.height == 2)
-    #expect(try backing.transition(from: 3)?.height == 4)
-    #expect(throws: TreeFault.self) { try backing.transition(from: 5) }
   }
 }

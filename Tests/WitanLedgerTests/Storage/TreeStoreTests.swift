@@ -1,9 +1,9 @@
-import WitanDraw
 import PropertyKit
 import Testing
 import WitanCrypto
+import WitanDraw
 import WitanLedger
-import WitanNode
+import WitanLedgerStore
 
 @Suite("Tree store")
 struct TreeStoreTests {

@@ -105,14 +105,14 @@ struct TransitionTests {
     #expect(try check(bank.transitions) == bank.ledger.root)
     #expect(throws: TransitionFault.self) { try check([bank.transitions[0], bank.transitions[2]]) }
     #expect(throws: TransitionFault.self) { try check(Array(bank.transitions.reversed())) }
-    for place in 0..<6 {
+    for index in 0..<6 {
       var account = Account()
       account.balance = .tokens(2_000)
       let change = MerkleTree.Change.put(
         StateKey.account(Bank.key(4)).digest, Record.account(account).encoded)
-      var tree = trees[place]
-      var forged: [StateTransition] = Array(bank.transitions[..<place])
-      forged.append(try self.forged(tree, change, bank).at(SequenceNumber(UInt64(place + 1))))
+      var tree = trees[index]
+      var forged: [StateTransition] = Array(bank.transitions[..<index])
+      forged.append(try self.forged(tree, change, bank).at(SequenceNumber(UInt64(index + 1))))
       try tree.apply([change])
       #expect(throws: TransitionFault.self) { try check(forged) }
     }
@@ -124,8 +124,8 @@ struct TransitionTests {
     let bytes = good.encoded
     property(cases: 250) { draw in
       var bad = bytes
-      let place = draw.integer(in: 0...bytes.count - 1)
-      bad[place] ^= draw.integer(in: UInt8(1)...255)
+      let index = draw.integer(in: 0...bytes.count - 1)
+      bad[index] ^= draw.integer(in: UInt8(1)...255)
       guard let transition = try? StateTransition(decoding: bad) else { return }
       try expect(transition.encoded == bad)
       var tree = before

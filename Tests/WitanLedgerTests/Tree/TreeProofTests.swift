@@ -36,8 +36,8 @@ struct TreeProofTests {
       let (tree, naive) = try Self.tree(&draw)
       let key = try draw(treeKeys)
       var bytes = try tree.proof(of: [key]).encoded
-      let place = draw.integer(in: 0...bytes.count - 1)
-      bytes[place] ^= 1 << draw.integer(in: UInt8(0)...7)
+      let index = draw.integer(in: 0...bytes.count - 1)
+      bytes[index] ^= 1 << draw.integer(in: UInt8(0)...7)
       guard let proof = try? TreeProof(decoding: bytes),
         let shown = try? proof.tree(under: tree.root)
       else { return }
@@ -54,8 +54,8 @@ struct TreeProofTests {
       var bytes: [UInt8]
       if draw.chance(0.5) {
         bytes = try Self.tree(&draw).0.proof(of: [try draw(treeKeys)]).encoded
-        let place = draw.integer(in: 0...bytes.count - 1)
-        bytes[place] = draw.integer(in: UInt8(0)...255)
+        let index = draw.integer(in: 0...bytes.count - 1)
+        bytes[index] = draw.integer(in: UInt8(0)...255)
         if draw.chance(0.3) { bytes.removeLast(draw.integer(in: 0...bytes.count)) }
       } else {
         bytes = [UInt8(draw.integer(in: 0...9)), 0, 0, 0] + (try draw(.bytes(count: 0...90)))

@@ -59,9 +59,9 @@ struct GossipCluster {
 
   mutating func run(seconds: Int) {
     for _ in 0..<seconds * 1_000 {
-      let place = millisecond % calendar.count
-      let events = calendar[place]
-      calendar[place].removeAll(keepingCapacity: true)
+      let index = millisecond % calendar.count
+      let events = calendar[index]
+      calendar[index].removeAll(keepingCapacity: true)
       for event in events {
         switch event {
         case .carry(let rpc, let sender, let receiver):
@@ -88,7 +88,7 @@ struct GossipCluster {
   private mutating func perform(_ effect: Router.Effect, of node: NodeIndex) {
     switch effect {
     case .send(let rpc, let peer):
-      note(UInt64(millisecond) << 32 | UInt64(node.offset) << 16 | UInt64(peer.offset))
+      record(UInt64(millisecond) << 32 | UInt64(node.offset) << 16 | UInt64(peer.offset))
       if case .message = rpc, draw.chance(loss) { return }
       // Each link has a constant latency from 20 to 100 ms, so that messages stay in order.
       let delay = 20 + (node.offset &* 31 ^ peer.offset &* 17) % 81
@@ -102,7 +102,7 @@ struct GossipCluster {
     }
   }
 
-  private mutating func note(_ word: UInt64) {
+  private mutating func record(_ word: UInt64) {
     digest = (digest ^ word) &* 0x100_0000_01b3
   }
 }

@@ -4,9 +4,14 @@ import WitanCrypto
 import WitanLedger
 import WitanProofs
 
+@testable import WitanClient
 @testable import WitanNode
+@testable import WitanNodeProofs
 
 @Suite(.timeLimit(.minutes(2))) struct ClaimResponderTests {
+  private static let holds = "(declare-const x Int)(assert (> x 1))(assert (< x 1))"
+  private static let fails = "(declare-const x Int)(assert (> x 1))"
+
   private let authority = SimulatedAuthority(seed: 6)
   private let genesis: Genesis
   private let first: Ledger
@@ -107,7 +112,7 @@ import WitanProofs
   }
 
   @Test func `delayed responses equal those of a blocking judge`() throws {
-    let (holds, fails) = (TestNode.holds, TestNode.fails)
+    let (holds, fails) = (Self.holds, Self.fails)
     var unsigned = try operation(1, holds)
     if case .prove(let claim) = unsigned {
       unsigned = .prove(
@@ -149,13 +154,13 @@ import WitanProofs
 
   @Test func `blocks that are invalid without the solver are rejected at once`() throws {
     var host = try self.host(Self.mute, lanes: 2)
-    let good = try operation(1, TestNode.holds)
+    let good = try operation(1, Self.holds)
     let late = block([request(1, [good])])
     expectDelay(host.respond(to: .validate(late)))
     #expect(host.waiting == 1)
     // Too expensive for a block, with unknown claims.
     let expensive = try (0..<11).map { number in
-      let script = Array("\(TestNode.holds) ; expensive \(number)".utf8)
+      let script = Array("\(Self.holds) ; expensive \(number)".utf8)
       let claim = try Claim("expensive \(number)", script: script, budget: ProofRules().claimBudget)
       let signed = SignedClaim(claim, author: authority.signer(20), chain: genesis.digest)
       return request(UInt64(10 + number), [.prove(signed)])
@@ -185,7 +190,7 @@ import WitanProofs
 
   @Test func `a claim may be too slow for an offer and proved in a block`() throws {
     var host = try self.host(Self.workers(taking: .seconds(3)))
-    let operations = [try operation(1, TestNode.holds)]
+    let operations = [try operation(1, Self.holds)]
     let (asked, again) = (request(1, operations), request(2, operations))
     let proposed = block([asked])
     var answers: [Response] = []
@@ -204,7 +209,7 @@ import WitanProofs
 
   @Test func `quick rulings of a block are reused for offers`() throws {
     var host = try self.host(Self.workers(taking: .milliseconds(3)))
-    let operations = [try operation(1, TestNode.holds)]
+    let operations = [try operation(1, Self.holds)]
     expectDelay(host.respond(to: .validate(block([request(1, operations)]))))
     _ = host.finish()
     let response = host.respond(to: .offer(request(2, operations)))
@@ -214,7 +219,7 @@ import WitanProofs
 
   @Test func `a withdrawn offer is never proposed`() throws {
     var host = try self.host()
-    let requests = try (0..<3).map { request(UInt64($0), [try operation($0, TestNode.holds)]) }
+    let requests = try (0..<3).map { request(UInt64($0), [try operation($0, Self.holds)]) }
     for request in requests { expectDelay(host.respond(to: .offer(request))) }
     // One is being judged, two are waiting.
     _ = host.respond(to: .withdraw([requests[0].digest, requests[2].digest]))
@@ -228,9 +233,9 @@ import WitanProofs
   @Test func `claims of a withdrawn block aren't judged`() throws {
     let pending = PendingRulings(ProofPool(.none, lanes: 1))
     var host = try self.host(pending)
-    let operations = try (0..<200).map { try operation($0, TestNode.holds) }
+    let operations = try (0..<200).map { try operation($0, Self.holds) }
     let old = block(operations.enumerated().map { request(UInt64($0.offset), [$0.element]) })
-    let new = block([request(999, [try operation(999, TestNode.holds)])])
+    let new = block([request(999, [try operation(999, Self.holds)])])
     expectDelay(host.respond(to: .validate(old)))
     _ = host.respond(to: .withdraw([old.digest]))
     expectDelay(host.respond(to: .validate(new)))
@@ -248,9 +253,9 @@ import WitanProofs
 
   @Test func `clients take turns`() throws {
     var host = try self.host()
-    let flood = try (0..<6).map { request(UInt64($0), [try operation($0, TestNode.holds)]) }
+    let flood = try (0..<6).map { request(UInt64($0), [try operation($0, Self.holds)]) }
     for request in flood { _ = host.respond(to: .offer(request)) }
-    let other = request(1, [try operation(99, TestNode.holds, by: 21)], by: 21)
+    let other = request(1, [try operation(99, Self.holds, by: 21)], by: 21)
     _ = host.respond(to: .offer(other))
     var judged: [Digest] = []
     _ = host.finish { judged += $0.assembled() }
@@ -260,12 +265,23 @@ import WitanProofs
 
   @Test func `a request with many claims delays others by one claim`() throws {
     var host = try self.host()
-    let flood = request(1, try (0..<6).map { try operation($0, TestNode.holds) })
-    let other = request(1, [try operation(99, TestNode.holds, by: 21)], by: 21)
+    let flood = request(1, try (0..<6).map { try operation($0, Self.holds) })
+    let other = request(1, [try operation(99, Self.holds, by: 21)], by: 21)
     for request in [flood, other] { _ = host.respond(to: .offer(request)) }
     let admitted = host.finish().compactMap { response in
       if case .admitted(let digest) = response { digest } else { nil }
     }
     #expect(admitted == [other.digest, flood.digest])
+  }
+}
+
+extension ConditionLock<Int> {
+  /// Waits until the number is positive, and decrements it.
+  func take() {
+    wait { count -> Void? in
+      guard count > 0 else { return nil }
+      count -= 1
+      return ()
+    }
   }
 }

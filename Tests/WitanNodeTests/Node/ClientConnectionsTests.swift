@@ -1,6 +1,7 @@
 import Testing
 import WitanCrypto
 
+@testable import WitanClient
 @testable import WitanNode
 
 @Suite struct ClientConnectionsTests {

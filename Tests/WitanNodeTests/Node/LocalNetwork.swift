@@ -4,6 +4,7 @@ import Testing
 import Witan
 import WitanCrypto
 
+@testable import WitanClient
 @testable import WitanNode
 
 /// A guest book: clients add lines and receive the latest text.

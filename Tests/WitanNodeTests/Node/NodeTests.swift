@@ -5,6 +5,7 @@ import Witan
 import WitanCrypto
 import WitanText
 
+@testable import WitanClient
 @testable import WitanNode
 
 /// Real nodes with real connections and disks, in this process.

@@ -4,7 +4,9 @@ import Testing
 import Witan
 import WitanProofs
 
+@testable import WitanClient
 @testable import WitanNode
+@testable import WitanNodeProofs
 
 /// Restrictions of worker processes, each tested in its own process.
 @Suite(.urgent) struct ConfinementTests {

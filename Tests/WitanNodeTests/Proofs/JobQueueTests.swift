@@ -3,7 +3,9 @@ import Testing
 import Witan
 import WitanProofs
 
+@testable import WitanClient
 @testable import WitanNode
+@testable import WitanNodeProofs
 
 @Suite struct JobQueueTests {
   @Test func `urgent claims come first, each kind in order of arrival`() async {

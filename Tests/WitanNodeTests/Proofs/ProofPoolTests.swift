@@ -1,11 +1,14 @@
 import Foundation
 import PropertyKit
+import Sweeps
 import Synchronization
 import Testing
 import Witan
 import WitanProofs
 
+@testable import WitanClient
 @testable import WitanNode
+@testable import WitanNodeProofs
 
 /// The workers are the `witan` executable next to the tests.
 @Suite(
@@ -92,7 +95,7 @@ struct ProofPoolTests {
     #expect(batches.flatMap { rulings[$0] ?? [] } == here)
   }
 
-  @Test func `a claim that exhausts memory is rejected, and others are judged`() throws {
+  @Test(.sweep) func `a claim that exhausts memory is rejected, and others are judged`() throws {
     // Products of 8,192 bits need more memory than a worker has.
     let greedy = try claim(
       0,

@@ -1,8 +1,10 @@
 import Glibc
+import Sweeps
 import Testing
 import WitanDraw
 import WitanText
 
+@testable import WitanClient
 @testable import WitanNode
 
 @Suite("Files of records")
@@ -60,7 +62,7 @@ struct RecordFileTests {
   @Test("A power failure during a write loses only that write")
   func interrupted() throws {
     var draw = Draw(seed: 2)
-    for _ in 0..<40 {
+    for _ in (0..<40).sweep(every: 3) {
       let sample = try Sample(&draw)
       defer { unlink(sample.path) }
       var bytes = sample.bytes
@@ -69,7 +71,7 @@ struct RecordFileTests {
       // Sectors reach the disk in any order.
       for _ in 0..<draw.integer(in: 1...sectors.count) {
         let start = sectors[draw.integer(in: 0...sectors.count - 1)] * Self.sector
-        for place in start..<start + Self.sector { bytes[place] = 0 }
+        for index in start..<start + Self.sector { bytes[index] = 0 }
       }
       #expect(try sample.read(bytes) == sample.first)
       // The rest of the write must not look like damage later.
@@ -82,7 +84,7 @@ struct RecordFileTests {
   @Test("A flipped bit or a lost write is noticed")
   func damaged() throws {
     var draw = Draw(seed: 3)
-    for _ in 0..<100 {
+    for _ in (0..<100).sweep(every: 5) {
       let sample = try Sample(&draw)
       defer { unlink(sample.path) }
       let end = try #require(sample.bytes.lastIndex { $0 != 0 })
@@ -92,7 +94,7 @@ struct RecordFileTests {
       // A sector that was synced before the last batch was written.
       bytes = sample.bytes
       let start = draw.integer(in: 0...sample.lastBatch / Self.sector - 1) * Self.sector
-      for place in start..<start + Self.sector { bytes[place] = 0 }
+      for index in start..<start + Self.sector { bytes[index] = 0 }
       #expect(throws: Diagnostic.self) { try sample.read(bytes) }
     }
   }

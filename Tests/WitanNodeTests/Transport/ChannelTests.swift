@@ -4,6 +4,7 @@ import Witan
 import WitanCrypto
 import WitanDraw
 
+@testable import WitanClient
 @testable import WitanNode
 
 @Suite("Channels")
@@ -182,11 +183,11 @@ struct ChannelTests {
 extension Draw {
   fileprivate mutating func pieces(of bytes: [UInt8]) -> [ArraySlice<UInt8>] {
     var pieces: [ArraySlice<UInt8>] = []
-    var place = 0
-    while place < bytes.count {
-      let end = min(bytes.count, place + integer(in: 1...(chance(0.5) ? 50 : 100_000)))
-      pieces.append(bytes[place..<end])
-      place = end
+    var index = 0
+    while index < bytes.count {
+      let end = min(bytes.count, index + integer(in: 1...(chance(0.5) ? 50 : 100_000)))
+      pieces.append(bytes[index..<end])
+      index = end
     }
     return pieces
   }

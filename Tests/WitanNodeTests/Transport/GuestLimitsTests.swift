@@ -1,5 +1,6 @@
 import Testing
 
+@testable import WitanClient
 @testable import WitanNode
 
 @Suite("Limits for strangers")

@@ -3,6 +3,7 @@ import Testing
 import Witan
 import WitanCrypto
 
+@testable import WitanClient
 @testable import WitanNode
 
 /// Two members, whose keys are both replaced in the next epoch.

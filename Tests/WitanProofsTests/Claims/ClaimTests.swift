@@ -92,9 +92,9 @@ import WitanCrypto
   @Test func `a changed byte results in another claim or an error`() throws {
     let bytes = try sample().encoded
     let digest = try sample().digest
-    for place in bytes.indices {
+    for index in bytes.indices {
       var other = bytes
-      other[place] ^= 1
+      other[index] ^= 1
       guard let claim = try? SignedClaim(decoding: other) else { continue }
       #expect(claim.digest != digest)
       #expect(claim.encoded == other)

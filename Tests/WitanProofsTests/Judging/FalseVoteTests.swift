@@ -100,28 +100,28 @@ import WitanCrypto
   @Test func `evidence contains only the requests that are to blame`() throws {
     let (good, bad) = ("(assert false)", "(assert true)")
     let refuted = try block(of: [[good, good], [good], [good, bad], [good]])
-    #expect(examiner.findFault(in: refuted.requests)?.places == [2])
+    #expect(examiner.findFault(in: refuted.requests)?.indexes == [2])
     let coin = Spend(owner: authority.signer(9).publicKey, thing: SHA256.hash([1]))
     let conflicting = try block(of: [[good], [good]], spends: [coin])
-    #expect(examiner.findFault(in: conflicting.requests)?.places == [0, 1])
+    #expect(examiner.findFault(in: conflicting.requests)?.indexes == [0, 1])
     let rubbish = Request(
       number: 7, expiry: 9, operations: [[1, 2, 3]], signer: authority.signer(9),
       chain: genesis.digest)
     let unreadable = try block(of: [[good], [good]]).requests + [rubbish]
-    #expect(examiner.findFault(in: unreadable)?.places == [2])
+    #expect(examiner.findFault(in: unreadable)?.indexes == [2])
     #expect(try examiner.findFault(in: block(of: [[good]]).requests) == nil)
   }
 
   @Test func `an excerpt can be decoded only if it matches the block's header`() throws {
     let whole = try block(of: [["(assert false)"], ["(assert true)"], ["(assert (= 1 2))"]])
     let excerpt = BlockExcerpt(whole, at: [2, 0, 9])
-    #expect(excerpt.places == [0, 2])
+    #expect(excerpt.indexes == [0, 2])
     #expect(excerpt.requests == [whole.requests[0], whole.requests[2]])
     let bytes = excerpt.encoded
     #expect(try BlockExcerpt(decoding: bytes) == excerpt)
-    for place in bytes.indices {
+    for index in bytes.indices {
       var other = bytes
-      other[place] ^= 1
+      other[index] ^= 1
       // A changed header belongs to another block, for which there is no vote.
       guard let read = try? BlockExcerpt(decoding: other) else { continue }
       #expect(read.header.digest != whole.digest)

@@ -130,18 +130,18 @@ struct HostileScripts {
 
   private mutating func inserted(_ bytes: [UInt8], _ into: String) -> [UInt8] {
     let head = Array(into.utf8)
-    let place = head.isEmpty ? 0 : draw.integer(in: 1...head.count - 1)
-    return head[..<place] + bytes + head[place...] + Array(honest().utf8)
+    let index = head.isEmpty ? 0 : draw.integer(in: 1...head.count - 1)
+    return head[..<index] + bytes + head[index...] + Array(honest().utf8)
   }
 
   private mutating func mutated(_ bytes: [UInt8]) -> [UInt8] {
     var bytes = bytes
     for _ in 0..<draw.integer(in: 1...6) {
-      let place = draw.integer(in: 0...bytes.count - 1)
+      let index = draw.integer(in: 0...bytes.count - 1)
       switch draw.integer(in: 0...2) {
-      case 0: bytes[place] = draw.integer(in: 0...255)
-      case 1: bytes.remove(at: place)
-      default: bytes.insert(draw.one(of: Array("()|\";:# \n0x".utf8)), at: place)
+      case 0: bytes[index] = draw.integer(in: 0...255)
+      case 1: bytes.remove(at: index)
+      default: bytes.insert(draw.one(of: Array("()|\";:# \n0x".utf8)), at: index)
       }
     }
     return bytes

@@ -56,7 +56,7 @@ import WitanCrypto
   @Test func `a claim that was skipped too often comes first`() {
     var queue = ClaimQueue()
     queue.append(request(0), weight: weight(1))
-    for number in UInt64(1)...ClaimQueue.patience {
+    for number in UInt64(1)...ClaimQueue.maximumWait {
       queue.append(request(number, by: 2), weight: weight(1_000))
       #expect(numbers(queue.next(count: 1, bytes: 9_999)) == [number])
     }

@@ -23,9 +23,9 @@ import WitanProofs
 
   @Test func `a claim built from terms can be judged`() throws {
     let table = Term.variable("table", .array(from: .int, to: .bits(8)))
-    let (place, value) = (Term.int("place"), Term.bits("value", width: 8))
+    let (index, value) = (Term.int("place"), Term.bits("value", width: 8))
     let claim = try Claim("an array returns the value that was stored") {
-      Prove(table.setting(place, to: value)[place] .== value)
+      Prove(table.setting(index, to: value)[index] .== value)
     }
     #expect(Judge().ruling(on: claim).isProved)
     #expect(Judge().measuredRuling(on: claim).statistics.contains { $0.name == "rlimit count" })

@@ -15,7 +15,7 @@ import Witan
     for block in 1...blocks {
       let start = Micros.milliseconds(40) * block
       let slot = Event.slot(SequenceNumber(block))
-      func note(
+      func record(
         _ kind: EventKind, _ millis: UInt64, _ actor: Int, _ subject: NodeID, _ detail: UInt8 = 0
       ) {
         events.append(
@@ -24,24 +24,24 @@ import Witan
             subject: subject, value: block, detail: detail))
       }
       let prepare = StatementKind.prepare.rawValue
-      note(.proposalAccepted, 0, 0, .noNode)
-      for replica in 0..<replicas { note(.messageSent, 1, replica, .noNode, prepare) }
+      record(.proposalAccepted, 0, 0, .noNode)
+      for replica in 0..<replicas { record(.messageSent, 1, replica, .noNode, prepare) }
       for from in 0..<replicas {
         for to in 0..<replicas where to != from {
           let isLost = (from, to) == (0, 1)
-          note(isLost ? .messageLost : .messageReceived, 11, to, NodeID(from), prepare)
+          record(isLost ? .messageLost : .messageReceived, 11, to, NodeID(from), prepare)
         }
       }
-      for replica in 0..<replicas { note(.decided, 20 + block % 3, replica, NodeID(0)) }
+      for replica in 0..<replicas { record(.decided, 20 + block % 3, replica, NodeID(0)) }
     }
     return events
   }
 
   private func story(_ events: [Event]) -> ClusterReport {
     var story = ClusterReport()
-    story.take(contentsOf: events)
-    let details = story.beginCloserLook()
-    for event in events where details.contains(event) { story.lookCloser(at: event) }
+    story.add(contentsOf: events)
+    let details = story.beginSecondPass()
+    for event in events where details.contains(event) { story.addInSecondPass(at: event) }
     return story
   }
 
@@ -72,7 +72,7 @@ import Witan
     var course = ViewTimeline()
     func event(_ kind: EventKind, _ time: Micros, _ actor: Int, value: UInt64 = 0, hops: UInt16 = 0)
     {
-      course.take(
+      course.add(
         Event(kind, at: time, actor: NodeID(actor), subject: NodeID(1), value: value, hops: hops))
     }
     for machine in 0..<3 { event(.machinePresent, 0, machine) }
@@ -87,7 +87,7 @@ import Witan
     #expect((change?.start, change?.opened, change?.decided) == (100, 200, 300))
     var roster = ReplicaRoster()
     for machine in 0..<3 {
-      roster.note(Event(.machinePresent, at: 0, actor: NodeID(machine), subject: NodeID(machine)))
+      roster.record(Event(.machinePresent, at: 0, actor: NodeID(machine), subject: NodeID(machine)))
     }
     // The third replica left its view, waited, and entered the next one.
     let stays = course.chart(roster).entries.filter { $0.lane == 2 }
@@ -97,7 +97,7 @@ import Witan
   @Test func `the resolution of the mempool chart decreases with time`() {
     var line = MempoolHistory()
     for second in 0..<1_000 as Range<UInt64> {
-      line.take(Event(.mempoolChanged, at: .seconds(second), actor: NodeID(0), value: second % 100))
+      line.add(Event(.mempoolChanged, at: .seconds(second), actor: NodeID(0), value: second % 100))
     }
     let points = line.chart.lines[0].points
     #expect((60...120).contains(points.count))

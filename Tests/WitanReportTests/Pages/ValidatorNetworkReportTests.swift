@@ -15,7 +15,7 @@ import Witan
     }
     for slot in 0..<UInt32(4 * epochs) {
       let start = Micros.seconds(12) * UInt64(slot)
-      func note(
+      func record(
         _ kind: EventKind, _ seconds: UInt64, _ actor: Int = 0, _ subject: Int = 0,
         _ value: UInt64 = 0
       ) {
@@ -27,21 +27,21 @@ import Witan
       }
       let committee = (0..<48).map { (Int(slot) / 4 * 48 + $0) % validators }
       if slot % 4 == 0 {
-        note(.epochStart, 0)
-        for member in committee { note(.committeeMember, 0, 0, member) }
+        record(.epochStart, 0)
+        for member in committee { record(.committeeMember, 0, 0, member) }
       }
-      note(.slotStart, 0, 0, 0, 12_000_000)
+      record(.slotStart, 0, 0, 0, 12_000_000)
       if slot % 7 != 0 {
-        note(.blockProposed, 1, committee[0])
-        for member in committee.dropLast() { note(.attestationCreated, 2, member) }
-        for member in committee.dropLast() { note(.attestationReceived, 3, member, committee[0]) }
-        note(.pendingBlock, 11, committee[0], 0, UInt64(slot))
+        record(.blockProposed, 1, committee[0])
+        for member in committee.dropLast() { record(.attestationCreated, 2, member) }
+        for member in committee.dropLast() { record(.attestationReceived, 3, member, committee[0]) }
+        record(.pendingBlock, 11, committee[0], 0, UInt64(slot))
       }
-      note(.slotEnd, 12)
-      story.take(contentsOf: events)
+      record(.slotEnd, 12)
+      story.add(contentsOf: events)
       events.removeAll()
     }
-    story.take(Event(.simulationEnd, at: .seconds(12) * UInt64(4 * epochs)))
+    story.add(Event(.simulationEnd, at: .seconds(12) * UInt64(4 * epochs)))
     return story
   }
 
@@ -74,7 +74,7 @@ import Witan
 
   @Test func `the report of events without slots says so`() {
     var story = ValidatorNetworkReport()
-    story.take(contentsOf: [
+    story.add(contentsOf: [
       Event(.simulationStart, at: 0, value: .max), Event(.slotEnd, at: 9, slot: 3),
     ])
     #expect(html(story).contains("The events have no slots"))
@@ -87,11 +87,11 @@ import Witan
     ]
     let second = Event(.simulationStart, at: 2, value: 1)
     var mesh = MeshView()
-    mesh.take(contentsOf: first + [second])
+    mesh.add(contentsOf: first + [second])
     #expect(mesh.links.isEmpty && mesh.parts == [0])
     var moments = PartitionHistory()
-    moments.take(contentsOf: first + [Event(.slotEnd, at: 1, slot: 0), second])
-    moments.take(Event(.slotEnd, at: 3, slot: 1))
+    moments.add(contentsOf: first + [Event(.slotEnd, at: 1, slot: 0), second])
+    moments.add(Event(.slotEnd, at: 3, slot: 1))
     #expect(moments.graph?.moments.map(\.parts) == [[1, 2, 0, 0], [1, 2, 0, 0]])
   }
 
@@ -120,7 +120,7 @@ import Witan
         events.append(event)
       }
       var story = ValidatorNetworkReport()
-      story.take(contentsOf: events.sorted { $0.time < $1.time })
+      story.add(contentsOf: events.sorted { $0.time < $1.time })
       #expect(html(story).contains("</html>"))
     }
   }

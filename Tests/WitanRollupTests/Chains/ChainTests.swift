@@ -151,10 +151,10 @@ import WitanLedger
   @Test func `C15 blocks resume within a bounded time if at least one validator is online`() {
     property(cases: 12) { draw in
       let validators = draw.integer(in: 1...20)
-      let patience = draw.integer(in: UInt64(1)...3)
+      let idleEpochs = draw.integer(in: UInt64(1)...3)
       let size = draw.integer(in: 1...12)
       var rollup = try TestRollup(validators: validators) {
-        $0.patience = patience
+        $0.idleEpochs = idleEpochs
         $0.committeeSize = size
       }
       let everyone = Set((0..<validators).map(TestRollup.key))
@@ -162,12 +162,12 @@ import WitanLedger
       _ = try run(&rollup, slots: 0..<before, present: everyone)
       let count = draw.integer(in: 1...max(1, validators / 2))
       let left = Set(draw.shuffled(0..<validators).prefix(count).map(TestRollup.key))
-      let end = before + 4 * 3 * (patience + 3)
+      let end = before + 4 * 3 * (idleEpochs + 3)
       let filled = try run(&rollup, slots: before..<end, present: left)
       // An online committee may be drawn earlier by chance, but never later.
       let marks = [before] + filled.map(\.rawValue) + [end]
       let longest = zip(marks, marks.dropFirst()).map { $1 - $0 }.max() ?? 0
-      #expect(longest <= 4 * (patience + 3), "\(filled)")
+      #expect(longest <= 4 * (idleEpochs + 3), "\(filled)")
     }
   }
 
@@ -176,20 +176,20 @@ import WitanLedger
     throws
   {
     for validators in [1, 2, 5] {
-      for patience in UInt64(1)...3 {
+      for idleEpochs in UInt64(1)...3 {
         for before in UInt64(0)...4 {
           var rollup = try TestRollup(validators: validators) {
-            $0.patience = patience
+            $0.idleEpochs = idleEpochs
             $0.committeeSize = 3
           }
           let everyone = Set((0..<validators).map(TestRollup.key))
           _ = try run(&rollup, slots: 0..<before, present: everyone)
-          let last = before + 4 * (patience + 3)
+          let last = before + 4 * (idleEpochs + 3)
           let filled = try run(
             &rollup, slots: before..<last + 8, present: [TestRollup.key(Int(before) % validators)])
           // After that time it is the whole committee and fills every slot.
           let tail = filled.filter { $0.rawValue >= last }
-          #expect(tail.count == 8, "\(validators) validators, \(patience), \(before): \(filled)")
+          #expect(tail.count == 8, "\(validators) validators, \(idleEpochs), \(before): \(filled)")
         }
       }
     }

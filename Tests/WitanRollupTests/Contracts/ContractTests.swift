@@ -130,7 +130,7 @@ import WitanLedger
   @Test func `invalid rules are rejected`() throws {
     let wrong: [(inout RollupRules) -> Void] = [
       { $0.committeeSize = 0 }, { $0.committeeSize = 1_001 }, { $0.approvals = 0 },
-      { $0.approvals = 4 }, { $0.owners = [] }, { $0.minimumStake = 0 }, { $0.patience = 0 },
+      { $0.approvals = 4 }, { $0.owners = [] }, { $0.minimumStake = 0 }, { $0.idleEpochs = 0 },
       { $0.slashShare = 10_001 }, { $0.proposerSelection = .fernet(uncles: -1) },
       { $0.proposerSelection = .fernet(uncles: 3) }, { $0.silenceShare = 10_001 },
       { $0.uncleShare = 10_001 }, { $0.bonds = Self.bonds { $0.coordinatorShare = 10_001 } },

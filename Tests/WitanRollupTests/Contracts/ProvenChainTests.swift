@@ -185,12 +185,12 @@ import WitanProofs
         value -= fees
       }
       if draw.chance(0.6) {
-        let place = draw.integer(in: 0...headers.count - 1)
+        let position = draw.integer(in: 0...headers.count - 1)
         let other = Amount(draw.integer(in: UInt64(0)...1_000_000))
         switch draw.integer(in: 0...2) {
-        case 0: headers[place].fees = other
-        case 1: headers[place].valueBefore = other
-        default: headers[place].valueAfter = other
+        case 0: headers[position].fees = other
+        case 1: headers[position].valueBefore = other
+        default: headers[position].valueAfter = other
         }
       }
       let statement = EpochStatement(headers)

@@ -45,7 +45,7 @@ import WitanLedger
     }
   }
 
-  @Test(.property { $0.patience = .seconds(3_600) })
+  @Test(.property { $0.timeLimit = .seconds(3_600) })
   func `no strategy wins a seat, a slot or the work of others`() {
     property(cases: 40) { draw in
       var rollup = try Self.start.get()

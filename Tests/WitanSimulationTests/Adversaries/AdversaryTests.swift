@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import Witan
 import WitanLedgerSimulation
@@ -21,7 +22,7 @@ import WitanLedgerSimulation
         checkpoint 4
         window 8
         batch 2
-        patience 500ms
+        view-timeout 500ms
         adversary \(name) on \(needsViewChange ? 1 : 0)
         3s..6s partition 0-2 | 3
         """)
@@ -45,7 +46,8 @@ import WitanLedgerSimulation
     }
   }
 
-  @Test(arguments: names) func `an adversary misbehaves as described, and does no harm`(
+  @Test(arguments: names.sweep(every: 5))
+  func `an adversary misbehaves as described, and does no harm`(
     name: String
   ) throws {
     var story = try StoryRun(Self.scenario(name))

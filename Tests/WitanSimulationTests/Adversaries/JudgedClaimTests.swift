@@ -14,7 +14,7 @@ import WitanProofs
     var scenario = Scenario()
     (scenario.application, scenario.judge) = (.ledger, judge)
     (scenario.replicas, scenario.blocks, scenario.claims) = (replicas, 4, 1)
-    scenario.patience = .milliseconds(300)
+    scenario.viewTimeout = .milliseconds(300)
     scenario.adversaries = attackers.map { AdversaryRole($0.0, machines: $0.1) }
     scenario.seed = seed
     return scenario

@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import Witan
 import WitanSimulation
@@ -7,13 +8,14 @@ import WitanSimulation
   /// The number of completed requests, with one pending request for each client.
   private static func throughput(
     _ adversary: String? = nil, clients: Int = 16, latency: Micros = .milliseconds(10),
-    patience: Micros = .milliseconds(100), for span: Micros = .seconds(10)
+    viewTimeout: Micros = .milliseconds(100), for span: Micros = .seconds(10)
   ) throws -> Int {
     var configuration = Cluster.Configuration(replicas: 4, seed: 1)
     configuration.clients = clients
     configuration.conditions.quality.latency = .fixed(latency.rawValue)
-    configuration.parameters.patience = patience
-    configuration.parameters.patienceFloor = min(patience, configuration.parameters.patienceFloor)
+    configuration.parameters.viewTimeout = viewTimeout
+    configuration.parameters.minimumViewTimeout = min(
+      viewTimeout, configuration.parameters.minimumViewTimeout)
     if let adversary { configuration.adversaryRoles = [AdversaryRole(adversary, machines: [1])] }
     var cluster = try Cluster(configuration)
     for client in 0..<clients { cluster.startClient(client, Load(.closedLoop(pause: .fixed(0)))) }
@@ -27,7 +29,7 @@ import WitanSimulation
     }
   }
 
-  @Test(arguments: ["slow-leader", "censoring-leader"])
+  @Test(.sweep, arguments: ["slow-leader", "censoring-leader"])
   func `one bad leader of four costs at most half of the throughput`(_ adversary: String) throws {
     let honest = try Self.throughput()
     let attacked = try Self.throughput(adversary)
@@ -36,12 +38,13 @@ import WitanSimulation
   }
 
   // Red if turns last equally long however slow the network is.
-  @Test(arguments: [Micros.seconds(2), .seconds(6)])
+  @Test(.sweep, arguments: [Micros.seconds(2), .seconds(6)])
   func `on a slow network turns cost less than half of the throughput`(_ latency: Micros) throws {
     let span = latency * 400
-    let normal = try Self.throughput(clients: 4, latency: latency, patience: .seconds(2), for: span)
+    let normal = try Self.throughput(
+      clients: 4, latency: latency, viewTimeout: .seconds(2), for: span)
     let control = try Self.throughput(
-      clients: 4, latency: latency, patience: .seconds(100), for: span)
+      clients: 4, latency: latency, viewTimeout: .seconds(100), for: span)
     #expect(2 * normal >= control, "\(normal) of \(control)")
   }
 
@@ -66,7 +69,8 @@ import WitanSimulation
 
   @Test func `short epochs leave time for blocks that take long to validate`() throws {
     let scenario = try Scenario(
-      parsing: "checkpoint 1\nwindow 2\nepoch 1\nblocks 12\nlook fixed:1500ms\nlimit 120s")
+      parsing:
+        "checkpoint 1\nwindow 2\nepoch 1\nblocks 12\nvalidation-time fixed:1500ms\nlimit 120s")
     var run = try Run(scenario)
     #expect(run.complete(scenario).isLive)
   }

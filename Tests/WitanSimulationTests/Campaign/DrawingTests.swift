@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import Witan
 import WitanDraw
@@ -56,7 +57,10 @@ import WitanLedgerSimulation
     // Some clients pause, and adversaries exploit that.
     #expect(crowded.allSatisfy { $0.clients > 1 })
     #expect(crowded.count { $0.cast.contains("stale-replays") } > crowded.count / 10)
-    #expect(drawn.allSatisfy { $0.look.map { Micros($0.sample(.max)) } ?? 0 <= $0.patience / 2 })
+    #expect(
+      drawn.allSatisfy {
+        $0.validationTime.map { Micros($0.sample(.max)) } ?? 0 <= $0.viewTimeout / 2
+      })
   }
 
   @Test func `light members can be a faulty majority of the seats`() {
@@ -119,7 +123,8 @@ import WitanLedgerSimulation
     }
   }
 
-  @Test(arguments: Profile.allCases) func `a profile draws exactly its features and adversaries`(
+  @Test(arguments: Profile.allCases.sweep(every: 4))
+  func `a profile draws exactly its features and adversaries`(
     _ profile: Profile
   ) {
     var names: Set<String> = []

@@ -28,7 +28,7 @@ import WitanLedgerSimulation
     checkpoint 4
     window 12
     epoch 8
-    patience 350ms
+    view-timeout 350ms
     seed 77123
     adversary mutations on 2 in view 1-3 towards 4,5
     adversary silent on 4 with chance 0.3 in coalition 1

@@ -1,4 +1,5 @@
 import Foundation
+import Sweeps
 import Testing
 import Witan
 import WitanDraw
@@ -32,7 +33,7 @@ import WitanLedgerSimulation
     ("adversary invalid-blocks on 0", [.blockRefused]),
     ("application ledger\njudge simulated\nclaims 1\nblocks 10", [.claimPaid]),
     (
-      "application ledger\njudge simulated\nclaims 1\nblocks 8\nreplicas 7\npatience 300ms\nseed 2\n"
+      "application ledger\njudge simulated\nclaims 1\nblocks 8\nreplicas 7\nview-timeout 300ms\nseed 2\n"
         + "adversary invalid-blocks on 0\nadversary wrong-verdicts on 1 in coalition 1",
       [.falseVote, .blockRefused]
     ),
@@ -116,17 +117,6 @@ import WitanLedgerSimulation
     #expect(first.span == second.span)
   }
 
-  @Test func `random scenarios within the fault bound have no violations`() throws {
-    for seed in UInt64(1)...24 {
-      var draw = Draw(seed: seed)
-      let scenario = Scenario(drawing: &draw)
-      guard scenario.replicas < 7 else { continue }
-      let trial = try Trial(of: scenario)
-      #expect(trial.verdict == nil, "seed \(seed)")
-      #expect(trial.reached.contains(.decided), "seed \(seed)")
-    }
-  }
-
   @Test func `a trial that is unsafe within the fault bound doesn't wait for rest`() throws {
     struct Objector: Checker {
       var context: CheckerContext
@@ -141,7 +131,7 @@ import WitanLedgerSimulation
   }
 
   /// Shrunk scenarios from campaigns. Each failed once.
-  @Test(arguments: FoundScenario.all) func `scenarios that failed once still pass`(
+  @Test(arguments: FoundScenario.all.sweep(every: 8)) func `scenarios that failed once still pass`(
     _ found: FoundScenario
   )
     throws

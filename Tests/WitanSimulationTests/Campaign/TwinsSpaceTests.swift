@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import Witan
 
@@ -66,11 +67,11 @@ import Witan
     #expect(TwinsSpace(replicas: 4, rounds: 2, twins: 5) == nil)
   }
 
-  @Test func `one twin among four causes no violation`() throws {
+  @Test(.sweep) func `one twin among four causes no violation`() throws {
     let space = try #require(TwinsSpace(replicas: 4, rounds: 4))
     var reached: Set<Milestone> = []
-    for place in 0..<UInt64(40) {
-      guard let scenario = space.scenario(at: place) else { continue }
+    for index in 0..<UInt64(40) {
+      guard let scenario = space.scenario(at: index) else { continue }
       let trial = try Trial(of: scenario)
       #expect(trial.verdict == nil)
       reached.formUnion(trial.reached.all)
@@ -78,7 +79,7 @@ import Witan
     #expect(reached.isSuperset(of: [.viewOpened, .carriedOver, .viewChangesInARow, .checkpoint]))
   }
 
-  @Test func `two twins among four fork the chain`() throws {
+  @Test(.sweep) func `two twins among four fork the chain`() throws {
     let space = try #require(TwinsSpace(replicas: 4, rounds: 2, twins: 2))
     let kinds = try (0..<UInt64(60)).compactMap {
       try space.scenario(at: $0).map(Trial.init)?.verdict?.kind

@@ -91,7 +91,7 @@ import WitanDraw
     #expect(lossy.repetitions == 9)
     #expect(lossy.total > plain.total)
     configuration.conditions.quality.loss = 0
-    configuration.parameters.patienceCeiling = .seconds(10)
+    configuration.parameters.maximumViewTimeout = .seconds(10)
     let brisk = ProgressBound(for: try Cluster(configuration))
     #expect(brisk.total < plain.total)
     #expect(brisk.parts.allSatisfy { $0.span > 0 })

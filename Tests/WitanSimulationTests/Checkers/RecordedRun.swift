@@ -21,7 +21,7 @@ struct RecordedRun: Sendable {
     configuration.parameters.checkpointInterval = 4
     configuration.parameters.window = 16
     // No turn ends.
-    configuration.parameters.patience = .seconds(10)
+    configuration.parameters.viewTimeout = .seconds(10)
     configuration.clients = 2
     configuration.watch = Oracle.watch
     var cluster = try Cluster(configuration)

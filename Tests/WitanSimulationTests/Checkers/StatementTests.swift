@@ -147,13 +147,13 @@ import WitanCrypto
   @Test func `a replica above its memory limits is detected`() throws {
     let cluster = try Cluster(.init(replicas: 4, seed: 1))
     var checker = MemoryChecker()
-    checker.look(at: cluster.machines[0].host, of: 0, at: 1)
+    checker.inspect(at: cluster.machines[0].host, of: 0, at: 1)
     #expect(checker.findings.violations == [])
     let counts = cluster.machines[0].host.resourceUsage.counts
     #expect(counts.count > 6 && counts.allSatisfy { $0.bound > 0 })
     let tooMuch = ResourceUsage.Count("drafts", 17, atMost: 16)
     #expect(ResourceUsage(counts: counts + [tooMuch]).exceeded == [tooMuch])
-    checker.note(tooMuch, of: 2, at: 7)
+    checker.record(tooMuch, of: 2, at: 7)
     #expect(checker.findings.violations.map(\.kind) == [.memory])
   }
 }

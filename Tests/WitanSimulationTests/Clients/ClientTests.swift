@@ -74,7 +74,7 @@ import WitanSimulation
     var cluster = try Self.cluster(clients: 2)
     cluster.startClient(1, behaviour)
     cluster.startClient(0, Load(.closedLoop(pause: .fixed(100_000)), limit: 5))
-    // Longer than the replicas' patience on this network.
+    // Longer than the replicas' view time-out on this network.
     cluster.run(for: .milliseconds(1_250))
     #expect(Self.ran(Self.finished(&cluster).filter { $0.client == 0 }) == 5)
     #expect(Set(cluster.replicas.map(\.view)) == [0])

@@ -1,7 +1,9 @@
 import Foundation
+import Sweeps
 import Testing
 import Witan
 import WitanCrypto
+import WitanTesting
 
 @testable import WitanSimulation
 
@@ -20,7 +22,7 @@ private struct Hasty: Adversary {
     configuration.conditions.quality = LinkQuality(
       latency: .uniform(low: 1_000, high: 30_000), loss: 0.05, duplicate: 0.05)
     configuration.clients = 3
-    configuration.look = .exponential(mean: 5_000)
+    configuration.validationTime = .exponential(mean: 5_000)
     let same = try Determinism(of: configuration, blocks: 10, until: .seconds(2))
     #expect(same.divergence == nil)
     #expect(same.events > 500)
@@ -49,7 +51,7 @@ private struct Hasty: Adversary {
     #expect(found.divergence != nil)
   }
 
-  @Test(arguments: ["lying-state", "message-storm"])
+  @Test(arguments: ["lying-state", "message-storm"].sweep(every: 2))
   func `runs with faults and adversaries are deterministic`(name: String) throws {
     let scenario = try Story("\(name).scenario").scenario
     let same = try Determinism(

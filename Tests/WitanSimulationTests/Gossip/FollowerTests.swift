@@ -32,14 +32,14 @@ import WitanDraw
     try #require(decisions.count == blocks)
     let follower = Follower(
       genesis: cluster.genesis, scheme: .simulated(SimulatedAuthority(seed: 1)),
-      patience: .seconds(6))
+      timeout: .seconds(6))
     return (follower, decisions.map { DecisionMessage(decision: $0, lineage: []) })
   }
 
   @Test func `a follower orders decisions that arrive out of order`() throws {
     var (follower, sent) = try story(4)
-    for (place, height) in [(1, 0), (3, 0), (0, 2), (2, 4)] {
-      let verdict = follower.receive(sent[place], at: .seconds(1))
+    for (index, height) in [(1, 0), (3, 0), (0, 2), (2, 4)] {
+      let verdict = follower.receive(sent[index], at: .seconds(1))
       #expect(verdict == .accept)
       #expect(follower.height == SequenceNumber(UInt64(height)))
     }
@@ -81,7 +81,7 @@ import WitanDraw
     // With another authority, all signatures are invalid.
     var stranger = Follower(
       genesis: try Cluster(.init(replicas: 4, seed: 1)).genesis,
-      scheme: .simulated(SimulatedAuthority(seed: 2)), patience: 1)
+      scheme: .simulated(SimulatedAuthority(seed: 2)), timeout: 1)
     let strange = stranger.receive(sent[0], at: 1)
     #expect(strange == .reject)
     #expect(stranger.height == 0)

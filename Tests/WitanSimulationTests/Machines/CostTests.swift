@@ -61,7 +61,7 @@ import WitanText
           \(Self.prices("verify:\(verify)"))
           cores 1
           blocks 14
-          patience 500ms
+          view-timeout 500ms
           0us..3s cut 0-2 -> 3
           """)
       var run = try Run(scenario, keepsLog: false)

@@ -10,7 +10,7 @@ import WitanCrypto
     var configuration = Cluster.Configuration(replicas: 4, seed: seed)
     configuration.parameters.checkpointInterval = 2
     configuration.parameters.window = 4
-    configuration.parameters.patience = .milliseconds(500)
+    configuration.parameters.viewTimeout = .milliseconds(500)
     configuration.clients = 1
     return try Run(configuration, blocks: blocks)
   }

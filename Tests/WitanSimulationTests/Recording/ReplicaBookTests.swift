@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import WitanDraw
 
@@ -25,7 +26,7 @@ import WitanDraw
     return scenario
   }
 
-  @Test(arguments: 1...8 as ClosedRange<UInt64>)
+  @Test(arguments: (UInt64(1)...8).sweep(every: 4))
   func `the book matches the state of each replica`(_ seed: UInt64)
     throws
   {
@@ -39,8 +40,8 @@ import WitanDraw
     // reported.
     var doubtful: [Int: SequenceNumber] = [:]
     for step in 1...150 as ClosedRange<UInt64> {
-      run.advance(scenario, until: .milliseconds(70 * step)) { recorder.note($0) }
-      for event in recorder.events { book.note(event) }
+      run.advance(scenario, until: .milliseconds(70 * step)) { recorder.record($0) }
+      for event in recorder.events { book.record(event) }
       recorder.removeAll()
       for machine in 0..<run.cluster.machineCount {
         let page = try #require(book[NodeID(machine)])
@@ -131,14 +132,14 @@ import WitanDraw
     var run = try Run(scenario)
     var recorder = ClusterRecorder(of: run.cluster)
     run.cluster.watch.formUnion(ClusterRecorder.watch)
-    run.advance(scenario, until: .seconds(7)) { recorder.note($0) }
+    run.advance(scenario, until: .seconds(7)) { recorder.record($0) }
     var book = ReplicaBook()
-    for event in recorder.events { book.note(event) }
+    for event in recorder.events { book.record(event) }
     let parts = (0..<4).map { book[NodeID($0)]?.part }
     #expect(parts == [0, 0, 1, 1] && book[NodeID(3)]?.parts == 2)
     recorder.removeAll()
-    run.advance(scenario, until: .milliseconds(8_100)) { recorder.note($0) }
-    for event in recorder.events { book.note(event) }
+    run.advance(scenario, until: .milliseconds(8_100)) { recorder.record($0) }
+    for event in recorder.events { book.record(event) }
     #expect((0..<4).allSatisfy { book[NodeID($0)]?.part == 0 && book[NodeID($0)]?.parts == 1 })
   }
 
@@ -149,7 +150,7 @@ import WitanDraw
     var watched = try Run(scenario)
     watched.cluster.watch.formUnion(ClusterRecorder.watch)
     var recorder = ClusterRecorder(of: watched.cluster)
-    _ = watched.complete(scenario, onObservations: { recorder.note($0) })
+    _ = watched.complete(scenario, onObservations: { recorder.record($0) })
     #expect(watched.cluster.account.digest == alone.cluster.account.digest)
     #expect(recorder.events.count > 1_000)
     let times = recorder.events.map(\.time)
@@ -161,7 +162,7 @@ import WitanDraw
     var watched = try Run(scenario)
     watched.cluster.watch.formUnion(ClusterRecorder.watch)
     var recorder = ClusterRecorder(of: watched.cluster)
-    _ = watched.complete(scenario, onObservations: { recorder.note($0) })
+    _ = watched.complete(scenario, onObservations: { recorder.record($0) })
     recorder.finish(at: watched.cluster.now)
     var run = try Run(scenario)
     run.cluster.record()

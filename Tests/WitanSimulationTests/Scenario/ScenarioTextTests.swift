@@ -29,7 +29,7 @@ import WitanSimulation
       weights 1,1,2,1,1,1,3
       application ledger
       signatures real
-      look uniform:5ms..50ms
+      validation-time uniform:5ms..50ms
       sync 2ms
       blocks 12
       clients 3
@@ -57,7 +57,7 @@ import WitanSimulation
       batch 4
       horizon 64
       sessions 12
-      patience 1s
+      view-timeout 1s
       limit 90s
       seed 77
       adversary silent on 1 in view 2-5 at sequence 3 from 1s until 2s with chance 0.25 towards 0,2 in coalition 1

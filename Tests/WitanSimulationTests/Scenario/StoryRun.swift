@@ -13,7 +13,7 @@ struct StoryRun {
     var transferred: NodeSet = []
     var damaged = 0
 
-    mutating func note(_ observation: Observation) {
+    mutating func record(_ observation: Observation) {
       switch observation.event {
       case .unfit: unfit.insert(observation.node)
       case .diskFull: fullDisks.insert(observation.node)
@@ -37,7 +37,7 @@ struct StoryRun {
     var record = Record()
     outcome = run.complete(
       scenario, onDecision: { record.decisions.append($0.time) },
-      onObservations: { for observation in $0 { record.note(observation) } })
+      onObservations: { for observation in $0 { record.record(observation) } })
     self.run = run
     self.record = record
   }

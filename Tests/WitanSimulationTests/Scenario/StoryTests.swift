@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import Witan
 import WitanCrypto
@@ -7,7 +8,9 @@ import WitanLedgerSimulation
 
 /// Classic scenarios of consensus, in files that can be run with `witan simulate`.
 @Suite("Stories") struct StoryTests {
-  @Test(arguments: Story.all) func `a story has the expected outcome`(story: Story) throws {
+  @Test(arguments: Story.all.sweep(every: 4)) func `a story has the expected outcome`(story: Story)
+    throws
+  {
     var run = try StoryRun(story.scenario)
     let flaws = run.flaws(in: story.expectations)
     #expect(flaws.isEmpty, "\(story.name)")

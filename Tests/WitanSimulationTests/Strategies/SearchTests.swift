@@ -20,7 +20,7 @@ import WitanLedgerSimulation
     let abandoned = try Self.result(
       """
       blocks 1
-      patience 300ms
+      view-timeout 300ms
       adversary omit pre-prepare on 0 towards 1
       adversary ignore prepare on 0
       0us..2s cut 3 -> 0-2
@@ -57,7 +57,7 @@ import WitanLedgerSimulation
   /// The steps to the attack in `certificate-without-its-block.scenario`. The first two delay no
   /// request longer than silence does.
   @Test func `each step towards a withheld block is a new situation`() throws {
-    var text = "replicas 7\nblocks 1\npatience 300ms"
+    var text = "replicas 7\nblocks 1\nview-timeout 300ms"
     var known = Set(try Self.result(text).situations)
     known.formUnion(try Self.result(text + "\nadversary silent on 0,1").situations)
     for rule in ["omit pre-prepare on 0,1 towards 5,6", "ignore pre-prepare on 0,1"] {

@@ -83,7 +83,7 @@ import WitanText
   /// Replica 1 never hears of the block. The coalition signs its prepare, which completes a quorum.
   @Test func `a coalition presents a certificate that none of its replicas has`() throws {
     let withholding = """
-      replicas 7;patience 200ms;adversary omit pre-prepare on 0,1 towards 5,6
+      replicas 7;view-timeout 200ms;adversary omit pre-prepare on 0,1 towards 5,6
       adversary ignore pre-prepare on 0,1
       """
     func locks(_ text: String) throws -> [Lock] {

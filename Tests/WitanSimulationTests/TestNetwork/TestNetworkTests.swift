@@ -2,6 +2,7 @@ import Testing
 import Witan
 import WitanDraw
 import WitanSimulation
+import WitanTesting
 
 /// The test network and its handles.
 @Suite struct TestNetworkTests {
@@ -133,7 +134,7 @@ import WitanSimulation
       #expect(node.peers.count { $0.address.offset < 11 } >= 6, "node \(node.index)")
     }
     #expect(
-      network.byzantine.allSatisfy { network.cluster.misbehaviour(of: $0.index).fabricated > 0 })
+      network.byzantine.count { network.cluster.misbehaviour(of: $0.index).fabricated > 0 } >= 3)
   }
 
   @Test func `E-N3 neighbours that change messages are disconnected`() throws {

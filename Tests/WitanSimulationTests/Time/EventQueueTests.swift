@@ -10,8 +10,8 @@ import WitanDraw
     private var entries: [(time: UInt64, ticket: UInt64)] = []
 
     mutating func schedule(_ ticket: UInt64, at time: UInt64) {
-      let place = entries.firstIndex { $0.time > time } ?? entries.count
-      entries.insert((time, ticket), at: place)
+      let index = entries.firstIndex { $0.time > time } ?? entries.count
+      entries.insert((time, ticket), at: index)
     }
 
     mutating func next() -> (time: UInt64, ticket: UInt64)? {

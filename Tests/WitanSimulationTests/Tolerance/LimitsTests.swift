@@ -43,7 +43,7 @@ import Witan
       var scenario = Scenario()
       scenario.replicas = replicas
       scenario.blocks = 2
-      scenario.patience = .milliseconds(500)
+      scenario.viewTimeout = .milliseconds(500)
       scenario.limit = limit
       scenario.faults = [Fault(.crash(dead), from: 0)]
       return scenario

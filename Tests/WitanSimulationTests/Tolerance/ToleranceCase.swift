@@ -70,14 +70,14 @@ struct ToleranceCase: Hashable, Sendable {
     scenario.checkpoint = 4
     scenario.window = 8
     scenario.batch = 4
-    scenario.patience = .seconds(1)
+    scenario.viewTimeout = .seconds(1)
     scenario.limit = .seconds(600)
     scenario.seed = draw.next()
     // False neighbours need gossip.
     if adversaries.contains("false-neighbour") { scenario.topology = .gossip }
     let attackers = attackers(&draw)
-    for (place, name) in adversaries.enumerated() {
-      let machines = stride(from: place, to: attackers.count, by: adversaries.count).map {
+    for (index, name) in adversaries.enumerated() {
+      let machines = stride(from: index, to: attackers.count, by: adversaries.count).map {
         attackers[$0]
       }
       var role = AdversaryRole(name, machines: NodeSet(machines))

@@ -1,4 +1,5 @@
 import Foundation
+import Sweeps
 import Testing
 import Witan
 
@@ -23,7 +24,8 @@ import Witan
     }()
   }
 
-  @Test(arguments: Case.some) func `adversaries within the fault bound are tolerated`(item: Case)
+  @Test(arguments: Case.some.sweep(every: 6))
+  func `adversaries within the fault bound are tolerated`(item: Case)
     throws
   {
     let scenario = item.tolerated.scenario(seed: item.seed)

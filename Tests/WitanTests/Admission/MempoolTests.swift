@@ -107,16 +107,16 @@ struct MempoolTests {
     let requests = (0..<3).map { request(UInt64($0), of: 1) }
     for request in requests { #expect(try mempool.add(request, at: 5)) }
     #expect(try mempool.add(requests[0], at: 6) == false)
-    #expect(mempool.ready == 0 && mempool.noteProposed([requests[2].digest]).isEmpty)
+    #expect(mempool.ready == 0 && mempool.recordProposed([requests[2].digest]).isEmpty)
     for request in requests { mempool.admit(request.digest, at: 7) }
     #expect(mempool.ready == 2)
     let stranger = request(9, of: 1).digest
-    #expect(mempool.noteProposed([requests[0].digest, stranger]) == [requests[0]])
-    #expect(mempool.noteProposed([requests[0].digest]).isEmpty)
+    #expect(mempool.recordProposed([requests[0].digest, stranger]) == [requests[0]])
+    #expect(mempool.recordProposed([requests[0].digest]).isEmpty)
     #expect(mempool.ready == 1)
-    #expect(mempool.noteReturned([requests[1].digest]).isEmpty, "no block had it")
+    #expect(mempool.recordReturned([requests[1].digest]).isEmpty, "no block had it")
     // All requests of the client, in order.
-    #expect(mempool.noteReturned([requests[0].digest]) == [requests[0], requests[1]])
+    #expect(mempool.recordReturned([requests[0].digest]) == [requests[0], requests[1]])
     #expect(mempool.ready == 2)
     #expect(mempool.beginView() == requests)
     #expect(mempool.ready == 3)
@@ -134,10 +134,10 @@ struct MempoolTests {
     }
     var early = overdue(at: 119)
     #expect(early.requests.isEmpty && !early.isOverdue)
-    _ = mempool.noteProposed([requests[0].digest])
+    _ = mempool.recordProposed([requests[0].digest])
     early = overdue(at: 120)
     #expect(early.requests == [requests[1], requests[2]], "one is proposed and one is void")
-    #expect(early.isOverdue && early.look == 20)
+    #expect(early.isOverdue && early.validationTime == 20)
     #expect(mempool[requests[3].digest] == nil)
     let soon = overdue(at: 500)
     #expect(soon.requests.isEmpty && soon.isOverdue)

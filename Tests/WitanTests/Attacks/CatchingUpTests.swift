@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import WitanCrypto
 
@@ -26,7 +27,7 @@ struct CatchingUpTests {
   }
 
   // Red if the peers that an idle replica asks depend on the round alone.
-  @Test("An idle replica eventually asks every member", arguments: [48, 64])
+  @Test("An idle replica eventually asks every member", arguments: [48, 64].sweep(every: 2))
   func idle(count: Int) throws {
     var cluster = try ManualCluster(count) { $0 = Parameters() }
     let last = count - 1
@@ -61,7 +62,7 @@ struct CatchingUpTests {
     var now: Micros = 0
     while !transfer.isComplete, now < .seconds(2) {
       let asked = transfer.nextQuestions(
-        peers: StateTransfer.Peer.all(of: members), now: now, patience: .milliseconds(100))
+        peers: StateTransfer.Peer.all(of: members), now: now, timeout: .milliseconds(100))
       for (address, peer) in asked where weights[Int(peer.rawValue)] > 1 {
         transfer.settle(address, at: now)
       }
@@ -81,7 +82,7 @@ struct CatchingUpTests {
     var unanswered = 0
     while !transfer.isComplete, now < .seconds(60) {
       for (address, peer) in transfer.nextQuestions(
-        peers: [0, 1, 3], now: now, patience: .milliseconds(100))
+        peers: [0, 1, 3], now: now, timeout: .milliseconds(100))
       {
         if peer == 3 {
           unanswered += 1

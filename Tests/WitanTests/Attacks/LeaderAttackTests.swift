@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import WitanCrypto
 
@@ -7,21 +8,24 @@ import WitanCrypto
 @Suite("Attacks: leaders")
 struct LeaderAttackTests {
   // Red if every failed view doubles the next one's time.
-  @Test("Consecutive failed leaders cost linear, not exponential time")
-  func neighboursFail() throws {
-    var cluster = try ManualCluster(31) { $0 = Parameters() }
+  @Test(
+    "Consecutive failed leaders cost linear, not exponential time",
+    arguments: [16, 31].sweep(every: 2))
+  func neighboursFail(count: Int) throws {
+    let down = (count - 1) / 3
+    var cluster = try ManualCluster(count) { $0 = Parameters() }
     for number in UInt64(1)...20 {
       try cluster.submit(cluster.request(number, by: 1))
       cluster.elapse(.milliseconds(20))
     }
-    for index in 0..<10 { cluster.crash(index) }
+    for index in 0..<down { cluster.crash(index) }
     let begin = cluster.now
-    try cluster.submit(cluster.request(21, by: 1), to: Array(10..<31))
-    while cluster[30].executed < 21, cluster.now - begin < .seconds(30) {
+    try cluster.submit(cluster.request(21, by: 1), to: Array(down..<count))
+    while cluster[down].executed < 21, cluster.now - begin < .seconds(30) {
       cluster.elapse(.milliseconds(50))
     }
-    #expect(cluster[30].executed == 21)
-    #expect(cluster.now - begin < .seconds(8))
+    #expect(cluster[down].executed == 21)
+    #expect(cluster.now - begin < .milliseconds(800) * UInt64(down))
   }
 
   /// Of 22 members, 18 faulty ones weigh 1 each and four correct ones weigh 10 each: less than a

@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import WitanCrypto
 
@@ -101,7 +102,9 @@ struct RestartAttackTests {
     #expect(cluster[0].currentLeader < 3 && cluster.suspicions.isEmpty)
   }
 
-  @Test("A lagging replica eventually asks every member for blocks", arguments: [32, 48, 64])
+  @Test(
+    "A lagging replica eventually asks every member for blocks",
+    arguments: [32, 48, 64].sweep(every: 3))
   func allAreAsked(count: Int) throws {
     let last = count - 1
     // The members that the first round asks are silent. They are fewer than a third.

@@ -37,13 +37,13 @@ import WitanCrypto
   }
 
   private func verdict(on cluster: ManualCluster, _ records: (Int) -> [Journal.Record])
-    -> Audit.Verdict
+    -> Audit.Findings
   {
     var audit = Audit(cluster[0].verifier)
     for index in cluster.correct {
       for record in records(index) { audit.add(record) }
     }
-    return audit.verdict()
+    return audit.findings()
   }
 
   // Red if `isForAudits` omits the records that opened a view.

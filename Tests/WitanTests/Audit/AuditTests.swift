@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import WitanCrypto
 
@@ -28,7 +29,7 @@ struct AuditTests {
       second = Array(honest.suffix(max(1, needed)))
     }
 
-    func check(_ verdict: Audit.Verdict) {
+    func check(_ verdict: Audit.Findings) {
       #expect(!verdict.violations.isEmpty)
       #expect(verdict.culprits.allSatisfy { faulty.contains($0) }, "\(verdict.culprits)")
       #expect(network.members.quorum.includesCorrect(verdict.power(among: network.members)))
@@ -48,7 +49,7 @@ struct AuditTests {
       let header = network.header(after: nil, salt: salt)
       audit.add(network.committed(header, view: 0, by: coalition.faulty + group))
     }
-    coalition.check(audit.verdict())
+    coalition.check(audit.findings())
   }
 
   @Test("A view-change that hides locks convicts its signer", arguments: coalitions)
@@ -71,7 +72,7 @@ struct AuditTests {
         shown == 0 ? fork : network.chain(of: 4 - shown, after: decided[shown - 1], salt: 2)
       let last = try #require(other.last)
       audit.add(network.committed(last, view: 1, by: coalition.faulty + coalition.second))
-      coalition.check(audit.verdict())
+      coalition.check(audit.findings())
     }
   }
 
@@ -92,7 +93,7 @@ struct AuditTests {
     }
     network.addOpening(of: 2, from: changes, to: &audit)
     audit.add(network.committed(old[1], view: 2, by: laterSigners))
-    coalition.check(audit.verdict())
+    coalition.check(audit.findings())
   }
 
   @Test("Honest views in between don't hide the first false one", arguments: coalitions)
@@ -113,7 +114,7 @@ struct AuditTests {
     let changes = laterSigners.map { network.viewChange(to: 4, by: $0, locks: []) }
     network.addOpening(of: 4, from: changes, to: &audit)
     audit.add(network.committed(fork, view: 4, by: laterSigners))
-    coalition.check(audit.verdict())
+    coalition.check(audit.findings())
   }
 
   @Test("A new-view's proposals are evidence in any order of discovery")
@@ -130,10 +131,10 @@ struct AuditTests {
       audit.add(other)
       if isFirst { audit.add(newView) }
       for change in changes.dropLast() { audit.add(change) }
-      #expect(audit.verdict().culprits.isEmpty)
+      #expect(audit.findings().culprits.isEmpty)
       audit.add(changes[2])
       if !isFirst { audit.add(newView) }
-      #expect(audit.verdict().culprits == [1])
+      #expect(audit.findings().culprits == [1])
     }
   }
 
@@ -144,9 +145,9 @@ struct AuditTests {
     let lock = network.lock(network.header(after: nil, salt: 1), view: 0, by: [0, 1, 2])
     var audit = Audit(network.verifier)
     audit.add(network.newView(1, from: changes))
-    #expect(audit.verdict().culprits.isEmpty)
+    #expect(audit.findings().culprits.isEmpty)
     audit.add(network.viewChange(to: 1, by: 2, locks: [lock]))
-    #expect(audit.verdict().culprits == [2])
+    #expect(audit.findings().culprits == [2])
   }
 
   @Test("Two certified states after one sequence convict all who signed both")
@@ -156,7 +157,7 @@ struct AuditTests {
     audit.add(network.certificate(network.summary(at: 64), by: [0, 1, 2, 3, 4]))
     audit.add(
       network.certificate(network.summary(at: 64, root: SHA256.hash([1])), by: [0, 1, 2, 5, 6]))
-    #expect(audit.verdict().culprits == [0, 1, 2])
+    #expect(audit.findings().culprits == [0, 1, 2])
   }
 
   @Test("Forged statements convict no replica and hide no evidence")
@@ -171,12 +172,12 @@ struct AuditTests {
     var audit = Audit(network.verifier)
     audit.add(forged(header))
     audit.add(forged(fork))
-    #expect(audit.verdict().evidence.isEmpty)
+    #expect(audit.findings().evidence.isEmpty)
     audit.add(network.vote(.commit, for: header.digest, at: 1, by: 0))
     audit.add(forged(fork))
-    #expect(audit.verdict().evidence.isEmpty)
+    #expect(audit.findings().evidence.isEmpty)
     audit.add(network.vote(.commit, for: fork.digest, at: 1, by: 0))
-    #expect(audit.verdict().culprits == [0])
+    #expect(audit.findings().culprits == [0])
   }
 
   @Test("A commit binds its signer to the block's ancestors", arguments: coalitions)
@@ -204,14 +205,14 @@ struct AuditTests {
     network.addOpening(of: 2, from: changes, to: &audit)
     let fork = network.chain(of: 2, after: old, salt: 3)
     audit.add(network.committed(fork[1], view: 2, by: laterSigners))
-    coalition.check(audit.verdict())
+    coalition.check(audit.findings())
   }
 
   /// An audit of r6. It committed to three blocks in view 0 and locked another branch in view 1.
   /// Then the first branch was decided.
   private func superseded(
     _ show: (Network, _ first: [BlockHeader], _ other: [Lock]) -> ViewChange
-  ) throws -> Audit.Verdict {
+  ) throws -> Audit.Findings {
     let network = try Network(7)
     let first = network.chain(of: 3, salt: 1)
     let other = network.chain(of: 3, salt: 2).map {
@@ -224,7 +225,7 @@ struct AuditTests {
     let viewChange = show(network, first, other)
     #expect(throws: Never.self) { try network.verifier.verify(.viewChange(viewChange)) }
     audit.add(viewChange)
-    return audit.verdict()
+    return audit.findings()
   }
 
   @Test("Locks below a certified state of another branch convict no replica")
@@ -248,14 +249,16 @@ struct AuditTests {
     #expect(verdict.culprits.isEmpty)
   }
 
-  @Test("No correct replica is convicted, whatever the network loses or delays", arguments: [4, 7])
+  @Test(
+    "No correct replica is convicted, whatever the network loses or delays",
+    arguments: [4, 7].sweep(every: 2))
   func honest(count: Int) throws {
     var (decisions, viewChanges) = (0, 0)
     for seed in UInt64(0)..<10 {
       let run = try RandomRun(count, seed: seed, steps: 100)
       var audit = Audit(run.cluster[0].verifier)
       for message in run.sent.joined() { audit.add(message) }
-      let verdict = audit.verdict()
+      let verdict = audit.findings()
       #expect(verdict.violations.isEmpty && verdict.culprits.isEmpty)
       decisions += run.decisions
       viewChanges += run.viewChanges.count
@@ -294,7 +297,7 @@ struct AuditTests {
               run.cluster.viewChange(
                 to: honest.statement.view, by: honest.signer, stable: honest.body.stable,
                 locks: shown))
-            #expect(audit.verdict().culprits == [honest.signer])
+            #expect(audit.findings().culprits == [honest.signer])
             tampered += 1
           }
         }

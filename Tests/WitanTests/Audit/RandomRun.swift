@@ -15,8 +15,8 @@ struct RandomRun {
       if draw.chance(0.3) { try cluster.submit(cluster.request(step)) }
       if draw.chance(0.1) { cluster.suspectLeader(at: draw.integer(in: 0...count - 1)) }
       for _ in 0..<draw.integer(in: 0...12 * count) where !cluster.inFlight.isEmpty {
-        let place = draw.integer(in: 0...min(4 * count, cluster.inFlight.count) - 1)
-        let envelope = cluster.inFlight.remove(at: place)
+        let index = draw.integer(in: 0...min(4 * count, cluster.inFlight.count) - 1)
+        let envelope = cluster.inFlight.remove(at: index)
         if draw.chance(0.95) { cluster.send(envelope.message, to: envelope.to) }
       }
       if draw.chance(0.3) {

@@ -24,12 +24,13 @@ import WitanCrypto
     for index in 0..<tree.count {
       let (piece, proof) = try #require(tree.chunk(index))
       joined += piece
-      for (place, count) in [(index, tree.count), (index + 1, tree.count), (index, tree.count + 1)]
-      {
-        let isRight = place == index && count == tree.count
+      for (position, count) in [
+        (index, tree.count), (index + 1, tree.count), (index, tree.count + 1),
+      ] {
+        let isRight = position == index && count == tree.count
         let verifies = ChunkTree.verifies(
-          piece, proof: proof, at: place, of: count, root: tree.root)
-        #expect(verifies == isRight, "\(index) at \(place) of \(count)")
+          piece, proof: proof, at: position, of: count, root: tree.root)
+        #expect(verifies == isRight, "\(index) at \(position) of \(count)")
       }
     }
     #expect(joined == bytes)

@@ -38,10 +38,10 @@ import WitanDraw
     #expect(tree.proof(of: count) == nil && tree.proof(of: -1) == nil)
     for index in 0..<count {
       let proof = try #require(tree.proof(of: index))
-      for place in 0..<count {
+      for position in 0..<count {
         #expect(
-          MerkleTree.verifies(leaves[place], proof: proof, at: index, of: count, root: tree.root)
-            == (place == index))
+          MerkleTree.verifies(leaves[position], proof: proof, at: index, of: count, root: tree.root)
+            == (position == index))
       }
     }
   }

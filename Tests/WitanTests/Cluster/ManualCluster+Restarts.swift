@@ -237,6 +237,6 @@ extension ManualCluster {
   func convictions(of index: Int, knowing verifier: Verifier) -> [Evidence] {
     var audit = Audit(verifier)
     for message in nodes[index].sent { audit.add(message) }
-    return audit.verdict().evidence.filter { $0.culprit == nodes[index].id }
+    return audit.findings().evidence.filter { $0.culprit == nodes[index].id }
   }
 }

@@ -225,7 +225,7 @@ struct ManualCluster: MessageForger {
     let replica = self[index]
     leave(
       index, for: replica.view.next,
-      because: .noProgress(waited: replica.patience))
+      because: .noProgress(waited: replica.viewTimeout))
   }
 
   // MARK: Actions

@@ -14,7 +14,7 @@ import WitanDraw
     property(name, cases: 60, sourceLocation: sourceLocation) { draw in
       guard let value = make(&draw) else { throw Discard() }
       let bytes = value.encoded
-      draw.note("\(value)")
+      draw.record("\(value)")
       let again = try Value(decoding: bytes)
       #expect(again == value)
       #expect(again.encoded == bytes)

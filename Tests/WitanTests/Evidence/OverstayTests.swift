@@ -61,10 +61,10 @@ struct OverstayTests {
     let late = network.certificate(network.summary(at: 1_000), by: [0, 1, 2])
     var audit = Audit(network.verifier)
     audit.add(late)
-    #expect(audit.verdict().culprits.isEmpty)
+    #expect(audit.findings().culprits.isEmpty)
     audit.add(change.certificate)
-    #expect(audit.verdict().culprits == [0, 1, 2])
-    for proof in audit.verdict().evidence {
+    #expect(audit.findings().culprits == [0, 1, 2])
+    for proof in audit.findings().evidence {
       try proof.verify(network.genesis, scheme: network.scheme)
     }
   }
@@ -80,6 +80,6 @@ struct OverstayTests {
     }
     for change in cluster[4].lineage { audit.add(change.certificate) }
     #expect(cluster[4].lineage.count == 1)
-    #expect(audit.verdict().culprits.isEmpty)
+    #expect(audit.findings().culprits.isEmpty)
   }
 }

@@ -50,10 +50,10 @@ import Testing
     let backup = try LocalAutomaton(slot, seat: 1, events: Self.events(blocks: 1))
     #expect(leader.faults == [])
     #expect(backup.faults == [])
-    let places = [0: 0, 1: 1, 2: 2, 3: 3]
+    let positions = [0: 0, 1: 1, 2: 2, 3: 3]
     let all = Interleavings(
-      [Interleavings.Place(leader, places: places)]
-        + (1...3).map { .init(backup.renamed(Self.exchange($0)), places: places) })
+      [Interleavings.Position(leader, positions: positions)]
+        + (1...3).map { .init(backup.renamed(Self.exchange($0)), positions: positions) })
     #expect(all.states.allSatisfy { all.faces($0).allSatisfy { $0.decided ?? 0 == 0 } })
     // When all messages have arrived, all replicas have decided and sent each message once.
     #expect(!all.ends.isEmpty)
@@ -72,9 +72,9 @@ import Testing
     let slot = try OneSlot(blocks: 2)
     let backup = try LocalAutomaton(slot, seat: 1, events: Self.events(blocks: 2))
     #expect(backup.faults == [])
-    let places = [1: 0, 2: 1, 3: 2]
+    let positions = [1: 0, 2: 1, 3: 2]
     let all = Interleavings(
-      (1...3).map { .init(backup.renamed(Self.exchange($0)), places: places) })
+      (1...3).map { .init(backup.renamed(Self.exchange($0)), positions: positions) })
     var decided: Set<Int> = []
     for state in all.states {
       let faces = all.faces(state)

@@ -13,7 +13,7 @@
 ///    has no effect (`LocalAutomaton.unrepeatable`).
 /// 4. *Equivalent backups.* One table serves for all backups. A test checks this.
 struct Interleavings {
-  struct Place {
+  struct Position {
     /// The next class by class and event.
     let next: [[Int]]
     let faces: [LocalAutomaton.Face]
@@ -21,8 +21,8 @@ struct Interleavings {
     /// may happen at any time.
     let needs: [(place: Int, sent: Participant.Sent)?]
 
-    /// `places` has the places of all replicas by their seats.
-    init(_ automaton: LocalAutomaton, places: [Int: Int]) {
+    /// `positions` has the places of all replicas by their seats.
+    init(_ automaton: LocalAutomaton, positions: [Int: Int]) {
       let classes = automaton.classes
       let count = (classes.max() ?? 0) + 1
       var next = Array(repeating: [Int](), count: count)
@@ -36,22 +36,22 @@ struct Interleavings {
       needs = automaton.events.map { event in
         switch event {
         case .verdict: nil
-        case .proposal(let block): places[0].map { ($0, .proposal(block)) }
-        case .prepare(let by, let block): places[by].map { ($0, .prepare(block)) }
-        case .commit(let by, let block): places[by].map { ($0, .commit(block)) }
+        case .proposal(let block): positions[0].map { ($0, .proposal(block)) }
+        case .prepare(let by, let block): positions[by].map { ($0, .prepare(block)) }
+        case .commit(let by, let block): positions[by].map { ($0, .commit(block)) }
         }
       }
     }
   }
 
-  let places: [Place]
+  let positions: [Position]
   /// All reachable states, and those in which no delivery has an effect any more.
   private(set) var states: [[Int]] = []
   private(set) var ends: [[Int]] = []
 
   /// Finds all states from the one in which nothing has happened, the first class at each place.
-  init(_ places: [Place]) {
-    self.places = places
+  init(_ positions: [Position]) {
+    self.positions = positions
     var seen: Set<Int> = [0]
     var open = [0]
     while let code = open.popLast() {
@@ -59,11 +59,11 @@ struct Interleavings {
       states.append(state)
       var isEnd = true
       var unit = 1
-      for (position, place) in places.enumerated() {
-        let row = place.next[state[position]]
+      for (position, index) in positions.enumerated() {
+        let row = index.next[state[position]]
         for event in row.indices where row[event] != state[position] {
-          if let need = place.needs[event],
-            !places[need.place].faces[state[need.place]].sent.contains(need.sent)
+          if let need = index.needs[event],
+            !positions[need.place].faces[state[need.place]].sent.contains(need.sent)
           {
             continue
           }
@@ -71,7 +71,7 @@ struct Interleavings {
           let moved = code + (row[event] - state[position]) * unit
           if seen.insert(moved).inserted { open.append(moved) }
         }
-        unit *= place.next.count
+        unit *= index.next.count
       }
       if isEnd { ends.append(state) }
     }
@@ -79,13 +79,13 @@ struct Interleavings {
 
   private func decoded(_ code: Int) -> [Int] {
     var rest = code
-    return places.map { place in
+    return positions.map { place in
       defer { rest /= place.next.count }
       return rest % place.next.count
     }
   }
 
   func faces(_ state: [Int]) -> [LocalAutomaton.Face] {
-    state.indices.map { places[$0].faces[state[$0]] }
+    state.indices.map { positions[$0].faces[state[$0]] }
   }
 }

@@ -164,7 +164,7 @@ struct Participant {
         }
       case .send(let message, let receiver):
         sentLast += 1
-        if receiver == nil { note(message) }
+        if receiver == nil { record(message) }
       case .report(.decided(let certificate, _)):
         if decided != nil { fault = "two decisions" }
         decided = index(of: certificate.digest)
@@ -173,7 +173,7 @@ struct Participant {
     }
   }
 
-  private mutating func note(_ message: Message) {
+  private mutating func record(_ message: Message) {
     switch message {
     case .prePrepare(let proposal): say(.proposal(index(of: proposal.body.digest)))
     case .prepare(let vote): say(.prepare(index(of: vote.statement.digest)))

@@ -101,8 +101,8 @@ struct BlameFaults {
     #expect(cluster.views == [0, 0, 0, 0] && leaders.count == 1)
   }
 
-  // Red if patience doesn't grow with failed views.
-  @Test("F44: patience grows until a leader with a slow application succeeds")
+  // Red if view time-out doesn't grow with failed views.
+  @Test("F44: view time-out grows until a leader with a slow application succeeds")
   func f44BusyLeaders() throws {
     var cluster = try ManualCluster()
     cluster.withhold(.assemble)
@@ -162,9 +162,9 @@ struct BlameFaults {
     let requests = (UInt64(1)...300).map { cluster.request($0, by: 9) }
     for request in requests { try cluster.submit(request) }
     var previous = cluster.chain
-    for (place, request) in requests.enumerated() {
+    for (index, request) in requests.enumerated() {
       cluster.elapse(.milliseconds(10))
-      let block = cluster.block(SequenceNumber(UInt64(place + 1)), after: previous, [request])
+      let block = cluster.block(SequenceNumber(UInt64(index + 1)), after: previous, [request])
       previous = block.digest
       cluster.broadcast(cluster.propose(block, by: 0))
     }

@@ -82,7 +82,7 @@ struct BlockBlameFaults {
       return vote.statement.sequence == 17
     }
     #expect(cluster[1].executed == 17)
-    cluster.elapse(cluster[1].patience / 2, isConnected: false)
+    cluster.elapse(cluster[1].viewTimeout / 2, isConnected: false)
     #expect(cluster.suspicions(of: 1).isEmpty)
   }
 

@@ -20,9 +20,9 @@ struct CrashFaults {
           // After another restart, the messages since the first one bind it too.
           try cluster.restart(index)
           try cluster.leadOnce(index)
-          let place = Comment("r\(index) after \(count) records, \(provocation)")
-          #expect(cluster.convictions(of: index, knowing: verifier).isEmpty, place)
-          #expect(cluster[index].invariantFault == nil, place)
+          let position = Comment("r\(index) after \(count) records, \(provocation)")
+          #expect(cluster.convictions(of: index, knowing: verifier).isEmpty, position)
+          #expect(cluster[index].invariantFault == nil, position)
         }
       }
     }

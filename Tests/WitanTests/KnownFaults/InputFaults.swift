@@ -66,13 +66,13 @@ struct InputFaults {
           default: cluster.send(.fetchBlock(signed), to: 0)
           }
         }
-        let place = SequenceNumber(sequence)
-        let status = StatusBody(isChangingView: true, stable: place, held: .max)
+        let position = SequenceNumber(sequence)
+        let status = StatusBody(isChangingView: true, stable: position, held: .max)
         cluster.send(
-          .status(cluster.seal(.status, status, view: View(view), at: place, by: 2)), to: 0)
+          .status(cluster.seal(.status, status, view: View(view), at: position, by: 2)), to: 0)
         let query = StateQuery(chunk: nil, knownEpoch: Epoch(view))
-        cluster.send(.fetchState(cluster.seal(.fetchState, query, at: place, by: 2)), to: 0)
-        let block = cluster.block(place, by: 1, timestamp: Micros(.max), [cluster.request(.max)])
+        cluster.send(.fetchState(cluster.seal(.fetchState, query, at: position, by: 2)), to: 0)
+        let block = cluster.block(position, by: 1, timestamp: Micros(.max), [cluster.request(.max)])
         cluster.send(cluster.propose(block, by: 1, view: View(view)), to: 0)
         cluster.send(cluster.decide(block, view: View(view), by: [1, 2, 3]), to: 0)
       }
@@ -100,11 +100,11 @@ struct InputFaults {
     #expect(kept <= 3 * 16)
     // Votes for many sequences and checkpoints from the same peer.
     for height in UInt64(1)...2_000 {
-      let place = SequenceNumber(height * 4)
+      let position = SequenceNumber(height * 4)
       cluster.send(
-        .commit(cluster.vote(.commit, for: cluster.chain, at: place, view: 1, by: 2)), to: 3)
+        .commit(cluster.vote(.commit, for: cluster.chain, at: position, view: 1, by: 2)), to: 3)
       cluster.send(
-        .checkpoint(cluster.vote(.checkpoint, for: cluster.chain, at: place, by: 2)), to: 3)
+        .checkpoint(cluster.vote(.checkpoint, for: cluster.chain, at: position, by: 2)), to: 3)
     }
     #expect(cluster[3].checkpoints.votes(of: Seat(2)).count <= 16 / 4)
     // The others' quotas are unchanged.

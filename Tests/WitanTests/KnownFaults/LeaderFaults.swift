@@ -42,7 +42,7 @@ struct LeaderFaults {
       if misbehaviour != .leavesClientsOut, height == 1 { requests.append(left) }
       try cluster.submit(requests[0])
       cluster.elapse(
-        misbehaviour == .waitsForLong ? cluster[1].patience * 3 / 4 : .milliseconds(100))
+        misbehaviour == .waitsForLong ? cluster[1].viewTimeout * 3 / 4 : .milliseconds(100))
       let block = cluster.block(
         height, after: last?.digest, timestamp: misbehaviour == .holdsTimeStill ? .seconds(1) : nil,
         requests)
@@ -56,7 +56,7 @@ struct LeaderFaults {
     #expect(cluster.correct.allSatisfy { cluster.results(for: left, from: $0).count == 1 })
   }
 
-  // Red if a leader's own agreements set its patience.
+  // Red if a leader's own agreements set its view time-out.
   @Test("F45: a leader can't increase its own time by slow agreements")
   func f45LateVotes() throws {
     var cluster = try ManualCluster(faulty: [0]) {
@@ -67,17 +67,17 @@ struct LeaderFaults {
     var (height, longest): (SequenceNumber, Micros) = (1, 0)
     cluster.elapse(.seconds(2))
     while cluster[1].view == 0, height < 100 {
-      longest = max(longest, cluster[1].patience)
+      longest = max(longest, cluster[1].viewTimeout)
       let block = cluster.block(height, after: previous, [cluster.request(height.rawValue)])
       previous = block.digest
       // r3 gets no proposal, so that the others need the leader's commit.
       for index in 1...2 { cluster.send(cluster.propose(block, by: 0), to: index) }
-      cluster.elapse(cluster[1].patience * 3 / 4)
+      cluster.elapse(cluster[1].viewTimeout * 3 / 4)
       for index in 1...2 { cluster.send(cluster.commit(block, by: 0), to: index) }
       cluster.run()
       height = height.next
     }
-    #expect(longest == cluster.genesis.parameters.patienceFloor && cluster[1].view > 0)
+    #expect(longest == cluster.genesis.parameters.minimumViewTimeout && cluster[1].view > 0)
   }
 
   // Red if backups don't watch a client's requests.

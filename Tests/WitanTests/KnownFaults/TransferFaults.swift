@@ -23,11 +23,11 @@ struct TransferFaults {
   @Test("F36: a silent peer isn't asked first for the next state")
   func f36FirstAndSilent() throws {
     var transfer = transfer(of: 64)
-    let first = transfer.nextQuestions(peers: [0, 1, 2], now: 0, patience: 10)
+    let first = transfer.nextQuestions(peers: [0, 1, 2], now: 0, timeout: 10)
     #expect(first.allSatisfy { $0.1 == 0 })
-    _ = transfer.nextQuestions(peers: [0, 1, 2], now: 10, patience: 10)
+    _ = transfer.nextQuestions(peers: [0, 1, 2], now: 10, timeout: 10)
     transfer.begin(try #require(transfer.certificate), from: 0)
-    let next = transfer.nextQuestions(peers: [0, 1, 2], now: 11, patience: 10)
+    let next = transfer.nextQuestions(peers: [0, 1, 2], now: 11, timeout: 10)
     #expect(!next.isEmpty && next.allSatisfy { $0.1 != 0 })
   }
 
@@ -36,13 +36,13 @@ struct TransferFaults {
   func f36TimeToAnswer() throws {
     var transfer = transfer(of: 4)
     for now in [0, 10] as [Micros] {
-      _ = transfer.nextQuestions(peers: [0, 1, 2], now: now, patience: 10)
+      _ = transfer.nextQuestions(peers: [0, 1, 2], now: now, timeout: 10)
     }
     #expect(transfer.isAbandoned(by: network.members, but: 3))
     transfer.begin(try #require(transfer.certificate), from: 1)
-    _ = transfer.nextQuestions(peers: [0, 1, 2], now: 11, patience: 10)
+    _ = transfer.nextQuestions(peers: [0, 1, 2], now: 11, timeout: 10)
     #expect(!transfer.isAbandoned(by: network.members, but: 3))
-    _ = transfer.nextQuestions(peers: [0, 1, 2], now: 31, patience: 10)
+    _ = transfer.nextQuestions(peers: [0, 1, 2], now: 31, timeout: 10)
     #expect(transfer.isAbandoned(by: network.members, but: 3))
   }
 
@@ -55,9 +55,9 @@ struct TransferFaults {
     for span in [190, 300] as [UInt64] {
       transfer.begin(certificate, from: 0)
       let asked = transfer.nextQuestions(
-        peers: [0, 1, 2], now: now, patience: .milliseconds(200))
+        peers: [0, 1, 2], now: now, timeout: .milliseconds(200))
       now = now + .milliseconds(span)
-      _ = transfer.nextQuestions(peers: [0, 1, 2], now: now, patience: .milliseconds(200))
+      _ = transfer.nextQuestions(peers: [0, 1, 2], now: now, timeout: .milliseconds(200))
       for (address, peer) in asked where transfer.awaits(address, from: peer) {
         transfer.settle(address, at: now)
       }
@@ -69,10 +69,10 @@ struct TransferFaults {
   @Test("F36: the sender of a chunk is remembered across epochs")
   func f36ChunksUnderJudgement() throws {
     var transfer = transfer(of: 2)
-    _ = transfer.nextQuestions(peers: [0, 1], now: 0, patience: 10)
-    transfer.noteVerifying(.application(0))
+    _ = transfer.nextQuestions(peers: [0, 1], now: 0, timeout: 10)
+    transfer.recordVerifying(.application(0))
     transfer.forgetPeers()
-    let again = transfer.nextQuestions(peers: [2], now: 1, patience: 10)
+    let again = transfer.nextQuestions(peers: [2], now: 1, timeout: 10)
     #expect(again.map(\.0) == [.application(1)])
     #expect(transfer.sender(judged: .application(0)) == 0)
     #expect(transfer.sender(judged: .application(1)) == nil)
@@ -82,12 +82,12 @@ struct TransferFaults {
   @Test("F36: over a slow link each chunk is requested about once")
   func f36SlowLinks() throws {
     var transfer = transfer(of: 64)
-    let (patience, span) = (Micros.milliseconds(200), Micros.milliseconds(300))
+    let (timeout, span) = (Micros.milliseconds(200), Micros.milliseconds(300))
     var coming: [(address: ChunkAddress, peer: ReplicaID, at: Micros)] = []
     var now: Micros = 0
     var questions = 0
     while !transfer.isComplete, questions < 1_000 {
-      let asked = transfer.nextQuestions(peers: [0, 1, 2], now: now, patience: patience)
+      let asked = transfer.nextQuestions(peers: [0, 1, 2], now: now, timeout: timeout)
       questions += asked.count
       coming += asked.map { ($0.0, $0.1, now + span) }
       now = now + .milliseconds(10)
@@ -111,7 +111,7 @@ struct TransferFaults {
     var now: Micros = 0
     while !transfer.isAbandoned(by: members, but: 3), now < .seconds(600) {
       let questions = transfer.nextQuestions(
-        peers: [0, 1, 2], now: now, patience: .milliseconds(200))
+        peers: [0, 1, 2], now: now, timeout: .milliseconds(200))
       asked += questions.filter { $0.1 == 0 }.map(\.0)
       now = now + .milliseconds(190)
       if !asked.isEmpty { transfer.settle(asked.removeFirst(), at: now) }
@@ -135,7 +135,7 @@ struct TransferFaults {
     }
     certify(1...9)
     #expect(book.leastServed == 8 && book.servable(at: 8) != nil && book.servable(at: 7) == nil)
-    book.noteAsked(at: .seconds(9))
+    book.recordAsked(at: .seconds(9))
     certify(10...17)
     #expect(book.leastServed == 10 && book.servable(at: 10) != nil && book.servedCount == 8)
     certify(18...19)
@@ -172,7 +172,7 @@ struct TransferFaults {
   func f36VerdictOnAnotherState() throws {
     var replica = try fetching()[3]
     var effects = Effects()
-    replica.transfer.noteVerifying(.application(0))
+    replica.transfer.recordVerifying(.application(0))
     let other = replica.chunkVerified(.application(0), of: 8, isValid: true, into: &effects)
     let own = replica.chunkVerified(.application(0), of: 4, isValid: true, into: &effects)
     #expect(other == .unexpectedAnswer && own == nil)

@@ -77,8 +77,8 @@ struct ViewTimeFaults {
     for index in 2...3 { #expect(cluster.due(.progress, at: index) != nil) }
   }
 
-  // Red if time-outs don't double the patience.
-  @Test("F22: patience doubles after failed views of more than f leaders")
+  // Red if time-outs don't double the view time-out.
+  @Test("F22: view time-out doubles after failed views of more than f leaders")
   func f22BacksOff() throws {
     var cluster = try ManualCluster(7, faulty: [0, 1, 2, 3, 4, 5])
     var spans: [Micros] = []
@@ -160,11 +160,11 @@ struct ViewTimeFaults {
     cluster.broadcast(cluster.propose(block, by: 0))
     #expect(cluster.haveExecuted(1))
     // The first request's timer would fire in 50 ms, and the second one's later.
-    let patience = cluster[3].pacemaker.patience
-    #expect(patience > .milliseconds(100))
-    cluster.elapse(patience - .milliseconds(10))
+    let viewTimeout = cluster[3].pacemaker.viewTimeout
+    #expect(viewTimeout > .milliseconds(100))
+    cluster.elapse(viewTimeout - .milliseconds(10))
     #expect(cluster.views == [0, 0, 0])
-    cluster.elapse(patience)
+    cluster.elapse(viewTimeout)
     #expect(cluster.views.allSatisfy { $0 > 0 })
   }
 
@@ -239,8 +239,8 @@ struct ViewTimeFaults {
     #expect(cluster.correct.allSatisfy { cluster[$0].phase == .active })
   }
 
-  // Red if a timer that was set with a long patience isn't shortened.
-  @Test("F22: running timers shrink with the patience")
+  // Red if a timer that was set with a long view time-out isn't shortened.
+  @Test("F22: running timers shrink with the view time-out")
   func f22TimersComeBackToo() throws {
     var cluster = try ManualCluster(faulty: [0, 1, 2])
     try cluster.submit(cluster.request(1))

@@ -23,7 +23,7 @@ import Testing
   private mutating func end(_ leaders: [ReplicaID], isTimeout: Bool) {
     for leader in leaders {
       pacemaker.beginView(at: now)
-      if !isTimeout { pacemaker.noteProgress(at: now) }
+      if !isTimeout { pacemaker.recordProgress(at: now) }
       pacemaker.endView(of: leader, isTimeout: isTimeout, among: members)
     }
   }
@@ -40,9 +40,9 @@ import Testing
     ] as [([UInt64], UInt64, UInt64)])
   mutating func follows(spans: [UInt64], timeout: UInt64, round: UInt64) {
     measure(spans)
-    #expect(pacemaker.patience == .milliseconds(timeout))
+    #expect(pacemaker.viewTimeout == .milliseconds(timeout))
     #expect(pacemaker.retransmission == .milliseconds(round))
-    #expect(pacemaker.turn >= pacemaker.patience + pacemaker.grant(.seconds(60)))
+    #expect(pacemaker.turn >= pacemaker.viewTimeout + pacemaker.grant(.seconds(60)))
   }
 
   @Test("One slow round trip or write doesn't count, and two do")
@@ -52,10 +52,10 @@ import Testing
     for expected: UInt64 in [520, 7_400] {
       measure([800, 800, 800, 800], times: 1)
       pacemaker.addSync(.milliseconds(100))
-      #expect(pacemaker.patience == .milliseconds(expected))
+      #expect(pacemaker.viewTimeout == .milliseconds(expected))
     }
     measure([40, 40, 40, 40], times: 1)
-    #expect(pacemaker.patience == .milliseconds(1_320))
+    #expect(pacemaker.viewTimeout == .milliseconds(1_320))
   }
 
   @Test("An answer that is repeated later doesn't count")
@@ -65,7 +65,7 @@ import Testing
       pacemaker.addAnswer(of: member, sentAt: now, at: now + .seconds(9))
     }
     pacemaker.endRound(isStuck: false, of: 0, among: members)
-    #expect(pacemaker.patience == .milliseconds(520))
+    #expect(pacemaker.viewTimeout == .milliseconds(520))
   }
 
   @Test("The time-out doubles and halves only with leaders of more than f voting power")
@@ -76,7 +76,7 @@ import Testing
     // Faulty leaders that decide blocks don't hide the failures of correct ones.
     end([5, 6], isTimeout: false)
     end([3], isTimeout: true)
-    #expect(pacemaker.patience == .milliseconds(1_040))
+    #expect(pacemaker.viewTimeout == .milliseconds(1_040))
     #expect(pacemaker.retransmission == .milliseconds(80))
     end([5, 6, 5, 6], isTimeout: false)
     #expect(pacemaker.backoff == 1)
@@ -88,7 +88,7 @@ import Testing
     end([1, 2], isTimeout: true)
     #expect(pacemaker.backoff == 0)
     for _ in 0..<100 { end([1, 2, 3], isTimeout: true) }
-    #expect(pacemaker.patience == .seconds(120) && pacemaker.backoff == 8)
+    #expect(pacemaker.viewTimeout == .seconds(120) && pacemaker.backoff == 8)
   }
 
   // Red if a faulty member that answers probes, and doesn't vote, can undo each doubling.
@@ -98,11 +98,11 @@ import Testing
     end([1, 2, 3], isTimeout: true)
     for leader: ReplicaID in [4, 5, 6] {
       pacemaker.beginView(at: now)
-      pacemaker.note(left: .milliseconds(left))
-      pacemaker.noteProgress(at: now)
+      pacemaker.record(left: .milliseconds(left))
+      pacemaker.recordProgress(at: now)
       pacemaker.endView(of: leader, isTimeout: false, among: members)
     }
-    #expect(pacemaker.patience == .milliseconds(left == 770 ? 1_040 : 520))
+    #expect(pacemaker.viewTimeout == .milliseconds(left == 770 ? 1_040 : 520))
   }
 
   @Test("Rounds become rarer while they are in vain")
@@ -114,7 +114,7 @@ import Testing
       spans.append(pacemaker.repetition.rawValue / 1_000)
     }
     #expect(spans == [80, 80, 80, 160, 160, 160, 160, 260, 260])
-    let wereRarer = pacemaker.noteRoundProgress()
+    let wereRarer = pacemaker.recordRoundProgress()
     #expect(wereRarer && pacemaker.repetition == .milliseconds(80))
   }
 }

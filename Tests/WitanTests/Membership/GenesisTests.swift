@@ -113,18 +113,19 @@ import WitanCrypto
     #expect(reason { $0.sessionHorizon = 1 << 40 + 1 } == horizon)
   }
 
-  @Test("Patience")
-  func patience() {
-    let patience =
-      "patience must be at least patienceFloor (itself above 0) and at most patienceCeiling, "
+  @Test("The view time-out")
+  func viewTimeout() {
+    let viewTimeout =
+      "viewTimeout must be at least minimumViewTimeout (itself above 0) and at most maximumViewTimeout, "
       + "and that at most a day"
-    #expect(reason { ($0.patienceFloor, $0.batchDelay) = (0, 0) } == patience)
-    #expect(reason { $0.patience = .milliseconds(199) } == patience)
-    #expect(reason { $0.patience = .seconds(121) } == patience)
-    #expect(reason { $0.patienceCeiling = .seconds(86_401) } == patience)
-    #expect(reason { $0.patienceCeiling = Micros(.max) } == patience)
+    #expect(reason { ($0.minimumViewTimeout, $0.batchDelay) = (0, 0) } == viewTimeout)
+    #expect(reason { $0.viewTimeout = .milliseconds(199) } == viewTimeout)
+    #expect(reason { $0.viewTimeout = .seconds(121) } == viewTimeout)
+    #expect(reason { $0.maximumViewTimeout = .seconds(86_401) } == viewTimeout)
+    #expect(reason { $0.maximumViewTimeout = Micros(.max) } == viewTimeout)
     #expect(
-      reason { $0.batchDelay = .milliseconds(201) } == "batchDelay must be at most patienceFloor")
+      reason { $0.batchDelay = .milliseconds(201) }
+        == "batchDelay must be at most minimumViewTimeout")
   }
 
   @Test("An encoded genesis is refused for the same reasons")
@@ -132,9 +133,9 @@ import WitanCrypto
     var genesis = try Network(2).genesis.encoded
     let window = Parameters().window.littleEndian
     let bytes = withUnsafeBytes(of: window) { Array($0) }
-    let place = try #require(
+    let index = try #require(
       genesis.indices.dropLast(8).first { Array(genesis[$0..<$0 + 8]) == bytes })
-    genesis[place] = 1
+    genesis[index] = 1
     #expect(
       throws: Malformed.impossible(.parameter(.window)), "the window is too small"
     ) { try Genesis(decoding: genesis) }

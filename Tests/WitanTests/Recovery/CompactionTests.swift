@@ -22,7 +22,7 @@ import WitanCrypto
       let again = Journal.Recovery(recovery.compacted)
       #expect(again.compacted == recovery.compacted)
       let last = count == 1 ? proposed : locked
-      #expect(again.places.first?.block(last.digest) == last)
+      #expect(again.positions.first?.block(last.digest) == last)
     }
   }
 
@@ -35,7 +35,7 @@ import WitanCrypto
     var writer = JournalWriter([.epoch(changes[0])], window: 128)
     _ = writer.next(archivingUntil: 0)
     writer.append(.epoch(changes[1]), sessions: SessionList())
-    writer.noteArchived()
+    writer.recordArchived()
     guard case .rewrite(let records)? = writer.next(archivingUntil: 0) else {
       Issue.record("the journal isn't rewritten")
       return
@@ -53,7 +53,7 @@ import WitanCrypto
       records += [.block(block), .locked(network.lock(block, view: View(UInt64(view))))]
     }
     let recovery = Journal.Recovery(records)
-    #expect(recovery.places.first?.blocks == [forks[5]])
+    #expect(recovery.positions.first?.blocks == [forks[5]])
     #expect(Journal.Recovery(recovery.compacted).compacted == recovery.compacted)
   }
 }

@@ -109,13 +109,13 @@ import WitanCrypto
       switch action {
       case .archive(let records, _):
         archive += records
-        writer.noteArchived()
+        writer.recordArchived()
       case .write(let records):
         journal += records
-        writer.noteWritten(journalSize: 1)
+        writer.recordWritten(journalSize: 1)
       case .rewrite(let records):
         journal = records
-        writer.noteWritten(journalSize: 1)
+        writer.recordWritten(journalSize: 1)
       default: break
       }
       written += needed.filter { journal.contains($0) }

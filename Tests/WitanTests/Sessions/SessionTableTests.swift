@@ -308,11 +308,12 @@ import WitanDraw
       #expect(bytes.count <= Bounds.chunkBytes && proof.count <= Bounds.chunkProof)
       let chunk = try SessionChunk(decoding: bytes)
       sessions += chunk.sessions
-      for place in 0..<image.count {
+      for position in 0..<image.count {
         let verifies = chunk.verifies(
-          pageSlots: SessionImage.pageSlots(parameters), proof: proof, at: place, of: image.count,
+          pageSlots: SessionImage.pageSlots(parameters), proof: proof, at: position,
+          of: image.count,
           root: image.root)
-        #expect(verifies == (place == index))
+        #expect(verifies == (position == index))
       }
     }
     #expect(SessionList(sessions) == table.sessions)

@@ -125,7 +125,7 @@ struct Nomenclature {
     case .stable(let certificate): add(certificate)
     case .epoch(let change): add(change.certificate)
     case .decided(let certificate): add(certificate)
-    case .opened, .silence: break
+    case .opened, .rejoining: break
     }
   }
 

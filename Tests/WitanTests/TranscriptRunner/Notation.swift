@@ -172,7 +172,7 @@ struct Notation {
     case .checkpoint(let image): return "state \(names.name(of: image.summary.digest))"
     case .stable(let certificate): return "stable \(stable(certificate))"
     case .epoch(let change): return "epoch e\(change.certificate.summary.epoch)"
-    case .silence(let silence): return silence == nil ? "votes again" : "is silent"
+    case .rejoining(let rejoining): return rejoining == nil ? "votes again" : "is silent"
     }
   }
 }

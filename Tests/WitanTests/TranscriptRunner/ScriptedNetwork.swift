@@ -115,8 +115,8 @@ struct ScriptedNetwork {
   /// Shows what the latest event made a replica do, and what is wrong with it.
   private mutating func show(at index: Int) {
     let node = cluster.nodes[index]
-    for (place, action) in node.latest.enumerated() {
-      show(action, response: node.responses[place], at: index)
+    for (position, action) in node.latest.enumerated() {
+      show(action, response: node.responses[position], at: index)
     }
     if let action = node.prevented {
       cluster.nodes[index].prevented = nil

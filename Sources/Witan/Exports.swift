@@ -1,0 +1,2 @@
+// Digests, keys and signatures are part of nearly all types here: one import is enough.
+@_exported import WitanCrypto

@@ -1,0 +1,63 @@
+/// The keys with which replicas may connect to a node, and what they may exchange with it.
+///
+/// Nodes don't see the end of an epoch at the same time, and each connects with a single key. So
+/// that a node that is behind can learn the new members, whichever keys were replaced:
+///
+/// - A key that the latest epoch has replaced is still accepted. It may be stolen, so its connection
+///   ends as soon as its successor has one.
+/// - A node that dials a member accepts a key that it doesn't know, but only to ask for changes of
+///   members. Those are certified, so their sender needn't be trusted.
+public struct MemberKeys: Sendable {
+  /// The relation of a key to a replica.
+  public enum Standing: Sendable {
+    /// The key of a member, or of one that the latest epoch has removed: that one serves the state.
+    case current
+    /// The member's key in the epoch before.
+    case replaced
+    /// Another key at the member's address. It may belong to a later epoch.
+    case unknown
+
+    /// Whether a message may be sent to the key. `kind` is nil for other frames.
+    public func allowsSending(_ kind: StatementKind?) -> Bool {
+      self != .unknown || kind == .status || kind == .fetchState
+    }
+
+    /// Whether a message is accepted from the key.
+    public func allowsReceiving(_ kind: StatementKind?) -> Bool {
+      self != .unknown || kind == .manifest
+    }
+  }
+
+  /// The members of the latest known epoch.
+  public private(set) var members: [Member] = []
+  private var owners: [PublicKey: (id: ReplicaID, standing: Standing)] = [:]
+
+  public init(_ members: [Member]) { admit(members) }
+
+  /// Moves on to the members of a later epoch.
+  public mutating func admit(_ next: [Member]) {
+    guard next != members else { return }
+    let staying = Set(next.map(\.id))
+    owners = [:]
+    for member in members {
+      owners[member.key] = (member.id, staying.contains(member.id) ? .replaced : .current)
+    }
+    for member in next { owners[member.key] = (member.id, .current) }
+    members = next
+  }
+
+  /// The replica for which a key may connect, or nil if it is refused. `dialled` is the replica that
+  /// this node tried to reach, or nil if the other side opened the connection.
+  public func owner(
+    of key: PublicKey, dialled: ReplicaID? = nil
+  ) -> (id: ReplicaID, standing: Standing)? {
+    if let owner = owners[key] { return owner.id == dialled ?? owner.id ? owner : nil }
+    return members.first { $0.id == dialled }.map { ($0.id, .unknown) }
+  }
+
+  /// The current key of a replica.
+  public func key(of replica: ReplicaID) -> PublicKey? {
+    // any order: a replica has one current key
+    owners.first { $0.value == (replica, .current) }?.key
+  }
+}

@@ -1,0 +1,76 @@
+import Synchronization
+
+/// Runs a client's session over a link.
+final class ClientEngine: @unchecked Sendable {
+  // Unchecked: used only on the loop's thread once that runs.
+
+  let key: PublicKey
+  /// For other threads.
+  let members: Mutex<Membership>
+  private unowned let link: ClientLink
+  private var session: ClientSession
+  private var timers: [ClientSession.Timer.Purpose: UInt64] = [:]
+  private var completions: [UInt64: (ClientSession.Completion, Receipt?) -> Void] = [:]
+  /// The receipt of the bundle that finishes next.
+  private var receipt: Receipt?
+
+  init(_ session: ClientSession, of key: PublicKey, over link: ClientLink) {
+    (self.session, self.key, self.link) = (session, key, link)
+    members = Mutex(session.members)
+  }
+
+  func awaits(_ reply: Reply) -> Bool { session.awaits(reply) }
+
+  func begin(
+    _ input: ClientSession.Input, _ tag: UInt64,
+    _ completion: @escaping (ClientSession.Completion, Receipt?) -> Void
+  ) {
+    link.engines[key] = self
+    completions[tag] = completion
+    var effects: [ClientSession.Effect] = []
+    session.catchUp(with: link.share(session.light), into: &effects)
+    perform(effects)
+    handle(input)
+  }
+
+  func handle(_ input: ClientSession.Input) {
+    var effects: [ClientSession.Effect] = []
+    session.handle(input, at: SystemClock.uptime, into: &effects)
+    perform(effects)
+  }
+
+  private func perform(_ effects: [ClientSession.Effect]) {
+    // First, so that a caller sees the members that its own call has revealed.
+    for case .enteredEpoch(_, let next) in effects { members.withLock { $0 = next } }
+    for effect in effects { perform(effect) }
+  }
+
+  private func perform(_ effect: ClientSession.Effect) {
+    switch effect {
+    case .broadcast(let request): broadcast(.request(request))
+    case .askAll(let query): broadcast(.query(query))
+    case .ask(let query, let replica): link.send(Call.query(query).encoded, to: replica, for: key)
+    case .setTimer(let timer, let delay):
+      if let old = timers[timer.purpose] { link.loop.cancel(old) }
+      timers[timer.purpose] = link.loop.after(delay) { [weak self] in self?.handle(.timer(timer)) }
+    case .cancelTimer(let purpose):
+      if let timer = timers.removeValue(forKey: purpose) { link.loop.cancel(timer) }
+    case .receipt(_, let receipt): self.receipt = receipt
+    case .finished(let tag, let completion):
+      link.share(session.light)
+      let receipt = receipt.take()
+      completions.removeValue(forKey: tag)?(completion, receipt)
+    case .enteredEpoch: link.share(session.light)
+    case .congested(let refusal):
+      link.log(refusal == .busy ? .notice : .warning, "a request has to wait: \(refusal)")
+    case .report(let replica, let fault): link.log(.debug, "ignored \(replica): \(fault)")
+    case .relieved: break
+    }
+  }
+
+  /// The link may know later members than the session. Their answers make it follow.
+  private func broadcast(_ call: Call) {
+    let frame = call.encoded
+    for member in link.members.members { link.send(frame, to: member.id, for: key) }
+  }
+}

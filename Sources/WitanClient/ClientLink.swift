@@ -1,0 +1,142 @@
+import WitanText
+
+/// The connections to the replicas that one or several clients use.
+final class ClientLink: @unchecked Sendable {
+  // Unchecked: used only on the loop's thread once that runs.
+
+  let loop: EventLoop
+  let log: LogHandler
+  /// The clients, by their keys.
+  var engines: [PublicKey: ClientEngine] = [:]
+  /// The latest members that any of the clients has verified.
+  private(set) var members: Membership
+  private var light: LightClient?
+  private let connections: Connections
+  private let replicas: MemberConnections
+  /// For each replica without a connection, the latest frame of each client, and the latest
+  /// question.
+  private var unsent: [ReplicaID: [PublicKey?: [UInt8]]] = [:]
+  private var inquiries: [UInt64: Inquiry] = [:]
+  private var lastInquiry: UInt64 = 0
+  /// The number of signatures that each replica may still have checked. A correct one needs about
+  /// two for each call.
+  private var credit: [ReplicaID: Int] = [:]
+
+  /// A question that goes to all replicas.
+  private struct Inquiry {
+    var results: [ReplicaID: JSON] = [:]
+    let end: ([ReplicaID: JSON]) -> Void
+    var silent: Set<ReplicaID>
+  }
+
+  init(
+    to members: Membership, at peers: [ReplicaID: Address], chain: Digest,
+    log: @escaping LogHandler
+  ) throws(Diagnostic) {
+    (self.members, self.log, loop) = (members, log, try EventLoop())
+    connections = Connections(on: loop)
+    replicas = MemberConnections(
+      of: nil, among: members.members, at: peers, try TLSContext(chain: chain, secret: nil),
+      connections, on: loop)
+  }
+
+  /// Keeps the connections open until the loop stops.
+  func run() {
+    loop.turnEnded = { [unowned self] in connections.flush() }
+    replicas.start { [unowned self] event in
+      switch event {
+      case .frame(let frame, .replica(let id)): receive(frame, from: id)
+      case .connected(let id):
+        // Otherwise the calls would wait for their next retransmission.
+        for (key, frame) in unsent.removeValue(forKey: id) ?? [:] { send(frame, to: id, for: key) }
+      case .unreachable(let id, let address, let reason):
+        log(.notice, "can't reach \(id) at \(address): \(reason)")
+      default: break
+      }
+    }
+    loop.run()
+    replicas.stop()
+    connections.closeAll()
+  }
+
+  func remove(_ client: PublicKey) {
+    engines[client] = nil
+    for replica in unsent.keys { unsent[replica]?[client] = nil }
+  }
+
+  /// Takes over what a client has verified, and returns what all of them have. A new or idle client
+  /// would otherwise ask former members, or trust none any more.
+  @discardableResult
+  func share(_ verified: LightClient) -> LightClient {
+    var light = light ?? verified
+    light.catchUp(with: verified)
+    self.light = light
+    members = light.verifier.members(of: light.epoch) ?? members
+    replicas.admit(members.members)
+    return light
+  }
+
+  func send(_ frame: [UInt8], to replica: ReplicaID, for client: PublicKey?) {
+    if client != nil { credit[replica] = min(4_096, credit[replica, default: 0] + 4) }
+    if !replicas.send(frame, to: replica, .client) { unsent[replica, default: [:]][client] = frame }
+  }
+
+  private func receive(_ frame: [UInt8], from replica: ReplicaID) {
+    guard !NodeQuestion.isQuestion(frame) else { return receive(answer: frame, of: replica) }
+    // Invalid frames are ignored: other replicas answer, too. A frame in another member's name would
+    // make a session give up on that member.
+    if frame.first == StatementKind.reply.rawValue, let reply = try? Reply(decoding: frame) {
+      // A faulty leader can make correct replicas refuse many old requests: that costs no credit.
+      guard reply.signer == replica, let engine = engines[reply.body.client], engine.awaits(reply)
+      else { return }
+      if takeCredit(of: replica) { engine.handle(.reply(reply)) }
+    } else if let answer = try? Answer(decoding: frame), answer.signer == replica {
+      if takeCredit(of: replica) { engines[answer.body.client]?.handle(.answer(answer)) }
+    }
+  }
+
+  private func takeCredit(of replica: ReplicaID) -> Bool {
+    guard let left = credit[replica], left > 0 else { return false }
+    credit[replica] = left - 1
+    return true
+  }
+
+  // MARK: Questions to nodes
+
+  /// Asks all replicas until all have answered or the time is over.
+  func ask(
+    _ question: NodeQuestion, within time: Micros, _ end: @escaping ([ReplicaID: JSON]) -> Void
+  ) {
+    lastInquiry += 1
+    let number = lastInquiry
+    inquiries[number] = Inquiry(end: end, silent: Set(members.members.map(\.id)))
+    repeatInquiry(number, question)
+    loop.after(time) { [weak self] in self?.endInquiry(number) }
+  }
+
+  private func endInquiry(_ number: UInt64) {
+    if let inquiry = inquiries.removeValue(forKey: number) { inquiry.end(inquiry.results) }
+  }
+
+  /// The replicas may not be connected yet, or still be executing the block.
+  private func repeatInquiry(_ number: UInt64, _ question: NodeQuestion) {
+    guard let inquiry = inquiries[number] else { return }
+    for replica in inquiry.silent.sorted() {
+      send(question.frame(id: number), to: replica, for: nil)
+    }
+    loop.after(.milliseconds(250)) { [weak self] in self?.repeatInquiry(number, question) }
+  }
+
+  private func receive(answer frame: [UInt8], of replica: ReplicaID) {
+    // Parsing a frame of many small values would delay all replies.
+    guard inquiries.values.contains(where: { $0.silent.contains(replica) }),
+      frame.count(where: { $0 == UInt8(ascii: ",") }) < members.count + 64,
+      let json = try? JSON(parsing: String(decoding: frame, as: UTF8.self)),
+      let number = json["id"]?.unsigned, let inquiry = inquiries[number],
+      inquiry.silent.contains(replica), let result = json["result"], result != .null
+    else { return }
+    inquiries[number]?.silent.remove(replica)
+    inquiries[number]?.results[replica] = result
+    if inquiry.silent.count == 1 { endInquiry(number) }
+  }
+}

@@ -1,0 +1,2 @@
+// A client needs the core's types as well: one import is enough.
+@_exported import Witan

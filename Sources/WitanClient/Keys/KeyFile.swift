@@ -1,0 +1,90 @@
+import Glibc
+
+/// A secret key in a file that only its owner can read.
+///
+/// ```
+/// witan-key 1
+/// public d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a
+/// seed 9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60
+/// checksum 0e4d3ea517c886253954abc261dbe0cff7337026ff6757799ef97bbbeeac6d92
+/// ```
+///
+/// The checksum is the SHA-256 of the lines above it. It detects truncated and damaged files before
+/// a replica signs with a wrong key.
+public enum KeyFile {
+  /// Writes a key to a new file with mode 0600, and syncs it to the disk.
+  ///
+  /// Existing files are never overwritten, not even through a symbolic link: a lost key is a lost
+  /// replica.
+  public static func write(_ secret: Ed25519.SecretKey, to path: String) throws(Failure) {
+    let file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0o600)
+    guard file >= 0 else {
+      throw errno == EEXIST ? .exists(path: path) : .system("create", path: path, code: errno)
+    }
+    do throws(Failure) {
+      // The umask restricts the mode given to `open`, but not this one.
+      guard fchmod(file, 0o600) == 0 else {
+        throw .system("protect", path: path, code: errno)
+      }
+      try write(Array(text(of: secret).utf8), to: file, at: path)
+      guard fsync(file) == 0 else { throw .system("sync", path: path, code: errno) }
+    } catch {
+      // Remove the incomplete file, so that the next attempt doesn't fail.
+      close(file)
+      unlink(path)
+      throw error
+    }
+    guard close(file) == 0 else { throw .system("close", path: path, code: errno) }
+    try syncFolder(of: path)
+  }
+
+  /// Reads a key. Refuses a file that other users can access.
+  public static func read(from path: String) throws(Failure) -> Ed25519.SecretKey {
+    // Non-blocking, so that pipes and devices are refused instead of waited for.
+    let file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)
+    guard file >= 0 else { throw .system("open", path: path, code: errno) }
+    defer { close(file) }
+    // Examine the open file: the path may refer to another one by now.
+    var status = stat()
+    guard fstat(file, &status) == 0 else { throw .system("examine", path: path, code: errno) }
+    guard status.st_mode & S_IFMT == S_IFREG else { throw .notRegular(path: path) }
+    guard status.st_mode & 0o077 == 0 else {
+      throw .exposed(path: path, mode: status.st_mode & 0o7777)
+    }
+    let bytes = try contents(of: file, at: path)
+    return try parse(bytes, at: path)
+  }
+
+  private static func write(_ bytes: [UInt8], to file: Int32, at path: String) throws(Failure) {
+    let written = transfer(bytes.count) { offset in
+      bytes[offset...].withUnsafeBytes { Glibc.write(file, $0.baseAddress, $0.count) }
+    }
+    guard written == bytes.count else {
+      throw .system("write", path: path, code: written == nil ? errno : EIO)
+    }
+  }
+
+  /// The first 4 KiB, which is more than a valid file has.
+  private static func contents(of file: Int32, at path: String) throws(Failure) -> [UInt8] {
+    var bytes = [UInt8](repeating: 0, count: 4096)
+    let count = transfer(bytes.count) { offset in
+      bytes[offset...].withUnsafeMutableBytes { Glibc.read(file, $0.baseAddress, $0.count) }
+    }
+    guard let count else { throw .system("read", path: path, code: errno) }
+    return Array(bytes[..<count])
+  }
+
+  /// A new file survives a power failure only if its folder is synced as well.
+  private static func syncFolder(of path: String) throws(Failure) {
+    let folder: String
+    switch path.utf8.lastIndex(of: UInt8(ascii: "/")) {
+    case nil: folder = "."
+    case path.startIndex: folder = "/"
+    case .some(let slash): folder = String(path[..<slash])
+    }
+    let file = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+    guard file >= 0 else { throw .system("open", path: folder, code: errno) }
+    defer { close(file) }
+    guard fsync(file) == 0 else { throw .system("sync", path: folder, code: errno) }
+  }
+}

@@ -1,0 +1,30 @@
+/// The frames that a connection carries.
+///
+/// Votes have a connection of their own, so that they never wait behind a state of many megabytes.
+package enum ConnectionPurpose: String, CaseIterable, Sendable {
+  case votes
+  case bulk
+  case client
+
+  /// The bytes that may wait at a node to be sent.
+  package var queueLimit: Int {
+    switch self {
+    case .votes: 8 << 20
+    case .bulk: 64 << 20
+    case .client: 4 << 20
+    }
+  }
+
+  /// The name of the protocol in the TLS handshake (ALPN). It contains the network's digest, so
+  /// that nodes of different networks can't connect.
+  func protocolName(of chain: Digest) -> [UInt8] {
+    Array("witan/1 \(rawValue) \(chain.hex)".utf8)
+  }
+}
+
+/// The reason why a connection ended.
+package struct ConnectionFailure: Error, Hashable, Sendable, CustomStringConvertible {
+  package let description: String
+
+  package init(_ description: String) { self.description = description }
+}

@@ -1,0 +1,13 @@
+/// An event of a node's or client's connections.
+public enum TransportEvent: Sendable {
+  /// A frame, with the replica or connection that was authenticated as its source.
+  case frame([UInt8], from: Inbox<[UInt8]>.Source)
+  /// The connection of a client has ended.
+  case clientLeft(UInt64)
+  case connected(ReplicaID)
+  case disconnected(ReplicaID, reason: String)
+  /// Several attempts to connect have failed. Further failures aren't reported until one succeeds.
+  case unreachable(ReplicaID, at: Address, reason: String)
+  /// A queue was full, and its oldest frames were dropped.
+  case dropped(ReplicaID, frames: Int)
+}

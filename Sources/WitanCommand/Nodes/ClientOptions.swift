@@ -1,0 +1,159 @@
+import WitanLedger
+import WitanNode
+import WitanText
+
+/// The options of all commands that use a network.
+struct ClientOptions: Sendable {
+  var cluster: String?
+  var genesis: String?
+  var peers: [Peer]?
+  var key: String?
+  var checkpoint: String?
+  var trustDays: UInt64?
+  var timeout: Micros = .seconds(60)
+
+  /// The options that name a network. Commands that need no node have only these.
+  static let offline: [Parameter<ClientOptions>] = [
+    .option("cluster", \.cluster, .text("FOLDER", .files), "folder of witan cluster"),
+    .option("genesis", \.genesis, .file, "the network's genesis, instead of --cluster"),
+    .option("peers", \.peers, .peers, "some replicas' addresses, instead of --cluster"),
+    .option("checkpoint", \.checkpoint, .file, "a trusted checkpoint to start from"),
+  ]
+
+  private static let online: [Parameter<ClientOptions>] = [
+    .option("key", \.key, .file, "the client's key file (default: a key that is kept for you)"),
+    .option(
+      "trust-days", \.trustDays, .integer(1...UInt64(100_000)),
+      "age up to which the genesis or --checkpoint is trusted (default: 14; any with --cluster)"),
+    .option(
+      "timeout", \.timeout, .duration(.milliseconds(1)...Micros.seconds(86_400)),
+      "time to wait for the members' answers"),
+  ]
+
+  static let parameters = offline + online
+
+  func network() throws -> (genesis: Genesis, peers: [ReplicaID: Address]) {
+    if let cluster {
+      let folder = try ClusterFolder(cluster)
+      return (folder.genesis, folder.addresses)
+    }
+    guard let genesis, let peers else {
+      throw Diagnostic("--cluster is missing", remedy: "give it, or --genesis and --peers")
+    }
+    let addresses = Dictionary(peers.map { ($0.replica, $0.address) }) { _, last in last }
+    return (try Genesis(file: genesis), addresses)
+  }
+
+  /// The genesis, for actions that need no node.
+  func genesisAlone() throws -> Genesis {
+    guard let path = genesis ?? cluster.map({ "\($0)/genesis" }) else {
+      throw Diagnostic("--genesis is missing", remedy: "give the network's genesis")
+    }
+    return try Genesis(file: path)
+  }
+
+  /// Refuses a network that runs another application.
+  func expect(_ needed: NodeApplication) throws {
+    guard let running = try? NodeApplication(of: genesisAlone()), running != needed else { return }
+    throw Diagnostic(
+      "this needs a \(needed), and the network runs a \(running)",
+      remedy: "create one with --application \(needed)")
+  }
+
+  /// The key of --key, or one that no other client uses.
+  func secret() throws -> Ed25519.SecretKey {
+    if let key {
+      do { return try KeyFile.read(from: key) } catch {
+        throw Diagnostic("--key: \(error)", remedy: "give the client's key file")
+      }
+    }
+    guard let secret = ClientKeys.take(in: cluster, for: try genesisAlone().digest) else {
+      throw Diagnostic.environment(
+        "the system provides no random numbers", remedy: "check /dev/urandom")
+    }
+    return secret
+  }
+
+  func client() throws -> Client {
+    let (genesis, peers) = try network()
+    let kind: any StateMachine.Type = genesis.application.isEmpty ? KeyValueStore.self : Ledger.self
+    var settings = ClientSession.Options()
+    // The user of a cluster on this machine has all its keys.
+    if cluster != nil { settings.trustingPeriod = Micros(.max) }
+    if let trustDays { settings.trustingPeriod = .seconds(trustDays * 86_400) }
+    return try Client(
+      genesis: genesis, from: checkpoint.map { try TrustedCheckpoint(file: $0) }, peers: peers,
+      key: secret(), options: settings, log: { if $0 >= .warning { Log.print($0, $1) } },
+      proving: { (question, answer, proof, state) throws(Unproved) in
+        try kind.check(query: question, answer: answer, proof: proof, under: state)
+      })
+  }
+
+  /// Waits for an asynchronous operation. A signal or the time-out cancels it.
+  func wait<Value: Sendable>(
+    _ body: @escaping @Sendable () async throws -> Value
+  ) throws -> Value {
+    let value = ConditionLock<Value?>(nil)
+    var signals = Signals()
+    do {
+      try signals.run {
+        try await withThrowingTaskGroup(of: Value.self) { [timeout] group in
+          group.addTask { try await body() }
+          group.addTask { try await Self.watch(for: timeout) }
+          defer { group.cancelAll() }
+          let result = try await group.next()
+          value.enter { $0 = result }
+        }
+      }
+    } catch ClientFailure.notSent(.expired) {
+      throw Diagnostic(
+        "the known members are too old to be trusted",
+        remedy: "give a recent --checkpoint, or more --trust-days")
+    } catch is CancellationError {
+      throw Diagnostic.environment("\(ClientFailure.unknown)", remedy: "see witan client status")
+    } catch ClientFailure.superseded {
+      throw Diagnostic.environment(
+        "another client uses the same key, or the clock was set back",
+        remedy: "give another --key; without one, delete client.key in the cluster's folder or in "
+          + "~/.local/state/witan")
+    } catch let failure as ClientFailure {
+      throw Diagnostic.environment("\(failure)", remedy: "see witan client status")
+    }
+    guard let result = value.enter({ $0 }) else {
+      throw Diagnostic.environment("it was cancelled", remedy: "try again")
+    }
+    return result
+  }
+
+  /// Reports a long wait, and throws when the time is over.
+  private static func watch<Value>(for timeout: Micros) async throws -> Value {
+    let quiet = min(timeout, .seconds(5))
+    try await Task.sleep(for: .microseconds(quiet.rawValue))
+    if timeout > quiet { Log.print(.notice, "waiting for equal answers from a quorum of members") }
+    try await Task.sleep(for: .microseconds((timeout - quiet).rawValue))
+    throw Diagnostic.environment(
+      "no quorum answered within \(timeout); a request may still be executed",
+      remedy: "see witan client status, or give a longer --timeout")
+  }
+}
+
+extension Command {
+  private struct ClientCall<Own: Sendable>: Sendable {
+    var own: Own
+    var client = ClientOptions()
+  }
+
+  /// A command that uses a network, with options of its own.
+  static func client<Own: Sendable>(
+    _ name: String, _ summary: String, discussion: [String] = [], options: Own,
+    parameters: [Parameter<Own>], network: [Parameter<ClientOptions>] = ClientOptions.parameters,
+    examples: [Example], run: @escaping @Sendable (Own, ClientOptions, Output) throws -> ExitCode
+  ) -> Command {
+    Command(
+      name, .run, summary, discussion: discussion, options: ClientCall(own: options),
+      parameters: parameters.map { $0.lifted(into: \.own) }
+        + network.map { $0.lifted(into: \.client) },
+      examples: examples
+    ) { try run($0.own, $0.client, $1) }
+  }
+}

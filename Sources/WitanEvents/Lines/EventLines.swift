@@ -1,0 +1,69 @@
+import Witan
+import WitanText
+
+/// Events as CSV rows or JSON objects.
+package struct EventLines {
+  private static let columns = "timestamp_ms,slot,event_type,actor,subject,value,detail,hops"
+
+  /// Nil for JSON.
+  package let header: String?
+
+  package init(_ format: EventFormat) { header = format == .csv ? Self.columns + "\n" : nil }
+
+  /// Whether a text begins as one of the formats does.
+  package static func isStart(_ text: String) -> Bool {
+    text.hasPrefix(columns) || text.hasPrefix("{\"timestamp_ms\":")
+  }
+
+  package func text(of events: some Sequence<Event>) -> String {
+    var text = ""
+    for event in events {
+      let (name, layout, cells) = (event.kind.layout.name, event.kind.layout, event.cells)
+      func known(_ number: UInt32, unless nothing: UInt32) -> String {
+        number != nothing ? "\(number)" : header == nil ? "null" : ""
+      }
+      let (time, slot) = (event.time.millis, known(event.slot, unless: Event.noSlot))
+      let actor = known(event.actor.rawValue, unless: NodeID.noNode.rawValue)
+      let subject = known(event.subject.rawValue, unless: NodeID.noNode.rawValue)
+      func add(_ number: (some BinaryInteger)?, as key: String) {
+        if header != nil { text += "," }
+        if let number { text += header == nil ? ",\"\(key)\":\(number)" : "\(number)" }
+      }
+      text +=
+        header == nil
+        ? #"{"timestamp_ms":\#(time),"slot":\#(slot),"event_type":"\#(name)","actor":\#(actor),"subject":\#(subject)"#
+        : "\(time),\(slot),\(name),\(actor),\(subject)"
+      add(cells.value, as: layout.value ?? "value")
+      add(cells.detail, as: layout.detail ?? "detail")
+      add(cells.hops, as: layout.hops ?? "hops")
+      text += header == nil ? "}\n" : "\n"
+    }
+    return text
+  }
+}
+
+extension Micros {
+  /// Milliseconds without rounding or trailing zeros.
+  fileprivate var millis: String {
+    var fraction = "\(1_000 + rawValue % 1_000)".dropFirst()
+    while fraction.last == "0" { fraction.removeLast() }
+    return fraction.isEmpty ? "\(rawValue / 1_000)" : "\(rawValue / 1_000).\(fraction)"
+  }
+}
+
+extension Event {
+  /// The numbers of the event as a table has them: nil if they are zero and have no name.
+  package var cells: (value: UInt64?, detail: UInt8?, hops: UInt16?) {
+    let layout = kind.layout
+    return (
+      value != 0 || layout.value != nil ? value : nil,
+      detail != 0 || layout.detail != nil ? detail : nil,
+      hops != 0 || layout.hops != nil ? hops : nil
+    )
+  }
+
+  /// The event as in a `.jsonl` file.
+  package var json: JSON {
+    (try? JSON(parsing: EventLines(.jsonLines).text(of: [self]))) ?? .null
+  }
+}

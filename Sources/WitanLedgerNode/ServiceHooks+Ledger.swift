@@ -1,0 +1,168 @@
+import WitanEvents
+import WitanLedger
+import WitanNode
+import WitanService
+import WitanText
+
+extension ServiceHooks<Ledger> {
+  /// The `ledger_` methods, the events of verdicts and rewards, and an alert for wrong verdicts.
+  public static var ledger: Self {
+    var hooks = Self(name: "ledger")
+    hooks.methods = { [$0.getAccount, $0.getValue, $0.getClaim, $0.getRewards] }
+    hooks.record = { record($0, after: $1, by: $2, in: &$3) }
+    let rule = "Less than 95 % of a validator's latest verdicts were right."
+    hooks.alerts = [Alert("low_accuracy", rule: rule) { try inaccuracy(of: $0.validators()) }]
+    return hooks
+  }
+
+  static func inaccuracy(of validators: [Validator]) -> String? {
+    let low = validators.filter { $0.accuracy.permille < 950 }
+    let texts = low.map { "\($0.id) has an accuracy of \($0.accuracy.permille / 10) %" }
+    return texts.isEmpty ? nil : texts.joined(separator: "; ")
+  }
+
+  private static func record(
+    _ ledger: Ledger, after execution: Execution, by node: NodeID,
+    in recorder: inout ReplicaRecorder
+  ) {
+    func record(_ kind: EventKind, _ id: ReplicaID, _ value: UInt64, _ detail: UInt8 = 0) {
+      recorder.record(
+        kind, slot: execution.sequence, actor: node, subject: NodeID(id), value: value,
+        detail: detail)
+    }
+    for event in ledger.events {
+      switch event {
+      case .confirmed(let id, let claim): record(.verdictGiven, id, claim.mark, 1)
+      case .outvoted(let id, let claim): record(.verdictGiven, id, claim.mark)
+      case .earned(let id, let amount): record(.rewardPaid, id, amount.units)
+      case .slashed(let id, let offence, let amount):
+        record(.slashed, id, amount.units, offence.rawValue)
+      case .inaccurate, .rewarded, .doubleSpent: break
+      }
+    }
+    guard let examiner = ledger.network?.examiner,
+      let claims = try? examiner.claims(of: execution.requests), !claims.isEmpty
+    else { return }
+    let rulings = examiner.adjudicator.rulings(on: claims.map(\.claim))
+    recorder.record(
+      .claimsProved, slot: execution.sequence, actor: node,
+      value: rulings.reduce(0) { $0 &+ $1.difficulty }, hops: claims.count)
+  }
+}
+
+/// Methods of a node that runs the ledger. Amounts are decimal strings of tokens, because they can
+/// exceed the integers of JavaScript.
+extension NodeService<Ledger> {
+  private static let certified = RPCMethod.Parameter(
+    "certified", .flag, default: false,
+    "read the state of the last stable checkpoint, and add its certificate")
+
+  private static let proof: Schema = [
+    "block": .count, "root": .digest, "proof": .encoded, "checkpoint": .optional(.encoded),
+  ]
+
+  /// A record, and its proof for `witan ledger verify`.
+  private func read(
+    _ key: StateKey, _ arguments: RPCMethod.Arguments
+  ) throws -> (record: Record?, proof: JSON) {
+    let isCertified = arguments["certified"] == true
+    let (ledger, block, checkpoint) = try inspect {
+      host -> (Ledger?, SequenceNumber, CheckpointCertificate?) in
+      guard isCertified else { return (host.application, host.replica.executed, nil) }
+      let checkpoint = host.stableCheckpoint
+      return (
+        checkpoint.flatMap { host.state(at: $0.sequence) }, checkpoint?.sequence ?? 0, checkpoint
+      )
+    }
+    guard let ledger else {
+      throw RPCFailure.unavailable("this node has no certified state yet; leave out certified")
+    }
+    let proof: JSON = [
+      "block": .unsigned(block.rawValue), "root": .hex(ledger.root.bytes),
+      "proof": .hex(try LedgerProof(of: key, in: ledger.tree).encoded),
+      "checkpoint": .optional(checkpoint) { .hex($0.encoded) },
+    ]
+    return (try ledger.record(key), proof)
+  }
+
+  fileprivate var getAccount: RPCMethod {
+    RPCMethod(
+      "ledger_getAccount", "The balance and the next nonce of an account, with a Merkle proof.",
+      [.init("address", .digest, "the account's public key"), Self.certified],
+      returns: ["balance": .text, "nonce": .count, "proof": Self.proof]
+    ) { [self] arguments in
+      let (record, proof) = try read(
+        .account(PublicKey(decoding: arguments.bytes("address"))), arguments)
+      let account = if case .account(let account)? = record { account } else { Account() }
+      return ["balance": "\(account.balance)", "nonce": .unsigned(account.nonce), "proof": proof]
+    }
+  }
+
+  fileprivate var getValue: RPCMethod {
+    RPCMethod(
+      "ledger_getValue", "Any record of the state, or its absence, with a Merkle proof.",
+      [.init("key", .encoded, "an encoded StateKey; 0x06 is the supply"), Self.certified],
+      returns: ["value": .optional(.encoded), "proof": Self.proof]
+    ) { [self] arguments in
+      guard let key = try? StateKey(decoding: arguments.bytes("key")) else {
+        throw RPCFailure.parameters("key isn't an encoded StateKey")
+      }
+      let (record, proof) = try read(key, arguments)
+      return ["value": .optional(record) { .hex($0.encoded) }, "proof": proof]
+    }
+  }
+
+  fileprivate var getClaim: RPCMethod {
+    let settlement: Schema = ["block": .count, "difficulty": .count, "reward": .text]
+    return RPCMethod(
+      "ledger_getClaim", "A proved claim and its settlement; null if no block has proved it.",
+      [.init("digest", .digest, "the claim's digest")],
+      returns: .optional([
+        "block": .count, "submitter": .digest, "settlement": .optional(settlement),
+      ])
+    ) { [self] arguments in
+      let (ledger, digest) = (
+        try inspect { $0.application }, try Digest(decoding: arguments.bytes("digest"))
+      )
+      guard case .proof(let proved)? = try ledger.record(.proof(digest)) else { return nil }
+      var settlement: JSON = nil
+      if case .claim(let claim)? = try ledger.record(.claim(digest)) {
+        settlement = [
+          "block": .unsigned(claim.height.rawValue),
+          "difficulty": .unsigned(claim.outcome.difficulty),
+          "reward": "\(claim.reward)",
+        ]
+      }
+      return [
+        "block": .unsigned(proved.height.rawValue), "submitter": .hex(proved.submitter.bytes),
+        "settlement": settlement,
+      ]
+    }
+  }
+
+  fileprivate var getRewards: RPCMethod {
+    let validator: Schema = [
+      "replica": .count, "stake": .text, "earned": .text, "slashed": .text, "accuracy": .number,
+    ]
+    return RPCMethod(
+      "ledger_getRewards",
+      "The supply, and each validator's stake, rewards, penalties and accuracy.",
+      returns: ["issued": .text, "rewarded": .text, "burnt": .text, "validators": [validator]],
+      cost: .high
+    ) { [self] _ in
+      let ledger = try inspect { $0.application }
+      let supply = try ledger.supply()
+      let validators = JSON.list(try ledger.validators()) { validator in
+        [
+          "replica": .count(validator.id.rawValue), "stake": "\(validator.stake)",
+          "earned": "\(validator.earned)", "slashed": "\(validator.slashed)",
+          "accuracy": .number(Double(validator.accuracy.permille) / 1e3),
+        ]
+      }
+      return [
+        "issued": "\(supply.issued)", "rewarded": "\(supply.rewarded)", "burnt": "\(supply.burnt)",
+        "validators": validators,
+      ]
+    }
+  }
+}

@@ -1,0 +1,18 @@
+import WitanText
+
+extension NodeStatus {
+  package var json: JSON {
+    [
+      "replica": .optional(replica) { .count($0.rawValue) },
+      "epoch": .unsigned(epoch.rawValue), "view": .unsigned(view.rawValue),
+      "leader": .optional(leader) { .count($0.rawValue) },
+      "executed": .unsigned(executed.rawValue), "stable": .unsigned(stable.rawValue),
+      "connected": .array(connected.sorted().map { .count($0.rawValue) }),
+      "waitingRequests": .count(waitingRequests), "votes": .bool(votes),
+      "executedRequests": .unsigned(metrics.executedRequests),
+      "viewChanges": .unsigned(metrics.viewChanges),
+      "journalWrites": .unsigned(metrics.journalWrites),
+      "journalMillis": .number(Double(metrics.journalTime.rawValue) / 1e3),
+    ]
+  }
+}

@@ -1,0 +1,116 @@
+import Glibc
+import Synchronization
+import WitanNode
+import WitanProofs
+
+/// A thread's place in the pool: judges one claim at a time, in this process or by a worker process
+/// that is replaced when it dies.
+final class Lane: Sendable {
+  /// The part that other threads access.
+  private struct State {
+    var worker: pid_t?
+    var isClosed = false
+  }
+
+  private let isolation: ProofPool.Isolation
+  private let state = Mutex(State())
+
+  /// The number of attempts for a claim whose worker crashes.
+  private static let attempts = 2
+  /// The number of attempts for a claim whose worker is killed. A claim can't cause that, except
+  /// when the machine runs out of memory.
+  private static let attemptsAfterKills = 6
+
+  init(_ isolation: ProofPool.Isolation) { self.isolation = isolation }
+
+  /// The current worker process.
+  var worker: pid_t? { state.withLock { $0.worker } }
+
+  /// Judges claims until the queue is closed.
+  func serve(_ queue: JobQueue) {
+    switch isolation {
+    case .none: judge(queue)
+    case .processes(let executable, let arguments):
+      serve(queue, by: WorkerProcess.Launch(executable: executable, arguments: arguments))
+    }
+  }
+
+  /// Judges claims on this thread. The solver needs 17 MiB for each claim; the memory is kept for
+  /// the next one, and released when the lane is idle.
+  private func judge(_ queue: JobQueue) {
+    var judge = PreparedJudge()
+    func rest() {
+      judge.rest()
+      FreedMemory.giveBack()
+    }
+    while let job = queue.next(whenEmpty: { judge.prepare() }, whenIdle: rest) {
+      job.completion(job.settled() ?? job.question.answer(by: &judge))
+    }
+    rest()
+  }
+
+  private func serve(_ queue: JobQueue, by launch: WorkerProcess.Launch) {
+    var worker: WorkerProcess?
+    while let job = queue.next(
+      whenEmpty: { worker?.send(.prepare) }, whenIdle: { worker?.send(.rest) })
+    {
+      job.completion(job.settled() ?? measuredRuling(of: job.question, by: &worker, launch))
+    }
+    dismiss(&worker)
+  }
+
+  /// Aborts the current claim.
+  func close() {
+    state.withLock { state in
+      state.isClosed = true
+      if let worker = state.worker { kill(worker, SIGKILL) }
+    }
+  }
+
+  private func measuredRuling(
+    of question: WorkerQuestion, by worker: inout WorkerProcess?, _ launch: WorkerProcess.Launch
+  ) -> MeasuredRuling {
+    var last = Ruling.Rejection.unavailable("no worker process could be started")
+    var (own, foreign) = (0, 0)
+    while own < Self.attempts, foreign < Self.attemptsAfterKills {
+      if let count = worker?.count, count >= ProofPool.claimsPerWorker { dismiss(&worker) }
+      if worker == nil, !employ(&worker, launch) { break }
+      switch worker?.ask(question) {
+      case .measuredRuling(let measuredRuling)?:
+        guard measuredRuling.ruling.outcome == .rejected(.outOfMemory) else {
+          return measuredRuling
+        }
+        // The worker's memory from earlier claims may have caused this: try a new worker.
+        let wasFirst = worker?.count == 1
+        dismiss(&worker)
+        if wasFirst { return measuredRuling }
+      case .lost(let reason)?:
+        dismiss(&worker)
+        last = reason
+        // Another attempt would take as much time again.
+        if reason == .timedOut { return MeasuredRuling(Ruling(.rejected(reason))) }
+        if reason == .crashed(signal: SIGKILL) { foreign += 1 } else { own += 1 }
+      case nil: own += 1
+      }
+    }
+    return MeasuredRuling(Ruling(.rejected(last)))
+  }
+
+  /// Starts a worker. Returns false once the lane is closed.
+  private func employ(_ worker: inout WorkerProcess?, _ launch: WorkerProcess.Launch) -> Bool {
+    guard !state.withLock({ $0.isClosed }) else { return false }
+    worker = WorkerProcess(launch)
+    let id = worker?.id
+    return state.withLock { state in
+      state.worker = id
+      if state.isClosed, let id { kill(id, SIGKILL) }
+      return !state.isClosed
+    }
+  }
+
+  /// Ends a worker. Its process ID is cleared first, because it may be reused.
+  private func dismiss(_ worker: inout WorkerProcess?) {
+    state.withLock { $0.worker = nil }
+    worker = nil
+  }
+}

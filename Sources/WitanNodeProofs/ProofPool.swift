@@ -1,0 +1,162 @@
+import Glibc
+import Synchronization
+import WitanNode
+import WitanProofs
+
+/// A worker pool that judges claims on all cores and caches the rulings.
+///
+/// A claim that crashes the solver, exhausts its memory or hangs only affects its own worker: the
+/// claim is rejected with that reason, and the worker is replaced. Since a process can be killed
+/// for other reasons, the claim is first tried again on a new worker.
+///
+/// Use ``rulings(on:)`` where blocking is acceptable, and ``judge(_:isOffer:unless:then:)``
+/// otherwise.
+public final class ProofPool: Adjudicator {
+  /// The place where claims are judged.
+  public enum Isolation: Sendable {
+    /// Worker processes. The executable must call ``ProofWorker/serve()`` when it gets these
+    /// arguments.
+    case processes(executable: String, arguments: [String])
+    /// Threads in this process. Only for trusted claims, since a claim may crash the solver.
+    case none
+  }
+
+  private let lanes: [Lane]
+  private let queue = JobQueue()
+  private let memory: RulingCache
+  /// Rulings that were reached within the time limit of offers. Without the distinction, a faulty
+  /// leader could have slow claims judged once, and correct leaders would then propose them to
+  /// replicas that can't judge them in time.
+  private let offerMemory: RulingCache
+  /// The threads of the lanes. They start with the first claim.
+  private let threads = Mutex<[SystemThread]>([])
+
+  /// The number of claims after which a worker is replaced: the solver never forgets a name.
+  static let claimsPerWorker = 10_000
+
+  /// A pool with one lane for each core by default.
+  public init(_ isolation: Isolation, lanes: Int? = nil, cached: Int = 65_536) {
+    let count = lanes ?? sysconf(Int32(_SC_NPROCESSORS_ONLN))
+    self.lanes = (0..<max(1, count)).map { _ in Lane(isolation) }
+    memory = RulingCache(limit: cached)
+    offerMemory = RulingCache(limit: cached)
+  }
+
+  deinit {
+    queue.close()
+    for lane in lanes { lane.close() }
+    // The last callback may release the pool on one of these threads.
+    for thread in threads.withLock({ $0 }) { thread.join() }
+  }
+
+  /// The number of claims that are judged at the same time.
+  public var width: Int { lanes.count }
+
+  /// The rulings on claims, in order. Blocks until all are judged.
+  public func rulings(on claims: [Claim]) -> [Ruling] {
+    memory.rulings(on: claims) { measuredRulings(on: $0).map(\.ruling) }
+  }
+
+  /// Cached rulings; nil for unknown claims. For an offer, only rulings within its time limit.
+  public func knownRulings(on claims: [Claim], isOffer: Bool = false) -> [Ruling?] {
+    (isOffer ? offerMemory : memory).known(claims)
+  }
+
+  /// Judges claims in the background. Calls `completion` with the rulings, in order, on a thread of
+  /// the pool.
+  ///
+  /// Offers are judged when nothing else waits, with a quarter of the time limit. Claims whose turn
+  /// comes after `isOver` returns true are rejected as unavailable. When the pool is released,
+  /// current claims are rejected and waiting ones are dropped.
+  public func judge(
+    _ claims: [Claim], isOffer: Bool = false,
+    unless isOver: @escaping @Sendable () -> Bool = { false },
+    then completion: @escaping @Sendable ([Ruling]) -> Void
+  ) {
+    let withdrawn = Ruling(.rejected(.unavailable("the claim was withdrawn")))
+    hear(
+      claims, isOffer: isOffer,
+      settled: { [memory = isOffer ? offerMemory : memory] claim in
+        (isOver() ? withdrawn : memory.known([claim])[0]).map { MeasuredRuling($0) }
+      }
+    ) { [memory, offerMemory] measuredRulings in
+      let rulings = measuredRulings.map(\.ruling)
+      memory.keep(rulings, on: claims)
+      for (measuredRuling, claim) in zip(measuredRulings, claims)
+      where isOffer || measuredRuling.wasQuick(for: claim) {
+        // A deposit pays for one attempt, so an offer that exceeded a limit isn't judged again.
+        offerMemory.keep([measuredRuling.ruling], on: [claim]) { ruling in
+          if case .rejected(.unavailable) = ruling.outcome { false } else { true }
+        }
+      }
+      completion(rulings)
+    }
+  }
+
+  /// Judges claims without the cache, and returns the rulings with their duration and optionally
+  /// the solver's statistics. Blocks until all are judged.
+  public func measuredRulings(on claims: [Claim], statistics: Bool = false) -> [MeasuredRuling] {
+    let outcome = ConditionLock<[MeasuredRuling]?>(nil)
+    hear(claims, statistics: statistics) { measuredRulings in outcome.enter { $0 = measuredRulings }
+    }
+    return outcome.wait { $0 }
+  }
+
+  /// The current worker processes.
+  var workers: [pid_t] { lanes.compactMap(\.worker) }
+
+  private func hear(
+    _ claims: [Claim], statistics: Bool = false, isOffer: Bool = false,
+    settled: @escaping @Sendable (Claim) -> MeasuredRuling? = { _ in nil },
+    then completion: @escaping @Sendable ([MeasuredRuling]) -> Void
+  ) {
+    let none = MeasuredRuling(Ruling(.rejected(.unavailable("no thread could be started"))))
+    let blank = [MeasuredRuling](repeating: none, count: claims.count)
+    guard !claims.isEmpty, startThreads() else { return completion(blank) }
+    let collected = Collected(blank)
+    queue.append(
+      claims.enumerated().map { index, claim in
+        JobQueue.Job(
+          question: WorkerQuestion(claim: claim, wantsStatistics: statistics, isOffer: isOffer),
+          settled: { settled(claim) }
+        ) {
+          if let all = collected.add($0, at: index) { completion(all) }
+        }
+      }, isUrgent: !isOffer)
+  }
+
+  /// Returns false if no thread could be started.
+  private func startThreads() -> Bool {
+    threads.withLock { threads in
+      guard threads.isEmpty else { return true }
+      threads = lanes.compactMap { [queue] lane in
+        try? SystemThread(stackBytes: ProofWorker.Limit.stackBytes) { lane.serve(queue) }
+      }
+      return !threads.isEmpty
+    }
+  }
+
+  /// The results of a batch, which arrive in any order.
+  private final class Collected: Sendable {
+    private let made: Mutex<(measuredRulings: [MeasuredRuling], open: Int)>
+
+    init(_ blank: [MeasuredRuling]) { made = Mutex((blank, blank.count)) }
+
+    /// Adds a result. Returns all of them after the last.
+    func add(_ measuredRuling: MeasuredRuling, at index: Int) -> [MeasuredRuling]? {
+      made.withLock { made in
+        made.measuredRulings[index] = measuredRuling
+        made.open -= 1
+        return made.open == 0 ? made.measuredRulings : nil
+      }
+    }
+  }
+}
+
+extension MeasuredRuling {
+  /// Whether the claim was judged within the time limit of offers. Unknown for cached results.
+  fileprivate func wasQuick(for claim: Claim) -> Bool {
+    let limit = ProofWorker.Limit.processorSeconds(for: claim, isOffer: true)
+    return wall > 0 && wall <= .seconds(UInt64(limit))
+  }
+}

@@ -1,0 +1,86 @@
+import Glibc
+import WitanNode
+import WitanProofs
+
+/// A process that judges untrusted claims: it reads claims from a socket and writes rulings to it,
+/// and can do nothing else.
+public enum ProofWorker {
+  /// Limits for each claim, regardless of its budget.
+  enum Limit {
+    /// Memory for the solver.
+    static let solverMegabytes: UInt32 = 1_024
+    /// Address space of the process, for the solver, the program and its libraries.
+    static let addressBytes: UInt = 3 << 30
+    /// The stack of a thread that runs the solver, which is recursive.
+    static let stackBytes = 64 << 20
+    /// Processor time to prepare for the next claim, in seconds.
+    static let preparationSeconds: UInt = 3
+
+    /// Processor time for a claim, in seconds. An offer gets several times the longest time
+    /// measured for its budget, and a block four times that: correct leaders only propose claims
+    /// that other replicas can judge, unless these are four times slower.
+    static func processorSeconds(for claim: Claim, isOffer: Bool) -> UInt {
+      (isOffer ? 1 : 4) * (1 + UInt(claim.budget) / 500_000)
+    }
+  }
+
+  /// Serves the socket on standard input until it is closed.
+  public static func serve() -> Never {
+    let socket = takeOverSocket()
+    // Each solver context begins by filling two tables of 8 MiB. If their memory were returned to
+    // the kernel, mapping and zeroing it again would take several times as long.
+    FreedMemory.keep()
+    FreedMemory.useOneArena()
+    SolverContext.limitMemory(megabytes: Limit.solverMegabytes)
+    // Load and initialise everything before the restrictions apply.
+    if let trial = try? Claim("trial", script: Array("(assert false)".utf8)) {
+      _ = Judge().ruling(on: trial)
+    }
+    // The size of the main thread's stack depends on `ulimit -s`, and rulings must not.
+    let isConfined = ConditionLock(false)
+    let thread = try? SystemThread(stackBytes: Limit.stackBytes) {
+      isConfined.wait { $0 ? () : nil }
+      answer(on: socket)
+    }
+    Confinement.apply(addressBytes: Limit.addressBytes)
+    isConfined.enter { $0 = true }
+    thread?.join()
+    exit(1)
+  }
+
+  private static func answer(on socket: Int32) -> Never {
+    // A filter of system calls applies to one thread.
+    Confinement.apply(addressBytes: Limit.addressBytes)
+    var judge = PreparedJudge()
+    while let bytes = try? WorkerFrame.receive(from: socket),
+      let command = try? WorkerCommand(decoding: bytes)
+    {
+      switch command {
+      case .answer(let question):
+        Confinement.limitProcessor(
+          seconds: Limit.processorSeconds(for: question.claim, isOffer: question.isOffer))
+        let measuredRuling = question.answer(by: &judge)
+        guard (try? WorkerFrame.send(measuredRuling, to: socket)) != nil else { exit(0) }
+        // The solver's state is undefined after it ran out of memory.
+        if measuredRuling.ruling.outcome == .rejected(.outOfMemory) { exit(0) }
+      case .prepare:
+        // Preparation doesn't count towards the next claim.
+        Confinement.limitProcessor(seconds: Limit.preparationSeconds)
+        judge.prepare()
+      case .rest:
+        judge.rest()
+        FreedMemory.giveBack()
+      }
+    }
+    exit(0)
+  }
+
+  /// Moves the socket to another descriptor and discards everything that libraries print.
+  private static func takeOverSocket() -> Int32 {
+    let socket = fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 3)
+    let nowhere = open("/dev/null", O_RDWR)
+    for standard in [STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO] { dup2(nowhere, standard) }
+    if nowhere > STDERR_FILENO { close(nowhere) }
+    return socket
+  }
+}

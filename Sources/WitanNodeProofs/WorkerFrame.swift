@@ -1,0 +1,120 @@
+import Glibc
+import WitanNode
+import WitanProofs
+
+/// A claim for a worker.
+struct WorkerQuestion: Canonical, Sendable {
+  let claim: Claim
+  let wantsStatistics: Bool
+  /// Whether the claim belongs to an offer, so that no vote depends on it.
+  let isOffer: Bool
+
+  init(claim: Claim, wantsStatistics: Bool, isOffer: Bool) {
+    self.claim = claim
+    self.wantsStatistics = wantsStatistics
+    self.isOffer = isOffer
+  }
+
+  func encode(to writer: inout ByteWriter) {
+    writer.write(wantsStatistics)
+    writer.write(isOffer)
+    writer.write(claim)
+  }
+
+  init(from reader: inout ByteReader) throws(Malformed) {
+    wantsStatistics = try reader.readFlag("statistics flag")
+    isOffer = try reader.readFlag("offer flag")
+    claim = try Claim(from: &reader)
+  }
+
+  func answer(by judge: inout PreparedJudge) -> MeasuredRuling {
+    let start = SystemClock.uptime
+    let measuredRuling = judge.measuredRuling(on: claim, statistics: wantsStatistics)
+    let wall = SystemClock.uptime - start
+    return MeasuredRuling(measuredRuling.ruling, statistics: measuredRuling.statistics, wall: wall)
+  }
+}
+
+enum WorkerCommand: Canonical, Sendable {
+  /// Judges a claim and responds.
+  case answer(WorkerQuestion)
+  /// Prepares a solver context for the next claim.
+  case prepare
+  /// Releases memory after a long idle time.
+  case rest
+
+  func encode(to writer: inout ByteWriter) {
+    switch self {
+    case .answer(let question):
+      writer.write(UInt8(0))
+      writer.write(question)
+    case .prepare: writer.write(UInt8(1))
+    case .rest: writer.write(UInt8(2))
+    }
+  }
+
+  init(from reader: inout ByteReader) throws(Malformed) {
+    switch try reader.readUInt8() {
+    case 0: self = .answer(try WorkerQuestion(from: &reader))
+    case 1: self = .prepare
+    case 2: self = .rest
+    case let tag: throw .unknownTag(tag, of: "worker command")
+    }
+  }
+}
+
+/// The framing between a pool and its workers: a length of four bytes, then an encoded value.
+enum WorkerFrame {
+  /// More than any claim or ruling needs.
+  static let limit = 1 << 20
+
+  enum Failure: Error {
+    case closed
+    case timedOut
+  }
+
+  static func send(_ value: some Canonical, to socket: Int32) throws(Failure) {
+    var writer = ByteWriter()
+    writer.write(bytes: value.encoded)
+    let bytes = writer.bytes
+    let sent = transfer(bytes.count) { offset in
+      bytes[offset...].withUnsafeBytes {
+        // A dead worker must not end this process with SIGPIPE.
+        Glibc.send(socket, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL))
+      }
+    }
+    guard sent == bytes.count else { throw .closed }
+  }
+
+  /// Receives a value's bytes. The deadline is an uptime.
+  static func receive(from socket: Int32, by deadline: Micros? = nil) throws(Failure) -> [UInt8] {
+    let head = try read(4, from: socket, by: deadline)
+    let count = head.enumerated().reduce(0) { $0 | Int($1.element) << (8 * $1.offset) }
+    guard count <= limit else { throw .closed }
+    return try read(count, from: socket, by: deadline)
+  }
+
+  private static func read(
+    _ count: Int, from socket: Int32, by deadline: Micros?
+  ) throws(Failure) -> [UInt8] {
+    var bytes = [UInt8](repeating: 0, count: count)
+    let received = try transfer(count) { (offset) throws(Failure) in
+      if let deadline { try wait(for: socket, by: deadline) }
+      return bytes[offset...].withUnsafeMutableBytes {
+        Glibc.read(socket, $0.baseAddress, $0.count)
+      }
+    }
+    guard received == count else { throw .closed }
+    return bytes
+  }
+
+  private static func wait(for socket: Int32, by deadline: Micros) throws(Failure) {
+    while true {
+      let now = SystemClock.uptime
+      guard now < deadline else { throw .timedOut }
+      var interest = pollfd(fd: socket, events: Int16(POLLIN), revents: 0)
+      let left = Int32(clamping: (deadline - now).rawValue / 1_000 + 1)
+      if poll(&interest, 1, left) > 0 { return }
+    }
+  }
+}

@@ -1,0 +1,65 @@
+import WitanNode
+import WitanRollup
+import WitanService
+import WitanText
+
+extension ServiceHooks<Contracts> {
+  /// The `rollup_` methods, and the heads of the chains as gauges.
+  public static var rollup: Self {
+    var hooks = Self(name: "rollup")
+    hooks.methods = { [$0.getContracts, $0.getStakes] }
+    hooks.gauges = [
+      Gauge("witan_rollup_pending", "The head of the pending chain.") { $0.head.pending.rawValue },
+      Gauge("witan_rollup_proven", "The head of the proven chain.") { $0.head.proven.rawValue },
+    ]
+    return hooks
+  }
+}
+
+/// Methods of a node that runs the rollup's contracts, as its L1.
+extension NodeService<Contracts> {
+  fileprivate var getContracts: RPCMethod {
+    let result: Schema = [
+      "slasher": .digest, "minimumStake": .text, "validators": .count, "pending": .count,
+      "proven": .count, "burnt": .text,
+    ]
+    return RPCMethod(
+      "rollup_getContracts", "The slasher, the number of validators and the heads of the chains.",
+      returns: result
+    ) { [self] _ in
+      let contracts = try inspect { $0.application }
+      return [
+        "slasher": .hex(contracts.rules.slasher.bytes),
+        "minimumStake": "\(contracts.rules.minimumStake)",
+        "validators": .count(contracts.validatorCount),
+        "pending": .unsigned(contracts.head.pending.rawValue),
+        "proven": .unsigned(contracts.head.proven.rawValue), "burnt": "\(contracts.treasury.burnt)",
+      ]
+    }
+  }
+
+  fileprivate var getStakes: RPCMethod {
+    RPCMethod(
+      "rollup_getStakes",
+      "The stake of each address and its state: queued, active or leaving; null without a stake.",
+      [.init("addresses", [.digest], "public keys of validators")],
+      returns: [.optional(["stake": .text, "state": .text])], cost: .high
+    ) { [self] arguments in
+      let contracts = try inspect { $0.application }
+      let keys = (arguments["addresses"].array ?? []).compactMap {
+        PublicKey(bytes: $0.bytes ?? [])
+      }
+      return .list(keys) { key in
+        .optional(contracts.stake(of: key)) { stake in
+          let state: JSON =
+            switch stake.state {
+            case .queued: "queued"
+            case .active: "active"
+            case .leaving: "leaving"
+            }
+          return ["stake": "\(stake.amount)", "state": state]
+        }
+      }
+    }
+  }
+}

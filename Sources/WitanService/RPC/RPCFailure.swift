@@ -1,0 +1,39 @@
+import WitanText
+
+/// An error response of JSON-RPC.
+public struct RPCFailure: Error, Hashable, Sendable {
+  /// A code of the specification, or one from -32099 to -32000.
+  public let code: Int
+  /// The specification's text for the code.
+  public let message: String
+  /// The problem, and how to fix it.
+  public let detail: String
+
+  public init(code: Int, message: String, detail: String) {
+    (self.code, self.message, self.detail) = (code, message, detail)
+  }
+
+  package static func unreadable(_ detail: String) -> RPCFailure {
+    RPCFailure(code: -32_700, message: "Parse error", detail: detail)
+  }
+
+  package static func invalid(_ detail: String) -> RPCFailure {
+    RPCFailure(code: -32_600, message: "Invalid Request", detail: detail)
+  }
+
+  package static func unknown(_ method: String, among names: [String]) -> RPCFailure {
+    // Limits how much of the input is repeated.
+    let known = names.joined(separator: ", ")
+    return RPCFailure(
+      code: -32_601, message: "Method not found",
+      detail: "there is no method \(JSON.string(String(method.prefix(64))).text), but \(known)")
+  }
+
+  public static func parameters(_ detail: String) -> RPCFailure {
+    RPCFailure(code: -32_602, message: "Invalid params", detail: detail)
+  }
+
+  /// The responses to a batch exceed the limit.
+  package static let tooLarge = RPCFailure(
+    code: -32_000, message: "Answer too large", detail: "ask for less in one batch")
+}

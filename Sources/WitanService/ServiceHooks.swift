@@ -1,0 +1,52 @@
+import WitanEvents
+import WitanNode
+
+/// The additions of an application to its node's service.
+///
+/// ```swift
+/// var hooks = ServiceHooks<Guestbook>()
+/// hooks.gauges = [.init("guestbook_bytes", "The size of the text.") { UInt64($0.text.count) }]
+/// hooks.methods = { service in
+///   let size = RPCMethod("guestbook_getSize", "The size of the text.", returns: .count) { _ in
+///     .count(try service.inspect { $0.application.text.count })
+///   }
+///   return [size]
+/// }
+/// ```
+public struct ServiceHooks<Application: StateMachine>: Sendable {
+  /// A number for `/metrics`.
+  public struct Gauge: Sendable {
+    let name: String
+    let help: String
+    let value: @Sendable (Application) throws -> UInt64
+
+    public init(
+      _ name: String, _ help: String, _ value: @escaping @Sendable (Application) throws -> UInt64
+    ) { (self.name, self.help, self.value) = (name, help, value) }
+  }
+
+  /// A condition for `node_getAlerts`.
+  public struct Alert: Sendable {
+    let name: String
+    let rule: String
+    let problem: @Sendable (Application) throws -> String?
+
+    /// `problem` returns nil unless the alert fires.
+    public init(
+      _ name: String, rule: String, problem: @escaping @Sendable (Application) throws -> String?
+    ) { (self.name, self.rule, self.problem) = (name, rule, problem) }
+  }
+
+  /// The application's name in `node_getStatus`.
+  public var name: String
+  /// Further JSON-RPC methods.
+  public var methods: @Sendable (NodeService<Application>) -> [RPCMethod] = { _ in [] }
+  /// Gauges and alerts are computed once a second from a copy of the state, on another thread.
+  public var gauges: [Gauge] = []
+  public var alerts: [Alert] = []
+  /// Records events of an executed block for the node with this ID, given the state after it. Called
+  /// on the replica's thread: it must return quickly.
+  public var record: (@Sendable (Application, Execution, NodeID, inout ReplicaRecorder) -> Void)?
+
+  public init(name: String = "\(Application.self)") { self.name = name }
+}

@@ -1,0 +1,68 @@
+@testable import WitanText
+import Foundation
+import Testing
+import Witan
+import WitanCrypto
+import WitanEvents
+
+@testable import WitanCommand
+
+/// `witan events` with a cluster whose first replica votes twice.
+@Suite struct ClusterEventsTests {
+  private let folder: TemporaryFolder
+  /// The JSON output of the run.
+  private let account: JSON
+
+  init() throws {
+    folder = try TemporaryFolder()
+    let session = Session(
+      line: "simulate --blocks 6 --adversary double-voter --judge simulated --json "
+        + "--events \(folder.path("run.sqlite"))")
+    #expect(session.code == .success, "\(session.errors)")
+    account = try JSON(parsing: session.output.dropLast())
+  }
+
+  private func ask(_ line: String) -> Session {
+    Session(line: "events \(folder.path("run.sqlite")) \(line)")
+  }
+
+  private func json(_ line: String) throws -> [JSON] {
+    let session = ask("\(line) --json")
+    #expect(session.code == .success && session.errors == "", "\(session.errors)")
+    return try session.output.split(separator: "\n").map { try JSON(parsing: $0) }
+  }
+
+  @Test func `a summary includes replicas`() throws {
+    let figures = try #require(try json("summary").first?["replicas"])
+    #expect(figures["convicted"] == [0])
+    #expect(ask("summary").output.contains(/\nconvicted +r0\n/))
+  }
+
+  @Test func `key lists all blocks, or the steps of one`() throws {
+    let blocks = try json("key")
+    #expect(blocks.compactMap { $0["sequence"]?.unsigned } == Array(1...UInt64(blocks.count)))
+    #expect(try json("key --slot 2..3").count == 2)
+    let steps = try #require(try json("key --slot 2").first)
+    #expect(steps["sequence"] == 2)
+    let names = steps["events"]?.array?.compactMap { $0["event_type"]?.string } ?? []
+    #expect(names.first == "PROPOSAL_ACCEPTED" && names.filter { $0 == "EXECUTED" }.count == 4)
+    #expect(ask("key --slot 999").code == .usage)
+  }
+
+  @Test func `a replica's timeline has received messages, the common one sent messages`() throws {
+    let own = try json("timeline --validator 2 --count 0")
+    #expect(own.contains { $0["event_type"] == "MESSAGE_RECEIVED" })
+    #expect(
+      own.allSatisfy { $0["actor"] == 2 || $0["event_type"]?.string?.hasPrefix("MESSAGE") != true })
+    let all = try json("timeline --count 0")
+    #expect(all.contains { $0["event_type"] == "MESSAGE_SENT" })
+    #expect(!all.contains { $0["event_type"] == "MESSAGE_RECEIVED" })
+    #expect(ask("timeline --kind message_sent").output.contains("pre-prepare"))
+  }
+
+  @Test func `a replica's view is that of witan replay`() {
+    let view = ask("view --validator 2 --at 100ms")
+    let replay = Session(line: "replay \(folder.path("run.sqlite")) --replica 2 --at 100ms")
+    #expect(view.code == .success && view.output == replay.output && !view.output.isEmpty)
+  }
+}
