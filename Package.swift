@@ -254,7 +254,7 @@ let package = Package(
 // A debug build of these takes twelve times as long for an attack.
 let simulated = ["Witan", "WitanCrypto", "WitanDraw", "WitanNetwork", "WitanSimulation"]
 for target in package.targets where simulated.contains(target.name) {
-  let flags = ["-O", "-whole-module-optimization"]
+  let flags = ["-O", "-whole-module-optimization", "-disable-batch-mode", "-num-threads", "4"]
   target.swiftSettings = [.unsafeFlags(flags, .when(traits: ["Optimised"]))]
 }
 
