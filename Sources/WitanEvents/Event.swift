@@ -38,19 +38,3 @@ public struct Event: Hashable, Sendable {
     self.hops = hops
   }
 }
-
-extension Event {
-  /// The size of an event in memory and in binary files.
-  public static let byteCount = 32
-
-  public func encode(to writer: inout ByteWriter) {
-    writer.write(time.rawValue)
-    writer.write(value)
-    writer.write(slot)
-    writer.write(actor.rawValue)
-    writer.write(subject.rawValue)
-    writer.write(kind.rawValue)
-    writer.write(detail)
-    writer.write(hops)
-  }
-}

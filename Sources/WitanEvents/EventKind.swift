@@ -184,7 +184,7 @@ extension EventKind {
   /// Indexed by raw value less 64. <doc:Replicas> explains the columns.
   private static let layoutsOfReplicas: [Layout] = [
     Layout("NETWORK_BEGAN", value: "power_of_one_vote", hops: "window"),
-    Layout("MACHINE_PRESENT", detail: "lies"),
+    Layout("MACHINE_PRESENT", detail: "byzantine"),
     Layout("MACHINE_STARTED", value: "life"),
     Layout("MACHINE_DIED", detail: "cause"),
     Layout("MACHINE_HALTED"),

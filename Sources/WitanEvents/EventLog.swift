@@ -1,8 +1,5 @@
 /// Events in memory, in order.
 public struct EventLog: Sendable, RandomAccessCollection {
-  /// The version of the binary format and of the numbers of ``EventKind``.
-  public static let version: UInt8 = 1
-
   private var events: [Event] = []
   /// A sentence about events that are missing from the file; nil for a complete log.
   public package(set) var shortfall: String?

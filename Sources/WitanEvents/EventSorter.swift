@@ -40,13 +40,13 @@ public struct EventSorter: Sendable {
 
   /// A radix sort, which is stable, and several times as fast as comparisons.
   private mutating func sort(from first: Micros, bits: Int) {
-    let (events, width) = (waiting, 9)
+    let (events, width, mask) = (waiting, 9, UInt64(511))
     spare = order
     for shift in stride(from: 0, to: bits, by: width) {
       func digit(_ index: UInt32) -> Int {
-        Int((events[Int(index)].time.rawValue - first.rawValue) >> shift & (1 << width - 1))
+        Int(((events[Int(index)].time.rawValue - first.rawValue) >> shift) & mask)
       }
-      var starts = [Int](repeating: 0, count: 1 << width + 1)
+      var starts = [Int](repeating: 0, count: Int(mask) + 2)
       for index in order { starts[digit(index) + 1] += 1 }
       for value in 1..<starts.count { starts[value] += starts[value - 1] }
       for index in order {

@@ -124,7 +124,7 @@ extension Run {
     }
     let denial = ClaimOutcome(claim: outcome.claim, isProved: false, difficulty: 0)
     var verdicts: [SignedOutcome] = []
-    var lies: [LedgerOperation] = []
+    var refutations: [LedgerOperation] = []
     // As many as fit into a request, with room for other operations.
     let limit = Int(cluster.configuration.parameters.requestByteLimit) - 4_096
     for seat in draw.shuffled(epochMembers.seats).prefix(limit / SignedOutcome.encodedSize) {
@@ -135,15 +135,15 @@ extension Run {
         let stake = try? ledger.validator(seat.id)?.stake, stake >= ledger.economy.minimumStake
       else { continue }
       guard !isCast(machine, as: "silent") else { continue }
-      let isLie = isCast(machine, as: "wrong-verdicts") && draw.chance(0.5)
+      let isFalse = isCast(machine, as: "wrong-verdicts") && draw.chance(0.5)
       let verdict = SignedOutcome(
-        isLie ? denial : outcome, by: seat.id, with: cluster.machines[machine].signer,
+        isFalse ? denial : outcome, by: seat.id, with: cluster.machines[machine].signer,
         chain: cluster.genesis.digest)
       verdicts.append(verdict)
-      if isLie { lies.append(.refute(verdict)) }
+      if isFalse { refutations.append(.refute(verdict)) }
     }
     guard !verdicts.isEmpty else { return nil }
-    return [.settle(VerdictCertificate(verdicts))] + lies
+    return [.settle(VerdictCertificate(verdicts))] + refutations
   }
 
   private func isCast(_ machine: Int, as role: String) -> Bool {

@@ -70,10 +70,10 @@ extension RollupRun {
 
   /// Updates the sides of the active partitions; returns whether they changed.
   private mutating func divide(at start: Micros) -> Bool {
-    var present: [(place: Int, share: Double)] = []
-    for (place, partition) in scenario.partitions.enumerated()
+    var present: [(index: Int, share: Double)] = []
+    for (index, partition) in scenario.partitions.enumerated()
     where partition.from <= start && start < partition.until {
-      present.append((place, partition.share))
+      present.append((index, partition.share))
     }
     guard !present.isEmpty || !sides.isEmpty else { return false }
     let before = sides
@@ -82,7 +82,7 @@ extension RollupRun {
       let dice = dice.dividing
       sides = keys.indices.map { node in
         present.reduce(UInt64(0)) { bits, partition in
-          let word = dice.narrowed(to: UInt64(partition.place)).word(UInt64(node))
+          let word = dice.narrowed(to: UInt64(partition.index)).word(UInt64(node))
           return bits << 1 | (word < UInt64(share: partition.share) ? 1 : 0)
         }
       }

@@ -179,7 +179,7 @@ extension ValueKind where Value == RollupScenario.ByProfile<Distribution> {
         // Distributions contain commas. Each one starts with its name.
         var texts: [String] = []
         for part in text.split(separator: ",", omittingEmptySubsequences: false) {
-          if part.contains(":") || texts.isEmpty {
+          if part.contains(":") || !text.contains(":") || texts.isEmpty {
             texts.append(String(part))
           } else {
             texts[texts.count - 1] += "," + part

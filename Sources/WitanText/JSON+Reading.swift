@@ -57,7 +57,7 @@ extension JSON {
 /// A parser over the bytes of a JSON text.
 private struct JSONReader {
   private let bytes: [UInt8]
-  private var place = 0
+  private var position = 0
   /// Whether to record the offsets of values.
   private let isLocating: Bool
   private(set) var offsets: [[String]: Int] = [:]
@@ -71,7 +71,7 @@ private struct JSONReader {
   mutating func whole() throws(JSON.Malformed) -> JSON {
     let value = try value(depth: 0)
     skipSpaces()
-    guard place == bytes.count else { throw expected("the end") }
+    guard position == bytes.count else { throw expected("the end") }
     return value
   }
 
@@ -87,30 +87,30 @@ private struct JSONReader {
   }
 
   private func expected(_ what: String) -> JSON.Malformed {
-    JSON.Malformed(offset: place, expected: what)
+    JSON.Malformed(offset: position, expected: what)
   }
 
-  private var next: UInt8? { place < bytes.count ? bytes[place] : nil }
+  private var next: UInt8? { position < bytes.count ? bytes[position] : nil }
 
   private mutating func skipSpaces() {
-    while let byte = next, [0x20, 0x09, 0x0A, 0x0D].contains(byte) { place += 1 }
+    while let byte = next, [0x20, 0x09, 0x0A, 0x0D].contains(byte) { position += 1 }
   }
 
   private mutating func take(_ character: Unicode.Scalar) -> Bool {
     guard next == UInt8(ascii: character) else { return false }
-    place += 1
+    position += 1
     return true
   }
 
   private mutating func take(word: String) -> Bool {
-    guard bytes[place...].starts(with: word.utf8) else { return false }
-    place += word.utf8.count
+    guard bytes[position...].starts(with: word.utf8) else { return false }
+    position += word.utf8.count
     return true
   }
 
   private mutating func value(depth: Int) throws(JSON.Malformed) -> JSON {
     skipSpaces()
-    if isLocating { offsets[path] = place }
+    if isLocating { offsets[path] = position }
     guard depth < Self.depthLimit else { throw expected("less nesting") }
     switch next {
     case UInt8(ascii: "{"): return try object(depth)
@@ -126,7 +126,7 @@ private struct JSONReader {
 
   private mutating func array(_ depth: Int) throws(JSON.Malformed) -> JSON {
     var values: [JSON] = []
-    place += 1
+    position += 1
     skipSpaces()
     if take("]") { return .array([]) }
     repeat {
@@ -139,7 +139,7 @@ private struct JSONReader {
 
   private mutating func object(_ depth: Int) throws(JSON.Malformed) -> JSON {
     var members: [JSON.Member] = []
-    place += 1
+    position += 1
     skipSpaces()
     if take("}") { return .object([]) }
     repeat {
@@ -155,17 +155,17 @@ private struct JSONReader {
   }
 
   private mutating func number() throws(JSON.Malformed) -> JSON {
-    let start = place
-    while let byte = next, "+-.0123456789eE".utf8.contains(byte) { place += 1 }
-    guard Self.isNumber(bytes[start..<place]) else {
-      place = start
+    let start = position
+    while let byte = next, "+-.0123456789eE".utf8.contains(byte) { position += 1 }
+    guard Self.isNumber(bytes[start..<position]) else {
+      position = start
       throw expected("a value")
     }
-    let digits = String(decoding: bytes[start..<place], as: UTF8.self)
+    let digits = String(decoding: bytes[start..<position], as: UTF8.self)
     if let whole = Int64(digits) { return .integer(whole) }
     if let whole = UInt64(digits) { return .unsigned(whole) }
     guard let number = Double(digits), number.isFinite else {
-      place = start
+      position = start
       throw expected("a value")
     }
     return .number(number)
@@ -204,7 +204,7 @@ private struct JSONReader {
     var content: [UInt8] = []
     while let byte = next, byte != UInt8(ascii: "\"") {
       guard byte >= 0x20 else { throw expected("no control character") }
-      place += 1
+      position += 1
       if byte == UInt8(ascii: "\\") {
         content += Array(String(try escaped()).utf8)
       } else {
@@ -233,10 +233,10 @@ private struct JSONReader {
   }
 
   private mutating func hexadecimal() -> UInt32? {
-    guard place + 4 <= bytes.count else { return nil }
-    let digits = bytes[place..<place + 4]
+    guard position + 4 <= bytes.count else { return nil }
+    let digits = bytes[position..<position + 4]
     guard digits.allSatisfy({ Character(Unicode.Scalar($0)).isHexDigit }) else { return nil }
-    place += 4
+    position += 4
     return UInt32(String(decoding: digits, as: UTF8.self), radix: 16)
   }
 }

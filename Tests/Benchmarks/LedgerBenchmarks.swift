@@ -60,7 +60,7 @@ enum LedgerBenchmarks {
     configuration.accounts = size
     configuration.clients = 1
     configuration.asleep = [3]
-    configuration.adversaryRoles = [AdversaryRole("state-lies", machines: [2])]
+    configuration.adversaryRoles = [AdversaryRole("false-states", machines: [2])]
     configuration.conditions.quality.latency = .fixed(20_000)
     configuration.parameters.checkpointInterval = 2
     configuration.parameters.window = 4

@@ -72,7 +72,7 @@ extension ProcessTests {
       let remote = ["client", "--genesis", "\(folder)/genesis", "--peers", "0=\(peer)"]
       let submit = remote + ["--key", "\(folder)/client.key", "submit", "a", "b"]
       _ = try cluster.witan(["client", "--cluster", folder, "submit", "a", "b"])
-      #expect(try cluster.witan(submit, exitingWith: .usage).contains("--checkpoint"))
+      #expect(try cluster.witan(submit, exitingWith: .usage).contains("--trust"))
       _ = try cluster.witan(submit + ["--trust-days", "16", "--receipt", "\(folder)/receipt"])
       _ = try cluster.witan(remote + ["verify", "\(folder)/receipt"])
 
@@ -82,9 +82,14 @@ extension ProcessTests {
         try cluster.load(seconds: 1, clients: 1)
       }
       _ = try cluster.witan(export)
+      let read = ["client", "--cluster", folder, "read"]
+      #expect(try cluster.witan(read + ["a", "--certified"]) == "b\n")
+      _ = try cluster.witan(read + ["absent"], exitingWith: .bad)
+      let again = submit + ["--trust-days", "16", "--receipt", "\(folder)/receipt"]
+      #expect(try cluster.witan(again, exitingWith: .usage).contains("File exists"))
       cluster.stop(0)
-      try cluster.start(0, ["--checkpoint", "\(folder)/trusted"])
-      let trusting = ["--checkpoint", "\(folder)/trusted"]
+      try cluster.start(0, ["--trust", "\(folder)/trusted"])
+      let trusting = ["--trust", "\(folder)/trusted"]
       _ = try cluster.witan(submit + trusting + ["--receipt", "\(folder)/recent"])
       _ = try cluster.witan(remote + trusting + ["verify", "\(folder)/recent"])
       // Its signers are still in office at the checkpoint.

@@ -5,26 +5,12 @@ import WitanDraw
 @testable import WitanEvents
 
 @Suite struct EventTests {
-  @Test func `an event is 32 bytes, in memory and written`() {
+  @Test func `an event is 32 bytes`() {
     #expect(MemoryLayout<Event>.size == 32 && MemoryLayout<Event>.stride == 32)
-    var writer = ByteWriter()
-    Event(.blockReceived, at: 1).encode(to: &writer)
-    #expect(writer.bytes.count == Event.byteCount)
   }
 
-  /// A change of the encoding requires a new version.
-  @Test func `the encoding is that of version 1`() {
-    #expect(EventLog.version == 1)
-    var writer = ByteWriter()
-    Event(
-      .attestationReceived, at: Micros(0x0102), slot: 3, actor: NodeID(4), subject: NodeID(5),
-      value: 6, detail: 7, hops: 8
-    ).encode(to: &writer)
-    #expect(
-      writer.bytes == [
-        2, 1, 0, 0, 0, 0, 0, 0, 6, 0, 0, 0, 0, 0, 0, 0, 3, 0, 0, 0, 4, 0, 0, 0, 5, 0, 0, 0, 12, 7,
-        8, 0,
-      ])
+  /// A change requires a new version of event files.
+  @Test func `the kinds keep their names and numbers`() {
     #expect(
       EventKind.allCases.map(\.name) == [
         "SIMULATION_START", "SIMULATION_END", "EPOCH_START", "EPOCH_END", "SLOT_START", "SLOT_END",

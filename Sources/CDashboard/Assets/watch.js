@@ -45,7 +45,7 @@ export default async function (root) {
   const isMissing = await call('node_getStatus').then(() => false, isUnknownMethod)
   if (isMissing) {
     return fill(root, empty('Watch a live cluster', 'Each node serves this page. Start four of them, and open the address of any:',
-      h('pre', {}, 'witan cluster --data net'), 'Or watch a node from here:', h('pre', {}, 'witan dashboard --node http://127.0.0.1:8600')))
+      h('pre', {}, 'witan cluster --data net'), 'Or watch a node from here:', h('pre', {}, 'witan dashboard --rpc http://127.0.0.1:8600')))
   }
   const [head, warnings, summary, plots, problem] = [h('div.row', {}, h('h1', {}, 'Watch')), h('div.stack', { role: 'status' }), h('div'), h('div.charts.live'), problems()]
   const plain = { tools: false }

@@ -27,9 +27,9 @@ public struct ClientTurns: RequestQueue {
 
   public mutating func remove(_ digests: [Digest]) {
     for digest in digests {
-      guard let place = positions.removeValue(forKey: digest) else { continue }
-      _ = queue.remove(place.handle)
-      shares.remove(place.size, of: place.client)
+      guard let position = positions.removeValue(forKey: digest) else { continue }
+      _ = queue.remove(position.handle)
+      shares.remove(position.size, of: position.client)
     }
   }
 
@@ -43,7 +43,9 @@ public struct ClientTurns: RequestQueue {
   public mutating func next(count: Int, room: inout Int) -> [Digest] {
     var chosen: [Digest] = []
     while chosen.count < count, let (digest, size, _, _) = queue.next(atMost: room) {
-      if let place = positions.removeValue(forKey: digest) { shares.remove(size, of: place.client) }
+      if let position = positions.removeValue(forKey: digest) {
+        shares.remove(size, of: position.client)
+      }
       chosen.append(digest)
       room -= size
     }

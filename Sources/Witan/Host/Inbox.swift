@@ -261,13 +261,13 @@ public struct Inbox<Frame: Sendable>: Sendable {
   /// to search.
   private mutating func makeRoom(for size: Int, at lane: Int) -> Bool {
     let mine = lanes[lane].servedInOverflow
-    var places = room.overflowFrames - overflow.count
+    var frames = room.overflowFrames - overflow.count
     var free = room.overflowBytes - overflowBytes
     for entry in overflow where lanes[entry.lane].servedInOverflow > mine {
-      places += 1
+      frames += 1
       free += entry.size
     }
-    guard places > 0, free >= size else { return false }
+    guard frames > 0, free >= size else { return false }
     while overflow.count >= room.overflowFrames || overflowBytes + size > room.overflowBytes {
       guard
         let index = overflow.indices.max(by: {

@@ -69,7 +69,7 @@ struct JournalWriter: Sendable {
     // While a replica fetches a state, its foundation stays behind. Only records within a window of
     // the certified checkpoint are needed.
     let stable = certificate.summary.sequence.rawValue
-    fold.removePlaces(upTo: SequenceNumber(stable - min(stable, window)))
+    fold.removePositions(upTo: SequenceNumber(stable - min(stable, window)))
     isArchiveDue = !unarchived.isEmpty
     if let rewrittenSize, size > 2 * rewrittenSize { isRewriteDue = true }
   }

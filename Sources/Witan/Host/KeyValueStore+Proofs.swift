@@ -25,21 +25,21 @@ extension KeyValueStore {
 
   /// The key's index among the entries, and the chunks that contain the entries there.
   package struct Proof: Canonical {
-    package let place: UInt32
+    package let index: UInt32
     package let shown: SnapshotProof
 
-    package init(place: UInt32, shown: SnapshotProof) {
-      self.place = place
+    package init(index: UInt32, shown: SnapshotProof) {
+      self.index = index
       self.shown = shown
     }
 
     package func encode(to writer: inout ByteWriter) {
-      writer.write(place)
+      writer.write(index)
       writer.write(shown)
     }
 
     package init(from reader: inout ByteReader) throws(Malformed) {
-      place = try reader.readUInt32()
+      index = try reader.readUInt32()
       shown = try SnapshotProof(from: &reader)
     }
   }
@@ -48,15 +48,15 @@ extension KeyValueStore {
   public func prove(_ query: [UInt8], in tree: ChunkTree) -> ProvedAnswer? {
     var looked: [Range<Int>] = []
     do throws(Unproved) {
-      let place = try SortedEntries { (range) throws(Unproved) in
+      let index = try SortedEntries { (range) throws(Unproved) in
         try Self.bytes(range, of: tree)
-      }.place(of: query)
+      }.index(of: query)
       let finding = try SortedEntries { (range) throws(Unproved) in
         looked.append(range)
         return try Self.bytes(range, of: tree)
-      }.finding(of: query, at: place)
+      }.finding(of: query, at: index)
       guard let shown = SnapshotProof(of: looked, in: tree) else { return nil }
-      let proof = Proof(place: UInt32(place), shown: shown)
+      let proof = Proof(index: UInt32(index), shown: shown)
       return ProvedAnswer(answer: finding.bytes, proof: proof.encoded)
     } catch { return nil }
   }
@@ -74,7 +74,7 @@ extension KeyValueStore {
     do { claim = try Proof(decoding: proof) } catch { throw .malformed(error) }
     let shown = try claim.shown.opened(under: state)
     let entries = try SortedEntries { (range) throws(Unproved) in try shown.bytes(range) }
-    let finding = try entries.finding(of: query, at: Int(claim.place))
+    let finding = try entries.finding(of: query, at: Int(claim.index))
     guard finding.bytes == answer else { throw .otherAnswer }
   }
 }

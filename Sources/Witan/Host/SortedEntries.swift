@@ -39,7 +39,7 @@ struct SortedEntries {
   }
 
   /// The number of entries with a smaller key: the index at which the key is or would be.
-  func place(of key: [UInt8]) throws(Unproved) -> Int {
+  func index(of key: [UInt8]) throws(Unproved) -> Int {
     var low = 0
     var high = count
     while low < high {

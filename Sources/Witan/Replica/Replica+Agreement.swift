@@ -28,7 +28,7 @@ extension Replica {
       return .equivocation
     }
     guard hasRoom(for: proposal.body) else { return .overQuota }
-    place(proposal.body.header, signature: proposal.signed.signature, .unlinked)
+    setProposal(proposal.body.header, signature: proposal.signed.signature, .unlinked)
     window[sequence].keep(proposal.body)
     advance(from: sequence, into: &effects)
     return nil
@@ -94,7 +94,9 @@ extension Replica {
   }
 
   /// Assigns a block to its slot in this view. From now on only votes for this block count.
-  mutating func place(_ header: BlockHeader, signature: Signature, _ state: Slot.Proposal.State) {
+  mutating func setProposal(
+    _ header: BlockHeader, signature: Signature, _ state: Slot.Proposal.State
+  ) {
     window[header.height].proposal = Slot.Proposal(
       header: header, signature: signature, acceptedAt: now, state: state)
     window[header.height].prepares.count(header.digest, members: current.members)

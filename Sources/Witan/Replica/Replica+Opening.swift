@@ -261,7 +261,7 @@ extension Replica {
     for (header, signature) in zip(selection.headers, signatures)
     where window.contains(header.height) {
       let (sequence, digest) = (header.height, header.digest)
-      place(header, signature: signature, .linked)
+      setProposal(header, signature: signature, .linked)
       window[sequence].proposal?.isVotedFor = isLeader
       effects.report(.accepted(sequence, digest, view))
       if let block = window[sequence].block(digest) {

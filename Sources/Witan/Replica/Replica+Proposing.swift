@@ -49,7 +49,7 @@ extension Replica {
   }
 
   /// The sequence of the leader's next block, or nil if the pipeline or the window is full.
-  var nextPlace: SequenceNumber? {
+  var nextToPropose: SequenceNumber? {
     let undecided = firstUndecided
     var sequence = undecided
     while window.contains(sequence),
@@ -67,7 +67,7 @@ extension Replica {
   /// requests are waiting.
   mutating func askForRequests(into effects: inout Effects) {
     guard proposer.demand.ready > 0, phase == .active, isLeader, execution.isTrusted,
-      !proposer.isAsking, !proposer.isWaiting || proposer.hasWaited, let index = nextPlace
+      !proposer.isAsking, !proposer.isWaiting || proposer.hasWaited, let index = nextToPropose
     else { return }
     // After a refusal, a block may be refused again, and would take the next ones along.
     guard proposer.limit > 1 || awaitedVerdicts.isEmpty else { return }
@@ -105,7 +105,7 @@ extension Replica {
         return room >= 0
       })
     if room < 0 { effects.append(.returned(Array(offered.dropFirst(requests.count)))) }
-    guard !requests.isEmpty, isLeader, phase == .active, let sequence = nextPlace,
+    guard !requests.isEmpty, isLeader, phase == .active, let sequence = nextToPropose,
       let parent = parent(of: sequence)
     else {
       if !requests.isEmpty { effects.append(.returned(requests)) }
@@ -117,7 +117,7 @@ extension Replica {
       height: sequence, previous: parent.digest, proposer: id,
       timestamp: max(timeOfDay, parent.timestamp), epoch: current.epoch, requests: requests)
     let proposal = sign(.prePrepare, view: view, sequence: sequence, digest: block.digest)
-    place(block.header, signature: proposal.signature, .linked)
+    setProposal(block.header, signature: proposal.signature, .linked)
     window[sequence].keep(block)
     advance(from: sequence, into: &effects)
     return nil

@@ -61,7 +61,7 @@ extension Replica {
         let selection = Selection(of: opened.viewChanges, chain: chain)
         for (header, signature) in zip(selection.headers, opened.newView.body.proposals)
         where window.contains(header.height) {
-          place(header, signature: signature, .linked)
+          setProposal(header, signature: signature, .linked)
         }
       } else {
         // The journal of a correct host always contains the view-changes. Without them, this
@@ -78,11 +78,11 @@ extension Replica {
     }
   }
 
-  private mutating func restore(_ place: Journal.Recovery.Position) {
-    let sequence = place.sequence
+  private mutating func restore(_ offset: Journal.Recovery.Position) {
+    let sequence = offset.sequence
     guard window.keeps(sequence) else { return }
-    let lock = place.lock?.epoch == current.epoch ? place.lock : nil
-    if let decision = place.decision(in: current.epoch), lock != nil || sequence <= window.low {
+    let lock = offset.lock?.epoch == current.epoch ? offset.lock : nil
+    if let decision = offset.decision(in: current.epoch), lock != nil || sequence <= window.low {
       window[sequence].decision = decision.certificate
       window[sequence].add(decision.block, limit: .max)
     }
@@ -90,14 +90,14 @@ extension Replica {
     let latest = max(window[sequence].decision?.view ?? 0, lock?.view ?? 0)
     if latest > view { (view, phase) = (latest, .changingView) }
     guard window.contains(sequence) else { return }
-    if let proposal = place.proposal, proposal.statement.epoch == current.epoch,
+    if let proposal = offset.proposal, proposal.statement.epoch == current.epoch,
       proposal.statement.view == votedView
     {
-      self.place(proposal.body.header, signature: proposal.signed.signature, .linked)
+      self.setProposal(proposal.body.header, signature: proposal.signed.signature, .linked)
     }
     window[sequence].lock = lock
     for digest in [window[sequence].proposedDigest, window[sequence].lockDigest] {
-      guard let digest, window[sequence].block(digest) == nil, let block = place.block(digest)
+      guard let digest, window[sequence].block(digest) == nil, let block = offset.block(digest)
       else { continue }
       window[sequence].add(block, limit: .max)
     }

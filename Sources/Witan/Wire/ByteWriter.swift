@@ -97,9 +97,9 @@ public struct ByteWriter: Sendable {
   @inline(__always)
   public mutating func write(raw content: UnsafeRawBufferPointer) {
     reserve(content.count)
-    let places = count..<count + content.count
-    write { UnsafeMutableRawBufferPointer(rebasing: $0[places]).copyMemory(from: content) }
-    count = places.upperBound
+    let range = count..<count + content.count
+    write { UnsafeMutableRawBufferPointer(rebasing: $0[range]).copyMemory(from: content) }
+    count = range.upperBound
   }
 
   /// Appends a count and the values.

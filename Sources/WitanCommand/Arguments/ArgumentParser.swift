@@ -26,7 +26,7 @@ struct ArgumentParser<Root: Sendable>: Sendable {
         operands.append(argument)
       }
     }
-    try take(operands, into: &root)
+    try assign(operands, into: &root)
   }
 
   private func parseOption(
@@ -66,17 +66,15 @@ struct ArgumentParser<Root: Sendable>: Sendable {
     if let found = options.first(where: { "--\($0.syntax.name)" == spelling }) { return found }
     let problem = "there is no option \(spelling.quotedIfNeeded)"
     let spellings = options.map { "--\($0.syntax.name)" } + ["--help"]
-    if let guess = Suggestion.nearest(to: spelling, among: spellings) {
-      throw Diagnostic(problem, remedy: "did you mean \(guess)?")
-    }
-    let double = "-\(spelling)"
-    if spellings.contains(double) { throw Diagnostic(problem, remedy: "did you mean \(double)?") }
+    let guess = spellings.contains("-\(spelling)") ? "-\(spelling)" : spelling
+    let hint = spelling.hasPrefix("--") ? "" : "; put -- before an operand that begins with a dash"
     throw Diagnostic(
       problem,
-      remedy: "see --help for the options; put -- before an operand that begins with a dash")
+      remedy: Suggestion.remedy(for: guess, among: spellings) ?? "see --help for the options\(hint)"
+    )
   }
 
-  private func take(_ texts: [String], into root: inout Root) throws(Diagnostic) {
+  private func assign(_ texts: [String], into root: inout Root) throws(Diagnostic) {
     var rest = texts[...]
     for parameter in parameters {
       guard case .operand(let arity) = parameter.syntax.role else { continue }

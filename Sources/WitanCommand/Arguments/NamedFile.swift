@@ -6,7 +6,7 @@ struct NamedFile: Hashable, Sendable {
   let parameter: ParameterSyntax
   let path: String
 
-  /// Throws if a command would overwrite a file that it reads, under whatever path.
+  /// Throws if a command would overwrite a key, or a file that it reads, under whatever path.
   static func check(_ files: [NamedFile]) throws(Diagnostic) {
     let read = Set(
       files.filter { !$0.parameter.isWritten }.flatMap { file in
@@ -15,9 +15,11 @@ struct NamedFile: Hashable, Sendable {
           + file.parameter.filesInFolder.map { "\(file.path)/\($0)" }
       }.compactMap(identity))
     for file in files where file.parameter.isWritten {
-      guard let identity = identity(of: file.path), read.contains(identity) else { continue }
+      guard let identity = identity(of: file.path) else { continue }
+      let isKey = (try? TextFile.read(file.path, limit: 1 << 10))?.hasPrefix("witan-key ") == true
+      guard isKey || read.contains(identity) else { continue }
       throw Diagnostic(
-        "--\(file.parameter.name) \(file.path.quotedPath) would overwrite a file that is read",
+        "--\(file.parameter.name) \(file.path.quotedPath) would overwrite \(isKey ? "a key" : "a file that is read")",
         remedy: "give another name")
     }
   }

@@ -14,10 +14,7 @@ final class LineFile {
     (self.path, self.isWritable) = (path, isWritable)
     descriptor = open(path, (isWritable ? O_RDWR | O_CREAT : O_RDONLY) | O_CLOEXEC, 0o666)
     sink = DescriptorSink(descriptor, named: path.quotedPath)
-    guard descriptor >= 0 else {
-      throw Diagnostic(
-        "can't open it: \(String(cString: strerror(errno)))", remedy: "check the path", in: path)
-    }
+    guard descriptor >= 0 else { throw Diagnostic(path, cannot: "open", code: errno) }
     guard !isWritable || Descriptor.claim(descriptor) else { throw Diagnostic(busy: path) }
   }
 
@@ -40,7 +37,7 @@ final class LineFile {
       guard count != 0 else { break }
       guard count > 0 else {
         if errno == EINTR { continue }
-        throw failure("read")
+        throw Diagnostic(path, cannot: "read", code: errno)
       }
       buffer += piece[..<count]
       var start = 0
@@ -64,7 +61,7 @@ final class LineFile {
     }
     guard isWritable else { return }
     guard ftruncate(descriptor, offset) == 0, lseek(descriptor, offset, SEEK_SET) == offset else {
-      throw failure("write")
+      throw Diagnostic(path, cannot: "write", code: errno)
     }
     if isFirstIncomplete { try append("") }
   }
@@ -77,12 +74,5 @@ final class LineFile {
     sink.write(line + "\n")
     sink.flush()
     if let loss { throw loss }
-  }
-
-  private func failure(_ verb: String) -> Diagnostic {
-    Diagnostic.environment(
-      "can't \(verb) it: \(String(cString: strerror(errno)))",
-      remedy: "check the path and the disk",
-      at: Diagnostic.Location(file: path))
   }
 }

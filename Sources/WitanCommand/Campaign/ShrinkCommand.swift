@@ -24,7 +24,7 @@ enum ShrinkCommand {
       .option(
         "kind", \.kind, .oneOf(placeholder: "KIND"),
         "kind of violation to keep, like fork or liveness"),
-      .option("budget", \.budget, .integer(1...10_000_000), "maximum number of runs"),
+      .option("runs", \.budget, .integer(1...10_000_000), "maximum number of runs"),
     ],
     examples: [
       Example(
@@ -87,7 +87,7 @@ enum ShrinkCommand {
     output.line(
       "reduced from \(scenario.statements) to \(best.statements) statements in "
         + "\(Human.count(shrinker.attempts)) runs"
-        + (shrinker.isFinished ? "" : ", the maximum; more may be possible with a larger --budget"))
+        + (shrinker.isFinished ? "" : ", the maximum; more may be possible with a larger --runs"))
     output.record([
       "kind": .string(shrinker.kind.rawValue), "detail": .string(detail),
       "scenario": .string(best.description), "statements": .count(best.statements),

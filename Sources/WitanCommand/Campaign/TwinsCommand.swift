@@ -32,7 +32,7 @@ enum TwinsCommand {
         "maximum number of scenarios, taken evenly from all; default: all"),
       .jobs(\.jobs),
       .option(
-        "budget", \.budget, .integer(1...10_000_000), "maximum runs to shrink a failing scenario"),
+        "shrink", \.budget, .integer(1...10_000_000), "maximum runs to shrink a failing scenario"),
       .option("out", \.out, .file, "file for a failing scenario, which is also printed"),
     ],
     examples: [
@@ -71,7 +71,7 @@ enum TwinsCommand {
     var found: Finding?
     try OrderedWork(size: options.jobs).run("scenarios", WorkRange(total: total), output) {
       () -> Scenario? in
-      while begun < total, index < space.places {
+      while begun < total, index < space.indexCount {
         index += 1
         guard let scenario = space.scenario(at: index - 1) else { continue }
         begun += 1
@@ -116,7 +116,7 @@ enum TwinsCommand {
     output.record([
       "replicas": .count(space.replicas), "rounds": .count(space.rounds),
       "twins": .count(space.twins), "scenarios": .unsigned(done), "of": .unsigned(space.count),
-      "places": .unsigned(space.places), "violations": .array(violations),
+      "places": .unsigned(space.indexCount), "violations": .array(violations),
       "wallSeconds": .number(wall),
     ])
     if let smallest, let path = options.out {

@@ -46,7 +46,7 @@ enum Shell: String, CaseIterable, Sendable {
       _witan() {
         local word=${COMP_WORDS[COMP_CWORD]#=} offers files=
         offers=$(witan completions bash --after "${COMP_WORDS[*]:0:COMP_CWORD}" | cut -f 1)
-        [[ $offers != *:files* ]] || files=-f
+        [[ $offers != *:files* ]] || { files=-f && compopt -o filenames 2>/dev/null; }
         mapfile -t COMPREPLY < <(compgen $files -W "${offers//:files}" -- "$word")
       }
       complete -F _witan witan
@@ -66,9 +66,11 @@ enum Shell: String, CaseIterable, Sendable {
     case .fish:
       """
       function __witan_offers
-        set -l offers (witan completions fish --after (commandline -opc | string join ' '))
-        string match -v ':files*' -- $offers
-        string match -q ':files*' -- $offers; and __fish_complete_path (commandline -ct)
+        set -l option (commandline -ct | string match -r -- '^--[^=]*=')
+        set -l offers (witan completions fish --after (string join ' ' -- (commandline -opc) $option))
+        set -l word (commandline -ct | string unescape | string replace -r -- '^--[^=]*=' '')
+        string match -q ':files*' -- $offers; and set -a offers (__fish_complete_path "$word")
+        printf "$option%s\\n" (string match -v ':files*' -- $offers)
       end
       complete -c witan -f -a '(__witan_offers)'
       """
@@ -90,7 +92,11 @@ extension CommandSyntax {
       if !isValue { command = command.subcommands.first { $0.name == word } ?? command }
     }
     if let awaited { return offers(awaited.candidates) }
-    return command.offers(.commands) + command.operands.flatMap { offers($0.candidates) }
+    // A file that all subcommands read may come before them.
+    let isShared = command.subcommands.allSatisfy { $0.operands.first?.candidates == .files }
+    let operands = isShared ? command.subcommands.first?.operands : nil
+    return command.offers(.commands)
+      + (operands ?? command.operands).flatMap { offers($0.candidates) }
       + (command.options + shared).map { Candidate("--\($0.name)", meaning: $0.help) }
   }
 

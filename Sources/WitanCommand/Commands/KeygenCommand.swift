@@ -20,10 +20,7 @@ enum KeygenCommand {
     guard let out = options.out else {
       throw Diagnostic("--out is missing", remedy: "give --out FILE")
     }
-    guard let key = Ed25519.SecretKey.random() else {
-      throw Diagnostic.environment(
-        "the system provides no random numbers", remedy: "check /dev/urandom")
-    }
+    let key = try newKey()
     do throws(KeyFile.Failure) { try KeyFile.write(key, to: out) } catch {
       if case .system(let step, let path, let code) = error {
         throw Diagnostic(path, cannot: step, code: code)
@@ -33,5 +30,10 @@ enum KeygenCommand {
     output.line("\(key.publicKey.hex)")
     output.record(["file": .string(out), "publicKey": .string(key.publicKey.hex)])
     return .success
+  }
+
+  static func newKey() throws(Diagnostic) -> Ed25519.SecretKey {
+    if let key = Ed25519.SecretKey.random() { return key }
+    throw .environment("the system provides no random numbers", remedy: "check /dev/urandom")
   }
 }

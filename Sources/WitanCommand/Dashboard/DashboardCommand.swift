@@ -18,18 +18,18 @@ enum DashboardCommand {
     discussion: [
       "Serves until it is interrupted. Simulations run as processes of witan, and give the same results as "
         + "the commands that the page shows. Their files are deleted at the end.",
-      "node_getSlashable answers from --node, or else from --events. Each node of witan cluster serves the same "
+      "node_getSlashable answers from --rpc, or else from --events. Each node of witan cluster serves the same "
         + "pages by itself.",
     ],
     options: Options(),
     parameters: [
       .option("events", \.events, .file, "events to explore"),
-      .option("node", \.node, .url, "a node to watch"),
+      .option("rpc", \.node, .url, "a node to watch"),
     ] + ServiceOptions.parameters(default: "\(usualAddress)").map { $0.lifted(into: \.service) },
     examples: [
       Example("witan dashboard", "serves the pages at http://127.0.0.1:8700"),
       Example("witan dashboard --events run.sqlite", "also opens a recording"),
-      Example("witan dashboard --node http://127.0.0.1:8600", "also watches a node"),
+      Example("witan dashboard --rpc http://127.0.0.1:8600", "also watches a node"),
     ]
   ) { options, output in
     var signals = Signals()
@@ -55,7 +55,7 @@ enum DashboardCommand {
     if let file = options.events, options.node == nil {
       offer.methods.append(
         .getSlashable(memory: 1_000) {
-          try lab.ask(["events", file, "inactivity", "--window", "\($0)"])
+          try lab.ask(["events", file, "inactivity", "--epochs", "\($0)"])
         })
     }
     if let node = options.node {

@@ -27,7 +27,7 @@ enum InactivityCommand {
     parameters: [
       .operand(\.file, .file, isRequired: true, "events recorded by witan rollup --events"),
       .option(
-        "window", \.window, .integer(1...1_000), "number of epochs for rates"),
+        "epochs", \.window, .integer(1...1_000), "number of epochs for rates"),
       .option(
         "node", \.node, .integer(0...100_000),
         "trusted node (default: the one that received most blocks)"),
@@ -113,7 +113,7 @@ extension InactivityCommand.Options {
     ]
     guard let question = questions.first(where: { $0.isAsked }) else { return }
     let others = [
-      ("window", window != InactivityWatch.usualWindow), ("node", node != nil),
+      ("epochs", window != InactivityWatch.usualWindow), ("node", node != nil),
       ("epoch", epoch != nil), ("validator", validator != nil),
     ]
     for (name, isGiven) in others

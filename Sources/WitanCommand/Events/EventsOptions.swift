@@ -33,7 +33,7 @@ struct EventsOptions: Sendable {
     .option("at", \.instant, .duration(), "time of the view (default: the end)"),
     .option("from", \.start, .duration(), "start of the time range"),
     .option("until", \.end, .duration(), "end of the time range"),
-    .repeatable("kind", \.kinds, .eventKind, "kind of events: block_proposed"),
+    .repeatable("kind", \.kinds, .eventKind, "kind of events, like BLOCK_PROPOSED"),
     .option(
       "epoch", \.epoch, .integer(0...UInt64.max), "epoch of a validator's summary"),
     .option(

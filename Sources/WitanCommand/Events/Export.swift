@@ -23,9 +23,9 @@ struct Export {
       events.removeAll { !options.filter.contains($0) }
       var wanted: [Event] = []
       for event in events {
-        let place = page.next()
-        if place == .within { wanted.append(event) }
-        if place == .after { break }
+        let position = page.next()
+        if position == .within { wanted.append(event) }
+        if position == .after { break }
       }
       writer?.write(wanted[...])
       if let failure = writer?.failure { throw failure }

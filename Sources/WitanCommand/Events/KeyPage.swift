@@ -34,8 +34,8 @@ struct KeyPage {
       throw Diagnostic("it has no slot \(slot)", remedy: "leave out --slot to list all", in: file)
     }
     output.record((result.facts + [Fact("events", .array(steps.map(\.json)))]).json)
-    let place = result.epoch.map { ", in epoch \($0)" } ?? ""
-    output.line(output.paint("Slot \(slot)\(place): \(result.words)", .strong))
+    let location = result.epoch.map { ", in epoch \($0)" } ?? ""
+    output.line(output.paint("Slot \(slot)\(location): \(result.words)", .strong))
     var table = Table([.init("", .right), .init(""), .init(""), .init("")])
     for event in steps {
       let since = event.time - (result.start ?? 0)

@@ -18,11 +18,11 @@ struct ViewPage {
       memory: memory ?? ValidatorView.usualMemory)
     let slot = view.observed.slots.last?.slot
     let epoch = slot.flatMap { view.observed.epoch(of: $0) }
-    let place = slot.map { slot in
+    let location = slot.map { slot in
       ", in slot \(slot)\(epoch.map { " of epoch \($0)" } ?? "")"
     }
     let instant = options.instant.map { "at \(Human.time($0))" } ?? "at the end"
-    output.line(output.paint("Validator \(validator) \(instant)\(place ?? ""):", .strong))
+    output.line(output.paint("Validator \(validator) \(instant)\(location ?? ""):", .strong))
     let (facts, slots) = (facts(of: view), slots(of: view))
     output.record((facts + [Fact("slots", .array(slots.map(\.json)))]).json)
     output.table(facts.table, indent: 2)

@@ -21,7 +21,7 @@ struct ExperimentFile {
     do throws(JSON.Malformed) { (content, offsets) = try JSON.located(parsing: text) } catch {
       throw Diagnostic(
         "it isn't valid JSON", remedy: "write \(error.expected) here",
-        at: Self.place(in: path, text, at: error.offset))
+        at: Self.position(in: path, text, at: error.offset))
     }
     try self.init(content, from: path, text, offsets)
   }
@@ -89,10 +89,11 @@ struct ExperimentFile {
       .compactMap { offsets[Array(fault.subject.prefix($0))] }.first
     return Diagnostic(
       "\(subject) \(fault.problem)", remedy: fault.remedy,
-      at: known.map { place(in: path, text, at: $0) } ?? Diagnostic.Location(file: path))
+      at: known.map { position(in: path, text, at: $0) } ?? Diagnostic.Location(file: path))
   }
 
-  private static func place(in path: String, _ text: String, at offset: Int) -> Diagnostic.Location
+  private static func position(in path: String, _ text: String, at offset: Int)
+    -> Diagnostic.Location
   {
     let before = String(decoding: text.utf8.prefix(offset), as: UTF8.self)
     let lines = before.split(separator: "\n", omittingEmptySubsequences: false)

@@ -23,6 +23,6 @@ struct ExperimentRecord: JournalledResults {
   mutating func add(entry: JSON) -> Bool {
     // A second list of figures would change the meaning of the numbers before it.
     guard entry["figures"] == nil || results.figures.isEmpty else { return false }
-    return results.take(entry)
+    return results.add(line: entry)
   }
 }

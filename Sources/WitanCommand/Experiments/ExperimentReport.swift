@@ -124,11 +124,11 @@ struct ExperimentReport {
 
   private func json(_ point: Int, arm: Int) -> JSON {
     let levels = zip(experiment.dimensions, experiment.points[point].levels)
-    let place = levels.map { dimension, level in
+    let location = levels.map { dimension, level in
       JSON.Member(
         key: dimension.name, value: Double(level.name).map(JSON.number) ?? .string(level.name))
     }
-    var members: [JSON.Member] = [.init(key: "at", value: .object(place))]
+    var members: [JSON.Member] = [.init(key: "at", value: .object(location))]
     if hasVariants {
       members.append(.init(key: "variant", value: .string(experiment.arms[arm].name)))
     }

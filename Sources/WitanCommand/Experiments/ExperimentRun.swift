@@ -43,8 +43,8 @@ struct ExperimentRun {
 
   /// Whether a run belongs to this shard.
   private func isMine(_ run: Experiment.Run) -> Bool {
-    let place = run.point * experiment.seeds + run.trial
-    return UInt64(place) % options.shard.count == options.shard.index - 1
+    let position = run.point * experiment.seeds + run.trial
+    return UInt64(position) % options.shard.count == options.shard.index - 1
   }
 
   private func explore(

@@ -23,7 +23,7 @@ enum LedgerCommand {
     subcommands: [show, balance, ClaimSubmission.command, verify])
 
   private static let folder = Parameter<Options>.operand(
-    \.path, .text("FOLDER", .files), isRequired: true, "a saved ledger"
+    \.path, .text("DIR", .files), isRequired: true, "a saved ledger"
   ).reading(SavedLedger.fileName)
 
   private static let show = subcommand(
@@ -37,17 +37,18 @@ enum LedgerCommand {
   private static let balance = subcommand(
     "balance", "print an account, or a validator with its owner's account",
     [
-      folder, .option("key", \.key, .hexadecimal("KEY"), "public key of an account"),
+      folder, .option("account", \.key, .hexadecimal("KEY"), "public key of an account"),
       .option("validator", \.validator, .integer(0...UInt32.max), "number of a validator"),
     ],
     examples: [
       Example("witan ledger balance out --validator 2", "prints validator 2"),
-      Example("witan ledger balance out --key KEY --json", "prints an account as JSON"),
+      Example("witan ledger balance out --account KEY --json", "prints an account as JSON"),
     ]
   ) { options, output in
     guard (options.key == nil) != (options.validator == nil) else {
       throw Diagnostic(
-        "an account or a validator is missing", remedy: "give either --key KEY or --validator N")
+        "an account or a validator is missing", remedy: "give either --account KEY or --validator N"
+      )
     }
     let report = LedgerReport(saved: try SavedLedger(options.path ?? ""), output: output)
     if let key = options.key { try report.printAccount(of: key) }

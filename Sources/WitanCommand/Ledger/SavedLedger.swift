@@ -1,3 +1,4 @@
+import Glibc
 import Witan
 import WitanLedger
 import WitanLedgerSimulation
@@ -15,11 +16,11 @@ struct SavedLedger {
 
   /// Opens a ledger for reading, and checks all its records.
   init(_ folder: String) throws {
-    guard TextFile.isFolder(folder) else {
-      throw Diagnostic(
-        "it isn't a folder", remedy: "give one that witan simulate --save-ledger wrote", in: folder)
-    }
     let file = "\(folder)/\(Self.fileName)"
+    guard access(file, F_OK) == 0 else {
+      throw Diagnostic(
+        "it has no ledger", remedy: "give a folder of witan simulate --save-ledger", in: folder)
+    }
     (height, ledger) = try InvalidLedger.wrapping(file) {
       guard let latest = try TreeStore(SQLiteBacking(path: file, isReadOnly: true)).latest() else {
         throw TreeFault.unreadable("it has no state")

@@ -37,7 +37,7 @@ struct ClaimSubmission {
     // The deposit of a claim that isn't proved would be lost.
     guard let claim, ruling.isProved else {
       output.warning(
-        "the claim isn't proved, so nothing was sent; see witan judge \(path.shellWord)")
+        "\(path.quotedPath) isn't proved, so it wasn't sent; see witan judge \(path.shellWord)")
       return .bad
     }
     let (client, signer) = (try options.client(), Signer(try options.secret()))
@@ -51,7 +51,7 @@ struct ClaimSubmission {
       return (proved, try await Self.submit(settle, "settlement", with: client), verdicts.count)
     }
     output.show([
-      Fact("claim", .string(claim.digest.hex), "claim"),
+      Fact("file", .string(path), "file"), Fact("claim", .string(claim.digest.hex), "claim"),
       Fact("difficulty", .unsigned(ruling.difficulty), "difficulty"),
       Fact("block", .unsigned(proved.rawValue), "proved in block"),
       Fact("settled", .unsigned(settled.rawValue), "settled in block"),

@@ -14,17 +14,19 @@ struct ClientOptions: Sendable {
 
   /// The options that name a network. Commands that need no node have only these.
   static let offline: [Parameter<ClientOptions>] = [
-    .option("cluster", \.cluster, .text("FOLDER", .files), "folder of witan cluster"),
+    .option("cluster", \.cluster, .text("DIR", .files), "folder of witan cluster"),
     .option("genesis", \.genesis, .file, "the network's genesis, instead of --cluster"),
     .option("peers", \.peers, .peers, "some replicas' addresses, instead of --cluster"),
-    .option("checkpoint", \.checkpoint, .file, "a trusted checkpoint to start from"),
+    .option("trust", \.checkpoint, .file, "a trusted checkpoint to start from"),
   ]
 
   private static let online: [Parameter<ClientOptions>] = [
-    .option("key", \.key, .file, "the client's key file (default: a key that is kept for you)"),
+    .option(
+      "key", \.key, .file,
+      "the client's key file (default: one from client.key in --cluster or ~/.local/state/witan)"),
     .option(
       "trust-days", \.trustDays, .integer(1...UInt64(100_000)),
-      "age up to which the genesis or --checkpoint is trusted (default: 14; any with --cluster)"),
+      "age up to which the genesis or --trust is trusted (default: 14; any with --cluster)"),
     .option(
       "timeout", \.timeout, .duration(.milliseconds(1)...Micros.seconds(86_400)),
       "time to wait for the members' answers"),
@@ -67,11 +69,7 @@ struct ClientOptions: Sendable {
         throw Diagnostic("--key: \(error)", remedy: "give the client's key file")
       }
     }
-    guard let secret = ClientKeys.take(in: cluster, for: try genesisAlone().digest) else {
-      throw Diagnostic.environment(
-        "the system provides no random numbers", remedy: "check /dev/urandom")
-    }
-    return secret
+    return try ClientKeys.take(in: cluster, for: genesisAlone().digest) ?? KeygenCommand.newKey()
   }
 
   func client() throws -> Client {
@@ -108,7 +106,7 @@ struct ClientOptions: Sendable {
     } catch ClientFailure.notSent(.expired) {
       throw Diagnostic(
         "the known members are too old to be trusted",
-        remedy: "give a recent --checkpoint, or more --trust-days")
+        remedy: "give a recent --trust, or more --trust-days")
     } catch is CancellationError {
       throw Diagnostic.environment("\(ClientFailure.unknown)", remedy: "see witan client status")
     } catch ClientFailure.superseded {
@@ -132,7 +130,7 @@ struct ClientOptions: Sendable {
     if timeout > quiet { Log.print(.notice, "waiting for equal answers from a quorum of members") }
     try await Task.sleep(for: .microseconds((timeout - quiet).rawValue))
     throw Diagnostic.environment(
-      "no quorum answered within \(timeout); a request may still be executed",
+      "no quorum answered within \(timeout); a write may still be executed later",
       remedy: "see witan client status, or give a longer --timeout")
   }
 }

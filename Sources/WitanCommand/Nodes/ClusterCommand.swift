@@ -22,7 +22,7 @@ enum ClusterCommand {
     options: Options(),
     parameters: [
       .option("replicas", \.replicas, .integer(1...64), "number of nodes (default: 4)"),
-      .option("data", \.data, .text("FOLDER", .files), "folder for everything; required"),
+      .option("data", \.data, .text("DIR", .files), "folder for everything; required"),
       .option("port", \.port, .integer(1...64_000), "port of the first node"),
       .option(
         "http-base", \.httpBase, .integer(1...65_000),
@@ -51,12 +51,12 @@ enum ClusterCommand {
     // Also if one of them can't start.
     defer { for node in nodes { node.process.stop() } }
     for peer in folder.peers {
-      let place = "\(path)/\(peer.replica)"
+      let home = "\(path)/\(peer.replica)"
       let arguments = [
-        "node", "run", "--config", "\(place)/config", "--http", http(peer), "--token-file",
+        "node", "run", "--config", "\(home)/config", "--http", http(peer), "--token-file",
         try folder.tokenFile(),
       ]
-      nodes.append((peer, try ChildProcess(arguments, log: "\(place)/log")))
+      nodes.append((peer, try ChildProcess(arguments, log: "\(home)/log")))
     }
     output.show(
       nodes.map { peer, process in

@@ -70,10 +70,7 @@ struct ClusterFolder: Sendable {
   }
 
   private static func makeKey(_ file: String? = nil) throws -> PublicKey {
-    guard let key = Ed25519.SecretKey.random() else {
-      throw Diagnostic.environment(
-        "the system provides no random numbers", remedy: "check /dev/urandom")
-    }
+    let key = try KeygenCommand.newKey()
     do throws(KeyFile.Failure) { if let file { try KeyFile.write(key, to: file) } } catch {
       throw Diagnostic("\(error)", remedy: "give --data a new folder")
     }

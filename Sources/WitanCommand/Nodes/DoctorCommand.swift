@@ -78,21 +78,22 @@ enum DoctorCommand {
 
   private static func memory() -> Finding {
     access("/dev/shm", W_OK) == 0
-      ? Finding(subject: "older copies", text: "a journal that was replaced by one is noticed")
+      ? Finding(subject: "rollback", text: "a journal that is replaced by an old copy is noticed")
       : Finding(
-        subject: "older copies", text: "can't write to /dev/shm",
+        subject: "rollback", text: "can't write to /dev/shm",
         remedy: "mount it; without it, never replace the journal by an older copy")
   }
 
   private static func disk(_ folder: String) -> Finding {
     let subject = "disk"
     // The data folder may not exist yet.
-    let place = access(folder, F_OK) == 0 ? folder : folder.parentFolder
+    let existing = access(folder, F_OK) == 0 ? folder : folder.parentFolder
     var space = statvfs()
-    guard statvfs(place, &space) == 0, let times = try? DiskProbe.syncTimes(in: place, count: 50)
+    guard statvfs(existing, &space) == 0,
+      let times = try? DiskProbe.syncTimes(in: existing, count: 50)
     else {
       return Finding(
-        subject: subject, text: "can't write to \(place.quotedPath)",
+        subject: subject, text: "can't write to \(existing.quotedPath)",
         remedy: "check its permissions, or give another --data")
     }
     let free = UInt64(space.f_bavail) * UInt64(space.f_frsize)

@@ -87,7 +87,8 @@ enum GenesisCommand {
         applicationRoot: application.root(members, founding), application: founding?.encoded ?? [],
         timestamp: Micros(UInt64(time(nil)) * 1_000_000))
     } catch {
-      throw Diagnostic("no network can start with this: \(error)", remedy: "change it")
+      throw Diagnostic(
+        "no network can start with this: \(error)", remedy: "check --keys and --epoch-length")
     }
   }
 

@@ -121,14 +121,15 @@ struct LoadTest: Sendable {
       Fact("errors", .count(tally.errors), "errors"),
     ])
     if let error = tally.firstError { output.warning("\(error)") }
-    return tally.operations == 0 ? .liveness : .success
+    guard tally.operations == 0 else { return .success }
+    throw Diagnostic.environment("no operation was executed", remedy: "see witan client status")
   }
 
   private func use(_ client: Client, _ number: Int, until end: UInt64) async -> Tally {
     var tally = Tally()
     let value = [UInt8](repeating: 0x61, count: Int(options.size))
-    let operations = (0..<options.bundle).map { place in
-      KeyValueStore.Operation.put(key: Array("load \(number) \(place)".utf8), value: value).bytes
+    let operations = (0..<options.bundle).map { position in
+      KeyValueStore.Operation.put(key: Array("load \(number) \(position)".utf8), value: value).bytes
     }
     while !Task.isCancelled, Stopwatch.wall.nanoseconds < end {
       let start = Stopwatch.wall.nanoseconds

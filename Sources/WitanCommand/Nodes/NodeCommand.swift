@@ -31,7 +31,7 @@ enum NodeCommand {
     [
       .option("genesis", \.genesis, .file, "the network's genesis"),
       .option("key", \.key, .file, "the replica's key file"),
-      .option("data", \.data, .text("FOLDER", .files), "folder for the node's data"),
+      .option("data", \.data, .text("DIR", .files), "folder for the node's data"),
       .option("listen", \.listen, .address, "address for other nodes and clients"),
       .option(
         "advertise", \.advertise, .address,
@@ -41,7 +41,7 @@ enum NodeCommand {
         "replica", \.replica, .integer(0...UInt32.max),
         "the replica's number (default: that of the genesis' member with its key)"),
       .option(
-        "checkpoint", \.checkpoint, .file,
+        "trust", \.checkpoint, .file,
         "a trusted checkpoint for a node that joins later; give the same one at each start"),
       .option(
         "log", \.log, .oneOf(placeholder: "LEVEL"),

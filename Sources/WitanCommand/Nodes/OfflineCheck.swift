@@ -24,7 +24,7 @@ struct OfflineCheck {
       .operands(\.paths, .file, atLeastOne: true, "blocks from node_getCertificate"),
       .option(
         "archives", \.archives,
-        .list(of: .text("FOLDER", .files), count: 1...4_096, example: "r0/data,r1/data"),
+        .list(of: .text("DIR", .files), count: 1...4_096, example: "r0/data,r1/data"),
         "data folders of nodes, for a fork across views"),
     ], network: ClientOptions.offline,
     examples: [
@@ -95,7 +95,7 @@ struct OfflineCheck {
           if client.epoch > verifier.latestEpoch { verifier = client.verifier }
         } catch LightClient.Fault.forgotten(let epoch) where epoch < start.epoch {
           reason =
-            "it is older than the checkpoint; to trust former members, leave out --checkpoint"
+            "it is older than the checkpoint; to trust former members, leave out --trust"
         } catch { reason = "\(error)" }
         var row = [Fact("file", .string(path), name)]
         row.append(Fact("valid", .bool(reason == nil), "valid", nil, reason == nil ? .good : .bad))

@@ -67,7 +67,11 @@ extension Program {
     guard isNamed else { return page(of: path, options.shared) }
 
     guard var current = commands.first(where: { $0.name == rest.first }) else {
-      throw .unknownCommand(rest.first ?? "", among: commands.map(\.name))
+      let word = rest.first ?? ""
+      guard let nested = syntax.tree.dropFirst().first(where: { $0.name == word }) else {
+        throw .unknownCommand(word, among: commands.map(\.name))
+      }
+      throw Diagnostic("there is no command \(word.quoted)", remedy: "did you mean \(nested.call)?")
     }
     path.append(rest.removeFirst())
     while let (index, next) = current.subcommand(in: rest) {
@@ -79,7 +83,8 @@ extension Program {
     }
     guard let parse = current.parse else {
       let names = current.subcommands.map(\.name)
-      guard let word = current.words(in: rest).last.map({ rest[$0] }) else {
+      guard let word = current.words(in: rest).last.map({ rest[$0] }), !word.contains(".")
+      else {
         throw Diagnostic("a command is missing", remedy: "give \(names.listed(by: "or"))")
       }
       throw .unknownCommand(word, among: names)

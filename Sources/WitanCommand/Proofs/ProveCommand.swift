@@ -9,7 +9,7 @@ enum ProveCommand {
     "prove", .prove, "prove the quorum rule and the view change with Z3",
     discussion: [
       "The quorum rule is proved from the code that replicas run, for any number of replicas and any "
-        + "weights. Exits with 1 if a proof fails."
+        + "weights. Examples show what would go wrong with weaker rules. Exits with 1 if a proof fails."
     ],
     options: Options(), parameters: [],
     examples: [
@@ -22,7 +22,9 @@ enum ProveCommand {
       throw Diagnostic.environment("\(error)", remedy: "check Z3 \(SolverContext.version)")
     }
     for proof in proofs {
-      let mark = output.paint(proof.isProved ? "proved" : "FAILED", proof.isProved ? .good : .bad)
+      let mark = output.paint(
+        !proof.isProved ? "FAILED " : proof.expected == .sat ? "example" : "proved ",
+        proof.isProved ? .good : .bad)
       output.line("\(mark)  \(proof.statement) (\(proof.scope))")
       for detail in proof.details { output.line("          \(detail)") }
       output.record([

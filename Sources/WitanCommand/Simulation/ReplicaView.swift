@@ -61,7 +61,7 @@ struct ReplicaView {
     let state =
       inside?.cluster.stateRoots[Int(machine.rawValue)].hex ?? page.state?.root.digits
     // Events contain the state only at checkpoints.
-    let statePlace = inside == nil ? page.state.map { " after #\($0.sequence)" } ?? "" : ""
+    let stateSuffix = inside == nil ? page.state.map { " after #\($0.sequence)" } ?? "" : ""
     let unreachable = unreachable(from: machine, page)
     let convicted = page.convicted.sorted().map { "\($0)" }
     let blockText = block.map { ", block \($0.prefix(8))" } ?? ""
@@ -72,7 +72,7 @@ struct ReplicaView {
       Fact("machine", .count(machine.rawValue)),
       Fact("standing", .string(page.standing.rawValue)),
       Fact("adversaries", .strings(roles(of: page.name))),
-      Fact("lies", .bool(book.roster.lies(machine))),
+      Fact("byzantine", .bool(book.roster.isByzantine(machine))),
       Fact("epoch", .unsigned(page.epoch.rawValue)),
       Fact(
         "view", .unsigned(page.view.rawValue), "view",
@@ -85,7 +85,7 @@ struct ReplicaView {
       Fact("block", .optional(block, JSON.string)),
       Fact(
         "stateRoot", .optional(state, JSON.string), state == nil ? nil : "state",
-        "\(state?.prefix(8) ?? "")\(statePlace)"),
+        "\(state?.prefix(8) ?? "")\(stateSuffix)"),
       Fact(
         "stable", .unsigned(page.stable.rawValue), "stable",
         page.stable == 0 ? "the genesis" : "#\(page.stable)"),
@@ -159,7 +159,7 @@ struct ReplicaView {
   {
     switch page.standing {
     case .running:
-      guard book.roster.lies(machine) else { return ("", nil) }
+      guard book.roster.isByzantine(machine) else { return ("", nil) }
       let roles = roles(of: page.name)
       return (roles.isEmpty ? "Byzantine" : roles.joined(separator: ", "), .doubtful)
     case .halted: return ("halted", .doubtful)

@@ -10,7 +10,7 @@ extension RunReport {
     let counts = run.cluster.misbehaviour(of: culprit.machine)
     let roles = scenario.roles(of: culprit.name)
     let actions: [(name: String, count: UInt64, text: String)] = [
-      ("told", counts.fabricated, "injected"), ("withheld", counts.withheld, "withheld"),
+      ("injected", counts.fabricated, "injected"), ("withheld", counts.withheld, "withheld"),
       ("delayed", counts.delayed, "delayed"), ("ignored", counts.ignored, "ignored"),
       ("misjudged", counts.misjudged, "misjudged"),
       ("crashes", counts.crashes, counts.crashes == 1 ? "crash" : "crashes"),
@@ -18,7 +18,8 @@ extension RunReport {
     let text = actions.filter { $0.count > 0 }.map { "\(Human.count($0.count)) \($0.text)" }
     let convicted =
       culprit.convictedAt.map { "at \(Human.time($0))" }
-      ?? (run.proofs.contains { $0.culprit == culprit.name } ? "by an audit" : "no")
+      ?? (run.proofs.contains { $0.culprit == culprit.name }
+        ? "after the run, by an audit of the journals" : "no")
     return [
       .text("faulty", run.cluster.label(of: culprit.machine), .strong),
       Fact("replica", .count(culprit.name.rawValue)),
@@ -47,7 +48,7 @@ extension RunReport {
     output.line(output.paint("Violations:", .strong))
     let limit = 12
     for violation in judgement.violations.prefix(limit) {
-      let sequence = violation.sequence == 0 ? "" : " #\(violation.sequence)"
+      let sequence = violation.sequence == 0 ? "" : " in block #\(violation.sequence)"
       let node = run.cluster.label(of: violation.node)
       let head = "\(violation.kind.rawValue)\(sequence) at \(node), \(Human.time(violation.time))"
       output.line("  \(output.paint(head, .bad)): \(violation.detail)")
@@ -87,7 +88,7 @@ extension RunReport {
     output.line()
     output.line(output.paint("Evidence:", .strong))
     for (_, proofs) in groups {
-      let more = proofs.count > 1 ? ", and \(proofs.count - 1) more" : ""
+      let more = proofs.count > 1 ? " (\((proofs.count - 1).counted("similar proof")) omitted)" : ""
       output.line("  \(output.paint("\(proofs[0].culprit)", .strong)) \(proofs[0].words)\(more)")
     }
   }

@@ -119,12 +119,13 @@ struct RunReport {
     let quorum = run.cluster.genesis.members.quorum
     let bound = run.cluster.text(of: quorum.faultBound)
     let threshold = run.cluster.text(of: quorum.threshold, roundedUp: true)
-    return "\(Human.count(scenario.replicas)) (faulty: at most \(bound), quorum: \(threshold))"
+    return "\(Human.count(scenario.replicas)) (tolerated faults: \(bound), quorum: \(threshold))"
   }
 
   private var decided: String {
     let decided = run.decided.rawValue
-    return "\(decided)\(decided < scenario.blocks ? " of \(scenario.blocks)" : "") blocks"
+    return decided < scenario.blocks
+      ? "\(decided) of \(scenario.blocks) blocks" : decided.counted("block")
   }
 
   private var claims: String {

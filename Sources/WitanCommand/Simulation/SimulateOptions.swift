@@ -59,7 +59,8 @@ struct SimulateOptions: Sendable {
         "number of Byzantine replicas; default: one for each --adversary"),
       .option(
         "adversary", \.adversaries, .adversaries,
-        "behaviour of the Byzantine replicas, in turns; default: silent; \"list\" explains all"),
+        "behaviour of the Byzantine replicas, in turns; --faulty alone makes them silent; \"list\" explains all"
+      ),
       .repeatable(
         "partition", \.partitions, .partition,
         "cut the network for a while: 1s..3s:0,1|2,3; -> instead of | cuts one direction"),
@@ -68,7 +69,8 @@ struct SimulateOptions: Sendable {
         "crash replicas and restart them: 2@1s..4s; without an end they stay down"),
       .option("scenario", \.file, .file, "start from this scenario; other options change it"),
       .option("save-scenario", \.savedScenario, .file, "write the scenario to this file"),
-      .option("save-ledger", \.savedLedger, .file, "write the last ledger to this folder"),
+      .option(
+        "save-ledger", \.savedLedger, .text("DIR", .files), "write the last ledger to this folder"),
       .option("events", \.events, .file, "record all events in this .sqlite, .jsonl or .csv"),
       .flag("free", \.isFree, "remove the scenario's costs: work takes no virtual time"),
       .flag("trace", \.traces, "print every event, except repetitions"),

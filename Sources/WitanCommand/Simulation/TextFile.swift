@@ -53,6 +53,13 @@ enum TextFile {
     }
   }
 
+  /// Creates an empty file. Throws if there is one already.
+  static func create(_ path: String) throws {
+    let file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o666)
+    guard file >= 0 else { throw failure("create", path) }
+    close(file)
+  }
+
   /// Writes a temporary file in the same folder, and renames it.
   private static func replace(_ path: String, _ old: stat, with bytes: [UInt8]) throws {
     // Replaces the target of a symbolic link, and respects a read-only file.
@@ -82,10 +89,7 @@ enum TextFile {
     var code = bytes.withUnsafeBytes { Descriptor.write($0, to: file) }
     if code == nil, isSynced, fsync(file) != 0 { code = errno }
     if close(file) != 0 { code = code ?? errno }
-    if let code {
-      errno = code
-      throw failure("write", path)
-    }
+    if let code { throw Diagnostic(path, cannot: "write", code: code) }
   }
 
   /// Creates a folder unless it exists, and checks that it is writable.
@@ -121,16 +125,7 @@ enum TextFile {
       && (named.st_dev, named.st_ino) == (own.st_dev, own.st_ino)
   }
 
-  /// Reports `errno`: a wrong path is an input error, anything else an environment failure.
-  private static func failure(_ verb: String, _ path: String) -> any Error {
-    let code = errno
-    let problem = "can't \(verb) it: \(String(cString: strerror(code)))"
-    let index = Diagnostic.Location(file: path)
-    switch code {
-    case ENOENT, ENOTDIR, EISDIR, EACCES, EPERM, ENAMETOOLONG, ELOOP:
-      return Diagnostic(problem, remedy: "check the path", at: index)
-    default:
-      return Diagnostic.environment(problem, remedy: "check the disk, and try again", at: index)
-    }
+  private static func failure(_ verb: String, _ path: String) -> Diagnostic {
+    Diagnostic(path, cannot: verb, code: errno)
   }
 }

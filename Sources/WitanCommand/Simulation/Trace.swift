@@ -38,7 +38,7 @@ struct Trace {
   }
 
   private func name(_ node: NodeID) -> String {
-    roster.label(of: node) + (roster.lies(node) ? "*" : "")
+    roster.label(of: node) + (roster.isByzantine(node) ? "*" : "")
   }
 
   /// Prints the events of one instant, if there is an output.

@@ -193,14 +193,14 @@ extension Event {
   }
 
   fileprivate var outcomeWords: String {
-    let place = sequence.map { "#\($0)" } ?? "?"
+    let location = sequence.map { "#\($0)" } ?? "?"
     return
       switch AskingOutcome(rawValue: detail)
     {
-    case .executed: "executed at \(place)"
+    case .executed: "executed at \(location)"
     case .declined: "declined by the application"
     case .superseded: "superseded by a later request"
-    case .answered: "answered as of \(place)"
+    case .answered: "answered as of \(location)"
     case .unanswered: "no answer"
     case .notTaken: "refused by its own session"
     case .unknown, nil: "unknown whether it was executed"

@@ -21,14 +21,14 @@ struct TraceEntry {
     let clock = Human.decimal(Double(time.rawValue) / 1e6, places: 6).padded(to: 11, .right)
     let node = palette.paint(
       (self.node.map(name) ?? "").padded(to: width), self.node.map { .hue(Int($0.rawValue)) })
-    let place = [view.map { "v\($0)" }, sequence.map { "#\($0)" }].compactMap(\.self)
+    let location = [view.map { "v\($0)" }, sequence.map { "#\($0)" }].compactMap(\.self)
     var rest = title.padded(to: 12)
-    if place.isEmpty, digest == nil {
+    if location.isEmpty, digest == nil {
       rest = detail.isEmpty ? title : "\(rest) \(detail)"
     } else {
       let short = (digest ?? "").prefix(8)
       rest +=
-        " \(place.joined(separator: " ").padded(to: 8)) \(String(short).padded(to: 8))  \(detail)"
+        " \(location.joined(separator: " ").padded(to: 8)) \(String(short).padded(to: 8))  \(detail)"
     }
     while rest.last == " " { rest.removeLast() }
     return

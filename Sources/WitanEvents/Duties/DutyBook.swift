@@ -43,13 +43,13 @@ public struct DutyBook: Sendable {
     case .blockReceived, .blockProposed: recordBlock(event)
     case .attestationCreated: recordAttestation(event, seenBy: event.actor)
     case .attestationOnL1:
-      guard let (epoch, slot) = place(of: event.slot),
+      guard let (epoch, slot) = position(of: event.slot),
         let seat = seat(of: event.actor, in: epoch)
       else { return }
       _ = epochs[epoch].slots[slot].attested.insert(seat, in: SlotDuties.onL1)
     case .equivocationSeen: recordDoubt(event)
     case .callRefused where event.detail == Self.effectsUnavailable:
-      guard let (epoch, slot) = place(of: event.slot) else { return }
+      guard let (epoch, slot) = position(of: event.slot) else { return }
       epochs[epoch].slots[slot].record(.withheldData, by: event.actor, at: event.time)
     case .epochStart, .committeeMember, .slotStart, .proposerAssigned, .slotEnd, .simulationEnd:
       recordTime(event)
@@ -73,8 +73,8 @@ public struct DutyBook: Sendable {
 
   /// The proposer of a slot, if it is online.
   func leader(of slot: UInt32) -> NodeID? {
-    guard let place = place(of: slot) else { return nil }
-    let leader = epochs[place.epoch].slots[place.slot].leader
+    guard let position = position(of: slot) else { return nil }
+    let leader = epochs[position.epoch].slots[position.slot].leader
     return leader != .noNode && isOnline(leader) ? leader : nil
   }
 
@@ -99,7 +99,7 @@ public struct DutyBook: Sendable {
   }
 
   @inline(__always)
-  private func place(of slot: UInt32) -> (epoch: Int, slot: Int)? {
+  private func position(of slot: UInt32) -> (epoch: Int, slot: Int)? {
     var epoch = epochs.count - 1
     while epoch >= 0 {
       let first = epochs[epoch].firstSlot
@@ -119,7 +119,7 @@ extension DutyBook {
     let isOwn = event.kind == .attestationCreated
     // Most events of a log are attestations that other nodes received.
     let row = row(of: node)
-    guard row != nil || isOwn, let (epoch, slot) = place(of: event.slot),
+    guard row != nil || isOwn, let (epoch, slot) = position(of: event.slot),
       let seat = seat(of: event.actor, in: epoch)
     else { return }
     if isOwn { _ = epochs[epoch].slots[slot].attested.insert(seat, in: SlotDuties.made) }
@@ -133,7 +133,7 @@ extension DutyBook {
   private mutating func recordBlock(_ event: Event) {
     let isOwn = event.kind == .blockProposed
     let row = row(of: isOwn ? event.actor : event.subject)
-    guard row != nil || isOwn, let (epoch, slot) = place(of: event.slot) else { return }
+    guard row != nil || isOwn, let (epoch, slot) = position(of: event.slot) else { return }
     if isOwn {
       epochs[epoch].slots[slot].author = event.actor
       epochs[epoch].slots[slot].proposedAt = event.time
@@ -144,7 +144,7 @@ extension DutyBook {
   }
 
   private mutating func recordDoubt(_ event: Event) {
-    guard let (epoch, slot) = place(of: event.slot) else { return }
+    guard let (epoch, slot) = position(of: event.slot) else { return }
     epochs[epoch].slots[slot].record(.equivocation, by: event.subject, at: event.time)
     guard let row = row(of: event.actor), row < epochs[epoch].slots[slot].nodes.count else {
       return
@@ -166,10 +166,10 @@ extension DutyBook {
       if let seat { seats[index] = Int16(seat) }
     case .slotStart: openSlot(event)
     case .slotEnd:
-      if let place = place(of: event.slot) { end(place.epoch) }
+      if let position = position(of: event.slot) { end(position.epoch) }
     case .simulationEnd: end(epochs.count)
     default:
-      guard let (epoch, slot) = place(of: event.slot) else { return }
+      guard let (epoch, slot) = position(of: event.slot) else { return }
       epochs[epoch].slots[slot].leader = event.subject
       epochs[epoch].slots[slot].assignedAt = event.time
     }
@@ -208,7 +208,7 @@ extension DutyBook {
     case .pendingBlock:
       syncPoint.l2Block = event.value
       syncPoint.l2BlockHash = Fingerprint()
-      guard let (epoch, slot) = place(of: event.slot) else { return }
+      guard let (epoch, slot) = position(of: event.slot) else { return }
       epochs[epoch].slots[slot].pendingAt = event.time
       if epochs[epoch].slots[slot].author == .noNode {
         epochs[epoch].slots[slot].author = event.actor

@@ -18,10 +18,11 @@ extension Diagnostic {
 
   /// A failed system call. A wrong path is an input error; a full disk isn't.
   package init(_ file: String, cannot verb: String, code: Int32) {
-    let isInput = [ENOENT, ENOTDIR, EISDIR, EACCES, EPERM, ENAMETOOLONG, ELOOP].contains(code)
+    let isInput = [EEXIST, ENOENT, ENOTDIR, EISDIR, EACCES, EPERM, ENAMETOOLONG, ELOOP].contains(
+      code)
     self.init(
       file, problem: "can't \(verb) it: \(String(cString: strerror(code)))",
-      remedy: "see where the path leads\(isInput ? "" : ", and try again")",
+      remedy: isInput ? "check the path" : "check the disk, and try again",
       cause: isInput ? .input : .environment)
   }
 }

@@ -102,7 +102,7 @@ public struct Monitor: Sendable {
     case .faultProved: proved(event)
     case .evidencePiece: addPiece(event)
     case .verdictGiven, .rewardPaid, .slashed: recordLedger(event)
-    default: if !roster.lies(event.actor) { recordRound(event) }
+    default: if !roster.isByzantine(event.actor) { recordRound(event) }
     }
   }
 

@@ -53,14 +53,14 @@ extension Statement {
 extension Event {
   /// A description of a proved fault that follows the culprit's name.
   package var faultDescription: String {
-    let place = "\(sequence.map { " at #\($0)" } ?? "") in view \(hops)"
+    let location = "\(sequence.map { " at #\($0)" } ?? "") in view \(hops)"
     let fault = ProvedFault(rawValue: detail)
     if let kind = fault.conflict {
-      return "signed two conflicting \(kind.name) messages\(place)"
+      return "signed two conflicting \(kind.name) messages\(location)"
     }
-    if fault == .overstay { return "voted\(place) after its membership had ended" }
+    if fault == .overstay { return "voted\(location) after its membership had ended" }
     return fault == .omission
-      ? "committed\(place), but left that out of its view-change"
-      : "voted for an invalid block\(place)"
+      ? "committed\(location), but left that out of its view-change"
+      : "voted for an invalid block\(location)"
   }
 }

@@ -47,8 +47,8 @@ public struct ReplicaRecorder: Sendable {
   }
 
   /// Records a machine and its replica's name, and whether the replica is known to be Byzantine.
-  public mutating func present(_ machine: NodeID, as name: ReplicaID, lies: Bool = false) {
-    record(.machinePresent, actor: machine, subject: NodeID(name), detail: lies ? 1 : 0)
+  public mutating func present(_ machine: NodeID, as name: ReplicaID, isByzantine: Bool = false) {
+    record(.machinePresent, actor: machine, subject: NodeID(name), detail: isByzantine ? 1 : 0)
   }
 
   // MARK: Messages

@@ -5,7 +5,7 @@ import Witan
 public struct ReplicaRoster: Sendable {
   struct Entry: Sendable {
     let name: ReplicaID
-    let lies: Bool
+    let isByzantine: Bool
   }
 
   private var entries: [NodeID: Entry] = [:]
@@ -16,9 +16,9 @@ public struct ReplicaRoster: Sendable {
 
   public var machines: [NodeID] { entries.keys.sorted() }
 
-  public var hasByzantineMachines: Bool { entries.values.contains(where: \.lies) }
+  public var hasByzantineMachines: Bool { entries.values.contains(where: \.isByzantine) }
 
-  public func lies(_ node: NodeID) -> Bool { entries[node]?.lies == true }
+  public func isByzantine(_ node: NodeID) -> Bool { entries[node]?.isByzantine == true }
 
   package func name(of node: NodeID) -> ReplicaID? { entries[node]?.name }
 
@@ -31,7 +31,7 @@ public struct ReplicaRoster: Sendable {
 
   public mutating func record(_ event: Event) {
     guard event.kind == .machinePresent, event.actor != .noNode else { return }
-    entries[event.actor] = Entry(name: event.subject.replica, lies: event.detail != 0)
+    entries[event.actor] = Entry(name: event.subject.replica, isByzantine: event.detail != 0)
     end = max(end, Int(event.actor.rawValue) + 1)
   }
 }

@@ -40,23 +40,23 @@ public struct PayloadModel: SlashingModel {
   /// A validator that agrees with no payload doesn't vote.
   public mutating func vote(_ voter: NodeID, in slot: UInt32, knowing book: DutyBook) -> [Slash] {
     beginRound(slot / UInt32(roundLength))
-    var best: (place: Int, score: UInt128)?
-    func consider(_ place: Int, _ payload: Payload) {
+    var best: (position: Int, score: UInt128)?
+    func consider(_ position: Int, _ payload: Payload) {
       guard let score = score(of: payload, in: slot) else { return }
-      if best.map({ score > $0.score }) ?? true { best = (place, score) }
+      if best.map({ score > $0.score }) ?? true { best = (position, score) }
     }
     let own = proposal(of: voter, book)
-    for (place, payload) in payloads.enumerated() where !payload.isExecuted {
+    for (position, payload) in payloads.enumerated() where !payload.isExecuted {
       // A proposer agrees with a payload that is equal to its own.
       guard payload.members == own || agrees(voter, with: payload.members, book) else { continue }
-      consider(place, payload)
+      consider(position, payload)
     }
     if !own.isEmpty, !payloads.contains(where: { $0.members == own }) {
       consider(payloads.count, Payload(members: own))
     }
     guard let best else { return [] }
-    if best.place == payloads.count { payloads.append(Payload(members: own)) }
-    return cast(voteFor: best.place, in: slot)
+    if best.position == payloads.count { payloads.append(Payload(members: own)) }
+    return cast(voteFor: best.position, in: slot)
   }
 
   private mutating func beginRound(_ number: UInt32) {

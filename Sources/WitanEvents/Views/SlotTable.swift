@@ -6,7 +6,7 @@ package struct SlotTable<Element: Sendable>: Sendable {
   package init() {}
 
   /// The index of a slot, or where it would be inserted. Most lookups are for the last slots.
-  private func place(of slot: UInt32) -> Int {
+  private func index(of slot: UInt32) -> Int {
     guard let last = slots.last, slot <= last else { return slots.count }
     if slot == last { return slots.count - 1 }
     var (low, high) = (0, slots.count - 1)
@@ -18,32 +18,32 @@ package struct SlotTable<Element: Sendable>: Sendable {
   }
 
   package subscript(slot: UInt32) -> Element? {
-    let place = place(of: slot)
-    return place < slots.count && slots[place] == slot ? elements[place] : nil
+    let index = index(of: slot)
+    return index < slots.count && slots[index] == slot ? elements[index] : nil
   }
 
   package subscript(slot: UInt32, default element: @autoclosure () -> Element) -> Element {
     get { self[slot] ?? element() }
     _modify {
-      let place = place(of: slot)
-      if place == slots.count || slots[place] != slot {
-        slots.insert(slot, at: place)
-        elements.insert(element(), at: place)
+      let index = index(of: slot)
+      if index == slots.count || slots[index] != slot {
+        slots.insert(slot, at: index)
+        elements.insert(element(), at: index)
       }
-      yield &elements[place]
+      yield &elements[index]
     }
   }
 
   /// The element of the last slot up to this one.
   package func last(upTo slot: UInt32) -> Element? {
-    let place = place(of: slot)
-    if place < slots.count, slots[place] == slot { return elements[place] }
-    return place > 0 ? elements[place - 1] : nil
+    let index = index(of: slot)
+    if index < slots.count, slots[index] == slot { return elements[index] }
+    return index > 0 ? elements[index - 1] : nil
   }
 
   package mutating func forget(before slot: UInt32) {
     guard let first = slots.first, first < slot else { return }
-    let count = place(of: slot)
+    let count = index(of: slot)
     slots.removeFirst(count)
     elements.removeFirst(count)
   }

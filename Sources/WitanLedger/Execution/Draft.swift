@@ -18,14 +18,14 @@ struct Draft {
   init(_ read: @escaping (Digest) throws(LedgerRefusal) -> Record?) { self.read = read }
 
   mutating func record(_ key: StateKey) throws(LedgerRefusal) -> Record? {
-    entries[try place(of: key)].now
+    entries[try index(of: key)].now
   }
 
   mutating func set(_ key: StateKey, _ record: Record?) throws(LedgerRefusal) {
-    entries[try place(of: key)].now = record
+    entries[try index(of: key)].now = record
   }
 
-  private mutating func place(of key: StateKey) throws(LedgerRefusal) -> Int {
+  private mutating func index(of key: StateKey) throws(LedgerRefusal) -> Int {
     let digest = key.digest
     let known =
       entries.count <= Self.linearSearchLimit
@@ -33,13 +33,13 @@ struct Draft {
     if let known { return known }
     let record = try read(digest)
     entries.append(Entry(key: digest, before: record, now: record))
-    let place = entries.count - 1
+    let index = entries.count - 1
     if entries.count == Self.linearSearchLimit + 1 {
-      for (place, entry) in entries.enumerated() { indexes[entry.key] = place }
+      for (index, entry) in entries.enumerated() { indexes[entry.key] = index }
     } else if entries.count > Self.linearSearchLimit {
-      indexes[digest] = place
+      indexes[digest] = index
     }
-    return place
+    return index
   }
 
   /// The changes, sorted by first access. Throws if the total value would change.

@@ -187,10 +187,10 @@ extension TreeProof: Canonical {
       case .stub: shown.append(nil)
       case .fork(let depth):
         guard let left = shown.popLast(), let right = shown.popLast() else { throw .truncated }
-        let place = Int(depth)
-        var parting = place
+        let position = Int(depth)
+        var parting = position
         if let left, let right { parting = left.parting(from: right) }
-        guard parting == place, left?.bit(place) != true, right?.bit(place) != false else {
+        guard parting == position, left?.bit(position) != true, right?.bit(position) != false else {
           throw .invalid("place of an entry")
         }
         shown.append(left ?? right)

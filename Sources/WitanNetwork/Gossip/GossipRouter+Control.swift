@@ -101,11 +101,11 @@ extension GossipRouter {
     for id in want {
       guard peers[slot].wants < parameters.maxHaveLength else { return }
       peers[slot].wants += 1
-      guard let place = seen.find(id), seen[place].verdict == .accepted else { continue }
-      let entry = seen[place]
+      guard let offset = seen.find(id), seen[offset].verdict == .accepted else { continue }
+      let entry = seen[offset]
       guard
         let message = history.give(
-          window: entry.window, place: entry.place, to: peer, times: parameters.retransmission)
+          window: entry.window, offset: entry.offset, to: peer, times: parameters.retransmission)
       else { continue }
       effects.append(.send(.message(message), to: peer))
     }

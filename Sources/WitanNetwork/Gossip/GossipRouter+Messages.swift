@@ -16,8 +16,8 @@ extension GossipRouter {
   ) {
     // Messages of topics without subscription are ignored.
     guard let topic = index(of: message.topic), topics[topic].isJoined else { return }
-    if let place = seen.find(message.id) {
-      recordDuplicate(place, from: slot, at: now, into: &effects)
+    if let offset = seen.find(message.id) {
+      recordDuplicate(offset, from: slot, at: now, into: &effects)
       return
     }
     let peer = peers[slot].node
@@ -103,12 +103,12 @@ extension GossipRouter {
   ) {
     seen.insert(
       .init(
-        id: message.id, arrived: now, first: peer, window: .max, place: .max, verdict: verdict))
-    if verdict == .accepted, let place = seen.find(message.id) { keep(message, place) }
+        id: message.id, arrived: now, first: peer, window: .max, offset: .max, verdict: verdict))
+    if verdict == .accepted, let offset = seen.find(message.id) { keep(message, offset) }
   }
 
   private mutating func keep(_ message: GossipMessage<Payload>, _ index: Int) {
     guard let kept = history.keep(message) else { return }
-    (seen[index].window, seen[index].place) = kept
+    (seen[index].window, seen[index].offset) = kept
   }
 }

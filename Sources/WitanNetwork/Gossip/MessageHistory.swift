@@ -19,7 +19,7 @@ struct MessageHistory<Payload: Sendable>: Sendable {
   }
 
   /// Returns the message's position, or nil if there is no room.
-  mutating func keep(_ message: GossipMessage<Payload>) -> (window: UInt32, place: UInt32)? {
+  mutating func keep(_ message: GossipMessage<Payload>) -> (window: UInt32, offset: UInt32)? {
     let ring = Int(current) % windows.count
     guard windows[ring].count < limit else { return nil }
     windows[ring].append(Kept(message: message))
@@ -28,15 +28,15 @@ struct MessageHistory<Payload: Sendable>: Sendable {
 
   /// A requested message; nil if it is too old or was sent to the neighbour too often.
   mutating func give(
-    window: UInt32, place: UInt32, to peer: NodeIndex, times: Int
+    window: UInt32, offset: UInt32, to peer: NodeIndex, times: Int
   ) -> GossipMessage<Payload>? {
     guard current &- window < windows.count else { return nil }
-    let (ring, place) = (Int(window) % windows.count, Int(place))
-    guard place < windows[ring].count else { return nil }
-    let sent = windows[ring][place].sent.reduce(0) { $1 == peer ? $0 + 1 : $0 }
+    let (ring, offset) = (Int(window) % windows.count, Int(offset))
+    guard offset < windows[ring].count else { return nil }
+    let sent = windows[ring][offset].sent.reduce(0) { $1 == peer ? $0 + 1 : $0 }
     guard sent < times else { return nil }
-    windows[ring][place].sent.append(peer)
-    return windows[ring][place].message
+    windows[ring][offset].sent.append(peer)
+    return windows[ring][offset].message
   }
 
   /// Newest heartbeat first.

@@ -12,7 +12,7 @@ struct SeenMessages: Sendable {
     let first: NodeIndex
     /// The position in the history, if the message was accepted.
     var window: UInt32
-    var place: UInt32
+    var offset: UInt32
     var verdict: Status
   }
 
@@ -38,26 +38,26 @@ struct SeenMessages: Sendable {
     guard !table.isEmpty else { return nil }
     var probe = home(of: id)
     while table[probe] != 0 {
-      let place = Int(table[probe]) - 1
-      if ring[place].id == id { return place }
+      let offset = Int(table[probe]) - 1
+      if ring[offset].id == id { return offset }
       probe = (probe + 1) & (table.count - 1)
     }
     return nil
   }
 
-  subscript(place: Int) -> Entry {
-    get { ring[place] }
-    set { ring[place] = newValue }
+  subscript(offset: Int) -> Entry {
+    get { ring[offset] }
+    set { ring[offset] = newValue }
   }
 
   /// Inserts a new message, and removes the oldest one if the buffer is full.
   mutating func insert(_ entry: Entry) {
     if count == Self.limit { removeOldest() }
     if count == capacity { grow() }
-    let place = (oldest + count) & (capacity - 1)
-    if place == ring.count { ring.append(entry) } else { ring[place] = entry }
+    let offset = (oldest + count) & (capacity - 1)
+    if offset == ring.count { ring.append(entry) } else { ring[offset] = entry }
     count += 1
-    enter(place)
+    enter(offset)
   }
 
   mutating func removeAll(before time: Micros) {
@@ -69,10 +69,10 @@ struct SeenMessages: Sendable {
     return Int(truncatingIfNeeded: mixed >> 32) & (table.count - 1)
   }
 
-  private mutating func enter(_ place: Int) {
-    var probe = home(of: ring[place].id)
+  private mutating func enter(_ offset: Int) {
+    var probe = home(of: ring[offset].id)
     while table[probe] != 0 { probe = (probe + 1) & (table.count - 1) }
-    table[probe] = UInt32(place + 1)
+    table[probe] = UInt32(offset + 1)
   }
 
   private mutating func grow() {
@@ -82,7 +82,7 @@ struct SeenMessages: Sendable {
     ring.reserveCapacity(capacity)
     oldest = 0
     table = [UInt32](repeating: 0, count: 2 * capacity)
-    for place in 0..<count { enter(place) }
+    for offset in 0..<count { enter(offset) }
   }
 
   /// Removes the oldest entry, and moves back the entries that had been displaced by it.

@@ -27,7 +27,7 @@ extension TrustedCheckpoint {
           "it has no stable checkpoint of this network",
           remedy: latest == nil
             ? "wait for \(genesis.parameters.checkpointInterval) blocks, or give another folder"
-            : "give the --checkpoint from which its node started, or another folder",
+            : "give the --trust from which its node started, or another folder",
           in: folder)
     }
     try self.init(latest, members: members, formerMembers: memberships[latest.epoch])

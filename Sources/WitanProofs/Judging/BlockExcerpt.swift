@@ -23,8 +23,8 @@ public struct BlockExcerpt: Equatable, Sendable, Canonical {
     writer.write(header)
     writer.write(digests)
     writer.writeCount(indexes.count)
-    for (place, request) in zip(indexes, requests) {
-      writer.write(UInt32(place))
+    for (position, request) in zip(indexes, requests) {
+      writer.write(UInt32(position))
       writer.write(request)
     }
   }

@@ -113,10 +113,10 @@ public struct ProofMempool<Item: PendingProof>: Sendable {
     for victim in victims { forget(victim.digest) }
   }
 
-  private mutating func enqueue(_ rank: Rank) { order.insert(rank, at: place(of: rank)) }
+  private mutating func enqueue(_ rank: Rank) { order.insert(rank, at: position(of: rank)) }
 
   /// The index of a rank, or where it would be inserted.
-  private func place(of rank: Rank) -> Int {
+  private func position(of rank: Rank) -> Int {
     var (low, high) = (0, order.count)
     while low < high {
       let middle = (low + high) / 2
@@ -189,7 +189,7 @@ public struct ProofMempool<Item: PendingProof>: Sendable {
       guard drafts &- entry.draft > maximumWait else { return }
       guard draft.add(entry.item, entry.bytes) else { continue }
       entries[age.digest]?.isTaken = true
-      order.remove(at: place(of: entry.rank))
+      order.remove(at: position(of: entry.rank))
     }
   }
 
@@ -231,7 +231,7 @@ public struct ProofMempool<Item: PendingProof>: Sendable {
     let author = entry.item.author
     authors[author] = authors[author].flatMap { $0 > 1 ? $0 - 1 : nil }
     for spend in entry.item.spends where spenders[spend] == digest { spenders[spend] = nil }
-    if !entry.isTaken { order.remove(at: place(of: entry.rank)) }
+    if !entry.isTaken { order.remove(at: position(of: entry.rank)) }
     // Compact the list once half of it is stale, at amortised constant cost.
     if ages.count > 64, ages.count > 2 * entries.count {
       let first = firstAge

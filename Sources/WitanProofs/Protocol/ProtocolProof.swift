@@ -32,12 +32,10 @@ public struct ProtocolProof: Hashable, Sendable {
     let solver = try Solver(in: SolverContext(), budget: 50_000_000)
     for (name, term) in assumptions { try solver.add(term, named: name) }
     let found = try solver.check()
-    var details: [String] = []
-    if found == .sat { details = try example(solver.model()) }
+    var details = found == .sat ? try example(solver.model()) : []
     if found == .unsat {
-      details = [
-        "a counterexample would need all of these, which contradict each other: \(try solver.unsatCore().joined(separator: "; "))"
-      ]
+      details =
+        try ["Z3 found that the following is impossible:"] + solver.unsatCore().map { "- \($0)" }
     }
     return ProtocolProof(
       statement: statement, scope: scope, expected: expected, found: found, details: details,

@@ -28,7 +28,8 @@ enum QuorumProofs {
   private static let threshold = Quorum.threshold(of: total, faultBound: bound)
   /// The total weight of members that are only in quorum A, only in B, in both, or in neither. This
   /// covers any number of members with any weights.
-  private static let parts = ["only in A", "only in B", "in both", "in neither"].map(Term.int)
+  private static let parts = ["only in quorum A", "only in quorum B", "in both", "in neither"].map(
+    Term.int)
 
   static func all() throws(SolverFault) -> [ProtocolProof] {
     [
@@ -49,7 +50,8 @@ enum QuorumProofs {
         ]),
       try words(),
       try meeting(
-        bound.term * 2 + 1, "quorums of 2f + 1 need not share a correct replica", "n = 5", .sat,
+        bound.term * 2 + 1, "with a weaker rule, 2f + 1, quorums need not share a correct replica",
+        "n = 5", .sat,
         [("there are five of weight one", total.term .== 5)]),
     ]
   }
@@ -70,8 +72,8 @@ enum QuorumProofs {
       ("there is a member", total.term >= 1),
       ("no voting power is negative", Term.all(parts.map { $0 >= 0 })),
       ("each member is in A, in B, in both or in neither", Term.sum(parts) .== total.term),
-      ("A is a quorum", parts[0] + parts[2] >= quorum),
-      ("B is a quorum", parts[1] + parts[2] >= quorum),
+      ("a set A of members is a quorum", parts[0] + parts[2] >= quorum),
+      ("a set B of members is a quorum", parts[1] + parts[2] >= quorum),
       ("the members in both A and B have at most f voting power", parts[2] <= bound.term),
     ]
     return try ProtocolProof.ask(

@@ -135,19 +135,19 @@ struct ViewChangeModel {
       ("one replica at most is faulty", oneFaulty),
       ("a correct leader proposes one value", proposesOnce),
       ("a correct replica prepares one value a view", preparesOnce),
-      ("it commits what a quorum prepared", commitsWhatIsPrepared),
-      ("it decides what a quorum committed", decidesWhatIsCommitted),
-      ("its view-change shows what it prepared", honestReports),
-      ("it enters the new view by a quorum of view-changes", entersByQuorum),
+      ("a correct replica commits what a quorum prepared", commitsWhatIsPrepared),
+      ("a correct replica decides what a quorum committed", decidesWhatIsCommitted),
+      ("a correct replica's view-change shows what it prepared", honestReports),
+      ("a correct replica enters the new view by a quorum of view-changes", entersByQuorum),
       ("two different values are decided", disagreement),
     ]
     if keepsCertificateRule {
-      rules.append(("it prepares again what a view-change shows", keepsWhatIsShown))
+      rules.append(("a correct replica prepares again what a view-change shows", keepsWhatIsShown))
     }
     let statement =
       keepsCertificateRule
       ? "no two correct replicas decide different values across a view change"
-      : "correct replicas can decide different values if a new view ignores prepared certificates"
+      : "with a weaker rule, new views that ignore prepared certificates, replicas could disagree"
     return try ProtocolProof.ask(
       statement, scope: "n = 4, two views, two values",
       expecting: keepsCertificateRule ? .unsat : .sat, rules, example: run)
@@ -159,28 +159,11 @@ struct ViewChangeModel {
       Self.values.flatMap { value in Self.replicas.map { step(view, $0, value) } }
     }
     var lines = try chosen(Self.replicas.map(faulty), model)
+    if lines.isEmpty { lines = ["no replica is faulty"] }
     for view in Self.views {
       lines.append("view \(view) is led by replica \(view)")
-      if view > 0 { lines += try newViews(model) }
       lines += try chosen(all(prepares, in: view) + all(commits, in: view), model)
       lines += try chosen(all(decides, in: view), model)
-    }
-    return lines
-  }
-
-  /// The view-changes received by correct replicas that prepared a value in the second view.
-  private func newViews(_ model: borrowing Model) throws(SolverFault) -> [String] {
-    var lines: [String] = []
-    for reader in Self.replicas {
-      let prepared = try chosen(Self.values.map { prepares(1, reader, $0) }, model)
-      let isFaulty = try !chosen([faulty(reader)], model).isEmpty
-      guard !prepared.isEmpty, !isFaulty else { continue }
-      for replica in Self.replicas {
-        let seen = try chosen([shown(reader, replica)], model)
-        guard !seen.isEmpty else { continue }
-        lines += seen
-        lines += try chosen(Self.values.map { reports(reader, replica, $0) }, model)
-      }
     }
     return lines
   }

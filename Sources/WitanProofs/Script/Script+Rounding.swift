@@ -35,7 +35,7 @@ extension Script {
   /// Maps the line number of a solver error to the script.
   func placing(_ fault: SolverFault) -> SolverFault {
     guard case .illFormed(let message, let line?) = fault else { return fault }
-    let place = commands.indices.contains(line - 1) ? commands[line - 1].line : nil
-    return .illFormed(message, line: place)
+    let location = commands.indices.contains(line - 1) ? commands[line - 1].line : nil
+    return .illFormed(message, line: location)
   }
 }

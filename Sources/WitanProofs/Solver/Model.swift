@@ -89,8 +89,8 @@ public struct Model: ~Copyable {
       let entry = Z3_func_interp_get_entry(context.raw, function, index)
       Z3_func_entry_inc_ref(context.raw, entry)
       defer { Z3_func_entry_dec_ref(context.raw, entry) }
-      let conditions = parameters.enumerated().map { place, parameter in
-        "(= \(parameter) \(text(Z3_func_entry_get_arg(context.raw, entry, UInt32(place)))))"
+      let conditions = parameters.enumerated().map { position, parameter in
+        "(= \(parameter) \(text(Z3_func_entry_get_arg(context.raw, entry, UInt32(position)))))"
       }
       let value = text(Z3_func_entry_get_value(context.raw, entry))
       let condition =

@@ -81,10 +81,10 @@ struct SortBounds {
     else { return }
     let sort = Z3_get_sort(context.raw, term)
     guard constants.insert(Z3_get_sort_id(context.raw, sort)).inserted else { return }
-    let place = Z3_get_array_sort_domain(context.raw, sort)
+    let key = Z3_get_array_sort_domain(context.raw, sort)
     let value = Z3_get_array_sort_range(context.raw, sort)
     // For an array with several indices, the first index alone yields another sort.
-    guard isCounted(place), Z3_mk_array_sort(context.raw, place, value) == sort else {
+    guard isCounted(key), Z3_mk_array_sort(context.raw, key, value) == sort else {
       throw .illFormed(
         "Z3 isn't reliable for a constant \(name(of: sort)); declare it and assert its contents",
         line: nil)
@@ -115,8 +115,8 @@ struct SortBounds {
     var seen: Set<[UInt32]> = []
     while let (sort, isInArray) = open.popLast() {
       if isInArray, sort == type { return true }
-      let place = [Z3_get_sort_id(context.raw, sort), isInArray ? 1 : 0]
-      guard seen.insert(place).inserted else { continue }
+      let key = [Z3_get_sort_id(context.raw, sort), isInArray ? 1 : 0]
+      guard seen.insert(key).inserted else { continue }
       // Parametric datatypes can generate ever larger sorts.
       guard seen.count < 1_000 else { return true }
       switch Z3_get_sort_kind(context.raw, sort) {
@@ -130,8 +130,8 @@ struct SortBounds {
 
   /// The field sorts of a datatype.
   private func parts(of type: Z3_sort?) -> [Z3_sort?] {
-    (0..<Z3_get_datatype_sort_num_constructors(context.raw, type)).flatMap { place in
-      let maker = Z3_get_datatype_sort_constructor(context.raw, type, place)
+    (0..<Z3_get_datatype_sort_num_constructors(context.raw, type)).flatMap { key in
+      let maker = Z3_get_datatype_sort_constructor(context.raw, type, key)
       return (0..<Z3_get_domain_size(context.raw, maker)).map {
         Z3_get_domain(context.raw, maker, $0)
       }

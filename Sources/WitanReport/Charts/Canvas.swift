@@ -78,7 +78,7 @@ package struct SVGPath: Sendable {
   /// The path's `d` attribute.
   package private(set) var data = ""
   /// The current point, in tenths. Relative coordinates are shorter.
-  private var place = (x: 0, y: 0)
+  private var position = (x: 0, y: 0)
   /// The start of the present subpath.
   private var start = (x: 0, y: 0)
 
@@ -87,15 +87,15 @@ package struct SVGPath: Sendable {
   private mutating func step(_ letter: String, _ x: Double, _ y: Double) {
     guard x.magnitude < 1e9, y.magnitude < 1e9 else { return }
     let next = (x: Int((x * 10).rounded()), y: Int((y * 10).rounded()))
-    let dx = Canvas.number(tenths: next.x - place.x)
-    let dy = Canvas.number(tenths: next.y - place.y)
+    let dx = Canvas.number(tenths: next.x - position.x)
+    let dy = Canvas.number(tenths: next.y - position.y)
     data += letter + dx + (dy.hasPrefix("-") ? "" : " ") + dy
-    place = next
+    position = next
   }
 
   package mutating func move(_ x: Double, _ y: Double) {
     step("m", x, y)
-    start = place
+    start = position
   }
 
   package mutating func line(_ x: Double, _ y: Double) {
@@ -111,6 +111,6 @@ package struct SVGPath: Sendable {
 
   package mutating func close() {
     data += "z"
-    place = start
+    position = start
   }
 }

@@ -2,7 +2,7 @@
 /// Placement*, 1991).
 struct GraphLayout: Sendable {
   /// Coordinates from 0 to 1.
-  private(set) var places: [(x: Double, y: Double)]
+  private(set) var positions: [(x: Double, y: Double)]
 
   /// Larger graphs are drawn as a grid without links: the layout would take too long and show
   /// nothing.
@@ -11,11 +11,11 @@ struct GraphLayout: Sendable {
   /// Links that aren't steady attract only weakly.
   init(count: Int, links: [(Int, Int)], isSteady: [Bool]) {
     guard count <= Self.most, !links.isEmpty else {
-      places = Self.rows(count)
+      positions = Self.rows(count)
       return
     }
     // Multiples of these constants fill a square evenly and deterministically.
-    places = (0..<count).map { index in
+    positions = (0..<count).map { index in
       let (x, y) = (0.7548776662466927 * Double(index), 0.5698402909980532 * Double(index))
       return (x - x.rounded(.down), y - y.rounded(.down))
     }
@@ -37,12 +37,12 @@ struct GraphLayout: Sendable {
 
   /// Moves each node by the forces on it, but no farther than `reach`.
   private mutating func relax(_ links: [(Int, Int)], _ isSteady: [Bool], reach: Double) {
-    let count = places.count
+    let count = positions.count
     let ideal = (1 / Double(count)).squareRoot()
     var forces = [(x: Double, y: Double)](repeating: (0, 0), count: count)
     for a in 0..<count {
       for b in a + 1..<count {
-        let (dx, dy) = (places[a].x - places[b].x, places[a].y - places[b].y)
+        let (dx, dy) = (positions[a].x - positions[b].x, positions[a].y - positions[b].y)
         let push = ideal * ideal / max(dx * dx + dy * dy, 1e-9)
         forces[a].x += dx * push
         forces[a].y += dy * push
@@ -51,7 +51,7 @@ struct GraphLayout: Sendable {
       }
     }
     for (index, (a, b)) in links.enumerated() {
-      let (dx, dy) = (places[a].x - places[b].x, places[a].y - places[b].y)
+      let (dx, dy) = (positions[a].x - positions[b].x, positions[a].y - positions[b].y)
       let pull = (dx * dx + dy * dy).squareRoot() / ideal * (isSteady[index] ? 1 : 0.05)
       forces[a].x -= dx * pull
       forces[a].y -= dy * pull
@@ -62,17 +62,17 @@ struct GraphLayout: Sendable {
       let force = forces[node]
       let strength = max((force.x * force.x + force.y * force.y).squareRoot(), 1e-9)
       let step = min(strength, reach) / strength
-      places[node].x += force.x * step
-      places[node].y += force.y * step
+      positions[node].x += force.x * step
+      positions[node].y += force.y * step
     }
   }
 
   /// Scales the layout to the full area.
   private mutating func fill() {
-    let (xs, ys) = (places.map(\.x), places.map(\.y))
+    let (xs, ys) = (positions.map(\.x), positions.map(\.y))
     guard let left = xs.min(), let right = xs.max(), let top = ys.min(), let bottom = ys.max()
     else { return }
     let (width, height) = (max(right - left, 1e-9), max(bottom - top, 1e-9))
-    places = places.map { (($0.x - left) / width, ($0.y - top) / height) }
+    positions = positions.map { (($0.x - left) / width, ($0.y - top) / height) }
   }
 }

@@ -141,9 +141,9 @@ package struct HeatMap: Chart {
       let share = span > 0 ? (value - low) / span : 1
       letters.unicodeScalars.append(Unicode.Scalar(UInt8(35 + Int(share * 90 + 0.5))))
     }
-    let places = [left, Self.top, cell.width, cell.height].map(Canvas.number)
+    let lengths = [left, Self.top, cell.width, cell.height].map(Canvas.number)
     return [
-      ("heat", places.joined(separator: " ")), ("cells", letters),
+      ("heat", lengths.joined(separator: " ")), ("cells", letters),
       ("rows", rows.joined(separator: "|")), ("columns", columns.joined(separator: "|")),
       ("range", "\(low.shortDescription) \(range.upperBound.shortDescription) \(form)"),
     ]

@@ -50,7 +50,7 @@ package struct Histogram: Chart {
       count = Int(min((high / step.size + 1e-9).rounded(.down) - first, 1_000)) + 1
     }
 
-    func place(of value: Double) -> Int {
+    func position(of value: Double) -> Int {
       min(max(0, Int((value / step.size + 1e-9).rounded(.down) - first)), count - 1)
     }
 
@@ -63,7 +63,7 @@ package struct Histogram: Chart {
     let shares = groups.map { values in
       var shares = [Double](repeating: 0, count: bins.count)
       let total = max(values.reduce(0) { $0 + $1.count }, 1e-9)
-      for (value, count) in values { shares[bins.place(of: value)] += count / total }
+      for (value, count) in values { shares[bins.position(of: value)] += count / total }
       return shares
     }
     let y = Axis("share of \(whole)", as: .percent)

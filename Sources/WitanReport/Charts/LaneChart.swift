@@ -45,10 +45,10 @@ package struct LaneChart: Chart {
     let left = 14 + (lanes.map(Canvas.width(of:)).max() ?? 0)
     let (right, top) = (946.0, 8.0)
     let bottom = top + lane * Double(lanes.count)
-    func place(_ time: Double) -> Double { left + (right - left) * scale.position(time) }
+    func offset(_ time: Double) -> Double { left + (right - left) * scale.position(time) }
     for tick in scale.ticks {
-      canvas.line(place(tick.value), top, place(tick.value), bottom + 4, "grid")
-      canvas.text(tick.text, place(tick.value), bottom + 17, "label", .middle)
+      canvas.line(offset(tick.value), top, offset(tick.value), bottom + 4, "grid")
+      canvas.text(tick.text, offset(tick.value), bottom + 17, "label", .middle)
     }
     canvas.text(x.title, right, bottom + 33, "title", .end)
     let every = Int((12 / lane).rounded(.up))
@@ -58,13 +58,13 @@ package struct LaneChart: Chart {
     for entry in entries where lanes.indices.contains(entry.lane) {
       let height = top + lane * Double(entry.lane)
       if let until = entry.until {
-        let (from, until) = (place(entry.from), place(until))
+        let (from, until) = (offset(entry.from), offset(until))
         canvas.box(
           from, height + lane * 0.15, max(1, until - from), lane * 0.7, Series.fill(entry.kind),
           tip: entry.tip)
       } else {
         canvas.path(
-          Series.dot(entry.kind, place(entry.from), height + lane / 2, radius: min(5, lane / 3)),
+          Series.dot(entry.kind, offset(entry.from), height + lane / 2, radius: min(5, lane / 3)),
           Series.fill(entry.kind), tip: entry.tip)
       }
     }

@@ -47,7 +47,7 @@ package struct LineChart: Chart {
     /// A horizontal line.
     case height(String, Double)
     /// A vertical line.
-    case place(String, Double)
+    case position(String, Double)
   }
 
   package var title: String
@@ -126,7 +126,7 @@ package struct LineChart: Chart {
     for limit in limits {
       switch limit {
       case .height(_, let value): up.append(value)
-      case .place(_, let value): across.append(value)
+      case .position(_, let value): across.append(value)
       }
     }
     var frame = Frame(size, x: x.across(across), y: y.upwards(up))
@@ -152,12 +152,12 @@ package struct LineChart: Chart {
       let height = frame.up(value)
       canvas.line(frame.left, height, frame.right, height, "limit")
       canvas.text(name, frame.left + 4, height - 5, "label")
-    case .place(let name, let value):
-      let place = frame.across(value)
-      let isRight = place > (frame.left + frame.right) / 2
-      canvas.line(place, frame.top, place, frame.bottom, "limit")
+    case .position(let name, let value):
+      let position = frame.across(value)
+      let isRight = position > (frame.left + frame.right) / 2
+      canvas.line(position, frame.top, position, frame.bottom, "limit")
       canvas.text(
-        name, place + (isRight ? -5 : 5), frame.top + 10, "label", isRight ? .end : .start)
+        name, position + (isRight ? -5 : 5), frame.top + 10, "label", isRight ? .end : .start)
     }
   }
 
@@ -168,26 +168,26 @@ package struct LineChart: Chart {
     var outline = SVGPath()
     var height = 0.0
     for (index, point) in points.enumerated() {
-      let place = frame.across(point.x) + shift
-      if line.connection == .stepped, index > 0 { outline.line(place, height) }
+      let position = frame.across(point.x) + shift
+      if line.connection == .stepped, index > 0 { outline.line(position, height) }
       height = frame.up(point.y)
-      outline.line(place, height)
+      outline.line(position, height)
     }
     if line.connection != .none { canvas.path(outline, Series.patternedLine(number)) }
     guard points.count <= Self.mostDots, line.connection != .stepped || points.count == 1 else {
       return
     }
     for point in points {
-      let (place, height) = (frame.across(point.x) + shift, frame.up(point.y))
+      let (position, height) = (frame.across(point.x) + shift, frame.up(point.y))
       let category = x.names.indices.first { Double($0) == point.x }.map { x.names[$0] }
       var text = "\(category ?? x.form.text(point.x)): \(y.form.text(point.y))"
       if let range = point.range, range.lowerBound < range.upperBound {
         let (low, high) = (range.lowerBound, range.upperBound)
-        canvas.line(place, frame.up(low), place, frame.up(high), "whisker s\(number % 7)")
+        canvas.line(position, frame.up(low), position, frame.up(high), "whisker s\(number % 7)")
         text += " (\(y.form.text(low)) to \(y.form.text(high)))"
       }
       let name = lines.count > 1 ? "\(line.name), " : ""
-      canvas.path(Series.dot(number, place, height), Series.fill(number), tip: name + text)
+      canvas.path(Series.dot(number, position, height), Series.fill(number), tip: name + text)
     }
   }
 }

@@ -46,10 +46,10 @@ package struct NetworkGraph: Chart {
   package func draw(on canvas: inout Canvas) {
     guard moments.indices.contains(shown) else { return }
     let parts = moments[shown].parts
-    let places = places
+    let positions = positions
     var (whole, cut) = (SVGPath(), SVGPath())
     for (a, b) in links {
-      let (from, to) = (places[a], places[b])
+      let (from, to) = (positions[a], positions[b])
       if parts[a] != nil, parts[a] == parts[b] {
         whole.move(from.x, from.y)
         whole.line(to.x, to.y)
@@ -62,11 +62,12 @@ package struct NetworkGraph: Chart {
     canvas.path(whole, "link")
     let radius = nodes.count <= 150 ? 6.0 : nodes.count <= 400 ? 4.5 : 3
     for (index, name) in nodes.enumerated() {
-      canvas.dot(places[index].x, places[index].y, radius: radius, style(parts[index]), tip: name)
+      canvas.dot(
+        positions[index].x, positions[index].y, radius: radius, style(parts[index]), tip: name)
     }
   }
 
-  private var places: [(x: Double, y: Double)] {
+  private var positions: [(x: Double, y: Double)] {
     // Links that are cut at times attract weakly, which separates the sides of a partition.
     let steady = links.map { a, b in
       moments.allSatisfy { moment in
@@ -75,7 +76,7 @@ package struct NetworkGraph: Chart {
       }
     }
     let layout = GraphLayout(count: nodes.count, links: links, isSteady: steady)
-    return layout.places.map { (x: 20 + 920 * $0.x, y: 20 + 520 * $0.y) }
+    return layout.positions.map { (x: 20 + 920 * $0.x, y: 20 + 520 * $0.y) }
   }
 
   /// Data for the slider: links, and the name and the parts of each time.

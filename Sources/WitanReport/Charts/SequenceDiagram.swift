@@ -51,7 +51,7 @@ package struct SequenceDiagram: Chart {
     let left = 30 + (scale.ticks.map { Canvas.width(of: $0.text) }.max() ?? 0)
     let (top, bottom) = (34.0, 446.0)
     let space = (950 - left) / Double(max(1, actors.count))
-    func place(_ actor: Int) -> Double { left + space * (Double(actor) + 0.4) }
+    func offset(_ actor: Int) -> Double { left + space * (Double(actor) + 0.4) }
     func height(_ time: Double) -> Double { top + (bottom - top) * scale.position(time) }
     canvas.text(unit, 2, 12, "title")
     for tick in scale.ticks {
@@ -59,8 +59,8 @@ package struct SequenceDiagram: Chart {
       canvas.text(tick.text, left - 12, height(tick.value) + 4, "label", .end)
     }
     for (number, name) in actors.enumerated() {
-      canvas.line(place(number), top - 8, place(number), bottom, "axis")
-      canvas.text(name, place(number), top - 14, "strong", .middle)
+      canvas.line(offset(number), top - 8, offset(number), bottom, "axis")
+      canvas.text(name, offset(number), top - 14, "strong", .middle)
     }
     var kindsOnPath: [[Double]: [Int]] = [:]
     for message in messages where message.from != message.to {
@@ -70,22 +70,22 @@ package struct SequenceDiagram: Chart {
         kindsOnPath[path, default: []].append(message.kind)
       }
       let shift = 5 * Double(kindsOnPath[path]?.firstIndex(of: message.kind) ?? 0)
-      let (x, y) = (place(message.from), height(message.sent) + shift)
+      let (x, y) = (offset(message.from), height(message.sent) + shift)
       guard let arrived = message.arrived else {
         // Lost messages end after a third of the distance, with a cross.
-        let end = x + (place(message.to) - x) / 3
+        let end = x + (offset(message.to) - x) / 3
         canvas.line(x, y, end, y + 4, "\(Series.line(message.kind)) lost")
         canvas.text("×", end, y + 8, "label", .middle)
         continue
       }
-      arrow(x, y, place(message.to), height(arrived) + shift, message.kind, on: &canvas)
+      arrow(x, y, offset(message.to), height(arrived) + shift, message.kind, on: &canvas)
     }
     var free: [Int: Double] = [:]
     for mark in marks {
       let line = max(height(mark.time) + 4, free[mark.who] ?? 0)
       free[mark.who] = line + 13
-      canvas.dot(place(mark.who), height(mark.time), radius: 4, "mark", tip: mark.text)
-      canvas.text(mark.text, place(mark.who) + 8, line, "label halo")
+      canvas.dot(offset(mark.who), height(mark.time), radius: 4, "mark", tip: mark.text)
+      canvas.text(mark.text, offset(mark.who) + 8, line, "label halo")
     }
   }
 

@@ -30,7 +30,7 @@ package struct Experiment: Sendable {
   package struct Level: Hashable, Sendable {
     package let name: String
     /// The position on an axis.
-    package let place: Double
+    package let position: Double
     package let settings: [Setting]
   }
 

@@ -131,13 +131,13 @@ package struct ExperimentPage {
         }, index)
     }
     if lines, others.count <= 7 {
-      let sorted = others.sorted { $0.place < $1.place }
+      let sorted = others.sorted { $0.position < $1.position }
       var chart = chart(
         figure, over: 0,
         lines: sorted.map { level in
           let points = experiment.points.indices.filter { experiment.points[$0].levels[1] == level }
           let unit = dimensions[1].unit
-          let name = unit.isEmpty ? level.name : "\(NumberForm.plain.text(level.place)) \(unit)"
+          let name = unit.isEmpty ? level.name : "\(NumberForm.plain.text(level.position)) \(unit)"
           return (name, points.map { ($0, 0) })
         }, index)
       chart.note = "Lines by \(dimensions[1].name)."
@@ -147,7 +147,8 @@ package struct ExperimentPage {
     let strongest = shares.indices.max { shares[$0] < shares[$1] } ?? 0
     let courses = experiment.arms.enumerated().map { arm, variant in
       let points = summary.effect(of: strongest, on: index, arm: arm).map {
-        LineChart.Point(x: $0.place, y: $0.estimate.mean, range: figure.possible($0.estimate.range))
+        LineChart.Point(
+          x: $0.position, y: $0.estimate.mean, range: figure.possible($0.estimate.range))
       }
       return LineChart.Line(name: variant.name, points: points, course(strongest))
     }
@@ -170,7 +171,7 @@ package struct ExperimentPage {
         let points = cells.compactMap { point, arm in
           summary.estimate(index, at: point, arm: arm).map {
             LineChart.Point(
-              x: experiment.points[point].levels[dimension].place, y: $0.mean,
+              x: experiment.points[point].levels[dimension].position, y: $0.mean,
               range: figure.possible($0.range))
           }
         }
@@ -189,10 +190,12 @@ package struct ExperimentPage {
     let meaning =
       unit.isEmpty ? meanings[name].map { $0.prefix { !",;:".contains($0) } } : Substring(unit)
     var axis = Axis(meaning.map { "\(name) (\($0))" } ?? name, nil)
-    let levels = Set(experiment.points.map { $0.levels[dimension] }).sorted { $0.place < $1.place }
+    let levels = Set(experiment.points.map { $0.levels[dimension] }).sorted {
+      $0.position < $1.position
+    }
     guard !experiment.dimensions[dimension].isOrdered else {
       // Label all values if there are few.
-      if levels.count <= 8 { axis.marked = levels.map(\.place) }
+      if levels.count <= 8 { axis.marked = levels.map(\.position) }
       return axis
     }
     axis.names = levels.map(\.name)

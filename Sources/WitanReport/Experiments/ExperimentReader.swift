@@ -300,8 +300,8 @@ extension ExperimentReader.Span {
     }
     let numbers = Interpolation.axis(of: names)?.places
     return choices.indices.map { index in
-      let place = numbers?[index] ?? Double(index)
-      return .init(name: names[index], place: place, settings: choices[index])
+      let position = numbers?[index] ?? Double(index)
+      return .init(name: names[index], position: position, settings: choices[index])
     }
   }
 
@@ -327,7 +327,7 @@ extension ExperimentReader.Span {
       }
       return .init(
         name: values.count == 1 ? values[0].text : values[0].number.shortDescription,
-        place: values.first?.number ?? 0, settings: settings)
+        position: values.first?.number ?? 0, settings: settings)
     }
   }
 }

@@ -50,14 +50,14 @@ package struct ExperimentResults: Sendable {
   }
 
   /// Reads a line of the journal; returns false if it is invalid.
-  package mutating func take(_ json: JSON) -> Bool {
+  package mutating func add(line json: JSON) -> Bool {
     if let figures = json["figures"]?.array, let distributions = json["distributions"]?.array {
       self.figures = figures.compactMap(Figure.init)
       self.distributions = distributions.compactMap(Figure.init)
       return self.figures.count == figures.count && self.distributions.count == distributions.count
     }
-    guard let point = json["point"]?.place, let trial = json["trial"]?.place,
-      let arm = json["arm"]?.place, let numbers = json["numbers"]?.array,
+    guard let point = json["point"]?.index, let trial = json["trial"]?.index,
+      let arm = json["arm"]?.index, let numbers = json["numbers"]?.array,
       let counts = json["counts"]?.array, numbers.count == figures.count,
       counts.count == distributions.count
     else { return false }
@@ -107,5 +107,5 @@ extension Figure {
 }
 
 extension JSON {
-  fileprivate var place: Int? { unsigned.flatMap(Int.init(exactly:)) }
+  fileprivate var index: Int? { unsigned.flatMap(Int.init(exactly:)) }
 }

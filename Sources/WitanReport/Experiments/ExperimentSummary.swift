@@ -19,8 +19,8 @@ package struct ExperimentSummary: Sendable {
       repeating: Array(repeating: [], count: experiment.arms.count), count: experiment.points.count)
     for run in runs { cells[run.point][run.arm].append(results.numbers[run] ?? []) }
     var groupings = experiment.dimensions.enumerated().map { index, dimension in
-      let places = results.runs.map { experiment.points[$0.point].levels[index].place }
-      return (dimension.name, Grouping(places, isOrdered: dimension.isOrdered))
+      let positions = results.runs.map { experiment.points[$0.point].levels[index].position }
+      return (dimension.name, Grouping(positions, isOrdered: dimension.isOrdered))
     }
     if experiment.arms.count > 1 {
       groupings.append(
@@ -103,8 +103,8 @@ package struct ExperimentSummary: Sendable {
       guard let figure = results.figures.firstIndex(where: { $0.key == key }) else { return nil }
       let failed = runs.filter { results.number(figure, of: $0) == 0 }
       guard let first = failed.first else { return nil }
-      let place = [name(of: first.point, arm: first.arm), "seed \(experiment.seed(of: first))"]
-      let list = place.filter { !$0.isEmpty }.joined(separator: ", ")
+      let position = [name(of: first.point, arm: first.arm), "seed \(experiment.seed(of: first))"]
+      let list = position.filter { !$0.isEmpty }.joined(separator: ", ")
       return (
         key == "safe",
         "\(Human.count(failed.count)) \(failed.count == 1 ? "run" : "runs") violated \(property); the first: \(list)"
@@ -115,13 +115,13 @@ package struct ExperimentSummary: Sendable {
   /// The mean of a figure by the value of a dimension, over all values of the others.
   package func effect(
     of dimension: Int, on figure: Int, arm: Int
-  ) -> [(place: Double, estimate: Estimate)] {
+  ) -> [(position: Double, estimate: Estimate)] {
     groupings[dimension].grouping.groups.compactMap { group in
       let group = group.filter { runs[$0].arm == arm }
-      let places = group.map { experiment.points[runs[$0].point].levels[dimension].place }
+      let positions = group.map { experiment.points[runs[$0].point].levels[dimension].position }
       let values = group.compactMap { results.number(figure, of: runs[$0]) }
       guard let estimate = Estimate(values) else { return nil }
-      return (places.reduce(0, +) / Double(places.count), estimate)
+      return (positions.reduce(0, +) / Double(positions.count), estimate)
     }
   }
 

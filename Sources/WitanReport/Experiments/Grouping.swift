@@ -14,26 +14,26 @@ package struct Grouping: Sendable {
   private let isOrdered: Bool
 
   /// One group per value, or groups of about the same size if there are many values.
-  package init(_ places: [Double], isOrdered: Bool) {
+  package init(_ positions: [Double], isOrdered: Bool) {
     self.isOrdered = isOrdered
-    let order = places.indices.sorted {
-      places[$0] == places[$1] ? $0 < $1 : places[$0] < places[$1]
+    let order = positions.indices.sorted {
+      positions[$0] == positions[$1] ? $0 < $1 : positions[$0] < positions[$1]
     }
     var groups: [[Int]] = []
     for run in order {
-      if let last = groups.last?.last, places[last] == places[run] {
+      if let last = groups.last?.last, positions[last] == positions[run] {
         groups[groups.count - 1].append(run)
       } else {
         groups.append([run])
       }
     }
     // With √n groups, both their number and their size grow with the number of runs.
-    let most = max(2, min(12, Int(Double(places.count).squareRoot())))
+    let most = max(2, min(12, Int(Double(positions.count).squareRoot())))
     guard groups.count > most else {
       self.groups = groups
       return
     }
-    let size = (places.count + most - 1) / most
+    let size = (positions.count + most - 1) / most
     self.groups = groups.reduce(into: []) { merged, group in
       if let last = merged.last, last.count < size {
         merged[merged.count - 1] += group

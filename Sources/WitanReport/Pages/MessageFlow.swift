@@ -109,7 +109,9 @@ struct MessageFlow: EventView {
     }
     return SequenceDiagram(
       title: title, note: notes.joined(separator: " "), unit: "ms",
-      actors: machines.map { roster.label(of: $0) + (roster.lies($0) ? " (Byzantine)" : "") },
+      actors: machines.map {
+        roster.label(of: $0) + (roster.isByzantine($0) ? " (Byzantine)" : "")
+      },
       kinds: kinds.map(\.name),
       messages: messages.map { message in
         .init(

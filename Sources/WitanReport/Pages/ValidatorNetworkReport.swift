@@ -178,7 +178,7 @@ package struct ValidatorNetworkReport: EventReport {
       ],
       limits: [
         .height("required", Double(slots.map(\.record.threshold).max() ?? 0)),
-        .place("deadline", seconds(slots.first?.result.deadline ?? 0)),
+        .position("deadline", seconds(slots.first?.result.deadline ?? 0)),
       ])
   }
 

@@ -29,7 +29,7 @@ struct ContractDraft {
   mutating func read<Value: Canonical>(
     _ key: ContractKey, as type: Value.Type = Value.self
   ) throws(ContractRefusal) -> Value? {
-    guard let bytes = entries[try place(of: key)].now else { return nil }
+    guard let bytes = entries[try index(of: key)].now else { return nil }
     return try decode(bytes)
   }
 
@@ -44,7 +44,7 @@ struct ContractDraft {
   }
 
   mutating func has(_ key: ContractKey) throws(ContractRefusal) -> Bool {
-    entries[try place(of: key)].now != nil
+    entries[try index(of: key)].now != nil
   }
 
   private func decode<Value: Canonical>(_ bytes: [UInt8]) throws(ContractRefusal) -> Value {
@@ -81,13 +81,13 @@ struct ContractDraft {
     bytes: [UInt8]?, to key: ContractKey, gain: Int128
   ) throws(ContractRefusal) {
     guard bytes.map({ $0.count <= MerkleTree.valueLimit }) ?? true else { throw .tooLarge }
-    let place = try place(of: key)
-    entries[place].now = bytes
-    entries[place].gain += gain
+    let index = try index(of: key)
+    entries[index].now = bytes
+    entries[index].gain += gain
   }
 
-  private mutating func place(of key: ContractKey) throws(ContractRefusal) -> Int {
-    if let place = entries.firstIndex(where: { $0.key == key }) { return place }
+  private mutating func index(of key: ContractKey) throws(ContractRefusal) -> Int {
+    if let index = entries.firstIndex(where: { $0.key == key }) { return index }
     let digest = key.digest
     let bytes: [UInt8]?
     do { bytes = try tree.value(of: digest) } catch { throw .unreadable }

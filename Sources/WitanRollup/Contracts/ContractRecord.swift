@@ -104,7 +104,7 @@ public struct StakeRecord: Equatable, Sendable, Canonical {
     /// Waiting for activation by the governance.
     case queued
     /// An active validator with this index in the list.
-    case active(place: UInt64)
+    case active(index: UInt64)
     /// Held until this epoch.
     case leaving(due: Epoch)
   }
@@ -128,9 +128,9 @@ public struct StakeRecord: Equatable, Sendable, Canonical {
     writer.write(firstEpoch)
     switch state {
     case .queued: writer.write(UInt8(0))
-    case .active(let place):
+    case .active(let index):
       writer.write(UInt8(1))
-      writer.write(place)
+      writer.write(index)
     case .leaving(let due):
       writer.write(UInt8(2))
       writer.write(due)
@@ -143,7 +143,7 @@ public struct StakeRecord: Equatable, Sendable, Canonical {
     firstEpoch = try Epoch(from: &reader)
     switch try reader.readUInt8() {
     case 0: state = .queued
-    case 1: state = .active(place: try reader.readUInt64())
+    case 1: state = .active(index: try reader.readUInt64())
     case 2: state = .leaving(due: try Epoch(from: &reader))
     case let tag: throw .unknownTag(tag, of: "state of a stake")
     }

@@ -47,7 +47,7 @@ extension ContractDraft {
     // The stake may have been slashed in the queue.
     guard stake.amount >= rules.minimumStake else { throw .belowMinimum }
     var registry = try registry()
-    stake.state = .active(place: registry.active)
+    stake.state = .active(index: registry.active)
     // The next epoch's seed may be known already, and the key chosen to win with it.
     stake.firstEpoch = try epoch().advanced(by: 2)
     stake.lastSeen = try epoch()
@@ -73,7 +73,7 @@ extension ContractDraft {
     switch stake.state {
     case .leaving: throw .leavingAlready
     case .queued: break
-    case .active(let place): try removeSeat(place)
+    case .active(let index): try removeSeat(index)
     }
     let due = try epoch().advanced(by: rules.graceEpochs)
     stake.state = .leaving(due: due)
@@ -82,16 +82,16 @@ extension ContractDraft {
   }
 
   /// Fills the gap with the last validator, so that the list stays contiguous.
-  private mutating func removeSeat(_ place: UInt64) throws(ContractRefusal) {
+  private mutating func removeSeat(_ index: UInt64) throws(ContractRefusal) {
     var registry = try registry()
     let last = registry.active - 1
-    if place != last {
+    if index != last {
       guard let moved: StoredKey = try read(.seat(last)),
         var stake: StakeRecord = try read(.stake(moved.key))
       else { throw .unreadable }
-      stake.state = .active(place: place)
+      stake.state = .active(index: index)
       try write(stake, to: .stake(moved.key))
-      try write(moved, to: .seat(place))
+      try write(moved, to: .seat(index))
     }
     try erase(.seat(last))
     registry.active = last

@@ -89,13 +89,13 @@ public struct Contracts: Sendable {
       account.balance = amount
       changes.append(.put(ContractKey.account(key).digest, account.encoded))
     }
-    for (place, (key, stake)) in genesis.validators.enumerated() {
+    for (index, (key, stake)) in genesis.validators.enumerated() {
       guard stake >= rules.minimumStake else { throw .belowMinimum }
       guard stake <= rules.maximumStake else { throw .aboveMaximum }
       let record = StakeRecord(
-        amount: stake, state: .active(place: UInt64(place)), lastSeen: 0)
+        amount: stake, state: .active(index: UInt64(index)), lastSeen: 0)
       changes.append(.put(ContractKey.stake(key).digest, record.encoded))
-      changes.append(.put(ContractKey.seat(UInt64(place)).digest, key.bytes))
+      changes.append(.put(ContractKey.seat(UInt64(index)).digest, key.bytes))
     }
     do { try tree.apply(changes) } catch { throw .unreadable }
     try begin(L1Block(height: 0, time: 0))
@@ -105,7 +105,7 @@ public struct Contracts: Sendable {
 
   func draft() -> ContractDraft { ContractDraft(tree, rules: rules, network: network) }
 
-  private mutating func take(_ draft: ContractDraft) throws(ContractRefusal) {
+  private mutating func commit(_ draft: ContractDraft) throws(ContractRefusal) {
     let changes = try draft.changes()
     do { try tree.apply(changes) } catch { throw .unreadable }
   }
@@ -119,7 +119,7 @@ public struct Contracts: Sendable {
     let past = try draft.slot()
     try draft.write(block, to: .clock)
     try draft.settle(since: past)
-    try take(draft)
+    try commit(draft)
     return draft.events
   }
 
@@ -129,7 +129,7 @@ public struct Contracts: Sendable {
   ) throws(ContractRefusal) -> [ContractEvent] {
     var draft = draft()
     for call in calls { try draft.perform(call, from: sender) }
-    try take(draft)
+    try commit(draft)
     return draft.events
   }
 }

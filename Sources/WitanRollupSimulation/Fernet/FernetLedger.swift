@@ -61,7 +61,7 @@ public struct FernetLedger: Sendable {
     accounts += repeatElement(agent, count: scenario.sequencers + scenario.provers).joined()
   }
 
-  private static func place(of account: Account) -> Int {
+  private static func index(of account: Account) -> Int {
     switch account {
     case .bond: 0
     case .relay: 1
@@ -73,7 +73,7 @@ public struct FernetLedger: Sendable {
     }
   }
 
-  public subscript(account: Account) -> Int64 { accounts[Self.place(of: account)] }
+  public subscript(account: Account) -> Int64 { accounts[Self.index(of: account)] }
 
   public var supply: Supply {
     var (circulating, staked) = (self[.relay] + self[.outside], self[.bond])
@@ -89,8 +89,8 @@ public struct FernetLedger: Sendable {
   mutating func move(_ units: Int64, from: Account, to: Account, _ reason: Reason) {
     let units = from == .issuer ? units : min(units, self[from])
     guard units > 0 else { return }
-    accounts[Self.place(of: from)] -= units
-    accounts[Self.place(of: to)] += units
+    accounts[Self.index(of: from)] -= units
+    accounts[Self.index(of: to)] += units
     totals[reason, default: 0] += units
     transfers.append(Transfer(from: from, to: to, units: units, reason: reason))
   }

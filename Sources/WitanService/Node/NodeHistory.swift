@@ -97,10 +97,10 @@ struct NodeHistory {
   }
 
   /// The block that executed a request, and the request's place among those that ran.
-  func execution(of digest: Digest) -> (block: ExecutedBlock, place: Int)? {
+  func execution(of digest: Digest) -> (block: ExecutedBlock, offset: Int)? {
     for block in blocks.reversed() {
-      if let place = block.requests.firstIndex(where: { $0.digest == digest }) {
-        return (block, place)
+      if let offset = block.requests.firstIndex(where: { $0.digest == digest }) {
+        return (block, offset)
       }
     }
     return nil

@@ -99,14 +99,14 @@ public enum Adversaries {
       "Sends certificates with missing, repeated or wrong signatures, or of another epoch or view.",
       Forger()),
     Behaviour(
-      "new-view-lies",
+      "false-new-views",
       "Opens views with blocks dropped or replaced, with old view-changes, or without leading them.",
       InvalidNewViewLeader()),
     Behaviour(
-      "checkpoint-lies", "Votes for false states, and for checkpoints far ahead.",
+      "false-checkpoints", "Votes for false states, and for checkpoints far ahead.",
       FalseCheckpointVoter()),
     Behaviour(
-      "state-lies", "Serves false chunks of state, and checkpoints without a quorum.",
+      "false-states", "Serves false chunks of state, and checkpoints without a quorum.",
       FalseStateServer()),
     Behaviour(
       "false-replies",
@@ -121,7 +121,8 @@ public enum Adversaries {
       "Repeats requests and answers of other members until replicas stop helping those members.",
       Repeater()),
     Behaviour(
-      "view-change-storm", "Asks for view after view, near and far, and hides its locks.",
+      "view-change-storm",
+      "Asks for view after view, near and far, and omits the blocks that it has prepared.",
       ViewChangeStorm()),
     Behaviour(Flooder.name, "Sends more messages of every kind than its peers need.", Flooder()),
     Behaviour(

@@ -11,13 +11,13 @@ struct FalseReplier: Adversary {
     var certificate: CheckpointCertificate?
 
     /// The answer and proof that a correct replica gave for this state.
-    func answer(_ question: [UInt8]) -> Told? {
+    func answer(_ question: [UInt8]) -> Claimed? {
       guard let certificate, let proved = state.prove(question, in: state.image) else { return nil }
       return (.result(proved.answer), .init(certificate: certificate, proof: proved.proof))
     }
   }
 
-  private typealias Told = (outcome: Outcome, shown: AnswerBody.Certification?)
+  private typealias Claimed = (outcome: Outcome, shown: AnswerBody.Certification?)
 
   /// The latest checkpoints, oldest first.
   private var past: [Past] = []
@@ -48,11 +48,11 @@ struct FalseReplier: Adversary {
   mutating func replaceReply(_ reply: Reply, _ context: inout AdversaryContext) -> Reply? {
     let statement = reply.statement
     let ahead = context.draw.chance(0.25) ? context.draw.integer(in: 1...1_000) : UInt64(0)
-    var told = reply.body
-    told.outcome = lie(&context)
+    var claimed = reply.body
+    claimed.outcome = falsified(&context)
     return context.signer(of: context.id).flatMap { signer in
       Reply.signed(
-        [told], epoch: statement.epoch, view: statement.view,
+        [claimed], epoch: statement.epoch, view: statement.view,
         sequence: statement.sequence.advanced(by: ahead), by: context.id, with: signer,
         chain: context.chain
       ).first
@@ -61,49 +61,51 @@ struct FalseReplier: Adversary {
 
   mutating func replaceAnswer(_ answer: Answer, _ context: inout AdversaryContext) -> Answer? {
     let body = answer.body
-    let told = body.certification.map { lie(instead: body.outcome, $0, of: body, &context) }
+    let claimed = body.certification.map {
+      falsified(instead: body.outcome, $0, of: body, &context)
+    }
     // A certified answer must name the certificate's sequence number, or clients ignore it.
     let statement = answer.statement
     return context.seal(
       .answer,
       AnswerBody(
-        client: body.client, number: body.number, outcome: told?.outcome ?? lie(&context),
-        lineage: body.lineage, certification: told?.shown),
+        client: body.client, number: body.number, outcome: claimed?.outcome ?? falsified(&context),
+        lineage: body.lineage, certification: claimed?.shown),
       epoch: statement.epoch, view: statement.view,
-      sequence: told?.shown?.certificate.sequence ?? statement.sequence)
+      sequence: claimed?.shown?.certificate.sequence ?? statement.sequence)
   }
 
-  private func lie(_ context: inout AdversaryContext) -> Outcome {
+  private func falsified(_ context: inout AdversaryContext) -> Outcome {
     context.draw.chance(0.5)
       ? .result(Array("no such thing".utf8))
       : .refused(context.draw.pick(Refusal.allCases) ?? .busy)
   }
 
-  private func lie(
+  private func falsified(
     instead outcome: Outcome, _ honest: AnswerBody.Certification, of body: AnswerBody,
     _ context: inout AdversaryContext
-  ) -> Told {
+  ) -> Claimed {
     let isKnown = asked?.ticket.client == body.client && asked?.ticket.number == body.number
     let question = isKnown ? asked?.question ?? [] : []
     let now = honest.certificate.sequence
-    let told: Told?
+    let claimed: Claimed?
     switch context.draw.integer(in: 0...6) {
-    case 0, 1: told = context.draw.pick(past.filter { $0.sequence < now })?.answer(question)
+    case 0, 1: claimed = context.draw.pick(past.filter { $0.sequence < now })?.answer(question)
     case 2:
       let other = question.dropLast() + question.suffix(1).map { $0 ^ 1 }
-      told = past.last { $0.sequence == now }?.answer(Array(other))
-    case 3, 4: told = (.result(KeyValueStore.Finding.absent.bytes), shifted(honest))
+      claimed = past.last { $0.sequence == now }?.answer(Array(other))
+    case 3, 4: claimed = (.result(KeyValueStore.Finding.absent.bytes), shifted(honest))
     case 5:
-      told = (.result(KeyValueStore.Finding.value(Array("no such thing".utf8)).bytes), honest)
-    default: told = (outcome, nil)
+      claimed = (.result(KeyValueStore.Finding.value(Array("no such thing".utf8)).bytes), honest)
+    default: claimed = (outcome, nil)
     }
-    return told ?? (outcome, honest)
+    return claimed ?? (outcome, honest)
   }
 
   /// The same proof at the next index, as if the key were absent.
   private func shifted(_ honest: AnswerBody.Certification) -> AnswerBody.Certification {
     guard let proof = try? KeyValueStore.Proof(decoding: honest.proof) else { return honest }
-    let moved = KeyValueStore.Proof(place: proof.place &+ 1, shown: proof.shown)
+    let moved = KeyValueStore.Proof(index: proof.index &+ 1, shown: proof.shown)
     return AnswerBody.Certification(certificate: honest.certificate, proof: moved.encoded)
   }
 }

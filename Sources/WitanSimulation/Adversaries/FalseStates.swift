@@ -8,15 +8,15 @@ struct FalseCheckpointVoter: Adversary {
     }
     let sequence = vote.statement.sequence
     let interval = context.parameters.checkpointInterval
-    let place: SequenceNumber =
+    let claimed: SequenceNumber =
       switch context.draw.integer(in: 0...3) {
       case 0: sequence.advanced(by: interval)
       case 1: sequence.advanced(by: interval &* 1_000)
       case 2: sequence.next
       default: sequence
       }
-    let lie = context.restate(message) { $0.with(sequence: place, digest: $0.digest.madeUp) }
-    if let lie { context.pass(lie, to: audience) }
+    let forgery = context.restate(message) { $0.with(sequence: claimed, digest: $0.digest.madeUp) }
+    if let forgery { context.pass(forgery, to: audience) }
   }
 }
 
@@ -27,15 +27,15 @@ struct FalseStateServer: Adversary {
   private var last: StateChunk?
 
   mutating func send(_ message: Message, to audience: Audience, _ context: inout AdversaryContext) {
-    var lie: Message?
+    var forgery: Message?
     switch message {
     case .chunk(let chunk):
-      lie = context.reseal(chunk, spoilt(chunk.body, &context)).map(Message.chunk)
+      forgery = context.reseal(chunk, spoilt(chunk.body, &context)).map(Message.chunk)
     case .manifest(let manifest):
-      lie = context.reseal(manifest, spoilt(manifest.body, &context)).map(Message.manifest)
+      forgery = context.reseal(manifest, spoilt(manifest.body, &context)).map(Message.manifest)
     default: break
     }
-    context.pass(lie ?? message, to: audience)
+    context.pass(forgery ?? message, to: audience)
   }
 
   private mutating func spoilt(_ chunk: StateChunk, _ context: inout AdversaryContext) -> StateChunk

@@ -38,35 +38,36 @@ struct Forger: Adversary {
   }
 
   /// A decision signed only by the coalition.
-  private func invented(at place: Statement, _ context: inout AdversaryContext) -> Sealed<Decision>?
-  {
+  private func invented(at offset: Statement, _ context: inout AdversaryContext) -> Sealed<
+    Decision
+  >? {
     guard let parent = context.lastDecision else { return nil }
     let block = Block(
-      height: place.sequence, previous: parent.block.digest, proposer: context.id,
-      timestamp: parent.block.header.timestamp, epoch: place.epoch,
+      height: offset.sequence, previous: parent.block.digest, proposer: context.id,
+      timestamp: parent.block.header.timestamp, epoch: offset.epoch,
       requests: parent.block.requests)
     let certificate = CommitCertificate(
-      epoch: place.epoch, view: place.view, sequence: place.sequence, digest: block.digest,
-      commits: signatures(place.with(digest: block.digest), &context))
+      epoch: offset.epoch, view: offset.view, sequence: offset.sequence, digest: block.digest,
+      commits: signatures(offset.with(digest: block.digest), &context))
     return context.seal(
-      .decision, Decision(certificate: certificate, block: block), view: place.view,
-      sequence: place.sequence)
+      .decision, Decision(certificate: certificate, block: block), view: offset.view,
+      sequence: offset.sequence)
   }
 
   /// A manifest for an epoch whose only members are the coalition, certified only by the coalition.
-  private func coup(at place: Statement, _ context: inout AdversaryContext) -> Sealed<Manifest>? {
+  private func coup(at offset: Statement, _ context: inout AdversaryContext) -> Sealed<Manifest>? {
     let usurpers = context.members.members.filter { context.coalition.signers[$0.id] != nil }
     guard let members = try? Membership(usurpers), let last = context.lastDecision else {
       return nil
     }
     let summary = CheckpointSummary(
-      sequence: place.sequence, lastBlock: last.block.digest,
-      timestamp: last.block.header.timestamp, applicationRoot: place.digest.madeUp,
-      applicationChunks: 1, sessionsRoot: place.digest.madeUp, sessionChunks: 1,
-      epoch: place.epoch.next, members: members.digest)
+      sequence: offset.sequence, lastBlock: last.block.digest,
+      timestamp: last.block.header.timestamp, applicationRoot: offset.digest.madeUp,
+      applicationChunks: 1, sessionsRoot: offset.digest.madeUp, sessionChunks: 1,
+      epoch: offset.epoch.next, members: members.digest)
     let certificate = CheckpointCertificate(
-      summary: summary, epoch: place.epoch,
-      signatures: signatures(place.with(digest: summary.digest), &context))
+      summary: summary, epoch: offset.epoch,
+      signatures: signatures(offset.with(digest: summary.digest), &context))
     let step = EpochChange(certificate: certificate, members: members)
     return context.seal(.manifest, Manifest(lineage: [step], certificate: nil))
   }
@@ -82,18 +83,18 @@ struct Forger: Adversary {
   /// A view-change with a false lock on another block in the previous view, so that no true lock is
   /// later, signed only by the coalition.
   private func invented(
-    insteadOf body: ViewChangeBody, for place: Statement, _ context: inout AdversaryContext
+    insteadOf body: ViewChangeBody, for offset: Statement, _ context: inout AdversaryContext
   ) -> ViewChangeBody? {
-    guard place.view > 0, let index = context.draw.pick(body.locks.indices),
+    guard offset.view > 0, let index = context.draw.pick(body.locks.indices),
       context.draw.chance(0.5)
     else { return nil }
     let old = body.locks[index].header
     let header = BlockHeader(
       height: old.height, previous: old.previous, proposer: old.proposer,
       timestamp: old.timestamp + 1, epoch: old.epoch, payload: old.payload)
-    let view = View(place.view.rawValue - 1)
+    let view = View(offset.view.rawValue - 1)
     let vote = Statement(
-      .prepare, epoch: place.epoch, view: view, sequence: header.height, digest: header.digest)
+      .prepare, epoch: offset.epoch, view: view, sequence: header.height, digest: header.digest)
     guard let own = context.sign(vote)?.signature else { return nil }
     var seats = SeatSet()
     var signatures: [Signature] = []
@@ -103,7 +104,7 @@ struct Forger: Adversary {
     }
     let lock = Lock.prepared(
       PreparedCertificate(
-        header: header, epoch: place.epoch, view: view, proposal: own,
+        header: header, epoch: offset.epoch, view: view, proposal: own,
         prepares: SignatureSet(seats: seats, signatures: signatures)))
     return ViewChangeBody(stable: body.stable, locks: body.locks.prefix(index) + [lock])
   }

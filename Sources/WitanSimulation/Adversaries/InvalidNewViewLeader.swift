@@ -7,13 +7,17 @@ struct InvalidNewViewLeader: Adversary {
     switch message {
     case .newView(let newView):
       if context.draw.chance(0.25), resurrect(newView, for: audience, &context) { return }
-      if let lie = lie(about: newView, &context) { context.pass(.newView(lie), to: audience) }
+      if let forgery = forged(about: newView, &context) {
+        context.pass(.newView(forgery), to: audience)
+      }
     case .viewChange(let viewChange):
       context.pass(message, to: audience)
       let usurped = NewViewBody(viewChanges: [viewChange.signed], proposals: [])
-      let place = viewChange.statement
-      if let lie = context.seal(.newView, usurped, view: place.view, sequence: place.sequence) {
-        context.pass(.newView(lie), to: audience)
+      let position = viewChange.statement
+      if let forgery = context.seal(
+        .newView, usurped, view: position.view, sequence: position.sequence)
+      {
+        context.pass(.newView(forgery), to: audience)
       }
     default: context.pass(message, to: audience)
     }
@@ -24,30 +28,31 @@ struct InvalidNewViewLeader: Adversary {
   private func resurrect(
     _ newView: NewView, for audience: Audience, _ context: inout AdversaryContext
   ) -> Bool {
-    let place = newView.statement
+    let position = newView.statement
     let past = newView.body.viewChanges.compactMap { named in
       context.coalition.heard.lazy.compactMap { message -> ViewChange? in
         guard case .viewChange(let old) = message, old.signer == named.signer,
-          old.statement.epoch == place.epoch
+          old.statement.epoch == position.epoch
         else { return nil }
         return old
       }.first
     }
     guard past.count == newView.body.viewChanges.count,
-      past.contains(where: { $0.statement.view < place.view })
+      past.contains(where: { $0.statement.view < position.view })
     else { return false }
     let selection = Selection(of: past, chain: context.chain)
     let proposals = selection.headers.compactMap { header in
       context.sign(
         Statement(
-          .prePrepare, epoch: place.epoch, view: place.view, sequence: header.height,
+          .prePrepare, epoch: position.epoch, view: position.view, sequence: header.height,
           digest: header.digest))?.signature
     }
     let body = NewViewBody(viewChanges: past.map(\.signed), proposals: proposals)
-    guard let lie = context.seal(.newView, body, view: place.view, sequence: selection.base) else {
+    guard let forgery = context.seal(.newView, body, view: position.view, sequence: selection.base)
+    else {
       return false
     }
-    context.pass(.newView(lie), to: audience)
+    context.pass(.newView(forgery), to: audience)
     // No other replica keeps the old view-changes.
     for old in past {
       context.pass(.viewChange(old), to: audience, after: context.viewTimeout / 16)
@@ -55,7 +60,7 @@ struct InvalidNewViewLeader: Adversary {
     return true
   }
 
-  private func lie(about newView: NewView, _ context: inout AdversaryContext) -> NewView? {
+  private func forged(about newView: NewView, _ context: inout AdversaryContext) -> NewView? {
     let body = newView.body
     var viewChanges = body.viewChanges
     var proposals = body.proposals

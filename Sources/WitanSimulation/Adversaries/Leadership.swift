@@ -50,9 +50,9 @@ struct InvalidProposer: Adversary {
   private func vouch(
     for proposal: Sealed<Block>, to audience: Audience, _ context: inout AdversaryContext
   ) {
-    let place = proposal.statement
+    let position = proposal.statement
     let commit = Statement(
-      .commit, epoch: place.epoch, view: place.view, sequence: place.sequence,
+      .commit, epoch: position.epoch, view: position.view, sequence: position.sequence,
       digest: proposal.body.digest)
     for member in context.members.members {
       if let vote = context.sign(commit, as: member.id) {
@@ -98,8 +98,8 @@ struct WrongJudge: Adversary {
     _ question: Question, honestly response: Response?, _ context: inout AdversaryContext
   ) -> Response? {
     guard case .validated(let digest, let verdict)? = response else { return response }
-    let lie = InvalidBlock(code: 666, "the judge was bought")
-    return .validated(digest, verdict == .valid ? .invalid(lie) : .valid)
+    let forgery = InvalidBlock(code: 666, "the judge was bought")
+    return .validated(digest, verdict == .valid ? .invalid(forgery) : .valid)
   }
 }
 
@@ -116,20 +116,20 @@ struct WindowFiller: Adversary {
     guard case .prePrepare(let proposal) = message else {
       return context.pass(message, to: audience)
     }
-    let place = proposal.statement
-    guard filled?.epoch != place.epoch || filled?.view != place.view else { return }
-    filled = (place.epoch, place.view)
+    let position = proposal.statement
+    guard filled?.epoch != position.epoch || filled?.view != position.view else { return }
+    filled = (position.epoch, position.view)
     // The limit is reached by the bytes of the operations, or by the memory that they take.
     let limit = Int(min(context.parameters.requestByteLimit, Self.byteLimit))
     let count = context.draw.chance(0.5) ? limit : (limit - 256) / 65
     let operations = [[UInt8]](repeating: [0], count: min(max(1, count), Bounds.operations))
     guard let request = context.request(1, operations) else { return }
     for step in 1..<context.parameters.window {
-      let height = place.sequence.advanced(by: step)
+      let height = position.sequence.advanced(by: step)
       let block = Block(
         height: height, previous: .zero, proposer: context.id,
-        timestamp: proposal.body.header.timestamp, epoch: place.epoch, requests: [request])
-      if let sealed = context.seal(.prePrepare, block, view: place.view, sequence: height) {
+        timestamp: proposal.body.header.timestamp, epoch: position.epoch, requests: [request])
+      if let sealed = context.seal(.prePrepare, block, view: position.view, sequence: height) {
         context.pass(.prePrepare(sealed))
       }
     }

@@ -80,7 +80,7 @@ struct Triggered<Inner: Adversary>: Adversary {
     var named = victims
     if named == nil, let target {
       let members = context.members
-      let leader = members[members.leader(of: message?.place.view ?? context.view)].id
+      let leader = members[members.leader(of: message?.position.view ?? context.view)].id
       named =
         switch target {
         case .leader: [Int(leader.rawValue)]
@@ -137,9 +137,9 @@ struct Triggered<Inner: Adversary>: Adversary {
     else {
       return false
     }
-    let place = message?.place
-    let view = place?.view ?? context.view
-    let sequence = place?.sequence ?? context.executed.next
+    let position = message?.position
+    let view = position?.view ?? context.view
+    let sequence = position?.sequence ?? context.executed.next
     guard trigger.views?.contains(view) ?? true, trigger.sequences?.contains(sequence) ?? true
     else { return false }
     return context.draw.chance(trigger.chance)
@@ -148,7 +148,7 @@ struct Triggered<Inner: Adversary>: Adversary {
 
 extension Message {
   /// The view and the sequence number of the message, as far as it has them.
-  fileprivate var place: (view: View?, sequence: SequenceNumber?) {
+  fileprivate var position: (view: View?, sequence: SequenceNumber?) {
     guard let statement = signed?.statement else { return (nil, nil) }
     return switch statement.kind {
     case .prePrepare, .prepare, .commit: (statement.view, statement.sequence)

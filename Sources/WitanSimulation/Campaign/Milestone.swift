@@ -53,7 +53,7 @@ public enum Milestone: String, CaseIterable, Sendable {
   /// A vote for a block with false claims was proved.
   case falseVote = "false-vote"
   /// A peer sent a false chunk of state.
-  case stateLie = "state-lie"
+  case falseState = "false-state"
   /// A message was rejected that no correct replica sends.
   case refusal
   /// A machine crashed.

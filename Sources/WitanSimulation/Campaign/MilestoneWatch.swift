@@ -108,7 +108,7 @@ public struct MilestoneWatch: Sendable {
       record(.stateTransfer)
     case .votesAgain: record(.votesAgain)
     case .evidence: record(.evidence)
-    case .invalidChunk: record(.stateLie)
+    case .invalidChunk: record(.falseState)
     case .refusedBlock: record(.blockRefused)
     case .rejected(let rejection, _, _): if rejection.provesFault { record(.refusal) }
     case .decided, .executed, .impossibleMembers, .diverged: break

@@ -108,7 +108,7 @@ public enum Profile: String, CaseIterable, Sendable {
     case .viewchange:
       [
         "silent", "hoarder", "slow-leader", "equivocating-leader", "withheld-votes",
-        "new-view-lies", "view-change-storm", "forged-certificates", "selective-sends",
+        "false-new-views", "view-change-storm", "forged-certificates", "selective-sends",
       ]
     case .twins, .forks: [Twin.name]
     // Rules have floods of their own, and false neighbours need gossip.

@@ -28,7 +28,7 @@ public struct TwinsSpace: Sendable {
   /// The number of partitions in a round: the first machine is on one side, each other on either.
   private let placements: UInt64
   /// The number of indices, including scenarios that only swap twins.
-  public let places: UInt64
+  public let indexCount: UInt64
   private let stride: UInt64
 
   static let round = Micros.milliseconds(600)
@@ -48,14 +48,14 @@ public struct TwinsSpace: Sendable {
     self.twins = twins
     identities = Self.subsets(of: replicas, size: twins)
     placements = 1 << UInt64(replicas + twins - 1)
-    var places = UInt64(identities.count)
+    var indexCount = UInt64(identities.count)
     for _ in 0..<rounds {
-      let (product, isTooLarge) = places.multipliedReportingOverflow(by: placements)
+      let (product, isTooLarge) = indexCount.multipliedReportingOverflow(by: placements)
       guard !isTooLarge, product <= Self.limit else { return nil }
-      places = product
+      indexCount = product
     }
-    self.places = places
-    stride = Self.stride(through: places)
+    self.indexCount = indexCount
+    stride = Self.stride(through: indexCount)
   }
 
   /// The number of distinct scenarios.
@@ -79,7 +79,7 @@ public struct TwinsSpace: Sendable {
   ///
   /// Consecutive indices give dissimilar scenarios, so that the first few are a sample of all.
   public func scenario(at index: UInt64) -> Scenario? {
-    var number = places.dividingFullWidth((index % places).multipliedFullWidth(by: stride))
+    var number = indexCount.dividingFullWidth((index % indexCount).multipliedFullWidth(by: stride))
       .remainder
     var draw = Draw(seed: number)
     let names = identities[Int(number % UInt64(identities.count))]

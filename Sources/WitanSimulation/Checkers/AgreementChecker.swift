@@ -40,7 +40,7 @@ public struct AgreementChecker: Checker {
   public var length: SequenceNumber { SequenceNumber(UInt64(order.count)) }
 
   /// The block executed at a sequence number.
-  public func block(at sequence: SequenceNumber) -> Digest? { place(at: sequence)?.block }
+  public func block(at sequence: SequenceNumber) -> Digest? { position(at: sequence)?.block }
 
   /// The last sequence number executed by a machine.
   public func executed(by node: Int) -> SequenceNumber { standings[node].executed }
@@ -59,7 +59,7 @@ public struct AgreementChecker: Checker {
     }
   }
 
-  private func place(at sequence: SequenceNumber) -> Position? {
+  private func position(at sequence: SequenceNumber) -> Position? {
     let index = Int(clamping: sequence.rawValue) - 1
     return order.indices.contains(index) ? order[index] : nil
   }
@@ -87,14 +87,16 @@ public struct AgreementChecker: Checker {
 
   private mutating func compare(_ execution: Execution, _ observation: Observation) {
     let (sequence, header) = (execution.sequence, execution.header)
-    guard let known = place(at: sequence) else {
+    guard let known = position(at: sequence) else {
       return append(execution, observation)
     }
     guard known.block == header.digest else {
       if forks.last != sequence { forks.append(sequence) }
       return findings.add(
         .fork, at: observation, sequence,
-        detail: "executed block \(header.digest.short), others \(known.block.short)")
+        detail:
+          "executed block \(header.digest.short), but another correct replica executed \(known.block.short)"
+      )
     }
     let isSame =
       known.runs.count == execution.requests.count
@@ -110,7 +112,7 @@ public struct AgreementChecker: Checker {
 
   private mutating func append(_ execution: Execution, _ observation: Observation) {
     let (sequence, header) = (execution.sequence, execution.header)
-    let before = place(at: sequence.previous)
+    let before = position(at: sequence.previous)
     if sequence > 1, before == nil {
       findings.add(
         .order, at: observation, sequence,
@@ -135,7 +137,7 @@ public struct AgreementChecker: Checker {
           "restarts at \(sequence), but had only executed \(standings[observation.node].furthest)"
       )
     }
-    let last = sequence == 0 ? context.genesis.digest : place(at: sequence)?.block
+    let last = sequence == 0 ? context.genesis.digest : position(at: sequence)?.block
     stand(at: sequence, last: last, observation)
   }
 
@@ -155,7 +157,7 @@ public struct AgreementChecker: Checker {
   private mutating func stand(
     at sequence: SequenceNumber, last: Digest?, _ observation: Observation
   ) {
-    if let last, let known = place(at: sequence), known.block != last {
+    if let last, let known = position(at: sequence), known.block != last {
       findings.add(
         .fork, at: observation, sequence,
         detail: "installed a state after block \(last.short), others executed \(known.block.short)")

@@ -161,9 +161,9 @@ public struct DurabilityChecker: Checker {
   private mutating func forget(_ node: Int) {
     let (highest, reach) = (records[node].highest, reach)
     let epoch = records[node].epoch
-    records[node].said = records[node].said.filter { place, _ in
-      place.sequence == 0
-        ? place.epoch >= epoch : highest.distance(after: place.sequence) < reach
+    records[node].said = records[node].said.filter { position, _ in
+      position.sequence == 0
+        ? position.epoch >= epoch : highest.distance(after: position.sequence) < reach
     }
     records[node].commits.removeAll {
       highest.distance(after: $0.statement.sequence) >= reach

@@ -9,7 +9,7 @@ public struct LinearisabilityChecker: Checker {
   private struct Call {
     /// The keys that it touches, and the key whose earlier value is its result.
     var keys: [[UInt8]] = []
-    var told: [UInt8]?
+    var answered: [UInt8]?
     var isRead = false
   }
 
@@ -111,7 +111,7 @@ public struct LinearisabilityChecker: Checker {
     switch operations.last.flatMap(KeyValueStore.Operation.init) {
     case .put(let key, _), .get(let key):
       let touches = operations.count { Self.key(of: $0) == key }
-      if touches == 1 { call.told = key }
+      if touches == 1 { call.answered = key }
     default: break
     }
     calls[CallName(client: client, tag: tag)] = (names, call)
@@ -129,14 +129,14 @@ public struct LinearisabilityChecker: Checker {
   ) {
     if case .certified = read { return }
     names += 1
-    let call = Call(keys: [question], told: question, isRead: true)
+    let call = Call(keys: [question], answered: question, isRead: true)
     histories[question, default: RegisterHistory()].begin(names, .read)
     calls[CallName(client: client, tag: tag)] = (names, call)
   }
 
   private mutating func end(_ finished: Cluster.Finished, _ observation: Observation) {
-    let place = CallName(client: observation.node, tag: finished.tag)
-    guard let (name, call) = calls.removeValue(forKey: place) else { return }
+    let position = CallName(client: observation.node, tag: finished.tag)
+    guard let (name, call) = calls.removeValue(forKey: position) else { return }
     switch finished.completion {
     case .executed(let result, let sequence): settle(call, name, result, sequence, observation)
     case .executedWithoutResult(let sequence): settle(call, name, nil, sequence, observation)
@@ -155,7 +155,7 @@ public struct LinearisabilityChecker: Checker {
   ) {
     checked += 1
     for key in call.keys {
-      let answer = key == call.told ? result : nil
+      let answer = key == call.answered ? result : nil
       guard histories[key]?.end(name, answer) == false else { continue }
       findings.add(
         .linearisability, at: observation, sequence,

@@ -49,8 +49,8 @@ struct Connections: Sendable {
       let heard = live.map { node in
         NodeSet(live.filter { $0 == node || Self.areConnected($0, node, in: cluster) })
       }
-      let circles = Dictionary(grouping: live.indices) { heard[$0] }.map { heard, places in
-        let nodes = places.map { live[$0] }
+      let circles = Dictionary(grouping: live.indices) { heard[$0] }.map { heard, indices in
+        let nodes = indices.map { live[$0] }
         return QuorumSearch.Circle(nodes: nodes, power: power(of: nodes), heard: heard)
       }
       var search = QuorumSearch(threshold: members.quorum.threshold)

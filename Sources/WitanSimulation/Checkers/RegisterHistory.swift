@@ -94,9 +94,9 @@ struct RegisterHistory: Sendable {
     var seen = configurations
     var open = Array(configurations)  // any order: only the resulting set matters
     while var configuration = open.popLast() {
-      let told = configuration.done[ended.seat]
-      if told != 0 {
-        guard answer == nil || answer == values[Int(told) - 1] else { continue }
+      let answered = configuration.done[ended.seat]
+      if answered != 0 {
+        guard answer == nil || answer == values[Int(answered) - 1] else { continue }
         configuration.done[ended.seat] = 0
         reached.insert(configuration)
         continue
@@ -136,7 +136,7 @@ struct RegisterHistory: Sendable {
   private mutating func forgetValues() {
     var indexes = [Word](repeating: 0, count: values.count + 1)
     var kept: [[UInt8]] = []
-    func place(_ word: Word) -> Word {
+    func position(_ word: Word) -> Word {
       guard word != 0 else { return 0 }
       if indexes[Int(word)] == 0 {
         kept.append(values[Int(word) - 1])
@@ -144,12 +144,14 @@ struct RegisterHistory: Sendable {
       }
       return indexes[Int(word)]
     }
-    pending = pending.map { Pending(name: $0.name, seat: $0.seat, written: $0.written.map(place)) }
+    pending = pending.map {
+      Pending(name: $0.name, seat: $0.seat, written: $0.written.map(position))
+    }
     // any order: indices of values are arbitrary
     configurations = Set(
       configurations.map { old in
-        var new = Configuration(value: place(old.value))
-        for seat in old.done.indices { new.done[seat] = place(old.done[seat]) }
+        var new = Configuration(value: position(old.value))
+        for seat in old.done.indices { new.done[seat] = position(old.done[seat]) }
         return new
       })
     values = kept

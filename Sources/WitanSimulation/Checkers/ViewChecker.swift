@@ -12,13 +12,13 @@ public struct ViewChecker: Checker {
   /// The identity of a view-change.
   private struct Name: Hashable {
     let signer: ReplicaID
-    let place: Position
+    let position: Position
     let sequence: SequenceNumber
     let digest: Digest
 
     init(_ signed: SignedStatement) {
       signer = signed.signer
-      place = Position(epoch: signed.statement.epoch, view: signed.statement.view)
+      position = Position(epoch: signed.statement.epoch, view: signed.statement.view)
       sequence = signed.statement.sequence
       digest = signed.statement.digest
     }
@@ -80,11 +80,11 @@ public struct ViewChecker: Checker {
 
   private mutating func record(_ newView: NewView, to receiver: ReplicaID?) {
     let statement = newView.statement
-    let place = Position(epoch: statement.epoch, view: statement.view)
-    guard !open.contains(place), let members = memberships[statement.epoch],
+    let position = Position(epoch: statement.epoch, view: statement.view)
+    guard !open.contains(position), let members = memberships[statement.epoch],
       newView.signer == members[members.leader(of: statement.view)].id
     else { return }
-    var known = openings[place] ?? []
+    var known = openings[position] ?? []
     // The leader or others may send it again to replicas that missed it.
     let index = known.firstIndex { $0.newView == newView } ?? known.count
     if index == known.count { known.append(Opening(newView: newView)) }
@@ -98,25 +98,25 @@ public struct ViewChecker: Checker {
     {
       known.remove(at: old)
     }
-    openings[place] = known
+    openings[position] = known
   }
 
-  private mutating func checkEntry(_ place: Position, _ observation: Observation) {
-    guard !open.contains(place), let members = memberships[place.epoch] else { return }
+  private mutating func checkEntry(_ position: Position, _ observation: Observation) {
+    guard !open.contains(position), let members = memberships[position.epoch] else { return }
     let verifier = ReferenceVerifier(
-      context.genesis, scheme: context.scheme, epoch: place.epoch, members: members)
+      context.genesis, scheme: context.scheme, epoch: position.epoch, members: members)
     let name = context.names[observation.node]
     var objection = "it received no new-view"
-    for (index, opening) in (openings[place] ?? []).enumerated()
+    for (index, opening) in (openings[position] ?? []).enumerated()
     where opening.receivers?.contains(name) ?? true {
       let opinion =
         opening.opinion ?? self.objection(to: opening.newView, verifier).map { .wrong($0) }
         ?? .sound
-      openings[place]?[index].opinion = opinion
+      openings[position]?[index].opinion = opinion
       guard case .wrong(let other) = opinion else {
         if opening.receivers == nil {
-          open.insert(place)
-          openings[place] = nil
+          open.insert(position)
+          openings[position] = nil
         }
         return
       }
@@ -124,7 +124,7 @@ public struct ViewChecker: Checker {
     }
     findings.add(
       .certificate, at: observation, 0,
-      detail: "it enters view \(place.view.rawValue): \(objection)")
+      detail: "it enters view \(position.view.rawValue): \(objection)")
   }
 
   private func objection(to newView: NewView, _ verifier: ReferenceVerifier) -> String? {

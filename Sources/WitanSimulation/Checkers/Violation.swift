@@ -60,8 +60,8 @@ public struct Violation: Equatable, Sendable {
 extension Violation: CustomStringConvertible {
   /// For example `fork at node 2, #7, 120ms: …`.
   public var description: String {
-    let place = sequence == 0 ? "" : ", #\(sequence)"
-    return "\(kind.rawValue) at node \(node)\(place), \(time): \(detail)"
+    let location = sequence == 0 ? "" : ", #\(sequence)"
+    return "\(kind.rawValue) at node \(node)\(location), \(time): \(detail)"
   }
 }
 

@@ -77,7 +77,7 @@ extension Cluster {
     let node = machines.count + client
     let middle = machines.count / 2
     for (request, isForLaterHalf) in hostile.requests(expiry: expiry, chain: genesis.digest) {
-      let place = packets.add(.request(request), from: node, size: Self.clientMessageSize)
+      let position = packets.add(.request(request), from: node, size: Self.clientMessageSize)
       let receivers =
         switch isForLaterHalf {
         case nil: 0..<machines.count
@@ -85,8 +85,8 @@ extension Cluster {
         case false?: 0..<middle
         }
       emit(.clients, node, .asked(request))
-      route(place, from: node, to: receivers, at: now)
-      settleUnsent(place)
+      route(position, from: node, to: receivers, at: now)
+      settleUnsent(position)
     }
   }
 }

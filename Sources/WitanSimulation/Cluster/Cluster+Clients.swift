@@ -59,9 +59,9 @@ extension Cluster {
     machines[machine].host.decision(at: sequence)?.block.requests.count ?? 0
   }
 
-  mutating func arrive(_ place: UInt32, atClient client: Int) {
-    let content = packets.content(at: place)
-    packets.settle(place)
+  mutating func arrive(_ position: UInt32, atClient client: Int) {
+    let content = packets.content(at: position)
+    packets.settle(position)
     switch content {
     case .reply(let reply):
       forgeReceipts(with: reply, of: client)
@@ -98,24 +98,25 @@ extension Cluster {
     _ content: Packet.Content, of client: Int, to receiver: ReplicaID?
   ) {
     let node = machines.count + client
-    let place = packets.add(content, from: node, size: Self.clientMessageSize)
+    let position = packets.add(content, from: node, size: Self.clientMessageSize)
     if let receiver {
-      route(place, from: node, to: homes(of: receiver), at: now)
+      route(position, from: node, to: homes(of: receiver), at: now)
     } else {
-      route(place, from: node, to: 0..<machines.count, at: now)
+      route(position, from: node, to: 0..<machines.count, at: now)
     }
-    settleUnsent(place)
+    settleUnsent(position)
   }
 
   private mutating func set(_ timer: ClientSession.Timer, after span: Micros, of client: Int) {
-    let place: UInt32
+    let position: UInt32
     if let free = freeClientTimers.popLast() {
-      place = free
+      position = free
       clientTimers[Int(free)] = timer
     } else {
-      place = UInt32(clientTimers.count)
+      position = UInt32(clientTimers.count)
       clientTimers.append(timer)
     }
-    queue.schedule(ScheduledEvent(.clientTimer, node: client, number: place).ticket, at: now + span)
+    queue.schedule(
+      ScheduledEvent(.clientTimer, node: client, number: position).ticket, at: now + span)
   }
 }

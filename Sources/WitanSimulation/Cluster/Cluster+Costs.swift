@@ -39,13 +39,13 @@ extension Cluster {
 
   /// A core has verified a packet, unless its machine crashed meanwhile.
   mutating func endVerifying(_ event: ScheduledEvent) {
-    let (index, place) = (event.node, event.number)
-    guard let core = machines[index].processor.running.firstIndex(of: place) else {
-      return packets.settle(place)
+    let (index, offset) = (event.node, event.number)
+    guard let core = machines[index].processor.running.firstIndex(of: offset) else {
+      return packets.settle(offset)
     }
     guard isAwake(index, for: event) else { return }
     machines[index].processor.running.remove(at: core)
-    hand(place, to: index)
+    hand(offset, to: index)
     startVerifying(at: index)
   }
 
@@ -69,7 +69,7 @@ extension Cluster {
 
   /// Drops the work of a machine that crashed.
   mutating func resetProcessor(at index: Int) {
-    for place in machines[index].processor.waiting { packets.settle(place) }
+    for offset in machines[index].processor.waiting { packets.settle(offset) }
     machines[index].processor = Processor()
   }
 }

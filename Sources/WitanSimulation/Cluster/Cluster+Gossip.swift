@@ -343,9 +343,9 @@ extension Cluster {
     case .payload(let payload): publish(payload, on: Self.agreementTopic, from: node)
     case .signed(let message, let receiver): receive(message, to: receiver, at: node)
     case .message(let message, let sender, let target):
-      let place = packets.add(.message(message), from: sender, size: packet.size)
-      route(place, from: node, to: CollectionOfOne(target), at: now)
-      settleUnsent(place)
+      let entry = packets.add(.message(message), from: sender, size: packet.size)
+      route(entry, from: node, to: CollectionOfOne(target), at: now)
+      settleUnsent(entry)
     }
   }
 

@@ -169,13 +169,13 @@ extension Cluster {
       emit(.reports, index, .lapsed("it replies from sessions that are newer than its state"))
     }
     if observed.contains(.messages) { emit(.messages, index, .replied(copy meant)) }
-    guard let client = clientPlaces[meant.body.client] else { return }
+    guard let client = clientIndices[meant.body.client] else { return }
     send(.reply(meant), from: index, client)
   }
 
   private mutating func send(_ meant: Answer, from index: Int) {
     let observed = machines[index].isHonest ? meant : dishonest(meant, at: index)
-    guard let answer = observed, let client = clientPlaces[answer.body.client] else { return }
+    guard let answer = observed, let client = clientIndices[answer.body.client] else { return }
     emit(.messages, index, .answered(answer))
     if hasCosts { spend(costs.sign, at: index) }
     send(.answer(answer), from: index, client)

@@ -43,7 +43,7 @@ public struct Cluster: Sendable {
   /// The traffic, and the digest of the event log.
   public package(set) var account = Account()
   package var clients: [ClientMachine] = []
-  private(set) var clientPlaces: [PublicKey: Int] = [:]
+  private(set) var clientIndices: [PublicKey: Int] = [:]
   var clientTimers: [ClientSession.Timer?] = []
   var freeClientTimers: [UInt32] = []
   /// The kinds of observation to keep.
@@ -128,7 +128,7 @@ public struct Cluster: Sendable {
         genesis: genesis, signer: signer, timeOfDay: 0, scheme: scheme,
         proving: application.proofCheck)
       clients.append(ClientMachine(signer: signer, session: session))
-      clientPlaces[signer.publicKey] = index
+      clientIndices[signer.publicKey] = index
     }
     for index in configuration.asleep where machines.indices.contains(index) {
       machines[index].state = .down
@@ -368,11 +368,11 @@ public struct Cluster: Sendable {
   public mutating func send(_ request: Request, to receivers: [ReplicaID], after delay: Micros = 0)
   {
     emit(.clients, machines.count + clients.count, .asked(request))
-    let place = packets.add(.request(request), from: 0, size: Self.clientMessageSize)
+    let position = packets.add(.request(request), from: 0, size: Self.clientMessageSize)
     for receiver in receivers {
-      for index in homes(of: receiver) { schedule(place, for: index, at: now + delay) }
+      for index in homes(of: receiver) { schedule(position, for: index, at: now + delay) }
     }
-    settleUnsent(place)
+    settleUnsent(position)
   }
 
   /// The median latency.

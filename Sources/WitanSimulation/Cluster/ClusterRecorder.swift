@@ -42,7 +42,8 @@ public struct ClusterRecorder: Sendable {
     let attackers = cluster.faulty
     for machine in 0..<count {
       let party = NodeID(machine)
-      replicas.present(party, as: cluster.name(of: machine), lies: attackers.contains(machine))
+      replicas.present(
+        party, as: cluster.name(of: machine), isByzantine: attackers.contains(machine))
       if cluster.standing(of: machine) == .down {
         replicas.record(.machineDied, actor: party, detail: DownCause.notStarted.rawValue)
       }

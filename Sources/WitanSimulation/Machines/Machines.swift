@@ -17,29 +17,29 @@ package struct Machines: RandomAccessCollection, Sendable {
     }
   }
 
-  private var places: [Position] = []
+  private var boxes: [Position] = []
 
   package var startIndex: Int { 0 }
-  package var endIndex: Int { places.count }
+  package var endIndex: Int { boxes.count }
   /// Explicit because it is read with every message: the default takes a dozen calls in unoptimised
   /// builds.
-  package var count: Int { places.count }
+  package var count: Int { boxes.count }
 
   package subscript(index: Int) -> Machine {
-    unsafeAddress { UnsafePointer(places[index].machine) }
+    unsafeAddress { UnsafePointer(boxes[index].machine) }
     @inline(__always)
     unsafeMutableAddress {
-      if !isKnownUniquelyReferenced(&places[index]) { copy(index) }
-      return places[index].machine
+      if !isKnownUniquelyReferenced(&boxes[index]) { copy(index) }
+      return boxes[index].machine
     }
   }
 
   @inline(never)
   private mutating func copy(_ index: Int) {
-    places[index] = Position(places[index].machine.pointee)
+    boxes[index] = Position(boxes[index].machine.pointee)
   }
 
   mutating func append(_ machine: Machine) {
-    places.append(Position(machine))
+    boxes.append(Position(machine))
   }
 }

@@ -62,11 +62,11 @@ struct PacketStore: Sendable {
   }
 
   /// The label of a packet.
-  subscript(place: UInt32) -> Packet.Label {
+  subscript(position: UInt32) -> Packet.Label {
     @inline(__always)
-    get { labels[Int(place)] }
+    get { labels[Int(position)] }
     @inline(__always)
-    _modify { yield &labels[Int(place)] }
+    _modify { yield &labels[Int(position)] }
   }
 
   /// The content of a packet.

@@ -55,7 +55,7 @@ extension Scenario {
     Setting("claims", \.claims, .integer(1...1_000), "operations in each request"),
     Setting(
       "client-timeout", \.clientTimeout, .duration(),
-      "time after which a client abandons a request; default: never"),
+      "time after which a client abandons a request, if at all"),
     Setting(
       "sustain", \.sustain, .duration(),
       "time for which clients continue after the blocks and the faults, to check liveness"),
@@ -70,7 +70,7 @@ extension Scenario {
     Setting("corrupt", \.quality.corrupt, .probability, "probability that one of its bits flips"),
     Setting(
       "bandwidth", \.bandwidth, .size(),
-      "bytes per second that a node can send, and receive; default: unlimited"),
+      "bytes per second that a node can send, and receive, if that is limited"),
     Setting(
       "gst", \.stabilisation, .duration(),
       "time at which the network becomes synchronous; default: 0s"),
@@ -93,7 +93,7 @@ extension Scenario {
       "bootstrap", \.bootstrap, .integer(0...1_000),
       "nodes that all others know at the start, to discover the rest; 0: no discovery"),
     Setting("followers", \.followers, .integer(0...100_000), "nodes that follow without a vote"),
-    Setting("stay", \.stay, .distribution, "time that followers stay online; default: always"),
+    Setting("stay", \.stay, .distribution, "time that followers stay online, if they leave at all"),
     Setting("absence", \.absence, .distribution, "time that they are offline in between"),
   ]
 

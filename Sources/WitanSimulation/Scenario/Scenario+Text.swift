@@ -30,7 +30,7 @@ extension Scenario: CustomStringConvertible {
         at: .init(line: 1, column: 1))
     }
     let settings = Self.settings(in: catalogue)
-    var places = Places()
+    var locations = Locations()
     var isStory = true
     // Lines may end as on any system.
     let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
@@ -42,7 +42,7 @@ extension Scenario: CustomStringConvertible {
       isStory = false
       var words = Words(line, line: index + 1)
       if words.isAtEnd { continue }
-      try readStatement(&words, &places, settings, catalogue)
+      try readStatement(&words, &locations, settings, catalogue)
       guard words.isAtEnd else {
         throw words.error(
           "\((words.peek ?? "").quoted) is unexpected", remedy: "end the statement before it")
@@ -52,24 +52,24 @@ extension Scenario: CustomStringConvertible {
     if !catalogue.applications.contains(application) {
       application = catalogue.applications.first ?? application
     }
-    try check(places)
+    try check(locations)
   }
 
   /// The locations of statements, for contradictions found at the end.
-  private struct Places {
+  private struct Locations {
     var settings: [String: Words] = [:]
     var faults: [Words] = []
     var adversaries: [Words] = []
   }
 
   private mutating func readStatement(
-    _ words: inout Words, _ places: inout Places, _ settings: [Setting<Scenario>],
+    _ words: inout Words, _ locations: inout Locations, _ settings: [Setting<Scenario>],
     _ catalogue: Catalogue
   ) throws(Diagnostic) {
     let start = words
     let first = try words.word("a statement")
     if let setting = settings.first(where: { $0.name == first }) {
-      guard places.settings.updateValue(start, forKey: first) == nil else {
+      guard locations.settings.updateValue(start, forKey: first) == nil else {
         throw start.error("\(first) is given twice", remedy: "remove one of the two")
       }
       var copy = self
@@ -79,10 +79,10 @@ extension Scenario: CustomStringConvertible {
       self = copy
     } else if first == "adversary" {
       adversaries.append(try AdversaryRole(&words, others: catalogue.adversaries))
-      places.adversaries.append(start)
+      locations.adversaries.append(start)
     } else if first.first?.isNumber == true {
       faults.append(try Self.readFault(start, &words))
-      places.faults.append(start)
+      locations.faults.append(start)
     } else {
       let names = settings.map(\.name) + ["adversary"]
       let guess = Suggestion.remedy(for: first, among: names)
@@ -124,16 +124,16 @@ extension Scenario: CustomStringConvertible {
   }
 
   /// Throws the first contradiction, with the location of a statement that it concerns.
-  private func check(_ places: Places) throws(Diagnostic) {
+  private func check(_ locations: Locations) throws(Diagnostic) {
     guard let flaw else { return }
-    let place =
+    let location =
       switch flaw.part {
-      case .adversary(let index): places.adversaries[index]
-      case .fault(let index): places.faults[index]
-      case nil: flaw.subject.lazy.compactMap { places.settings[$0] }.first
+      case .adversary(let index): locations.adversaries[index]
+      case .fault(let index): locations.faults[index]
+      case nil: flaw.subject.lazy.compactMap { locations.settings[$0] }.first
       }
     // Contradictions between defaults are impossible.
-    guard let place else { return }
-    throw place.error(flaw.problem, remedy: flaw.remedy)
+    guard let location else { return }
+    throw location.error(flaw.problem, remedy: flaw.remedy)
   }
 }

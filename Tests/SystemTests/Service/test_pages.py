@@ -249,7 +249,7 @@ class Pages(unittest.TestCase):
         hostile = http.server.ThreadingHTTPServer(("127.0.0.1", 0), HostileNode)
         threading.Thread(target=hostile.serve_forever, daemon=True).start()
         self.addCleanup(hostile.server_close)
-        page = self.dashboard("--node", f"http://127.0.0.1:{hostile.server_port}")
+        page = self.dashboard("--rpc", f"http://127.0.0.1:{hostile.server_port}")
         expect(self.rows("Validators").first).to_contain_text(HOSTILE)
         expect(page.locator("main img, main script")).to_have_count(0)
         self.assertIsNone(page.evaluate("window.hit"))

@@ -32,6 +32,13 @@ import Testing
     #expect(try folder.text("a.scenario") == "precious")
   }
 
+  @Test func `no command overwrites a key`() throws {
+    let key = folder.path("a.key")
+    #expect(Session("keygen", "--out", key).code == .success)
+    #expect(Session("simulate", "--save-scenario", key).errors.contains("would overwrite a key"))
+    #expect(try folder.text("a.key").hasPrefix("witan-key"))
+  }
+
   @Test func `a device may be read and written`() {
     let session = Session(line: "report /dev/null --out /dev/null")
     #expect(session.errors.contains("/dev/null: it isn't a database of events"))

@@ -169,7 +169,7 @@ import WitanSimulation
   }
 
   @Test func `states that weren't reached are listed`() {
-    #expect(campaign("--count 1").output.contains(#/state-lie +never/#))
+    #expect(campaign("--count 1").output.contains(#/false-state +never/#))
   }
 }
 
@@ -180,13 +180,13 @@ import WitanSimulation
     func write(_ text: String) throws -> String { try folder.write(text, to: "a.scenario") }
     let file = try write(
       "replicas 4\nseed 5\nadversary equivocating-leader on 0,1\n1s..2s crash 3\n")
-    let session = Session("campaign", "shrink", file, "--out", small, "--budget", "60", "--json")
+    let session = Session("campaign", "shrink", file, "--out", small, "--runs", "60", "--json")
     #expect(session.code == .success)
     let json = try JSON(parsing: session.output)
     #expect(json["kind"]?.string == "fork")
     #expect((json["statements"]?.unsigned ?? 9) <= 3)
     #expect(Session("replay", small).code == .safety)
-    let unsaved = Session("campaign", "shrink", file, "--out", "/nowhere/x", "--budget", "1")
+    let unsaved = Session("campaign", "shrink", file, "--out", "/nowhere/x", "--runs", "1")
     #expect(unsaved.code == .usage && unsaved.output.contains("adversary equivocating-leader"))
     let correct = Session("campaign", "shrink", try write("replicas 4\n"))
     #expect(correct.code == .usage && correct.errors.contains("it doesn't fail"))
@@ -203,7 +203,7 @@ import WitanSimulation
     #expect(json["scenarios"]?.unsigned == 12)
     #expect(json["of"]?.unsigned == 640)
     #expect(json["violations"] == [])
-    let two = Session(line: "campaign twins --rounds 2 --twins 2 --budget 1 --out /nowhere/x")
+    let two = Session(line: "campaign twins --rounds 2 --twins 2 --shrink 1 --out /nowhere/x")
     #expect(two.code == .safety)
     #expect(two.output.contains("adversary twins on"))
     #expect(two.errors.contains("warning: /nowhere/x: can't create it: No such file or directory"))

@@ -80,7 +80,7 @@ import Testing
     let fork = "blocks 6\nlimit 2s\nclients 2\ncheckpoint 2\nwindow 4\nadversary twins on 0,1\n"
     func shrink(_ text: String, _ option: String = "") throws -> Session {
       Session(
-        line: "campaign shrink \(try folder.write(text, to: "a.scenario")) --budget 2 \(option)")
+        line: "campaign shrink \(try folder.write(text, to: "a.scenario")) --runs 2 \(option)")
     }
     #expect(try shrink(fork).output.hasPrefix("# fork at node "))
     let other = try shrink(fork, "--kind state")

@@ -47,7 +47,7 @@ import WitanEvents
   @Test(arguments: [
     ("--epoch 2 --validator 1", "--epoch doesn't go with --validator"),
     ("--node 3 --validator 1", "--node doesn't go with --validator"),
-    ("--window 9 --epoch 2", "--window doesn't go with --epoch"),
+    ("--epochs 9 --epoch 2", "--epochs doesn't go with --epoch"),
   ])
   func `options without effect are refused`(_ options: String, _ complaint: String) {
     let session = Session(line: "events inactivity \(Self.file) \(options)")

@@ -35,7 +35,7 @@ import WitanLedger
     for word in ["issued", "staked", "burnt", "r3"] { #expect(shown.output.contains(word)) }
     let json = ledger("show \(out) --json").output
     let owner = try #require(json.firstMatch(of: #/"owner":"([0-9a-f]{64})"/#)).1
-    #expect(ledger("balance \(out) --key \(owner)").output.contains(" tokens\n"))
+    #expect(ledger("balance \(out) --account \(owner)").output.contains(" tokens\n"))
     let validator = ledger("balance \(out) --validator 0").output
     #expect(validator.contains(owner) && validator.contains("100.0 %"))
     #expect(ledger("balance \(out) --validator 9").code == .usage)
@@ -68,8 +68,8 @@ import WitanLedger
   @Test func `invalid arguments are refused`() {
     #expect(ledger("show /nowhere/at/all").code == .usage)
     #expect(ledger("show").code == .usage)
-    #expect(ledger("balance /tmp").errors.contains("--key KEY or --validator N"))
-    #expect(ledger("balance /tmp --key 12").errors.contains("64 hexadecimal digits"))
+    #expect(ledger("balance /tmp").errors.contains("--account KEY or --validator N"))
+    #expect(ledger("balance /tmp --account 12").errors.contains("64 hexadecimal digits"))
     let store = Session(line: "simulate --application store --save-ledger /tmp/never")
     #expect(store.code == .usage)
     #expect(store.errors.contains("--application ledger"))

@@ -10,6 +10,7 @@ import Testing
     ("simulate --signatures =", "simulated real"), ("simulate --replicas", ""),
     ("--color", "never auto"), ("completions", "bash zsh"), ("help", "simulate campaign"),
     ("client --cluster read", "submit read"), ("replay", ":files --at"),
+    ("events a.sqlite key", ":files --slot"),
   ])
   func `commands, options and values are offered`(line: String, first: String) {
     let offers = Program.witan.syntax.offers(after: line.split(separator: " "))

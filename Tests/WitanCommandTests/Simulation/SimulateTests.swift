@@ -108,7 +108,7 @@ import WitanLedgerSimulation
     #expect(text.contains("\nsafe          no: "))
     #expect(text.contains("\n  fork #1 at r2, "))
     #expect(text.contains("\nEvidence:\n  r0 "))
-    #expect(text.contains("  by an audit\n"))
+    #expect(text.contains("by an audit of the journals\n"))
   }
 
   @Test func `without a quorum nothing is decided, and the report explains it`() throws {

@@ -153,7 +153,7 @@ import WitanDraw
       if seen.find(id) == nil {
         seen.insert(
           .init(
-            id: id, arrived: Micros(step), first: 0, window: 0, place: 0, verdict: .accepted))
+            id: id, arrived: Micros(step), first: 0, window: 0, offset: 0, verdict: .accepted))
         model.append(id)
       }
       if let place = seen.find(id) { #expect(seen[place].id == id) }
@@ -172,7 +172,7 @@ import WitanDraw
     for id in 0..<UInt64(SeenMessages.limit + 100) {
       seen.insert(
         .init(
-          id: MessageID(id), arrived: 0, first: 0, window: 0, place: 0, verdict: .accepted))
+          id: MessageID(id), arrived: 0, first: 0, window: 0, offset: 0, verdict: .accepted))
     }
     #expect(seen.count == SeenMessages.limit)
     #expect(seen.find(99) == nil)

@@ -10,7 +10,7 @@ enum ChartSample {
     lines: [
       .init(name: "one", points: [.init(x: 1, y: 2), .init(x: 2, y: 8, range: 6...9)]),
       .init(name: "two", points: []),
-    ], limits: [.height("required", 5), .place("deadline", 1.5)])
+    ], limits: [.height("required", 5), .position("deadline", 1.5)])
   static let histogram = Histogram(
     title: "runs", x: Axis("length"), sharesOf: "runs",
     groups: [
@@ -131,15 +131,15 @@ enum ChartSample {
     let layout = GraphLayout(
       count: 40, links: links, isSteady: links.map { $0.0 / 20 == $0.1 / 20 })
     func distance(_ a: Int, _ b: Int) -> Double {
-      let (one, other) = (layout.places[a], layout.places[b])
+      let (one, other) = (layout.positions[a], layout.positions[b])
       let (dx, dy) = (one.x - other.x, one.y - other.y)
       return (dx * dx + dy * dy).squareRoot()
     }
     let linked = links.dropLast().reduce(0) { $0 + distance($1.0, $1.1) } / 40
     let any = (0..<40).reduce(0) { $0 + distance($1, 39 - $1) } / 40
     #expect(linked < any / 2)
-    #expect(layout.places.allSatisfy { (0...1).contains($0.x) && (0...1).contains($0.y) })
-    #expect(GraphLayout(count: 5_000, links: links, isSteady: []).places.count == 5_000)
+    #expect(layout.positions.allSatisfy { (0...1).contains($0.x) && (0...1).contains($0.y) })
+    #expect(GraphLayout(count: 5_000, links: links, isSteady: []).positions.count == 5_000)
   }
 
   @Test func `a page is complete HTML with escaped text`() {

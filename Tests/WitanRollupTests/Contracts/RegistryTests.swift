@@ -18,7 +18,7 @@ import WitanLedger
     expectRefusal(.notGovernance, rollup, [.addValidator(user)], from: user)
     expectRefusal(.notGovernance, rollup, [.addValidator(user)], from: TestRollup.owners[0])
     try rollup.govern([.addValidator(user)])
-    #expect(rollup.contracts.stake(of: user)?.state == .active(place: 8))
+    #expect(rollup.contracts.stake(of: user)?.state == .active(index: 8))
     #expect(rollup.contracts.validatorCount == 9)
   }
 
@@ -112,7 +112,7 @@ import WitanLedger
           rollup.contracts.stake(of: TestRollup.key($0))?.state
         }
         let places = Set(left.compactMap { $0 })
-        #expect(places == Set((0..<left.count).map { .active(place: UInt64($0)) }))
+        #expect(places == Set((0..<left.count).map { .active(index: UInt64($0)) }))
       }
       #expect(rollup.contracts.validatorCount == 0)
     }

@@ -14,7 +14,7 @@ import WitanLedgerSimulation
   /// A paused leader causes view changes, and a cut-off replica needs a state transfer.
   private static func scenario(_ name: String) throws -> Scenario {
     // Replica 1 leads the second view, which some adversaries need.
-    let needsViewChange = ["new-view-lies", "hidden-view-changes"].contains(name)
+    let needsViewChange = ["false-new-views", "hidden-view-changes"].contains(name)
     var scenario = try Scenario(
       parsing: """
         blocks 80

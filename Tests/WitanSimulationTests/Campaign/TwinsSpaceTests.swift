@@ -6,7 +6,7 @@ import Witan
 
 @Suite("All ways of twins") struct TwinsSpaceTests {
   private func scenarios(_ space: TwinsSpace) -> [Scenario] {
-    (0..<space.places).compactMap(space.scenario(at:))
+    (0..<space.indexCount).compactMap(space.scenario(at:))
   }
 
   @Test(arguments: [(4, 1, 1), (4, 2, 1), (4, 3, 1), (4, 1, 2), (4, 2, 2), (5, 2, 1), (3, 2, 3)])

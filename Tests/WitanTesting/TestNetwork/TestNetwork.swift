@@ -166,15 +166,15 @@ public final class TestNetwork {
   // MARK: Receiving
 
   func number(of topic: String) throws(Unusable) -> Topic {
-    let place: Int
+    let index: Int
     if let known = topics.firstIndex(of: topic) {
-      place = known
+      index = known
     } else {
       guard topics.count < Self.topicLimit else { throw .tooManyTopics }
-      place = topics.count
+      index = topics.count
       topics.append(topic)
     }
-    return Topic(Cluster.decisionsTopic.rawValue + 1 + UInt16(place))
+    return Topic(Cluster.decisionsTopic.rawValue + 1 + UInt16(index))
   }
 
   private func name(of topic: Topic?) -> String? {

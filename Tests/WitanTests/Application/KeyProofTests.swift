@@ -67,7 +67,7 @@ struct KeyProofTests {
         try KeyValueStore.check(
           query: key, answer: truth, proof: proved.proof, under: state)
         for place in 0...UInt32(all.count) + 1 {
-          let proof = KeyValueStore.Proof(place: place, shown: whole)
+          let proof = KeyValueStore.Proof(index: place, shown: whole)
           for answer in answers where fault(key, answer, proof, state) == nil {
             #expect(answer == truth, "\(key) at \(place)")
           }
@@ -91,7 +91,7 @@ struct KeyProofTests {
     let chunks = proof.shown.chunks
     #expect(chunks.count >= 2 && chunks.count < tree.count)
     func say(_ place: UInt32, _ chunks: [StateChunk]) -> KeyValueStore.Proof {
-      KeyValueStore.Proof(place: place, shown: SnapshotProof(chunks: chunks))
+      KeyValueStore.Proof(index: place, shown: SnapshotProof(chunks: chunks))
     }
     #expect(fault([8], right.answer, proof, state) == nil)
     // Another answer, another key's entry, and a false absence.
@@ -109,17 +109,17 @@ struct KeyProofTests {
     #expect(fault([5], absent.answer, absentProof, state) == .irrelevant("the entry before"))
     #expect(fault([8], right.answer, say(99, chunks), state) == .irrelevant("the place"))
     // No chunks, missing chunks, repeated and reordered chunks, and one of the sessions.
-    #expect(fault([8], right.answer, say(proof.place, []), state) == .missing(40..<44))
+    #expect(fault([8], right.answer, say(proof.index, []), state) == .missing(40..<44))
     for index in chunks.indices {
       var less = chunks
       less.remove(at: index)
-      guard case .missing? = fault([8], right.answer, say(proof.place, less), state) else {
+      guard case .missing? = fault([8], right.answer, say(proof.index, less), state) else {
         Issue.record("without \(chunks[index].address)")
         return
       }
     }
     for wrong in [chunks + [chunks[0]], [chunks[0]] + chunks, chunks.reversed()] {
-      guard case .misplacedChunk? = fault([8], right.answer, say(proof.place, wrong), state) else {
+      guard case .misplacedChunk? = fault([8], right.answer, say(proof.index, wrong), state) else {
         Issue.record("\(wrong.map(\.address))")
         return
       }
@@ -127,7 +127,7 @@ struct KeyProofTests {
     let sessions = StateChunk(
       address: .sessions(0), bytes: chunks[0].bytes, proof: chunks[0].proof)
     #expect(
-      fault([8], right.answer, say(proof.place, [sessions]), state)
+      fault([8], right.answer, say(proof.index, [sessions]), state)
         == .malformed(.invalid("part of the state")))
     // A truncated chunk, and one at another index.
     let cut = StateChunk(
@@ -135,7 +135,7 @@ struct KeyProofTests {
     let moved = StateChunk(
       address: .application(7), bytes: chunks[0].bytes, proof: chunks[0].proof)
     for wrong in [[cut], [moved]] {
-      guard case .foreignChunk? = fault([8], right.answer, say(proof.place, wrong), state) else {
+      guard case .foreignChunk? = fault([8], right.answer, say(proof.index, wrong), state) else {
         Issue.record("\(wrong[0].address)")
         return
       }

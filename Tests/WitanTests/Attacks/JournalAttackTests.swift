@@ -189,7 +189,7 @@ extension ManualCluster {
   {
     var cluster = self
     cluster.nodes[index].records.removeAll {
-      if case .accepted = $0 { false } else { $0.place == 4 }
+      if case .accepted = $0 { false } else { $0.position == 4 }
     }
     cluster.crash(index)
     try cluster.restart(index)

@@ -114,7 +114,7 @@ struct ClientReadTests {
     let few = network.certificate(network.summary(at: 64), by: [0, 1])
     let old = network.certificate(network.summary(at: 32))
     let elsewhere = network.certificate(network.summary(at: 96))
-    for (certificate, proof, isLie) in [
+    for (certificate, proof, isFalse) in [
       (good, [9] as [UInt8], true), (good, [], true), (few, [8], true), (old, [8], false),
       (elsewhere, [8], true),
     ] {
@@ -129,7 +129,7 @@ struct ClientReadTests {
         .result([7]), to: query, at: at, from: [replica],
         certification: .init(certificate: certificate, proof: proof))
       #expect(client.finished.isEmpty)
-      #expect(client.reports == (isLie ? [replica] : []))
+      #expect(client.reports == (isFalse ? [replica] : []))
       #expect(client.query?.to != replica && client.query?.to != nil)
     }
   }
