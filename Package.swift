@@ -165,22 +165,23 @@ let package = Package(
       resources: [.copy("Transcripts"), .copy("Golden")]),
     .testTarget(
       name: "WitanProofsTests",
-      dependencies: ["PropertyKit", "WitanProofs", "Witan", "WitanCrypto", "WitanDraw"]),
+      dependencies: ["PropertyKit", "Sweeps", "WitanProofs", "Witan", "WitanCrypto", "WitanDraw"]),
     .testTarget(
       name: "WitanLedgerTests",
       dependencies: [
-        "PropertyKit", "Witan", "WitanCrypto", "WitanDraw", "WitanEventFiles", "WitanEvents",
+        "PropertyKit", "Sweeps", "Witan", "WitanCrypto", "WitanDraw", "WitanEventFiles",
+        "WitanEvents",
         "WitanLedger", "WitanLedgerStore", "WitanProofs",
       ]),
     .testTarget(
       name: "WitanRollupTests",
       dependencies: [
-        "PropertyKit", "Witan", "WitanCrypto", "WitanDraw", "WitanLedger", "WitanProofs",
+        "PropertyKit", "Sweeps", "Witan", "WitanCrypto", "WitanDraw", "WitanLedger", "WitanProofs",
         "WitanRollup",
       ]),
     .testTarget(
       name: "WitanNetworkTests",
-      dependencies: ["Witan", "WitanCrypto", "WitanDraw", "WitanNetwork"]),
+      dependencies: ["Sweeps", "Witan", "WitanCrypto", "WitanDraw", "WitanNetwork"]),
     .testTarget(
       name: "WitanEventsTests",
       dependencies: [
@@ -203,7 +204,7 @@ let package = Package(
     .testTarget(
       name: "WitanRollupSimulationTests",
       dependencies: [
-        "Witan", "WitanCrypto", "WitanDraw", "WitanEvents", "WitanLedger", "WitanNetwork",
+        "Sweeps", "Witan", "WitanCrypto", "WitanDraw", "WitanEvents", "WitanLedger", "WitanNetwork",
         "WitanProofs", "WitanReport", "WitanRollup", "WitanRollupSimulation", "WitanSimulation",
       ]),
     .testTarget(

@@ -81,7 +81,7 @@ import Testing
     #expect(try simplest(.strings()) == "")
   }
 
-  @Test func `collections have all lengths`() throws {
+  @Test func `collections have all lengths, and an impossible set discards the case`() throws {
     let sizes = Set(sample(.arrays(of: .booleans(), count: 0...12), 1000).map(\.count))
     #expect(sizes == Set(0...12))
     #expect(Set(sample(.bytes(count: 2...4)).map(\.count)) == [2, 3, 4])
@@ -96,16 +96,7 @@ import Testing
       .dictionaries(keys: .integers(in: 0...9), values: .booleans(), count: 1...3))
     #expect(Set(tables.map(\.count)) == [1, 2, 3])
     #expect(try simplest(.arrays(of: .booleans(), count: 2...5)) == [false, false])
-  }
-
-  @Test func `an impossible set discards the case`() {
     #expect(sample(.sets(of: .booleans(), count: 3...3)).isEmpty)
-  }
-
-  @Test func `optionals are nil with the given probability`() throws {
-    let share = sample(.optionals(of: .booleans(), none: 0.1), 1000).count { $0 == nil }
-    #expect((60...150).contains(share))
-    #expect(try simplest(.optionals(of: .booleans())) == nil)
   }
 
   @Test func `cases, elements, permutations and subsets are complete`() throws {
@@ -119,13 +110,17 @@ import Testing
     #expect(try simplest(.subsets(of: [1, 2, 3])) == [])
   }
 
-  @Test func `weights apply to seeds, but not to replayed choices`() throws {
+  @Test func `weights and probabilities apply to seeds, but not to replayed choices`() throws {
     let generator = Generator<Int>.frequency(
       (3, .constant(1)), (1, .constant(2)), (0, .constant(3)))
     let drawn = sample(generator, 2000)
     #expect((1350...1650).contains(drawn.count { $0 == 1 }) && !drawn.contains(3))
     var draw = Draw(replaying: [2])
     #expect(try draw(generator) == 3)
+
+    let share = sample(.optionals(of: .booleans(), none: 0.1), 1000).count { $0 == nil }
+    #expect((60...150).contains(share))
+    #expect(try simplest(.optionals(of: .booleans())) == nil)
   }
 
   @Test func `recursive values respect their depth`() throws {
@@ -137,16 +132,14 @@ import Testing
     }
   }
 
-  @Test func `a filter selects values and stops at its limit`() {
+  @Test func `filter, flatMap, map and zip combine generators, and a filter has a limit`() {
     let even = sample(Generator<Int>.integers(in: 0...99).filter { $0 % 2 == 0 })
     #expect(even.count == 400 && even.allSatisfy { $0 % 2 == 0 })
     let tries = Generator<Int>.integers(in: 0...99).filter(limit: 7) { _ in false }
     var draw = Draw(recording: 1)
     #expect(throws: Discard()) { try draw(tries) }
     #expect(draw.recording?.entries.count == 7)
-  }
 
-  @Test func `flatMap, map and zip combine generators`() throws {
     let pairs = Generator<Int>.integers(in: 1...9).flatMap { top in
       Generator<Int>.integers(in: 0...top).map { (top, $0) }
     }

@@ -33,7 +33,7 @@ import Testing
     let isOver = Atomic(false)
     defer { isOver.store(true, ordering: .relaxed) }
     let report = examine(
-      options { ($0.hanging, $0.shrinkingTime) = (.milliseconds(300), .seconds(600)) }
+      options { ($0.hanging, $0.shrinkingTime) = (.milliseconds(100), .seconds(600)) }
     ) { draw in
       let x = try draw("x", .integers(in: 0...1000))
       while x > 1, !isOver.load(ordering: .relaxed) {}

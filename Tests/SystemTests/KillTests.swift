@@ -14,7 +14,8 @@ extension ProcessTests {
   struct KillTests {
     // Red if a node votes or replies before its journal is synced.
     @Test(
-      "Killed nodes lose no acknowledged write, and execute none twice", arguments: [false, true])
+      "Killed nodes lose no acknowledged write, and execute none twice",
+      arguments: [true, false].sweep(every: 2))
     func killed(damagesDisk: Bool) async throws {
       let cluster = try ProcessCluster(4)
       var draw = Draw(seed: UInt64(getpid()))

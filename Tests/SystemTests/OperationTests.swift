@@ -150,7 +150,7 @@ extension ProcessTests {
       cluster.kill(3)
       let missed: UInt64 = ProcessCluster.isLong ? 100_000 : 200
       while try await executed(by: 0) < missed {
-        try cluster.load(seconds: ProcessCluster.isLong ? 30 : 4, clients: 2)
+        try cluster.load(seconds: ProcessCluster.isLong ? 30 : 2, clients: 2)
       }
       try await cluster.underLoad(clients: 1) {
         for id in [3, 4] as [ReplicaID] {
@@ -249,7 +249,7 @@ extension ProcessTests {
 
     @Test(
       "One Byzantine node of any kind stops nothing",
-      arguments: NodeAdversary.allCases.reversed().sweep(every: 3))
+      arguments: NodeAdversary.allCases.reversed().sweep(every: 6))
     func adversary(kind: NodeAdversary) async throws {
       let cluster = try ProcessCluster(4)
       try await cluster.expectService()

@@ -19,9 +19,14 @@ import Testing
         [2_628, 14_292, 34_187, 77_585],
         [17_482, 33_248, 52_962, 94_755],
       ]))
-  func `samples never change for a seed`(_ shape: Distribution, _ golden: [UInt64]) {
+  func `samples never change for a seed, and take one word each`(
+    _ shape: Distribution, _ golden: [UInt64]
+  ) {
     var draw = Draw(seed: 42)
     #expect((0..<4).map { _ in draw.sample(shape) } == golden)
+    var plain = Draw(seed: 42)
+    for _ in golden { _ = plain.next() }
+    #expect(draw.next() == plain.next())
   }
 
   /// The word for a probability.
@@ -131,15 +136,6 @@ import Testing
     }
     for sigma in [0, -1, .nan] {
       #expect(Distribution.lognormal(median: 40, sigma: sigma).sample(.max) == 40)
-    }
-  }
-
-  @Test func `each distribution takes one word`() {
-    for shape in Self.shapes {
-      var (sampled, plain) = (Draw(seed: 1), Draw(seed: 1))
-      _ = sampled.sample(shape)
-      _ = plain.next()
-      #expect(sampled.next() == plain.next())
     }
   }
 

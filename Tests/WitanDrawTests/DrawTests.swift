@@ -4,7 +4,7 @@ import Testing
 
 /// Choices are uniform, and never change for a seed.
 @Suite struct DrawTests {
-  @Test("xoshiro256** matches the reference implementation")
+  @Test("xoshiro256** and SplitMix64 match their reference implementations")
   func xoshiro() {
     var generator = Xoshiro256(seed: 0)
     generator.state = (1, 2, 3, 4)
@@ -14,14 +14,10 @@ import Testing
         11520, 0, 1_509_978_240, 1_215_971_899_390_074_240, 1_216_172_134_540_287_360,
         607_988_272_756_665_600,
       ])
-  }
-
-  @Test("SplitMix64 matches the reference implementation")
-  func splitMix() {
     var seeds = SplitMix64(state: 1_234_567)
-    let words = (0..<5).map { _ in seeds.next() }
+    let mixed = (0..<5).map { _ in seeds.next() }
     #expect(
-      words == [
+      mixed == [
         6_457_827_717_110_365_317, 3_203_168_211_198_807_973, 9_817_491_932_198_370_423,
         4_593_380_528_125_082_431, 16_408_922_859_458_223_821,
       ])
@@ -89,13 +85,8 @@ import Testing
   func ranges() {
     var draw = Draw(seed: 1)
     func check<Integer: FixedWidthInteger & Sendable>(_ range: ClosedRange<Integer>) {
-      var ends: Set<Integer> = []
-      for _ in 0..<2000 {
-        let number = draw.integer(in: range)
-        #expect(range.contains(number))
-        if number == range.lowerBound || number == range.upperBound { ends.insert(number) }
-      }
-      #expect(ends == [range.lowerBound, range.upperBound])
+      let numbers = (0..<2000).map { _ in draw.integer(in: range) }
+      #expect(numbers.min() == range.lowerBound && numbers.max() == range.upperBound)
     }
     check(Int8.min...Int8.max)
     check(UInt8.min...UInt8.max)
@@ -109,7 +100,7 @@ import Testing
     #expect(halves[0] > 20 && halves[1] > 20)
   }
 
-  @Test("Chances match their probability")
+  @Test("A chance matches its probability, and always takes one choice")
   func chances() {
     var draw = Draw(seed: 3)
     for probability in [-1, 0, Double.nan, -Double.infinity] {
@@ -123,10 +114,7 @@ import Testing
       #expect(abs(hits - percent * 100) < 300)
     }
     #expect((0..<1000).allSatisfy { _ in !draw.chance(.leastNonzeroMagnitude) })
-  }
 
-  @Test("A chance takes one choice for any probability")
-  func chancesAreAligned() {
     for probability in [0, 1e-300, 0.5, 1, .nan] {
       var (one, other) = (Draw(seed: 5), Draw(seed: 5))
       _ = one.chance(probability)

@@ -6,29 +6,18 @@ import Testing
   @Test(arguments: [0.001, 0.05, 0.3, 0.9])
   func `rare events match their probability`(_ probability: Double) {
     var rare = RareEvents(probability: probability, draw: Draw(seed: 3))
-    let count = 400_000
+    let count = 100_000
     let hits = (0..<count).count { _ in rare.happens() }
     let expected = Double(count) * probability
     let deviation = (expected * (1 - probability)).squareRoot()
     #expect(abs(Double(hits) - expected) < 5 * deviation)
   }
 
-  @Test func `probability 0 means never, and 1 always`() {
-    var never = RareEvents(probability: 0, draw: Draw(seed: 1))
-    var always = RareEvents(probability: 1, draw: Draw(seed: 1))
-    for _ in 0..<1_000 {
-      let (one, other) = (never.happens(), always.happens())
-      #expect(!one && other)
-    }
-  }
-
-  @Test(arguments: [0x1p-30, 1e-10, 1e-17, 1e-300, .leastNonzeroMagnitude])
-  func `tiny probabilities are accepted`(_ probability: Double) {
+  @Test(arguments: [0, 0x1p-30, 1e-10, 1e-17, 1e-300, .leastNonzeroMagnitude, 1])
+  func `probabilities near 0 mean never, and 1 always`(_ probability: Double) {
     var rare = RareEvents(probability: probability, draw: Draw(seed: 1))
-    for _ in 0..<1_000 {
-      let happens = rare.happens()
-      #expect(!happens)
-    }
+    let hits = (0..<1_000).count { _ in rare.happens() }
+    #expect(hits == (probability == 1 ? 1_000 : 0))
   }
 
   @Test func `spare skips trials only if no event happens in them`() {

@@ -47,16 +47,14 @@ import WitanDraw
     #expect(draw.recording?.choices.values.first == 7)
   }
 
-  @Test func `choices beyond the bound are limited, and missing ones are zero`() {
+  @Test func `replays limit large choices, add zeros, and detect choices that do not fit`() {
     var draw = Draw(replaying: [9, 2])
     #expect(draw.choice(upTo: 5) == 5)
     #expect(draw.choice(upTo: 5) == 2)
     #expect(draw.choice(upTo: 5) == 0)
     #expect(draw.recording?.choices == [5, 2, 0])
     #expect(draw.recording?.fits == false)
-  }
 
-  @Test func `replays detect choices that are too large, missing or left over`() {
     func fits(_ choices: Choices) -> Bool? {
       var draw = Draw(replaying: choices)
       _ = (draw.choice(upTo: 5), draw.choice(upTo: 5))

@@ -39,20 +39,13 @@ import WitanDraw
     return sum >= 500 ? "heavy" : nil
   }
 
-  @Test func `the shrinker finds the smallest case`() throws {
-    var shrinker = try shrinker(4, heavy)
-    shrinker.shrink()
-    #expect(shrinker.best.choices == [1, 500, 0])
-    #expect(shrinker.isFinished)
-    #expect(shrinker.best.choices < [1, 501, 0])
-  }
-
-  @Test func `shrinking is deterministic`() throws {
+  @Test func `the shrinker finds the smallest case, always in the same way`() throws {
     var (one, other) = (try shrinker(4, heavy), try shrinker(4, heavy))
     one.shrink()
     other.shrink()
-    #expect(one.best == other.best)
-    #expect(one.attempts == other.attempts)
+    #expect(one.best.choices == [1, 500, 0] && one.isFinished)
+    #expect(one.best.choices < [1, 501, 0])
+    #expect(one.best == other.best && one.attempts == other.attempts)
   }
 
   @Test func `a different failure is never accepted`() throws {

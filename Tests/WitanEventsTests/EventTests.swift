@@ -5,12 +5,9 @@ import WitanDraw
 @testable import WitanEvents
 
 @Suite struct EventTests {
-  @Test func `an event is 32 bytes`() {
-    #expect(MemoryLayout<Event>.size == 32 && MemoryLayout<Event>.stride == 32)
-  }
 
   /// A change requires a new version of event files.
-  @Test func `the kinds keep their names and numbers`() {
+  @Test func `events keep their size, and kinds their unique names and contiguous numbers`() {
     #expect(
       EventKind.allCases.map(\.name) == [
         "SIMULATION_START", "SIMULATION_END", "EPOCH_START", "EPOCH_END", "SLOT_START", "SLOT_END",
@@ -36,15 +33,13 @@ import WitanDraw
         "VERDICT_GIVEN", "REQUEST_SENT", "READ_ASKED", "REPLY_SENT", "ASKING_ENDED",
       ])
     #expect(EventKind.networkBegan.rawValue == 64 && EventKind.askingEnded.rawValue == 104)
-  }
-
-  @Test func `kinds have unique names and contiguous numbers`() {
     let kinds = EventKind.allCases
     #expect(Set(kinds.map(\.name)).count == kinds.count)
     for part in [kinds.filter { !$0.isOfReplicas }, kinds.filter(\.isOfReplicas)] {
       let numbers = part.map { Int($0.rawValue) }
       #expect(numbers == Array(numbers[0]..<numbers[0] + part.count))
     }
+    #expect(MemoryLayout<Event>.size == 32 && MemoryLayout<Event>.stride == 32)
   }
 
   @Test func `events are sorted by time, and stable for equal times`() {

@@ -14,14 +14,11 @@ import Witan
       $0.hasSuffix(".smt2")
     }.sorted()
 
-  @Test func `there are thirty claims with all kinds of outcome`() throws {
+  @Test func `the page lists thirty claims with all kinds of outcome`() throws {
     #expect(Self.names.count == 30)
     var ends: Set<String> = []
     for name in Self.names { ends.insert(try expected(of: name)) }
     #expect(ends == ["proved", "refuted", "undecided"])
-  }
-
-  @Test func `the page lists all claims`() throws {
     let page = try String(
       contentsOf: Self.folder.appending(path: "../WorkedClaims.md"), encoding: .utf8)
     for name in Self.names { #expect(page.contains("`\(name)`")) }

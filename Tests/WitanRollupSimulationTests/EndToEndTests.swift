@@ -1,5 +1,6 @@
 import WitanText
 @testable import WitanRollupSimulation
+import Sweeps
 import Testing
 import Witan
 import WitanDraw
@@ -33,7 +34,10 @@ struct FinishedRun {
 
 /// D46 to D51: the core cases of the network.
 @Suite struct EndToEndTests {
-  @Test func `D46 a block is proposed and added to the pending chain`() throws {
+  @Test
+  func `D46, D47 and D48 a block is proposed, proven, and final once its proof is final on L1`()
+    throws
+  {
     let done = try FinishedRun()
     let first = try #require(done.events(.pendingBlock).first)
     #expect(first.value == 1)
@@ -43,10 +47,6 @@ struct FinishedRun {
     let signed = done.events(.attestationOnL1).filter { $0.slot == first.slot }
     #expect(signed.count == Committee.threshold(of: 9))
     #expect(done.run.result.tips.pending >= 14)
-  }
-
-  @Test func `D47 a block is proven and added to the proven chain`() throws {
-    let done = try FinishedRun()
     let proven = try #require(done.events(.provenBlock).first)
     let last = try #require(
       done.events(.pendingBlock).last { $0.value == proven.value })
@@ -57,12 +57,7 @@ struct FinishedRun {
       done.events(.proposerAssigned).first { $0.slot == 3 }
     ).subject
     #expect(proven.actor == coordinator)
-  }
-
-  @Test func `D48 a block is final once its proof is final on L1`() throws {
-    let done = try FinishedRun()
     let final = try #require(done.events(.finalisedBlock).first)
-    let proven = try #require(done.events(.provenBlock).first)
     #expect(final.value == proven.value)
     #expect(final.time == proven.time + .seconds(12 * 8))
     #expect(done.run.result.tips.finalised == done.run.result.tips.pending)
@@ -115,15 +110,10 @@ struct FinishedRun {
 }
 
 @Suite struct RollupRunTests {
-  @Test func `A4 the seed determines the events`() throws {
-    let (one, two) = (try FinishedRun(), try FinishedRun())
-    #expect(one.log.elementsEqual(two.log))
-    let other = try FinishedRun { $0.seed = 2 }
-    #expect(!one.log.elementsEqual(other.log))
-  }
-
-  @Test func `events are in order, and the last one has their number`() throws {
+  @Test func `A4 the seed determines the events, and the last one has their number`() throws {
     let log = try FinishedRun().log
+    #expect(try log.elementsEqual(FinishedRun().log))
+    #expect(try !log.elementsEqual(FinishedRun { $0.seed = 2 }.log))
     #expect(zip(log, log.dropFirst()).allSatisfy { $0.time <= $1.time })
     #expect(log.first?.kind == .simulationStart)
     let last = try #require(log.last)
@@ -146,6 +136,7 @@ struct FinishedRun {
       try FinishedRun {
         $0.l1 = .replicated
         $0.slot = .seconds(5)
+        $0.epochs = 2
       },
     ]
     for log in runs.map(\.log) {
@@ -212,7 +203,7 @@ struct FinishedRun {
   }
 
   @Test func `D26 and D3 reorganisations never revert final blocks`() throws {
-    for seed in UInt64(1)...6 {
+    for seed in (UInt64(1)...6).sweep(every: 3) {
       let done = try FinishedRun {
         $0.seed = seed
         $0.l1Reorganisation = 0.3
@@ -329,10 +320,8 @@ struct FinishedRun {
     for (change, problem) in wrong {
       var scenario = RollupScenario()
       change(&scenario)
-      #expect(throws: Diagnostic.self) { try RollupRun(scenario) }
-      do { _ = try RollupRun(scenario) } catch {
-        #expect((error as? Diagnostic)?.problem == problem)
-      }
+      let error = #expect(throws: Diagnostic.self) { try RollupRun(scenario) }
+      #expect(error?.problem == problem)
     }
   }
 }

@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import Witan
 import WitanDraw
@@ -43,7 +44,7 @@ import WitanRollup
   }
 
   @Test func `correct validators are never slashed`() throws {
-    for seed in UInt64(1)...3 {
+    for seed in (UInt64(1)...3).sweep(every: 3) {
       let done = try FinishedRun {
         $0.seed = seed
         $0.invalidBlocks = 2

@@ -1,4 +1,5 @@
 @testable import WitanRollupSimulation
+import Sweeps
 import Testing
 import Witan
 import WitanDraw
@@ -24,14 +25,10 @@ import WitanRollup
     #expect(final.map(\.value) == done.events(.provenBlock).map(\.value))
     #expect(done.run.metrics.takenBack == 0 && done.events(.l1Reorganised).isEmpty)
     #expect(done.run.metrics.refusals.isEmpty)
-  }
-
-  @Test func `both kinds of L1 produce the same chain`() throws {
-    let (modelled, replicated) = (try FinishedRun(), try FinishedRun { $0.l1 = .replicated })
-    // Randomness differs, and with it the committees, but the results are similar.
-    let (one, two) = (modelled.run.result, replicated.run.result)
-    #expect(one.tips.pending.distance(after: two.tips.pending) <= 2)
-    #expect(two.tips.pending.distance(after: one.tips.pending) <= 2)
+    // A modelled L1 has other randomness, and with it other committees, but a similar chain.
+    let modelled = try FinishedRun().run.result.tips
+    #expect(modelled.pending.distance(after: tips.pending) <= 2)
+    #expect(tips.pending.distance(after: modelled.pending) <= 2)
   }
 
   @Test func `the lottery works on a replicated L1`() throws {
@@ -76,9 +73,11 @@ import WitanRollup
     let done = try FinishedRun {
       $0.l1 = .replicated
       $0.offlineSequencers = 11
-      $0.epochs = 12
+      $0.epochs = isSweeping ? 12 : 8
     }
-    #expect(done.events(.pendingBlock).count { $0.slot >= 24 } >= 20)
+    // From slot 24 on, at most four slots are empty.
+    let slots = isSweeping ? 24 : 8
+    #expect(done.events(.pendingBlock).count { $0.slot >= 24 } >= slots - 4)
   }
 
   @Test func `a transaction is included no earlier than the inclusion time`() throws {
@@ -96,7 +95,7 @@ import WitanRollup
   }
 
   @Test func `D10 after a reorganisation the new committee attests`() throws {
-    for seed in UInt64(1)...4 {
+    for seed in (UInt64(1)...4).sweep(every: 2) {
       let done = try FinishedRun {
         $0.seed = seed
         $0.l1Reorganisation = 0.4

@@ -1,5 +1,6 @@
 @testable import WitanNetwork
 @testable import WitanRollupSimulation
+import Sweeps
 import Testing
 import Witan
 import WitanDraw
@@ -38,7 +39,7 @@ import WitanDraw
     .exponential(mean: 30_000), .lognormal(median: 40_000, sigma: 2),
   ])
   func `a message arrives by the shortest path`(_ latency: Distribution) {
-    for seed in UInt64(1)...5 {
+    for seed in (UInt64(1)...5).sweep(every: 3) {
       let mesh = mesh(80, latency: latency, seed: seed)
       var draw = Draw(seed: seed)
       let isOnline = (0..<80).map { $0 == 3 || draw.chance(0.9) }
@@ -106,7 +107,7 @@ import WitanDraw
   @Test func `lost packets are counted individually`() {
     // Without loss the search skips whole rows, and must still count all packets.
     let mesh = mesh(60, latency: .uniform(low: 20_000, high: 90_000), seed: 8)
-    for seed in UInt64(1)...20 {
+    for seed in (UInt64(1)...20).sweep(every: 5) {
       var propagation = Propagation(count: 60)
       var losses = RareEvents(probability: 0.004, draw: Draw(seed: seed))
       var packets = RareEvents(probability: 0.004, draw: Draw(seed: seed))

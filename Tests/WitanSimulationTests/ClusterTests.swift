@@ -1,21 +1,13 @@
+import Sweeps
 import Testing
 import Witan
 import WitanSimulation
 
 @Suite struct ClusterTests {
-  @Test func `four replicas execute the same blocks`() throws {
-    var cluster = try Cluster(.init(replicas: 4, seed: 1))
-    for index in 0..<20 {
-      cluster.submit(.put(key: [UInt8(index)], value: [1]))
-      cluster.run(for: .milliseconds(100))
-    }
-    cluster.run(for: .seconds(1))
-    #expect(cluster.replicas.map(\.executed) == Array(repeating: 20, count: 4))
-    #expect(Set(cluster.applications.map(\.history)).count == 1)
-  }
 
   // Red if unobserved reports don't count as actions before a crash.
-  @Test(arguments: 0..<40) func `observation doesn't affect the simulation`(actions: Int) throws {
+  @Test(arguments: (0..<40).sweep(every: 5))
+  func `observation doesn't affect the simulation`(actions: Int) throws {
     let watches: [Watch] = [[], [.reports], [.reports, .seam, .messages, .deliveries, .clients]]
     let digests = try watches.map { watch in
       var configuration = Cluster.Configuration(replicas: 4, seed: 5)

@@ -25,29 +25,24 @@ import WitanSimulation
     cluster.run(for: .seconds(20))
   }
 
-  @Test func `a member votes with its new key from the epoch that contains it`() throws {
+  @Test func `a member votes with its new key in the next epoch, also after a restart`() throws {
     var cluster = try Self.cluster()
     Self.rotate(&cluster, givesKey: true)
     #expect(cluster.replicas.allSatisfy { $0.epoch == 1 })
     // With another member down, its votes are necessary.
     cluster.crash(1)
-    let before = cluster.replicas[0].executed
-    cluster.submit(.put(key: [9], value: [9]))
-    cluster.run(for: .seconds(60))
-    #expect(cluster.replicas[0].executed > before)
-    #expect(cluster.replicas[3].executed == cluster.replicas[0].executed)
-  }
-
-  @Test func `a restarted member keeps all its keys`() throws {
-    var cluster = try Self.cluster()
-    Self.rotate(&cluster, givesKey: true)
-    cluster.crash(3)
-    try cluster.restart(3)
-    cluster.crash(1)
-    let before = cluster.replicas[0].executed
-    cluster.submit(.put(key: [9], value: [9]))
-    cluster.run(for: .seconds(60))
-    #expect(cluster.replicas[0].executed > before)
+    for restarts in [false, true] {
+      if restarts {
+        cluster.crash(3)
+        try cluster.restart(3)
+      }
+      let before = cluster.replicas[0].executed
+      cluster.submit(.put(key: [9], value: [9]))
+      let isDecided = cluster.run(until: cluster.now + .seconds(60)) {
+        $0.replica(at: 0).executed > before && $0.replica(at: 3).executed > before
+      }
+      #expect(isDecided, "restarts: \(restarts)")
+    }
   }
 
   @Test func `members that miss the end of an epoch learn it, although all keys are new`() throws {
@@ -62,7 +57,7 @@ import WitanSimulation
     cluster.run(for: .seconds(20))
     #expect(cluster.replicas.map(\.epoch) == [1, 1, 1, 0])
     cluster.heal()
-    cluster.run(for: .seconds(120))
+    cluster.run(until: cluster.now + .seconds(120)) { $0.replica(at: 3).epoch == 1 }
     #expect(cluster.replicas.allSatisfy { $0.epoch == 1 })
   }
 

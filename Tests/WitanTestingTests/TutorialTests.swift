@@ -111,5 +111,5 @@ func attackSortedGuestList() async throws {
     #expect(text.contains("order of a `Dictionary` or `Set`"))
   }
 
-  @Test(.cases(8)) func `fix it`() async throws { try await attackSortedGuestList() }
+  @Test(.cases(4)) func `fix it`() async throws { try await attackSortedGuestList() }
 }

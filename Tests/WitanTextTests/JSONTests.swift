@@ -5,11 +5,13 @@ import Testing
 @testable import WitanEvents
 
 @Suite struct JSONTests {
-  @Test func `keys keep their order`() {
+  @Test func `keys keep their order, and a missing value is null`() {
     let value: JSON = ["z": 1, "a": [true, nil, 0.5], "m": ["x": "y"]]
     #expect(value.text == #"{"z":1,"a":[true,null,0.5],"m":{"x":"y"}}"#)
     #expect(JSON.object([]).text == "{}")
     #expect(JSON.array([]).text == "[]")
+    #expect(JSON.optional(nil as String?, JSON.string).text == "null")
+    #expect(JSON.optional("x", JSON.string).text == #""x""#)
   }
 
   @Test func `only necessary characters are escaped`() {
@@ -25,19 +27,12 @@ import Testing
   }
 
   @Test func `numbers have the shortest exact form`() {
-    #expect(JSON.number(1).text == "1")
-    #expect(JSON.number(0.1).text == "0.1")
-    #expect(JSON.number(-2.5e-7).text == "-2.5e-07")
-    #expect(JSON.number(1e22).text == "1e+22")
-    #expect(JSON.number(.nan).text == "null")
-    #expect(JSON.number(.infinity).text == "null")
-    #expect(JSON.count(UInt64.max).text == "18446744073709551615")
-    #expect(JSON.count(Int64.min).text == "-9223372036854775808")
-    #expect(JSON.count(Int8(-1)).text == "-1")
-  }
-
-  @Test func `a missing value is null`() {
-    #expect(JSON.optional(nil as String?, JSON.string).text == "null")
-    #expect(JSON.optional("x", JSON.string).text == #""x""#)
+    let cases: [(JSON, String)] = [
+      (.number(1), "1"), (.number(0.1), "0.1"), (.number(-2.5e-7), "-2.5e-07"),
+      (.number(1e22), "1e+22"), (.number(.nan), "null"), (.number(.infinity), "null"),
+      (.count(UInt64.max), "18446744073709551615"), (.count(Int64.min), "-9223372036854775808"),
+      (.count(Int8(-1)), "-1"),
+    ]
+    for (number, text) in cases { #expect(number.text == text) }
   }
 }

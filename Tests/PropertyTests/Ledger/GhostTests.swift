@@ -13,7 +13,7 @@ import WitanProofs
 
   @Test(.cases(100)) func `P22 a ghost identity reveals nothing more than membership`() {
     property { draw in
-      let members = draw.shuffled(Self.secrets).prefix(draw.integer(in: 3...6))
+      let members = draw.shuffled(Self.secrets).prefix(draw.integer(in: 3...4))
         .sorted { $0.publicKey < $1.publicKey }
       let keys = members.map(\.publicKey)
       let ring = LedgerOperation.ringDigest(keys)

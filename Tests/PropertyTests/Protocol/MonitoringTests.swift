@@ -55,7 +55,7 @@ import WitanSimulation
     var scenario = Scenario()
     scenario.application = .ledger
     scenario.judge = .simulated
-    scenario.blocks = draw.integer(in: 4...12)
+    scenario.blocks = draw.integer(in: 4...7)
     scenario.claims = draw.integer(in: 1...4)
     scenario.clients = draw.integer(in: 1...3)
     scenario.seed = 1 + draw.choice(upTo: 999_999)

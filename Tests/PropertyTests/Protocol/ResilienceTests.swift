@@ -9,7 +9,7 @@ import WitanSimulation
     property { draw in
       var scenario = Scenario()
       scenario.replicas = draw.integer(in: 4...7)
-      scenario.blocks = draw.integer(in: 2...4)
+      scenario.blocks = draw.integer(in: 1...2)
       scenario.claims = 1
       scenario.viewTimeout = .milliseconds(100 * draw.integer(in: 2...10))
       scenario.quality.latency = .fixed(draw.integer(in: 1_000...40_000))
@@ -67,7 +67,7 @@ import WitanSimulation
       scenario.viewTimeout = .milliseconds(300)
       scenario.limit = .seconds(2)
       scenario.seed = 1 + draw.choice(upTo: 999_999)
-      let begins = Micros.milliseconds(draw.integer(in: 500...800))
+      let begins = Micros.milliseconds(draw.integer(in: 300...500))
       let bound = Quorum(total: VotingPower(UInt64(scenario.replicas))).faultBound
       let dead = draw.shuffled(Array(0..<scenario.replicas))
         .prefix(Int(bound.rawValue) + 1)

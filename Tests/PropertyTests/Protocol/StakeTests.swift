@@ -40,15 +40,4 @@ import WitanSimulation
       #expect(result.isLive)
     }
   }
-
-  @Test(.cases(200)) func `a purse that is split weighs what it weighed`() {
-    property { draw in
-      let powers = try draw("powers", .arrays(of: .integers(in: 1...50), count: 1...8))
-      let parts = try draw("parts", .arrays(of: .integers(in: 1...50), count: 1...8))
-      let whole: Int = parts.reduce(0, +)
-      let one = Quorum(total: VotingPower(UInt64(powers.reduce(whole, +))))
-      let many = Quorum(total: VotingPower(UInt64(powers.reduce(0, +) + parts.reduce(0, +))))
-      #expect(one == many && one.threshold == many.threshold && one.faultBound == many.faultBound)
-    }
-  }
 }

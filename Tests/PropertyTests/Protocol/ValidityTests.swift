@@ -18,10 +18,9 @@ import WitanSimulation
   @Test(.cases(100))
   func `P28 with up to half of the members malicious no invalid verification is accepted`() {
     property { draw in
-      let scenario = try draw("scenario", .liarsAboutBlocks(weighing: 0.34...0.51))
-      var shortened = scenario
-      shortened.limit = .seconds(2)
-      let result = try ScenarioResult(shortened)
+      var scenario = try draw("scenario", .liarsAboutBlocks(weighing: 0.34...0.51))
+      scenario.limit = .seconds(1)
+      let result = try ScenarioResult(scenario)
       draw.cover(
         atLeast: 0.2, "an attacker voted for what others found invalid",
         when: result.falseApprovals > 0)

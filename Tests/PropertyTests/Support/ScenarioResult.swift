@@ -57,16 +57,20 @@ final class ScenarioResult: Sendable {
     (self.blocks, self.suspicions, self.entered) = (blocks, suspicions, entered)
     (proofs, culprits, self.refusals) = (run.proofs, run.culprits, refusals)
     falseApprovals = refused.intersection(vouched).count
+    let context = run.oracle.context
+    func correctMachines() -> [Int] {
+      zip(run.cluster.replicas.indices, run.cluster.liveness).compactMap { machine, isUp in
+        isUp && context.isCorrect(machine) ? machine : nil
+      }
+    }
     // The run doesn't wait for the last replica to catch up.
-    for _ in 0..<20 where Set(run.cluster.replicas.map(\.executed)).count > 1 {
+    for _ in 0..<20 where outcome.isLive {
+      let heights = Set(correctMachines().map { run.cluster.replica(at: $0).executed })
+      guard heights.count > 1 else { break }
       run.cluster.run(for: .milliseconds(500))
     }
     let roots = run.cluster.stateRoots
-    let context = run.oracle.context
-    ends = zip(run.cluster.replicas.indices, run.cluster.liveness).compactMap { machine, isUp in
-      guard isUp, context.isCorrect(machine) else { return nil }
-      return (run.cluster.replica(at: machine).executed, roots[machine])
-    }
+    ends = correctMachines().map { (run.cluster.replica(at: $0).executed, roots[$0]) }
   }
 
   private static let known = Mutex<[Scenario: ScenarioResult]>([:])

@@ -22,7 +22,7 @@ extension Generator where Value == Scenario {
     Generator { draw in
       var scenario = Scenario()
       scenario.replicas = draw.integer(in: 4...7)
-      scenario.blocks = draw.integer(in: 2...4)
+      scenario.blocks = draw.integer(in: 2...3)
       scenario.claims = 1
       scenario.viewTimeout = .milliseconds(300)
       let most = Int(Double(scenario.replicas) * share.upperBound)

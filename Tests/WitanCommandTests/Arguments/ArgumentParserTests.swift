@@ -21,21 +21,22 @@ import WitanSimulation
     }
   }
 
-  @Test func `omitted options keep their defaults`() throws {
-    #expect(try parse("a") == Sample.Options(source: "a"))
-  }
-
-  @Test func `a value follows a space or an equals sign`() throws {
+  @Test func `a value follows a space or an equals sign, and repeated values keep their order`()
+    throws
+  {
     #expect(try parse("--count", "5", "a").count == 5)
     #expect(try parse("--count=5", "a").count == 5)
     #expect(try parse("--note=a=b", "a").notes == ["a=b"])
+    #expect(try parse("--note", "x", "a", "--note=y").notes == ["x", "y"])
+    #expect(try parse("--quiet", "--quiet", "a").quiet)
   }
 
-  @Test func `options and operands may be mixed`() throws {
+  @Test func `options and operands may be mixed, and omitted options keep their defaults`() throws {
     let options = try parse("--count", "2", "a", "--quiet", "b", "c", "--shade", "dark")
     let expected = Sample.Options(
       count: 2, shade: .dark, quiet: true, source: "a", targets: ["b", "c"])
     #expect(options == expected)
+    #expect(try parse("a") == Sample.Options(source: "a"))
   }
 
   @Test func `two dashes end the options, and one is an operand`() throws {
@@ -43,31 +44,21 @@ import WitanSimulation
     #expect(try parse("-").source == "-")
   }
 
-  @Test func `a repeatable option keeps its values in order`() throws {
-    #expect(try parse("--note", "x", "a", "--note=y").notes == ["x", "y"])
-  }
-
-  @Test func `a flag may be given twice, an option may not`() throws {
-    #expect(try parse("--quiet", "--quiet", "a").quiet)
-    let expected = Diagnostic("--count is given twice", remedy: "give it once")
-    #expect(fault("--count", "1", "--count=2", "a") == expected)
-  }
-
-  @Test func `a missing value is an error, also before another option`() {
-    let expected = Diagnostic("--count needs a value", remedy: "give --count N")
-    #expect(fault("a", "--count") == expected)
-    #expect(fault("a", "--count", "--quiet") == expected)
-  }
-
-  @Test func `a value may begin with a minus`() {
-    let expected = Diagnostic(
-      "--count -5 is out of range", remedy: "give a whole number from 1 to 9")
-    #expect(fault("a", "--count", "-5") == expected)
-  }
-
-  @Test func `a flag takes no value`() {
-    let expected = Diagnostic("--quiet takes no value", remedy: "give --quiet alone")
-    #expect(fault("a", "--quiet=yes") == expected)
+  @Test(arguments: [
+    ("--count 1 --count=2", "--count is given twice", "give it once"),
+    ("--count", "--count needs a value", "give --count N"),
+    ("--count --quiet", "--count needs a value", "give --count N"),
+    ("--count -5", "--count -5 is out of range", "give a whole number from 1 to 9"),
+    ("--quiet=yes", "--quiet takes no value", "give --quiet alone"),
+    ("--shade drak", "--shade drak is not one of light, dark", "did you mean dark?"),
+    ("--shade zzz", "--shade zzz is unknown", "give light or dark"),
+  ])
+  func `invalid options are refused`(_ line: String, _ problem: String, _ remedy: String) {
+    var options = Sample.Options()
+    let words = ["a"] + line.split(separator: " ").map(String.init)
+    #expect(throws: Diagnostic(problem, remedy: remedy)) {
+      try ArgumentParser(parameters: Sample.parameters).parse(words, into: &options)
+    }
   }
 
   @Test func `the nearest option is suggested`() {
@@ -78,13 +69,6 @@ import WitanSimulation
     let unlike = fault("--zzzzzzzz")
     #expect(unlike?.problem == "there is no option --zzzzzzzz")
     #expect(unlike?.remedy.contains("did you mean") == false)
-  }
-
-  @Test func `the nearest word is suggested`() {
-    let expected = Diagnostic(
-      "--shade drak is not one of light, dark", remedy: "did you mean dark?")
-    #expect(fault("a", "--shade", "drak") == expected)
-    #expect(fault("a", "--shade", "zzz")?.remedy == "give light or dark")
   }
 
   @Test func `missing and surplus operands are refused`() throws {

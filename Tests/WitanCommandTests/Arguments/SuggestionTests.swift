@@ -6,25 +6,20 @@ import WitanSimulation
 
 @Suite struct SuggestionTests {
   @Test func `the distance counts insertions, deletions, replacements and swaps`() {
-    #expect(Suggestion.distance("", "") == 0)
-    #expect(Suggestion.distance("", "abc") == 3)
-    #expect(Suggestion.distance("abc", "") == 3)
-    #expect(Suggestion.distance("bench", "bench") == 0)
-    #expect(Suggestion.distance("bnech", "bench") == 1)
-    #expect(Suggestion.distance("benhc", "bench") == 1)
-    #expect(Suggestion.distance("simulte", "simulate") == 1)
-    #expect(Suggestion.distance("kitten", "sitting") == 3)
-    #expect(Suggestion.distance("ca", "abc") == 3)
+    let cases: [(String, String, Int)] = [
+      ("", "", 0), ("", "abc", 3), ("abc", "", 3), ("bench", "bench", 0), ("bnech", "bench", 1),
+      ("benhc", "bench", 1), ("simulte", "simulate", 1), ("kitten", "sitting", 3), ("ca", "abc", 3),
+    ]
+    for (one, other, distance) in cases { #expect(Suggestion.distance(one, other) == distance) }
   }
 
   @Test func `the nearest word is suggested if it is similar`() {
     let words = ["simulate", "bench", "help", "completions"]
-    #expect(Suggestion.nearest(to: "simulte", among: words) == "simulate")
-    #expect(Suggestion.nearest(to: "BENCH", among: words) == "bench")
-    #expect(Suggestion.nearest(to: "sim", among: words) == "simulate")
-    #expect(Suggestion.nearest(to: "comp", among: words) == "completions")
-    #expect(Suggestion.nearest(to: "zebra", among: words) == nil)
-    #expect(Suggestion.nearest(to: "", among: words) == nil)
+    let cases: [(String, String?)] = [
+      ("simulte", "simulate"), ("BENCH", "bench"), ("sim", "simulate"), ("comp", "completions"),
+      ("zebra", nil), ("", nil),
+    ]
+    for (text, word) in cases { #expect(Suggestion.nearest(to: text, among: words) == word) }
     #expect(Suggestion.nearest(to: "x", among: []) == nil)
   }
 }

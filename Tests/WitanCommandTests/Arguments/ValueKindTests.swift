@@ -39,22 +39,20 @@ import Witan
 
   @Test func `durations are exact to the microsecond`() throws {
     let kind = ValueKind<Micros>.duration()
-    #expect(try kind.parse("250us") == 250)
-    #expect(try kind.parse("20ms") == .milliseconds(20))
-    #expect(try kind.parse("1.5s") == .milliseconds(1_500))
-    #expect(try kind.parse("2m") == .seconds(120))
-    #expect(try kind.parse("0s") == 0)
-    #expect(try kind.parse("0.000001s") == 1)
+    let cases: [(String, Micros)] = [
+      ("250us", 250), ("20ms", .milliseconds(20)), ("1.5s", .milliseconds(1_500)),
+      ("2m", .seconds(120)), ("0s", 0), ("0.000001s", 1),
+    ]
+    for (text, duration) in cases { #expect(try kind.parse(text) == duration) }
   }
 
   @Test func `invalid durations are refused with an example`() {
     let kind = ValueKind<Micros>.duration()
     #expect(fault(kind, "20") == "has no unit; add one of us, ms, s or m, like 20ms")
     #expect(fault(kind, "20h") == "has the unknown unit 'h'; use us, ms, s or m, like 20ms")
-    #expect(fault(kind, "ms") == "is not a duration; give a number and its unit, like 20ms")
-    #expect(fault(kind, "1..5s") == "is not a duration; give a number and its unit, like 20ms")
-    #expect(fault(kind, "5.s") == "is not a duration; give a number and its unit, like 20ms")
-    #expect(fault(kind, "-5s") == "is not a duration; give a number and its unit, like 20ms")
+    for text in ["ms", "1..5s", "5.s", "-5s"] {
+      #expect(fault(kind, text) == "is not a duration; give a number and its unit, like 20ms")
+    }
     #expect(fault(kind, "0.5us") == "is too fine; give a whole multiple of 1us, like 20ms")
     #expect(fault(kind, "0.00000000001s").hasPrefix("is too fine"))
     #expect(fault(kind, "99999999999999999999s").hasPrefix("is too large"))

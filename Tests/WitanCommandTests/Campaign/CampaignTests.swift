@@ -26,41 +26,29 @@ import WitanSimulation
       json.members.filter { $0.key != "wallSeconds" && $0.key != "scenariosPerSecond" })
   }
 
-  @Test func `the number of threads doesn't change the result`() throws {
-    let alone = campaign("--count 5 --jobs 1 --json")
-    let together = campaign("--count 5 --jobs 4 --json")
-    #expect(alone.code == .success)
-    #expect(try timeless(alone.output) == timeless(together.output))
-    let json = try JSON(parsing: alone.output)
-    #expect(json["scenarios"]?.unsigned == 5)
-    #expect(json["violations"] == [])
-    #expect(json["reached"]?["decided"] == 1)
-  }
+  @Test func `shards, interruptions and threads don't change the result`() throws {
+    let alone = campaign("--count 3 --jobs 1 --json")
+    let whole = try timeless(alone.output)
+    #expect(alone.code == .success && whole["scenarios"]?.unsigned == 3)
+    #expect(whole["violations"] == [] && whole["reached"]?["decided"] == 1)
 
-  @Test func `merged shards equal the whole campaign`() throws {
-    let whole = campaign("--count 4 --json")
-    for part in 1...3 {
-      #expect(campaign("--count 4 --shard \(part)/3 --out \(path("\(part)"))").code == .success)
+    for part in 1...2 {
+      #expect(campaign("--count 3 --shard \(part)/2 --out \(path("\(part)"))").code == .success)
     }
-    let merged = Session("campaign", "merge", path("3"), path("1"), path("2"), "--json")
-    #expect(try timeless(merged.output) == timeless(whole.output))
-    #expect(merged.errors == "")
-    let some = Session("campaign", "merge", path("1"), path("3"))
-    #expect(some.errors == "witan campaign merge: warning: shards are missing: 2/3\n")
+    let merged = Session("campaign", "merge", path("2"), path("1"), "--json")
+    #expect(try timeless(merged.output) == whole && merged.errors == "")
+    let some = Session("campaign", "merge", path("1"))
+    #expect(some.errors == "witan campaign merge: warning: shards are missing: 2/2\n")
     #expect(Session("campaign", "merge", path("1"), path("1")).code == .usage)
-  }
 
-  @Test func `an interrupted campaign resumes`() throws {
-    let whole = campaign("--count 5 --json")
-    #expect(campaign("--count 3 --out \(path("a.jsonl"))").code == .success)
+    #expect(campaign("--count 2 --out \(path("a.jsonl"))").code == .success)
     // A crash while the last line was written.
     _ = try folder.write(String(folder.text("a.jsonl").dropLast(40)), to: "a.jsonl")
-    let rest = campaign("--count 5 --out \(path("a.jsonl")) --json")
-    #expect(rest.errors.contains("resuming after 2 scenarios"))
-    #expect(try timeless(rest.output) == timeless(whole.output))
-    let other = Session("campaign", "--count", "5", "--seed", "2", "--out", path("a.jsonl"))
-    #expect(other.code == .usage)
-    #expect(other.errors.contains("it holds another campaign"))
+    let rest = campaign("--count 3 --jobs 4 --out \(path("a.jsonl")) --json")
+    #expect(rest.errors.contains("resuming after 1 scenario"))
+    #expect(try timeless(rest.output) == whole)
+    let other = Session("campaign", "--count", "3", "--seed", "2", "--out", path("a.jsonl"))
+    #expect(other.code == .usage && other.errors.contains("it holds another campaign"))
   }
 
   @Test func `a file that isn't a journal isn't changed`() throws {
@@ -197,10 +185,10 @@ import WitanSimulation
   }
 
   @Test func `one twin does no harm, and two of four replicas fork`() throws {
-    let one = Session(line: "campaign twins --rounds 2 --count 12 --json")
+    let one = Session(line: "campaign twins --rounds 2 --count 3 --json")
     #expect(one.code == .success)
     let json = try JSON(parsing: one.output)
-    #expect(json["scenarios"]?.unsigned == 12)
+    #expect(json["scenarios"]?.unsigned == 3)
     #expect(json["of"]?.unsigned == 640)
     #expect(json["violations"] == [])
     let two = Session(line: "campaign twins --rounds 2 --twins 2 --shrink 1 --out /nowhere/x")

@@ -9,16 +9,16 @@ import Testing
     var results: [Int] = []
     try OrderedWork(size: size).run({ () -> Int? in
       defer { next += 1 }
-      return next < 500 ? next : nil
+      return next < 100 ? next : nil
     }) { number in
       // Earlier tasks take longer.
-      (0..<(500 - number) * 20).reduce(number) { $0 ^ $1 } & 0 + number
+      (0..<(100 - number) * 20).reduce(number) { $0 ^ $1 } & 0 + number
     } deliver: { task, result in
       #expect(task == result)
       results.append(result)
       return true
     }
-    #expect(results == Array(0..<500))
+    #expect(results == Array(0..<100))
   }
 
   @Test func `work ends when the receiver returns false`() throws {

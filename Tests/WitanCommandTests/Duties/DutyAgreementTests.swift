@@ -16,13 +16,12 @@ import WitanText
   }
 
   @Test func `all commands agree on missed attestations where blocks are invalid`() throws {
-    let folder = FileManager.default.temporaryDirectory.appending(path: "\(UUID())").path
-    try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-    defer { try? FileManager.default.removeItem(atPath: folder) }
-    let file = "\(folder)/run.sqlite"
+    let folder = try TemporaryFolder()
+    let file = folder.path("run.sqlite")
     let run = Session(line: "rollup --invalid-blocks 5 --seed 6 --events \(file)")
     #expect(run.code == .success, "\(run.errors)")
-    let node = try #require(try EventLog(contentsOf: file).listeners.first)
+    let log = try EventLog(contentsOf: file)
+    let node = try #require(log.listeners.first)
 
     var expected: [UInt64: (due: Double, missed: Double)] = [:]
     for epoch in try answers("events \(file) summary --validator \(node)") {
@@ -34,7 +33,7 @@ import WitanText
     }
     let inactive = try #require(
       try answers("events inactivity \(file) --node \(node)").first?["validators"]?.array)
-    let keys = try keys(in: file)
+    let keys = keys(in: log)
     #expect(!inactive.isEmpty && inactive.count < 50)
     for entry in inactive {
       let validator = try #require(entry["address"]?.string.flatMap { keys[$0] })
@@ -42,8 +41,8 @@ import WitanText
       #expect(entry["missedAttestationsRate"]?.real == (due == 0 ? 0 : missed / due))
     }
 
-    #expect(Session(line: "report \(file) --out \(folder)/run.html").code == .success)
-    let page = try String(contentsOfFile: "\(folder)/run.html", encoding: .utf8)
+    #expect(Session(line: "report \(file) --out \(folder.path("run.html"))").code == .success)
+    let page = try folder.text("run.html")
     let table = try #require(
       page.components(separatedBy: "<h2").first { $0.contains(">Validators</h2>") })
     var reported = 0
@@ -56,9 +55,9 @@ import WitanText
     #expect(reported == expected.count)
   }
 
-  private func keys(in file: String) throws -> [String: UInt64] {
+  private func keys(in log: EventLog) -> [String: UInt64] {
     var keys: [NodeID: Fingerprint] = [:]
-    for event in try EventLog(contentsOf: file) where event.kind == .validatorKey {
+    for event in log where event.kind == .validatorKey {
       keys[event.subject, default: Fingerprint()].add(event)
     }
     return Dictionary(

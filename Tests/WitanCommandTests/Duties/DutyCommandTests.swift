@@ -45,16 +45,21 @@ import WitanEvents
   }
 
   @Test(arguments: [
-    ("--epoch 2 --validator 1", "--epoch doesn't go with --validator"),
-    ("--node 3 --validator 1", "--node doesn't go with --validator"),
-    ("--epochs 9 --epoch 2", "--epochs doesn't go with --epoch"),
+    ("inactivity FILE --epoch 2 --validator 1", "--epoch doesn't go with --validator"),
+    ("inactivity FILE --node 3 --validator 1", "--node doesn't go with --validator"),
+    ("inactivity FILE --epochs 9 --epoch 2", "--epochs doesn't go with --epoch"),
+    ("inactivity FILE --node 99999", "--node 99999 never received a block"),
+    ("slashing FILE --node 99999", "--node 99999 never received a block"),
+    ("slashing --model streek", "did you mean streak?"),
+    ("slashing --model streak:0", "give one from 1"),
+    ("slashing --model equivocation:2", "takes none"), ("slashing", "FILE is missing"),
   ])
-  func `options without effect are refused`(_ options: String, _ complaint: String) {
-    let session = Session(line: "events inactivity \(Self.file) \(options)")
+  func `invalid options are refused`(_ line: String, _ complaint: String) {
+    let session = Session(line: "events \(line.replacing("FILE", with: Self.file))")
     #expect(session.code == .usage && session.errors.contains(complaint), "\(session.errors)")
   }
 
-  @Test func `slashing compares models`() throws {
+  @Test func `slashing lists and compares models`() throws {
     let outcomes = try records(
       "events slashing \(Self.file) --model streak:4,payload-largest:8,equivocation")
     #expect(
@@ -64,25 +69,6 @@ import WitanEvents
     #expect(outcomes[2]["truePositives"]?.unsigned ?? 0 > 0 && outcomes[2]["falsePositives"] == 0)
     #expect(outcomes[1]["rounds"]?.array?.isEmpty == false)
     #expect(Session(line: "events slashing \(Self.file)").output.contains("correctly"))
-  }
-
-  @Test(arguments: ["inactivity", "slashing"])
-  func `a node without received blocks is refused`(_ command: String) {
-    let session = Session(line: "events \(command) \(Self.file) --node 99999")
-    #expect(session.code == .usage)
-    #expect(session.errors.contains("--node 99999 never received a block"), "\(session.errors)")
-  }
-
-  @Test(arguments: [
-    ("--model streek", "did you mean streak?"), ("--model streak:0", "give one from 1"),
-    ("--model equivocation:2", "takes none"), ("", "FILE is missing"),
-  ])
-  func `a model that isn't one is refused`(_ options: String, _ complaint: String) {
-    let session = Session(line: "events slashing \(options)")
-    #expect(session.code == .usage && session.errors.contains(complaint), "\(session.errors)")
-  }
-
-  @Test func `--model list describes all models`() throws {
     #expect(try records("events slashing --model list").count == NamedModel.all.count)
   }
 }

@@ -29,11 +29,9 @@ import WitanNode
   }
 
   @Test func `the key must be the slasher's`() throws {
-    let folder = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
-    try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
-    defer { try? FileManager.default.removeItem(at: folder) }
+    let folder = try TemporaryFolder()
     let secret = try #require(Ed25519.SecretKey.random())
-    let file = folder.appending(path: "slasher.key").path
+    let file = folder.path("slasher.key")
     try KeyFile.write(secret, to: file)
     let call = "slash --dry-run --private-key \(file) \(Self.address(1)) --slasher"
     #expect(Session(line: "\(call) 0x\(secret.publicKey.hex)").code == .success)
@@ -45,14 +43,10 @@ import WitanNode
     ("slash --dry-run 0x2a", "'0x2a' is not an address; that is a validator's number"),
     ("slash --dry-run hello-there", "'hello-there' is not an address; give a public key"),
     ("slash --dry-run", "ADDRESS"),
+    ("slash --dry-run \(address(1)) \(address(1))", "is there twice"),
   ])
   func `invalid addresses are refused`(_ line: String, _ complaint: String) {
     let session = Session(line: line)
     #expect(session.code == .usage && session.errors.contains(complaint), "\(session.errors)")
-  }
-
-  @Test func `an address is accepted once`() {
-    let session = Session(line: "slash --dry-run \(Self.address(1)) \(Self.address(1))")
-    #expect(session.code == .usage && session.errors.contains("is there twice"))
   }
 }

@@ -32,10 +32,13 @@ import WitanEvents
     return try session.output.split(separator: "\n").map { try JSON(parsing: $0) }
   }
 
-  @Test func `a summary includes replicas`() throws {
+  @Test func `a summary includes replicas, and a view is that of witan replay`() throws {
     let figures = try #require(try json("summary").first?["replicas"])
     #expect(figures["convicted"] == [0])
     #expect(ask("summary").output.contains(/\nconvicted +r0\n/))
+    let view = ask("view --validator 2 --at 100ms")
+    let replay = Session(line: "replay \(folder.path("run.sqlite")) --replica 2 --at 100ms")
+    #expect(view.code == .success && view.output == replay.output && !view.output.isEmpty)
   }
 
   @Test func `key lists all blocks, or the steps of one`() throws {
@@ -58,11 +61,5 @@ import WitanEvents
     #expect(all.contains { $0["event_type"] == "MESSAGE_SENT" })
     #expect(!all.contains { $0["event_type"] == "MESSAGE_RECEIVED" })
     #expect(ask("timeline --kind message_sent").output.contains("pre-prepare"))
-  }
-
-  @Test func `a replica's view is that of witan replay`() {
-    let view = ask("view --validator 2 --at 100ms")
-    let replay = Session(line: "replay \(folder.path("run.sqlite")) --replica 2 --at 100ms")
-    #expect(view.code == .success && view.output == replay.output && !view.output.isEmpty)
   }
 }

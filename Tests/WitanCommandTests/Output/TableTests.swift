@@ -28,15 +28,18 @@ import Testing
       ])
   }
 
-  @Test func `long text in the last column is wrapped`() {
+  @Test func `long text in the last column is wrapped at spaces`() {
     let table = [Fact.text("live", "no: blocks are missing at the limit of 60s")].table
     #expect(
       table.fitted(to: 30).flatMap { $0.lines() } == [
         "live  no: blocks are missing", "      at the limit of 60s",
       ])
+    #expect("one two three".wrapped(to: 7) == ["one two", "three"])
+    #expect("incomprehensible word".wrapped(to: 5) == ["incomprehensible", "word"])
+    #expect("".wrapped(to: 5) == [""])
   }
 
-  @Test func `columns are aligned to the left or right`() {
+  @Test func `columns are aligned to the left or right, with or without colours`() {
     #expect(
       table.lines() == [
         "name     count  state",
@@ -44,9 +47,6 @@ import Testing
         "longer  12,345  bad",
         "none            x",
       ])
-  }
-
-  @Test func `colours don't change the alignment`() {
     let lines = table.lines(Palette(isColored: true))
     #expect(lines[0].hasPrefix("\u{1B}[1mname\u{1B}[0m     \u{1B}[1mcount"))
     #expect(lines[2] == "longer  12,345  \u{1B}[31mbad\u{1B}[0m")
@@ -75,20 +75,12 @@ import Testing
   }
 
   @Test func `the width of wide and invisible characters is known`() {
-    #expect("abc".displayWidth == 3)
-    #expect("é".displayWidth == 1)
-    #expect("e\u{301}".displayWidth == 1)
-    #expect("数据".displayWidth == 4)
-    #expect("✅".displayWidth == 2)
-    #expect("a\u{200B}b".displayWidth == 2)
+    let cases: [(String, Int)] = [
+      ("abc", 3), ("é", 1), ("e\u{301}", 1), ("数据", 4), ("✅", 2), ("a\u{200B}b", 2),
+    ]
+    for (text, width) in cases { #expect(text.displayWidth == width) }
     #expect("数".padded(to: 4) == "数  ")
     #expect("7".padded(to: 3, .right) == "  7")
     #expect("long".padded(to: 2) == "long")
-  }
-
-  @Test func `text is wrapped at spaces`() {
-    #expect("one two three".wrapped(to: 7) == ["one two", "three"])
-    #expect("incomprehensible word".wrapped(to: 5) == ["incomprehensible", "word"])
-    #expect("".wrapped(to: 5) == [""])
   }
 }

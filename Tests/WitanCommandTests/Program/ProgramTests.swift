@@ -1,16 +1,13 @@
 @testable import WitanText
+import Sweeps
 import Testing
 
 @testable import WitanCommand
 
 @Suite struct ProgramTests {
   @Test func `exit codes are as documented`() {
-    #expect(ExitCode.success.rawValue == 0)
-    #expect(ExitCode.bad.rawValue == 1)
-    #expect(ExitCode.usage.rawValue == 2)
-    #expect(ExitCode.safety.rawValue == 3)
-    #expect(ExitCode.liveness.rawValue == 4)
-    #expect(ExitCode.environment.rawValue == 5)
+    let codes: [ExitCode] = [.success, .bad, .usage, .safety, .liveness, .environment]
+    #expect(codes.map(\.rawValue) == [0, 1, 2, 3, 4, 5])
   }
 
   @Test func `the nearest command is suggested`() {
@@ -33,7 +30,7 @@ import Testing
     #expect(session.errors.hasPrefix("witan simulate: --loss 2 is not a probability"))
   }
 
-  @Test func `without a command all commands are listed`() {
+  @Test func `all forms of help print the same page`() {
     let overview = Session()
     #expect(overview.code == .success)
     #expect(overview.output == Session("--help").output)
@@ -42,9 +39,6 @@ import Testing
     for command in Program.witan.commands {
       #expect(overview.output.contains("\n  \(command.name) "))
     }
-  }
-
-  @Test func `all forms of help print the same page`() {
     let page = Session("help", "simulate").output
     #expect(page.hasPrefix("witan simulate: "))
     #expect(Session("simulate", "--help").output == page)
@@ -79,21 +73,15 @@ import Testing
     #expect(Session("box", "--help", program: Sample.program).output.contains("box COMMAND"))
   }
 
-  @Test func `the command determines the exit code`() {
+  @Test func `the command or its error determines the exit code and the message`() {
     #expect(Session("copy", "a", "--quiet", program: Sample.program).code == .bad)
-  }
-
-  @Test func `environment failures have exit code 5`() {
     let session = Session("fail", program: Sample.program)
     #expect(session.code == .environment)
     #expect(session.errors == "sample fail: the disk is full; free some space\n")
-  }
-
-  @Test func `errors in files name the file and line`() {
-    let session = Session("misread", program: Sample.program)
-    #expect(session.code == .usage)
+    let misread = Session("misread", program: Sample.program)
+    #expect(misread.code == .usage)
     #expect(
-      session.errors.hasPrefix("sample misread: in.json:3: a number is missing; write one\n"))
+      misread.errors.hasPrefix("sample misread: in.json:3: a number is missing; write one\n"))
   }
 
   @Test func `only terminals have colour by default`() {
@@ -110,7 +98,7 @@ import Testing
     ]
     for first in words {
       for second in words {
-        for third in words {
+        for third in words.sweep(every: 4) {
           var path = ["witan"]
           _ = try? Program.witan.resolve([first, second, third], &path)
           #expect(path.first == "witan")

@@ -17,37 +17,36 @@ import WitanText
     let scenario: ScenarioFile
     let events: String
 
-    init(_ ending: String) throws {
+    init() throws {
       scenario = try ScenarioFile(EventReplayTests.scenario)
-      events = scenario.path + ending
+      events = scenario.path + ".sqlite"
       let session = Session("replay", scenario.path, "--events", events)
       #expect(session.code == .success, "\(session.errors)")
     }
-
-    func remove() { try? FileManager.default.removeItem(atPath: events) }
   }
 
-  @Test(arguments: [
-    "--at 110ms --replica 1", "--at 1s --replica 2", "--at 1s", "--at 5s --replica 0",
-  ])
-  func `events show the same state as the replica itself`(_ options: String) throws {
-    let files = try Recorded(".sqlite")
-    defer { files.remove() }
+  @Test func `events show the same state as the replica itself`() throws {
+    let files = try Recorded()
+    defer { withExtendedLifetime(files) {} }
     /// Without the lines that need the replica itself.
-    func lines(_ path: String) -> [String] {
+    func lines(_ path: String, _ options: String) -> [String] {
       let words = "replay \(path) \(options)"
       let text = Session(line: words).output
       return text.split(separator: "\n").map(String.init).filter {
         !$0.hasPrefix("time-out") && !$0.hasPrefix("state ")
       }
     }
-    let (inside, recorded) = (lines(files.scenario.path), lines(files.events))
-    #expect(recorded.count == inside.count && recorded.count > 4)
-    if options.contains("--replica") {
-      // Events don't contain the names of adversaries.
-      #expect(zip(recorded, inside).allSatisfy { $0 == $1 || $0.hasPrefix("replica") })
-    } else {
-      #expect(inside[1].contains("time-out") && !recorded[1].contains("time-out"))
+    for options in [
+      "--at 110ms --replica 1", "--at 1s --replica 2", "--at 1s", "--at 5s --replica 0",
+    ] {
+      let (inside, recorded) = (lines(files.scenario.path, options), lines(files.events, options))
+      #expect(recorded.count == inside.count && recorded.count > 4, "\(options)")
+      if options.contains("--replica") {
+        // Events don't contain the names of adversaries.
+        #expect(zip(recorded, inside).allSatisfy { $0 == $1 || $0.hasPrefix("replica") })
+      } else {
+        #expect(inside[1].contains("time-out") && !recorded[1].contains("time-out"))
+      }
     }
   }
 
@@ -80,8 +79,8 @@ import WitanText
   }
 
   @Test func `invalid options are refused`() throws {
-    let files = try Recorded(".sqlite")
-    defer { files.remove() }
+    let files = try Recorded()
+    defer { withExtendedLifetime(files) {} }
     #expect(
       Session(line: "replay \(files.events) --replica 9").errors.hasPrefix(
         "witan replay: --replica 9: there are only 4 replicas; "))
@@ -89,8 +88,8 @@ import WitanText
       Session(line: "replay \(files.events) --events other.csv").errors.contains(
         "already contains events; give a scenario"))
     let validators = files.events + ".sqlite"
-    defer { try? FileManager.default.removeItem(atPath: validators) }
-    #expect(Session(line: "rollup --epochs 1 --events \(validators)").code == .success)
+    #expect(
+      Session(line: "rollup --validators 12 --epochs 1 --events \(validators)").code == .success)
     #expect(Session(line: "replay \(validators)").errors.contains("which are shown one at a"))
     let view = Session(line: "replay \(validators) --replica 3 --at 20s")
     #expect(view.output == Session(line: "events \(validators) view --validator 3 --at 20s").output)

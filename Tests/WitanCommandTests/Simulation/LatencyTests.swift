@@ -9,7 +9,10 @@ import WitanText
   }
 
   @Test func `clients wait for a view change, which finality doesn't show`() throws {
-    let (backup, leader) = (try run("--crash 3@300ms..4s"), try run("--crash 0@300ms..4s"))
+    let folder = try TemporaryFolder()
+    let (events, page) = (folder.path("run.sqlite"), folder.path("run.html"))
+    let backup = try run("--crash 3@300ms..4s")
+    let leader = try run("--crash 0@300ms..4s --events \(events)")
     // Request, pre-prepare, prepare, commit and reply take 20 ms each.
     #expect(backup["latencyMillis"]?["p50"]?.real == 100)
     #expect(try #require(backup["latencyMillis"]?["max"]?.real) < 200)
@@ -19,22 +22,17 @@ import WitanText
     #expect(try #require(backup["longestStallMillis"]?.real) < 300)
     #expect(
       try #require(leader["blocksPerSecond"]?.real) < #require(backup["blocksPerSecond"]?.real))
+    // A report begins with the stall and the latency.
+    #expect(Session("report", events, "--out", page).code == .success)
+    func time(_ millis: JSON?) -> String { Human.time(nanoseconds: (millis?.real ?? 0) * 1e6) }
+    let tiles =
+      "<dd>\(time(leader["longestStallMillis"]))</dd><dt>longest time without a decision</dt></div>"
+      + "<div><dd>\(time(leader["latencyMillis"]?["max"]))</dd>"
+    #expect(try folder.text("run.html").contains(tiles))
   }
 
   @Test func `a stall that never ends lasts until the limit`() throws {
     let stuck = try run("--crash 0,1@300ms --limit 5s")
     #expect(try #require(stuck["longestStallMillis"]?.real) > 4_500)
-  }
-
-  @Test func `a report begins with the stall and the latency of its run`() throws {
-    let folder = try TemporaryFolder()
-    let (events, page) = (folder.path("run.sqlite"), folder.path("run.html"))
-    let result = try run("--crash 0@300ms..4s --events \(events)")
-    #expect(Session("report", events, "--out", page).code == .success)
-    func time(_ millis: JSON?) -> String { Human.time(nanoseconds: (millis?.real ?? 0) * 1e6) }
-    let tiles =
-      "<dd>\(time(result["longestStallMillis"]))</dd><dt>longest time without a decision</dt></div>"
-      + "<div><dd>\(time(result["latencyMillis"]?["max"]))</dd>"
-    #expect(try folder.text("run.html").contains(tiles))
   }
 }

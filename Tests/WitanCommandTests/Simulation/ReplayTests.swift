@@ -61,7 +61,7 @@ import Testing
     #expect(!session.output.contains("\u{1B}"))
   }
 
-  @Test func `--at and --replica show a replica at an instant`() throws {
+  @Test func `--at and --replica show a replica at an instant, as JSON or as tables`() throws {
     let look = try #require(try looks("--at 110ms --replica 1").first)
     #expect(look.virtualMillis == 110)
     #expect(look.replicas.map(\.replica) == ["r1"])
@@ -71,9 +71,6 @@ import Testing
     let later = try #require(try looks("--at 500ms").first)
     #expect(later.replicas.map(\.standing) == ["down", "running", "running", "running"])
     #expect(later.replicas.map(\.executed) == [1, 1, 1, 1])
-  }
-
-  @Test func `the same is printed as tables`() throws {
     let file = try ScenarioFile(Self.scenario)
     let all = Session(line: "replay \(file.path) --at 1s").output
     #expect(all.hasPrefix("At 1.00 s:\nreplica  "))

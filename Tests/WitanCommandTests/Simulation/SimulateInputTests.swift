@@ -70,7 +70,7 @@ import Testing
   }
 
   @Test func `options change the settings of a file`() throws {
-    let file = try ScenarioFile("replicas 7\nseed 3\nblocks 4\n1s..2s crash 6\n")
+    let file = try ScenarioFile("replicas 7\nseed 3\nblocks 1\n1s..2s crash 6\n")
     let plain = try RunResult(of: "--scenario \(file.path)")
     #expect((plain.replicas, plain.seed) == (7, 3))
     let changed = try RunResult(of: "--scenario \(file.path) --seed 9")

@@ -41,7 +41,7 @@ import WitanLedgerSimulation
   }
 
   @Test func `a partition without a quorum halts progress until it heals`() throws {
-    let result = try RunResult(of: "--partition 500ms..5s:0,1|2,3 --blocks 20")
+    let result = try RunResult(of: "--judge simulated --partition 500ms..5s:0,1|2,3 --blocks 20")
     #expect(result.safe && result.live && result.decided >= 20)
     #expect(result.virtualMillis > 5_000)
   }
@@ -49,10 +49,10 @@ import WitanLedgerSimulation
   @Test func `Z3 checks claims in short runs, and a model in long ones`()
     throws
   {
-    let small = Session(line: "simulate --blocks 6")
+    let small = Session(line: "simulate --blocks 2")
     #expect(small.output.contains("checked by each replica with Z3 "))
-    #expect(Session(line: "simulate --blocks 2000 --limit 1s").output.contains("a model of Z3"))
-    #expect(Session(line: "simulate --blocks 6 --judge simulated").output.contains("a model of Z3"))
+    #expect(Session(line: "simulate --blocks 2000 --limit 200ms").output.contains("a model of Z3"))
+    #expect(Session(line: "simulate --blocks 2 --judge simulated").output.contains("a model of Z3"))
     #expect(!Session(line: "simulate --blocks 2 --judge none").output.contains("checked by"))
     let wrong = Session(line: "simulate --application store --judge real")
     #expect(
@@ -78,7 +78,7 @@ import WitanLedgerSimulation
 
   // MARK: Failing runs
 
-  @Test(arguments: ["equivocating-leader", "twins"], [4, 7])
+  @Test(arguments: ["equivocating-leader", "twins"], [4, 7].sweep(every: 2))
   func `one faulty replica too many forks the network, and only faulty ones are convicted`(
     _ adversary: String, _ replicas: Int
   ) throws {
@@ -111,7 +111,7 @@ import WitanLedgerSimulation
     #expect(text.contains("by an audit of the journals\n"))
   }
 
-  @Test func `without a quorum nothing is decided, and the report explains it`() throws {
+  @Test func `the report distinguishes a standstill from a short limit`() throws {
     let session = Session(line: "simulate --crash 0,1@1s --limit 20s")
     #expect(session.code == .liveness)
     let text = session.output.replacing("\n    ", with: " ")
@@ -120,14 +120,10 @@ import WitanLedgerSimulation
     let result = try RunResult(of: "--crash 0,1@1s --limit 20s")
     #expect(result.safe && !result.live)
     #expect(!result.reasons.isEmpty)
-  }
-
-  @Test func `the report distinguishes a short limit from a standstill`() {
-    let session = Session(line: "simulate --blocks 1000 --limit 2s")
-    #expect(session.code == .liveness)
-    #expect(session.output.contains("Blocks were still being decided; give a longer --limit"))
-    let stuck = Session(line: "simulate --crash 0,1@1s --limit 20s").output
-    #expect(!stuck.contains("still being decided"))
+    #expect(!text.contains("still being decided"))
+    let short = Session(line: "simulate --blocks 1000 --limit 2s")
+    #expect(short.code == .liveness)
+    #expect(short.output.contains("Blocks were still being decided; give a longer --limit"))
   }
 
   @Test func `too many silent replicas prevent progress`() {
@@ -197,11 +193,11 @@ import WitanLedgerSimulation
   }
 
   @Test func `long series of blocks are shortened`() {
-    let text = Session(line: "simulate --application store --blocks 200").output
+    let text = Session(line: "simulate --application store --blocks 40").output
     #expect(text.contains("   #24 "))
-    #expect(!text.contains("  #100 "))
+    #expect(!text.contains(" #30 "))
     #expect(text.contains(" more\n"))
-    #expect(text.contains("  #200 "))
+    #expect(text.contains("   #40 "))
     let flooded = Session(line: "simulate --adversary flooding-peer --blocks 2").output
     #expect(flooded.split(separator: "\n").count < 90)
   }

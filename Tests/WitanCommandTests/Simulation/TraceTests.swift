@@ -48,15 +48,7 @@ import Testing
     #expect(lines.last?.rest.hasPrefix("completed") == true)
   }
 
-  @Test func `a received message is directly above its effect`() {
-    let lines = trace(Self.leaderDies)
-    #expect(lines.contains { $0.mark.hasPrefix("←") })
-    for (line, next) in zip(lines, lines.dropFirst()) where line.mark.hasPrefix("←") {
-      #expect((line.who, line.time) == (next.who, next.time))
-    }
-  }
-
-  @Test func `faults and view changes are printed, repeated messages aren't`() {
+  @Test func `a trace shows faults, view changes and their causes, but no repeated messages`() {
     let lines = trace(Self.leaderDies)
     let rests = lines.map(\.rest)
     #expect(lines.contains { $0.who == "  " && $0.mark == "✗" && $0.rest.hasPrefix("crash 0") })
@@ -74,6 +66,10 @@ import Testing
     let lost = lines.filter { $0.rest.contains("  lost") }
     #expect(lost.isEmpty, "messages to a crashed replica aren't printed")
     #expect(trace("--blocks 3 --loss 0.3").contains { $0.rest.contains("  lost") })
+    #expect(lines.contains { $0.mark.hasPrefix("←") })
+    for (line, next) in zip(lines, lines.dropFirst()) where line.mark.hasPrefix("←") {
+      #expect((line.who, line.time) == (next.who, next.time))
+    }
   }
 
   @Test func `Byzantine replicas have a star`() {

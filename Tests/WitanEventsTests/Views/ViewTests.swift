@@ -32,14 +32,14 @@ import WitanDraw
   }
 
   @Test func `a reader returns exactly the matching events`() throws {
-    // More than one transaction.
+    // More events than a reader takes at once.
     var draw = Draw(seed: 5)
-    let events = (0..<70_000).map { number in
+    let events = (0..<21_000).map { number in
       Event(
         draw.chance(0.9)
           ? draw.chance(0.5) ? .attestationReceived : .messageReceived
           : EventKind.allCases[draw.integer(in: 0...EventKind.allCases.count - 1)],
-        at: Micros(UInt64(number / 10)), slot: UInt32(number / 1_400),
+        at: Micros(UInt64(number / 3)), slot: UInt32(number / 420),
         actor: NodeID(draw.integer(in: 0...200)), subject: NodeID(draw.integer(in: 0...200)))
     }
     let folder = try TemporaryFolder()

@@ -47,15 +47,8 @@ struct AttackTests {
   @Test("A place on the roster requires the minimum stake")
   func roster() throws {
     var bank = try Bank(balance: .tokens(5_000), unstakeDelay: .seconds(2))
-    func register(_ index: Int) throws {
-      let id = ReplicaID(UInt32(index))
-      let signer = Bank.validatorSigner(index)
-      let signed = LedgerOperation.registration(id, owner: Bank.key(0), chain: bank.chain)
-      let signature = signed.withUnsafeBytes { signer.sign($0) }
-      try bank.ask(0, .register(id, key: signer.publicKey, signature: signature))
-    }
     func names() throws -> [ReplicaID] { try bank.ledger.validators().map(\.id) }
-    for index in 4..<12 { try register(index) }
+    for index in 4..<12 { try bank.ask(0, bank.registration(index, owner: 0)) }
     try bank.ask(0, .stake(5, amount: .tokens(999), nonce: 0))
     #expect(try names() == [0, 1, 2, 3])
     try bank.ask(0, .stake(5, amount: .tokens(1), nonce: 1))

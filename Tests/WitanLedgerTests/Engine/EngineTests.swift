@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import Witan
 import WitanCrypto
@@ -46,18 +47,12 @@ struct EngineTests {
   @Test("3.1: state transfer verifies each chunk and rejects corrupted ones")
   func transfer() throws {
     var bank = try Bank()
-    for index in 0..<40 {
-      try bank.block(
-        (0..<60).map { number in
-          (
-            0,
-            [
-              .transfer(
-                to: Bank.key(5_000 + index * 60 + number), amount: 10,
-                nonce: UInt64(index * 60 + number))
-            ]
-          )
-        })
+    bank.ledger.leavesTransitions = false
+    for first in stride(from: 0, to: 2_400, by: 60) {
+      let transfers = (first..<first + 60).map {
+        LedgerOperation.transfer(to: Bank.key(5_000 + $0), amount: 10, nonce: UInt64($0))
+      }
+      try bank.block(transfers.map { (0, [$0]) })
     }
     let state = summary(of: bank)
     #expect(state.applicationChunks > 1)
@@ -68,7 +63,8 @@ struct EngineTests {
       func take(_ bytes: [UInt8]) -> Bool {
         target.store(StateChunk(address: .application(index), bytes: bytes, proof: proof))
       }
-      for position in stride(from: 0, to: bytes.count, by: max(1, bytes.count / 40)) {
+      for position in stride(from: 0, to: bytes.count, by: max(1, bytes.count / 40)).sweep(every: 4)
+      {
         var corrupted = bytes
         corrupted[position] ^= 1
         #expect(!take(corrupted))

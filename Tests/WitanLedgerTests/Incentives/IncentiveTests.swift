@@ -1,4 +1,5 @@
 import PropertyKit
+import Sweeps
 import Testing
 import Witan
 import WitanCrypto
@@ -7,8 +8,6 @@ import WitanProofs
 
 /// Attacks for profit. The article "Incentives" lists their gains with and without each rule.
 @Suite struct IncentiveTests {
-  private static func expectNoGain(_ moves: Move...) throws { try expectNoGain(moves) }
-
   private static func expectNoGain(_ moves: [Move]) throws {
     var coalition = try Coalition.start.get()
     for move in moves {
@@ -26,6 +25,26 @@ import WitanProofs
     }
   }
 
+  private static let attacks: [(rule: String, moves: [Move])] = [
+    ("T6 comments earn nothing", [.claim(.comments, isHard: false)]),
+    ("T6 a theorem is rewarded once", Move.Disguise.allCases.map { .claim($0, isHard: true) }),
+    ("T6 a claim costs its submitter more than it earns", [.claim(.plain, isHard: true)]),
+    ("T8 places for attributions are paid for", [.flood]),
+    ("T9 a copy of a claim doesn't make an author", Move.Disguise.allCases.map { .copyClaim($0) }),
+    (
+      "T10 a false claim costs its deposit",
+      [.bluff(paysDeposit: false), .bluff(paysDeposit: true)]
+    ),
+    ("T12 a copy of a report earns nothing", [.copyReport]),
+    ("T12 a culprit that reports itself loses the whole penalty", [.denounceSelf(name: 0)]),
+    ("T13 permanent records are paid for", [.litter, .split(names: 1)]),
+  ]
+
+  @Test(arguments: attacks)
+  func `a known attack gains nothing`(rule: String, moves: [Move]) throws {
+    try Self.expectNoGain(moves)
+  }
+
   @Test func `honest behaviour earns the baseline`() throws {
     var coalition = try Coalition.start.get()
     let before = coalition.baseline
@@ -34,7 +53,7 @@ import WitanProofs
     #expect((0...2).contains(try coalition.gain))
   }
 
-  @Test(arguments: [1, 1_000])
+  @Test(arguments: [1, isSweeping ? 1_000 : 100])
   func `T3 a quarter of the stake earns a quarter under any number of names`(names: Int) throws {
     let own = Array(repeating: Amount.tokens(1_000_000 / UInt64(names)), count: names)
     var bank = try Bank(
@@ -50,18 +69,6 @@ import WitanProofs
       Array(repeating: 1, count: 26) + Array(repeating: 1_000_000, count: 4)
     let order = LeaderOrder(powers: powers, first: Seat(26))
     #expect((0..<1_000).allSatisfy { order.leader(of: View($0)).index >= 26 })
-  }
-
-  @Test func `T6 comments earn nothing`() throws {
-    try Self.expectNoGain(.claim(.comments, isHard: false))
-  }
-
-  @Test func `T6 a theorem is rewarded once`() throws {
-    try Self.expectNoGain(Move.Disguise.allCases.map { .claim($0, isHard: true) })
-  }
-
-  @Test func `T6 a claim costs its submitter more than it earns`() throws {
-    try Self.expectNoGain(.claim(.plain, isHard: true))
   }
 
   @Test func `T6 unused emission lapses`() throws {
@@ -83,7 +90,7 @@ import WitanProofs
 
   @Test(arguments: Move.Conduct.allCases)
   func `T7 assembling the certificate gains nothing`(conduct: Move.Conduct) throws {
-    try Self.expectNoGain(.vote(conduct, isHard: true))
+    try Self.expectNoGain([.vote(conduct, isHard: true)])
   }
 
   @Test func `T7 a missing verdict is paid within the period and the next epoch`() throws {
@@ -98,16 +105,6 @@ import WitanProofs
       try bank.ask(0, bank.settle(bank.outcome(1), by: [3]))
       #expect(try bank.earned(3) == (isPaid ? 2_500_000 : 0))
     }
-  }
-
-  @Test func `T8 places for attributions are paid for`() throws { try Self.expectNoGain(.flood) }
-
-  @Test func `T9 a copy of a claim doesn't make an author`() throws {
-    try Self.expectNoGain(Move.Disguise.allCases.map { .copyClaim($0) })
-  }
-
-  @Test func `T10 a false claim costs its deposit`() throws {
-    try Self.expectNoGain(.bluff(paysDeposit: false), .bluff(paysDeposit: true))
   }
 
   @Test func `T10 a claim needs its client's deposit, and gets the rest back`() throws {
@@ -159,12 +156,6 @@ import WitanProofs
     #expect(ClaimOutcome(Ruling(.proved, resources: 7), on: claim)?.difficulty == 7)
   }
 
-  @Test func `T12 a copy of a report earns nothing`() throws { try Self.expectNoGain(.copyReport) }
-
-  @Test func `T12 a culprit that reports itself loses the whole penalty`() throws {
-    try Self.expectNoGain(.denounceSelf(name: 0))
-  }
-
   @Test func `T12 the bounty goes neither to the owner nor to a later deposit`() throws {
     var bank = try Bank()
     let report = bank.doubleSigning(1)
@@ -178,9 +169,5 @@ import WitanProofs
         punished, punished, .done, punished,
       ])
     #expect(try bank.balance(0) == .tokens(1_160) && bank.stake(1) == .tokens(7_840))
-  }
-
-  @Test func `T13 permanent records are paid for`() throws {
-    try Self.expectNoGain(.litter, .split(names: 1))
   }
 }

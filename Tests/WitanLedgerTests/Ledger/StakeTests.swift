@@ -1,4 +1,3 @@
-import PropertyKit
 import Testing
 import Witan
 import WitanCrypto
@@ -15,7 +14,7 @@ struct StakeTests {
     try #require(receipt == .done)
   }
 
-  @Test("The next members are the validators with the minimum stake")
+  @Test("Validators with the minimum stake become members in the first block of the next epoch")
   func joins() throws {
     var bank = try Bank(balance: .tokens(5_000))
     #expect(bank.ledger.nextMembers == nil)
@@ -25,12 +24,6 @@ struct StakeTests {
     let next = try #require(bank.ledger.nextMembers)
     #expect(next.map(\.id) == [0, 1, 2, 3, 4])
     #expect(next.last?.power == VotingPower(Amount.tokens(1_000).units))
-  }
-
-  @Test("New members are installed in the first block of the next epoch")
-  func epochBoundary() throws {
-    var bank = try Bank(balance: .tokens(5_000))
-    try join(&bank, 4, owner: 0, stake: .tokens(2_000))
     let all = bank.settle(bank.outcome(1), by: [0, 1, 2, 3, 4])
     #expect(try bank.ask(1, all) == .refused(.notMember, operation: 0))
     bank.epoch = 1
@@ -141,22 +134,21 @@ struct StakeTests {
         try #require(place.chunk(0)).bytes, proof: [], at: 0, of: place.count, root: place.root))
   }
 
-  @Test("7.2: splitting a stake over many validators doesn't increase its voting power")
-  func onePurse() {
-    property(cases: 40) { draw in
-      let total = Amount.tokens(40_000)
-      let parts = draw.integer(in: 1...12)
-      let each = total.share(1, of: UInt64(parts))
-      let bank = try Bank(
-        validators: 3 + parts,
-        stakes: [Amount](repeating: .tokens(20_000), count: 3)
-          + [Amount](repeating: each, count: parts))
-      let seats = try #require(try bank.ledger.epochMembers()).seats
-      let power = seats.dropFirst(3).reduce(VotingPower(0)) { $0 + $1.power }
-      try expect(power.rawValue <= total.units)
-      try expect(power.rawValue > total.units - UInt64(parts))
-      let quorum = Quorum(total: seats.reduce(VotingPower(0)) { $0 + $1.power })
-      try expect(!quorum.isReached(by: power), "40 % of the stake aren't a quorum")
-    }
+  @Test(
+    "7.2: splitting a stake over many validators doesn't increase its voting power",
+    arguments: 1...12)
+  func onePurse(parts: Int) throws {
+    let total = Amount.tokens(40_000)
+    let each = total.share(1, of: UInt64(parts))
+    let bank = try Bank(
+      validators: 3 + parts,
+      stakes: [Amount](repeating: .tokens(20_000), count: 3)
+        + [Amount](repeating: each, count: parts))
+    let seats = try #require(try bank.ledger.epochMembers()).seats
+    let power = seats.dropFirst(3).reduce(VotingPower(0)) { $0 + $1.power }
+    #expect(power.rawValue <= total.units)
+    #expect(power.rawValue > total.units - UInt64(parts))
+    let quorum = Quorum(total: seats.reduce(VotingPower(0)) { $0 + $1.power })
+    #expect(!quorum.isReached(by: power), "40 % of the stake aren't a quorum")
   }
 }

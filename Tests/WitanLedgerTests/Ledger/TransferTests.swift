@@ -6,21 +6,15 @@ import WitanLedger
 
 @Suite("Accounts and transfers")
 struct TransferTests {
-  @Test("A transfer moves an amount and uses a nonce")
+  @Test("A transfer moves an amount and uses a nonce, and one to oneself keeps the balance")
   func moves() throws {
     var bank = try Bank()
     #expect(try bank.ask(0, bank.transfer(0, 1, .tokens(3))) == .done)
     #expect(try bank.balance(0) == .tokens(997))
     #expect(try bank.balance(1) == .tokens(1_003))
     #expect(try bank.nonce(0) == 1)
-  }
-
-  @Test("A transfer to oneself doesn't change the balance")
-  func toSelf() throws {
-    var bank = try Bank()
     #expect(try bank.ask(0, bank.transfer(0, 0, .tokens(3))) == .done)
-    #expect(try bank.balance(0) == .tokens(1_000))
-    #expect(try bank.total() == 0)
+    #expect(try bank.balance(0) == .tokens(997) && bank.total() == 0)
   }
 
   @Test("Invalid transfers are refused with a specific reason")

@@ -102,8 +102,9 @@ struct TreeStoreTests {
       try file.replace(with: bad)
       do {
         let store = TreeStore(try SQLiteBacking(path: file.path))
+        let stored = try store.tree(at: 1)
         for key in keys {
-          let value = try store.tree(at: 1)?.value(of: key)
+          let value = try stored?.value(of: key)
           #expect(value == Array(key.bytes[..<20]))
         }
       } catch { found += 1 }

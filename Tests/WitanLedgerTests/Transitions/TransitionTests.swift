@@ -110,10 +110,9 @@ struct TransitionTests {
       account.balance = .tokens(2_000)
       let change = MerkleTree.Change.put(
         StateKey.account(Bank.key(4)).digest, Record.account(account).encoded)
-      var tree = trees[index]
+      let tree = trees[index]
       var forged: [StateTransition] = Array(bank.transitions[..<index])
       forged.append(try self.forged(tree, change, bank).at(SequenceNumber(UInt64(index + 1))))
-      try tree.apply([change])
       #expect(throws: TransitionFault.self) { try check(forged) }
     }
   }

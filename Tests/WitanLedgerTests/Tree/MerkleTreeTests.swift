@@ -1,4 +1,5 @@
 import PropertyKit
+import Sweeps
 import Testing
 import WitanCrypto
 import WitanLedger
@@ -40,11 +41,10 @@ struct NaiveTree {
     if entries.count == 1 {
       return (SHA256.hash([0x10] + first.key.bytes + first.value), 36 + UInt64(first.value.count))
     }
-    func bits(_ key: Digest) -> [Bool] {
-      key.bytes.flatMap { byte in (0..<8).map { byte >> (7 - $0) & 1 == 1 } }
-    }
-    let depth = zip(bits(first.key), bits(last.key)).prefix { $0.0 == $0.1 }.count
-    let middle = entries.firstIndex { bits($0.key)[depth] } ?? entries.endIndex
+    func bit(_ index: Int, of key: [UInt8]) -> Bool { key[index / 8] >> (7 - index % 8) & 1 == 1 }
+    let (low, high) = (first.key.bytes, last.key.bytes)
+    let depth = (0..<256).prefix { bit($0, of: low) == bit($0, of: high) }.count
+    let middle = entries.firstIndex { bit(depth, of: $0.key.bytes) } ?? entries.endIndex
     let (left, right) = (node(entries[..<middle]), node(entries[middle...]))
     func word(_ number: UInt64) -> [UInt8] { (0..<8).map { UInt8(number >> ($0 * 8) & 0xff) } }
     let bytes =
@@ -58,22 +58,32 @@ struct NaiveTree {
 
 @Suite("Merkle tree")
 struct MerkleTreeTests {
-  @Test("The tree agrees with the reference implementation after any updates")
+  @Test("A tree, its earlier copies and its ranges agree with the reference implementation")
   func naiveModel() {
-    property(cases: 150) { draw in
+    property(cases: 100) { draw in
       var tree = MerkleTree()
       var naive = NaiveTree()
+      var copies: [(MerkleTree, NaiveTree)] = []
       for _ in 0..<draw.integer(in: 1...3) {
         let changes = try draw(.arrays(of: treeChanges, count: 0...24))
         try tree.apply(changes)
         naive.apply(changes)
+        copies.append((tree, naive))
+      }
+      for (tree, naive) in copies {
         try expect(tree.root == naive.root)
+        try expect(try tree.entries(in: .zero...all).map(\.value) == naive.entries.map(\.value))
       }
       try expect(try tree.entries(in: .zero...all).map(\.key) == naive.entries.map(\.key))
       for key in naive.values.keys { try expect(try tree.value(of: key) == naive.values[key]) }
       let other = try draw(treeKeys)
       try expect(try tree.value(of: other) == naive.values[other])
       try expect(tree.isEmpty == naive.values.isEmpty)
+      let ends = [try draw(treeKeys), try draw(treeKeys)].sorted()
+      let limit = draw.integer(in: 0...30)
+      let expected = naive.entries.filter { (ends[0]...ends[1]).contains($0.key) }.prefix(limit)
+      let entries = try tree.entries(in: ends[0]...ends[1], limit: limit)
+      try expect(entries.map(\.key) == expected.map(\.key))
     }
   }
 
@@ -90,41 +100,6 @@ struct MerkleTreeTests {
       try expect(whole.root == single.root)
       for change in draw.shuffled(puts) { try single.apply([.delete(change.key)]) }
       try expect(single.root == .zero)
-    }
-  }
-
-  @Test("Updates don't change earlier copies")
-  func persistent() {
-    property { draw in
-      var tree = MerkleTree()
-      var snapshots: [(MerkleTree, NaiveTree)] = []
-      var naive = NaiveTree()
-      for _ in 0..<5 {
-        let changes = try draw(.arrays(of: treeChanges, count: 0...8))
-        try tree.apply(changes)
-        naive.apply(changes)
-        snapshots.append((tree, naive))
-      }
-      for (tree, naive) in snapshots {
-        try expect(tree.root == naive.root)
-        try expect(try tree.entries(in: .zero...all).map(\.value) == naive.entries.map(\.value))
-      }
-    }
-  }
-
-  @Test("A range query returns the entries within its bounds, up to the limit")
-  func ranges() {
-    property { draw in
-      var tree = MerkleTree()
-      var naive = NaiveTree()
-      let changes = try draw(.arrays(of: treeChanges, count: 0...24))
-      try tree.apply(changes)
-      naive.apply(changes)
-      let ends = [try draw(treeKeys), try draw(treeKeys)].sorted()
-      let limit = draw.integer(in: 0...30)
-      let expected = naive.entries.filter { (ends[0]...ends[1]).contains($0.key) }.prefix(limit)
-      let entries = try tree.entries(in: ends[0]...ends[1], limit: limit)
-      try expect(entries.map(\.key) == expected.map(\.key))
     }
   }
 
@@ -146,7 +121,8 @@ struct MerkleTreeTests {
     var tree = MerkleTree()
     let keys = (0..<2_000).map { SHA256.hash([UInt8($0 & 0xff), UInt8($0 >> 8)]) }
     try tree.apply(keys.map { .put($0, [1]) })
-    let longest = try keys.map { try tree.proof(of: [$0]).encoded.count }.max() ?? 0
+    let longest =
+      try keys.sweep(every: 10).map { try tree.proof(of: [$0]).encoded.count }.max() ?? 0
     // A proof takes at most 43 bytes per node. A balanced tree has 11 levels; allow twice as many.
     #expect(longest < 24 * 43)
   }

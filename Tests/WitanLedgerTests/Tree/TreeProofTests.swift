@@ -1,5 +1,6 @@
 import WitanDraw
 import PropertyKit
+import Sweeps
 import Testing
 import Witan
 import WitanCrypto
@@ -9,7 +10,7 @@ import WitanLedger
 struct TreeProofTests {
   @Test("A proof shows the values of keys, or their absence")
   func provesPresenceAndAbsence() {
-    property(cases: 150) { draw in
+    property(cases: 100) { draw in
       let (tree, naive) = try Self.tree(&draw)
       let keys = try draw(.arrays(of: treeKeys, count: 1...5))
       let bytes = try tree.proof(of: keys).encoded
@@ -111,7 +112,7 @@ struct TreeProofTests {
 
   @Test("A proof of the changed keys is enough to compute the next root")
   func statelessUpdate() {
-    property(cases: 150) { draw in
+    property(cases: 100) { draw in
       var (tree, _) = try Self.tree(&draw)
       let changes = try draw(.arrays(of: treeChanges, count: 1...6))
       var shown = try tree.proof(of: changes.map(\.key)).tree(under: tree.root)
@@ -160,7 +161,7 @@ struct TreeChunkTests {
 
   @Test("The chunks contain all entries and respect the size limit")
   func complete() throws {
-    for seed in UInt64(1)...3 {
+    for seed in (UInt64(1)...3).sweep(every: 3) {
       let tree = try Self.tree(seed)
       let count = TreeChunk.count(of: tree)
       #expect(count > 2)

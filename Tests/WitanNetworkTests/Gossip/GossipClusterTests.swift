@@ -1,4 +1,5 @@
 import WitanNetwork
+import Sweeps
 import Testing
 import Witan
 
@@ -6,7 +7,7 @@ import Witan
 @Suite struct GossipClusterTests {
   private let topic = GossipCluster.topic
 
-  @Test(arguments: 1...3 as ClosedRange<UInt64>)
+  @Test(arguments: (UInt64(1)...3).sweep(every: 3))
   func `meshes settle between D_low and D_high and are mutual`(_ seed: UInt64) throws {
     var cluster = try GossipCluster(60, seed: seed)
     cluster.run(seconds: 6)
@@ -78,7 +79,7 @@ import Witan
     #expect(try digest(2) != first)
   }
 
-  @Test func `a message reaches a thousand routers`() throws {
+  @Test(.sweep) func `a message reaches a thousand routers`() throws {
     var cluster = try GossipCluster(1_000, dials: 6)
     cluster.run(seconds: 2)
     cluster.publish(1, by: 500)

@@ -88,22 +88,18 @@ import Witan
     #expect(lone.controls.first?.control.prune.first?.backoff == .seconds(60))
   }
 
-  @Test func `after a prune both neighbours wait for the backoff`() throws {
+  @Test(arguments: [false, true])
+  func `a pruned node waits for the backoff, also after a reconnection`(reconnects: Bool) throws {
     var lone = try LoneRouter(neighbours: 3)
     lone.control(from: 1) { $0.prune = [.init(topic, backoff: .seconds(30))] }
+    if reconnects {
+      lone.give(.disconnected(1))
+      lone.connect(1)
+    }
     lone.heartbeats(29)
     #expect(lone.mesh == [2, 3])
     lone.heartbeats(2)
     #expect(lone.mesh == [1, 2, 3])
-  }
-
-  @Test func `leaving doesn't end a backoff`() throws {
-    var lone = try LoneRouter(neighbours: 3)
-    lone.control(from: 1) { $0.prune = [.init(topic, backoff: .seconds(30))] }
-    lone.give(.disconnected(1))
-    lone.connect(1)
-    lone.heartbeats(5)
-    #expect(lone.mesh == [2, 3])
   }
 
   @Test func `a neighbour can't ask for a backoff without end`() throws {

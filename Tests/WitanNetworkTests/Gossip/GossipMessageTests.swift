@@ -147,7 +147,7 @@ import WitanDraw
     var seen = SeenMessages(salt: 5)
     var model: [MessageID] = []
     var draw = Draw(seed: 9)
-    for step in 0..<4_000 as Range<UInt64> {
+    for step in 0..<2_000 as Range<UInt64> {
       let id = MessageID(draw.integer(in: 0...900))
       #expect((seen.find(id) != nil) == model.contains(id))
       if seen.find(id) == nil {

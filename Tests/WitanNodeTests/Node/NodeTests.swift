@@ -74,23 +74,16 @@ struct NodeTests {
     }
   }
 
-  @Test("Each executed block reaches the node's owner")
-  func executions() async throws {
-    try await LocalNetwork(1).run { client, nodes in
-      let executions = nodes[0].executions()
-      _ = try await client.submit([5])
-      for await execution in executions {
-        #expect(execution.requests.map(\.operations) == [[[5]]])
-        break
-      }
-    }
-  }
-
-  @Test("A reply has a receipt that only needs the genesis")
+  @Test("A block reaches the node's owner, and its reply has a receipt that needs only the genesis")
   func receipt() async throws {
     let network = try LocalNetwork(4)
-    try await network.run { client, _ in
+    try await network.run { client, nodes in
+      let executions = nodes[0].executions()
       let reply = try await client.submit([[1], [2]])
+      for await execution in executions {
+        #expect(execution.requests.map(\.operations) == [[[1], [2]]])
+        break
+      }
       let receipt = try #require(reply.receipt)
       #expect(receipt.request.operations == [[1], [2]] && receipt.outcome == .result([1, 2]))
       var light = LightClient(genesis: network.genesis, timeOfDay: 0)

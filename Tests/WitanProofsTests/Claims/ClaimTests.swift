@@ -73,7 +73,7 @@ import WitanCrypto
     }
   }
 
-  @Test func `claims and blocks can be encoded and decoded`() throws {
+  @Test func `claims, claim files and blocks can be encoded and decoded`() throws {
     let signed = try sample()
     #expect(try SignedClaim(decoding: signed.encoded) == signed)
     let block = ProofBlock(
@@ -83,10 +83,17 @@ import WitanCrypto
     #expect(try ProofBlock(file: block.file) == block)
     #expect(block.isSigned(chain: .zero, scheme: .ed25519))
     #expect(!block.isSigned(chain: SHA256.hash([1]), scheme: .ed25519))
-    for end in 0..<block.encoded.count {
-      #expect(throws: Malformed.self) { try ProofBlock(decoding: Array(block.encoded[..<end])) }
+    let bytes = block.encoded
+    for end in bytes.indices {
+      #expect(throws: Malformed.self) { try ProofBlock(decoding: Array(bytes[..<end])) }
     }
     #expect(throws: Malformed.self) { try ProofBlock(decoding: block.encoded + [0]) }
+    let file = try ClaimFile(ClaimFile.text(of: signed.claim, signed), title: "other")
+    #expect(file.claim == signed.claim)
+    #expect(file.signed == signed)
+    #expect(!file.lacksWitness)
+    #expect(file.signed?.signatureFault(chain: .zero, scheme: .ed25519) == nil)
+    #expect(try ClaimFile(ClaimFile.text(of: signed.claim), title: "other").signed == nil)
   }
 
   @Test func `a changed byte results in another claim or an error`() throws {
@@ -110,16 +117,6 @@ import WitanCrypto
     #expect(block.digest.hex == Golden.block)
     #expect(block.encodedDigest.hex == Golden.blockBytes)
     #expect(SHA256.hash(ClaimFile.text(of: signed.claim, signed)).hex == Golden.file)
-  }
-
-  @Test func `a claim file preserves the claim and its signatures`() throws {
-    let signed = try sample()
-    let file = try ClaimFile(ClaimFile.text(of: signed.claim, signed), title: "other")
-    #expect(file.claim == signed.claim)
-    #expect(file.signed == signed)
-    #expect(!file.lacksWitness)
-    #expect(file.signed?.signatureFault(chain: .zero, scheme: .ed25519) == nil)
-    #expect(try ClaimFile(ClaimFile.text(of: signed.claim), title: "other").signed == nil)
   }
 
   @Test func `a script without a header claims that its assertions contradict each other`() throws {

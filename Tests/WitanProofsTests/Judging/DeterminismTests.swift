@@ -1,4 +1,5 @@
 import Foundation
+import Sweeps
 import Testing
 import Witan
 import WitanDraw
@@ -52,7 +53,7 @@ import WitanDraw
   }
 
   @Test func `rulings depend neither on threads nor on the order of claims`() async throws {
-    let claims = Array(Self.claims.prefix(60))
+    let claims = Array(Self.claims.prefix(isSweeping ? 60 : 24))
     let alone = Judge().rulings(on: claims)
     await withTaskGroup(of: (Int, Ruling).self) { group in
       for round in 0..<3 {

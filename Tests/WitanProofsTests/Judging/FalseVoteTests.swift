@@ -24,13 +24,7 @@ import WitanCrypto
   }
 
   private func block(_ script: String) throws -> Block {
-    let author = authority.signer(9)
-    let claim = SignedClaim(
-      try Claim("c", script: Array(script.utf8)), author: author, chain: genesis.digest)
-    let request = Request(
-      number: 1, expiry: 9, operations: [claim.encoded], signer: author, chain: genesis.digest)
-    return Block(
-      height: 5, previous: .zero, proposer: 0, timestamp: 1, epoch: 0, requests: [request])
+    try block(of: [[script]])
   }
 
   private func vote(

@@ -42,11 +42,23 @@ import Witan
     }
   }
 
-  @Test func `match expressions are supported`() throws {
-    let script = """
-      (declare-datatype Sum ((none) (some (value Int))))(declare-const x Sum)
-      (assert (match x ((none false) ((some n) (< n n)))))
-      """
+  @Test(arguments: [
+    """
+    (declare-datatype Sum ((none) (some (value Int))))(declare-const x Sum)
+    (assert (match x ((none false) ((some n) (< n n)))))
+    """,
+    """
+    (declare-datatype Colour ((red) (green)))
+    (declare-datatype Wall ((wall (stones (Array Int Colour)))))
+    (declare-const w Wall)(assert (distinct (wall (stones w)) w))
+    """,
+    """
+    (define-fun-rec sum ((n Int)) Int (ite (<= n 0) 0 (+ n (sum (- n 1)))))
+    (assert (distinct (sum 4) 10))
+    """,
+  ])
+  func `match expressions, arrays in datatypes and recursion are supported`(_ script: String) throws
+  {
     #expect(try ruling(script).isProved)
   }
 
@@ -197,23 +209,6 @@ import Witan
       let reason = try ruling(script).outcome.reason
       #expect(reason == "bit vectors of 16384 bits are too long; at most 8192", "\(script)")
     }
-  }
-
-  @Test func `datatypes can contain arrays of other datatypes`() throws {
-    let script = """
-      (declare-datatype Colour ((red) (green)))
-      (declare-datatype Wall ((wall (stones (Array Int Colour)))))
-      (declare-const w Wall)(assert (distinct (wall (stones w)) w))
-      """
-    #expect(try ruling(script).isProved)
-  }
-
-  @Test func `recursive functions are supported`() throws {
-    let sum = """
-      (define-fun-rec sum ((n Int)) Int (ite (<= n 0) 0 (+ n (sum (- n 1)))))
-      (assert (distinct (sum 4) 10))
-      """
-    #expect(try ruling(sum).isProved)
   }
 
   @Test(arguments: ["(f x)", "(ite (<= x 0) 0 (+ 1 (f (- x 1))))", "(+ 1 (f (+ x 1)))"])

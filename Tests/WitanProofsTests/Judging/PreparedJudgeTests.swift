@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import Witan
 
@@ -10,7 +11,7 @@ import Witan
 
   @Test func `preparing a context doesn't change rulings`() throws {
     var judge = PreparedJudge()
-    for (index, script) in Corpus.scripts(80, seed: 8).enumerated() {
+    for (index, script) in Corpus.scripts(isSweeping ? 80 : 42, seed: 8).enumerated() {
       if !index.isMultiple(of: 3) { judge.prepare() }
       if index.isMultiple(of: 7) { judge.rest() }
       let claim = try claim(script)

@@ -25,9 +25,6 @@ import Testing
     #expect(Scale([5], isRounded: true).position(5) == 1)
     #expect(Scale([], isRounded: true).position(0) == 0)
     #expect(Scale([0, .nan, .infinity, 4], isRounded: true).range == 0...4)
-  }
-
-  @Test func `the logarithm is right to six digits`() {
     #expect(Scale.log2(8) == 3 && Scale.log2(0.25) == -2)
     #expect(abs(Scale.log2(10) - 3.321928094887) < 2e-6)
   }

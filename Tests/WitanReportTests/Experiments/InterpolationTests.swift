@@ -3,7 +3,7 @@ import Testing
 import WitanDraw
 
 @Suite struct InterpolationTests {
-  @Test func `interpolated values are short`() throws {
+  @Test func `interpolated values are short, and a logarithmic scale has no zero`() throws {
     let share = try #require(Interpolation(from: "0", to: "0.2"))
     #expect(
       [0, 1 << 62, 1 << 63, .max].map { share.value(at: $0).text } == ["0", "0.05", "0.1", "0.2"])
@@ -14,6 +14,7 @@ import WitanDraw
     #expect((0..<4).map { whole.value(at: $0 << 62).text } == ["4", "3", "2", "2"])
     let ratio = try #require(Interpolation(from: "1", to: "100", isLogarithmic: true))
     #expect([0, 1 << 63, .max].map { ratio.value(at: $0).text } == ["1", "10", "100"])
+    #expect(Interpolation(from: "0", to: "1", isLogarithmic: true) == nil)
   }
 
   @Test(arguments: [
@@ -21,10 +22,6 @@ import WitanDraw
   ])
   func `texts that differ in more than numbers can't be interpolated`(_ ends: (String, String)) {
     #expect(Interpolation(from: ends.0, to: ends.1) == nil)
-  }
-
-  @Test func `a logarithmic scale has no zero`() {
-    #expect(Interpolation(from: "0", to: "1", isLogarithmic: true) == nil)
   }
 }
 

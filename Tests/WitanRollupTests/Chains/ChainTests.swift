@@ -1,4 +1,5 @@
 import PropertyKit
+import Sweeps
 import Testing
 import Witan
 import WitanCrypto
@@ -8,7 +9,7 @@ import WitanLedger
 @testable import WitanRollup
 
 @Suite struct TimetableTests {
-  @Test func `slots and epochs are contiguous`() throws {
+  @Test func `slots and epochs are contiguous, and large numbers don't trap`() throws {
     let table = try #require(Timetable(slotLength: .seconds(36), slotsPerEpoch: 4))
     for slot in SlotNumber(0).rawValue..<20 {
       let slot = SlotNumber(slot)
@@ -22,10 +23,6 @@ import WitanLedger
     #expect(table.lastSlot(of: 1) == 7)
     #expect(Timetable(slotLength: 0, slotsPerEpoch: 4) == nil)
     #expect(Timetable(slotLength: 1, slotsPerEpoch: 0) == nil)
-  }
-
-  @Test func `large numbers don't trap`() throws {
-    let table = try #require(Timetable(slotLength: .seconds(36), slotsPerEpoch: 4))
     #expect(table.start(of: SlotNumber(.max)) == Micros(.max))
     #expect(table.lastSlot(of: Epoch(.max)) == SlotNumber(.max))
     #expect(table.slot(at: Micros(.max)) < SlotNumber(.max))
@@ -176,8 +173,8 @@ import WitanLedger
     throws
   {
     for validators in [1, 2, 5] {
-      for idleEpochs in UInt64(1)...3 {
-        for before in UInt64(0)...4 {
+      for idleEpochs in (UInt64(1)...3).sweep(every: 2) {
+        for before in (UInt64(0)...4).sweep(every: 3) {
           var rollup = try TestRollup(validators: validators) {
             $0.idleEpochs = idleEpochs
             $0.committeeSize = 3

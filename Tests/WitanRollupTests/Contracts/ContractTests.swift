@@ -82,12 +82,12 @@ import WitanLedger
     }
   }
 
-  @Test func `calls can be encoded and decoded, and malformed bytes are rejected`() {
+  @Test func `calls can be encoded and decoded, and malformed bytes are rejected`() throws {
+    let rollup = try TestRollup(validators: 6)
     property(cases: 200) { draw in
-      let rollup = try TestRollup(validators: 6)
       let call = Self.call(&draw, rollup)
       let bytes = call.encoded
-      #expect(try ContractCall(decoding: bytes) == call)
+      try expect(try ContractCall(decoding: bytes) == call)
       var bent = bytes
       if !bent.isEmpty {
         bent[draw.integer(in: 0...bent.count - 1)] ^= UInt8(draw.integer(in: 1...255))

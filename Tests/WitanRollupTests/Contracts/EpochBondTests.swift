@@ -24,6 +24,10 @@ import WitanLedger
     return rollup
   }
 
+  private func slashings(_ events: [ContractEvent]) -> [ContractEvent] {
+    events.filter { if case .slashed = $0 { true } else { false } }
+  }
+
   @Test func `B6 one bond can be posted per epoch, within the deadline`()
     throws
   {
@@ -38,13 +42,11 @@ import WitanLedger
     expectRefusal(.noBonds, try TestRollup(), [.postBond(0)], from: prover)
     try rollup.reach(4)
     expectRefusal(.insufficient, rollup, [.postBond(1)], from: TestRollup.owners[0])
-    for slot in [UInt64(10), 11] {
-      try rollup.reach(SlotNumber(slot))
-      var late = rollup
-      let result = Result { try late.perform([.postBond(1)], from: prover) }
-      #expect((try? result.get()) != nil || slot == 11)
-      if slot == 11 { expectRefusal(.bondsClosed, rollup, [.postBond(1)], from: prover) }
-    }
+    try rollup.reach(10)
+    var punctual = rollup
+    try punctual.perform([.postBond(1)], from: prover)
+    try rollup.reach(11)
+    expectRefusal(.bondsClosed, rollup, [.postBond(1)], from: prover)
   }
 
   @Test
@@ -70,7 +72,7 @@ import WitanLedger
 
   @Test func `B8 and B11 a prover that misses the deadline loses its bond`() throws {
     var rollup = try rollup(isBound: true)
-    #expect(try !rollup.reach(14).contains { if case .slashed = $0 { true } else { false } })
+    #expect(try slashings(rollup.reach(14)).isEmpty)
     let events = try rollup.reach(15)
     #expect(events.contains(.slashed(prover, .tokens(50), .noProof)))
     #expect(events.contains(.raceOpened(0)))
@@ -86,7 +88,7 @@ import WitanLedger
     let events = try rollup.reach(15)
     #expect(events.contains(.bondReturned(0, prover, .tokens(50))))
     #expect(events.contains(.raceOpened(0)))
-    #expect(!events.contains { if case .slashed = $0 { true } else { false } })
+    #expect(slashings(events).isEmpty)
   }
 
   @Test func `B8 the deadline for proofs is configurable`() throws {
@@ -120,7 +122,7 @@ import WitanLedger
     try rollup.propose(in: 1)
     let events = try rollup.reach(7)
     #expect(events.contains(.raceOpened(0)))
-    #expect(!events.contains { if case .slashed = $0 { true } else { false } })
+    #expect(slashings(events).isEmpty)
   }
 
   @Test func `B9 a coordinator can't withdraw before it is slashed`() throws {
@@ -174,8 +176,7 @@ import WitanLedger
       if slot == 8 { try rollup.propose(in: 7) }
     }
     #expect(events.contains(.bondReturned(0, prover, .tokens(50))))
-    let slashed = events.filter { if case .slashed = $0 { true } else { false } }
-    #expect(slashed == [.slashed(try rollup.coordinator(of: 1), .tokens(4), .noProver)])
+    #expect(slashings(events) == [.slashed(try rollup.coordinator(of: 1), .tokens(4), .noProver)])
   }
 
   @Test func `B8 the prover of a later epoch can prove an earlier one too`() throws {

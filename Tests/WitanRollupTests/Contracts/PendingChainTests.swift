@@ -38,25 +38,19 @@ import WitanLedger
   }
 
   @Test func `D6 block numbers are consecutive`() throws {
-    try expect(.notNextNumber, rollup()) { $0.number = 2 }
-    try expect(.notNextNumber, rollup()) { $0.number = 0 }
-    try expect(.notNextNumber, rollup()) { $0.number = BlockNumber(.max) }
-  }
-
-  @Test func `D7 the slot must be after the tip's`() throws {
-    var rollup = try rollup()
-    try rollup.propose(in: 1)
-    for slot in [SlotNumber(0), 1] {
-      let calls = try rollup.submission(of: rollup.header(in: slot), seats: 0..<5)
-      expectRefusal(.slotNotAfterTip, rollup, calls, from: try rollup.proposer(of: slot))
+    let rollup = try rollup()
+    for number in [2, 0, BlockNumber(.max)] {
+      try expect(.notNextNumber, rollup) { $0.number = number }
     }
   }
 
-  @Test func `D8 the slot must have ended`() throws {
-    let rollup = try rollup()
-    for slot in [SlotNumber(2), 3] {
+  @Test func `D7 and D8 the slot must be after the tip's and must have ended`() throws {
+    var rollup = try rollup()
+    try rollup.propose(in: 1)
+    for slot: SlotNumber in [0, 1, 2, 3] {
       let calls = try rollup.submission(of: rollup.header(in: slot), seats: 0..<5)
-      expectRefusal(.slotNotPast, rollup, calls, from: try rollup.proposer(of: slot))
+      let refusal: ContractRefusal = slot < 2 ? .slotNotAfterTip : .slotNotPast
+      expectRefusal(refusal, rollup, calls, from: try rollup.proposer(of: slot))
     }
   }
 

@@ -23,6 +23,7 @@ import WitanLedger
   }
 
   private static let start = Result { try race() }
+  private static let contributions = Result { try start.get().contributions() }
 
   private static func play(_ move: Move, as key: PublicKey, on rollup: inout TestRollup) throws {
     let user = TestRollup.user
@@ -50,7 +51,7 @@ import WitanLedger
     property(cases: 40) { draw in
       var rollup = try Self.start.get()
       let own = draw.shuffled(0..<12).prefix(4).map(TestRollup.key) + [TestRollup.user]
-      for (index, part) in try rollup.contributions().enumerated()
+      for (index, part) in try Self.contributions.get().enumerated()
       where index == 0 || draw.chance(0.5) {
         _ = try rollup.contracts.perform([part.call], from: part.sender)
       }

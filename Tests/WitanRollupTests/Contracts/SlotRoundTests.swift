@@ -26,13 +26,6 @@ import WitanLedger
     events.compactMap { if case .slashed(let key, _, .silence) = $0 { key } else { nil } }
   }
 
-  @Test func `B5 the best score leads, and the configured number of uncles follows`() throws {
-    for uncles in 0...2 {
-      let (rollup, ranked) = try rollup(uncles: uncles)
-      #expect(rollup.contracts.proposers(of: 1) == Array(ranked.prefix(uncles + 1)))
-    }
-  }
-
   @Test func `B7 a block can be revealed and added only during its round`() throws {
     var (rollup, ranked) = try rollup()
     let leader = ranked[0]
@@ -66,12 +59,15 @@ import WitanLedger
     #expect(revealed.contracts.head.pending == 1)
   }
 
-  @Test func `B10 proposer and uncles share the full reward`() throws {
+  @Test func `B5 and B10 the best score leads, uncles follow, and they share the full reward`()
+    throws
+  {
     for (uncles, share) in [(0, 1_000), (1, 1_000), (2, 1_000), (2, 3_333), (2, 0), (2, 10_000)] {
       var (rollup, ranked) = try rollup(uncles: uncles) {
         $0.uncleShare = UInt64(share)
         $0.pendingReward = Amount(1_000_001)
       }
+      #expect(rollup.contracts.proposers(of: 1) == Array(ranked.prefix(uncles + 1)))
       try rollup.reach(2)
       let block = try rollup.submission(of: rollup.header(in: 1, fees: 7), seats: 0..<3)
       try rollup.perform(block, from: ranked[0])
@@ -107,15 +103,16 @@ import WitanLedger
   @Test func `B11 a leader that revealed in time isn't slashed, whatever happens to the block`()
     throws
   {
+    let (start, ranked) = try rollup()
     for slot in UInt64(1)...4 {
-      var (rollup, ranked) = try rollup()
+      var rollup = start
       try rollup.reach(SlotNumber(slot))
       try rollup.perform([rollup.revelation(in: 1)], from: ranked[0])
       let events = try rollup.reach(9)
       #expect(slashed(events).isEmpty && events.contains(.slotSkipped(1)))
     }
     // A pending block counts as revealed.
-    var (rollup, _) = try rollup()
+    var rollup = start
     try rollup.reach(2)
     try rollup.propose(in: 1)
     let events = try rollup.reach(9)

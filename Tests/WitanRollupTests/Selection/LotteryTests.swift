@@ -1,4 +1,5 @@
 import PropertyKit
+import Sweeps
 import Testing
 import Witan
 import WitanCrypto
@@ -36,11 +37,12 @@ private func excess(_ counts: [Int], _ expected: [Double]) -> Double {
 
   @Test func `D4 all orders are equally likely`() {
     var counts: [[Int]: Int] = [:]
-    for seed in 0..<UInt64(6_000) {
+    let each = isSweeping ? 250 : 100
+    for seed in 0..<UInt64(24 * each) {
       counts[winners(4, of: [1, 1, 1, 1], seed: seed), default: 0] += 1
     }
     #expect(counts.count == 24)
-    #expect(excess(Array(counts.values), Array(repeating: 250, count: 24)) < 5)
+    #expect(excess(Array(counts.values), Array(repeating: Double(each), count: 24)) < 5)
   }
 
   @Test func `seats and the first seat are won in proportion to tickets`() {

@@ -72,10 +72,6 @@ struct TestRollup {
 
   var timetable: Timetable { contracts.rules.timetable }
 
-  static func index(of key: PublicKey, below count: Int) -> Int? {
-    (0..<count).first { self.key($0) == key }
-  }
-
   /// Starts an L1 block at the beginning of a slot.
   @discardableResult
   mutating func reach(_ slot: SlotNumber) throws -> [ContractEvent] {

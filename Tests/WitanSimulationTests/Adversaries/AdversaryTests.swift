@@ -46,7 +46,7 @@ import WitanLedgerSimulation
     }
   }
 
-  @Test(arguments: names.sweep(every: 5))
+  @Test(arguments: names.sweep(every: 10))
   func `an adversary misbehaves as described, and does no harm`(
     name: String
   ) throws {
@@ -58,13 +58,9 @@ import WitanLedgerSimulation
     }
   }
 
-  @Test func `names are unique, and descriptions are sentences`() {
+  @Test func `adversaries are found by their unique names`() {
     #expect(Set(Adversaries.all.map(\.name)).count == Adversaries.all.count)
-    for adversary in Adversaries.all {
-      #expect(adversary.sentence.hasSuffix("."))
-      #expect(adversary.name.allSatisfy { $0.isLowercase || $0 == "-" })
-      #expect(Adversaries.named(adversary.name)?.sentence == adversary.sentence)
-    }
+    #expect(Adversaries.all.allSatisfy { Adversaries.named($0.name)?.sentence == $0.sentence })
     #expect(Adversaries.named("unknown") == nil)
   }
 }

@@ -6,74 +6,58 @@ import WitanLedgerSimulation
 
 /// Attacks that once halted or forked a network within the fault bound.
 @Suite("Attacks") struct AttackTests {
-  private static func expectLife(_ text: String, sourceLocation: SourceLocation = #_sourceLocation)
-    throws
-  {
+  @Test(arguments: [
+    // The faulty leaders have blocks prepared by a few replicas, which then give up the first block
+    // for the second. No correct replica has the first any more, but new leaders must propose it.
+    """
+    # A certificate for a withheld block doesn't stop new leaders.
+    replicas 7
+    adversary withheld-blocks on 0,1
+    """,
+    // The block was valid when it was prepared. When it is proposed again, its client has withdrawn
+    // its deposit.
+    """
+    # A prepared block is accepted later, even if it is no longer valid.
+    blocks 40
+    application deposits
+    adversary withheld-blocks on 0
+    """,
+    // Replicas limit their answers to each member. Messages repeated by others mustn't count.
+    """
+    # Repeated messages don't use up their signer's allowance.
+    checkpoint 4
+    window 8
+    adversary repeater on 0
+    """,
+    // A quorum of former members certifies a state far ahead.
+    """
+    # Former members can't certify a state after their term.
+    reserve 3
+    blocks 40
+    checkpoint 4
+    window 8
+    epoch 8
+    50ms reconfigure 3 4 5 6
+    adversary former-member on 0-2
+    """,
+    // A replica waits for the certificate of the next epoch. Former members offer another block
+    // meanwhile.
+    """
+    # A block is not executed if its voters' term is over.
+    replicas 1
+    reserve 1
+    checkpoint 1
+    epoch 1
+    adversary former-member on 0
+    0us..21ms partition 1
+    0us reconfigure 1
+    """,
+  ])
+  func `the network stays safe and live under an attack`(text: String) throws {
     let scenario = try Scenario(parsing: text)
-    #expect(scenario.isWithinFaultBound, sourceLocation: sourceLocation)
+    #expect(scenario.isWithinFaultBound)
     var story = try StoryRun(scenario)
-    let flaws = story.flaws(in: [.safe, .live])
-    #expect(flaws.isEmpty, "\(text)", sourceLocation: sourceLocation)
-  }
-
-  /// The faulty leaders have blocks prepared by a few replicas, which then give up the first block
-  /// for the second. No correct replica has the first any more, but new leaders must propose it.
-  @Test func `a certificate for a withheld block doesn't stop new leaders`() throws {
-    try Self.expectLife(
-      """
-      replicas 7
-      adversary withheld-blocks on 0,1
-      """)
-  }
-
-  /// The block was valid when it was prepared. When it is proposed again, its client has withdrawn
-  /// its deposit.
-  @Test func `a prepared block is accepted later, even if it is no longer valid`() throws {
-    try Self.expectLife(
-      """
-      blocks 40
-      application deposits
-      adversary withheld-blocks on 0
-      """)
-  }
-
-  /// Replicas limit their answers to each member. Messages repeated by others mustn't count.
-  @Test func `repeated messages don't use up their signer's allowance`() throws {
-    try Self.expectLife(
-      """
-      checkpoint 4
-      window 8
-      adversary repeater on 0
-      """)
-  }
-
-  /// A quorum of former members certifies a state far ahead.
-  @Test func `former members can't certify a state after their term`() throws {
-    try Self.expectLife(
-      """
-      reserve 3
-      blocks 40
-      checkpoint 4
-      window 8
-      epoch 8
-      50ms reconfigure 3 4 5 6
-      adversary former-member on 0-2
-      """)
-  }
-
-  /// A replica waits for the certificate of the next epoch. Former members offer another block
-  /// meanwhile.
-  @Test func `a block is not executed if its voters' term is over`() throws {
-    try Self.expectLife(
-      """
-      replicas 1
-      reserve 1
-      checkpoint 1
-      epoch 1
-      adversary former-member on 0
-      0us..21ms partition 1
-      0us reconfigure 1
-      """)
+    #expect(story.flaws(in: [.safe, .live]) == [])
   }
 
   /// A returning replica needs a state of two megabytes, while the others take 25 checkpoints per

@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import Witan
 import WitanCrypto
@@ -7,7 +8,8 @@ import WitanLedgerSimulation
 
 /// Equivocating replicas are convicted. Stories and ``LimitsTests`` cover coalitions beyond the bound.
 @Suite struct ConvictionTests {
-  @Test(arguments: [1, 2, 3]) func `a double voter is convicted`(seed: Int) throws {
+  @Test(arguments: [1, 2, 3].sweep(every: 3))
+  func `a double voter is convicted`(seed: Int) throws {
     let scenario = try Scenario(parsing: "blocks 5\nseed \(seed)\nadversary double-voter on 1")
     var story = try StoryRun(scenario)
     #expect(story.flaws(in: [.safe, .live, .convicts([1])]) == [])

@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import Witan
 import WitanLedger
@@ -84,7 +85,7 @@ import WitanProofs
       .simulated, attackers: [("invalid-blocks", [0]), ("wrong-verdicts", [1])], replicas: 7,
       seed: 5)
     var slashed: Set<ReplicaID> = []
-    for seed in UInt64(1)...8 {
+    for seed in UInt64(1)...8 where slashed.isEmpty || isSweeping {
       var drawn = scenario
       drawn.seed = seed
       var run = try Run(drawn)

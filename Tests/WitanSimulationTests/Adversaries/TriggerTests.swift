@@ -35,10 +35,15 @@ import WitanSimulation
     #expect(Set(sent.map(\.receiver)) == [0, 3])
     #expect(cluster.misbehaviour(of: 1).withheld > 0)
     #expect(cluster.misbehaviour(of: 1).fabricated == 0)
+    for machine in [0, 2, 3] { #expect(cluster.misbehaviour(of: machine).isEmpty) }
+    #expect(cluster.corrupted == [1])
   }
 
-  @Test func `an adversary acts only at its sequence numbers`() throws {
-    let role = AdversaryRole("silent", machines: [1], trigger: .at(sequence: 2))
+  @Test(arguments: [
+    Trigger.at(sequence: 2), Trigger(from: .milliseconds(100), until: .milliseconds(200)),
+  ])
+  func `an adversary acts only at its sequence numbers and times`(trigger: Trigger) throws {
+    let role = AdversaryRole("silent", machines: [1], trigger: trigger)
     var cluster = try Self.cluster(role)
     let sent = Self.sent(by: 1, in: &cluster).filter { $0.message.kind == .commit }
     #expect(Set(sent.compactMap { $0.message.signed?.statement.sequence }) == [1, 3, 4])
@@ -49,13 +54,6 @@ import WitanSimulation
     #expect(cluster.misbehaviour(of: 1).isEmpty)
     cluster = try Self.cluster(AdversaryRole("silent", machines: [1], trigger: .at(view: 0)))
     #expect(!cluster.misbehaviour(of: 1).isEmpty)
-  }
-
-  @Test func `an adversary acts only in its time span`() throws {
-    let trigger = Trigger(from: .milliseconds(100), until: .milliseconds(200))
-    var cluster = try Self.cluster(AdversaryRole("silent", machines: [1], trigger: trigger))
-    let sent = Self.sent(by: 1, in: &cluster).filter { $0.message.kind == .commit }
-    #expect(Set(sent.compactMap { $0.message.signed?.statement.sequence }) == [1, 3, 4])
   }
 
   @Test func `an adversary acts with its probability`() throws {
@@ -112,11 +110,5 @@ import WitanSimulation
         sent.insert(signed.signature.bytes)
       }
     }
-  }
-
-  @Test func `a correct machine has no misbehaviour`() throws {
-    let cluster = try Self.cluster(AdversaryRole("silent", machines: [1]))
-    for machine in [0, 2, 3] { #expect(cluster.misbehaviour(of: machine).isEmpty) }
-    #expect(cluster.corrupted == [1])
   }
 }

@@ -14,6 +14,8 @@ import WitanLedgerSimulation
     }
   }
 
+  private static let sample = scenarios(4_000)
+
   @Test func `the smallest choices give the default scenario`() {
     var draw = Draw(replaying: [])
     #expect(Scenario(drawing: &draw) == Scenario())
@@ -21,7 +23,7 @@ import WitanLedgerSimulation
 
   /// Inputs that are never drawn hide faults (F53), so their shares are measured.
   @Test func `every feature and adversary is drawn often enough`() {
-    let drawn = Self.scenarios(4_000)
+    let drawn = Self.sample
     func share(_ matches: (Scenario) -> Bool) -> Double {
       Double(drawn.count(where: matches)) / Double(drawn.count)
     }
@@ -64,7 +66,7 @@ import WitanLedgerSimulation
   }
 
   @Test func `light members can be a faulty majority of the seats`() {
-    let drawn = Self.scenarios(2_000).filter { scenario in
+    let drawn = Self.sample.prefix(2_000).filter { scenario in
       let faulty = Set(scenario.adversaries.flatMap { Array($0.machines) })
       return scenario.isWithinFaultBound && Set(scenario.weights).count == 2
         && 2 * faulty.count > scenario.replicas
@@ -73,7 +75,7 @@ import WitanLedgerSimulation
   }
 
   @Test func `former members are a quorum that never returns`() throws {
-    let drawn = Self.scenarios(2_000).filter { $0.cast.contains("former-member") }
+    let drawn = Self.sample.prefix(2_000).filter { $0.cast.contains("former-member") }
     #expect(drawn.count > 20)
     for scenario in drawn {
       let leaving = try #require(scenario.adversaries.first).machines
@@ -105,20 +107,14 @@ import WitanLedgerSimulation
     #expect(count > 5)
   }
 
-  @Test(arguments: Profile.allCases) func `drawn scenarios survive a round trip through their text`(
+  /// Only the profiles `canary` and `forks` exceed the fault bound.
+  @Test(arguments: Profile.allCases)
+  func `drawn scenarios are valid, respect the fault bound and survive a round trip`(
     _ profile: Profile
   ) throws {
-    for scenario in Self.scenarios(200, profile) {
+    for scenario in Self.scenarios(isSweeping ? 300 : 100, profile) {
       #expect(try Scenario(parsing: scenario.description) == scenario)
       #expect(scenario.flaw == nil)
-    }
-  }
-
-  @Test(arguments: Profile.allCases)
-  func `only the profiles canary and forks exceed the fault bound`(
-    _ profile: Profile
-  ) {
-    for scenario in Self.scenarios(300, profile) {
       #expect(scenario.isWithinFaultBound == !profile.exceedsFaultBound, "\(scenario)")
     }
   }
@@ -127,8 +123,10 @@ import WitanLedgerSimulation
   func `a profile draws exactly its features and adversaries`(
     _ profile: Profile
   ) {
+    let drawn =
+      profile == .default ? Array(Self.sample.prefix(2_000)) : Self.scenarios(2_000, profile)
     var names: Set<String> = []
-    for scenario in Self.scenarios(2_000, profile) {
+    for scenario in drawn {
       names.formUnion(scenario.features.map(\.rawValue))
       names.formUnion(scenario.cast)
     }

@@ -39,22 +39,16 @@ import WitanLedgerSimulation
 
     """
 
-  @Test func `a scenario that always fails shrinks to the smallest one`() throws {
+  @Test func `only the necessary statements remain, in their simplest form`() throws {
     #expect(try shrunk(crowded) { _ in true }.best == Scenario(parsing: "replicas 1"))
-  }
-
-  @Test func `the necessary statement remains in its simplest form`() throws {
     let best = try shrunk(crowded) { scenario in
       scenario.faults.contains { fault in
         if case .crash(let nodes, _) = fault.effect { nodes.contains(3) } else { false }
       }
     }.best
     #expect(best.description == "0us..1ms crash 3\n")
-  }
-
-  @Test func `a necessary setting remains`() throws {
-    let best = try shrunk(crowded) { $0.window >= 6 && $0.window < 128 && $0.replicas >= 5 }.best
-    #expect(best.description == "replicas 5\ncheckpoint 1\nwindow 6\n")
+    let settings = try shrunk(crowded) { $0.window >= 6 && $0.window < 128 && $0.replicas >= 5 }
+    #expect(settings.best.description == "replicas 5\ncheckpoint 1\nwindow 6\n")
   }
 
   @Test func `a scenario within the fault bound never shrinks to one beyond it`() throws {

@@ -27,7 +27,7 @@ import Witan
   /// The scenario with swapped twins is either the same or skipped.
   @Test func `scenarios that only swap twins are skipped`() throws {
     let space = try #require(TwinsSpace(replicas: 4, rounds: 2))
-    let kept = Set(scenarios(space).map(Self.pattern))
+    let kept = Set(scenarios(space).map { Self.pattern($0) })
     for scenario in scenarios(space) {
       let twin = Int(scenario.twins[0].rawValue)
       let mirrored = Self.pattern(scenario) { $0 == twin ? 4 : $0 == 4 ? twin : $0 }
@@ -37,12 +37,9 @@ import Witan
     #expect(space.count == 4 * (16 * 16 + 8 * 8) / 2)
   }
 
-  private static func pattern(_ scenario: Scenario) -> [[Set<Int>]] {
-    pattern(scenario) { $0 }
-  }
-
   /// The groups in each round, with renamed machines.
-  private static func pattern(_ scenario: Scenario, _ rename: (Int) -> Int) -> [[Set<Int>]] {
+  private static func pattern(_ scenario: Scenario, _ rename: (Int) -> Int = { $0 }) -> [[Set<Int>]]
+  {
     var rounds = [[Set<Int>]](repeating: [], count: 2)
     for fault in scenario.faults {
       guard case .partition(let groups) = fault.effect else { continue }
@@ -55,13 +52,12 @@ import Witan
     return rounds + [twin]
   }
 
-  @Test func `huge spaces can be counted`() throws {
+  @Test func `huge spaces can be counted, and those that are empty or too large are rejected`()
+    throws
+  {
     let space = try #require(TwinsSpace(replicas: 16, rounds: 1, twins: 8))
     // Each of eight pairs is together or apart, which leaves three of four placements.
     #expect(space.count == 12_870 * 128 * 6_561)
-  }
-
-  @Test func `spaces that are empty or too large are rejected`() {
     #expect(TwinsSpace(replicas: 16, rounds: 16) == nil)
     #expect(TwinsSpace(replicas: 4, rounds: 0) == nil)
     #expect(TwinsSpace(replicas: 4, rounds: 2, twins: 5) == nil)

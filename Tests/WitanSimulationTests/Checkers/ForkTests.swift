@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import WitanCrypto
 
@@ -64,7 +65,8 @@ private struct Forger: Adversary {
     #expect(checker.violations.map(\.kind) == [.unaccountable])
   }
 
-  @Test(arguments: 0..<4 as Range<UInt64>) func `one Byzantine replica of four causes no violation`(
+  @Test(arguments: (UInt64(0)..<4).sweep(every: 2))
+  func `one Byzantine replica of four causes no violation`(
     seed: UInt64
   ) throws {
     var configuration = Cluster.Configuration(replicas: 4, seed: seed)

@@ -58,26 +58,20 @@ import WitanCrypto
     #expect(found == [])
   }
 
-  @Test func `a skipped sequence number is detected`() {
-    let found = recording.findings(once: { $0.execution(at: 7, on: 1) == nil ? nil : [] })
-    #expect(found.first?.kind == .order)
-    #expect(found.first?.sequence == 8)
-  }
-
-  @Test func `a repeated execution is detected`() {
-    let found = recording.findings(once: { observation in
-      observation.execution(at: 7, on: 1).map { [.executed($0), .executed($0)] }
-    })
-    #expect(found.first?.kind == .order)
-  }
-
-  @Test func `a block with a wrong parent is detected`() {
-    let found = recording.findings(once: { observation in
-      observation.execution(at: 7, on: 1).map {
-        [.executed($0.changed(block: recording.other(than: $0.header, previous: .zero)))]
-      }
-    })
-    #expect(kinds(found).isSuperset(of: [.chain, .fork]))
+  @Test func `a skipped, repeated or changed execution is detected`() {
+    func found(_ change: (Execution) -> [Execution]) -> [Violation] {
+      recording.findings(once: { observation in
+        observation.execution(at: 7, on: 1).map { change($0).map { .executed($0) } }
+      })
+    }
+    let skipped = found { _ in [] }
+    #expect(skipped.first?.kind == .order && skipped.first?.sequence == 8)
+    #expect(found { [$0, $0] }.first?.kind == .order)
+    #expect(found { [$0.changed(requests: [])] }.first?.kind == .sessions)
+    let wrongParent = found {
+      [$0.changed(block: recording.other(than: $0.header, previous: .zero))]
+    }
+    #expect(kinds(wrongParent).isSuperset(of: [.chain, .fork]))
   }
 
   @Test func `a restart at a state that was never reached is detected`() {
@@ -97,13 +91,6 @@ import WitanCrypto
     let found = recording.findings(after: [(1, event)])
     #expect(found.map(\.kind) == [.order])
     #expect(found.first?.sequence == stable?.sequence)
-  }
-
-  @Test func `different requests of one block are detected`() {
-    let found = recording.findings(once: { observation in
-      observation.execution(at: 7, on: 1).map { [.executed($0.changed(requests: []))] }
-    })
-    #expect(found.first?.kind == .sessions)
   }
 
   @Test func `a block approved by less than a quorum is detected`() throws {
@@ -163,7 +150,7 @@ import WitanCrypto
     #expect(found.first?.kind == .invalid)
   }
 
-  @Test func `a repeated request is detected`() throws {
+  @Test func `a repeated or skipped request is detected`() throws {
     let before = try #require(recording.block(at: 5)).requests
     let own = try #require(recording.block(at: 6)).requests
     let again = try findings(at: 6, having: own + before, running: own + before)
@@ -173,12 +160,8 @@ import WitanCrypto
     #expect(!kinds(isThere).contains(.sessions))
     let twice = try findings(at: 6, having: own + own, running: own + own)
     #expect(kinds(twice).contains(.sessions))
-  }
-
-  @Test func `a skipped request is detected`() throws {
-    let own = try #require(recording.block(at: 6)).requests
-    let found = try findings(at: 6, having: own, running: [])
-    #expect(kinds(found).contains(.sessions))
+    let skipped = try findings(at: 6, having: own, running: [])
+    #expect(kinds(skipped).contains(.sessions))
   }
 
   @Test func `a block that the application rejects is detected`() throws {

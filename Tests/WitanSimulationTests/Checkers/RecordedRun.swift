@@ -67,10 +67,10 @@ struct RecordedRun: Sendable {
 
   /// The violations after `change` replaces the first matching observation.
   func findings(
-    faulty: NodeSet = [], once change: (Observation) -> [Observation.Event]?
+    once change: (Observation) -> [Observation.Event]?
   ) -> [Violation] {
     var isDone = false
-    let found = findings(faulty: faulty) { observation in
+    let found = findings { observation in
       guard !isDone, let events = change(observation) else { return [observation] }
       isDone = true
       return events.map { Observation(time: observation.time, node: observation.node, event: $0) }

@@ -4,76 +4,59 @@ import Testing
 
 /// Orders that explain operations on one key.
 @Suite struct RegisterHistoryTests {
-  @Test func `sequential operations have one order`() {
-    var history = RegisterHistory()
-    history.begin(1, .write([1]))
-    #expect(history.end(1, []) == true)
-    history.begin(2, .read)
-    #expect(history.end(2, [1]) == true)
-    history.begin(3, .write([2]))
-    #expect(history.end(3, [1]) == true)
-    history.begin(4, .read)
-    #expect(history.end(4, [1]) == false, "the second write had ended")
+  /// An event of the operation with this number. A write returns the previous value.
+  enum Step {
+    case write(UInt64, [UInt8])
+    case read(UInt64)
+    case cancel(UInt64)
+    /// The operation ends with a result that some order explains.
+    case returns(UInt64, [UInt8])
+    /// The operation ends with a result that no order explains.
+    case cannotReturn(UInt64, [UInt8])
   }
 
-  @Test func `concurrent operations may have either order`() {
-    for first in [[UInt8]](arrayLiteral: [], [2]) {
-      var history = RegisterHistory()
-      history.begin(1, .write([1]))
-      history.begin(2, .write([2]))
-      #expect(history.end(1, first) == true)
-      #expect(history.end(2, first.isEmpty ? [1] : []) == true)
-      history.begin(3, .read)
-      #expect(history.end(3, first.isEmpty ? [2] : [1]) == true)
+  static let histories: [[Step]] = [
+    // Sequential operations have one order.
+    [
+      .write(1, [1]), .returns(1, []), .read(2), .returns(2, [1]),
+      .write(3, [2]), .returns(3, [1]), .read(4), .cannotReturn(4, [1]),
+    ],
+    // Concurrent operations may have either order.
+    [
+      .write(1, [1]), .write(2, [2]), .returns(1, []), .returns(2, [1]), .read(3), .returns(3, [2]),
+    ],
+    [
+      .write(1, [1]), .write(2, [2]), .returns(1, [2]), .returns(2, []), .read(3), .returns(3, [1]),
+    ],
+    // Two writes can't both be first.
+    [.write(1, [1]), .write(2, [2]), .returns(1, []), .cannotReturn(2, [])],
+    // An unanswered write may take effect later, but not be undone.
+    [
+      .write(1, [1]), .read(2), .returns(2, []), .read(3), .returns(3, [1]),
+      .read(4), .cannotReturn(4, []),
+    ],
+    // A cancelled write is never visible.
+    [.write(1, [1]), .cancel(1), .read(2), .cannotReturn(2, [1])],
+    // A cancelled read has no effect.
+    [
+      .write(1, [1]), .read(2), .read(3), .returns(3, [1]), .cancel(2), .returns(1, []),
+      .read(4), .returns(4, [1]),
+    ],
+    // A read can't return an older value than an earlier read.
+    [.write(1, [1]), .read(2), .returns(2, [1]), .read(3), .cannotReturn(3, [])],
+  ]
+
+  @Test(arguments: histories) func `a result is accepted if an order explains it`(steps: [Step]) {
+    var history = RegisterHistory()
+    for step in steps {
+      switch step {
+      case .write(let number, let value): history.begin(number, .write(value))
+      case .read(let number): history.begin(number, .read)
+      case .cancel(let number): history.cancel(number)
+      case .returns(let number, let value): #expect(history.end(number, value) == true)
+      case .cannotReturn(let number, let value): #expect(history.end(number, value) == false)
+      }
     }
-  }
-
-  @Test func `two writes can't both be first`() {
-    var history = RegisterHistory()
-    history.begin(1, .write([1]))
-    history.begin(2, .write([2]))
-    #expect(history.end(1, []) == true)
-    #expect(history.end(2, []) == false)
-  }
-
-  @Test func `an unanswered write may take effect later, but not be undone`() {
-    var history = RegisterHistory()
-    history.begin(1, .write([1]))
-    history.begin(2, .read)
-    #expect(history.end(2, []) == true)
-    history.begin(3, .read)
-    #expect(history.end(3, [1]) == true)
-    history.begin(4, .read)
-    #expect(history.end(4, []) == false)
-  }
-
-  @Test func `a cancelled write is never visible`() {
-    var history = RegisterHistory()
-    history.begin(1, .write([1]))
-    history.cancel(1)
-    history.begin(2, .read)
-    #expect(history.end(2, [1]) == false)
-  }
-
-  @Test func `a cancelled read has no effect`() {
-    var history = RegisterHistory()
-    history.begin(1, .write([1]))
-    history.begin(2, .read)
-    history.begin(3, .read)
-    #expect(history.end(3, [1]) == true)
-    history.cancel(2)
-    #expect(history.end(1, []) == true)
-    history.begin(4, .read)
-    #expect(history.end(4, [1]) == true)
-  }
-
-  @Test func `a read can't return an older value than an earlier read`() {
-    var history = RegisterHistory()
-    history.begin(1, .write([1]))
-    history.begin(2, .read)
-    #expect(history.end(2, [1]) == true)
-    history.begin(3, .read)
-    #expect(history.end(3, []) == false)
   }
 
   @Test func `a key that is too expensive to check is skipped`() {

@@ -110,14 +110,10 @@ import WitanCrypto
     }
     #expect(checker.violations == [])
     let (client, finished, sequence) = try #require(last)
-    let lie = Cluster.Finished(
-      time: finished.time, client: finished.client, tag: finished.tag,
-      completion: .executed([9, 9, 9], at: sequence))
+    let lie = finished.changed(.executed([9, 9, 9], at: sequence))
     checker.observe(Observation(time: finished.time, node: client, event: .finished(lie)))
     #expect(checker.violations.map(\.kind) == [.state])
-    let early = Cluster.Finished(
-      time: finished.time, client: finished.client, tag: finished.tag,
-      completion: .executed([9, 9, 9], at: sequence.advanced(by: 1_000)))
+    let early = finished.changed(.executed([9, 9, 9], at: sequence.advanced(by: 1_000)))
     checker.observe(Observation(time: finished.time, node: client, event: .finished(early)))
     #expect(checker.violations.map(\.kind) == [.state, .state])
   }
@@ -202,67 +198,54 @@ import WitanCrypto
     #expect(recording.findings(faulty: [1], after: [(1, event)]) == [])
   }
 
+  /// The violations if the first completion that `change` replaces is reported instead.
+  private func kinds(
+    _ change: (_ node: Int, Cluster.Finished) -> ClientSession.Completion?
+  ) -> [Violation.Kind] {
+    recording.findings(once: { observation in
+      guard case .finished(let finished) = observation.event,
+        let completion = change(observation.node, finished)
+      else { return nil }
+      return [.finished(finished.changed(completion))]
+    }).map(\.kind)
+  }
+
   @Test func `a wrong certified read is detected`() {
-    func found(_ change: (Cluster.Finished) -> Cluster.Finished) -> [Violation.Kind] {
-      recording.findings(once: { observation in
-        guard observation.node == 5, case .finished(let finished) = observation.event,
-          finished.tag >= 100, case .answered = finished.completion
+    func found(_ change: ([UInt8], SequenceNumber) -> ClientSession.Completion) -> [Violation.Kind]
+    {
+      kinds { node, finished in
+        guard node == 5, finished.tag >= 100,
+          case .answered(let answer, let sequence) = finished.completion
         else { return nil }
-        return [.finished(change(finished))]
-      }).map(\.kind)
+        return change(answer, sequence)
+      }
     }
-    func with(
-      _ finished: Cluster.Finished, _ completion: ClientSession.Completion
-    ) -> Cluster.Finished {
-      Cluster.Finished(
-        time: finished.time, client: finished.client, tag: finished.tag, completion: completion)
-    }
-    #expect(found { $0 } == [])
-    let other = KeyValueStore.Operation.put(key: [0], value: [77]).bytes.dropFirst()
-    let wrong = found { finished in
-      guard case .answered(_, let sequence) = finished.completion else { return finished }
-      return with(finished, .answered(Array(other), at: sequence))
-    }
-    #expect(wrong == [.state])
-    let old = found { finished in
-      guard case .answered(let answer, _) = finished.completion else { return finished }
-      return with(finished, .answered(answer, at: 3))
-    }
-    #expect(old == [.state])
-    let elsewhere = found { finished in
-      guard case .answered(let answer, let sequence) = finished.completion else { return finished }
-      return with(finished, .answered(answer, at: sequence.next))
-    }
-    #expect(elsewhere == [.state])
+    let other = Array(KeyValueStore.Operation.put(key: [0], value: [77]).bytes.dropFirst())
+    #expect(found { .answered($0, at: $1) } == [])
+    #expect(found { .answered(other, at: $1) } == [.state])
+    #expect(found { answer, _ in .answered(answer, at: 3) } == [.state])
+    #expect(found { .answered($0, at: $1.next) } == [.state])
   }
 
-  @Test func `a stale fast read is detected`() {
-    let found = recording.findings(once: { observation in
-      guard observation.node == 4, case .finished(let finished) = observation.event,
-        finished.tag == 105, case .answered(_, let sequence) = finished.completion
+  @Test func `a stale fast read and a write with a wrong previous value are detected`() {
+    let read = kinds { node, finished in
+      guard node == 4, finished.tag == 105, case .answered(_, let sequence) = finished.completion
       else { return nil }
-      return [
-        .finished(
-          Cluster.Finished(
-            time: finished.time, client: finished.client, tag: finished.tag,
-            completion: .answered([2, 0], at: sequence)))
-      ]
-    })
-    #expect(found.map(\.kind) == [.linearisability])
+      return .answered([2, 0], at: sequence)
+    }
+    #expect(read == [.linearisability])
+    let write = kinds { _, finished in
+      guard finished.tag == 9, case .executed(_, let sequence) = finished.completion else {
+        return nil
+      }
+      return .executed([], at: sequence)
+    }
+    #expect(Set(write) == [.state, .linearisability])
   }
+}
 
-  @Test func `a write with a wrong previous value is detected`() {
-    let found = recording.findings(once: { observation in
-      guard case .finished(let finished) = observation.event, finished.tag == 9,
-        case .executed(_, let sequence) = finished.completion
-      else { return nil }
-      return [
-        .finished(
-          Cluster.Finished(
-            time: finished.time, client: finished.client, tag: finished.tag,
-            completion: .executed([], at: sequence)))
-      ]
-    })
-    #expect(Set(found.map(\.kind)) == [.state, .linearisability])
+extension Cluster.Finished {
+  fileprivate func changed(_ completion: ClientSession.Completion) -> Self {
+    Self(time: time, client: client, tag: tag, completion: completion)
   }
 }

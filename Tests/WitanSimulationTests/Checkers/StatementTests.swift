@@ -119,19 +119,15 @@ import WitanCrypto
         statement: second.statement, signer: second.signer, signature: Signature()))
   }
 
-  @Test func `evidence against a correct replica is detected`() {
+  @Test func `evidence that is invalid or against a correct replica is detected`() {
     let event = Observation.Event.report(.evidence(conflict(of: 2)))
     #expect(recording.findings(after: [(0, event)]).map(\.kind) == [.falseEvidence])
     #expect(recording.findings(faulty: [2], after: [(0, event)]) == [])
     #expect(
       recording.findings(faulty: [2, 0], after: [(0, event)]) == [],
       "what attackers report counts not")
-  }
-
-  @Test func `invalid evidence is detected`() {
-    let event = Observation.Event.report(.evidence(conflict(of: 2, forged: true)))
-    #expect(
-      recording.findings(faulty: [2], after: [(0, event)]).map(\.kind) == [.falseEvidence])
+    let forged = Observation.Event.report(.evidence(conflict(of: 2, forged: true)))
+    #expect(recording.findings(faulty: [2], after: [(0, forged)]).map(\.kind) == [.falseEvidence])
   }
 
   @Test func `a correct replica blamed for a message is detected`() {

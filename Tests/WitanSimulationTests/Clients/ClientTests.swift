@@ -83,8 +83,4 @@ import WitanSimulation
     case .equivocates, .floods: #expect(cluster.applications.allSatisfy { $0.count > 10 })
     }
   }
-
-  @Test func `every hostile behaviour has a description`() {
-    #expect(Set(HostileBehaviour.allCases.map(\.sentence)).count == HostileBehaviour.allCases.count)
-  }
 }

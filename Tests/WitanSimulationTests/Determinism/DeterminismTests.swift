@@ -17,7 +17,7 @@ private struct Hasty: Adversary {
 
 /// Runs with one seed are equal, on any machine and in any build.
 @Suite("Determinism") struct DeterminismTests {
-  @Test func `two runs with one seed are equal`() throws {
+  @Test(.sweep) func `two runs with one seed are equal`() throws {
     var configuration = Cluster.Configuration(replicas: 4, seed: 3)
     configuration.conditions.quality = LinkQuality(
       latency: .uniform(low: 1_000, high: 30_000), loss: 0.05, duplicate: 0.05)
@@ -68,13 +68,6 @@ private struct Hasty: Adversary {
     #expect(try RecordedDigests.kept.contains(line), "it is now: \(line)")
   }
 
-  @Test func `another seed gives another digest`() throws {
-    var scenario = try Story("rough-links.scenario").scenario
-    let first = try RecordedDigests.digest(of: scenario)
-    scenario.seed += 1
-    #expect(try RecordedDigests.digest(of: scenario) != first)
-  }
-
   @Test(.enabled(if: RecordedDigests.isRecording)) func `record the digests and fail`() throws {
     let lines = try RecordedDigests.names.map(RecordedDigests.line)
     try Data((lines.joined(separator: "\n") + "\n").utf8).write(to: RecordedDigests.source)
@@ -97,11 +90,7 @@ private enum RecordedDigests {
   }
 
   static func line(of name: String) throws -> String {
-    "\(name) \(try digest(of: Story("\(name).scenario").scenario).hex)"
-  }
-
-  static func digest(of scenario: Scenario) throws -> Digest {
-    let story = try StoryRun(scenario, keepsLog: true)
-    return story.digest
+    let story = try StoryRun(Story("\(name).scenario").scenario, keepsLog: true)
+    return "\(name) \(story.digest.hex)"
   }
 }

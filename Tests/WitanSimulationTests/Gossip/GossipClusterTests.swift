@@ -1,4 +1,5 @@
 import WitanNetwork
+import Sweeps
 import Testing
 import Witan
 import WitanDraw
@@ -18,7 +19,7 @@ import WitanSimulation
     return configuration
   }
 
-  @Test(arguments: [4, 7, 25])
+  @Test(arguments: [7, 4, 25].sweep(every: 3))
   func `replicas decide over gossip without violations`(_ replicas: Int) throws {
     var run = try Run(configuration(replicas), blocks: 6)
     run.run(until: .seconds(30))
@@ -37,7 +38,7 @@ import WitanSimulation
   }
 
   @Test func `gossip recovers from loss, a crash and a partition`() throws {
-    var configuration = configuration(7, seed: 3)
+    var configuration = configuration(5, seed: 3)
     configuration.conditions.quality.loss = 0.2
     configuration.conditions.quality.duplicate = 0.1
     var run = try Run(configuration, blocks: 1_000)
@@ -49,12 +50,12 @@ import WitanSimulation
     try run.cluster.restart(0)
     run.run(until: .seconds(8))
     #expect(!run.cluster.neighbours(of: 0).isEmpty)
-    run.cluster.partition([[0, 1, 2], [3, 4, 5, 6]])
+    run.cluster.partition([[0, 1, 2], [3, 4]])
     run.run(until: .seconds(12))
     #expect(run.cluster.neighbours(of: 0) == [1, 2])
     run.cluster.heal()
     run.run(until: .seconds(14))
-    #expect(run.cluster.neighbours(of: 0).count == 6)
+    #expect(run.cluster.neighbours(of: 0).count == 4)
     let settlement = run.settle(.healed)
     #expect(settlement.isSettled)
     #expect(run.violations == [])
@@ -78,9 +79,8 @@ import WitanSimulation
     #expect(run.violations == [])
   }
 
-  @Test(arguments: ["equivocating-leader", "double-voter", "twins", "selective"])
+  @Test(arguments: ["equivocating-leader", "double-voter", "twins", "selective-sends"])
   func `adversaries are tolerated over gossip`(_ adversary: String) throws {
-    guard Adversaries.named(adversary) != nil else { return }
     var configuration = configuration(4, seed: 2)
     configuration.adversaryRoles = [AdversaryRole(adversary, machines: [0])]
     var run = try Run(configuration, blocks: 6)

@@ -1,5 +1,6 @@
 import WitanLedgerSimulation
 import WitanNetwork
+import Sweeps
 import Testing
 import Witan
 import WitanDraw
@@ -21,7 +22,7 @@ import WitanSimulation
     return configuration
   }
 
-  @Test(arguments: [4, 13, 30])
+  @Test(arguments: [13, 4, 30].sweep(every: 3))
   func `replicas decide after discovery without violations`(_ replicas: Int)
     throws
   {

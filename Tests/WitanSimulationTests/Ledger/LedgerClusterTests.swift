@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import Witan
 import WitanCrypto
@@ -25,7 +26,7 @@ import WitanSimulation
     return run
   }
 
-  @Test func `all ledgers are equal and balanced`() throws {
+  @Test func `all ledgers are balanced, and follow from the genesis by their transitions`() throws {
     let run = try run()
     let ledger = try #require(run.bestLedger)
     #expect(try ledger.tree.audit().holdings == 0)
@@ -35,15 +36,11 @@ import WitanSimulation
       earned.reduce(UInt64(0)) { $0 + $1.units } == (try ledger.supply().rewarded.units))
     let supply = try ledger.supply()
     #expect(supply.rewarded <= ledger.economy.allowance(at: run.decided))
-  }
-
-  @Test func `the state transitions lead from the genesis to the present state`() throws {
-    let run = try run()
-    let (ledger, height, first, transitions) = try #require(run.ledgerHistory)
+    let (latest, height, first, transitions) = try #require(run.ledgerHistory)
     var history = LedgerHistory(
       chain: run.cluster.genesis.digest, height: 0, root: first.root, economy: first.economy)
     for transition in transitions { try history.append(transition) }
-    #expect(history.root == ledger.root)
+    #expect(history.root == latest.root)
     #expect(history.height == height)
     #expect(first.root == run.cluster.genesis.applicationRoot)
   }
@@ -73,7 +70,7 @@ import WitanSimulation
     #expect(validator.stake == .tokens(10_000))
   }
 
-  @Test(arguments: [1, 2] as [UInt64])
+  @Test(arguments: [UInt64(1), 2].sweep(every: 2))
   func `a returning replica fetches the state despite false chunks`(
     seed: UInt64
   ) throws {

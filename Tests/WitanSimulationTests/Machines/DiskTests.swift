@@ -34,6 +34,11 @@ import WitanLedgerSimulation
       #expect(left == Array(Self.records.prefix(left.count)))
       #expect(isAllThere == (left.count == 8))
       lengths.insert(left.count)
+      // After a torn write, the journal continues after the last complete record.
+      guard left.count < 8 else { continue }
+      disk.write(Array(Self.records[left.count...]), isWhole: false)
+      #expect(disk.finishWriting() == 8)
+      #expect(try disk.records() == Self.records)
     }
     #expect(lengths == Set(3...8))
   }
@@ -80,23 +85,9 @@ import WitanLedgerSimulation
         10ms..1s slow-disk 3 500ms
         60ms..80ms crash 3
         """)
-    let trial = try Trial(of: scenario)
-    #expect(trial.violations == [])
-    #expect(trial.reached.contains(.restart))
-    #expect(!trial.reached.contains(.diskDamaged))
-  }
-
-  @Test func `a torn record is ignored`() throws {
-    // After a torn write, the journal continues after the last complete record.
-    for seed in 0..<50 as Range<UInt64> {
-      var disk = disk(with: 0, writing: 0..<1)
-      var draw = Draw(seed: seed)
-      disk.losePower(&draw)
-      let kept = try disk.records().count
-      disk.write(Array(Self.records[kept..<4]), isWhole: false)
-      #expect(disk.finishWriting() == 4)
-      #expect(try disk.records() == Array(Self.records[..<4]))
-    }
+    var story = try StoryRun(scenario)
+    #expect(story.flaws(in: [.safe, .live, .unfit([])]) == [])
+    #expect(story.run.cluster.machines[3].life > 0 && story.run.cluster.standing(of: 3) == .running)
   }
 
   @Test func `every flipped bit is detected`() {

@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import Witan
 import WitanCrypto
@@ -19,7 +20,7 @@ import WitanCrypto
     throws
   {
     let victim = ReplicaID(machine)
-    for count in 0..<24 {
+    for count in (0..<24).sweep(every: 3) {
       var run = try run(seed: 9, blocks: 4)
       run.cluster.crash(victim, afterActions: count)
       run.run(until: .seconds(20), onObservations: { _ in })

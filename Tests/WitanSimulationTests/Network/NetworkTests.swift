@@ -40,10 +40,12 @@ import WitanDraw
     #expect(Set(arrivals) == Set(1_010...1_019))
   }
 
-  @Test func `messages are lost with the given probability`() {
-    var network = network(LinkQuality(loss: 0.2))
-    let fates = fates(&network)
-    #expect(isShare(0.2, fates.filter { $0.arrival == nil }.count))
+  @Test func `messages are lost and bits flip with the given probability`() {
+    var (lossy, noisy) = (network(LinkQuality(loss: 0.2)), network(LinkQuality(corrupt: 0.1)))
+    #expect(isShare(0.2, fates(&lossy).filter { $0.arrival == nil }.count))
+    let flips = fates(&noisy).compactMap(\.flippedBit)
+    #expect(isShare(0.1, flips.count))
+    #expect(Set(flips.map { $0 % 32 }).count == 32)
   }
 
   @Test func `duplicates arrive later than the original`() {
@@ -66,13 +68,6 @@ import WitanDraw
     #expect(isShare(0.4, late.count))
     #expect(late.allSatisfy { $0 > 10 && $0 <= 1_010 })
     #expect(Set(late).count > 500)
-  }
-
-  @Test func `bits flip with the given probability`() {
-    var network = network(LinkQuality(corrupt: 0.1))
-    let flips = fates(&network).compactMap(\.flippedBit)
-    #expect(isShare(0.1, flips.count))
-    #expect(Set(flips.map { $0 % 32 }).count == 32)
   }
 
   @Test func `the fate of a message doesn't depend on other links`() {
@@ -181,18 +176,15 @@ import WitanDraw
     #expect(fates(&network, 1, at: .seconds(9)).compactMap(\.arrival?.rawValue) == [9_100_007])
   }
 
-  @Test func `links have separate queues`() {
-    var network = network(LinkQuality(latency: .fixed(7), bandwidth: 1_000))
-    #expect(fates(&network, 2, to: 1).compactMap(\.arrival?.rawValue) == [100_007, 200_007])
-    #expect(fates(&network, 1, to: 2).compactMap(\.arrival?.rawValue) == [100_007])
-  }
-
-  @Test func `messages are lost if the queue is full`() {
-    var network = network(LinkQuality(latency: .fixed(7))) {
+  @Test func `links have separate queues, and a full queue loses messages`() {
+    var links = network(LinkQuality(latency: .fixed(7), bandwidth: 1_000))
+    #expect(fates(&links, 2, to: 1).compactMap(\.arrival?.rawValue) == [100_007, 200_007])
+    #expect(fates(&links, 1, to: 2).compactMap(\.arrival?.rawValue) == [100_007])
+    var limited = network(LinkQuality(latency: .fixed(7))) {
       $0.nodeBandwidth = 1_000
       $0.queueLimit = 250
     }
-    #expect(fates(&network, 5).map { $0.arrival != nil } == [true, true, true, false, false])
+    #expect(fates(&limited, 5).map { $0.arrival != nil } == [true, true, true, false, false])
   }
 
   @Test func `simultaneous arrivals are received one after the other`() throws {

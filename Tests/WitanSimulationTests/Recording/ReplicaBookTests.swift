@@ -143,26 +143,18 @@ import WitanDraw
     #expect((0..<4).allSatisfy { book[NodeID($0)]?.part == 0 && book[NodeID($0)]?.parts == 1 })
   }
 
-  @Test func `recording doesn't affect the simulation`() throws {
+  @Test func `a cluster's record matches a recorder's, and neither affects the simulation`() throws
+  {
     let scenario = Self.scenario(3)
+    var watched = try Run(scenario)
+    watched.cluster.watch.formUnion(ClusterRecorder.watch)
+    var recorder = ClusterRecorder(of: watched.cluster)
+    _ = watched.complete(scenario, onObservations: { recorder.record($0) })
     var alone = try Run(scenario)
     _ = alone.complete(scenario)
-    var watched = try Run(scenario)
-    watched.cluster.watch.formUnion(ClusterRecorder.watch)
-    var recorder = ClusterRecorder(of: watched.cluster)
-    _ = watched.complete(scenario, onObservations: { recorder.record($0) })
     #expect(watched.cluster.account.digest == alone.cluster.account.digest)
     #expect(recorder.events.count > 1_000)
-    let times = recorder.events.map(\.time)
-    #expect(zip(times, times.dropFirst()).allSatisfy { $0 <= $1 })
-  }
-
-  @Test func `a cluster's record matches a recorder for its observations`() throws {
-    let scenario = Self.scenario(3)
-    var watched = try Run(scenario)
-    watched.cluster.watch.formUnion(ClusterRecorder.watch)
-    var recorder = ClusterRecorder(of: watched.cluster)
-    _ = watched.complete(scenario, onObservations: { recorder.record($0) })
+    #expect(zip(recorder.events, recorder.events.dropFirst()).allSatisfy { $0.time <= $1.time })
     recorder.finish(at: watched.cluster.now)
     var run = try Run(scenario)
     run.cluster.record()

@@ -19,10 +19,13 @@ import WitanLedgerSimulation
     #expect(outcome.diagnosis == nil && outcome.noProgressReason == nil)
   }
 
-  @Test func `replicas are inspected even in short runs`() throws {
+  @Test func `a short run inspects its replicas, and doesn't advance once it is done`() throws {
     var run = try Run(Scenario())
     run.run(until: .seconds(60))
     #expect(run.isDone && run.oracle.memory.looks > 0)
+    let (now, digest) = (run.cluster.now, run.cluster.account.digest)
+    run.run(until: .seconds(60))
+    #expect(run.cluster.now == now && run.cluster.account.digest == digest)
   }
 
   @Test func `a run waits for faults that end`() throws {
@@ -79,15 +82,6 @@ import WitanLedgerSimulation
     #expect(run.cluster.standing(of: 3) == .running)
     run.advance(scenario, until: .seconds(1))
     #expect(run.cluster.standing(of: 3) == .down)
-  }
-
-  @Test func `a finished run doesn't advance`() throws {
-    let scenario = try scenario("blocks 3")
-    var run = try Run(scenario)
-    run.run(until: .seconds(60))
-    let (now, digest) = (run.cluster.now, run.cluster.account.digest)
-    run.run(until: .seconds(60))
-    #expect(run.cluster.now == now && run.cluster.account.digest == digest)
   }
 
   @Test func `the callbacks receive all blocks and observations`() throws {

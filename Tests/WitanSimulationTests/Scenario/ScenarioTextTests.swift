@@ -3,6 +3,7 @@ import Witan
 import WitanDraw
 import WitanLedgerSimulation
 import WitanSimulation
+import WitanText
 
 @Suite("Scenario text") struct ScenarioTextTests {
   @Test func `omitted settings have their defaults`() throws {
@@ -166,23 +167,12 @@ import WitanSimulation
     }
   }
 
-  @Test func `invalid parameters are reported at their statement`() {
-    do {
-      _ = try Scenario(parsing: "blocks 3\ncheckpoint 64\nwindow 100")
-      Issue.record("an impossible window was understood")
-    } catch {
-      #expect(error.location?.line == 2)
-      #expect(error.problem == "the parameters are invalid")
-    }
-  }
-
-  @Test func `a short horizon is reported at its own statement`() {
-    do {
-      _ = try Scenario(parsing: "checkpoint 4\nwindow 8\nhorizon 6")
-      Issue.record("a horizon shorter than the window was understood")
-    } catch {
-      #expect(error.location?.line == 3)
-    }
+  @Test(arguments: [
+    ("blocks 3\ncheckpoint 64\nwindow 100", 2), ("checkpoint 4\nwindow 8\nhorizon 6", 3),
+  ])
+  func `invalid parameters are reported at their statement`(text: String, line: Int) {
+    let error = #expect(throws: Diagnostic.self) { try Scenario(parsing: text) }
+    #expect(error?.location?.line == line)
   }
 
   @Test(arguments: 0..<200) func `no text crashes the parser`(seed: UInt64) {

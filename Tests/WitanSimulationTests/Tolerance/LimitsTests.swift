@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import Witan
 
@@ -33,7 +34,7 @@ import Witan
     }
   }
 
-  @Test(arguments: [4, 5, 6, 7, 10])
+  @Test(arguments: [4, 5, 6, 7, 10].sweep(every: 2))
   func `one more than the tolerated number of crashes stops progress with a diagnosis`(
     replicas: Int
   ) throws {

@@ -24,7 +24,7 @@ import Witan
     }()
   }
 
-  @Test(arguments: Case.some.sweep(every: 6))
+  @Test(arguments: Case.some.sweep(every: 12))
   func `adversaries within the fault bound are tolerated`(item: Case)
     throws
   {

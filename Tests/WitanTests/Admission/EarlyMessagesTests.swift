@@ -69,7 +69,8 @@ struct EarlyMessagesTests {
   func repetition() throws {
     var early = EarlyMessages(peers: 4, parameters: Parameters())
     #expect(early.keep(try vote(1, 1, by: 1), from: Seat(1)) == true)
-    for _ in 0..<1_000 { #expect(early.keep(try vote(1, 1, by: 1), from: Seat(1)) == false) }
+    let repeated = try vote(1, 1, by: 1)
+    for _ in 0..<1_000 { #expect(early.keep(repeated, from: Seat(1)) == false) }
     #expect(early.keep(try vote(1, 2, by: 1), from: Seat(1)) == true)
     #expect(early.drain().count == 2)
   }

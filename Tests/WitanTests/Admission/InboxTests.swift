@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 
 @testable import Witan
@@ -243,7 +244,8 @@ struct InboxTests {
   }
 
   @Test(
-    "Every frame that is kept is returned once and in order", arguments: 0..<20 as Range<UInt64>)
+    "Every frame that is kept is returned once and in order",
+    arguments: (UInt64(0)..<20).sweep(every: 4))
   mutating func conservation(seed: UInt64) {
     var state = seed &* 0x9E37_79B9_7F4A_7C15 | 1
     func draw(_ bound: UInt64) -> UInt64 {

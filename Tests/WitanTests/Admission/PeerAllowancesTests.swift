@@ -50,6 +50,11 @@ struct PeerAllowancesTests {
     for _ in 0..<1_000 { allowances.charge(Seat(0), for: .equivocation, at: 0) }
     #expect(allowances.spend(1, by: Seat(0), at: .milliseconds(900)) == false)
     #expect(allowances.spend(1, by: Seat(0), at: .seconds(2)) == true, "the charge is limited")
+    // A fault costs the same after a long silence.
+    allowances = PeerAllowances(peers: 1)
+    allowances.charge(Seat(0), for: .equivocation, at: .seconds(50))
+    #expect(allowances.spend(193, by: Seat(0), at: .seconds(50)) == false)
+    #expect(allowances.spend(192, by: Seat(0), at: .seconds(50)) == true)
   }
 
   @Test("A full allowance pays for the largest block")
@@ -62,13 +67,5 @@ struct PeerAllowancesTests {
     #expect(allowances.spend(1, by: Seat(0), at: 0) == true)
     let cost = PeerAllowances.cost(of: cluster.block(1, [request]))
     #expect(allowances.spend(cost, by: Seat(0), at: 0) == true)
-  }
-
-  @Test("A fault costs the same after a long silence")
-  func chargesAfterSilence() {
-    var allowances = PeerAllowances(peers: 1)
-    allowances.charge(Seat(0), for: .equivocation, at: .seconds(50))
-    #expect(allowances.spend(193, by: Seat(0), at: .seconds(50)) == false)
-    #expect(allowances.spend(192, by: Seat(0), at: .seconds(50)) == true)
   }
 }

@@ -79,6 +79,15 @@ struct CertifiedReadTests {
     #expect(refusal(.result([]), nil) == fault(.noProof))
     #expect(refusal(.result([]), malformed) == fault(.malformed(.truncated)))
     #expect(refusal(other) == .otherQuestion)
+    // A refusal with a proof, or a result with an empty one, can't even be decoded.
+    for (outcome, certification, reason) in [
+      (.refused(.unprovable), own, .invalid("proof of a refusal")),
+      (.result([]), empty, .invalid("proof of an answer")),
+    ] as [(Outcome, AnswerBody.Certification, Malformed)] {
+      let answer = cluster.answer(to: first, outcome, at: 8, by: 3, certification: certification)
+      #expect(throws: reason) { try Answer(decoding: answer.encoded) }
+    }
+    #expect(throws: Never.self) { try Answer(decoding: right.encoded) }
   }
 
   // Red if `since` isn't compared with the certified state's sequence.
@@ -148,23 +157,6 @@ struct CertifiedReadTests {
       #expect(answer.body.outcome == outcome && answer.body.certification == nil)
       #expect(answer.body.number == query.number)
     }
-  }
-
-  @Test("A refusal with a proof, or a result with an empty one, can't be decoded")
-  func bytes() throws {
-    var cluster = try cluster()
-    let (query, right) = try ask(&cluster, 1)
-    let own = try #require(right.body.certification)
-    let empty = AnswerBody.Certification(certificate: own.certificate, proof: [])
-    for (outcome, certification, reason) in [
-      (.refused(.unprovable), own, .invalid("proof of a refusal")),
-      (.result([]), empty, .invalid("proof of an answer")),
-    ] as [(Outcome, AnswerBody.Certification, Malformed)] {
-      let bytes = cluster.answer(to: query, outcome, at: 8, by: 3, certification: certification)
-        .encoded
-      #expect(throws: reason) { try Answer(decoding: bytes) }
-    }
-    #expect(throws: Never.self) { try Answer(decoding: right.encoded) }
   }
 
   @Test("A client reports a replica with a false proof and asks another one")

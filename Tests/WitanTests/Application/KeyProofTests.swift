@@ -143,24 +143,13 @@ struct KeyProofTests {
     // The same proof with another state's root.
     let elsewhere = summary(ChunkTree(large(1).snapshot))
     #expect(fault([8], right.answer, proof, elsewhere) == .foreignChunk(0))
-  }
-
-  @Test("Malformed proofs are refused")
-  func malformed() throws {
-    let store = large()
-    let tree = ChunkTree(store.snapshot)
-    let right = try #require(store.prove([8], in: tree))
+    // Malformed proofs.
     for bytes in [[], [0], Array(right.proof.dropLast()), right.proof + [0]] {
-      do throws(Unproved) {
-        try KeyValueStore.check(
-          query: [8], answer: right.answer, proof: bytes, under: summary(tree))
-        Issue.record("\(bytes.count) bytes are taken for a proof")
-      } catch {
-        guard case .malformed = error else {
-          Issue.record("\(error)")
-          return
-        }
+      let error = #expect(throws: Unproved.self) {
+        try KeyValueStore.check(query: [8], answer: right.answer, proof: bytes, under: state)
       }
+      if case .malformed? = error { continue }
+      Issue.record("\(bytes.count) bytes aren't refused as malformed")
     }
   }
 

@@ -10,7 +10,7 @@ struct CatchingUpTests {
   // Red if all members answer a status with blocks.
   @Test(
     "A replica that was away receives each block from a few members only",
-    arguments: [7, 16, 31])
+    arguments: [7, 31, 16].sweep(every: 2))
   func copies(count: Int) throws {
     var cluster = try ManualCluster(count) { $0 = Parameters() }
     let last = count - 1

@@ -47,19 +47,12 @@ import WitanCrypto
   }
 
   // Red if `isForAudits` omits the records that opened a view.
-  @Test("Archives convict members by the first false opening of a view")
+  @Test("Archives convict members by the first false opening of a view, and journals don't")
   func archives() throws {
     let cluster = try fork()
-    let verdict = verdict(on: cluster) { cluster.nodes[$0].records.filter(\.isForAudits) }
-    #expect(verdict.violations.count == 1)
-    #expect(verdict.culprits == [1, 3])
-  }
-
-  @Test("Journals alone don't convict them")
-  func journals() throws {
-    let cluster = try fork()
-    let verdict = verdict(on: cluster) { cluster.nodes[$0].disk.compacted }
-    #expect(verdict.violations.count == 1)
-    #expect(verdict.culprits.isEmpty)
+    let archived = verdict(on: cluster) { cluster.nodes[$0].records.filter(\.isForAudits) }
+    #expect(archived.violations.count == 1 && archived.culprits == [1, 3])
+    let compacted = verdict(on: cluster) { cluster.nodes[$0].disk.compacted }
+    #expect(compacted.violations.count == 1 && compacted.culprits.isEmpty)
   }
 }

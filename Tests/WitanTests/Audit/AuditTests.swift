@@ -31,7 +31,6 @@ struct AuditTests {
 
     func check(_ verdict: Audit.Findings) {
       #expect(!verdict.violations.isEmpty)
-      #expect(verdict.culprits.allSatisfy { faulty.contains($0) }, "\(verdict.culprits)")
       #expect(network.members.quorum.includesCorrect(verdict.power(among: network.members)))
       #expect(verdict.culprits == faulty)
       for proof in verdict.evidence {
@@ -228,34 +227,38 @@ struct AuditTests {
     return audit.findings()
   }
 
-  @Test("Locks below a certified state of another branch convict no replica")
-  func overtaken() throws {
-    // Its locks still belong to the other branch.
-    let verdict = try superseded { network, first, other in
+  @Test("Locks of a superseded branch convict no replica")
+  func supersededLocks() throws {
+    // Its locks still belong to the other branch, although a state of the first is certified.
+    let overtaken = try superseded { network, first, other in
       let stable = network.certificate(
         network.summary(at: 1, lastBlock: first[0].digest), by: [0, 1, 2, 3, 5])
       return network.viewChange(to: 3, by: 6, stable: stable, locks: Array(other.dropFirst()))
     }
-    #expect(verdict.culprits.isEmpty)
-  }
-
-  @Test("A block that is prepared again below locks of another branch convicts no replica")
-  func preparedAgain() throws {
+    #expect(overtaken.culprits.isEmpty)
     // It locked the first block again in view 2. Its locks above belong to the other branch.
-    let verdict = try superseded { network, first, other in
+    let preparedAgain = try superseded { network, first, other in
       let lock = network.lock(first[0], view: 2, by: [0, 1, 2, 3, 5])
       return network.viewChange(to: 3, by: 6, locks: [lock] + other.dropFirst())
     }
-    #expect(verdict.culprits.isEmpty)
+    #expect(preparedAgain.culprits.isEmpty)
   }
 
-  @Test(
-    "No correct replica is convicted, whatever the network loses or delays",
-    arguments: [4, 7].sweep(every: 2))
-  func honest(count: Int) throws {
+  @Test("Random runs convict no replica, unless it omits a lock that it committed to")
+  func randomRuns() throws {
+    var tampered = 0
+    for run in try auditedRuns(4).prefix(8) { tampered += expectTamperingConvicts(in: run) }
+    #expect(tampered > 100, "\(tampered)")
+  }
+
+  @Test("Random runs of a larger network convict no replica", .sweep)
+  func largerRuns() throws { _ = try auditedRuns(7) }
+
+  /// Random runs, each checked to convict no replica.
+  private func auditedRuns(_ count: Int) throws -> [RandomRun] {
+    let runs = try (UInt64(0)..<10).map { try RandomRun(count, seed: $0, steps: 100) }
     var (decisions, viewChanges) = (0, 0)
-    for seed in UInt64(0)..<10 {
-      let run = try RandomRun(count, seed: seed, steps: 100)
+    for run in runs {
       var audit = Audit(run.cluster[0].verifier)
       for message in run.sent.joined() { audit.add(message) }
       let verdict = audit.findings()
@@ -264,45 +267,46 @@ struct AuditTests {
       viewChanges += run.viewChanges.count
     }
     #expect(decisions > 100 && viewChanges > 100, "\(decisions), \(viewChanges)")
+    return runs
   }
 
-  @Test("A view-change that omits a lock its signer committed to convicts the signer")
-  func tampered() throws {
-    var tampered = 0
-    for seed in UInt64(0)..<8 {
-      let run = try RandomRun(4, seed: seed, steps: 100)
-      for honest in run.viewChanges {
-        let base = honest.body.stable?.sequence ?? 0
-        let commits = run.sent.joined().compactMap { message -> SignedStatement? in
-          guard case .commit(let vote) = message else { return nil }
-          return vote.signer == honest.signer && vote.statement.view < honest.statement.view
-            && vote.statement.sequence > base ? vote : nil
+  /// Omits or outdates locks in a run's view-changes, and returns the number of ways to do so.
+  private func expectTamperingConvicts(in run: RandomRun) -> Int {
+    let viewChanges = run.viewChanges
+    let allLocks = viewChanges.flatMap(\.body.locks)
+    let allCommits = run.sent.joined().compactMap { message -> SignedStatement? in
+      if case .commit(let vote) = message { vote } else { nil }
+    }
+    var cases: [(honest: ViewChange, commits: [SignedStatement], shown: [Lock])] = []
+    for honest in viewChanges {
+      let base = honest.body.stable?.sequence ?? 0
+      let commits = allCommits.filter { vote in
+        vote.signer == honest.signer && vote.statement.view < honest.statement.view
+          && vote.statement.sequence > base
+      }
+      guard let height = commits.map(\.statement.sequence).max() else { continue }
+      let locks = honest.body.locks
+      for (index, lock) in locks.enumerated() where lock.header.height <= height {
+        // An older lock can replace it only if it is older than a commit that binds the signer.
+        let needed =
+          commits.filter { $0.statement.sequence >= lock.header.height }
+          .map(\.statement.view).max() ?? 0
+        let older = allLocks.first {
+          $0.header.height == lock.header.height && !$0.isDecided && $0.view < needed
         }
-        guard let height = commits.map(\.statement.sequence).max() else { continue }
-        let locks = honest.body.locks
-        for (index, lock) in locks.enumerated() where lock.header.height <= height {
-          // An older lock can replace it only if it is older than a commit that binds the signer.
-          let needed =
-            commits.filter { $0.statement.sequence >= lock.header.height }
-            .map(\.statement.view).max() ?? 0
-          let older = run.viewChanges.lazy.flatMap(\.body.locks).first {
-            $0.header.height == lock.header.height && !$0.isDecided && $0.view < needed
-          }
-          var versions = [Array(locks.prefix(index)), locks.filter { $0 != lock }]
-          if let older { versions.append(locks[..<index] + [older] + locks[(index + 1)...]) }
-          for shown in versions {
-            var audit = Audit(run.cluster[0].verifier)
-            for commit in commits { audit.add(commit) }
-            audit.add(
-              run.cluster.viewChange(
-                to: honest.statement.view, by: honest.signer, stable: honest.body.stable,
-                locks: shown))
-            #expect(audit.findings().culprits == [honest.signer])
-            tampered += 1
-          }
-        }
+        var versions = [Array(locks.prefix(index)), locks.filter { $0 != lock }]
+        if let older { versions.append(locks[..<index] + [older] + locks[(index + 1)...]) }
+        for shown in versions { cases.append((honest, commits, shown)) }
       }
     }
-    #expect(tampered > 100, "\(tampered)")
+    for (honest, commits, shown) in cases.sweep(every: 5) {
+      var audit = Audit(run.cluster[0].verifier)
+      for commit in commits { audit.add(commit) }
+      audit.add(
+        run.cluster.viewChange(
+          to: honest.statement.view, by: honest.signer, stable: honest.body.stable, locks: shown))
+      #expect(audit.findings().culprits == [honest.signer])
+    }
+    return cases.count
   }
 }

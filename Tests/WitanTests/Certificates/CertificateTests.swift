@@ -55,8 +55,8 @@ import WitanCrypto
         == .noQuorum(3, needed: 9))
   }
 
-  @Test("The numbers of signatures and seats must be equal")
-  func signatureCount() {
+  @Test("Signatures and seats must match, and an unknown seat is refused (F3)")
+  func seats() {
     let right = network.committed(header)
     for signatures in [
       Array(right.commits.signatures.dropLast()),
@@ -65,11 +65,6 @@ import WitanCrypto
       let set = SignatureSet(seats: right.commits.seats, signatures: signatures)
       #expect(fault(of: commits(like: right, commits: set)) == .wrongSignatureCount)
     }
-  }
-
-  @Test("An unknown seat invalidates a certificate (F3)")
-  func unknownSeat() {
-    let right = network.committed(header)
     for index in [4, 63, 64, 4_095] {
       var seats = right.commits.seats
       seats.insert(Seat(index))
@@ -92,16 +87,10 @@ import WitanCrypto
     }
   }
 
-  @Test("Signatures from another network are invalid")
-  func otherNetwork() throws {
-    let other = try Network(name: "other")
-    #expect(fault(of: other.committed(header)) == .badSignature(0))
-  }
-
   // MARK: Statements
 
-  @Test("Commits for another view, sequence, digest or epoch are invalid (F1, F7)")
-  func otherPlaces() {
+  @Test("Votes of another view, sequence, digest, epoch, kind or network are invalid (F1, F7)")
+  func otherStatements() throws {
     let right = network.committed(header)
     #expect(fault(of: right) == nil)
     #expect(fault(of: commits(like: right, view: 1)) == .badSignature(0))
@@ -109,16 +98,13 @@ import WitanCrypto
     #expect(fault(of: commits(like: right, sequence: 2)) == .badSignature(0))
     #expect(fault(of: commits(like: right, digest: .zero)) == .badSignature(0))
     #expect(fault(of: commits(like: right, epoch: 1)) == .unknownEpoch(1))
-  }
-
-  @Test("Only commits form a commit certificate (F7)")
-  func otherKinds() {
-    let right = network.committed(header)
     for kind in StatementKind.allCases where kind != .commit {
       let statement = Statement(kind, epoch: 0, sequence: 1, digest: header.digest)
       let set = network.signatures(statement, by: network.ids)
       #expect(fault(of: commits(like: right, commits: set)) == .badSignature(0))
     }
+    let other = try Network(name: "other")
+    #expect(fault(of: other.committed(header)) == .badSignature(0))
   }
 
   @Test("Votes for two blocks don't form a certificate (F1)")
@@ -142,10 +128,7 @@ import WitanCrypto
     #expect(
       fault(of: .prepared(network.prepared(header, by: [3]))) == .noQuorum(2, needed: 3))
     #expect(fault(of: .prepared(network.prepared(header, by: []))) == .noQuorum(1, needed: 3))
-  }
-
-  @Test("A prepare of the leader is refused beside its proposal")
-  func leaderTwice() {
+    // A prepare of the leader is refused beside its proposal.
     #expect(
       fault(of: .prepared(network.prepared(header, by: [0, 1]))) == .leaderCountedTwice)
     #expect(
@@ -209,17 +192,13 @@ import WitanCrypto
         == .unknownEpoch(1))
   }
 
-  @Test("A checkpoint within an epoch must name the epoch's members")
-  func checkpointMembers() throws {
+  @Test("A certificate can't skip an epoch or name other members")
+  func epochGaps() throws {
     let other = try Network(5).members
     let summary = network.summary(after: header, members: other)
     #expect(
       network.verifier.fault(of: network.certificate(summary))
         == .mismatch("the members' digest"))
-  }
-
-  @Test("A certificate can't skip an epoch")
-  func epochGaps() throws {
     let right = network.summary(after: header)
     for epoch in [2, 3, Epoch(.max)] {
       let summary = CheckpointSummary(

@@ -7,9 +7,9 @@ import WitanCrypto
 @Suite struct ChunkTreeTests {
   private static let size = ChunkTree.chunkSize
 
-  private func state(_ count: Int) -> [UInt8] {
-    (0..<count).map { UInt8(truncatingIfNeeded: $0 &* 31 >> 3) }
-  }
+  private static let pattern = (0..<7 * size + 1).map { UInt8(truncatingIfNeeded: $0 &* 31 >> 3) }
+
+  private func state(_ count: Int) -> [UInt8] { Array(Self.pattern[..<count]) }
 
   @Test(
     "A chunk is valid only at its own index and count",

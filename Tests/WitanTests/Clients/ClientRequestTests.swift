@@ -135,6 +135,10 @@ struct ClientRequestTests {
     #expect(spans.first == .seconds(1))
     #expect(spans == spans.sorted())
     #expect(spans.last == .seconds(30))
+    let old = try #require(client.timers.last).timer
+    client.fire()
+    client.handle(.timer(old))
+    #expect(client.effects.isEmpty, "an outdated timer has no effect")
   }
 
   @Test("Pauses don't grow while more members answer")
@@ -183,16 +187,6 @@ struct ClientRequestTests {
       }
     }
     #expect(repetitions == [2, 1, 1, 0, 0, 0, 0])
-  }
-
-  @Test("An outdated timer has no effect")
-  func oldTimer() throws {
-    var client = try ClientHarness()
-    client.handle(.submit(tag: 1, operations: [[1]]))
-    let old = try #require(client.timers.last).timer
-    client.fire()
-    client.handle(.timer(old))
-    #expect(client.effects.isEmpty)
   }
 
   @Test("An expired request is signed again once f + 1 replicas confirm the expiry")

@@ -97,7 +97,7 @@ struct ReceiptTests {
     #expect(try (fault(receipt(.refused(refusal))) == nil) == (refusal == .resultTooLong))
   }
 
-  @Test("The signers must be a quorum of distinct members")
+  @Test("The signers must be a quorum of distinct members of one epoch, which hadn't ended")
   func signers() throws {
     #expect(try fault(receipt(by: [])) == .receipt("it has no replies"))
     #expect(try fault(receipt(by: [0, 1])) == .receipt("its signers aren't a quorum"))
@@ -105,10 +105,6 @@ struct ReceiptTests {
     #expect(try fault(receipt(by: [0, 1, 9])) == .receipt("the reply of r9 isn't valid"))
     let forged = network.withKeys(of: 1).reply(to: request, .result([7]), at: 3, by: ReplicaID(2))
     #expect(try fault(receipt()) { $0.replies[2] = forged } != nil)
-  }
-
-  @Test("The signers must be of one epoch, which hadn't ended")
-  func terms() throws {
     let lineage = [try network.renewal(in: 1, at: 128)]
     #expect(try fault(receipt(at: 128)) { $0.lineage = lineage } == nil)
     let late = try fault(receipt(at: 129)) { $0.lineage = lineage }

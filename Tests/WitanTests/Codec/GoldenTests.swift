@@ -7,7 +7,8 @@ import WitanCrypto
 /// The byte format. To change it, run the tests with `WITAN_RECORD=1`, review the changes in
 /// `Golden/`, and raise the format's version.
 @Suite struct GoldenTests {
-  @Test("Every kind of value has its recorded bytes", arguments: GoldenVector.all)
+  @Test(
+    "Every kind of value has its recorded bytes, which decode to it", arguments: GoldenVector.all)
   func bytes(of vector: GoldenVector) throws {
     if GoldenVector.isRecording {
       try vector.text.write(to: vector.file, atomically: true, encoding: .utf8)
@@ -15,10 +16,6 @@ import WitanCrypto
       return
     }
     #expect(try String(contentsOf: vector.file, encoding: .utf8) == vector.text)
-  }
-
-  @Test("The recorded bytes decode to the original value", arguments: GoldenVector.all)
-  func reading(_ vector: GoldenVector) throws {
     let recorded = try vector.recorded()
     #expect(vector.isValue(recorded))
     #expect(vector.rewritten(recorded) == .success(recorded))

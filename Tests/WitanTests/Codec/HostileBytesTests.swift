@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import WitanCrypto
 import WitanDraw
@@ -10,10 +11,10 @@ import WitanDraw
   /// and counts.
   private static let smallSize = 126
 
-  /// The bits to flip in every byte: each alone, and all.
-  private static let turns: [UInt8] = [1, 2, 4, 8, 16, 32, 64, 128, 255]
+  /// The bits to flip in every byte: all, and each alone.
+  private static let turns = ([255, 2, 4, 8, 1, 16, 32, 64, 128] as [UInt8]).sweep(every: 4)
   /// The same, followed by all other combinations.
-  private static let allTurns = turns + (1...254).filter { !turns.contains($0) }
+  private static let allTurns = turns + (1...255).filter { !turns.contains($0) }
 
   @Test(
     "F38: every changed byte is refused, or decodes to a value that is refused",
@@ -44,7 +45,8 @@ import WitanDraw
     #expect(wrong == [])
   }
 
-  @Test("F39: every truncation is refused with a reason", arguments: GoldenVector.all)
+  @Test(
+    "F39: truncations and trailing bytes are refused with a reason", arguments: GoldenVector.all)
   func truncations(of vector: GoldenVector) {
     var readable: [Int] = []
     for length in vector.bytes.indices {
@@ -56,10 +58,6 @@ import WitanDraw
       }
     }
     #expect(readable == [])
-  }
-
-  @Test("Trailing bytes are refused", arguments: GoldenVector.all)
-  func trailingBytes(of vector: GoldenVector) {
     #expect(vector.rewritten(vector.bytes + [0]) == .failure(.trailingBytes(1)))
     #expect(
       vector.rewritten(vector.bytes + vector.bytes)
@@ -71,7 +69,7 @@ import WitanDraw
     "F39, F42: the largest numbers trap neither decoding nor verification",
     arguments: GoldenVector.all)
   func largestNumbers(in vector: GoldenVector) {
-    for width in [2, 4, 8, 16] {
+    for width in [4, 2, 8, 16].sweep(every: 2) {
       for start in 0..<max(0, vector.bytes.count - width) {
         var changed = vector.bytes
         for index in start..<start + width { changed[index] = 0xff }

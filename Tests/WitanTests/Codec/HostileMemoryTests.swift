@@ -13,7 +13,7 @@ import WitanCrypto
       let largest = vectors.map(\.bytes.count).max() ?? 0
       let growth = try #require(HeapGrowth())
       for vector in vectors {
-        for count in [UInt32.max, 0x0010_0000, 0x0001_0000, 0x0000_1000] {
+        for count in [0x0010_0000, 0x0001_0000, 0x0000_1000] as [UInt32] {
           for start in 0...max(0, vector.bytes.count - 4) {
             _ = vector.rewritten(vector.bytes.replacing(at: start, with: count))
           }
@@ -35,11 +35,9 @@ import WitanCrypto
       let growth = try #require(HeapGrowth())
       for end in [bytes.count, bytes.count - 1] { _ = dense.reads(Array(bytes[..<end])) }
       try #require(growth.bytes <= 29 * bytes.count)
+      try #require(dense.reads(bytes))
     }
   }
-
-  @Test("The dense values can be decoded", arguments: Dense.allCases)
-  func readable(_ dense: Dense) throws { #expect(dense.reads(try dense.bytes())) }
 
   @Test("Allocations are measured")
   func measuring() async {

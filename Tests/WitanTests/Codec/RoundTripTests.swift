@@ -30,18 +30,14 @@ import WitanDraw
     expectRoundTrips("message") { $0.message(kind) }
   }
 
-  @Test("Blocks, requests and statements")
-  func blocks() {
+  @Test("Blocks, statements, certificates and evidence")
+  func values() {
     expectRoundTrips("request") { $0.request() }
     expectRoundTrips("block") { $0.block() }
     expectRoundTrips("header") { $0.block().header }
     for kind in StatementKind.allCases {
       expectRoundTrips("statement") { $0.statement(kind) }
     }
-  }
-
-  @Test("Certificates and locks")
-  func certificates() {
     expectRoundTrips("signatures") { $0.signatures() }
     expectRoundTrips("lock") { $0.lock() }
     expectRoundTrips("commit") { $0.commitCertificate($0.block().header) }
@@ -49,6 +45,18 @@ import WitanDraw
     expectRoundTrips("summary") { $0.checkpointCertificate().summary }
     expectRoundTrips("change") { $0.epochChange() }
     expectRoundTrips("members") { $0.membership() }
+    expectRoundTrips("conflict") {
+      let kind = $0.pick(StatementKind.allCases) ?? .commit
+      return Evidence.conflict($0.statement(kind), $0.statement(kind))
+    }
+    expectRoundTrips("omission") {
+      Evidence.omission(commit: $0.statement(.commit), viewChange: $0.viewChange())
+    }
+    expectRoundTrips("overstay") {
+      Evidence.overstay(
+        vote: $0.statement(.commit), end: $0.statement(.checkpoint),
+        state: $0.checkpointCertificate().summary)
+    }
   }
 
   @Test("Replies, answers and queries")
@@ -109,22 +117,6 @@ import WitanDraw
       { $0.epochChange().map { .epoch($0) } },
     ]
     for make in makers { expectRoundTrips("record", make) }
-  }
-
-  @Test("Evidence")
-  func evidence() {
-    expectRoundTrips("conflict") {
-      let kind = $0.pick(StatementKind.allCases) ?? .commit
-      return Evidence.conflict($0.statement(kind), $0.statement(kind))
-    }
-    expectRoundTrips("omission") {
-      Evidence.omission(commit: $0.statement(.commit), viewChange: $0.viewChange())
-    }
-    expectRoundTrips("overstay") {
-      Evidence.overstay(
-        vote: $0.statement(.commit), end: $0.statement(.checkpoint),
-        state: $0.checkpointCertificate().summary)
-    }
   }
 
   @Test("A body with a statement of another kind is refused")

@@ -50,8 +50,9 @@ private enum Exclusive {
       fault(mine, network.vote(kind, for: second, at: 3, view: 3, by: 2)) == .unrelated)
   }
 
-  @Test("Statements that may differ don't convict")
-  func notExclusive() {
+  @Test("Statements that a correct replica may make don't convict")
+  func innocent() {
+    // Statements that may differ don't convict.
     let kinds = StatementKind.allCases.filter {
       !Exclusive.perPlace.contains($0) && !Exclusive.perView.contains($0)
     }
@@ -61,10 +62,7 @@ private enum Exclusive {
         fault(network.vote(kind, for: first, by: 2), network.vote(kind, for: second, by: 2))
           == .notExclusive(kind))
     }
-  }
-
-  @Test("Equal statements don't convict, even with different signatures")
-  func repetition() {
+    // Equal statements don't convict, even with different signatures.
     for kind in Exclusive.perPlace + Exclusive.perView {
       let mine = network.vote(kind, for: first, by: 2)
       let again = SignedStatement(
@@ -72,10 +70,7 @@ private enum Exclusive {
       #expect(fault(mine, mine) == .noConflict)
       #expect(fault(mine, again) == .noConflict)
     }
-  }
-
-  @Test("Statements of two replicas, kinds or epochs don't conflict")
-  func unrelated() {
+    // Statements of two replicas, kinds or epochs don't conflict.
     let mine = network.vote(.commit, for: first, by: 2)
     #expect(fault(mine, network.vote(.commit, for: second, by: 3)) == .unrelated)
     #expect(fault(mine, network.vote(.prepare, for: second, by: 2)) == .unrelated)
@@ -109,8 +104,8 @@ private enum Exclusive {
     #expect(fault(later[0], later[1], lineage: [weak]) == .unknownEpoch(1))
   }
 
-  @Test("A fault stays proved after many epochs")
-  func longLineage() {
+  @Test("A fault stays proved after many epochs, and with the largest numbers")
+  func extremes() {
     let lineage = (UInt64(0)..<40).map {
       network.change(from: Epoch($0), to: network.members, at: SequenceNumber(64 * ($0 + 1)))
     }
@@ -120,10 +115,6 @@ private enum Exclusive {
       }
       #expect(fault(statements[0], statements[1], lineage: lineage) == nil)
     }
-  }
-
-  @Test("The largest numbers convict like any other")
-  func largestNumbers() {
     let statements = [first, second].map {
       network.vote(.commit, for: $0, at: SequenceNumber(.max), view: View(.max), by: 1)
     }

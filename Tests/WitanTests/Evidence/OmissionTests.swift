@@ -45,8 +45,9 @@ import WitanCrypto
 
   // MARK: Correct view-changes
 
-  @Test("The lock is shown, from the commit's view or a later one")
-  func lock() {
+  @Test("A view-change that shows the lock, or one that replaced it, doesn't convict")
+  func shownLocks() {
+    // The lock is shown, from the commit's view or a later one.
     for view in [2, 3, 4] as [View] {
       #expect(fault(viewChange((blocks[0], 2), (blocks[1], 2), (blocks[2], view))) == shown)
     }
@@ -54,25 +55,16 @@ import WitanCrypto
       fault(viewChange((blocks[0], 2), (blocks[1], 3), (blocks[2], 2), (blocks[3], 0))) == shown,
       "a lock above may be from an earlier view")
     #expect(fault(viewChange(stable: stable(blocks[1]), (blocks[2], 2))) == shown)
-  }
-
-  @Test("A later view's lock replaced it")
-  func superseded() {
+    // A later view's lock replaced it.
     #expect(fault(viewChange((fork[0], 3), (fork[1], 3), (fork[2], 3))) == shown)
     let other = network.block(3, after: blocks[1].digest)
     #expect(fault(viewChange((blocks[0], 2), (blocks[1], 2), (other, 4))) == shown)
-  }
-
-  @Test("A later view's locks replaced its ancestors")
-  func supersededBelow() {
+    // A later view's locks replaced its ancestors.
     #expect(fault(viewChange((fork[0], 3), (blocks[1], 2), (blocks[2], 2))) == shown)
     #expect(fault(viewChange((fork[0], 3), (fork[1], 3), (blocks[2], 2))) == shown)
     #expect(fault(viewChange((blocks[0], 4), (fork[1], 3), (fork[2], 3))) == shown)
     #expect(fault(viewChange(stable: stable(fork[0]), (blocks[1], 2), (blocks[2], 2))) == shown)
-  }
-
-  @Test("Blocks decided in an earlier view need no later lock")
-  func decidedBefore() {
+    // Blocks decided in an earlier view need no later lock.
     let locks = [
       decided(blocks[0], 0), network.lock(blocks[1], view: 2), network.lock(blocks[2], view: 2),
     ]
@@ -81,22 +73,17 @@ import WitanCrypto
     #expect(fault(network.viewChange(to: 5, by: 2, locks: all)) == shown)
   }
 
-  @Test("A checkpoint covers the commit")
-  func covered() {
+  @Test("A view-change that needn't show the commit doesn't convict")
+  func notBound() {
+    // A checkpoint covers the commit.
     let covered = EvidenceFault.nothingHidden("a checkpoint covers the commit")
     #expect(fault(viewChange(stable: stable(blocks[2]))) == covered)
     #expect(fault(viewChange(stable: stable(blocks[3]))) == covered)
-  }
-
-  @Test("The view-change came before the commit")
-  func earlier() {
+    // The view-change came before the commit.
     for view in [1, 2] as [View] {
       #expect(fault(viewChange(to: view)) == .nothingHidden("it comes before the commit"))
     }
-  }
-
-  @Test("The commit is another replica's, or from another epoch")
-  func unrelated() {
+    // The commit is another replica's, or from another epoch.
     #expect(fault(viewChange(by: 1)) == .unrelated)
     #expect(fault(network.viewChange(to: 5, by: 2, epoch: 1)) == .unrelated)
     let prepare = network.vote(.prepare, for: blocks[2].digest, at: 3, view: 2, by: 2)
@@ -106,53 +93,40 @@ import WitanCrypto
 
   // MARK: False view-changes
 
-  @Test("It shows no lock at all")
-  func nothing() {
+  @Test("A view-change that omits a lock convicts")
+  func missingLocks() {
+    // It shows no lock at all.
     #expect(fault(viewChange()) == nil)
     #expect(fault(viewChange(to: 3)) == nil)
     #expect(fault(viewChange(to: View(.max))) == nil)
     #expect(Evidence.omission(commit: commit, viewChange: viewChange()).culprit == 2)
-  }
-
-  @Test("It shows no lock above a lower checkpoint")
-  func nothingAboveCheckpoint() {
+    // It shows no lock above a lower checkpoint.
     #expect(fault(viewChange(stable: stable(blocks[0]))) == nil)
     #expect(fault(viewChange(stable: stable(blocks[1]))) == nil)
     #expect(fault(viewChange(stable: stable(fork[1]))) == nil)
-  }
-
-  @Test("Its locks end below the commit")
-  func cutShort() {
+    // Its locks end below the commit.
     for view in [0, 1, 2, 3, 4] as [View] {
       #expect(fault(viewChange((blocks[0], view))) == nil)
       #expect(fault(viewChange((fork[0], view))) == nil)
       #expect(fault(viewChange((blocks[0], 2), (blocks[1], view))) == nil)
     }
     #expect(fault(viewChange(stable: stable(blocks[0]), (blocks[1], 2))) == nil)
+    // Its locks skip a sequence.
+    #expect(fault(viewChange((blocks[0], 2), (blocks[2], 2), (blocks[3], 2))) == nil)
   }
 
-  @Test("It shows an older lock at that sequence")
-  func olderLock() {
+  @Test("A view-change that shows a wrong lock convicts")
+  func wrongLocks() {
+    // It shows an older lock at that sequence.
     #expect(fault(viewChange((blocks[0], 2), (blocks[1], 2), (blocks[2], 1))) == nil)
     #expect(fault(viewChange((fork[0], 3), (fork[1], 3), (fork[2], 1))) == nil)
-  }
-
-  @Test("It shows an older lock below")
-  func olderLockBelow() {
+    // It shows an older lock below.
     for block in [blocks[0], fork[0]] {
       #expect(fault(viewChange((block, 1), (blocks[1], 2), (blocks[2], 2))) == nil)
     }
     #expect(fault(viewChange((blocks[0], 4), (blocks[1], 1), (blocks[2], 4))) == nil)
-  }
-
-  @Test("It shows another lock from the same view")
-  func otherLock() {
+    // It shows another lock from the same view.
     #expect(fault(viewChange((blocks[0], 2), (blocks[1], 2), (fork[2], 2))) == nil)
-  }
-
-  @Test("Its locks skip a sequence")
-  func gap() {
-    #expect(fault(viewChange((blocks[0], 2), (blocks[2], 2), (blocks[3], 2))) == nil)
   }
 
   // MARK: Invalid evidence

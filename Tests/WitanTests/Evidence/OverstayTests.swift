@@ -22,9 +22,10 @@ struct OverstayTests {
 
   private var end: SignedStatement { vote(.checkpoint, at: 64, change.certificate.summary.digest) }
 
-  @Test("A vote after the certified end of its signer's term convicts")
+  @Test("Only a vote after the certified end of its signer's term convicts")
   func convicts() throws {
     let state = change.certificate.summary
+    // A vote after the certified end of its signer's term convicts.
     for kind in [StatementKind.prePrepare, .prepare, .commit, .checkpoint] {
       let proof = Evidence.overstay(vote: vote(kind, at: 65), end: end, state: state)
       try proof.verify(network.genesis, scheme: network.scheme)
@@ -32,11 +33,7 @@ struct OverstayTests {
         key: network.signer(2).publicKey, chain: network.chain, scheme: network.scheme)
       #expect(proof.culprit == 2)
     }
-  }
-
-  @Test("Votes within the term, from the next epoch, or without a signed end don't convict")
-  func acquits() throws {
-    let state = change.certificate.summary
+    // Votes within the term, from the next epoch, or without a signed end don't convict.
     func fault(
       _ vote: SignedStatement, _ end: SignedStatement, _ state: CheckpointSummary
     ) -> EvidenceFault? {

@@ -24,32 +24,21 @@ import Testing
     { $0 == 1 ? seat : $0 == seat ? 1 : $0 }
   }
 
-  @Test func `backups are equivalent`() throws {
-    let slot = try OneSlot(blocks: 1)
-    let first = try LocalAutomaton(slot, seat: 1, events: Self.events(blocks: 1))
-    for seat in [2, 3] {
-      let renamed = first.renamed(Self.exchange(seat))
-      let other = try LocalAutomaton(slot, seat: seat, events: renamed.events)
-      #expect(other.standings == renamed.standings)
-      #expect(other.next == renamed.next)
-    }
-  }
-
-  @Test func `repeated messages have no effect`() throws {
-    let slot = try OneSlot(blocks: 1)
-    let backup = try LocalAutomaton(slot, seat: 1, events: Self.events(blocks: 1))
-    // A verdict isn't a message. It is refused before it was requested, and accepted afterwards.
-    #expect(backup.unrepeatable == [.verdict(block: 0)])
-    let leader = try LocalAutomaton(slot, seat: 0, events: Self.leaderEvents)
-    #expect(leader.unrepeatable == [])
-  }
-
   @Test func `F9, OSDI §4.2: correct replicas decide the leader's block in every order`() throws {
     let slot = try OneSlot(blocks: 1)
     let leader = try LocalAutomaton(slot, seat: 0, events: Self.leaderEvents)
     let backup = try LocalAutomaton(slot, seat: 1, events: Self.events(blocks: 1))
-    #expect(leader.faults == [])
-    #expect(backup.faults == [])
+    #expect(leader.faults == [] && backup.faults == [])
+    // The search relies on backups being equivalent.
+    for seat in [2, 3] {
+      let renamed = backup.renamed(Self.exchange(seat))
+      let other = try LocalAutomaton(slot, seat: seat, events: renamed.events)
+      #expect(other.standings == renamed.standings && other.next == renamed.next)
+    }
+    // It also relies on repeated messages having no effect. A verdict isn't a message: it is
+    // refused before it was requested, and accepted afterwards.
+    #expect(backup.unrepeatable == [.verdict(block: 0)] && leader.unrepeatable == [])
+
     let positions = [0: 0, 1: 1, 2: 2, 3: 3]
     let all = Interleavings(
       [Interleavings.Position(leader, positions: positions)]
@@ -76,14 +65,20 @@ import Testing
     let all = Interleavings(
       (1...3).map { .init(backup.renamed(Self.exchange($0)), positions: positions) })
     var decided: Set<Int> = []
+    var splits = 0
     for state in all.states {
-      let faces = all.faces(state)
       // A quorum of prepares for one block excludes one for the other, so even the locks agree.
-      let locks = Set(faces.compactMap(\.lock))
-      let here = Set(faces.compactMap(\.decided))
-      #expect(locks.union(here).count <= 1)
-      decided.formUnion(here)
+      var chosen: Int?
+      for face in all.faces(state) {
+        chosen = chosen ?? face.lock ?? face.decided
+        if let lock = face.lock, lock != chosen { splits += 1 }
+        if let block = face.decided {
+          if block != chosen { splits += 1 }
+          decided.insert(block)
+        }
+      }
     }
+    #expect(splits == 0)
     // The search covers decisions for each of the two.
     #expect(decided == [0, 1])
     #expect(all.states.count == 102_384)

@@ -52,6 +52,10 @@ struct Interleavings {
   /// Finds all states from the one in which nothing has happened, the first class at each place.
   init(_ positions: [Position]) {
     self.positions = positions
+    // The events that have an effect, by position and class.
+    let effective = positions.map { position in
+      position.next.enumerated().map { own, row in row.indices.filter { row[$0] != own } }
+    }
     var seen: Set<Int> = [0]
     var open = [0]
     while let code = open.popLast() {
@@ -61,7 +65,7 @@ struct Interleavings {
       var unit = 1
       for (position, index) in positions.enumerated() {
         let row = index.next[state[position]]
-        for event in row.indices where row[event] != state[position] {
+        for event in effective[position][state[position]] {
           if let need = index.needs[event],
             !positions[need.place].faces[state[need.place]].sent.contains(need.sent)
           {

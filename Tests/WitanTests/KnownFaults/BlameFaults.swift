@@ -53,19 +53,22 @@ struct BlameFaults {
 
   // Red if requests that await admission may take all the room.
   @Test(
-    "F44: requests that await admission leave room for others",
-    arguments: [[0], [0, 1, 2, 3]])
-  func f44FullOfClaims(receivers: [Int]) throws {
-    var cluster = try ManualCluster()
-    let claims = (0..<UInt64(Mempool.countLimit)).map { cluster.request(1, by: 100 + $0) }
-    for index in receivers {
-      for claim in claims {
-        _ = try? cluster.nodes[index].host.engine.mempool.add(claim, at: cluster.now)
+    "F44: requests that await admission leave room for others")
+  func f44FullOfClaims() throws {
+    var full = try ManualCluster()
+    let claims = (0..<UInt64(Mempool.countLimit)).map { full.request(1, by: 100 + $0) }
+    // First only the leader is full, and then all replicas are.
+    for receivers in [[0], [1, 2, 3]] {
+      for index in receivers {
+        for claim in claims {
+          _ = try? full.nodes[index].host.engine.mempool.add(claim, at: full.now)
+        }
       }
+      var cluster = full
+      try cluster.submit(cluster.request(1), to: [1])
+      cluster.elapse(.seconds(10))
+      #expect(cluster.suspicions.isEmpty && cluster[1].executed == 1, "\(receivers)")
     }
-    try cluster.submit(cluster.request(1), to: [1])
-    cluster.elapse(.seconds(10))
-    #expect(cluster.suspicions.isEmpty && cluster[1].executed == 1)
   }
 
   // Red if the time for a request's admission counts against the leader.

@@ -44,7 +44,7 @@ struct BlockFaults {
         for index in 0...3 { cluster.suspectLeader(at: index) }
         cluster.delivers = { _ in true }
       }
-      cluster.elapse(.seconds(3))
+      cluster.elapse { $0.haveExecuted(SequenceNumber(number)) }
     }
     #expect(cluster[0].view > 2)
     #expect(cluster[0].stableCheckpoint?.sequence ?? 0 >= 28)

@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import WitanCrypto
 
@@ -9,22 +10,26 @@ import WitanCrypto
 /// Red if a record isn't written before the messages that depend on it, or isn't restored.
 @Suite("Known faults: crashes")
 struct CrashFaults {
-  private func expectNoContradiction(in run: ManualCluster, _ indices: [Int]) throws {
+  /// Outside a sweep it tries each `step`th case, so that the provocations rotate over the crashes.
+  private func expectNoContradiction(
+    in run: ManualCluster, _ indices: [Int], every step: Int = 1
+  ) throws {
     let verifier = try #require(
       run.correct.map { run[$0].verifier }.max { $0.latestEpoch < $1.latestEpoch })
-    for index in indices {
-      for count in 0...run.nodes[index].records.count {
-        for provocation in Provocation.allCases {
-          var cluster = try run.afterCrash(of: index, keeping: count)
-          try cluster.provoke(index, by: provocation, of: run)
-          // After another restart, the messages since the first one bind it too.
-          try cluster.restart(index)
-          try cluster.leadOnce(index)
-          let position = Comment("r\(index) after \(count) records, \(provocation)")
-          #expect(cluster.convictions(of: index, knowing: verifier).isEmpty, position)
-          #expect(cluster[index].invariantFault == nil, position)
-        }
+    let cases = indices.flatMap { index in
+      (0...run.nodes[index].records.count).flatMap { count in
+        Provocation.allCases.map { (index, count, $0) }
       }
+    }
+    for (index, count, provocation) in cases.sweep(every: step) {
+      var cluster = try run.afterCrash(of: index, keeping: count)
+      try cluster.provoke(index, by: provocation, of: run)
+      // After another restart, the messages since the first one bind it too.
+      try cluster.restart(index)
+      try cluster.leadOnce(index)
+      let position = Comment("r\(index) after \(count) records, \(provocation)")
+      #expect(cluster.convictions(of: index, knowing: verifier).isEmpty, position)
+      #expect(cluster[index].invariantFault == nil, position)
     }
   }
 
@@ -73,18 +78,13 @@ struct CrashFaults {
     return run
   }
 
-  @Test("F19: a new leader that crashes while it opens its view")
-  func f19NewLeader() throws {
-    let run = try viewChange()
-    try expectNoContradiction(in: run, [Int(run[0].currentLeader.rawValue)])
-  }
-
-  @Test("F19: a backup and the old leader that crash during a view change")
+  @Test("F19: the new leader, the old one and a backup that crash during a view change")
   func f19ViewChange() throws {
     let run = try viewChange()
     let leader = Int(run[0].currentLeader.rawValue)
+    try expectNoContradiction(in: run, [leader])
     #expect(leader != 0)
-    try expectNoContradiction(in: run, [0, leader == 3 ? 2 : 3])
+    try expectNoContradiction(in: run, [0, leader == 3 ? 2 : 3], every: 3)
   }
 
   @Test("F19: a replica that crashes around a checkpoint")
@@ -92,7 +92,7 @@ struct CrashFaults {
     var run = try ManualCluster()
     try run.execute(1...5)
     #expect(run[2].stableCheckpoint?.sequence == 4)
-    try expectNoContradiction(in: run, [0, 2])
+    try expectNoContradiction(in: run, [0, 2], every: 3)
   }
 
   @Test("F19: a replica that crashes while it fetches a state and votes on it")
@@ -105,7 +105,8 @@ struct CrashFaults {
     try run.execute(2...20, at: [0, 1, 2])
     run.inFlight = []
     run.delivers = { _ in true }
-    run.elapse(.seconds(60))
+    run.elapse { $0[3].executed == 20 }
+    run.elapse(.seconds(5))
     try run.submit(run.request(21))
     run.run()
     #expect(run[3].executed == 21)
@@ -114,7 +115,7 @@ struct CrashFaults {
         if case .transferEnded = $0 { true } else { false }
       })
     #expect(run.sent(.commit, by: 3).contains { $0.statement.sequence == 21 })
-    try expectNoContradiction(in: run, [3])
+    try expectNoContradiction(in: run, [3], every: 2)
   }
 
   @Test("F19: a replica that crashes during an epoch change")
@@ -122,7 +123,7 @@ struct CrashFaults {
     var run = try ManualCluster { $0.epochLength = 4 }
     try run.reconfigure(to: run.reweighted([2, 2, 2, 2]), until: 6)
     #expect(run.correct.allSatisfy { run[$0].epoch == 1 && run[$0].executed == 6 })
-    try expectNoContradiction(in: run, [0, 1, 2])
+    try expectNoContradiction(in: run, [0, 1, 2], every: 3)
   }
 
   // Red if an application that was restored from a state admits no requests.

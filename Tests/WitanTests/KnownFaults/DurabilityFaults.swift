@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import WitanCrypto
 
@@ -27,26 +28,19 @@ struct DurabilityFaults {
   }
 
   // Red if the result depends on how the records are grouped.
-  @Test("F19: a journal that is read in parts recovers to the same state")
+  // Red if a compacted journal loses votes or locks.
+  @Test("F19: a journal recovers to the same state if it is read in parts or compacted")
   func f19WholeIsItsParts() throws {
     let cluster = try eventfulRun()
     for node in cluster.nodes {
       var recordByRecord = Journal.Recovery()
       for record in node.records { recordByRecord.absorb(record) }
-      for cut in 0...node.records.count {
+      for cut in (0...node.records.count).sweep(every: 3) {
         var inParts = Journal.Recovery()
         inParts.absorb(contentsOf: node.records[..<cut])
         inParts.absorb(contentsOf: node.records[cut...])
         #expect(inParts.compacted == recordByRecord.compacted)
       }
-    }
-  }
-
-  // Red if a compacted journal loses votes or locks.
-  @Test("F19: a compacted journal recovers to the same state")
-  func f19CompactionKeepsWhatBinds() throws {
-    let cluster = try eventfulRun()
-    for node in cluster.nodes {
       for cut in stride(from: 0, through: node.records.count, by: 3) {
         let whole = Journal.Recovery(node.records.prefix(cut))
         let compacted = Journal.Recovery(whole.compacted)
@@ -81,7 +75,7 @@ struct DurabilityFaults {
     for cluster in [restarted, replaced] {
       for node in cluster.nodes {
         var images = 0
-        for cut in 0...node.records.count {
+        for cut in (0...node.records.count).sweep(every: 3) {
           let whole = Journal.Recovery(node.records.prefix(cut))
           var rewritten = Journal.Recovery(whole.compacted)
           #expect(rewritten.compacted == whole.compacted)

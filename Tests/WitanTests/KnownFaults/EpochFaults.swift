@@ -15,7 +15,7 @@ struct EpochFaults {
     #expect(cluster.correct.map { cluster[$0].epoch } == [1, 1, 0])
     cluster.delivers = { _ in true }
     try cluster.submit(cluster.request(5))
-    cluster.elapse(.seconds(60))
+    cluster.elapse { $0.haveExecuted(5) }
     #expect(cluster.correct.map { cluster[$0].epoch } == [1, 1, 1])
     #expect(cluster.correct.map { cluster[$0].executed } == [5, 5, 5])
   }
@@ -34,7 +34,7 @@ struct EpochFaults {
     #expect(cluster[3].executed == 2)
     try cluster.execute(4...8, at: [0, 1, 2])
     cluster.delivers = { _ in true }
-    cluster.elapse(.seconds(60))
+    cluster.elapse { $0.haveExecuted(8) }
     #expect(cluster.correct.map { cluster[$0].epoch } == [1, 1, 1, 1])
     #expect(cluster.correct.map { cluster[$0].executed } == [8, 8, 8, 8])
   }
@@ -60,7 +60,7 @@ struct EpochFaults {
     }
     #expect(cluster[3].executed == 4, "the other blocks wait for the epoch")
     cluster.delivers = { _ in true }
-    cluster.elapse(.seconds(60))
+    cluster.elapse { $0[3].executed == 12 }
     #expect(cluster[3].epoch == 1 && cluster[3].executed == 12)
     #expect(!cluster.hasDiverged(3))
   }
@@ -104,12 +104,12 @@ struct EpochFaults {
     try cluster.reconfigure(to: cluster.reweighted([1, 1, 1, 1, 1]), until: 6, at: [0, 1, 2, 3])
     cluster.elapse(.seconds(1))
     try cluster.restart(4)
-    cluster.elapse(.seconds(60))
+    cluster.elapse { $0[4].executed == 6 }
     #expect(cluster[4].epoch == 1 && cluster[4].executed == 6)
     // Its vote counts: four of five are needed, and one is down.
     cluster.crash(3)
     try cluster.submit(cluster.request(7), to: [0, 1, 2, 4])
-    cluster.elapse(.seconds(60))
+    cluster.elapse { $0.haveExecuted(7, [0, 1, 2, 4]) }
     #expect(cluster.haveExecuted(7, [0, 1, 2, 4]))
   }
 
@@ -129,7 +129,8 @@ struct EpochFaults {
         try cluster.submit(cluster.request(number))
       }
       // An epoch whose first leader is down needs time.
-      if cluster[0].currentLeader == 3 { cluster.elapse(.seconds(20)) } else { cluster.run() }
+      cluster.run()
+      cluster.elapse(atMost: .seconds(20)) { $0[0].executed.rawValue == number }
     }
     #expect(cluster[0].epoch == Epoch(epochs))
     // It learns the present members and crashes again before it has a state of theirs.
@@ -142,7 +143,7 @@ struct EpochFaults {
     }
     cluster.delivers = { _ in true }
     try cluster.restart(3)
-    cluster.elapse(.seconds(60))
+    cluster.elapse { $0[3].executed == $0[0].executed && $0[3].epoch == Epoch(epochs) }
     #expect(cluster[3].epoch == Epoch(epochs))
     #expect(cluster[3].executed == cluster[0].executed)
   }

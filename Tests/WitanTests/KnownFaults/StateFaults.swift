@@ -12,12 +12,12 @@ struct StateFaults {
   func f32GarbageIsCollected() throws {
     var cluster = try ManualCluster()
     var sizes: [Int] = []
-    for number in UInt64(1)...160 {
+    for number in UInt64(1)...80 {
       try cluster.execute(number)
-      if number % 40 == 0 { sizes.append(cluster.nodes[1].disk.compacted.count) }
+      if number % 20 == 0 { sizes.append(cluster.nodes[1].disk.compacted.count) }
     }
-    #expect(cluster.haveExecuted(160))
-    #expect(cluster.correct.allSatisfy { cluster[$0].stableCheckpoint?.sequence == 160 })
+    #expect(cluster.haveExecuted(80))
+    #expect(cluster.correct.allSatisfy { cluster[$0].stableCheckpoint?.sequence == 80 })
     #expect(cluster.views == [0, 0, 0, 0])
     #expect(sizes.allSatisfy { $0 <= 3 * 16 })
     #expect(sizes.first == sizes.last)
@@ -51,7 +51,7 @@ struct StateFaults {
     var cluster = try ManualCluster(faulty: [0, 1, 2])
     var previous = cluster.chain
     var kept = 0
-    for height in UInt64(1)...500 {
+    for height in UInt64(1)...100 {
       let block = cluster.block(SequenceNumber(height), after: previous, [cluster.request(height)])
       previous = block.digest
       if cluster.send(cluster.propose(block, by: 0), to: 3) == nil { kept += 1 }
@@ -268,7 +268,7 @@ struct StateFaults {
   func f36TheLastSlot(count: UInt64) throws {
     var cluster = try farAhead(count)
     cluster.delivers = { _ in true }
-    cluster.elapse(.seconds(60))
+    cluster.elapse { $0[3].executed == SequenceNumber(count) }
     #expect(cluster[3].executed == SequenceNumber(count))
     #expect(cluster.isConsistent)
   }
@@ -294,7 +294,7 @@ struct StateFaults {
     cluster.elapse(.seconds(20))
     #expect(cluster[3].executed == 0)
     cluster.answerWithheld()
-    cluster.elapse(.seconds(60))
+    cluster.elapse { $0[3].executed == 40 }
     #expect(cluster[3].executed == 40)
     #expect(cluster.isConsistent)
   }

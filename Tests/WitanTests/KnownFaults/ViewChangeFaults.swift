@@ -17,7 +17,8 @@ struct ViewChangeFaults {
     // r2 is cut off, and the view changes with r3, which has no checkpoint.
     cluster.delivers = { $0.to != 2 && $0.from != 2 }
     try cluster.submit(cluster.request(7))
-    cluster.elapse(.seconds(60))
+    cluster.elapse { $0.haveExecuted(7, [0, 1, 3]) }
+    cluster.elapse(.seconds(10))
     #expect(cluster.haveExecuted(7, [0, 1, 3]))
     #expect([0, 1, 3].allSatisfy { cluster[$0].view == cluster[0].view })
     #expect(cluster[0].view < 4, "no endless view changes")

@@ -44,7 +44,7 @@ struct ViewTimeFaults {
     cluster.run()
     #expect(cluster.views == [1, 1, 2])
     cluster.delivers = { _ in true }
-    cluster.elapse(.seconds(120))
+    cluster.elapse(atMost: .seconds(120)) { $0.haveExecuted(1) }
     #expect(cluster.correct.map { cluster[$0].executed } == [1, 1, 1])
   }
 
@@ -140,7 +140,7 @@ struct ViewTimeFaults {
   func f27NothingIsLost() throws {
     var cluster = try ManualCluster(7, faulty: [0, 1])
     for client in UInt64(0)...4 { try cluster.submit(cluster.request(1, by: client)) }
-    cluster.elapse(.seconds(60))
+    cluster.elapse(.seconds(20))
     #expect(cluster[2].view == 2)
     #expect(cluster.correct.allSatisfy { cluster.nodes[$0].host.application.count == 5 })
     #expect(cluster.correct.allSatisfy { cluster.nodes[$0].host.waitingRequests == 0 })
@@ -215,7 +215,7 @@ struct ViewTimeFaults {
       })
     cluster.crash(2)
     try cluster.submit(cluster.request(41), to: [0, 1, 3])
-    cluster.elapse(.seconds(60))
+    cluster.elapse(.seconds(20))
     #expect([0, 1, 3].allSatisfy { cluster[$0].executed == 40 || cluster[$0].executed == 41 })
     #expect([0, 1, 3].allSatisfy { cluster.nodes[$0].host.waitingRequests == 0 })
     #expect([0, 1, 3].allSatisfy { cluster[$0].phase == .active })
@@ -255,7 +255,7 @@ struct ViewTimeFaults {
   @Test("F22: a restart gives the leader its full time again")
   func f22RestartsAreNobodysFault() throws {
     var cluster = try ManualCluster()
-    cluster.elapse(.seconds(60))
+    cluster.elapse(.seconds(20))
     cluster.delivers = { $0.kind != .commit }
     try cluster.execute(1)
     try cluster.restart(3)

@@ -35,7 +35,7 @@ import WitanCrypto
     var cluster = try ManualCluster()
     for number in UInt64(1)...9 {
       try cluster.submit(cluster.request(number))
-      cluster.elapse(.seconds(20))
+      cluster.elapse(.seconds(10))
       // Each request counts as an eighth of a turn.
       #expect(cluster.views.allSatisfy { $0 == (number < 8 ? 0 : 1) })
     }

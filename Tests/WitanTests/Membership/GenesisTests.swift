@@ -28,7 +28,15 @@ import WitanCrypto
     }
   }
 
-  @Test("Members")
+  private func expect(
+    _ expected: String?, sourceLocation: SourceLocation = #_sourceLocation,
+    _ change: (inout Parameters) -> Void
+  ) {
+    let found = reason(change)
+    #expect(found == expected, sourceLocation: sourceLocation)
+  }
+
+  @Test("Members, name and application data must be within their limits")
   func members() {
     #expect(reason(members: []) == "there are no members; add at least one")
     #expect(
@@ -50,10 +58,7 @@ import WitanCrypto
     #expect(
       reason(members: (0..<4_097).map { member($0) })
         == "4097 members exceed the limit of 4096")
-  }
 
-  @Test("Name and application data")
-  func texts() {
     #expect(reason(name: String(repeating: "n", count: 256)) == nil)
     #expect(
       reason(name: String(repeating: "é", count: 129))
@@ -64,71 +69,60 @@ import WitanCrypto
         == "the application's data has 65537 bytes; at most 65536 are allowed")
   }
 
-  @Test("Checkpoint interval, window and epoch length (OSDI §4.3)")
-  func spans() {
+  @Test("Each parameter must be within its range (OSDI §4.3)")
+  func ranges() {
     let interval = "checkpointInterval must be from 1 to 65536 sequences"
-    #expect(reason { $0.checkpointInterval = 0 } == interval)
-    #expect(reason { $0.checkpointInterval = 65_537 } == interval)
-    #expect(reason { $0.checkpointInterval = .max } == interval)
+    expect(interval) { $0.checkpointInterval = 0 }
+    expect(interval) { $0.checkpointInterval = 65_537 }
+    expect(interval) { $0.checkpointInterval = .max }
     let window = "window must be at least two checkpoint intervals and at most 65536"
-    #expect(reason { $0.window = 128 } == nil)
-    #expect(reason { $0.window = 127 } == window)
-    #expect(reason { $0.window = 0 } == window)
-    #expect(reason { $0.window = 65_537 } == window)
+    expect(nil) { $0.window = 128 }
+    expect(window) { $0.window = 127 }
+    expect(window) { $0.window = 0 }
+    expect(window) { $0.window = 65_537 }
     let epoch = "epochLength must be a multiple of checkpointInterval, or 0 for never"
-    #expect(reason { $0.epochLength = 640 } == nil)
-    #expect(reason { $0.epochLength = 1 } == epoch)
-    #expect(reason { $0.epochLength = .max } == epoch)
-  }
+    expect(nil) { $0.epochLength = 640 }
+    expect(epoch) { $0.epochLength = 1 }
+    expect(epoch) { $0.epochLength = .max }
 
-  @Test("Limits of blocks, requests and replies")
-  func limits() {
     let requests = "blockRequestLimit must be from 1 to 65536"
-    #expect(reason { $0.blockRequestLimit = 0 } == requests)
-    #expect(reason { $0.blockRequestLimit = 65_537 } == requests)
+    expect(requests) { $0.blockRequestLimit = 0 }
+    expect(requests) { $0.blockRequestLimit = 65_537 }
     let bytes = "blockByteLimit must be from 1 to 8388608 bytes"
-    #expect(reason { $0.blockByteLimit = 0 } == bytes)
-    #expect(reason { $0.blockByteLimit = 8_388_609 } == bytes)
+    expect(bytes) { $0.blockByteLimit = 0 }
+    expect(bytes) { $0.blockByteLimit = 8_388_609 }
     let request = "requestByteLimit must be from 321 to blockByteLimit"
-    #expect(reason { $0.requestByteLimit = 320 } == request)
-    #expect(reason { $0.blockByteLimit = 65_535 } == request)
+    expect(request) { $0.requestByteLimit = 320 }
+    expect(request) { $0.blockByteLimit = 65_535 }
     let reply = "replyByteLimit must be from 1 to 65536 bytes"
-    #expect(reason { $0.replyByteLimit = 0 } == reply)
-    #expect(reason { $0.replyByteLimit = 65_537 } == reply)
-  }
+    expect(reply) { $0.replyByteLimit = 0 }
+    expect(reply) { $0.replyByteLimit = 65_537 }
 
-  @Test("Session limit and horizon")
-  func sessions() {
     let limit =
       "sessionLimit must be from 1 to 1048576, and that many sessions with replies of "
       + "replyByteLimit must fit in 2^30 bytes"
-    #expect(reason { $0.sessionLimit = 0 } == limit)
-    #expect(reason { $0.sessionLimit = 1_048_577 } == limit)
-    #expect(reason { ($0.sessionLimit, $0.replyByteLimit) = (16_384, 65_536) } == limit)
-    #expect(reason { ($0.sessionLimit, $0.replyByteLimit) = (16_384, 65_450) } == nil)
-    #expect(reason { ($0.sessionLimit, $0.replyByteLimit) = (1_048_576, 900) } == nil)
+    expect(limit) { $0.sessionLimit = 0 }
+    expect(limit) { $0.sessionLimit = 1_048_577 }
+    expect(limit) { ($0.sessionLimit, $0.replyByteLimit) = (16_384, 65_536) }
+    expect(nil) { ($0.sessionLimit, $0.replyByteLimit) = (16_384, 65_450) }
+    expect(nil) { ($0.sessionLimit, $0.replyByteLimit) = (1_048_576, 900) }
     let horizon = "sessionHorizon must be from window to 2^40 sequences"
-    #expect(reason { $0.sessionHorizon = 127 } == horizon)
-    #expect(reason { $0.sessionHorizon = 128 } == nil)
-    #expect(reason { $0.sessionHorizon = 1 << 40 + 1 } == horizon)
-  }
+    expect(horizon) { $0.sessionHorizon = 127 }
+    expect(nil) { $0.sessionHorizon = 128 }
+    expect(horizon) { $0.sessionHorizon = 1 << 40 + 1 }
 
-  @Test("The view time-out")
-  func viewTimeout() {
     let viewTimeout =
       "viewTimeout must be at least minimumViewTimeout (itself above 0) and at most maximumViewTimeout, "
       + "and that at most a day"
-    #expect(reason { ($0.minimumViewTimeout, $0.batchDelay) = (0, 0) } == viewTimeout)
-    #expect(reason { $0.viewTimeout = .milliseconds(199) } == viewTimeout)
-    #expect(reason { $0.viewTimeout = .seconds(121) } == viewTimeout)
-    #expect(reason { $0.maximumViewTimeout = .seconds(86_401) } == viewTimeout)
-    #expect(reason { $0.maximumViewTimeout = Micros(.max) } == viewTimeout)
-    #expect(
-      reason { $0.batchDelay = .milliseconds(201) }
-        == "batchDelay must be at most minimumViewTimeout")
+    expect(viewTimeout) { ($0.minimumViewTimeout, $0.batchDelay) = (0, 0) }
+    expect(viewTimeout) { $0.viewTimeout = .milliseconds(199) }
+    expect(viewTimeout) { $0.viewTimeout = .seconds(121) }
+    expect(viewTimeout) { $0.maximumViewTimeout = .seconds(86_401) }
+    expect(viewTimeout) { $0.maximumViewTimeout = Micros(.max) }
+    expect("batchDelay must be at most minimumViewTimeout") { $0.batchDelay = .milliseconds(201) }
   }
 
-  @Test("An encoded genesis is refused for the same reasons")
+  @Test("An encoded genesis is refused for the same reasons, or for a name that isn't UTF-8")
   func reading() throws {
     var genesis = try Network(2).genesis.encoded
     let window = Parameters().window.littleEndian
@@ -155,11 +149,8 @@ import WitanCrypto
     #expect(throws: Malformed.notCanonical("membership")) {
       try Membership(decoding: writer.bytes)
     }
-  }
 
-  @Test("A name that isn't UTF-8 is refused")
-  func names() throws {
-    var genesis = try Network(1).genesis.encoded
+    genesis = try Network(1).genesis.encoded
     genesis[5] = 0xff
     #expect(throws: Malformed.invalid("genesis' name")) { try Genesis(decoding: genesis) }
   }

@@ -142,7 +142,7 @@ import WitanDraw
     }
   }
 
-  @Test("Sets of the same seats are equal, whatever their capacity")
+  @Test("Capacity affects neither equality nor the seats beyond it")
   func equality() {
     var small = SeatSet()
     var large = SeatSet(capacity: 1_000)
@@ -155,10 +155,7 @@ import WitanDraw
     #expect(small != large && large != small)
     large.remove(Seat(900))
     #expect(small == large)
-  }
 
-  @Test("Seats beyond the capacity are absent and can be removed")
-  func beyond() {
     var set = SeatSet(capacity: 64)
     #expect(!set.contains(Seat(64)) && !set.contains(Seat(1 << 40)))
     set.remove(Seat(1 << 40))

@@ -25,7 +25,7 @@ import WitanCrypto
     try Network(powers: weights).members
   }
 
-  @Test("Two quorums share more than the fault bound, for all weights up to seven members")
+  @Test("TOCS §4.1: two quorums share more than the fault bound, and the correct members form one")
   func intersection() throws {
     #expect(Self.weightings.count == 119)
     for weights in Self.weightings {
@@ -38,14 +38,6 @@ import WitanCrypto
           Issue.record("\(weights): \(first) and \(second) share too little")
         }
       }
-    }
-  }
-
-  @Test("The correct members form a quorum, whichever are faulty (TOCS §4.1)")
-  func availability() throws {
-    for weights in Self.weightings {
-      let quorum = try Self.membership(weights).quorum
-      let weighs = Self.subsetWeights(weights)
       let all = weighs.count - 1
       #expect(3 * quorum.faultBound.rawValue < weighs[all])
       for faulty in weighs.indices where weighs[faulty] <= quorum.faultBound.rawValue {
@@ -82,8 +74,8 @@ import WitanCrypto
     }
   }
 
-  @Test("The largest weights don't overflow")
-  func largeWeights() {
+  @Test("The largest weights don't overflow, and an empty set isn't a quorum")
+  func extremes() {
     let most = UInt64.max
     for total in [most, most - 1, most - 2, most / 2, most / 2 + 1, 1 << 62, 3, 2, 1] {
       let quorum = Quorum(total: VotingPower(total))
@@ -93,10 +85,7 @@ import WitanCrypto
       #expect(threshold == (UInt128(total) + bound) / 2 + 1)
       #expect(2 * threshold > UInt128(total) + bound && threshold <= UInt128(total) - bound)
     }
-  }
 
-  @Test("An empty set isn't a quorum")
-  func empty() {
     #expect(!Quorum(total: 0).isReached(by: 0))
     #expect(Quorum(total: 0).faultBound == 0)
     #expect(!Quorum(total: 1).isReached(by: 0) && Quorum(total: 1).isReached(by: 1))

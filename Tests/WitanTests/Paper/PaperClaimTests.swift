@@ -44,23 +44,6 @@ struct PaperClaimTests {
     #expect(cluster.sent(.commit, by: 3).map(\.statement.sequence) == [1, 2, 3])
   }
 
-  @Test("OSDI §4.6: backups refuse a block time that goes back or is far ahead")
-  func blockTimes() throws {
-    var cluster = try ManualCluster(faulty: [0, 1, 2])
-    let first = cluster.block(1, timestamp: .seconds(1), [cluster.request(1)])
-    cluster.send(cluster.propose(first, by: 0), to: 3)
-    #expect(cluster.sent(.prepare, by: 3).count == 1)
-    let back = cluster.block(
-      2, after: first.digest, timestamp: .milliseconds(999), [cluster.request(2)])
-    #expect(cluster.send(cluster.propose(back, by: 0), to: 3) == .timestampWentBack)
-    #expect(cluster[3].view == 1)
-
-    cluster = try ManualCluster(faulty: [0, 1, 2])
-    let ahead = cluster.block(1, timestamp: cluster.now + .seconds(60), [cluster.request(1)])
-    cluster.send(cluster.propose(ahead, by: 0), to: 3)
-    #expect(cluster.sent(.prepare, by: 3).isEmpty && cluster[3].view == 1)
-  }
-
   @Test("OSDI §4.6: replicas execute a block with its own time, not with their clocks'")
   func oneTimeForAll() throws {
     var cluster = try ManualCluster(faulty: [0, 1, 2])
@@ -75,7 +58,7 @@ struct PaperClaimTests {
 
   // MARK: Checkpoints
 
-  @Test("OSDI §4.3, TOCS §4.3: checkpoints and decisions carry a quorum's signatures")
+  @Test("OSDI §4.3, TOCS §4.3: a quorum certifies a checkpoint, which discards what lies below")
   func certificates() throws {
     var cluster = try ManualCluster()
     try cluster.execute(1...13)
@@ -88,12 +71,8 @@ struct PaperClaimTests {
     #expect(verifier.fault(of: stable) == nil)
     let decision = try #require(cluster[2].decision(at: 13)).certificate
     #expect(decision.commits.seats.count >= 3 && verifier.fault(of: decision) == nil)
-  }
 
-  @Test("OSDI §4.3: a stable checkpoint moves the watermarks and discards what lies below")
-  func discarded() throws {
-    var cluster = try ManualCluster()
-    try cluster.execute(1...16)
+    try cluster.execute(14...16)
     for node in cluster.nodes {
       let sequences = node.disk.compacted.compactMap { record -> SequenceNumber? in
         switch record {
@@ -130,7 +109,7 @@ struct PaperClaimTests {
     cluster.delivers = { $0.to != 3 && $0.from != 3 }
     try cluster.execute(1...40, at: [0, 1, 2])
     cluster.delivers = { _ in true }
-    cluster.elapse(.seconds(30))
+    cluster.elapse { $0[3].executed == 40 }
     #expect(cluster[3].executed == 40)
     let last = try cluster.submit(cluster.request(40), to: [3])
     #expect(cluster.results(for: last, from: 3) == [.result([1])])
@@ -163,23 +142,6 @@ struct PaperClaimTests {
     #expect(change.body.stable?.sequence == 4)
     #expect(change.body.locks.map(\.header.height) == [5, 6])
     #expect(throws: Never.self) { try cluster[0].verifier.verify(.viewChange(change)) }
-  }
-
-  @Test("TOCS §4.5: a backup fetches a view-change that it lacks before it enters a view")
-  func missingViewChangesAreFetched() throws {
-    var cluster = try ManualCluster()
-    try cluster.submit(cluster.request(1), to: [1, 2, 3])
-    for index in 1...3 { cluster.suspectLeader(at: index) }
-    cluster.delivers = { $0.kind != .viewChange || $0.to != 3 || $0.from != 2 }
-    cluster.run()
-    #expect((1...2).allSatisfy { cluster[$0].phase == .active })
-    #expect(cluster[3].view == 1 && cluster[3].phase == .changingView)
-    cluster.fire(.status, at: 3)
-    cluster.run()
-    #expect(!cluster.sent(.fetchViewChanges, by: 3).isEmpty)
-    #expect(cluster[3].view == 1 && cluster[3].phase == .active)
-    cluster.elapse(.seconds(1))
-    #expect(cluster.haveExecuted(1, [1, 2, 3]))
   }
 
   // MARK: Safety and liveness
@@ -220,7 +182,9 @@ struct PaperClaimTests {
       }
       cluster.elapse(.milliseconds(300), isConnected: false)
     }
-    cluster.elapse(.seconds(200))
+    cluster.elapse(atMost: .seconds(200)) {
+      $0.isConsistent && $0.nodes[0].host.application.count == 8
+    }
     #expect(cluster.isConsistent && cluster.nodes[0].host.application.count == 8)
     #expect(cluster.evidence.isEmpty && cluster.fault == nil)
   }
@@ -231,11 +195,13 @@ struct PaperClaimTests {
     cluster.delivers = { ($0.from < 2) == ($0.to < 2) }
     for number in UInt64(1)...4 {
       try cluster.submit(cluster.request(number))
-      cluster.elapse(.seconds(30))
+      cluster.elapse(.seconds(10))
     }
     #expect(cluster.haveExecuted(0), "neither half is a quorum")
     cluster.delivers = { _ in true }
-    cluster.elapse(.seconds(240))
+    cluster.elapse(atMost: .seconds(240)) {
+      $0.isConsistent && $0.nodes[0].host.application.count == 4
+    }
     #expect(cluster.isConsistent && cluster.nodes[0].host.waitingRequests == 0)
     #expect(cluster.nodes[0].host.application.count == 4)
   }

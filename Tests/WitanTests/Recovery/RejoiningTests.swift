@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import WitanCrypto
 
@@ -21,18 +22,21 @@ struct RejoiningTests {
   }
 
   // Red if it votes at once, or forgets at the next restart that it must not.
-  @Test("They contradict nothing that they signed before", arguments: Provocation.allCases)
-  func noContradiction(provocation: Provocation) throws {
+  @Test("They contradict nothing that they signed before")
+  func noContradiction() throws {
     for run in try Self.runs() {
       for index in 0...3 {
-        var cluster = run
-        for other in 0...3 where other != index { cluster.crash(other) }
-        try cluster.restartWithoutDisk(index)
-        try cluster.provoke(index, by: provocation, of: run)
-        try cluster.restart(index)
-        try cluster.leadOnce(index)
-        #expect(cluster.convictions(of: index, knowing: run[index].verifier).isEmpty)
-        #expect(cluster[index].invariantFault == nil)
+        for provocation in Provocation.allCases {
+          var cluster = run
+          for other in 0...3 where other != index { cluster.crash(other) }
+          try cluster.restartWithoutDisk(index)
+          try cluster.provoke(index, by: provocation, of: run)
+          try cluster.restart(index)
+          try cluster.leadOnce(index)
+          #expect(
+            cluster.convictions(of: index, knowing: run[index].verifier).isEmpty, "\(provocation)")
+          #expect(cluster[index].invariantFault == nil, "\(provocation)")
+        }
       }
     }
   }
@@ -40,7 +44,8 @@ struct RejoiningTests {
   // Red if the rejoining ends too early, or never.
   @Test(
     "They follow the others, and vote again once that is safe",
-    arguments: [[1, 1, 1, 1], [1, 1, 1, 1, 1, 1, 1], [9, 2, 2, 1]] as [[VotingPower]])
+    arguments: ([[1, 1, 1, 1], [1, 1, 1, 1, 1, 1, 1], [9, 2, 2, 1]] as [[VotingPower]]).sweep(
+      every: 2))
   func votesAgain(powers: [VotingPower]) throws {
     var cluster = try ManualCluster(powers: powers)
     let last = powers.count - 1

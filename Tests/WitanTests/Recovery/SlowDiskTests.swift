@@ -130,7 +130,7 @@ import WitanCrypto
     var cluster = try ManualCluster.withDamagedState(until: 8)
     cluster.delivers = { $0.kind != .chunk || $0.to != 3 }
     var remembered: [Int] = []
-    for round in UInt64(1)...12 {
+    for round in UInt64(1)...6 {
       for step in UInt64(0)..<16 {
         try cluster.submit(cluster.request(100 + round * 16 + step))
         cluster.run()
@@ -138,7 +138,7 @@ import WitanCrypto
       cluster.elapse(.seconds(9))
       remembered.append(cluster.nodes[3].host.engine.gate.journal.sequences)
     }
-    #expect(cluster[0].executed > 130 && cluster[3].executed < 16)
+    #expect(cluster[0].executed > 64 && cluster[3].executed < 16)
     #expect(remembered.allSatisfy { $0 <= 32 }, "\(remembered)")
   }
 

@@ -139,7 +139,7 @@ import WitanDraw
 
   // MARK: Capacity
 
-  @Test("Equal sessions have equal roots, however they were reached")
+  @Test("A full table refuses new clients until a session expires")
   func room() {
     var table = table(sessions: 2, horizon: 128)
     execute(network.request(1, client: 0), at: 1, in: &table)

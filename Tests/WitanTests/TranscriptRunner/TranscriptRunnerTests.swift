@@ -73,14 +73,11 @@ import Testing
     #expect(error?.description == problem)
   }
 
-  @Test func `commands without a rule below are refused`() {
+  @Test func `a step without a rule below or a heading above is refused`() {
     let error = #expect(throws: TranscriptError.self) {
       try Transcript(file: "x.txt", text: "# H\n\nnetwork 4\ndeliver all\n")
     }
     #expect(error?.line == 3)
-  }
-
-  @Test func `a step before the first heading is refused`() {
     #expect(throws: TranscriptError.self) {
       try Transcript(file: "x.txt", text: "network 4\n----\n")
     }

@@ -51,15 +51,12 @@ import WitanCrypto
 
   // MARK: The view-changes
 
-  @Test("A quorum's view-changes open a view, in any order")
+  @Test("A quorum's view-changes open a view in any order, and fewer don't (F17)")
   func right() {
     #expect(rejection(changes) == nil)
     #expect(rejection(changes.reversed()) == nil)
     #expect(rejection(changes + [network.viewChange(to: 1, by: 3)]) == nil)
-  }
 
-  @Test("Fewer view-changes are refused (F17)")
-  func tooFew() {
     #expect(rejection([]) == .badNewView("too few view-changes"))
     #expect(rejection(Array(changes.dropLast())) == .badNewView("too few view-changes"))
   }
@@ -76,16 +73,15 @@ import WitanCrypto
       .newView(network.newView(1, from: light + [network.viewChange(to: 1, by: 3)])))
   }
 
-  @Test("Two view-changes of one member are refused (F17)")
-  func duplicates() {
+  @Test(
+    "Repeated and forged view-changes, and those of strangers or other views, are refused (F2, F3, F17)"
+  )
+  func invalidViewChanges() {
     let twice = Rejection.badNewView("a view-change counted twice")
     #expect(rejection([changes[0], changes[1], changes[1]]) == twice)
     #expect(rejection([changes[0], changes[2], network.viewChange(to: 1, by: 2)]) == twice)
     #expect(rejection(changes + [changes[0]]) == twice)
-  }
 
-  @Test("View-changes for another view or epoch are refused (F17)")
-  func otherViews() {
     let other = Rejection.badNewView("a view-change for another view")
     for view in [0, 2, View(.max)] {
       #expect(rejection([changes[0], changes[1], network.viewChange(to: view, by: 3)]) == other)
@@ -94,10 +90,7 @@ import WitanCrypto
     #expect(rejection([changes[0], changes[1], later]) == other)
     let status = network.seal(.status, changes[2].body, view: 1, by: 2)
     #expect(rejection([changes[0], changes[1], status]) == other)
-  }
 
-  @Test("Forged view-changes and those of strangers are refused (F2, F3, F17)")
-  func strangers() {
     #expect(
       rejection([changes[0], changes[1], network.viewChange(to: 1, by: 9)])
         == .badNewView("a view-change by a non-member"))
@@ -170,32 +163,22 @@ import WitanCrypto
 
   // MARK: Proposals
 
-  @Test("All selected blocks must be proposed in order")
+  @Test("The new leader must sign exactly the selected blocks, in order, for its view (F16, F30)")
   func proposals() {
     #expect(rejection(proposing: [blocks[0], blocks[1]]) == nil)
-  }
 
-  @Test("Missing and additional proposals are refused (F16)")
-  func droppedOrAdded() {
-    let wrong = Rejection.badNewView("the number of proposals")
-    #expect(rejection(proposing: []) == wrong)
-    #expect(rejection(proposing: [blocks[0]]) == wrong)
-    #expect(rejection(proposing: blocks) == wrong)
-  }
+    let miscounted = Rejection.badNewView("the number of proposals")
+    #expect(rejection(proposing: []) == miscounted)
+    #expect(rejection(proposing: [blocks[0]]) == miscounted)
+    #expect(rejection(proposing: blocks) == miscounted)
 
-  @Test("Replaced and reordered proposals are refused (F16)")
-  func substituted() {
     let wrong = Rejection.badNewView("a proposal of another block than the one selected")
     let fork = network.blocks(2, fork: 1)
     #expect(rejection(proposing: [fork[0], blocks[1]]) == wrong)
     #expect(rejection(proposing: [blocks[0], fork[1]]) == wrong)
     #expect(rejection(proposing: [blocks[1], blocks[0]]) == wrong)
     #expect(rejection(proposing: [blocks[0], network.block(2, requests: [])]) == wrong)
-  }
 
-  @Test("Proposals must be signed by the new leader for the new view (F30)")
-  func signedByAnother() {
-    let wrong = Rejection.badNewView("a proposal of another block than the one selected")
     #expect(rejection(proposing: [blocks[0], blocks[1]], signed: 0) == wrong)
     #expect(rejection(proposing: [blocks[0], blocks[1]], view: 0) == wrong)
     #expect(rejection(proposing: [blocks[0], blocks[1]], kind: .prepare) == wrong)

@@ -33,24 +33,20 @@ import WitanCrypto
     #expect(try network.verifier.verify(.request(network.request())).seat == nil)
   }
 
-  @Test("Statements from future epochs are refused")
-  func unknownEpoch() {
+  @Test(
+    "Statements from future epochs, of strangers, or signed for another are refused (F2, F3, TOCS §2)"
+  )
+  func signers() {
     for epoch in [1, Epoch(.max)] {
       let vote = network.vote(.prepare, for: block.digest, epoch: epoch, by: 1)
       #expect(rejection(of: .prepare(vote)) == .unknownEpoch(epoch))
     }
-  }
 
-  @Test("Statements of strangers are refused (F3)")
-  func notMember() {
     for id in [4, 1_000, ReplicaID(.max)] {
       let vote = network.vote(.commit, for: block.digest, by: id)
       #expect(rejection(of: .commit(vote)) == .notMember(id))
     }
-  }
 
-  @Test("A member can't sign for another (F2, TOCS §2)")
-  func wrongKey() {
     for id in network.ids {
       for other in network.ids where other != id {
         let vote = network.vote(.commit, for: block.digest, by: other)
@@ -152,7 +148,7 @@ import WitanCrypto
       rejection(network.block(proposer: 0, epoch: 1)) == .contradictory("the block's epoch"))
   }
 
-  @Test("A proposal needs requests, each once and signed by its client (F8, F12)")
+  @Test("A proposed or fetched block needs requests, each once and signed by its client (F8, F12)")
   func requests() {
     func rejection(_ requests: [Request]) -> Rejection? {
       self.rejection(of: .prePrepare(network.proposal(network.block(requests: requests))))
@@ -164,13 +160,10 @@ import WitanCrypto
       signature: right.signature)
     #expect(rejection([right, forged]) == .badClientSignature)
     #expect(rejection([right, right]) == .improper("a block with one request twice"))
-  }
 
-  @Test("Fetched blocks are verified like proposed ones")
-  func fetchedBlocks() {
-    #expect(rejection(of: .block(network.seal(.block, block, by: 3))) == nil)
+    #expect(self.rejection(of: .block(network.seal(.block, block, by: 3))) == nil)
     let empty = network.block(requests: [])
-    #expect(rejection(of: .block(network.seal(.block, empty, by: 3))) == .emptyBlock)
+    #expect(self.rejection(of: .block(network.seal(.block, empty, by: 3))) == .emptyBlock)
   }
 
   @Test("The network's limits are enforced")

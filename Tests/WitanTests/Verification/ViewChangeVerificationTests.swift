@@ -25,17 +25,14 @@ import WitanCrypto
     network.certificate(network.summary(after: blocks[0].header))
   }
 
-  @Test("Locks follow the genesis and may be from any earlier view")
+  @Test("Locks follow the genesis or the stable checkpoint, and may be from any earlier view")
   func chains() {
     #expect(rejection([]) == nil)
     let decided = Lock.committed(network.committed(blocks[2].header, view: 2), blocks[2].header)
     #expect(rejection([network.lock(blocks[0])]) == nil)
     #expect(
       rejection([network.lock(blocks[0], view: 2), network.lock(blocks[1]), decided]) == nil)
-  }
 
-  @Test("Locks follow the stable checkpoint")
-  func aboveCheckpoint() {
     let viewChange = network.viewChange(
       to: 1, by: 3, stable: stable, locks: [network.lock(blocks[1]), network.lock(blocks[2])])
     #expect(rejection(of: viewChange) == nil)
@@ -55,11 +52,8 @@ import WitanCrypto
     #expect(rejection([network.lock(blocks[1]), network.lock(blocks[0])]) == broken)
     #expect(rejection([network.lock(blocks[0]), network.lock(blocks[0])]) == broken)
     #expect(rejection([network.lock(fork[0]), network.lock(fork[1])]) == nil)
-  }
 
-  @Test("A lock needn't follow the block of the lock below")
-  func superseded() {
-    let fork = network.blocks(2, fork: 1)
+    // A lock needn't follow the block of the lock below.
     #expect(rejection([network.lock(blocks[0], view: 1), network.lock(fork[1])]) == nil)
     #expect(rejection([network.lock(blocks[0]), network.lock(fork[1], view: 1)]) == nil)
     #expect(rejection([network.lock(network.block(1, after: fork[0].digest))]) == nil)
@@ -68,18 +62,15 @@ import WitanCrypto
     #expect(rejection(of: overtaken) == nil)
   }
 
-  @Test("A lock must be from an earlier view (F18)")
-  func laterViews() {
+  @Test("A lock must be from an earlier view of the same epoch (F18)")
+  func laterViews() throws {
     for (view, next) in [(3, 3), (4, 3), (View(.max), View(.max)), (0, 0)] as [(View, View)] {
       #expect(
         rejection([network.lock(blocks[0], view: view)], to: next)
           == .contradictory("a lock's view"))
     }
     #expect(rejection([network.lock(blocks[0], view: 2)], to: View(.max)) == nil)
-  }
 
-  @Test("A lock must be from the same epoch")
-  func otherEpoch() throws {
     let block = network.block(epoch: 1)
     #expect(rejection([network.lock(block)]) == .contradictory("a lock's view"))
   }
