@@ -41,7 +41,7 @@ import Testing
   @Test func `there are nineteen commands, and an option has one kind of value in all`() {
     #expect(Program.witan.commands.count == 19)
     let options = Program.witan.syntax.tree.flatMap(\.options)
-    for (name, value) in [("cluster", "FOLDER"), ("limit", "TIME"), ("count", "N")] {
+    for (name, value) in [("cluster", "DIR"), ("limit", "TIME"), ("count", "N")] {
       #expect(Set(options.filter { $0.name == name }.map(\.placeholder)) == [value])
     }
     for adversary in NodeAdversary.allCases {

@@ -106,7 +106,7 @@ import WitanLedgerSimulation
   @Test func `a fork is reported with evidence`() {
     let text = Session(line: "simulate --faulty 2 --adversary equivocating-leader").output
     #expect(text.contains("\nsafe          no: "))
-    #expect(text.contains("\n  fork #1 at r2, "))
+    #expect(text.contains("\n  fork in block #1 at r2, "))
     #expect(text.contains("\nEvidence:\n  r0 "))
     #expect(text.contains("by an audit of the journals\n"))
   }

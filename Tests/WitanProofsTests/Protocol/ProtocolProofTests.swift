@@ -14,13 +14,15 @@ import Witan
     let five = proofs[4].details
     #expect(
       five == [
-        "f = 1, a quorum is 3", "only in A: 2", "only in B: 2", "in both: 1", "in neither: 0",
+        "f = 1, a quorum is 3", "only in quorum A: 2", "only in quorum B: 2", "in both: 1",
+        "in neither: 0",
       ])
     let run = proofs[6].details
     for value in ["a", "b"] { #expect(run.contains { $0.hasSuffix("decides \(value)") }) }
     #expect(run.count { $0.hasSuffix("is faulty") } <= 1)
     // The proof needs the rule for prepared certificates.
-    #expect(proofs[5].details[0].contains("it prepares again what a view-change shows"))
+    #expect(
+      proofs[5].details.contains { $0.contains("prepares again what a view-change shows") })
   }
 
   @Test func `replicas compute the proved formula`() {
