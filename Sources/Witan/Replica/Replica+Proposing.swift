@@ -16,6 +16,9 @@ struct Proposer: Sendable {
   /// that it accepts alone: after a refusal the next block has half as many, and after a valid
   /// block the limit doubles.
   var limit = UInt32.max
+  /// The requests of withdrawn blocks, which are proposed before any other. At the end of the queue,
+  /// one could be part of a refused block each time.
+  var withdrawn: [Request] = []
 
   mutating func recordValid() { limit = limit > .max / 2 ? .max : limit * 2 }
 
@@ -66,13 +69,21 @@ extension Replica {
   /// Asks the host for the requests of the next block, if this replica leads, has a free slot, and
   /// requests are waiting.
   mutating func askForRequests(into effects: inout Effects) {
-    guard proposer.demand.ready > 0, phase == .active, isLeader, execution.isTrusted,
+    guard proposer.demand.ready > 0 || !proposer.withdrawn.isEmpty, phase == .active, isLeader,
+      execution.isTrusted,
       !proposer.isAsking, !proposer.isWaiting || proposer.hasWaited, let index = nextToPropose
     else { return }
     // After a refusal, a block may be refused again, and would take the next ones along.
     guard proposer.limit > 1 || awaitedVerdicts.isEmpty else { return }
     // A block costs as much as many requests. These gather while an earlier block is undecided.
     let count = Int(min(parameters.blockRequestLimit, proposer.limit))
+    guard proposer.withdrawn.isEmpty else {
+      let requests = Array(proposer.withdrawn.prefix(count))
+      proposer.withdrawn.removeFirst(requests.count)
+      proposer.isAsking = true
+      _ = propose(requests, into: &effects)
+      return
+    }
     let gathers =
       parameters.batchDelay > 0 && proposer.demand.ready < count && index > firstUndecided
     if gathers, proposer.isWaiting { return }
@@ -141,9 +152,8 @@ extension Replica {
     let dropped = awaitedVerdicts.filter { $0.sequence >= first }
     awaitedVerdicts.removeAll { $0.sequence >= first }
     if !dropped.isEmpty { effects.append(.ask(.withdraw(dropped.map(\.digest)))) }
-    effects.append(.returned(requests))
-    // The requests have waited already.
-    (proposer.limit, proposer.hasWaited) = (UInt32(max(1, refused.count / 2)), true)
+    proposer.withdrawn = requests.dropFirst(refused.count == 1 ? 1 : 0) + proposer.withdrawn
+    proposer.limit = UInt32(max(1, refused.count / 2))
     if refused.count == 1 { effects.append(.discard(refused[0].digest)) }
   }
 }
