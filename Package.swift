@@ -5,7 +5,7 @@ import PackageDescription
 let package = Package(
   name: "Witan",
   products: [
-    .library(name: "Witan", targets: ["Witan", "WitanCrypto"]),
+    .library(name: "Witan", targets: ["Witan", "WitanCrypto", "WitanState"]),
     .library(name: "WitanProofs", targets: ["WitanProofs"]),
     .library(name: "WitanLedger", targets: ["WitanLedger"]),
     .library(name: "WitanRollup", targets: ["WitanRollup"]),
@@ -46,10 +46,12 @@ let package = Package(
     .systemLibrary(name: "CSQLite"),
     .systemLibrary(name: "CTransport"),
     .systemLibrary(name: "CZ3"),
+    .target(name: "CLMDB"),
     .target(name: "WitanText"),
     .target(name: "WitanDraw"),
     .target(name: "WitanCrypto", dependencies: ["CCrypto", "CSodium"]),
-    .target(name: "Witan", dependencies: ["WitanCrypto"]),
+    .target(name: "WitanState", dependencies: ["CCrypto", "WitanCrypto"]),
+    .target(name: "Witan", dependencies: ["WitanCrypto", "WitanState"]),
     .target(name: "WitanProofs", dependencies: ["CZ3", "Witan", "WitanCrypto"]),
     .target(name: "WitanLedger", dependencies: ["Witan", "WitanCrypto", "WitanProofs"]),
     .target(
@@ -83,7 +85,7 @@ let package = Package(
     .target(
       name: "WitanNode",
       dependencies: [
-        "Witan", "WitanClient", "WitanCrypto", "WitanText",
+        "CLMDB", "Witan", "WitanClient", "WitanCrypto", "WitanText",
         .product(name: "Logging", package: "swift-log", condition: .when(traits: ["Logging"])),
         .product(name: "Metrics", package: "swift-metrics", condition: .when(traits: ["Metrics"])),
         .product(
@@ -111,14 +113,11 @@ let package = Package(
       name: "WitanRollupNode",
       dependencies: ["WitanNode", "WitanRollup", "WitanService", "WitanText"],
       packageAccess: false),
-    .target(
-      name: "WitanLedgerStore",
-      dependencies: ["Witan", "WitanCrypto", "WitanEventFiles", "WitanEvents", "WitanLedger"]),
     .executableTarget(
       name: "WitanCommand",
       dependencies: [
         "Witan", "WitanClient", "WitanCrypto", "WitanDraw", "WitanEventFiles", "WitanEvents",
-        "WitanLedger", "WitanLedgerNode", "WitanLedgerSimulation", "WitanLedgerStore",
+        "WitanLedger", "WitanLedgerNode", "WitanLedgerSimulation",
         "WitanNetwork", "WitanNode", "WitanNodeProofs", "WitanProofs",
         "WitanReport", "WitanRollup", "WitanRollupNode", "WitanRollupSimulation", "WitanService",
         "WitanSimulation",
@@ -160,6 +159,9 @@ let package = Package(
     .testTarget(name: "WitanTestingTests", dependencies: ["WitanNodeTesting", "WitanTesting"]),
     .testTarget(name: "WitanCryptoTests", dependencies: ["WitanCrypto", "CSodium"]),
     .testTarget(
+      name: "WitanStateTests",
+      dependencies: ["PropertyKit", "WitanCrypto", "WitanDraw", "WitanState"]),
+    .testTarget(
       name: "WitanTests",
       dependencies: ["Sweeps", "PropertyKit", "Witan", "WitanCrypto", "WitanDraw"],
       resources: [.copy("Transcripts"), .copy("Golden")]),
@@ -169,9 +171,7 @@ let package = Package(
     .testTarget(
       name: "WitanLedgerTests",
       dependencies: [
-        "PropertyKit", "Sweeps", "Witan", "WitanCrypto", "WitanDraw", "WitanEventFiles",
-        "WitanEvents",
-        "WitanLedger", "WitanLedgerStore", "WitanProofs",
+        "PropertyKit", "Sweeps", "Witan", "WitanCrypto", "WitanDraw", "WitanLedger", "WitanProofs",
       ]),
     .testTarget(
       name: "WitanRollupTests",
@@ -253,7 +253,9 @@ let package = Package(
 )
 
 // A debug build of these takes twelve times as long for an attack.
-let simulated = ["Witan", "WitanCrypto", "WitanDraw", "WitanNetwork", "WitanSimulation"]
+let simulated = [
+  "Witan", "WitanCrypto", "WitanDraw", "WitanNetwork", "WitanSimulation", "WitanState",
+]
 for target in package.targets where simulated.contains(target.name) {
   let flags = ["-O", "-whole-module-optimization", "-disable-batch-mode", "-num-threads", "4"]
   target.swiftSettings = [.unsafeFlags(flags, .when(traits: ["Optimised"]))]

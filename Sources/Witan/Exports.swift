@@ -1,2 +1,3 @@
-// Digests, keys and signatures are part of nearly all types here: one import is enough.
+// Digests, keys, signatures and the state are part of nearly all types here: one import is enough.
 @_exported import WitanCrypto
+@_exported import WitanState

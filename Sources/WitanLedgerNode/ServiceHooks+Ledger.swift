@@ -66,23 +66,23 @@ extension NodeService<Ledger> {
     _ key: StateKey, _ arguments: RPCMethod.Arguments
   ) throws -> (record: Record?, proof: JSON) {
     let isCertified = arguments["certified"] == true
-    let (ledger, block, checkpoint) = try inspect {
-      host -> (Ledger?, SequenceNumber, CheckpointCertificate?) in
-      guard isCertified else { return (host.application, host.replica.executed, nil) }
+    let (state, block, checkpoint) = try inspect {
+      host -> (StateMap?, SequenceNumber, CheckpointCertificate?) in
+      guard isCertified else { return (host.application.state, host.replica.executed, nil) }
       let checkpoint = host.stableCheckpoint
       return (
         checkpoint.flatMap { host.state(at: $0.sequence) }, checkpoint?.sequence ?? 0, checkpoint
       )
     }
-    guard let ledger else {
+    guard let state else {
       throw RPCFailure.unavailable("this node has no certified state yet; leave out certified")
     }
+    let shown = try LedgerProof(of: key, in: state)
     let proof: JSON = [
-      "block": .unsigned(block.rawValue), "root": .hex(ledger.root.bytes),
-      "proof": .hex(try LedgerProof(of: key, in: ledger.tree).encoded),
-      "checkpoint": .optional(checkpoint) { .hex($0.encoded) },
+      "block": .unsigned(block.rawValue), "root": .hex(shown.root.bytes),
+      "proof": .hex(shown.encoded), "checkpoint": .optional(checkpoint) { .hex($0.encoded) },
     ]
-    return (try ledger.record(key), proof)
+    return (try shown.record(under: shown.root), proof)
   }
 
   fileprivate var getAccount: RPCMethod {

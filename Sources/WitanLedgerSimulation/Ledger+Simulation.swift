@@ -16,8 +16,6 @@ extension Cluster {
 extension Ledger: AccountingApplication {
   package var claimExaminer: (any ClaimExaminer)? { network?.examiner.map(LedgerExaminer.init) }
 
-  package var entryCount: Int { Int(clamping: tree.weight / 64) }
-
   package var lastTransition: (any Sendable)? { transition }
 
   package func blockAccount(of execution: Execution) -> BlockAccount {

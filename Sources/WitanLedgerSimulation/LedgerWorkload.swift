@@ -7,9 +7,9 @@ struct LedgerWorkload: Workload {
   func beginning(
     _ configuration: Cluster.Configuration, members: [Member], clients: [PublicKey],
     scheme: SignatureScheme
-  ) throws -> (Genesis, any StateMachine) {
+  ) throws -> (Genesis, any Replicated) {
     var ledgerGenesis = Self.ledgerGenesis(of: members, clients: clients)
-    ledgerGenesis.balances += (0..<configuration.accounts).compactMap { number in
+    ledgerGenesis.balances += (0..<configuration.entries).compactMap { number in
       let name = SHA256.hash(Array("account \(number)".utf8))
       return PublicKey(bytes: name.bytes).map { ($0, .tokens(1)) }
     }

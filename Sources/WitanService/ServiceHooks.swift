@@ -13,7 +13,7 @@ import WitanNode
 ///   return [size]
 /// }
 /// ```
-public struct ServiceHooks<Application: StateMachine>: Sendable {
+public struct ServiceHooks<Application: Replicated>: Sendable {
   /// A number for `/metrics`.
   public struct Gauge: Sendable {
     let name: String

@@ -30,11 +30,12 @@ struct Benchmark: Sendable {
   }
 
   init(
-    _ name: String, _ summary: String, atMost ratio: Double, times yardstick: String,
+    _ name: String, _ summary: String, in unit: Unit = .seconds, atMost ratio: Double,
+    times yardstick: String,
     _ measure: @escaping @Sendable () throws -> (value: Double, yardstick: Double?)
   ) {
-    (self.name, self.summary, unit, self.yardstick, goal) = (
-      name, summary, .seconds, yardstick, ratio
+    (self.name, self.summary, self.unit, self.yardstick, goal) = (
+      name, summary, unit, yardstick, ratio
     )
     self.measure = measure
   }

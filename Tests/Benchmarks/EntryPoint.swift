@@ -9,7 +9,7 @@ enum EntryPoint {
 
   private static let all =
     ProofBenchmarks.all + LedgerBenchmarks.all + SimulationBenchmarks.all + RollupBenchmarks.all
-    + EventBenchmarks.all + NodeBenchmarks.all
+    + EventBenchmarks.all + NodeBenchmarks.all + StateBenchmarks.all
 
   private static let help = """
     witan-bench: measure speed and memory
@@ -17,7 +17,8 @@ enum EntryPoint {
     Usage: witan-bench [NAME…] [--json] [--list] [--page]
 
     Runs the benchmarks with these names, or of these groups; by default all. Exits
-    with 1 if a goal is missed. The group "node" needs witan in the same folder.
+    with 1 if a goal is missed. The groups "node" and "state" need witan in the same
+    folder; "state" takes a quarter of an hour and 20 GB of disk.
     --page prints the page "Performance" of the documentation instead.
 
     Example:
@@ -49,7 +50,11 @@ enum EntryPoint {
 
   private static func page(of benchmarks: [Benchmark]) throws -> String {
     let rows = try benchmarks.map {
-      "| `\($0.name)` | \($0.summary) | \($0.unit.text(try $0.measure().value)) |"
+      let (value, yardstick) = try $0.measure()
+      warn("\($0.name): \(value) \(yardstick.map { "beside \($0)" } ?? "")")
+      let ratio = yardstick.map { "\(Human.decimal(value / $0, places: 2)) × " } ?? ""
+      return
+        "| `\($0.name)` | \($0.summary) | \($0.unit.text(value)) | \(ratio)\($0.yardstick ?? "") |"
     }
     let processors = ProcessInfo.processInfo.activeProcessorCount
     return """
@@ -62,8 +67,8 @@ enum EntryPoint {
       `.ci/nightly bench` writes this page. Times on such a machine vary by a factor of two. The four nodes and their
       clients share its processors, and use TLS and synced journals.
 
-      | benchmark | measures | result |
-      |---|---|--:|
+      | benchmark | measures | result | which is |
+      |---|---|--:|---|
       \(rows.joined(separator: "\n"))
       """
   }

@@ -2,8 +2,7 @@ import Foundation
 import WitanNode
 import WitanText
 
-/// Benchmarks of `witan cluster` and `witan client load`: four nodes, each in a process of its own,
-/// with TLS connections and synced journals. The clients run on the same machine.
+/// Benchmarks of four nodes under `witan client load`. The clients run on the same machine.
 enum NodeBenchmarks {
   static let all: [Benchmark] = [
     Benchmark(
@@ -20,18 +19,6 @@ enum NodeBenchmarks {
     ) { ((try load("--clients 1")["latencyMillis"]?["p50"]?.real ?? .nan) / 1e3, try sync() * 4) },
   ]
 
-  private static func witan(_ line: String, _ folder: URL) throws -> (Process, output: Pipe) {
-    let own = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath()
-    let (process, output) = (Process(), Pipe())
-    process.executableURL = own.deletingLastPathComponent().appending(path: "witan")
-    process.arguments = line.split(separator: " ").map(String.init)
-    (process.currentDirectoryURL, process.standardOutput) = (folder, output)
-    do { try process.run() } catch {
-      throw Diagnostic.environment("can't run witan", remedy: "build it: swift build -c release")
-    }
-    return (process, output)
-  }
-
   private static func inNewFolder<Value>(_ body: (URL) throws -> Value) throws -> Value {
     let folder = FileManager.default.temporaryDirectory.appending(path: "witan-\(UUID())")
     try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
@@ -41,23 +28,7 @@ enum NodeBenchmarks {
 
   /// The result of five seconds of load on a new cluster.
   private static func load(_ options: String) throws -> JSON {
-    try inNewFolder { folder in
-      let port = Int.random(in: 20_000...30_000)
-      let (cluster, table) = try witan("cluster --data net --port \(port)", folder)
-      defer {
-        cluster.interrupt()
-        cluster.waitUntilExit()
-      }
-      // The table is printed when the folder is complete, and a write ends when the nodes are connected.
-      try require(!table.fileHandleForReading.availableData.isEmpty, "the cluster didn't start")
-      try witan("client --cluster net submit a b", folder).0.waitUntilExit()
-      let (client, output) = try witan(
-        "client --cluster net load --for 5s --json \(options)", folder)
-      let text = String(decoding: output.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
-      client.waitUntilExit()
-      try require(client.terminationStatus == 0, "the nodes executed nothing")
-      return try JSON(parsing: text)
-    }
+    try LocalNetwork().load("--for 5s \(options)")
   }
 
   /// Seconds for a signature, if all processors check signatures.

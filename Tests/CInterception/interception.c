@@ -2,13 +2,14 @@
 #include "interception.h"
 
 #include <dlfcn.h>
+#include <fcntl.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
 
 static _Thread_local int64_t frozen;
-static bool (*_Atomic sync_observer)(int);
+static bool (*_Atomic sync_observer)(int, int64_t, int64_t);
 static int (*real_clock_gettime)(clockid_t, struct timespec *);
 
 // The C library's function is much faster than the system call.
@@ -44,13 +45,26 @@ time_t time(time_t *now) {
   return exact.tv_sec;
 }
 
-void witan_observe_syncs(bool (*observer)(int)) { sync_observer = observer; }
+void witan_observe_syncs(bool (*observer)(int, int64_t, int64_t)) { sync_observer = observer; }
 
 static int observed_sync(long call, int descriptor) {
-  bool (*observer)(int) = sync_observer;
-  return observer && observer(descriptor) ? 0 : (int)syscall(call, descriptor);
+  bool (*observer)(int, int64_t, int64_t) = sync_observer;
+  return observer && observer(descriptor, 0, -1) ? 0 : (int)syscall(call, descriptor);
 }
 
 int fsync(int descriptor) { return observed_sync(SYS_fsync, descriptor); }
 
 int fdatasync(int descriptor) { return observed_sync(SYS_fdatasync, descriptor); }
+
+ssize_t pwrite(int descriptor, const void *bytes, size_t count, off_t offset) {
+  ssize_t written = syscall(SYS_pwrite64, descriptor, bytes, count, offset);
+  bool (*observer)(int, int64_t, int64_t) = sync_observer;
+  if (observer && written > 0 && fcntl(descriptor, F_GETFL) & O_DSYNC) {
+    observer(descriptor, offset, written);
+  }
+  return written;
+}
+
+ssize_t pwrite64(int descriptor, const void *bytes, size_t count, off64_t offset) {
+  return pwrite(descriptor, bytes, count, offset);
+}

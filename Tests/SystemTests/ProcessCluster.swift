@@ -35,15 +35,20 @@ final class ProcessCluster {
   private var processes: [ChildProcess?]
 
   /// `age` is that of the genesis.
-  init(_ count: Int, epochLength: UInt64 = 0, age: Micros = 0) throws {
+  init(
+    _ count: Int, epochLength: UInt64 = 0, age: Micros = 0,
+    adjusting adjust: (inout Parameters) -> Void = { _ in }
+  ) throws {
     // Other clusters may run at the same time, also in other processes.
     let number = Self.clusters.add(1, ordering: .relaxed).newValue
     let port = UInt16(10_000 + (Int(getpid()) * 64 + number * 8) % 22_000)
     let new = try ClusterFolder(
       below: "/tmp", replicas: count, port: port, epochLength: epochLength)
+    var parameters = new.genesis.parameters
+    adjust(&parameters)
     let genesis = try Genesis(
       name: new.genesis.name, members: new.genesis.members.members,
-      parameters: new.genesis.parameters, applicationRoot: new.genesis.applicationRoot,
+      parameters: parameters, applicationRoot: new.genesis.applicationRoot,
       timestamp: new.genesis.timestamp - age)
     try TextFile.write(genesis.encoded, to: "\(new.path)/genesis")
     folder = try ClusterFolder(new.path)
@@ -90,6 +95,34 @@ final class ProcessCluster {
     processes[index]?.kill()
     processes[index] = nil
   }
+
+  /// Waits until another process, or the node itself, has killed a node.
+  func waitForKill(of index: Int) async throws {
+    let process = try #require(processes[index])
+    while process.exitCode == nil { try await Task.sleep(for: .milliseconds(1)) }
+    if process.exitCode != 128 + SIGKILL {
+      throw Diagnostic("r\(index) ended: \(try log(of: index))", remedy: "read its log")
+    }
+  }
+
+  /// Waits until a node has executed up to a stable checkpoint that no node had reached before.
+  func waitForCheckpoint(of index: Int) async throws {
+    let client = try client()
+    var goal: UInt64?
+    while true {
+      let reply = try await client.submit([KeyValueStore.Operation.get(key: [0]).bytes])
+      goal = goal ?? reply.sequence.rawValue
+      if processes[index]?.exitCode != nil {
+        throw Diagnostic("r\(index) ended: \(try log(of: index))", remedy: "read its log")
+      }
+      // The call waits for nodes that are down, too.
+      let status = await client.statuses(within: .milliseconds(100))[ReplicaID(UInt32(index))]
+      let reached = ["stable", "executed"].map { status?[$0]?.unsigned ?? 0 }
+      if reached.allSatisfy({ $0 >= goal ?? 0 }) { return }
+    }
+  }
+
+  func data(of index: Int) -> String { "\(folder.path)/r\(index)/data" }
 
   func client() throws -> Client {
     try Client(

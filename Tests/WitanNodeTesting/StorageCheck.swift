@@ -10,7 +10,8 @@ import Testing
 /// await checkStorage { folder in DataFolder(folder) }
 /// ```
 ///
-/// The storage must keep its data in the folder, and make it durable with `fsync` or `fdatasync`.
+/// The storage must keep its data in the folder, and make it durable with `fsync`, `fdatasync`, or
+/// `pwrite` to a descriptor with `O_DSYNC`.
 public func checkStorage(
   sourceLocation: SourceLocation = #_sourceLocation,
   _ make: @escaping @Sendable (_ folder: String) throws -> any Storage
@@ -25,12 +26,11 @@ public func checkStorage(
   report.record(at: sourceLocation)
 }
 
-/// A call, with the sizes of its records in bytes.
+/// A call, with the sizes of its records or pages in bytes.
 private enum StorageCall {
   case append(sizes: [Int])
   case replaceJournal(sizes: [Int])
-  case save(size: Int)
-  case deleteEarlierStates
+  case writePages(sizes: [Int], deletingOldest: Int)
   case archive(sizes: [Int])
   case reopen
 
@@ -39,7 +39,8 @@ private enum StorageCall {
     let sizes = Generator<[Int]>.arrays(of: size, count: 1...3)
     return .frequency(
       (4, sizes.map { .append(sizes: $0) }), (2, sizes.map { .replaceJournal(sizes: $0) }),
-      (2, size.map { .save(size: $0) }), (1, .constant(.deleteEarlierStates)),
+      (3, sizes.map { .writePages(sizes: $0, deletingOldest: 0) }),
+      (2, sizes.map { .writePages(sizes: Array($0.dropFirst()), deletingOldest: 2) }),
       (1, sizes.map { .archive(sizes: $0) }), (1, .constant(.reopen)))
   }
 }
@@ -49,7 +50,9 @@ private struct StorageCheck {
   struct Expectation {
     /// The acceptable journals. The first one is the latest.
     var journals: [[[UInt8]]] = [[]]
-    var states: [(checkpoint: SequenceNumber, bytes: [UInt8])] = []
+    var pages: [Page] = []
+    /// The pages of an interrupted write, each of which may be there or not.
+    var uncertain: [Page] = []
   }
 
   let make: (String) throws -> any Storage
@@ -93,14 +96,14 @@ private struct StorageCheck {
       _ = try storage.replaceJournal(with: records(sizes))
       during.journals.append(records(sizes))
       expected.journals = [records(sizes)]
-    case .save(let size):
-      let (checkpoint, state) = (SequenceNumber(UInt64(number)), records([size])[0])
-      try storage.save(state, at: checkpoint)
-      expected.states.append((checkpoint, state))
-    case .deleteEarlierStates:
-      try storage.deleteStates(before: expected.states.last?.checkpoint ?? 0)
-      expected.states = expected.states.suffix(1)
-      during = expected
+    case .writePages(let sizes, let oldest):
+      // The first byte marks a page with a single value.
+      let added = records(sizes).compactMap { Page([0xFF] + $0) }
+      let deleted = expected.pages.prefix(oldest)
+      try storage.write(added, deleting: deleted.map(\.digest))
+      during.pages.removeFirst(deleted.count)
+      during.uncertain = added + deleted
+      expected.pages = during.pages + added
     case .archive(let sizes): try storage.archive(records(sizes), until: .seconds(1 << 33))
     case .reopen:
       storage.close()
@@ -165,8 +168,16 @@ private struct StorageCheck {
         let found = journal.map { "other records, of \($0.map(\.count)) bytes," } ?? "nil"
         return "`open` returns \(found) instead of those of \(sizes) bytes"
       }
-      return try expected.states.first { try storage.state(at: $0.checkpoint) != $0.bytes }
-        .map { "`state(at: \($0.checkpoint))` returns other bytes than were saved" }
+      if let lost = expected.pages.first(where: { storage.page($0.digest) != $0 }) {
+        return "`page` doesn't return a written page of \(lost.bytes.count) bytes"
+      }
+      let found = expected.uncertain.filter { storage.page($0.digest) == $0 }
+      let digests = (expected.pages + found).map(\.digest).sorted()
+      let isListed =
+        storage.digests(after: .zero, limit: 100) == digests
+        && storage.digests(after: digests.first ?? .zero, limit: 2)
+          == Array(digests.dropFirst().prefix(2))
+      return isListed ? nil : "`digests` doesn't list exactly the stored pages, in order"
     } catch {
       return "reading the data throws \(error)"
     }

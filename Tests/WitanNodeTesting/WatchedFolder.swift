@@ -5,7 +5,8 @@ import Synchronization
 /// A real folder, with a record of the contents that would survive a power failure.
 ///
 /// The model is that of POSIX: a file's bytes are durable after a sync of the file, and its name
-/// after a sync of its folder. Until then each sector and each name may be old or new.
+/// after a sync of its folder. Until then each sector and each name may be old or new. A write with
+/// `O_DSYNC` syncs only its own bytes.
 final class WatchedFolder: Sendable {
   struct Contents {
     var files: [ino_t: Data] = [:]
@@ -38,7 +39,9 @@ final class WatchedFolder: Sendable {
   init() throws {
     try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
     Self.all.withLock { $0.append(self) }
-    witan_observe_syncs { WatchedFolder.observeSync(of: $0) }
+    witan_observe_syncs {
+      WatchedFolder.observeSync(of: $0, in: $2 < 0 ? nil : Int($1)..<Int($1 + $2))
+    }
   }
 
   func remove() {
@@ -56,7 +59,8 @@ final class WatchedFolder: Sendable {
     }
   }
 
-  private static func observeSync(of descriptor: Int32) -> Bool {
+  /// `range` is nil for the whole file.
+  private static func observeSync(of descriptor: Int32, in range: Range<Int>?) -> Bool {
     let folders = all.withLock { $0 }
     var status = stat()
     guard !folders.isEmpty, fstat(descriptor, &status) == 0,
@@ -69,7 +73,14 @@ final class WatchedFolder: Sendable {
     folder.state.withLock { state in
       state.now.root = scan(folder.path, into: &state) ?? 0
       state.beforeSyncs.append(state.now)
-      state.now.durable.files[number] = state.now.current.files[number]
+      var synced = state.now.current.files[number]
+      if let range, let bytes = synced?[range] {
+        var durable = state.now.durable.files[number] ?? Data()
+        durable.count = max(durable.count, range.upperBound)
+        durable[range] = bytes
+        synced = durable
+      }
+      state.now.durable.files[number] = synced
       state.now.durable.folders[number] = state.now.current.folders[number]
     }
     return true

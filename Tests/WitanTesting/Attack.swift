@@ -15,7 +15,7 @@ import Testing
 ///   - application: The application in its first state. The expression is evaluated for each run.
 ///   - operation: Draws one operation.
 /// - Throws: If an option is invalid.
-public func attack<Application: StateMachine>(
+public func attack<Application: Replicated>(
   _ application: @autoclosure @escaping @Sendable () -> Application,
   _ options: AttackOption<Application>..., sourceLocation: SourceLocation = #_sourceLocation,
   operation: @escaping @Sendable (inout Draw) throws -> [UInt8]
@@ -28,7 +28,7 @@ public func attack<Application: StateMachine>(
 /// of failures end with such a call.
 ///
 /// - Throws: If an option, an operation or the scenario is invalid.
-public func attack<Application: StateMachine>(
+public func attack<Application: Replicated>(
   _ application: @autoclosure @escaping @Sendable () -> Application,
   _ options: AttackOption<Application>..., operations: [[UInt8]], scenario: String? = nil,
   sourceLocation: SourceLocation = #_sourceLocation
@@ -38,7 +38,7 @@ public func attack<Application: StateMachine>(
 }
 
 /// Runs an attack, and returns a report instead of recording an issue.
-public func examineAttack<Application: StateMachine>(
+public func examineAttack<Application: Replicated>(
   _ application: @autoclosure @escaping @Sendable () -> Application,
   _ options: AttackOption<Application>..., sourceLocation: SourceLocation = #_sourceLocation,
   operation: @escaping @Sendable (inout Draw) throws -> [UInt8]

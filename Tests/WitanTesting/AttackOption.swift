@@ -1,5 +1,5 @@
 /// An additional check of an attack, or an additional way to attack.
-public struct AttackOption<Application: StateMachine>: Sendable {
+public struct AttackOption<Application: Replicated>: Sendable {
   let change: @Sendable (inout AttackSettings<Application>) -> Void
 
   /// A condition that holds in the first state and after each block.
@@ -9,8 +9,8 @@ public struct AttackOption<Application: StateMachine>: Sendable {
     Self { $0.invariants.append((name, holds)) }
   }
 
-  /// A simpler application that returns the same results. Its snapshot isn't used.
-  public static func model(_ model: some StateMachine) -> Self { Self { $0.models.append(model) } }
+  /// A simpler application that returns the same results. Its state isn't used.
+  public static func model(_ model: some Replicated) -> Self { Self { $0.models.append(model) } }
 
   /// Pairs of operations whose order doesn't affect the state.
   public static func commuting(_ commute: @escaping @Sendable ([UInt8], [UInt8]) -> Bool) -> Self {
@@ -20,11 +20,11 @@ public struct AttackOption<Application: StateMachine>: Sendable {
   /// The processor time that `apply` may use for a request.
   public static func timeLimit(_ limit: Duration) -> Self { Self { $0.timeLimit = limit } }
 
-  /// The largest size of a snapshot. By default it may grow by 1 MiB, and by 16 bytes for each byte
-  /// of the operations.
-  public static func snapshotLimit(bytes: Int) -> Self { Self { $0.snapshotLimit = bytes } }
+  /// The largest size of the state: of the snapshot, or of the map's entries. By default it may grow
+  /// by 1 MiB, and by 16 bytes for each byte of the operations.
+  public static func stateLimit(bytes: Int) -> Self { Self { $0.stateLimit = bytes } }
 
-  /// Queries whose answers are compared after each block, like results and snapshots.
+  /// Queries whose answers are compared after each block, like results and states.
   public static func queries(_ queries: [[UInt8]]) -> Self { Self { $0.queries += queries } }
 
   /// An adversary that takes the place of half of the built-in ones. The name is one word.
@@ -49,12 +49,12 @@ public protocol NetworkCondition: Sendable {
   func apply(to scenario: inout Scenario, _ draw: inout Draw)
 }
 
-struct AttackSettings<Application: StateMachine>: Sendable {
+struct AttackSettings<Application: Replicated>: Sendable {
   var invariants: [(name: String, holds: @Sendable (Application) -> Bool)] = []
-  var models: [any StateMachine] = []
+  var models: [any Replicated] = []
   var commutations: [@Sendable ([UInt8], [UInt8]) -> Bool] = []
   var timeLimit: Duration?
-  var snapshotLimit: Int?
+  var stateLimit: Int?
   var queries: [[UInt8]] = []
   var adversaries: [Adversaries.Behaviour] = []
   var checkers: [@Sendable (CheckerContext) -> any Checker] = []

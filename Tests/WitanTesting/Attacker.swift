@@ -5,7 +5,7 @@ import WitanText
 ///
 /// The choices of a case are the length and the bytes of a scenario's text, and then those of the
 /// operations. A token, or a case for another process, can therefore hold any shrunk scenario.
-struct Attacker<Application: StateMachine>: Sendable {
+struct Attacker<Application: Replicated>: Sendable {
   private let make: @Sendable () -> Application
   private var settings = AttackSettings<Application>()
   private let hasOptions: Bool
@@ -201,7 +201,7 @@ extension Violation.Kind {
   /// The likely cause in an application that is correct when it runs alone.
   fileprivate var advice: String {
     switch self {
-    case .state: "; check that `snapshot` and `restore` cover the whole state"
+    case .state: "; check that `state`, or `snapshot` and `restore`, cover the whole state"
     case .liveness, .invalid, .unvouched:
       "; check that `admits` and `validate` don't depend on the state, and accept the blocks of "
         + "correct leaders"

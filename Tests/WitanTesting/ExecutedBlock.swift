@@ -27,7 +27,7 @@ extension ExecutedBlock {
   }
 }
 
-extension StateMachine {
+extension Replicated {
   /// Whether a replica would vote for the block.
   func accepts(_ block: ExecutedBlock) -> Bool {
     validate(ExecutedBlock.block(of: block.requests, at: block.header.height)) == .valid

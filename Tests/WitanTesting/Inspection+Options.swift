@@ -5,7 +5,7 @@ extension Inspection {
   func checkOptions() throws {
     var application = make()
     var models = settings.models
-    var usualLimit = application.snapshot.count + 1 << 20
+    var usualLimit = application.stateBytes.count + 1 << 20
     try checkState(of: application, usualLimit, "in the first state")
     for (index, block) in blocks.enumerated() {
       draw.begin(activity: "while the options were checked for \(block.operations.literal)")
@@ -32,12 +32,12 @@ extension Inspection {
       throw Failure(
         check: "invariant \(name)", "the invariant \"\(name)\" doesn't hold \(moment())")
     }
-    let (size, limit) = (application.snapshot.count, settings.snapshotLimit ?? usualLimit)
+    let (size, limit) = (application.stateBytes.count, settings.stateLimit ?? usualLimit)
     guard size > limit else { return }
     throw Failure(
       check: "size",
-      "`snapshot` has \(size) bytes \(moment()), and \(limit) are allowed; bound the state, or set "
-        + "`.snapshotLimit(bytes:)`")
+      "\(Application.stateName) has \(size) bytes \(moment()), and \(limit) are allowed; bound the "
+        + "state, or set `.stateLimit(bytes:)`")
   }
 
   private func timed(_ block: ExecutedBlock, _ body: () -> [[UInt8]]) throws -> [[UInt8]] {
@@ -68,10 +68,10 @@ extension Inspection {
     one.execute(pair)
     pair.requests.reverse()
     other.execute(pair)
-    guard one.snapshot != other.snapshot else { return }
+    guard one.stateBytes != other.stateBytes else { return }
     throw Failure(
       check: "commuting",
-      "\(operations[0].excerpt) and \(operations[1].excerpt) don't commute: the snapshots are "
-        + "\(one.snapshot.excerpt) and \(other.snapshot.excerpt)")
+      "\(operations[0].excerpt) and \(operations[1].excerpt) don't commute: the states are "
+        + "\(one.stateBytes.excerpt) and \(other.stateBytes.excerpt)")
   }
 }

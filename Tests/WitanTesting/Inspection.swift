@@ -2,12 +2,12 @@ import CInterception
 
 /// Runs an application alone through the same blocks several times. Each run differs from the first
 /// in one respect, so that different output names its own cause.
-struct Inspection<Application: StateMachine> {
+struct Inspection<Application: Replicated> {
   /// Bytes that the application returned.
   struct Output: Hashable {
     enum Source: String {
       case apply = "`apply` returned two results for the same request"
-      case snapshot = "`snapshot` returned different bytes after the same requests"
+      case state = "the state has different bytes after the same requests"
       case answer = "`answer` returned two answers to the same query"
       case members = "`nextMembers` returned different members after the same requests"
     }
@@ -39,7 +39,7 @@ struct Inspection<Application: StateMachine> {
       digest(outputs.map(\.bytes)),
       else: Failure(
         check: "determinism",
-        "the same requests gave other results or snapshots in a second process; the application "
+        "the same requests gave other results or states in a second process; the application "
           + "probably depends on `hashValue`, or on the order of a `Dictionary` or `Set`"))
   }
 
@@ -78,8 +78,8 @@ struct Inspection<Application: StateMachine> {
         }
       }
       try interlude(&application)
-      draw.begin(activity: "in `snapshot` or `answer`")
-      outputs.append(.init(source: .snapshot, bytes: application.snapshot))
+      draw.begin(activity: "in \(Application.stateName) or `answer`")
+      outputs.append(.init(source: .state, bytes: application.stateBytes))
       for query in settings.queries {
         outputs.append(.init(source: .answer, bytes: application.answer(query)))
       }
@@ -131,17 +131,17 @@ struct Inspection<Application: StateMachine> {
         + "generator. Keep all state in the application's properties"
   }
 
-  /// A host keeps copies of the application for its checkpoints.
+  /// A host restores a state into a copy of the application, which it may discard.
   private func checkCopies() throws {
-    var earlier: (copy: Application, snapshot: [UInt8])?
+    var earlier: (copy: Application, state: [UInt8])?
     _ = try run { application in
-      if let earlier, earlier.copy.snapshot != earlier.snapshot {
+      if let earlier, earlier.copy.stateBytes != earlier.state {
         throw Failure(
           check: "copies",
           "`apply` has a side effect: it changed an earlier copy of the application. Keep the "
             + "state in values, not in class instances")
       }
-      earlier = (application, application.snapshot)
+      earlier = (application, application.stateBytes)
     }
   }
 
@@ -160,33 +160,31 @@ struct Inspection<Application: StateMachine> {
       cause: "it reads the clock, which differs between replicas: use `header.timestamp`")
   }
 
-  // MARK: Snapshots
+  // MARK: Restoring
 
   private func checkRestoring(_ outputs: [Output]) throws {
     func restore(_ body: () throws -> Void) throws {
       draw.begin(activity: "in `restore`")
       do { try body() } catch {
         throw Failure(
-          check: "restore", "`restore` rejected the application's own snapshot: \(error)")
+          check: "restore", "`restore` rejected the application's own state: \(error)")
       }
     }
     let restarted = try run { application in
-      let snapshot = application.snapshot
+      let state = application.savedState
       application = make()
-      try restore { try application.restore(snapshot) }
+      try restore { try application.restore(from: state) }
     }
     try compare(
       outputs, restarted, "snapshot",
       cause: "the second came after a restart. Some state, such as a cache, is missing from "
-        + "`snapshot` or `restore`")
+        + "\(Application.stateName) or `restore`")
     // A replica that is behind restores a newer state over its own.
     var behind = make()
     let transferred = try run { application in
-      let image = application.image
+      let state = application.savedState
       swap(&application, &behind)
-      try restore {
-        try application.restore(chunks: (0..<image.count).compactMap { image.chunk($0)?.bytes })
-      }
+      try restore { try application.restore(from: state) }
     }
     try compare(
       outputs, transferred, "transfer",
@@ -206,7 +204,7 @@ struct Inspection<Application: StateMachine> {
       var copy = application
       let block = ExecutedBlock(operation, at: blocks.count - 1)
       if copy.accepts(block) { copy.execute(block) }
-      _ = (copy.snapshot, copy.answer(operation))
+      _ = (copy.stateBytes, copy.answer(operation))
     }
   }
 }

@@ -37,6 +37,17 @@ private struct Log: StateMachine {
     try await examineAttack(Shared(), operation: digit).expect("earlier copy", operations: 1)
   }
 
+  @Test func `the entries of a map are compared`() async throws {
+    struct Stamps: MapApplication {
+      var state = StateMap()
+      mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] {
+        try? state.set([0], to: "\(request.operations.hashValue)".utf8Bytes)
+        return []
+      }
+    }
+    try await examineAttack(Stamps(), operation: digit).expect("`hashValue`", operations: 1)
+  }
+
   @Test func `restore must replace the state`() async throws {
     try await examineAttack(Log(appendsSnapshots: true), operation: digit).expect(
       "state transfer", operations: 2)
@@ -54,7 +65,7 @@ private struct Log: StateMachine {
       .expect("the model returned [[0]]", operations: 2)
     try await examineAttack(Log(), .commuting { _, _ in true }, operation: digit)
       .expect("[0] and [1] don't commute", operations: 2)
-    try await examineAttack(Log(), .snapshotLimit(bytes: 1), operation: digit).expect(
+    try await examineAttack(Log(), .stateLimit(bytes: 1), operation: digit).expect(
       "has 2 bytes", operations: 2)
     try await examineAttack(Log(), .timeLimit(.nanoseconds(1)), operation: digit).expect(
       "`apply` took", operations: 1)

@@ -13,12 +13,13 @@ private struct PlainStorage: Storage {
   let folder: String
   var mistake: Mistake?
 
+  private func sync(_ path: String) {
+    let file = Glibc.open(path, O_RDONLY)
+    fsync(file)
+    Glibc.close(file)
+  }
+
   private func write(_ bytes: [UInt8], to name: String) throws {
-    func sync(_ path: String) {
-      let file = Glibc.open(path, O_RDONLY)
-      fsync(file)
-      Glibc.close(file)
-    }
     let (new, path) = ("\(folder)/new", "\(folder)/\(name)")
     let file = creat(new, 0o600)
     defer { Glibc.close(file) }
@@ -42,23 +43,31 @@ private struct PlainStorage: Storage {
     return bytes.count
   }
 
-  func state(at checkpoint: SequenceNumber) throws -> [UInt8] {
-    Array(try Data(contentsOf: URL(filePath: "\(folder)/\(checkpoint)")))
-  }
-
   func append(_ records: [[UInt8]]) throws -> Int {
     try replaceJournal(with: (open() ?? []) + records)
   }
-  func save(_ state: [UInt8], at checkpoint: SequenceNumber) throws {
-    try write(state, to: "\(checkpoint)")
+
+  func page(_ digest: Digest) -> Page? {
+    FileManager.default.contents(atPath: "\(folder)/\(digest.hex)").flatMap { Page(Array($0)) }
   }
+
+  func write(_ pages: [Page], deleting deleted: [Digest]) throws {
+    for page in pages { try write(page.bytes, to: page.digest.hex) }
+    for digest in deleted { unlink("\(folder)/\(digest.hex)") }
+    if mistake != .lostRename { sync(folder) }
+  }
+
+  func digests(after digest: Digest, limit: Int) -> [Digest] {
+    let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
+    return Array(names.compactMap { Digest(hex: $0) }.filter { $0 > digest }.sorted().prefix(limit))
+  }
+
   func archive(_ records: [[UInt8]], until end: Micros) {}
-  func deleteStates(before checkpoint: SequenceNumber) {}
   func close() {}
 }
 
 @Suite(.cases(16), .property { $0.isSaving = false }) struct StorageCheckTests {
-  @Test(.cases(8)) func `a data folder conforms`() async { await checkStorage { DataFolder($0) } }
+  @Test func `a data folder conforms`() async { await checkStorage { DataFolder($0) } }
 
   @Test func `plain files conform`() async { await checkStorage { PlainStorage(folder: $0) } }
 

@@ -6,7 +6,7 @@ extension ClientSession {
     case ran(SequenceNumber, Outcome)
     /// The request expired without being executed.
     case expired
-    /// The request expired so long ago that the replica can't know whether it was executed.
+    /// The request is so old that the replica can't know whether it was executed.
     case forgotten
     case refused(Refusal)
   }
@@ -15,9 +15,6 @@ extension ClientSession {
   struct Outstanding: Sendable {
     let bundle: Bundle
     let request: Request
-    /// The sequence that was executed when the request was first signed. The request can't have
-    /// been executed up to here.
-    let signedAfter: SequenceNumber
     var tally: ClaimTally<Claim>
   }
 
@@ -102,17 +99,15 @@ extension ClientSession {
     return bundle
   }
 
-  /// Signs a request that is valid for a quarter of the session horizon. This leaves three quarters
-  /// to learn that it expired while replicas still know whether it was executed.
+  /// Signs a request that is valid for as long as possible, even at replicas that are a window
+  /// behind: the later it expires, the more sessions can be evicted before it is forgotten.
   private mutating func sign(_ bundle: Bundle, into effects: inout [Effect]) {
-    let position = executed.credible(members)
+    let lifetime = parameters.sessionHorizon - min(parameters.window, parameters.sessionHorizon / 2)
     let request = Request(
-      number: number, expiry: position.advanced(by: max(1, parameters.sessionHorizon / 4)),
+      number: number, expiry: executed.credible(members).advanced(by: lifetime),
       operations: bundle.operations, signer: signer, chain: light.verifier.chain)
     phase = .requesting(
-      Outstanding(
-        bundle: bundle, request: request, signedAfter: position,
-        tally: ClaimTally(peers: members.count)))
+      Outstanding(bundle: bundle, request: request, tally: ClaimTally(peers: members.count)))
     repetitions = 0
     sendRequest(into: &effects)
   }
@@ -209,7 +204,7 @@ extension ClientSession {
       finish(outstanding.bundle, .superseded, into: &effects)
     case .refused(.declined) where isQuorum:
       finish(outstanding.bundle, .declined, into: &effects)
-    case .refused(let refusal) where includesCorrect && refusal.isTransient && !isCongested:
+    case .refused(let refusal) where includesCorrect && refusal == .busy && !isCongested:
       isCongested = true
       effects.append(.congested(refusal))
     default: return
@@ -224,11 +219,8 @@ extension ClientSession {
     case .refused(.expired):
       // A replica that is behind refuses requests that expire too far ahead of it. That isn't
       // final.
-      guard sequence >= outstanding.request.expiry else { return nil }
-      // If the replica had executed the request, it would remember it at least up to here: a
-      // session lasts a horizon.
-      let remembered = outstanding.signedAfter.advanced(by: parameters.sessionHorizon)
-      return sequence <= remembered ? .expired : .forgotten
+      return sequence >= outstanding.request.expiry ? .expired : nil
+    case .refused(.forgotten): return .forgotten
     case .refused(let refusal): return .refused(refusal)
     }
   }
@@ -276,9 +268,4 @@ extension ClientSession {
     }
     effects.append(.finished(tag: bundle.tag, completion))
   }
-}
-
-extension Refusal {
-  /// Whether the same request may be accepted later.
-  var isTransient: Bool { self == .busy || self == .sessionsFull }
 }

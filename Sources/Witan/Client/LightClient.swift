@@ -16,7 +16,7 @@
 public struct LightClient: Sendable {
   /// Checks an answer to a query with the application's proof and a certified state. It isn't
   /// enough that the proven bytes are part of the state: they must be those that the query asks
-  /// for. ``StateMachine/check(query:answer:proof:under:)`` has this form.
+  /// for. ``Replicated/check(query:answer:proof:under:)`` has this form.
   public typealias ProofCheck =
     @Sendable (
       _ question: [UInt8], _ answer: [UInt8], _ proof: [UInt8], _ state: CheckpointSummary

@@ -6,13 +6,13 @@ package struct Engine: Sendable {
   @usableFromInline
   enum Step: Sendable {
     case act(HostAction)
-    /// Keep a copy of the application's state for a checkpoint.
-    case keepState(SequenceNumber, mayEndEpoch: Bool)
-    case releaseStates(before: SequenceNumber)
-    case serve(ChunkTicket)
-    indirect case beginInstall(CheckpointSummary)
-    case verifyChunk(StateChunk)
-    indirect case finishInstall(CheckpointSummary)
+    /// Take the application's state for the checkpoint after this block.
+    indirect case freeze(Execution)
+    /// Read from the store as the last job left it, in which this checkpoint is now saved.
+    indirect case rebase(CheckpointSummary?)
+    indirect case install(CheckpointSummary)
+    /// Return to the application's first state.
+    case rewind
   }
 
   @usableFromInline package internal(set) var replica: Replica
@@ -39,19 +39,18 @@ package struct Engine: Sendable {
   var executedBefore: SequenceNumber
 
   // Execution and states.
-  private var executing: (plan: ExecutionPlan, execution: Execution)?
-  /// The state of the last checkpoint. The replica learns of it once it is saved.
-  private var unsaved: (sequence: SequenceNumber, report: Input)?
-  /// The checkpoint whose state is being saved. Only one save runs at a time: two saves for one
-  /// checkpoint may have different states.
-  private var saving: SequenceNumber?
-  /// Whether a newer state has to be saved after this one.
-  private var isReplaced = false
-  /// The sessions at checkpoints, served to other replicas.
-  private var sessionImages: [(sequence: SequenceNumber, image: SessionImage)] = []
-  /// The sessions of the state that is being fetched.
-  private var fetchedSessions: [[Session]] = []
-  private var fetched: CheckpointSummary?
+  var executing: (plan: ExecutionPlan, execution: Execution)?
+  /// The checkpoints that wait to be saved, oldest first.
+  var unsaved: [UnsavedCheckpoint] = []
+  /// The last saved or installed state.
+  var saved: CheckpointSummary?
+  /// The next job of a transfer: pages to store, and the roots of a new target.
+  var fetching: (pages: [Page], target: [Digest]?)?
+  var job = Job.none
+  /// The number of `.read` actions in progress.
+  var reads = 0
+  /// The questions to ask again when the state is repaired.
+  var postponed: [Question] = []
 
   /// Frames that wait to be checked, and the number of checks in progress.
   private(set) var inbox: Inbox<[UInt8]>?
@@ -71,12 +70,11 @@ package struct Engine: Sendable {
       JournalWriter(records, window: replica.parameters.window),
       initial: records.isEmpty ? replica.progress : Gate.Progress())
     executedBefore = recovery.lastDecided
-    if let foundation = recovery.foundation?.summary.sequence {
-      sessionImages = [(foundation, sessions.image)]
-    }
+    saved = recovery.foundation?.summary
     self.replica.timeOfDay = now.timeOfDay
     self.replica.start(at: now.uptime, nonce: nonce, into: &effects)
     performEffects()
+    if !replica.isTrusted { add(.act(.report(.damaged))) }
   }
 
   var hasReports: Bool {
@@ -94,6 +92,7 @@ package struct Engine: Sendable {
   /// as many records as possible.
   @usableFromInline
   mutating func next() -> Step? {
+    if job == .none, fetching != nil || !unsaved.isEmpty { beginJob() }
     if let step = gate.next() { return step }
     if gate.hasWork,
       let write = gate.nextWrite(
@@ -123,7 +122,7 @@ package struct Engine: Sendable {
 
   private mutating func perform(_ effect: consuming Effect) {
     switch consume effect {
-    case .persist(let record): gate.add(record, sessions: sessions.image.sessions)
+    case .persist(let record): gate.add(record)
     case .send(let message, let receiver): add(.act(.send(message, to: receiver)))
     case .report(let report): add(.act(.report(report)))
     case .ask(let question):
@@ -139,22 +138,18 @@ package struct Engine: Sendable {
       if !ready.isEmpty { ask(.returned(ready)) }
     case .discard(let digest): if mempool.remove(digest) { withdraw([digest]) }
     case .serve(let ticket): serve(ticket)
-    case .beginInstall(let summary):
-      fetched = summary
-      fetchedSessions = Array(repeating: [], count: Int(summary.sessionChunks))
-      add(.beginInstall(summary))
-    case .verifyChunk(let chunk): judge(chunk)
+    case .beginTransfer(let summary):
+      // The result of a job for the previous target no longer counts.
+      if job == .fetch { job = .outdated }
+      fetching = (fetching?.pages ?? [], summary.roots)
+    case .store(let pages): fetching = ((fetching?.pages ?? []) + pages, fetching?.target)
+    case .install(let summary): add(.install(summary))
     case .execute(let block, let isCheckpoint, let mayEndEpoch):
-      let plan = ExecutionPlan(block, &sessions)
+      guard let plan = checked({ ExecutionPlan(block, &$0.sessions) }) else { return }
       let execution = Execution(
         block: block, requests: plan.running, isCheckpoint: isCheckpoint, mayEndEpoch: mayEndEpoch)
       executing = (plan, execution)
       ask(.execute(execution))
-    case .releaseStates(let sequence):
-      sessionImages.removeAll { $0.sequence < sequence }
-      add(.releaseStates(before: sequence))
-      add(.act(.deleteStates(before: sequence)))
-    case .finishInstall(let summary): add(.finishInstall(summary))
     }
   }
 
@@ -176,7 +171,10 @@ package struct Engine: Sendable {
       gate.recordWritten(journalSize: size)
       if let began = writeBegan.take() { replica.pacemaker.addSync(now.uptime - began) }
     case .archived: gate.recordArchived()
-    case .saved(let sequence): recordSaved(sequence)
+    case .worked(let done): finishJob(done)
+    case .read(let request):
+      reads -= 1
+      feed(.served(request.ticket, request.pages))
     case .response(let response): respond(response)
     case .frame(let frame, let source): receive(frame, from: source)
     case .checked(let checked): receive(checked)
@@ -190,14 +188,15 @@ package struct Engine: Sendable {
     now = Moment(uptime: max(now.uptime, moment.uptime), timeOfDay: moment.timeOfDay)
     receive(message)
     recordDemand()
-    return gate.hasWork || inbox != nil || alarm != replica.timers.first?.due
+    return gate.hasWork || inbox != nil || fetching != nil
+      || alarm != replica.timers.first?.due
   }
 
   @inline(__always)
   private mutating func receive(_ message: Verified<Message>) {
     if case .request(let request) = message.value {
       receive(request, isForwarded: true)
-    } else if !gate.isFull {
+    } else if !gate.isFull, !isStoreBehind {
       feed(.message(message))
     }
   }
@@ -265,6 +264,7 @@ package struct Engine: Sendable {
     case .validated: feed(.response(response))
     case .executed(let result): finish(result)
     case .answered(let ticket, let result): answer(ticket, result)
+    case .damaged(let question): recordDamage(in: question)
     }
     recordDemand()
   }
@@ -276,98 +276,12 @@ package struct Engine: Sendable {
     else { return }
     executing = nil
     if hasReports { add(.act(.report(.executed(execution)))) }
-    reply(to: plan, result.results)
+    guard checked({ $0.reply(to: plan, result.results) }) != nil else { return }
     withdraw(remove(plan.block))
     if execution.isCheckpoint {
-      add(.keepState(execution.sequence, mayEndEpoch: execution.mayEndEpoch))
+      add(.freeze(execution))
     } else {
-      feed(.executed(execution.sequence, nil))
+      feed(.executed(execution.sequence))
     }
-  }
-
-  // MARK: States
-
-  /// The host has kept the application's state for a checkpoint. It is saved before the replica
-  /// votes for it.
-  mutating func recordKept(
-    _ sequence: SequenceNumber, root: Digest, chunks: Int, nextMembers: [Member]?
-  ) {
-    let changes = sessions.takeCheckpoint()
-    sessionImages.append((sequence, sessions.image))
-    let digests = StateDigests(
-      application: (root, UInt32(chunks)),
-      sessions: (sessions.image.root, UInt32(sessions.image.count)), changes: changes,
-      nextMembers: nextMembers)
-    save(sequence, reporting: .executed(sequence, digests))
-  }
-
-  private mutating func save(_ sequence: SequenceNumber, reporting report: Input) {
-    unsaved = (sequence, report)
-    isReplaced = saving != nil
-    if !isReplaced { beginSaving(sequence) }
-  }
-
-  private mutating func beginSaving(_ sequence: SequenceNumber) {
-    saving = sequence
-    add(.act(.save(sequence)))
-  }
-
-  private mutating func recordSaved(_ sequence: SequenceNumber) {
-    guard let state = unsaved, saving == sequence else { return }
-    saving = nil
-    guard !isReplaced else {
-      isReplaced = false
-      return beginSaving(state.sequence)
-    }
-    unsaved = nil
-    feed(state.report)
-  }
-
-  private mutating func serve(_ ticket: ChunkTicket) {
-    guard case .sessions(let index) = ticket.address else { return add(.serve(ticket)) }
-    let image = sessionImages.first { $0.sequence == ticket.sequence }?.image
-    let chunk = image?.chunk(Int(index)).map {
-      StateChunk(address: ticket.address, bytes: $0.bytes, proof: $0.proof)
-    }
-    feed(.served(ticket, chunk))
-  }
-
-  private mutating func judge(_ chunk: StateChunk) {
-    guard let fetched, case .sessions(let index) = chunk.address else {
-      return add(.verifyChunk(chunk))
-    }
-    let sessions = try? SessionChunk(decoding: chunk.bytes)
-    let isValid =
-      sessions?.verifies(
-        pageSlots: SessionImage.pageSlots(replica.parameters), proof: chunk.proof, at: Int(index),
-        of: Int(fetched.sessionChunks), root: fetched.sessionsRoot) ?? false
-    if isValid { fetchedSessions[Int(index)] = sessions?.sessions ?? [] }
-    recordVerifying(chunk, isValid: isValid)
-  }
-
-  /// A chunk of the state that is being fetched was verified.
-  mutating func recordVerifying(_ chunk: StateChunk, isValid: Bool) {
-    guard let fetched else { return }
-    feed(.chunkVerified(chunk.address, of: fetched.sequence, isValid: isValid))
-  }
-
-  /// The application has installed a state, or failed to.
-  mutating func recordInstalled(_ summary: CheckpointSummary, succeeded: Bool) {
-    let list = SessionList(fetchedSessions.joined())
-    (fetched, fetchedSessions) = (nil, [])
-    guard succeeded,
-      var table = try? SessionTable(
-        parameters: replica.parameters, sessions: list, root: summary.sessionsRoot)
-    else { return feed(.installed(summary.sequence, nil)) }
-    executing = nil
-    executedBefore = max(executedBefore, replica.executed)
-    let changes = table.takeCheckpoint()
-    sessions = table
-    // Requests that ran in the installed state needn't wait any more.
-    withdraw(mempool.removeVoid { sessions.judge($0, at: summary.sequence.next) != .run })
-    // If this replica's own state was wrong, so were all later ones.
-    sessionImages.removeAll { $0.sequence >= summary.sequence }
-    sessionImages.append((summary.sequence, sessions.image))
-    save(summary.sequence, reporting: .installed(summary.sequence, changes))
   }
 }

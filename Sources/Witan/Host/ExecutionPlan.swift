@@ -22,28 +22,16 @@ struct ExecutionPlan: Sendable {
   init(_ block: Block, _ sessions: inout SessionTable) {
     let (sequence, requests) = (block.header.height, block.requests)
     self.block = block
-    sessions.expire(at: sequence)
+    sessions.evict(at: sequence)
     var judgements: [SessionTable.Judgement] = []
     // The highest request number of each client that runs in this block. Not needed for a single
     // request.
     let isAlone = requests.count == 1
     var ranHere: [PublicKey: UInt64] = [:]
-    // Each new client in this block takes a session, and there may be too few left.
-    let isCrowded = sessions.room < requests.count
-    var newcomers = 0
     for (index, request) in requests.enumerated() {
       var judgement = sessions.judge(request, at: sequence)
       if let number = ranHere[request.client], request.number <= number {
         judgement = .refused(.stale)
-      }
-      if isCrowded, judgement == .run, ranHere[request.client] == nil,
-        !sessions.knows(request.client)
-      {
-        if newcomers < sessions.room {
-          newcomers += 1
-        } else {
-          judgement = .refused(.sessionsFull)
-        }
       }
       if judgement == .run, !isAlone { ranHere[request.client] = request.number }
       if judgement != .run, judgements.isEmpty {

@@ -67,9 +67,7 @@ struct Gate: Sendable {
 
   mutating func add(_ step: consuming Engine.Step) { added.append(step) }
 
-  mutating func add(_ record: Journal.Record, sessions: SessionList) {
-    journal.append(record, sessions: sessions)
-  }
+  mutating func add(_ record: Journal.Record) { journal.append(record) }
 
   /// Removes and returns the next step that may be performed.
   mutating func next() -> Engine.Step? {
@@ -122,14 +120,15 @@ extension Host {
 }
 
 extension Engine.Step {
-  /// False only for steps that can neither contain a vote nor change what a restart finds.
+  /// False only for steps that can neither contain a vote nor change what a restart finds. A job
+  /// does, because it collects the states that the journal no longer needs.
   fileprivate var dependsOnJournal: Bool {
     switch self {
     case .act(.send(.request, _)), .act(.send(.block, _)), .act(.send(.chunk, _)),
-      .act(.report(.rejected)), .act(.check), .serve, .beginInstall, .verifyChunk:
+      .act(.report(.rejected)), .act(.check), .act(.read), .rebase:
       false
     // These follow from an execution or an installation, which has waited.
-    case .act(.reply), .act(.report(.executed)), .act(.save), .keepState: false
+    case .act(.reply), .act(.report(.executed)), .freeze: false
     case .act(.answer(let answer)):
       answer.body.certification != nil || !answer.body.lineage.isEmpty
     case .act(.ask(let question)): if case .execute = question { true } else { false }

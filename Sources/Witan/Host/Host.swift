@@ -10,7 +10,7 @@
 /// that they depend on are durable. New events can be handled during a write, and one write
 /// releases everything before it. The article <doc:Embedding> lists the duties of the node around
 /// it.
-public struct Host<Application: StateMachine>: Sendable {
+public struct Host<Application: Replicated>: Sendable {
   /// A stored property: the simulator reads it with every message, and a computed one would copy
   /// the host.
   @usableFromInline package internal(set) var engine: Engine
@@ -23,8 +23,8 @@ public struct Host<Application: StateMachine>: Sendable {
   public var delegated: Question.Topics = []
   /// The reason why a host can't start.
   public enum Failure: Error, Equatable, CustomStringConvertible {
-    /// The application's state differs from the one in the journal or the genesis.
-    case otherState(SequenceNumber)
+    /// The application's first state differs from the one in the genesis.
+    case otherState
     /// The replica started from a trusted checkpoint, and would forget its votes without it.
     case missingCheckpoint
     /// The replica has lost its journal, and the members that it knows may have left long ago.
@@ -32,12 +32,9 @@ public struct Host<Application: StateMachine>: Sendable {
 
     public var description: String {
       switch self {
-      case .otherState(0):
+      case .otherState:
         "the application's first state isn't the one that the genesis names; start it as the other"
           + " members do"
-      case .otherState(let sequence):
-        "the application's state after block \(sequence) isn't the one in the journal; restore the"
-          + " saved state, or join with another key"
       case .missingCheckpoint:
         "the journal continues a trusted checkpoint; give the same checkpoint as at the first start"
       case .outdatedStart:
@@ -49,8 +46,9 @@ public struct Host<Application: StateMachine>: Sendable {
 
   /// Creates a host at the beginning of a network, or where its journal ends.
   ///
-  /// `application` returns the application in the state that was saved at the given checkpoint, or
-  /// in its first state if there is none. Blocks that were decided since are executed again.
+  /// `application` is in its first state. After a restart, the host restores it from the `pages` of
+  /// the last checkpoint, and executes later blocks again. If those pages are lost or damaged, it
+  /// fetches them from its peers.
   ///
   /// A replica that joins later, or was offline for longer than the trusting period (see
   /// ``LightClient``), starts from a recent trusted `checkpoint`, and must receive the same one at
@@ -68,7 +66,7 @@ public struct Host<Application: StateMachine>: Sendable {
     genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil, identity: ReplicaID,
     signer: Signer, others: [Signer] = [], scheme: SignatureScheme = .ed25519,
     journal records: [Journal.Record] = [], hasLostVotes: Bool = false, nonce: UInt64? = nil,
-    at now: Moment, application restored: (SequenceNumber?) throws -> Application
+    pages: any PageSource = MemoryPages(), at now: Moment, application: Application
   ) throws {
     if hasLostVotes,
       LightClient(genesis: genesis, from: checkpoint, timeOfDay: now.timeOfDay).isExpired
@@ -77,23 +75,18 @@ public struct Host<Application: StateMachine>: Sendable {
     }
     trusted = checkpoint
     let recovery = Journal.Recovery(records)
-    let foundation = recovery.foundation
-    let application = try restored(foundation?.summary.sequence)
-    let root = foundation?.summary.applicationRoot ?? genesis.applicationRoot
-    guard application.root == root else {
-      throw Failure.otherState(foundation?.summary.sequence ?? 0)
-    }
-    hosted = HostedApplication(application, at: foundation?.summary.sequence)
-    var sessions = SessionTable(parameters: genesis.parameters)
-    var isWhole = true
-    if let foundation {
-      // Without its sessions a request could run twice. If the journal's are damaged, the state is
-      // fetched from other replicas.
-      let table = try? SessionTable(
-        parameters: genesis.parameters, sessions: foundation.sessions,
-        root: foundation.summary.sessionsRoot)
-      if let table { sessions = table } else { isWhole = false }
-    }
+    guard application.root == genesis.applicationRoot else { throw Failure.otherState }
+    let reader = PageReader(pages, isHosted: true)
+    hosted = HostedApplication(application)
+    hosted.update { $0.reader = reader }
+    let foundation = recovery.foundation?.summary
+    let sessions =
+      foundation.map {
+        SessionTable(StateMap(root: $0.systemRoot, reader), parameters: genesis.parameters)
+      }
+      ?? SessionTable(of: genesis, reading: reader)
+    var isWhole = reader.failures == 0
+    if let foundation { isWhole = hosted.install(foundation) && reader.failures == 0 }
     let replica = Replica(
       genesis: genesis, from: checkpoint, identity: identity, signer: signer, others: others,
       scheme: scheme, recovering: recovery, isTrusted: isWhole, hasLostVotes: hasLostVotes)
@@ -125,13 +118,19 @@ public struct Host<Application: StateMachine>: Sendable {
   public func waitingRequests(of client: PublicKey) -> Int { engine.mempool.count(of: client) }
   package func oldestWaitingRequests(_ count: Int) -> [Request] { engine.mempool.oldest(count) }
 
-  /// The application's state at a checkpoint, while the host keeps it.
-  public func state(at sequence: SequenceNumber) -> Application? {
-    hosted.kept.first { $0.sequence == sequence }?.application
+  /// The application's state at a checkpoint, while the host keeps it. Its reads may throw once later
+  /// checkpoints have replaced it.
+  public func state(at sequence: SequenceNumber) -> StateMap? {
+    let book = engine.replica.checkpoints
+    return (book.servable(at: sequence) ?? book.image(at: sequence)).map {
+      StateMap(root: $0.summary.applicationRoot, in: engine.sessions.state.reader.source)
+    }
   }
 
-  public func root(at sequence: SequenceNumber) -> Digest? {
-    hosted.kept.first { $0.sequence == sequence }?.image.root
+  /// Replaces the source of pages, for simulated damage.
+  package mutating func read(from pages: any PageSource) {
+    engine.read(from: pages)
+    hosted.update { [reader = engine.sessions.state.reader] in $0.reader = reader }
   }
 
   /// The maximum by which a block's timestamp may be ahead of this node's time of day.
@@ -200,31 +199,27 @@ public struct Host<Application: StateMachine>: Sendable {
   @usableFromInline
   mutating func perform(_ step: consuming Engine.Step) {
     switch consume step {
-    case .keepState(let sequence, let mayEndEpoch):
-      let image = hosted.keepState()
-      engine.recordKept(
-        sequence, root: image.root, chunks: image.count,
-        nextMembers: mayEndEpoch ? application.nextMembers : nil)
-    case .releaseStates(let sequence): hosted.releaseStates(before: sequence)
-    case .serve(let ticket): serve(ticket)
-    case .beginInstall(let summary): hosted.beginInstall(summary)
-    case .verifyChunk(let chunk): engine.recordVerifying(chunk, isValid: hosted.store(chunk))
-    case .finishInstall(let summary):
-      engine.recordInstalled(summary, succeeded: hosted.finishInstall())
+    case .freeze(let execution):
+      guard let (state, members) = hosted.freeze(mayEndEpoch: execution.mayEndEpoch) else {
+        return engine.recordDamage()
+      }
+      engine.beginCheckpoint(after: execution.header, of: state, nextMembers: members)
+    case .rebase(let checkpoint):
+      hosted.update { [reader = engine.sessions.state.reader] state in
+        state.reader = reader
+        if let checkpoint {
+          state.rebase(on: checkpoint.applicationRoot, of: checkpoint.sequence.rawValue)
+        }
+      }
+    case .install(let summary):
+      // The transfer may have ended while this step waited for the journal.
+      guard engine.replica.transfer.isInstalling else { return }
+      engine.recordInstalled(summary, succeeded: hosted.install(summary))
+    case .rewind:
+      guard !engine.replica.isTrusted, engine.replica.stableSequence == 0 else { return }
+      hosted.rewind()
+      engine.rewind()
     case .act: break
     }
   }
-
-  private mutating func serve(_ ticket: ChunkTicket) {
-    guard case .application(let index) = ticket.address else { return }
-    let chunk = hosted.chunk(Int(index), at: ticket.sequence).map {
-      StateChunk(address: ticket.address, bytes: $0.bytes, proof: $0.proof)
-    }
-    engine.feed(.served(ticket, chunk))
-  }
-}
-
-extension StateMachine {
-  /// The root of this state, which a genesis names as its `applicationRoot`.
-  public var root: Digest { image.root }
 }

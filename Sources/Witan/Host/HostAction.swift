@@ -9,11 +9,11 @@ public enum HostAction: Sendable {
   /// Append records to the archive, sync it, and report `.archived`. An ``Audit`` needs them until
   /// the given time of day.
   case archive([Journal.Record], until: Micros)
-  /// Save the application's state at a checkpoint (see ``Host/state(at:)``), sync it, and report
-  /// `.saved`.
-  case save(SequenceNumber)
-  /// Delete the saved states of earlier checkpoints.
-  case deleteStates(before: SequenceNumber)
+  /// Have the replica's `StateWorker` perform this job, on another thread, and report `.worked`. No
+  /// other job is requested until then.
+  indirect case work(StateJob)
+  /// Read pages for a peer, on any thread, and report the resulting event.
+  indirect case read(PageRequest)
   /// Send a message to a replica, or to all other members if `to` is nil. It may be lost.
   case send(Message, to: ReplicaID?)
   /// Send a client the reply to its request. It may be lost.
@@ -46,8 +46,10 @@ public enum HostEvent: Sendable {
   case written(journalSize: Int)
   /// The last `.archive` is durable.
   case archived
-  /// The last `.save` is durable.
-  case saved(SequenceNumber)
+  /// The result of the last `.work` action.
+  indirect case worked(StateJob.Done)
+  /// The result of a `.read` action.
+  indirect case read(PageRequest)
   /// The response to an `.ask` action.
   case response(Response)
 }
@@ -63,6 +65,24 @@ public struct Moment: Hashable, Sendable {
   public init(uptime: Micros, timeOfDay: Micros) {
     self.uptime = uptime
     self.timeOfDay = timeOfDay
+  }
+}
+
+/// A peer's query for pages, with the store that may have them.
+public struct PageRequest: Sendable {
+  let ticket: ChunkTicket
+  let source: any PageSource
+  var pages: [Page] = []
+
+  /// Reads the pages. Can run on any thread.
+  public func read() -> HostEvent {
+    var (request, bytes) = (self, 0)
+    for digest in ticket.query.pages where bytes < Bounds.chunkBytes {
+      guard let page = source.page(digest), page.digest == digest else { continue }
+      request.pages.append(page)
+      bytes += page.bytes.count
+    }
+    return .read(request)
   }
 }
 

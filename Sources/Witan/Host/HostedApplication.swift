@@ -1,41 +1,36 @@
-/// The application with its queue of requests and its states at checkpoints.
+/// The application with its queue of requests and its part of the state.
 @usableFromInline
-package struct HostedApplication<Application: StateMachine>: Sendable {
-  @usableFromInline
-  struct Kept: Sendable {
-    let sequence: SequenceNumber
-    let application: Application
-    let image: Application.Image
-
-    init(_ application: Application, at sequence: SequenceNumber) {
-      self.sequence = sequence
-      self.application = application
-      image = application.image
-    }
-  }
-
+package struct HostedApplication<Application: Replicated>: Sendable {
   @usableFromInline package private(set) var latest: Application
   @usableFromInline var executed: SequenceNumber = 0
   @usableFromInline var queue: Application.Queue
-  /// The states at checkpoints, oldest first.
-  @usableFromInline var kept: [Kept] = []
-  /// The chunks of the state that is being fetched.
-  private var fetched: (summary: CheckpointSummary, chunks: [Int: [UInt8]])?
+  /// The state at the last checkpoint. A ``MapApplication`` has a copy with the changes since.
+  private var saved = StateMap()
+  private let first: Application
 
-  /// `checkpoint` is nil for an application in its first state.
-  package init(_ application: Application, at checkpoint: SequenceNumber? = nil) {
-    latest = application
+  /// The application is in its first state.
+  package init(_ application: Application) {
+    (first, latest) = (application, application)
     queue = application.queue
-    guard let checkpoint else { return }
-    executed = checkpoint
-    kept = [Kept(application, at: checkpoint)]
   }
+
+  /// The number of failed reads. An answer that has changed it is worthless.
+  @usableFromInline var failures: Int { saved.reader.failures }
 
   // MARK: Questions
 
   /// The application's response to a question, or nil if the question needs none.
   @inlinable
   package mutating func respond(to question: Question) -> Response? {
+    let failures = failures
+    let response = uncheckedResponse(to: question)
+    guard self.failures != failures else { return response }
+    if case .offer(let request) = question { queue.remove([request.digest]) }
+    return response == nil ? nil : .damaged(question)
+  }
+
+  @inlinable
+  mutating func uncheckedResponse(to question: Question) -> Response? {
     switch question {
     case .offer(let request):
       guard latest.isPaid(request), latest.admits(request) else { return .declined(request.digest) }
@@ -52,8 +47,10 @@ package struct HostedApplication<Application: StateMachine>: Sendable {
       // The state may have been replaced after the question was asked.
       guard execution.sequence == executed.next else { return nil }
       return .executed(execute(execution))
-    case .query(let ticket, let content, let sequence):
-      return .answered(ticket, answer(content, at: sequence))
+    case .query(let ticket, let content, let checkpoint?):
+      return prove(content, under: checkpoint).map { .answered(ticket, $0) } ?? .damaged(question)
+    case .query(let ticket, let content, nil):
+      return .answered(ticket, QueryResult(outcome: .result(latest.answer(content)), at: executed))
     }
     return nil
   }
@@ -77,67 +74,52 @@ package struct HostedApplication<Application: StateMachine>: Sendable {
     return ExecutionResult(sequence: execution.sequence, results: results)
   }
 
+  /// Returns nil if the state can't be read.
   @usableFromInline
-  func answer(_ content: [UInt8], at sequence: SequenceNumber?) -> QueryResult {
-    guard let sequence else {
-      return QueryResult(outcome: .result(latest.answer(content)), at: executed)
-    }
-    guard let state = kept.first(where: { $0.sequence == sequence }) else {
-      return QueryResult(outcome: .refused(.busy), at: sequence)
-    }
-    guard let proved = state.application.prove(content, in: state.image) else {
-      return QueryResult(outcome: .refused(.unprovable), at: sequence)
-    }
-    return QueryResult(outcome: .result(proved.answer), at: sequence, proof: proved.proof)
+  func prove(_ query: [UInt8], under checkpoint: CheckpointSummary) -> QueryResult? {
+    let state = StateMap(root: checkpoint.applicationRoot, in: saved.reader.source)
+    guard
+      let (answer, proof) = try? state.proving({ try? latest.certifiedAnswer(to: query, in: $0) })
+    else { return nil }
+    return QueryResult(
+      outcome: answer.map { .result($0) } ?? .refused(.unprovable), at: checkpoint.sequence,
+      proof: proof.encoded)
   }
 
   // MARK: States
 
-  /// Keeps a copy of the present state for a checkpoint.
-  package mutating func keepState() -> Application.Image {
-    let state = Kept(latest, at: executed)
-    kept.append(state)
-    return state.image
+  /// Changes how the state is stored.
+  package mutating func update(_ update: (inout StateMap) -> Void) {
+    update(&saved)
+    latest.updateMap(update)
   }
 
-  mutating func releaseStates(before sequence: SequenceNumber) {
-    kept.removeAll { $0.sequence < sequence }
+  /// The present state as that of a checkpoint, with the members that the application names. Nil if
+  /// the state can't be read.
+  mutating func freeze(mayEndEpoch: Bool) -> (state: StateMap, nextMembers: [Member]?)? {
+    let (reader, failures, sequence) = (saved.reader, failures, executed.rawValue)
+    latest.save(to: &saved)
+    let members = mayEndEpoch ? latest.nextMembers : nil
+    update { state in
+      state.freeze(as: sequence)
+      state.reader = reader
+    }
+    return reader.failures == failures ? (saved, members) : nil
   }
 
-  func chunk(_ index: Int, at sequence: SequenceNumber) -> (bytes: [UInt8], proof: [Digest])? {
-    kept.first { $0.sequence == sequence }?.image.chunk(index)
+  mutating func rewind() {
+    let reader = saved.reader
+    (latest, saved, executed) = (first, StateMap(), 0)
+    update { $0.reader = reader }
   }
 
-  /// Prepares to receive the state of a checkpoint. The present state stays in use.
-  package mutating func beginInstall(_ summary: CheckpointSummary) { fetched = (summary, [:]) }
-
-  /// Stores a chunk of that state. Returns false if the chunk isn't valid.
-  package mutating func store(_ chunk: StateChunk) -> Bool {
-    guard let summary = fetched?.summary, case .application(let index) = chunk.address,
-      latest.verifies(
-        chunk.bytes, proof: chunk.proof, at: Int(index), of: Int(summary.applicationChunks),
-        root: summary.applicationRoot)
-    else { return false }
-    fetched?.chunks[Int(index)] = chunk.bytes
-    return true
-  }
-
-  /// Replaces the present state by the received one. Returns false if that fails.
-  package mutating func finishInstall() -> Bool {
-    guard let (summary, pieces) = fetched else { return false }
-    fetched = nil
-    let chunks = (0..<Int(summary.applicationChunks)).compactMap { pieces[$0] }
+  /// Replaces the present state by a stored one. Returns false if the application refuses it.
+  package mutating func install(_ checkpoint: CheckpointSummary) -> Bool {
+    let state = StateMap(root: checkpoint.applicationRoot, saved.reader)
     var candidate = latest
-    guard chunks.count == Int(summary.applicationChunks),
-      (try? candidate.restore(chunks: chunks)) != nil
+    guard (try? candidate.restore(from: state)) != nil, candidate.root == checkpoint.applicationRoot
     else { return false }
-    let state = Kept(candidate, at: summary.sequence)
-    guard state.image.root == summary.applicationRoot else { return false }
-    latest = candidate
-    executed = summary.sequence
-    // If this replica's own state was wrong, so were all later ones.
-    kept.removeAll { $0.sequence >= summary.sequence }
-    kept.append(state)
+    (latest, saved, executed) = (candidate, state, checkpoint.sequence)
     return true
   }
 }

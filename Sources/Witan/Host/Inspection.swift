@@ -1,9 +1,6 @@
 // The replica's internal state, for tests, checkers and searches.
 
 extension Replica {
-  /// The maximum number of certified states that are kept for other replicas.
-  public static var servedStatesLimit: Int { CheckpointBook.servedLimit }
-
   /// A violated invariant of the replica's state, or nil.
   public var invariantFault: String? {
     var replica = self

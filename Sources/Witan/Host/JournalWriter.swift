@@ -23,6 +23,8 @@ struct JournalWriter: Sendable {
   private var size = 0
   /// The journal's size after it was last rewritten, if known.
   private var rewrittenSize: Int?
+  /// The memory of the blocks in the last rewrite.
+  private var rewrittenBlocks = 0
   private var isRewriting = false
   /// Whether the last write was to the archive, or rewrote the journal.
   private var wasUpkeep = false
@@ -48,8 +50,7 @@ struct JournalWriter: Sendable {
   /// The number of the last added record.
   var position: UInt64 { appended }
 
-  /// `sessions` are those of the last checkpoint, shared to avoid a copy.
-  mutating func append(_ record: Journal.Record, sessions: SessionList) {
+  mutating func append(_ record: Journal.Record) {
     if case .block(let block) = record, fold.contains(block) { return }
     pending.append(record)
     switch record {
@@ -60,11 +61,7 @@ struct JournalWriter: Sendable {
     appended += 1
     if record.isForAudits { unarchived.append(record) }
     if unarchived.count > 1_024 + 4 * window { isArchiveDue = true }
-    if case .checkpoint(let checkpoint) = record {
-      fold.absorb(CheckpointImage(checkpoint, sessions: sessions))
-    } else {
-      fold.absorb(record)
-    }
+    fold.absorb(record)
     guard case .stable(let certificate) = record else { return }
     // While a replica fetches a state, its foundation stays behind. Only records within a window of
     // the certified checkpoint are needed.
@@ -72,7 +69,11 @@ struct JournalWriter: Sendable {
     fold.removePositions(upTo: SequenceNumber(stable - min(stable, window)))
     isArchiveDue = !unarchived.isEmpty
     if let rewrittenSize, size > 2 * rewrittenSize { isRewriteDue = true }
+    // After a heavy load, a restart would read its blocks until the journal has doubled.
+    if rewrittenBlocks > 1 << 20 + 8 * blockBytes { isRewriteDue = true }
   }
+
+  private var blockBytes: Int { fold.positions.flatMap(\.blocks).reduce(0) { $0 + $1.footprint } }
 
   /// The next write, unless one is in progress. New records wait for at most one write to the
   /// archive or rewrite of the journal.
@@ -87,7 +88,7 @@ struct JournalWriter: Sendable {
         defer { (unarchived, isArchiveDue) = ([], false) }
         return .archive(unarchived, until: end)
       }
-      (isRewriteDue, isRewriting) = (false, true)
+      (isRewriteDue, isRewriting, rewrittenBlocks) = (false, true, blockBytes)
       (sent, pending, pendingBytes) = (appended, [], 0)
       // Audit records that aren't archived yet come first, so that later records still take
       // precedence.

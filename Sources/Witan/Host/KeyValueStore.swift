@@ -1,38 +1,31 @@
-/// The example application: a key-value store with a digest of all executed requests, so that two
-/// replicas have equal states only if they ran the same requests in the same order.
+/// The example application: a key-value store of any size.
 ///
-/// The store can require a deposit from its clients. A client that has withdrawn its deposit can
-/// write only with a request that pays a new one. Replicas check this against their executed
-/// states, which may differ: a correct leader can be refused for a request that depends on a recent
-/// deposit. Therefore correct clients pay the deposit with every write, which is valid in every
-/// state. An application whose clients can't do that must delay the effect of deposits by a window
-/// of blocks.
-public struct KeyValueStore: StateMachine {
-  public private(set) var values: [[UInt8]: [UInt8]] = [:]
-  /// The digest of all executed requests, in order.
-  public private(set) var history = Digest.zero
-  /// The number of executed requests.
-  public private(set) var count: UInt64 = 0
-  /// The members of the next epoch, if a client has requested a change.
-  public private(set) var nextMembers: [Member]?
-  /// Whether clients need a deposit to write. Initially all clients have one.
-  public let needsDeposit: Bool
-  private var withdrawn: Set<PublicKey> = []
+/// Its state also has a digest of all executed requests, so that two replicas have equal states only
+/// if they ran the same requests in the same order.
+public struct KeyValueStore: MapApplication {
+  /// The first bytes of the keys in the map.
+  private static let (historyKey, membersKey, valuePrefix): ([UInt8], [UInt8], [UInt8]) = (
+    [0], [1], [2]
+  )
+  /// The maximum size of a key.
+  public static let keyLimit = StateMap.keyLimit - 1
 
-  public init(needsDeposit: Bool = false) { self.needsDeposit = needsDeposit }
+  public var state = StateMap()
 
+  public init() {}
+
+  /// The result of a request is that of its last operation.
   public enum Operation: Equatable, Sendable, Canonical {
     /// Sets a value. The result is the previous value.
     case put(key: [UInt8], value: [UInt8])
     /// Reads a value in sequence with all other requests.
     case get(key: [UInt8])
+    /// Removes a value. The result is that value.
+    case delete(key: [UInt8])
+    /// Lists the keys with a prefix, from a key on. The result is a ``Listing``.
+    case list(prefix: [UInt8], from: [UInt8] = [])
     /// Changes the members from the next epoch on.
     case reconfigure([Member])
-    /// An invalid operation: correct replicas neither propose it nor vote for it.
-    case impossible
-    /// Pays the client's deposit. Only valid if the store requires deposits, like `withdraw`.
-    case deposit
-    case withdraw
     /// Reads the list of the last `reconfigure`. The result is that operation, or empty.
     case nextMembers
 
@@ -44,165 +37,161 @@ public struct KeyValueStore: StateMachine {
     }
 
     public func encode(to writer: inout ByteWriter) {
+      func write(_ tag: UInt8, _ parts: [UInt8]...) {
+        writer.write(tag)
+        for part in parts { writer.write(bytes: part) }
+      }
       switch self {
-      case .put(let key, let value): writer.write(tag: 1, Entry(key: key, value: value))
-      case .get(let key):
-        writer.write(UInt8(2))
-        writer.write(bytes: key)
+      case .put(let key, let value): write(1, key, value)
+      case .get(let key): write(2, key)
       case .reconfigure(let members):
-        writer.write(UInt8(3))
+        write(3)
         writer.write(members)
-      case .impossible: writer.write(UInt8(4))
-      case .deposit: writer.write(UInt8(5))
-      case .withdraw: writer.write(UInt8(6))
-      case .nextMembers: writer.write(UInt8(7))
+      case .nextMembers: write(7)
+      case .delete(let key): write(8, key)
+      case .list(let prefix, let start): write(9, prefix, start)
       }
     }
 
     public init(from reader: inout ByteReader) throws(Malformed) {
+      func bytes() throws(Malformed) -> [UInt8] {
+        try reader.readBytes("bytes of a key or value", limit: Bounds.operationBytes)
+      }
       switch try reader.readUInt8() {
-      case 1:
-        let entry = try Entry(from: &reader)
-        self = .put(key: entry.key, value: entry.value)
-      case 2: self = .get(key: try reader.readBytes("bytes of a key", limit: 4_096))
+      case 1: self = try .put(key: bytes(), value: bytes())
+      case 2: self = .get(key: try bytes())
       case 3:
         self = .reconfigure(try reader.readArray("members", limit: 4_096, minimumSize: 44))
-      case 4: self = .impossible
-      case 5: self = .deposit
-      case 6: self = .withdraw
       case 7: self = .nextMembers
+      case 8: self = .delete(key: try bytes())
+      case 9: self = try .list(prefix: bytes(), from: bytes())
       case let tag: throw .unknownTag(tag, of: "operation")
       }
     }
   }
 
-  /// Whether all operations are valid, and the client has a deposit if it needs one.
-  public func admits(_ request: Request) -> Bool { isPossible(request) && isCovered(request) }
+  /// As many keys as fit into a reply of the default size.
+  public struct Listing: Equatable, Sendable, Canonical {
+    fileprivate static let byteLimit = 3_500
 
-  public func validate(_ block: Block) -> Verdict {
-    guard block.requests.allSatisfy(isPossible) else {
-      return .invalid(InvalidBlock(code: 10, "it contains an invalid operation"))
+    public var keys: [[UInt8]] = []
+    /// The key at which the next listing begins; nil after the last one.
+    public var next: [UInt8]?
+
+    public init() {}
+
+    public func encode(to writer: inout ByteWriter) {
+      writer.write(next != nil)
+      for key in (next.map { [$0] } ?? []) + keys { writer.write(bytes: key) }
     }
-    guard block.requests.allSatisfy(isCovered) else {
-      return .invalid(InvalidBlock(code: 11, "a client without a deposit writes"))
+
+    public init(from reader: inout ByteReader) throws(Malformed) {
+      if try reader.readFlag("next key") { next = try reader.readBytes("key", limit: keyLimit) }
+      while reader.remaining > 0 { keys.append(try reader.readBytes("key", limit: keyLimit)) }
     }
-    return .valid
   }
 
-  /// Whether a client has the deposit that it needs to write.
-  package func hasDeposit(_ client: PublicKey) -> Bool { !withdrawn.contains(client) }
+  /// The answer to a certified read.
+  public enum Finding: Equatable, Sendable {
+    /// The key has no value. This differs from an empty value.
+    case absent
+    case value([UInt8])
 
-  /// Encodes operations as a correct client sends them: with a deposit if the store requires one,
-  /// which the client can withdraw immediately.
-  package func covered(_ operations: [Operation], withdraws: Bool = false) -> [[UInt8]] {
-    let all = needsDeposit ? [.deposit] + operations + (withdraws ? [.withdraw] : []) : operations
-    return all.map(\.bytes)
+    public var bytes: [UInt8] {
+      switch self {
+      case .absent: [0]
+      case .value(let value): [1] + value
+      }
+    }
+
+    /// Decodes an answer. Returns nil if it isn't valid.
+    public init?(_ bytes: [UInt8]) {
+      switch bytes.first {
+      case 0 where bytes.count == 1: self = .absent
+      case 1: self = .value(Array(bytes.dropFirst()))
+      default: return nil
+      }
+    }
   }
 
-  private func isPossible(_ request: Request) -> Bool {
-    !request.operations.contains { $0.first == 4 && Operation($0) == .impossible }
+  // MARK: Reading
+
+  public subscript(key: [UInt8]) -> [UInt8]? {
+    get { try? state.value(of: Self.valuePrefix + key) }
+    set { state.put(Self.valuePrefix + key, newValue) }
   }
 
-  private func isCovered(_ request: Request) -> Bool {
-    guard !hasDeposit(request.client) else { return true }
-    let operations = request.operations.map { Operation($0) }
-    return operations.contains(.deposit)
-      || !operations.contains { if case .put = $0 { true } else { false } }
+  /// The digest of all executed requests, in order.
+  public var history: Digest { state.record(Self.historyKey) ?? .zero }
+
+  /// The members of the next epoch, if a client has requested a change.
+  public var nextMembers: [Member]? {
+    if case .reconfigure(let members)? = state.record(Self.membersKey) as Operation? {
+      members
+    } else {
+      nil
+    }
+  }
+
+  public func keys(withPrefix prefix: [UInt8], from start: [UInt8] = []) -> Listing {
+    var entries = state.entries(
+      withPrefix: Self.valuePrefix + prefix, from: Self.valuePrefix + start)
+    var (listing, size) = (Listing(), 0)
+    while listing.next == nil, let key = try? entries.nextKey()?.dropFirst() {
+      size += 4 + key.count
+      if size > Listing.byteLimit {
+        listing.next = Array(key)
+      } else {
+        listing.keys += [Array(key)]
+      }
+    }
+    return listing
+  }
+
+  /// The query is a key.
+  public func answer(_ query: [UInt8]) -> [UInt8] { self[query] ?? [] }
+
+  /// The query is a key, and the answer a ``Finding``.
+  public static func certifiedAnswer(to query: [UInt8], in state: StateMap) throws -> [UInt8]? {
+    (try state.value(of: valuePrefix + query).map(Finding.value) ?? .absent).bytes
+  }
+
+  // MARK: Executing
+
+  /// Refuses to write keys that are too long.
+  public func admits(_ request: Request) -> Bool {
+    !request.operations.contains { bytes in
+      guard bytes.count > Self.keyLimit, case .put(let key, _)? = Operation(bytes) else {
+        return false
+      }
+      return key.count > Self.keyLimit
+    }
   }
 
   /// Executes a request. Unknown operations change only the history.
   public mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] {
-    var hash = SHA256()
-    hash.update(history)
-    hash.update(request.digest)
-    history = hash.finish()
-    count += 1
+    state.put(Self.historyKey, SHA256.hash(history.bytes + request.digest.bytes).bytes)
     var result: [UInt8] = []
-    for bytes in request.operations {
-      switch Operation(bytes) {
-      case .put(let key, let value): result = values.updateValue(value, forKey: key) ?? []
-      case .get(let key): result = values[key] ?? []
-      case .reconfigure(let members): nextMembers = members
-      case .nextMembers: result = nextMembers.map { Operation.reconfigure($0).bytes } ?? []
-      case .deposit where needsDeposit: withdrawn.remove(request.client)
-      case .withdraw where needsDeposit: withdrawn.insert(request.client)
-      case .deposit, .withdraw, .impossible, nil: result = bytes
+    for (index, bytes) in request.operations.enumerated() {
+      let operation = Operation(bytes)
+      // The other operations read nothing, and so never wait for the disk.
+      if index == request.operations.count - 1 { result = operation.map(self.result) ?? bytes }
+      switch operation {
+      case .put(let key, let value): self[key] = value
+      case .delete(let key): self[key] = nil
+      case .reconfigure: state.put(Self.membersKey, bytes)
+      case .get, .list, .nextMembers, nil: break
       }
     }
     return result
   }
 
-  public func answer(_ query: [UInt8]) -> [UInt8] { values[query] ?? [] }
-
-  /// The encoded state: history, count, number of entries, the offset at which each entry ends, the
-  /// entries sorted by key, the next members, and the clients without a deposit.
-  ///
-  /// Proofs are sound because the positions of the offsets are known in advance (see
-  /// ``SortedEntries``).
-  public var snapshot: [UInt8] {
-    let sorted = values.sorted { $0.key.lexicographicallyPrecedes($1.key) }
-    var writer = ByteWriter()
-    writer.write(history)
-    writer.write(count)
-    writer.writeCount(sorted.count)
-    var end = 0
-    for (key, value) in sorted {
-      end += 8 + key.count + value.count
-      writer.write(UInt64(end))
+  private func result(of operation: Operation) -> [UInt8] {
+    switch operation {
+    case .put(let key, _), .get(let key), .delete(let key): answer(key)
+    case .list(let prefix, let start): keys(withPrefix: prefix, from: start).encoded
+    case .nextMembers: nextMembers.map { Operation.reconfigure($0).bytes } ?? []
+    case .reconfigure: []
     }
-    for (key, value) in sorted { writer.write(Entry(key: key, value: value)) }
-    writer.write(nextMembers != nil)
-    if let nextMembers { writer.write(nextMembers) }
-    if needsDeposit {
-      writer.writeCount(withdrawn.count)
-      for client in withdrawn.sorted() { writer.write(client) }
-    }
-    return writer.finish()
-  }
-
-  public mutating func restore(_ snapshot: [UInt8]) throws {
-    self = try snapshot.withUnsafeBytes { bytes in
-      var reader = ByteReader(bytes)
-      var store = KeyValueStore(needsDeposit: needsDeposit)
-      store.history = try reader.readFixed()
-      store.count = try reader.readUInt64()
-      let count = try reader.readCount("entries", limit: 1 << 24, minimumSize: 16)
-      var ends: [UInt64] = []
-      for _ in 0..<count { ends.append(try reader.readUInt64()) }
-      let start = reader.remaining
-      for end in ends {
-        let entry = try Entry(from: &reader)
-        store.values[entry.key] = entry.value
-        guard end == start - reader.remaining else { throw Malformed.invalid("end of an entry") }
-      }
-      if try reader.readFlag("next members") {
-        store.nextMembers = try reader.readArray("members", limit: 4_096, minimumSize: 44)
-      }
-      if needsDeposit {
-        let count = try reader.readCount("clients", limit: 1 << 24, minimumSize: 32)
-        for _ in 0..<count { store.withdrawn.insert(try reader.readFixed()) }
-      }
-      try reader.finish()
-      return store
-    }
-  }
-}
-
-extension KeyValueStore {
-  struct Entry {
-    let key: [UInt8]
-    let value: [UInt8]
-  }
-}
-
-extension KeyValueStore.Entry: Canonical {
-  func encode(to writer: inout ByteWriter) {
-    writer.write(bytes: key)
-    writer.write(bytes: value)
-  }
-
-  init(from reader: inout ByteReader) throws(Malformed) {
-    key = try reader.readBytes("bytes of a key", limit: 4_096)
-    value = try reader.readBytes("bytes of a value", limit: 65_536)
   }
 }

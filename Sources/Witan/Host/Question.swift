@@ -16,8 +16,8 @@ public enum Question: Sendable {
   case validate(Block)
   /// Execute this block.
   case execute(Execution)
-  /// Answer this query from the latest state, or with a proof from the state at a checkpoint.
-  indirect case query(QueryTicket, [UInt8], at: SequenceNumber?)
+  /// Answer this query from the latest state, or with a proof from the state of a checkpoint.
+  indirect case query(QueryTicket, [UInt8], under: CheckpointSummary?)
 
   /// A set of question topics.
   public struct Topics: OptionSet, Sendable {
@@ -49,6 +49,8 @@ public enum Response: Sendable {
   case validated(Digest, Verdict)
   indirect case executed(ExecutionResult)
   indirect case answered(QueryTicket, QueryResult)
+  /// The application needed a part of the state that can't be read.
+  indirect case damaged(Question)
 }
 
 /// The result of executing a block.

@@ -35,6 +35,8 @@ public indirect enum Report: Sendable {
   case transferEnded(CheckpointSummary)
   /// A peer sent an invalid chunk of state.
   case invalidChunk(ReplicaID)
+  /// A part of this replica's stored state can't be read. It fetches the certified state.
+  case damaged
   /// This replica's own state differs from the certified one: its disk or its application is
   /// faulty. It fetches the certified state.
   case diverged(SequenceNumber, own: Digest, certified: Digest)

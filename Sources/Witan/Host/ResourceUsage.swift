@@ -42,12 +42,16 @@ extension Engine {
     let bytes = (blocks + gate.journal.fold.positions.flatMap(\.blocks)).reduce(0) {
       $0 + (seen.insert($1.digest).inserted ? $1.footprint : 0)
     }
+    let sessionBound =
+      UInt64(parameters.sessionLimit) + (2 * parameters.window + 1)
+      * UInt64(parameters.blockRequestLimit)
     return ResourceUsage(counts: [
       .init("waiting requests", mempool.count, atMost: UInt64(Mempool.countLimit)),
       .init("bytes of waiting requests", mempool.bytes, atMost: UInt64(Mempool.byteLimit)),
       .init("early messages", early.count, atMost: peers * 3 * parameters.window),
       .init("bytes of one peer's early messages", early.byteCount, atMost: UInt64(early.byteBound)),
-      .init("sessions", sessions.count, atMost: UInt64(parameters.sessionLimit)),
+      .init("sessions", Int(clamping: sessions.count), atMost: sessionBound),
+      .init("unsaved checkpoints", unsaved.count, atMost: 2),
       .init("blocks", blocks.count, atMost: (2 * peers + 6) * parameters.window),
       .init("bytes of blocks", bytes, atMost: 2 * slots * UInt64(parameters.blockByteLimit)),
       .init("bytes that wait for the journal", gate.waitingBytes, atMost: UInt64(Gate.byteLimit)),
@@ -55,7 +59,8 @@ extension Engine {
       .init("uncertified checkpoints", replica.checkpoints.candidateCount, atMost: checkpoints + 1),
       .init(
         "states for others", replica.checkpoints.servedCount,
-        atMost: UInt64(CheckpointBook.servedLimit)),
+        atMost: 2 * UInt64(CheckpointBook.servedLimit)),
+      .init("kept states", keptRoots.count / 2, atMost: 8 * checkpoints + 12),
       .init("proofs of faults", replica.evidence.evidence.count, atMost: proofs),
     ])
   }

@@ -1,6 +1,5 @@
 /// The last executed request of a client.
 struct Session: Equatable, Sendable, Canonical {
-  let client: PublicKey
   /// The highest request number that ran.
   let number: UInt64
   /// The digest of that request. Its outcome must not answer a different request with the same
@@ -11,12 +10,17 @@ struct Session: Equatable, Sendable, Canonical {
   /// The result, for a client that repeats its request.
   let outcome: Outcome
 
-  /// The encoded size without the bytes of a result.
-  static let minimumSize = 32 + 8 + 32 + 8 + 1
-  static func sizeLimit(replyBytes: UInt32) -> Int { minimumSize + 4 + Int(replyBytes) }
+  /// The latest expiry of the requests that ran in this session.
+  let lastExpiry: SequenceNumber
+  /// The table's floor when this session began: earlier requests may have run in an evicted one.
+  let floor: SequenceNumber
 
-  init(_ request: Request, outcome: Outcome, at sequence: SequenceNumber) {
-    client = request.client
+  init(
+    _ request: Request, outcome: Outcome, at sequence: SequenceNumber, after previous: Session?,
+    floor: SequenceNumber
+  ) {
+    lastExpiry = max(request.expiry, previous?.lastExpiry ?? 0)
+    self.floor = previous?.floor ?? floor
     number = request.number
     self.request = request.digest
     self.sequence = sequence
@@ -24,18 +28,18 @@ struct Session: Equatable, Sendable, Canonical {
   }
 
   func encode(to writer: inout ByteWriter) {
-    writer.write(client)
     writer.write(number)
     writer.write(request)
     writer.write(sequence)
     writer.write(outcome)
+    writer.write(lastExpiry)
+    writer.write(floor)
   }
 
   init(from reader: inout ByteReader) throws(Malformed) {
-    client = try reader.readFixed()
     number = try reader.readUInt64()
     request = try reader.readFixed()
     sequence = try SequenceNumber(from: &reader)
-    outcome = try Outcome(from: &reader)
+    (outcome, lastExpiry, floor) = try (reader.read(), reader.read(), reader.read())
   }
 }

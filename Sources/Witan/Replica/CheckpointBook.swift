@@ -1,10 +1,3 @@
-/// This replica's own state after a sequence, as digests.
-struct OwnState: Sendable {
-  let summary: CheckpointSummary
-  /// The members of the next epoch, if they change after this state.
-  let nextMembers: Membership?
-}
-
 /// Votes for checkpoints that aren't certified yet, and the states that this replica can serve to
 /// others.
 struct CheckpointBook: Sendable {
@@ -12,7 +5,7 @@ struct CheckpointBook: Sendable {
   private struct Candidate: Sendable {
     let sequence: SequenceNumber
     var tally = VoteTally()
-    var image: OwnState?
+    var image: CheckpointRecord?
   }
 
   /// A member's vote for a checkpoint beyond the window.
@@ -27,16 +20,17 @@ struct CheckpointBook: Sendable {
   /// By seat. Empty until the first claim: there are none while this replica keeps up.
   private var claims: [Claim?] = []
   /// The latest own state that is certified.
-  private(set) var foundation: OwnState?
+  private(set) var foundation: CheckpointRecord?
   /// Earlier own states that are still served, oldest first.
-  private var earlier: [OwnState] = []
-  /// The time of the last query for a state.
+  private(set) var earlier: [CheckpointRecord] = []
+  /// The time of the last query for pages.
   private var askedAt: Micros?
+  /// The states that peers are fetching, with the time of the last query for each.
+  private var fetched: [(sequence: SequenceNumber, at: Micros)] = []
 
-  /// The number of states that are kept while another replica fetches one: a slower replica has to
-  /// start again. At other times two are kept, for replicas that start just before the next
-  /// checkpoint.
-  static let servedLimit = 8
+  /// While any peer fetches a state, this many of the latest ones are kept for it to choose from,
+  /// and as many that are being fetched, however long that takes. At other times only one is kept.
+  static let servedLimit = 4
   /// The time after which a replica that stopped asking no longer counts as fetching.
   private static let askingPause: Micros = .seconds(10)
 
@@ -62,7 +56,7 @@ struct CheckpointBook: Sendable {
   }
 
   /// Records this replica's own state after a sequence.
-  mutating func record(_ image: OwnState) {
+  mutating func record(_ image: CheckpointRecord) {
     candidates[candidateIndex(image.summary.sequence)].image = image
   }
 
@@ -73,24 +67,26 @@ struct CheckpointBook: Sendable {
   }
 
   /// This replica's own state at a candidate, or at the latest certified checkpoint.
-  func image(at sequence: SequenceNumber) -> OwnState? {
+  func image(at sequence: SequenceNumber) -> CheckpointRecord? {
     if let foundation, foundation.summary.sequence == sequence { return foundation }
     return candidates.first { $0.sequence == sequence }?.image
   }
 
   /// A certified state that can be served to others.
-  func servable(at sequence: SequenceNumber) -> OwnState? {
+  func servable(at sequence: SequenceNumber) -> CheckpointRecord? {
     if foundation?.summary.sequence == sequence { return foundation }
     return earlier.first { $0.summary.sequence == sequence }
   }
 
   var servedCount: Int { earlier.count + (foundation == nil ? 0 : 1) }
 
-  /// The earliest sequence whose state is still needed.
-  var leastServed: SequenceNumber { earlier.first?.summary.sequence ?? 0 }
-
-  /// Records that another replica fetches a state, or is about to.
-  mutating func recordAsked(at now: Micros) { askedAt = now }
+  /// Records that another replica fetches the state at a sequence.
+  mutating func recordAsked(for sequence: SequenceNumber, at now: Micros) {
+    askedAt = now
+    fetched.removeAll { $0.sequence == sequence || now - $0.at >= Self.askingPause }
+    guard servable(at: sequence) != nil, fetched.count < Self.servedLimit else { return }
+    fetched.append((sequence, now))
+  }
 
   /// The state that a quorum voted for at a sequence within the window.
   func quorumDigest(at sequence: SequenceNumber, members: Membership) -> Digest? {
@@ -146,14 +142,15 @@ struct CheckpointBook: Sendable {
   }
 
   /// Replaces the latest certified state by a later one.
-  mutating func setFoundation(_ image: OwnState, at now: Micros) {
+  mutating func setFoundation(_ image: CheckpointRecord, at now: Micros) {
     if let foundation, foundation.summary.sequence != image.summary.sequence {
       earlier.append(foundation)
     }
     foundation = image
     let isAsked = askedAt.map { now - $0 < Self.askingPause } ?? false
-    let kept = (isAsked ? Self.servedLimit : 2) - 1
-    if earlier.count > kept { earlier.removeFirst(earlier.count - kept) }
+    let recent = earlier.suffix(isAsked ? Self.servedLimit - 1 : 0)
+    let wanted = fetched.filter { now - $0.at < Self.askingPause }.map(\.sequence)
+    earlier.removeAll { !recent.contains($0) && !wanted.contains($0.summary.sequence) }
   }
 
   mutating func beginEpoch(peers: Int) {

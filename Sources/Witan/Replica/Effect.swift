@@ -19,16 +19,14 @@ enum Effect: Sendable {
   case discard(Digest)
   /// Execute a decided block. The next one follows once this one's result is reported.
   case execute(Block, isCheckpoint: Bool, mayEndEpoch: Bool)
-  /// The states of earlier checkpoints are no longer needed.
-  case releaseStates(before: SequenceNumber)
-  /// Send a chunk of a checkpoint's state to another replica.
-  case serve(ChunkTicket)
-  /// Prepare to receive the state of this checkpoint. The present state stays in use.
-  indirect case beginInstall(CheckpointSummary)
-  /// Verify a chunk of that state, and store it if it is valid.
-  case verifyChunk(StateChunk)
-  /// All chunks have arrived. Replace the state.
-  indirect case finishInstall(CheckpointSummary)
+  /// Read pages of the state for another replica.
+  indirect case serve(ChunkTicket)
+  /// Find the missing pages of this checkpoint's state. The present state stays in use.
+  indirect case beginTransfer(CheckpointSummary)
+  /// Store these pages of that state.
+  case store([Page])
+  /// All pages are stored. Replace the state.
+  indirect case install(CheckpointSummary)
   /// An event for monitoring and slashing.
   case report(Report)
 }

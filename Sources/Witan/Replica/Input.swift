@@ -9,15 +9,22 @@ enum Input: Sendable {
   case proposal([Request])
   /// The application's response to `.validate`.
   case response(Response)
-  /// The response to `.execute`, with the state if a checkpoint follows the block.
-  indirect case executed(SequenceNumber, StateDigests?)
-  /// The response to `.serve`, or nil if the state is no longer kept.
-  indirect case served(ChunkTicket, StateChunk?)
-  /// The response to `.verifyChunk`, for the checkpoint at this sequence.
-  case chunkVerified(ChunkAddress, of: SequenceNumber, isValid: Bool)
-  /// The response to `.finishInstall`, with the sessions for the journal, or nil if installing
-  /// failed.
-  indirect case installed(SequenceNumber, SessionChanges?)
+  /// The response to `.execute`.
+  case executed(SequenceNumber)
+  /// The state of a checkpoint is saved.
+  indirect case saved(CheckpointRecord)
+  /// The response to `.serve`.
+  indirect case served(ChunkTicket, [Page])
+  /// Further pages that the transfer has to fetch.
+  case missing([Digest])
+  /// All pages of the transfer are stored.
+  case stored
+  /// The response to `.install`.
+  case installed(SequenceNumber, succeeded: Bool)
+  /// A part of the replica's own state can't be read.
+  case damaged
+  /// The state is that of the genesis again.
+  case rewound
 }
 
 /// The purpose of a timer. There is at most one timer for each.
@@ -51,23 +58,9 @@ struct Demand: Equatable, Sendable {
   var isNone: Bool { !hasRequests && ready == 0 && !isOverdue }
 }
 
-/// The state after an executed block at which a checkpoint is taken.
-struct StateDigests: Sendable {
-  /// The root of the application's state, and its number of chunks.
-  let application: (root: Digest, chunks: UInt32)
-  /// The root of the clients' sessions, and their number of chunks.
-  let sessions: (root: Digest, chunks: UInt32)
-  /// The changes of the sessions since the last checkpoint, for the journal.
-  let changes: SessionChanges
-  /// The members of the next epoch, or nil if they stay. Ignored unless the epoch may end here.
-  let nextMembers: [Member]?
-}
-
-/// A query for a chunk of a checkpoint's state.
-@usableFromInline
-struct ChunkTicket: Hashable, Sendable {
+/// A peer's query for pages of a checkpoint's state.
+struct ChunkTicket: Sendable {
   let sequence: SequenceNumber
-  let address: ChunkAddress
-  /// The replica that sent the query.
+  let query: StateQuery
   let replica: ReplicaID
 }

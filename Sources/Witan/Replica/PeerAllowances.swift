@@ -8,9 +8,10 @@ struct PeerAllowances: Sendable {
   static let refillPerSecond: UInt64 = 256
 
   // The costs of answers. A vote, or any query, costs one token.
-  static let chunkCost: Int64 = 2
-  /// The bytes of a block per token, as for chunks of state.
-  private static let bytesPerToken = ChunkTree.chunkSize / Int(chunkCost)
+  /// A peer can fetch about 50 MB of state a second.
+  static let chunkCost: Int64 = 1
+  /// The bytes of a block per token.
+  private static let bytesPerToken = 1 << 15
   /// A manifest with up to `Bounds.lineage` certificates.
   static let manifestCost: Int64 = 4
   /// A view-change with a certificate for every slot of a window.

@@ -2,34 +2,16 @@
 extension Replica {
   // MARK: Votes
 
-  /// Votes for this replica's state after a sequence.
-  mutating func takeCheckpoint(
-    after header: BlockHeader, _ state: StateDigests, into effects: inout Effects
-  ) {
-    var next: Membership?
-    if mayEndEpoch(at: header.height), let members = state.nextMembers {
-      // Members that can't form an epoch are ignored, equally by all replicas (F41).
-      do { next = try self.members.successor(members) } catch {
-        effects.report(.impossibleMembers(header.height, error))
-      }
-      if next?.members == self.members.members { next = nil }
-    }
-    let summary = CheckpointSummary(
-      sequence: header.height, lastBlock: header.digest, timestamp: header.timestamp,
-      applicationRoot: state.application.root, applicationChunks: state.application.chunks,
-      sessionsRoot: state.sessions.root, sessionChunks: state.sessions.chunks,
-      epoch: next == nil ? current.epoch : current.epoch.next,
-      members: (next ?? members).digest)
-    effects.append(
-      .persist(
-        .checkpoint(CheckpointRecord(summary: summary, sessions: state.changes, nextMembers: next)))
-    )
-    // A later state may have been certified while this one was saved. Its record is still needed,
-    // because later records only contain the changes since.
-    guard header.height >= window.low else { return }
-    checkpoints.record(OwnState(summary: summary, nextMembers: next))
-    if let seat = current.seat, header.height > window.low {
-      let vote = sign(.checkpoint, view: 0, sequence: header.height, digest: summary.digest)
+  /// Votes for this replica's state after a sequence, once it is saved.
+  mutating func takeCheckpoint(_ record: CheckpointRecord, into effects: inout Effects) {
+    let (summary, sequence) = (record.summary, record.summary.sequence)
+    execution.unsaved -= 1
+    // A later state may have been certified while this one was saved.
+    guard sequence >= window.low else { return }
+    effects.append(.persist(.checkpoint(record)))
+    checkpoints.record(record)
+    if let seat = current.seat, sequence > window.low {
+      let vote = sign(.checkpoint, view: 0, sequence: sequence, digest: summary.digest)
       // Executing a block again, after a restart or on a replaced state, may lead to another state.
       // A replica that signs two states is convicted. Therefore its first vote stands, and the
       // others' certificate shows which state is right.
@@ -38,10 +20,10 @@ extension Replica {
         effects.append(.send(.checkpoint(vote), to: nil))
       }
     }
-    if let stable, stable.sequence == header.height {
+    if let stable, stable.sequence == sequence {
       certified(stable, into: &effects)
     } else {
-      stabilise(at: header.height, into: &effects)
+      stabilise(at: sequence, into: &effects)
     }
   }
 
@@ -117,7 +99,6 @@ extension Replica {
     }
     if image != nil {
       checkpoints.becomeStable(sequence, at: now)
-      effects.append(.releaseStates(before: checkpoints.leastServed))
       if certificate.endsEpoch, certificate.epoch == current.epoch {
         beginEpoch(after: certificate, members: image?.nextMembers, into: &effects)
       }
@@ -172,8 +153,14 @@ extension Replica {
     at sequence: SequenceNumber, own: Digest, certified: Digest, into effects: inout Effects
   ) {
     guard execution.isTrusted else { return }
-    execution.isTrusted = false
     effects.report(.diverged(sequence, own: own, certified: certified))
+    distrustState(into: &effects)
+  }
+
+  /// A transfer in progress begins again, because it may rely on the own state.
+  mutating func distrustState(into effects: inout Effects) {
+    execution.isTrusted = false
+    transfer.end()
     askForManifest(into: &effects)
   }
 

@@ -5,23 +5,21 @@ extension Replica {
   ///
   /// Stops at the end of the window: a replica that catches up would otherwise keep a state for
   /// every checkpoint on its way, none of them certified here (F43). It has to ask for the
-  /// certificate first.
+  /// certificate first. Also stops while two checkpoints wait to be saved, which bounds the changes
+  /// in memory.
   mutating func executeNext(into effects: inout Effects) {
     let next = execution.executed.next
     guard execution.inFlight == nil, execution.isTrusted, !transfer.isInstalling,
+      execution.unsaved < 2,
       next <= window.high, window.isDecided(next), let block = window[next].decidedBlock
     else { return }
     execution.inFlight = block
-    // If a later state is already certified, a checkpoint would be useless.
-    let isCheckpoint =
-      next >= window.low && next.rawValue.isMultiple(of: parameters.checkpointInterval)
+    let isCheckpoint = next.rawValue.isMultiple(of: parameters.checkpointInterval)
     effects.append(
       .execute(block, isCheckpoint: isCheckpoint, mayEndEpoch: mayEndEpoch(at: next)))
   }
 
-  mutating func executed(
-    _ sequence: SequenceNumber, _ state: StateDigests?, into effects: inout Effects
-  ) -> Rejection? {
+  mutating func executed(_ sequence: SequenceNumber, into effects: inout Effects) -> Rejection? {
     guard let block = execution.inFlight, block.header.height == sequence else {
       return .unexpectedAnswer
     }
@@ -30,7 +28,7 @@ extension Replica {
     execution.lastBlock = block.digest
     recordRoundProgress()
     pacemaker.recordProgress(at: now)
-    if let state { takeCheckpoint(after: block.header, state, into: &effects) }
+    if sequence.rawValue.isMultiple(of: parameters.checkpointInterval) { execution.unsaved += 1 }
     return nil
   }
 

@@ -27,7 +27,7 @@ extension Replica {
     var rejection: Rejection?
     switch input {
     case .message(let message): handle(message, into: &effects)
-    case .served(let ticket, let chunk): send(chunk, for: ticket, into: &effects)
+    case .served(let ticket, let pages): send(pages, for: ticket, into: &effects)
     case .timer(let timer):
       guard timers[timer] != nil else { return }
       timers.cancel(timer)
@@ -37,12 +37,21 @@ extension Replica {
     case .response(.validated(let digest, let verdict)):
       rejection = validated(digest, verdict, into: &effects)
     case .response: rejection = .unexpectedAnswer
-    case .executed(let sequence, let state):
-      rejection = executed(sequence, state, into: &effects)
-    case .chunkVerified(let address, let sequence, let isValid):
-      rejection = chunkVerified(address, of: sequence, isValid: isValid, into: &effects)
-    case .installed(let sequence, let sessions):
-      rejection = installed(sequence, sessions, into: &effects)
+    case .executed(let sequence): rejection = executed(sequence, into: &effects)
+    case .saved(let record): takeCheckpoint(record, into: &effects)
+    case .missing(let digests):
+      transfer.add(digests)
+      continueTransfer(into: &effects)
+    case .stored:
+      transfer.recordComplete()
+      continueTransfer(into: &effects)
+    case .installed(let sequence, let succeeded):
+      rejection = installed(sequence, succeeded: succeeded, into: &effects)
+    case .damaged: distrustState(into: &effects)
+    case .rewound:
+      transfer.end()
+      checkpoints.forgetImages()
+      execution = ExecutionState(lastBlock: chain)
     }
     if let rejection { effects.report(.rejected(rejection, kind: nil, from: nil)) }
     switch input {

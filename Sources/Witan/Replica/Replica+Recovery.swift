@@ -32,9 +32,9 @@ extension Replica {
     resetPeers(in: certificate.summary.epoch, members: checkpoint.members)
   }
 
-  private mutating func restore(_ image: CheckpointImage) {
+  private mutating func restore(_ image: CheckpointRecord) {
     let summary = image.summary
-    checkpoints.setFoundation(OwnState(summary: summary, nextMembers: image.nextMembers), at: now)
+    checkpoints.setFoundation(image, at: now)
     execution.executed = summary.sequence
     execution.lastBlock = summary.lastBlock
     if summary.epoch > 0, let members = members(of: summary.epoch) {

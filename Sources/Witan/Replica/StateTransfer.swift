@@ -1,10 +1,11 @@
-/// Fetches the state at a certified checkpoint, in chunks from several peers at once.
+/// Fetches the state at a certified checkpoint, in chunks of pages from several peers at once. The
+/// host finds out which pages are missing, and keeps them when the target changes.
 ///
 /// ```
 /// state       entered when                                    left when
 /// ----------  ----------------------------------------------  -----------------------------------
 /// idle        initially, or the state is installed            a manifest of a later state arrives
-/// fetching    the application prepares to receive chunks      all verified chunks are here
+/// fetching    the host begins to look for missing pages       all pages are stored
 /// installing  the application replaces its state              it reports success or failure
 /// ```
 ///
@@ -33,26 +34,23 @@ struct StateTransfer: Sendable {
     static func share(of peers: [Peer]) -> UInt64 { peers.reduce(0) { $0 + $1.share } }
   }
 
-  private enum Piece: UInt8 {
-    case missing, asked, here
-  }
-
   private struct Request: Sendable {
-    let piece: Int
+    let pages: [Digest]
+    /// The digest of the query.
+    let digest: Digest
     let peer: ReplicaID
     let askedAt: Micros
-    /// Whether the chunk has arrived and is being verified.
-    var isVerifying = false
   }
 
   private(set) var certificate: CheckpointCertificate?
   private(set) var isInstalling = false
-  private var pieces: [Piece] = []
-  private var missing = 0
-  private var cursor = 0
+  /// Whether all pages are stored.
+  private(set) var isComplete = false
+  /// The missing pages that aren't requested, in the order in which they will be.
+  private var missing: [Digest] = []
   private var requests: [Request] = []
-  /// The number of chunks that contain the clients' sessions.
-  private var sessionChunks = 0
+  /// The number of chunks of the present state that have arrived.
+  private var arrived = 0
   private var invalidSenders: Set<ReplicaID> = []
   private var turn = 0
   /// The peer that sent the manifest, and so has the state. It is asked for the first chunks, which
@@ -80,7 +78,6 @@ struct StateTransfer: Sendable {
   private static let hopeless: UInt64 = 6
 
   var isActive: Bool { certificate != nil }
-  var isComplete: Bool { certificate != nil && missing == 0 }
 
   /// Starts to fetch the state of this checkpoint.
   mutating func begin(_ certificate: CheckpointCertificate, from source: ReplicaID) {
@@ -90,46 +87,28 @@ struct StateTransfer: Sendable {
     self.source = unanswered[source] == nil ? source : nil
     askedOfSource = 0
     isTried = false
-    let summary = certificate.summary
+    end()
     self.certificate = certificate
-    isInstalling = false
-    missing = Int(summary.sessionChunks) + Int(summary.applicationChunks)
-    pieces = Array(repeating: .missing, count: missing)
-    sessionChunks = Int(summary.sessionChunks)
-    requests = []
-    cursor = 0
   }
+
+  mutating func add(_ pages: [Digest]) { missing += pages }
+
+  mutating func recordComplete() { isComplete = true }
 
   mutating func beginInstalling() { isInstalling = true }
 
   /// Ends the transfer: the state is installed, reached by execution, or given up.
   mutating func end() {
-    certificate = nil
-    isInstalling = false
-    pieces = []
-    missing = 0
-    requests = []
+    (certificate, isInstalling, isComplete) = (nil, false, false)
+    (missing, requests, arrived) = ([], [], 0)
   }
 
-  /// The members have changed. Chunks that are being verified stay, because their results are still
-  /// to come.
+  /// The members have changed.
   mutating func forgetPeers() {
     invalidSenders = []
     unanswered = [:]
-    for request in requests where !request.isVerifying { pieces[request.piece] = .missing }
-    requests.removeAll { !$0.isVerifying }
-  }
-
-  private func address(of piece: Int) -> ChunkAddress {
-    piece < sessionChunks
-      ? .sessions(UInt32(piece)) : .application(UInt32(piece - sessionChunks))
-  }
-
-  private func piece(at address: ChunkAddress) -> Int {
-    switch address {
-    case .sessions(let index): Int(index)
-    case .application(let index): sessionChunks + Int(index)
-    }
+    missing = requests.flatMap(\.pages) + missing
+    requests = []
   }
 
   /// The time to wait for a chunk.
@@ -143,7 +122,7 @@ struct StateTransfer: Sendable {
     // Little is lost if few chunks have arrived. But the peers with this state need time to answer:
     // otherwise a Byzantine peer that keeps offering other states would restart the transfer
     // forever.
-    let isBegun = pieces.count - missing > Self.breadth
+    let isBegun = arrived > Self.breadth
     guard !isTried || timeouts < (isBegun ? Self.hopeless : 1) else { return true }
     let others = members.members.filter {
       $0.id != own && unanswered[$0.id, default: 0] < Self.unansweredLimit
@@ -152,16 +131,16 @@ struct StateTransfer: Sendable {
     return !members.quorum.includesCorrect(others.reduce(0) { $0 + $1.power })
   }
 
-  /// Selects the chunks to request now, and a peer for each. Peers that sent invalid chunks are
+  /// Selects the pages to request now, and a peer for each query. Peers that sent invalid chunks are
   /// excluded.
-  mutating func nextQuestions(
-    peers: [Peer], now: Micros, timeout: Micros
-  ) -> [(ChunkAddress, ReplicaID)] {
+  mutating func nextQueries(
+    peers: [Peer], knownEpoch: Epoch, now: Micros, timeout: Micros
+  ) -> [(StateQuery, ReplicaID)] {
     let timeout = self.timeout(atLeast: timeout)
     let pending = requests.count
     requests.removeAll { request in
-      guard !request.isVerifying, now - request.askedAt >= timeout else { return false }
-      if pieces[request.piece] == .asked { pieces[request.piece] = .missing }
+      guard now - request.askedAt >= timeout else { return false }
+      missing = request.pages + missing
       unanswered[request.peer, default: 0] += 1
       if request.peer == source { source = nil }
       return true
@@ -175,25 +154,23 @@ struct StateTransfer: Sendable {
       invalidSenders = []
       candidates = peers
     }
-    guard !candidates.isEmpty, missing > 0 else { return [] }
+    guard !candidates.isEmpty, !missing.isEmpty else { return [] }
     let prompt = candidates.filter { unanswered[$0.id] == nil }
-    let isBeginning = pieces.count - missing <= Self.breadth
+    let isBeginning = arrived <= Self.breadth
     // Correct members with a third of the power have the state. Less may all be faulty, or lack it.
     let hasHolder = Peer.share(of: prompt) * 3 >= Peer.share(of: candidates)
     if hasHolder, isBeginning || !turn.isMultiple(of: Self.chance) { candidates = prompt }
-    var questions: [(ChunkAddress, ReplicaID)] = []
-    var looked = 0
-    while requests.count < Self.breadth, looked < pieces.count {
-      let index = cursor
-      cursor = (cursor + 1) % pieces.count
-      looked += 1
-      guard pieces[index] == .missing else { continue }
+    var queries: [(StateQuery, ReplicaID)] = []
+    while requests.count < Self.breadth, !missing.isEmpty {
+      let query = StateQuery(
+        pages: Array(missing.prefix(Bounds.chunkPages)), knownEpoch: knownEpoch)
+      missing.removeFirst(query.pages.count)
       let peer = nextPeer(among: candidates)
-      pieces[index] = .asked
-      requests.append(Request(piece: index, peer: peer, askedAt: now))
-      questions.append((address(of: index), peer))
+      requests.append(
+        Request(pages: query.pages, digest: query.statementDigest, peer: peer, askedAt: now))
+      queries.append((query, peer))
     }
-    return questions
+    return queries
   }
 
   /// Selects peers in proportion to their power: any number of light members may be faulty, or lag.
@@ -213,50 +190,33 @@ struct StateTransfer: Sendable {
     return candidates[0].id
   }
 
-  /// Whether this chunk was requested from this peer and hasn't arrived.
-  func awaits(_ address: ChunkAddress, from peer: ReplicaID) -> Bool {
-    requests.contains { $0.piece == piece(at: address) && $0.peer == peer && !$0.isVerifying }
-  }
-
-  /// Marks a chunk as being verified. It isn't requested from other peers meanwhile, so that none
-  /// of them is blamed for it.
-  mutating func recordVerifying(_ address: ChunkAddress) {
-    let index = piece(at: address)
-    for position in requests.indices where requests[position].piece == index {
-      requests[position].isVerifying = true
+  /// Returns whether a chunk has only pages that were requested, or nil if its query isn't open.
+  /// The sender of an invalid chunk isn't asked again.
+  mutating func settle(_ chunk: StateChunk, from peer: ReplicaID, at now: Micros) -> Bool? {
+    guard let index = requests.firstIndex(where: { $0.digest == chunk.query && $0.peer == peer })
+    else { return nil }
+    let (request, sent) = (requests.remove(at: index), Set(chunk.pages.map(\.digest)))
+    let rest = request.pages.filter { !sent.contains($0) }
+    guard !sent.isEmpty, request.pages.count - rest.count == chunk.pages.count else {
+      invalidSenders.insert(peer)
+      missing = request.pages + missing
+      return false
     }
-  }
-
-  /// The peer that sent the chunk which is being verified.
-  func sender(judged address: ChunkAddress) -> ReplicaID? {
-    requests.first { $0.piece == piece(at: address) && $0.isVerifying }?.peer
-  }
-
-  /// The chunk isn't valid. Its sender isn't asked again.
-  mutating func refuse(_ address: ChunkAddress, from peer: ReplicaID) {
-    invalidSenders.insert(peer)
-    let index = piece(at: address)
-    requests.removeAll { $0.piece == index }
-    if pieces.indices.contains(index), pieces[index] != .here { pieces[index] = .missing }
-  }
-
-  /// The chunk is valid and stored.
-  mutating func settle(_ address: ChunkAddress, at now: Micros) {
-    let index = piece(at: address)
-    guard pieces.indices.contains(index) else { return }
-    if let request = requests.first(where: { $0.piece == index }) {
-      // The source is excluded: as the only peer that is asked, it could answer a little later each
-      // time.
-      if request.peer != source {
-        let span = min(now - request.askedAt, Self.tookLimit)
-        took = took == 0 ? span : (took * 3 + span) / 4
-      }
-      unanswered[request.peer] = nil
+    missing = rest + missing
+    // A peer that leaves pages out lacks the state, or tries to slow the transfer down.
+    guard rest.isEmpty || chunk.byteCount >= Bounds.chunkBytes else {
+      unanswered[peer, default: 0] += 1
+      if peer == source { source = nil }
+      return true
     }
-    requests.removeAll { $0.piece == index }
-    guard pieces[index] != .here else { return }
-    timeouts = 0
-    pieces[index] = .here
-    missing -= 1
+    // The source is excluded: as the only peer that is asked, it could answer a little later each
+    // time.
+    if peer != source {
+      let span = min(now - request.askedAt, Self.tookLimit)
+      took = took == 0 ? span : (took * 3 + span) / 4
+    }
+    (unanswered[peer], timeouts) = (nil, 0)
+    arrived += 1
+    return true
   }
 }

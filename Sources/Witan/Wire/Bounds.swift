@@ -12,12 +12,14 @@ public enum Bounds {
   public static let queryBytes = 1 << 20
   /// The size of a result in a reply.
   public static let replyBytes = 65_536
-  /// The size of a chunk of state.
+  /// The number of pages in a chunk of state.
+  public static let chunkPages = 64
+  /// The size at which a chunk of state gets no further page.
   public static let chunkBytes = 1 << 18
-  /// The number of chunks of a state: 2^20 chunks of 2^18 bytes are 256 GiB.
-  public static let chunks = 1 << 20
-  /// The number of digests in the proof of a chunk: the depth of a tree with 2^20 leaves.
-  public static let chunkProof = 20
+  /// The number of leaves of a Merkle tree, and of pages in a proof.
+  public static let leaves = 1 << 20
+  /// The number of digests in a Merkle path.
+  public static let pathLength = 20
   /// The number of locks in a view-change: one for each slot of the largest window.
   public static let slots = 65_536
   /// The number of epoch changes in a message. A replica that is further behind asks again.

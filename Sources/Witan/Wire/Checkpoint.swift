@@ -8,12 +8,8 @@ public struct CheckpointSummary: Hashable, Sendable, Canonical {
   public let timestamp: Micros
   /// The root of the application's state.
   public let applicationRoot: Digest
-  /// The number of chunks of the application's state.
-  public let applicationChunks: UInt32
-  /// The root of the clients' sessions.
-  public let sessionsRoot: Digest
-  /// The number of chunks of the sessions.
-  public let sessionChunks: UInt32
+  /// The root of the engine's part of the state: sessions, members and parameters.
+  public let systemRoot: Digest
   /// The epoch of the next sequence.
   public let epoch: Epoch
   /// The digest of that epoch's members.
@@ -23,29 +19,26 @@ public struct CheckpointSummary: Hashable, Sendable, Canonical {
 
   public init(
     sequence: SequenceNumber, lastBlock: Digest, timestamp: Micros, applicationRoot: Digest,
-    applicationChunks: UInt32, sessionsRoot: Digest, sessionChunks: UInt32, epoch: Epoch,
-    members: Digest
+    systemRoot: Digest, epoch: Epoch, members: Digest
   ) {
     self.sequence = sequence
     self.lastBlock = lastBlock
     self.timestamp = timestamp
     self.applicationRoot = applicationRoot
-    self.applicationChunks = applicationChunks
-    self.sessionsRoot = sessionsRoot
-    self.sessionChunks = sessionChunks
+    self.systemRoot = systemRoot
     self.epoch = epoch
     self.members = members
     digest = encodedDigest(after: "witan/1c")
   }
+
+  var roots: [Digest] { [applicationRoot, systemRoot] }
 
   public func encode(to writer: inout ByteWriter) {
     writer.write(sequence)
     writer.write(lastBlock)
     writer.write(timestamp)
     writer.write(applicationRoot)
-    writer.write(applicationChunks)
-    writer.write(sessionsRoot)
-    writer.write(sessionChunks)
+    writer.write(systemRoot)
     writer.write(epoch)
     writer.write(members)
   }
@@ -53,12 +46,8 @@ public struct CheckpointSummary: Hashable, Sendable, Canonical {
   public init(from reader: inout ByteReader) throws(Malformed) {
     try self.init(
       sequence: reader.read(), lastBlock: reader.read(), timestamp: reader.read(),
-      applicationRoot: reader.read(), applicationChunks: reader.read(),
-      sessionsRoot: reader.read(), sessionChunks: reader.read(), epoch: reader.read(),
+      applicationRoot: reader.read(), systemRoot: reader.read(), epoch: reader.read(),
       members: reader.read())
-    guard applicationChunks <= Bounds.chunks, sessionChunks <= Bounds.chunks else {
-      throw .invalid("number of chunks")
-    }
   }
 }
 

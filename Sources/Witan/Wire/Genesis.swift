@@ -108,8 +108,7 @@ extension ImpossibleGenesis.Rule: CustomStringConvertible {
     case .requestByteLimit:
       "requestByteLimit must be from \(Request.footprint(of: [[0]])) to blockByteLimit"
     case .replyByteLimit: "replyByteLimit must be from 1 to 65536 bytes"
-    case .sessionLimit:
-      "sessionLimit must be from 1 to 1048576, and that many sessions with replies of replyByteLimit must fit in 2^30 bytes"
+    case .sessionLimit: "sessionLimit must be at least 1"
     case .sessionHorizon: "sessionHorizon must be from window to 2^40 sequences"
     case .viewTimeout:
       "viewTimeout must be at least minimumViewTimeout (itself above 0) and at most maximumViewTimeout, and that at most a day"

@@ -42,11 +42,9 @@ extension Journal.Record {
   }
 }
 
-/// This replica's own state at a checkpoint, without the application's part. Its size depends on
-/// the changes since the previous checkpoint record.
+/// This replica's own state at a checkpoint, as digests. Its pages are saved.
 public struct CheckpointRecord: Equatable, Sendable {
   public let summary: CheckpointSummary
-  let sessions: SessionChanges
   /// The members of the next epoch, if they change after this checkpoint.
   public let nextMembers: Membership?
 }
@@ -54,13 +52,11 @@ public struct CheckpointRecord: Equatable, Sendable {
 extension CheckpointRecord: Canonical {
   public func encode(to writer: inout ByteWriter) {
     writer.write(summary)
-    writer.write(sessions)
     writer.write(nextMembers)
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
     summary = try CheckpointSummary(from: &reader)
-    sessions = try SessionChanges(from: &reader)
     nextMembers = try reader.readOptional("next members")
   }
 }

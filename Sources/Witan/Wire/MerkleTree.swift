@@ -63,7 +63,7 @@ struct MerkleTree: Equatable, Sendable {
   static func verifies(
     _ leaf: Digest, proof: [Digest], at index: Int, of count: Int, root: Digest
   ) -> Bool {
-    guard (1...Bounds.chunks).contains(count), (0..<count).contains(index) else { return false }
+    guard (1...Bounds.leaves).contains(count), (0..<count).contains(index) else { return false }
     var digest = leaf
     var position = index
     var width = count

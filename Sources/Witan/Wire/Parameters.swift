@@ -16,12 +16,10 @@ public struct Parameters: Hashable, Sendable, Canonical {
   public var requestByteLimit: UInt32 = 1 << 16
   /// The maximum size of a reply. Longer results are replaced by a refusal.
   public var replyByteLimit: UInt32 = 1 << 12
-  /// The maximum number of client sessions. New clients are refused until a session was idle for
-  /// `sessionHorizon`. In open networks, ``StateMachine/isPaid(_:)`` should refuse keys that cost
-  /// nothing.
-  public var sessionLimit: UInt32 = 4_096
-  /// The maximum number of sequences for which a request is valid. A session that is idle for
-  /// longer is removed.
+  /// The number of client sessions beyond which the one that was idle longest is evicted. Sessions
+  /// that were used within two windows stay.
+  public var sessionLimit: UInt32 = 1 << 18
+  /// The maximum number of sequences for which a request is valid.
   public var sessionHorizon: UInt64 = 1 << 16
   /// The view time-out until round trips are measured. A leader's turn is four times as long.
   public var viewTimeout: Micros = .seconds(2)
@@ -91,12 +89,7 @@ public struct Parameters: Hashable, Sendable, Canonical {
         .requestByteLimit
       ),
       ((1...65_536).contains(replyByteLimit), .replyByteLimit),
-      (
-        (1...UInt32(SessionTable.countLimit)).contains(sessionLimit)
-          && Int(sessionLimit) * Session.sizeLimit(replyBytes: replyByteLimit)
-            <= SessionTable.byteLimit,
-        .sessionLimit
-      ),
+      (sessionLimit > 0, .sessionLimit),
       (sessionHorizon >= window && sessionHorizon <= 1 << 40, .sessionHorizon),
       (
         minimumViewTimeout > 0 && minimumViewTimeout <= viewTimeout

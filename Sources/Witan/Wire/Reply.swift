@@ -6,8 +6,8 @@ public enum Refusal: UInt8, Error, CaseIterable, Sendable, CustomStringConvertib
   case expired = 2
   /// A request of this client with this number or a higher one ran before.
   case stale = 3
-  /// All sessions belong to clients that were active within the horizon. Try again later.
-  case sessionsFull = 4
+  /// The request is so old that the session which may have run it was evicted. It won't run any more.
+  case forgotten = 4
   /// The request or query exceeds the network's limits.
   case tooLarge = 5
   /// The replica isn't a member, or is catching up.
@@ -26,7 +26,7 @@ public enum Refusal: UInt8, Error, CaseIterable, Sendable, CustomStringConvertib
     case .busy: "the replica is overloaded; try again later"
     case .expired: "its expiry has passed, or is too far ahead"
     case .stale: "its number or a higher one ran before"
-    case .sessionsFull: "all sessions are taken; try again later"
+    case .forgotten: "it is too old to tell whether it ran"
     case .tooLarge: "it exceeds the network's limits"
     case .notServing: "the replica isn't serving"
     case .declined: "the application declined it"
@@ -136,7 +136,7 @@ extension Reply: Canonical {
     index = try reader.read()
     count = try reader.read()
     path = try reader.readArray(
-      "digests of a reply's path", limit: Bounds.chunkProof, minimumSize: Digest.byteCount)
+      "digests of a reply's path", limit: Bounds.pathLength, minimumSize: Digest.byteCount)
     guard isCovered else { throw .invalid("reply's digest") }
   }
 }

@@ -1,47 +1,22 @@
-/// Identifies a chunk of a checkpoint's state.
-public enum ChunkAddress: Hashable, Sendable, Canonical {
-  case sessions(UInt32)
-  case application(UInt32)
-
-  public func encode(to writer: inout ByteWriter) {
-    switch self {
-    case .sessions(let index): writer.write(tag: 0, index)
-    case .application(let index): writer.write(tag: 1, index)
-    }
-  }
-
-  public init(from reader: inout ByteReader) throws(Malformed) {
-    let tag = try reader.readUInt8()
-    let index = try reader.readUInt32()
-    guard index < Bounds.chunks else { throw .invalid("index of a chunk") }
-    switch tag {
-    case 0: self = .sessions(index)
-    case 1: self = .application(index)
-    default: throw .unknownTag(tag, of: "part of the state")
-    }
-  }
-}
-
-/// Asks for a checkpoint or a chunk of its state. The statement names the sequence, or zero for the
-/// latest stable one.
+/// Asks for pages of the state at the statement's sequence, or for the latest stable checkpoint.
 public struct StateQuery: StatementBody {
-  /// The requested chunk, or nil for the manifest.
-  public let chunk: ChunkAddress?
+  /// The digests of the pages; none for the manifest.
+  public let pages: [Digest]
   /// The last epoch whose members the sender knows. The manifest's lineage begins after it.
   public let knownEpoch: Epoch
 
-  public init(chunk: ChunkAddress?, knownEpoch: Epoch) {
-    self.chunk = chunk
+  public init(pages: [Digest] = [], knownEpoch: Epoch) {
+    self.pages = pages
     self.knownEpoch = knownEpoch
   }
 
   public func encode(to writer: inout ByteWriter) {
-    writer.write(chunk)
+    writer.write(pages)
     writer.write(knownEpoch)
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
-    chunk = try reader.readOptional("chunk")
+    pages = try reader.readArray("pages", limit: Bounds.chunkPages, minimumSize: Digest.byteCount)
     knownEpoch = try Epoch(from: &reader)
   }
 }
@@ -70,29 +45,52 @@ public struct Manifest: StatementBody {
   }
 }
 
-/// A chunk of a checkpoint's state with its proof.
+/// The answer to a query for pages: those that the sender has, up to `Bounds.chunkBytes`. They need
+/// no proof, since the receiver asked for their digests.
 public struct StateChunk: StatementBody {
-  public let address: ChunkAddress
-  public let bytes: [UInt8]
-  /// The proof against the certified root of the application or the sessions.
-  public let proof: [Digest]
+  /// The digest of the query.
+  public let query: Digest
+  public let pages: [Page]
 
-  public init(address: ChunkAddress, bytes: [UInt8], proof: [Digest]) {
-    self.address = address
-    self.bytes = bytes
-    self.proof = proof
+  public init(query: Digest, pages: [Page]) { (self.query, self.pages) = (query, pages) }
+
+  /// The pages aren't hashed a second time.
+  public var statementDigest: Digest {
+    var hash = SHA256()
+    for digest in [query] + pages.map(\.digest) { hash.update(digest) }
+    return hash.finish()
   }
 
+  package var byteCount: Int { pages.reduce(0) { $0 + $1.bytes.count } }
+
   public func encode(to writer: inout ByteWriter) {
-    writer.write(address)
-    writer.write(bytes: bytes)
-    writer.write(proof)
+    writer.write(query)
+    writer.write(pages)
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
-    address = try ChunkAddress(from: &reader)
-    bytes = try reader.readBytes("bytes of a chunk", limit: Bounds.chunkBytes)
-    proof = try reader.readArray(
-      "digests of a chunk's proof", limit: Bounds.chunkProof, minimumSize: Digest.byteCount)
+    query = try reader.read()
+    pages = try reader.readArray("pages", limit: Bounds.chunkPages, minimumSize: 6)
+  }
+}
+
+extension Canonical where Self == Page {
+  public init(from reader: inout ByteReader) throws(Malformed) {
+    guard let page = Page(try reader.readBytes("bytes of a page", limit: Page.byteLimit)) else {
+      throw .invalid("page")
+    }
+    self = page
+  }
+}
+
+extension Page: Canonical {
+  public func encode(to writer: inout ByteWriter) { writer.write(bytes: bytes) }
+}
+
+extension StateProof: Canonical {
+  public func encode(to writer: inout ByteWriter) { writer.write(pages) }
+
+  public init(from reader: inout ByteReader) throws(Malformed) {
+    self.init(try reader.readArray("pages", limit: Bounds.leaves, minimumSize: 6))
   }
 }

@@ -2,62 +2,53 @@ import Glibc
 import Witan
 import WitanLedger
 import WitanLedgerSimulation
-import WitanLedgerStore
+import WitanNode
 import WitanSimulation
 import WitanText
 
-/// A ledger in a folder.
+/// A ledger in a folder: the pages of its state, and a file with its height and root.
 struct SavedLedger {
   let height: SequenceNumber
   let ledger: Ledger
 
-  /// The database in a folder.
-  static let fileName = "ledger.sqlite"
+  static let fileName = "root"
 
   /// Opens a ledger for reading, and checks all its records.
   init(_ folder: String) throws {
-    let file = "\(folder)/\(Self.fileName)"
-    guard access(file, F_OK) == 0 else {
+    guard access("\(folder)/\(Self.fileName)", F_OK) == 0 else {
       throw Diagnostic(
         "it has no ledger", remedy: "give a folder of witan simulate --save-ledger", in: folder)
     }
-    (height, ledger) = try InvalidLedger.wrapping(file) {
-      guard let latest = try TreeStore(SQLiteBacking(path: file, isReadOnly: true)).latest() else {
-        throw TreeFault.unreadable("it has no state")
-      }
-      let surplus = try latest.tree.audit().holdings
+    (height, ledger) = try InvalidLedger.wrapping(folder) {
+      let bytes = try TextFile.readBytes("\(folder)/\(Self.fileName)", limit: 64)
+      let pages = try PageFile("\(folder)/state", isReadOnly: true)
+      let state = try StateMap(root: Digest(decoding: Array(bytes.dropFirst(8))), in: pages)
+      let ledger = try Ledger(state: state)
+      let surplus = try ledger.audit().holdings
       guard surplus == 0 else {
         throw InvalidLedger("the records differ by \(surplus) units from the issued amount")
       }
-      return (SequenceNumber(latest.height), try Ledger(tree: latest.tree, network: nil))
+      return (try SequenceNumber(decoding: Array(bytes.prefix(8))), ledger)
     }
   }
 
   /// The store for the ledger of a run. Called before the run as well, so that it fails early.
-  static func emptyStore(in folder: String) throws -> TreeStore<SQLiteBacking> {
+  static func emptyStore(in folder: String) throws -> PageFile {
     try TextFile.makeFolder(folder)
-    do throws(TreeFault) {
-      let store = TreeStore(try SQLiteBacking(path: "\(folder)/\(fileName)"))
-      if try store.roots().isEmpty { return store }
-    } catch { throw failure(error, in: folder) }
-    throw Diagnostic("it already contains a ledger", remedy: "give another folder", in: folder)
+    guard access("\(folder)/\(fileName)", F_OK) != 0 else {
+      throw Diagnostic("it already contains a ledger", remedy: "give another folder", in: folder)
+    }
+    return try PageFile("\(folder)/state")
   }
 
   static func save(_ run: Run, to folder: String) throws {
     guard let (ledger, height, _, _) = run.ledgerHistory else { return }
-    var store = try emptyStore(in: folder)
-    do throws(TreeFault) { try store.keep(ledger.tree, at: height.rawValue) } catch {
-      throw failure(error, in: folder)
+    var pages: [Page] = []
+    let root = try ledger.state.save { pages.append($0) }
+    do { try emptyStore(in: folder).write(pages, deleting: []) } catch let error as DiskFull {
+      throw Diagnostic.environment("\(error)", remedy: "free some space, and try again")
     }
-  }
-
-  private static func failure(_ fault: TreeFault, in folder: String) -> Diagnostic {
-    // SQLite reports "database or disk is full", or "disk I/O error".
-    guard case .unreadable(let text) = fault, text.contains("or disk") || text.contains("I/O")
-    else {
-      return Diagnostic("\(fault)", remedy: "check the folder", in: folder)
-    }
-    return .environment(text, remedy: "check the disk, and try again", at: .init(file: folder))
+    try TextFile.write(height.encoded + root.encoded, to: "\(folder)/\(fileName)")
   }
 }
 

@@ -74,7 +74,7 @@ struct ClientOptions: Sendable {
 
   func client() throws -> Client {
     let (genesis, peers) = try network()
-    let kind: any StateMachine.Type = genesis.application.isEmpty ? KeyValueStore.self : Ledger.self
+    let kind: any Replicated.Type = genesis.application.isEmpty ? KeyValueStore.self : Ledger.self
     var settings = ClientSession.Options()
     // The user of a cluster on this machine has all its keys.
     if cluster != nil { settings.trustingPeriod = Micros(.max) }

@@ -1,4 +1,5 @@
 import Glibc
+import WitanDraw
 import WitanNode
 import WitanText
 
@@ -31,6 +32,8 @@ struct LoadTest: Sendable {
     var size: UInt64 = 128
     var bundle = 1
     var sharing = 1
+    var keys: Int?
+    var fills = false
     var duration: Micros = .seconds(10)
   }
 
@@ -41,6 +44,10 @@ struct LoadTest: Sendable {
       "number of clients that share connections"),
     .option("size", \.size, .size(1...(1 << 15)), "size of each value"),
     .option("bundle", \.bundle, .integer(1...4_096), "number of operations in each request"),
+    .option(
+      "keys", \.keys, .integer(1...1_000_000_000),
+      "number of keys to choose from at random (default: each client repeats its own)"),
+    .flag("fill", \.fills, "write each of the --keys once, in order, however long that takes"),
     .option("for", \.duration, .duration(.milliseconds(100)...Micros.seconds(86_400)), "duration"),
   ]
 
@@ -50,14 +57,21 @@ struct LoadTest: Sendable {
       Example("witan client --cluster net load --clients 1", "measures the latency"),
       Example(
         "witan client --cluster net load --clients 64 --bundle 16", "measures the throughput"),
+      Example(
+        "witan client --cluster net load --keys 1000000 --fill --bundle 256", "makes a large state"),
     ]
   ) { options, network, output in
     try network.expect(.store)
+    guard !options.fills || options.keys != nil else {
+      throw Diagnostic("--fill needs --keys", remedy: "give the number of keys to write")
+    }
     return try LoadTest(options: options, network: network).run(output)
   }
 
   let options: Options
   let network: ClientOptions
+  /// The number of keys that clients have begun to fill.
+  private let filled = ConditionLock(0)
 
   private func makeClients() throws -> [Client] {
     var clients: [Client] = []
@@ -85,14 +99,15 @@ struct LoadTest: Sendable {
       }
       let start = Stopwatch.wall.nanoseconds
       began.enter { $0 = start }
-      let end = start + options.duration.rawValue * 1_000
+      let duration = options.fills ? .seconds(7 * 86_400) : options.duration
+      let end = start + duration.rawValue * 1_000
       await withTaskGroup(of: Tally?.self) { group in
         for (number, client) in clients.enumerated() {
           group.addTask { await use(client, number, until: end) }
         }
         // Requests that are open at the end are given up after the time-out.
         group.addTask {
-          try? await Task.sleep(for: .microseconds((options.duration + network.timeout).rawValue))
+          try? await Task.sleep(for: .microseconds((duration + network.timeout).rawValue))
           return nil
         }
         var open = clients.count
@@ -125,13 +140,37 @@ struct LoadTest: Sendable {
     throw Diagnostic.environment("no operation was executed", remedy: "see witan client status")
   }
 
+  /// The numbers of the keys in a client's next request.
+  private func nextKeys(of client: Int) -> [Int] {
+    let bundle = options.bundle
+    guard let keys = options.keys else { return Array(client * bundle..<(client + 1) * bundle) }
+    guard options.fills else {
+      var draw = Draw(seed: .random(in: 0 ... .max))
+      return (0..<bundle).map { _ in draw.integer(in: 0...keys - 1) }
+    }
+    return filled.enter { filled in
+      defer { filled = min(keys, filled + bundle) }
+      return Array(filled..<min(keys, filled + bundle))
+    }
+  }
+
   private func use(_ client: Client, _ number: Int, until end: UInt64) async -> Tally {
     var tally = Tally()
-    let value = [UInt8](repeating: 0x61, count: Int(options.size))
-    let operations = (0..<options.bundle).map { position in
-      KeyValueStore.Operation.put(key: Array("load \(number) \(position)".utf8), value: value).bytes
+    var filler = [UInt8](repeating: 0x61, count: Int(options.size))
+    // Writing the same value again would leave the state as it is, and cost less.
+    var stamp = UInt64.random(in: 0 ... .max)
+    func value() -> [UInt8] {
+      stamp &+= 1
+      for index in 0..<min(16, filler.count) {
+        filler[index] = 0x61 + UInt8(stamp >> (4 * index) & 15)
+      }
+      return filler
     }
     while !Task.isCancelled, Stopwatch.wall.nanoseconds < end {
+      let operations = nextKeys(of: number).map {
+        KeyValueStore.Operation.put(key: Array("load \($0)".utf8), value: value()).bytes
+      }
+      guard !operations.isEmpty else { break }
       let start = Stopwatch.wall.nanoseconds
       do throws(ClientFailure) {
         _ = try await client.submit(operations)

@@ -50,10 +50,11 @@ extension Message {
       case .status(let sealed):
         "stable #\(sealed.body.stable)\(sealed.body.isChangingView ? ", changing view" : "")"
       case .decision(let sealed): sealed.body.block.requests.count.counted("request")
-      case .fetchState(let sealed): sealed.body.chunk?.words ?? "a checkpoint"
+      case .fetchState(let sealed):
+        sealed.body.pages.isEmpty ? "a checkpoint" : "\(sealed.body.pages.count) pages of the state"
       case .manifest(let sealed):
         sealed.body.certificate.map { "checkpoint #\($0.sequence)" } ?? "epoch changes"
-      case .chunk(let sealed): sealed.body.address.words
+      case .chunk(let sealed): "\(sealed.body.pages.count) pages of the state"
       case .evidence(let sealed): "against \(sealed.body.culprit)"
       case .request(let request): "number \(request.number), forwarded"
       case .prepare, .commit, .checkpoint, .fetchBlock, .fetchViewChanges: ""
@@ -61,15 +62,6 @@ extension Message {
     var digest = signed?.statement.digest.hex
     if case .request(let request) = self { digest = request.digest.hex }
     return .init(detail: detail, digest: digest)
-  }
-}
-
-extension ChunkAddress {
-  fileprivate var words: String {
-    switch self {
-    case .sessions(let index): "chunk \(index) of the sessions"
-    case .application(let index): "chunk \(index) of the state"
-    }
   }
 }
 

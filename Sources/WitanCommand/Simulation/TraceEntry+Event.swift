@@ -92,6 +92,8 @@ extension TraceEntry {
       return entry
     case .transferStarted: return Self(event, "·", "fetches", state)
     case .stateInstalled: return Self(event, "■", "installed", state, .good)
+    case .stateDiverged where event.detail == 1:
+      return Self(event, "✗", "damaged", "its stored state can't be read", .bad)
     case .stateDiverged: return Self(event, "✗", "diverged", "from \(state)", .bad)
     case .leaderSuspected:
       let reason = remark ?? event.suspicion
@@ -142,7 +144,6 @@ extension TraceEntry {
     case .machineDied:
       switch DownCause(rawValue: event.detail) {
       case .journalDamaged: return Self(event, "✗", "stays down", "its journal is damaged", .bad)
-      case .stateLost: return Self(event, "✗", "stays down", "its disk lost the state", .bad)
       case .notStarted: return nil
       case .killed, nil: return Self(event, "✗", "crashes", "", .bad)
       }

@@ -122,7 +122,7 @@ public struct ReplicaRecorder: Sendable {
     switch action {
     case .send(let message, let receiver): sent(message, by: actor, to: receiver)
     case .report(let report): record(report, by: actor)
-    case .write, .rewrite, .archive, .save, .deleteStates, .reply, .answer, .check, .ask: break
+    case .write, .rewrite, .archive, .work, .read, .reply, .answer, .check, .ask: break
     }
   }
 
@@ -181,6 +181,7 @@ public struct ReplicaRecorder: Sendable {
       record(
         .messageRefused, actor: actor, subject: NodeID(sender),
         detail: RefusalReason.falseChunk.rawValue, hops: Int(StatementKind.chunk.rawValue))
+    case .damaged: record(.stateDiverged, slot: SequenceNumber(0), actor: actor, detail: 1)
     case .diverged(let sequence, let own, _):
       record(.stateDiverged, slot: sequence, actor: actor, value: own.mark)
     }

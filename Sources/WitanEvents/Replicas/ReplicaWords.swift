@@ -58,8 +58,6 @@ public enum DownCause: UInt8, Sendable, CaseIterable {
   case killed = 0
   /// Its journal is damaged, so that it could contradict its earlier votes.
   case journalDamaged = 2
-  /// The state that its journal builds on is missing.
-  case stateLost = 3
   case notStarted = 4
 }
 
@@ -80,6 +78,7 @@ public enum PlannedFaultKind: UInt8, Sendable, CaseIterable {
   case reconfigure = 12
   case cutClients = 13
   case restartClients = 14
+  case damage = 15
 }
 
 /// The result of a client's request or read. The numbers are part of the file format.

@@ -5,17 +5,21 @@ import Witan
 public struct LedgerProof: Equatable, Sendable, Canonical {
   public let key: StateKey
   public let root: Digest
-  public let proof: TreeProof
+  public let proof: StateProof
 
-  public init(of key: StateKey, in tree: MerkleTree) throws(TreeFault) {
+  public init(of key: StateKey, in state: StateMap) throws {
     self.key = key
-    root = tree.root
-    proof = try tree.proof(of: [key.digest])
+    (root, proof) = try state.proving { state in
+      _ = try state.value(of: key.encoded)
+      return try state.root
+    }
   }
 
   /// The record under a root, or nil if there is none. Throws if the proof is for another root.
   public func record(under root: Digest) throws -> Record? {
-    try proof.value(of: key.digest, under: root).map { try Record(decoding: $0) }
+    try StateMap(root: root, in: proof.source).value(of: key.encoded).map {
+      try Record(decoding: $0)
+    }
   }
 
   private static let magic = Array("witan-proof 1\n".utf8)
@@ -33,16 +37,16 @@ public struct LedgerProof: Equatable, Sendable, Canonical {
     }
     key = try StateKey(from: &reader)
     root = try reader.readFixed()
-    proof = try TreeProof(from: &reader)
+    proof = try StateProof(from: &reader)
   }
 }
 
-extension MerkleTree {
+extension Ledger {
   /// The number of entries, and the sum of all records' holdings. The sum is zero in every valid
   /// state, because issued units count as negative.
   public func audit() throws -> (entries: Int, holdings: Int128) {
     var (entries, sum) = (0, Int128(0))
-    var cursor = try cursor()
+    var cursor = state.entries()
     while let entry = try cursor.next() {
       sum += try Record(decoding: entry.value).holdings
       entries += 1

@@ -3,19 +3,19 @@ import Witan
 /// The changes of one request, applied atomically.
 struct Draft {
   private struct Entry {
-    let key: Digest
+    let key: StateKey
     let before: Record?
     var now: Record?
   }
 
   /// Reads the ledger, including changes by earlier requests of the block.
-  private let read: (Digest) throws(LedgerRefusal) -> Record?
+  private let read: (StateKey) throws(LedgerRefusal) -> Record?
   private var entries: [Entry] = []
   /// Index of `entries`, used beyond `linearSearchLimit` entries; below that a linear search is faster.
-  private var indexes: [Digest: Int] = [:]
+  private var indexes: [StateKey: Int] = [:]
   private static let linearSearchLimit = 16
 
-  init(_ read: @escaping (Digest) throws(LedgerRefusal) -> Record?) { self.read = read }
+  init(_ read: @escaping (StateKey) throws(LedgerRefusal) -> Record?) { self.read = read }
 
   mutating func record(_ key: StateKey) throws(LedgerRefusal) -> Record? {
     entries[try index(of: key)].now
@@ -26,26 +26,25 @@ struct Draft {
   }
 
   private mutating func index(of key: StateKey) throws(LedgerRefusal) -> Int {
-    let digest = key.digest
     let known =
       entries.count <= Self.linearSearchLimit
-      ? entries.firstIndex { $0.key == digest } : indexes[digest]
+      ? entries.firstIndex { $0.key == key } : indexes[key]
     if let known { return known }
-    let record = try read(digest)
-    entries.append(Entry(key: digest, before: record, now: record))
+    let record = try read(key)
+    entries.append(Entry(key: key, before: record, now: record))
     let index = entries.count - 1
     if entries.count == Self.linearSearchLimit + 1 {
       for (index, entry) in entries.enumerated() { indexes[entry.key] = index }
     } else if entries.count > Self.linearSearchLimit {
-      indexes[digest] = index
+      indexes[key] = index
     }
     return index
   }
 
   /// The changes, sorted by first access. Throws if the total value would change.
-  func changes() throws(LedgerRefusal) -> [(key: Digest, record: Record?)] {
+  func changes() throws(LedgerRefusal) -> [(key: StateKey, record: Record?)] {
     var sum: Int128 = 0
-    var changes: [(key: Digest, record: Record?)] = []
+    var changes: [(key: StateKey, record: Record?)] = []
     for entry in entries where entry.now != entry.before {
       sum += (entry.now?.holdings ?? 0) - (entry.before?.holdings ?? 0)
       changes.append((entry.key, entry.now))

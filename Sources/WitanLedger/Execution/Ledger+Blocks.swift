@@ -19,7 +19,12 @@ extension Ledger {
     prepare(for: requests, in: header)
     var receipts: [LedgerReceipt] = []
     for request in requests { receipts.append(perform(request, in: header)) }
+    let before = state
     try finish(header)
+    do { try state.commit() } catch {
+      (state, events, transition) = (before, [], nil)
+      throw .unreadable
+    }
     return receipts
   }
 
@@ -56,14 +61,14 @@ extension Ledger {
     let next =
       nextMembers.map { EpochMembers(epoch: epoch, members: $0) }
       ?? EpochMembers(epoch: epoch, seats: epochMembers.seats)
-    pending.updateValue(.epochMembers(next), forKey: StateKey.epochMembers.digest)
-    pending.updateValue(.epochMembers(epochMembers), forKey: StateKey.formerMembers.digest)
+    pending.updateValue(.epochMembers(next), forKey: .epochMembers)
+    pending.updateValue(.epochMembers(epochMembers), forKey: .formerMembers)
     for var validator in (try? validators()) ?? [] {
       let before = validator.leaving
       validator.release(
         power: next.power(of: validator.id), after: economy.unstakeDelay, at: timestamp)
       if validator.leaving != before {
-        pending.updateValue(.validator(validator), forKey: StateKey.validator(validator.id).digest)
+        pending.updateValue(.validator(validator), forKey: .validator(validator.id))
       }
     }
   }
@@ -91,29 +96,29 @@ extension Ledger {
     } catch { return .refused(error, operation: at) }
   }
 
-  /// Commits all changes atomically; throws and commits nothing if the state can't be read.
+  /// Writes all changes of the block to the state.
   mutating func finish(_ header: BlockHeader) throws(LedgerRefusal) {
     defer {
       pending.removeAll(keepingCapacity: true)
       block = BlockProgress()
     }
-    let before = tree
+    let before = state
     let changes = try settle()
     events = block.events
     if leavesTransitions {
-      transition = StateTransition(
-        height: header.height, from: before, to: tree, changes: changes,
+      transition = try? StateTransition(
+        height: header.height, from: before, changes: changes,
         chain: network?.genesis.digest ?? .zero)
+      // The next transition then hashes only its own changes.
+      try? state.commit()
     }
   }
 
   @discardableResult
-  mutating func settle() throws(LedgerRefusal) -> [MerkleTree.Change] {
-    // any order: the tree sorts changes by key.
-    let changes = pending.map { key, record -> MerkleTree.Change in
-      record.map { .put(key, $0.encoded) } ?? .delete(key)
-    }
-    do { try tree.apply(changes) } catch { throw .unreadable }
+  mutating func settle() throws(LedgerRefusal) -> [StateMap.Change] {
+    // any order: the state sorts changes by key.
+    let changes = pending.map { StateMap.Change($0.key.encoded, $0.value?.encoded) }
+    do { try state.apply(changes) } catch { throw .unreadable }
     pending.removeAll(keepingCapacity: true)
     return changes
   }

@@ -9,7 +9,7 @@ import WitanProofs
 /// let receipts = try ledger.execute([request], in: header)
 /// ledger.root                                       // commits to the whole state
 /// try ledger.account(of: key).balance
-/// let proof = try LedgerProof(of: .account(key), in: ledger.tree)
+/// let proof = try LedgerProof(of: .account(key), in: ledger.state)
 /// ```
 ///
 /// It is a value type with cheap copies. Its behaviour depends only on its state and the requests.
@@ -61,7 +61,7 @@ public struct Ledger: Sendable {
   }
 
   /// The state after the last block.
-  public internal(set) var tree: MerkleTree
+  public var state: StateMap
   public let economy: Economy
   /// The network to which signatures are bound. Without it, operations with signatures are refused.
   public var network: Network?
@@ -72,35 +72,30 @@ public struct Ledger: Sendable {
   /// The transition of the last block, if they are recorded.
   public internal(set) var transition: StateTransition?
   /// The changes of the current block.
-  var pending: [Digest: Record?] = [:]
+  var pending: [StateKey: Record?] = [:]
   var block = BlockProgress()
 
   /// Opens an existing state.
-  public init(tree: MerkleTree, network: Network? = nil) throws(LedgerRefusal) {
-    self.tree = tree
+  public init(state: StateMap, network: Network? = nil) throws(LedgerRefusal) {
+    self.state = state
     self.network = network
-    guard case .economy(let economy)? = try Self.record(StateKey.economy.digest, in: tree) else {
+    guard case .economy(let economy)? = try Self.record(.economy, in: state) else {
       throw .unreadable
     }
     self.economy = economy
   }
 
-  /// The root of the state after the last block.
-  public var root: Digest { tree.root }
-
-  static func record(_ key: Digest, in tree: MerkleTree) throws(LedgerRefusal) -> Record? {
+  static func record(_ key: StateKey, in state: StateMap) throws(LedgerRefusal) -> Record? {
     do {
-      guard let bytes = try tree.value(of: key) else { return nil }
+      guard let bytes = try state.value(of: key.encoded) else { return nil }
       return try Record(decoding: bytes)
     } catch { throw .unreadable }
   }
 
   /// The record at a key, including changes of the current block.
-  public func record(_ key: StateKey) throws(LedgerRefusal) -> Record? { try record(key.digest) }
-
-  func record(_ key: Digest) throws(LedgerRefusal) -> Record? {
+  public func record(_ key: StateKey) throws(LedgerRefusal) -> Record? {
     if let pending = pending[key] { return pending }
-    return try Self.record(key, in: tree)
+    return try Self.record(key, in: state)
   }
 
   /// The account of a key; empty if it doesn't exist.
@@ -143,7 +138,8 @@ public struct Ledger: Sendable {
   /// otherwise `pending` would be copied.
   private func drafted(
     _ body: (inout Draft, inout BlockProgress) throws(LedgerRefusal) -> Void
-  ) throws(LedgerRefusal) -> (changes: [(key: Digest, record: Record?)], progress: BlockProgress) {
+  ) throws(LedgerRefusal) -> (changes: [(key: StateKey, record: Record?)], progress: BlockProgress)
+  {
     var draft = Draft { (key) throws(LedgerRefusal) in try record(key) }
     var progress = block
     try body(&draft, &progress)

@@ -39,7 +39,7 @@ extension Ledger {
     }
     economy = ledgerGenesis.economy
     self.network = network
-    tree = MerkleTree()
+    state = StateMap()
     try attempt { (draft, _) throws(LedgerRefusal) in
       var supply = Supply()
       try draft.set(.economy, .economy(ledgerGenesis.economy))
@@ -61,5 +61,6 @@ extension Ledger {
       try draft.set(.supply, .supply(supply))
     }
     try settle()
+    do { try state.commit() } catch { throw .unreadable }
   }
 }

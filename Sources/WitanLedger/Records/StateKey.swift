@@ -1,7 +1,6 @@
 import Witan
 
-/// The key of a record. Records are stored under its hash, so clients can't choose their place in
-/// the tree.
+/// The key of a record. Its encoding is the key in the state.
 public enum StateKey: Hashable, Sendable {
   case account(PublicKey)
   case validator(ReplicaID)
@@ -31,13 +30,6 @@ public enum StateKey: Hashable, Sendable {
   case bounty(Digest)
   /// The members before the current ones.
   case formerMembers
-
-  /// The key in the tree.
-  public var digest: Digest {
-    var writer = ByteWriter()
-    encode(to: &writer)
-    return SHA256.hash(Array("witan/1k".utf8) + writer.bytes)
-  }
 }
 
 extension StateKey: Canonical {

@@ -5,7 +5,7 @@ import Witan
 /// ```
 ///   root before ──▶ proof of what changes ──▶ values before ─┐
 ///                                                            ├─ equal total value
-///   root after  ◀── partial tree of the proof, updated ──────┘
+///   root after  ◀── pages of the proof, updated ─────────────┘
 /// ```
 public struct StateTransition: Equatable, Sendable {
   /// The network, by the digest of its genesis.
@@ -15,16 +15,16 @@ public struct StateTransition: Equatable, Sendable {
   public let before: Digest
   public let after: Digest
   /// The changes by ascending key.
-  public let changes: [MerkleTree.Change]
+  public let changes: [StateMap.Change]
   /// Proves the previous values of the changed keys.
-  public let proof: TreeProof
+  public let proof: StateProof
   /// The total holdings of the changed records, equal before and after.
   public let sum: Int128
 
   /// Creates a transition without verifying it.
   public init(
     chain: Digest, height: SequenceNumber, before: Digest, after: Digest,
-    changes: [MerkleTree.Change], proof: TreeProof, sum: Int128
+    changes: [StateMap.Change], proof: StateProof, sum: Int128
   ) {
     self.chain = chain
     self.height = height
@@ -35,46 +35,40 @@ public struct StateTransition: Equatable, Sendable {
     self.sum = sum
   }
 
-  /// Records the transition between two trees; nil if they can't be read.
-  init?(
-    height: SequenceNumber, from before: MerkleTree, to after: MerkleTree,
-    changes: [MerkleTree.Change], chain: Digest
-  ) {
-    let sorted = changes.sorted { $0.key < $1.key }
-    guard let proof = try? before.proof(of: sorted.map(\.key)) else { return nil }
-    var sum: Int128 = 0
-    do throws(TransitionFault) {
-      for change in sorted { sum += try Self.record(change.key, in: before)?.holdings ?? 0 }
-    } catch { return nil }
+  /// Records the transition that these changes make.
+  init(height: SequenceNumber, from state: StateMap, changes: [StateMap.Change], chain: Digest)
+    throws
+  {
+    let sorted = changes.sorted { $0.key.lexicographicallyPrecedes($1.key) }
+    let ((before, after, sum), proof) = try state.proving { state in
+      var (next, sum) = (state, Int128(0))
+      for change in sorted { sum += try Self.record(change.key, in: state)?.holdings ?? 0 }
+      try next.apply(sorted)
+      return try (state.root, next.root, sum)
+    }
     self.init(
-      chain: chain, height: height, before: before.root, after: after.root, changes: sorted,
-      proof: proof, sum: sum)
+      chain: chain, height: height, before: before, after: after, changes: sorted, proof: proof,
+      sum: sum)
   }
 
   /// Verifies everything that doesn't need the state: the changes lead from one root to the other,
   /// all records are valid, and the total value is unchanged.
   public func check(on chain: Digest) throws(TransitionFault) {
     guard self.chain == chain else { throw .otherChain(self.chain, expected: chain) }
-    let tree: MerkleTree
-    do throws(TreeFault) {
-      // Without changes there is nothing to prove.
-      let isIdle = changes.isEmpty && proof.parts.isEmpty
-      tree = isIdle ? MerkleTree(hiddenUnder: before) : try proof.tree(under: before)
-    } catch { throw .unproved(error) }
-    try applied(to: tree)
+    try applied(to: StateMap(root: before, in: proof.source))
   }
 
   /// The token totals before and after; nil if they don't change.
   public var supplies: (before: Supply, after: Supply)? {
     guard let after = nextSupply,
-      let old = try? proof.value(of: StateKey.supply.digest, under: before),
+      let old = try? StateMap(root: before, in: proof.source).value(of: StateKey.supply.encoded),
       case .supply(let before)? = try? Record(decoding: old)
     else { return nil }
     return (before, after)
   }
 
   private var nextSupply: Supply? {
-    let key = StateKey.supply.digest
+    let key = StateKey.supply.encoded
     guard let bytes = changes.first(where: { $0.key == key })?.value,
       case .supply(let supply)? = try? Record(decoding: bytes)
     else { return nil }
@@ -89,19 +83,28 @@ public struct StateTransition: Equatable, Sendable {
     if rewarded > allowed { throw .overIssued(rewarded, allowed: allowed) }
   }
 
-  /// Applies the changes to a tree; throws unless they are valid and result in `after`.
+  /// Applies the changes to a state; throws unless they are valid and result in `after`.
   @discardableResult
-  func applied(to tree: MerkleTree) throws(TransitionFault) -> MerkleTree {
-    if let twice = zip(changes, changes.dropFirst()).first(where: { $0.key >= $1.key }) {
+  func applied(to state: StateMap) throws(TransitionFault) -> StateMap {
+    if let twice = zip(changes, changes.dropFirst()).first(where: {
+      !$0.key.lexicographicallyPrecedes($1.key)
+    }) {
       throw .unordered(twice.1.key)
     }
-    var next = tree
-    do { try next.apply(changes) } catch { throw .unproved(error) }
+    var next = state
+    let (changed, root): (StateMap, Digest)
+    do throws(StateFault) {
+      try next.apply(changes)
+      // After hashing, the search for a deleted key may lead to a page that isn't in the proof.
+      changed = next
+      try next.commit()
+      root = try next.root
+    } catch { throw .unproved(error) }
     var (had, has): (Int128, Int128) = (0, 0)
-    var offender: Digest?
+    var offender: [UInt8]?
     for change in changes {
       let (old, new) = (
-        try Self.record(change.key, in: tree), try Self.record(change.key, in: next)
+        try Self.record(change.key, in: state), try Self.record(change.key, in: changed)
       )
       try Self.checkRules(change.key, from: old, to: new)
       let (held, holds) = (old?.holdings ?? 0, new?.holdings ?? 0)
@@ -110,8 +113,8 @@ public struct StateTransition: Equatable, Sendable {
       has += holds
     }
     guard had == sum else { throw .wrongSum(claimed: sum, found: had) }
-    guard has == had else { throw .unbalanced(offender ?? .zero, before: had, after: has) }
-    guard next.root == after else { throw .wrongRoot(claimed: after, found: next.root) }
+    guard has == had else { throw .unbalanced(offender ?? [], before: had, after: has) }
+    guard root == after else { throw .wrongRoot(claimed: after, found: root) }
     return next
   }
 
@@ -119,10 +122,10 @@ public struct StateTransition: Equatable, Sendable {
   /// Totals exist at one key only: a second record would have negative holdings, which could hide
   /// value created elsewhere.
   private static func checkRules(
-    _ key: Digest, from old: Record?, to new: Record?
+    _ key: [UInt8], from old: Record?, to new: Record?
   ) throws(TransitionFault) {
     switch (old, new) {
-    case (.supply(let old)?, .supply(let new)?) where key == StateKey.supply.digest:
+    case (.supply(let old)?, .supply(let new)?) where key == StateKey.supply.encoded:
       guard new.issued >= old.issued, new.rewarded >= old.rewarded, new.burnt >= old.burnt,
         new.issued.units - old.issued.units == new.rewarded.units - old.rewarded.units
       else { throw .unruly(key) }
@@ -132,10 +135,10 @@ public struct StateTransition: Equatable, Sendable {
   }
 
   private static func record(
-    _ key: Digest, in tree: MerkleTree
+    _ key: [UInt8], in state: StateMap
   ) throws(TransitionFault) -> Record? {
     let bytes: [UInt8]?
-    do { bytes = try tree.value(of: key) } catch { throw .unproved(error) }
+    do { bytes = try state.value(of: key) } catch { throw .unproved(error) }
     guard let bytes else { return nil }
     do { return try Record(decoding: bytes) } catch {
       throw error == .invalid("amount") ? .overflow(key) : .unreadable(key)
@@ -152,19 +155,19 @@ public enum TransitionFault: Error, Hashable, Sendable, CustomStringConvertible 
   /// Its height isn't above that of the previous transition.
   case misplaced(SequenceNumber, after: SequenceNumber)
   /// The proof doesn't show the previous state.
-  case unproved(TreeFault)
+  case unproved(StateFault)
   /// A key is out of order or repeated.
-  case unordered(Digest)
+  case unordered([UInt8])
   /// An amount exceeds the maximum supply.
-  case overflow(Digest)
+  case overflow([UInt8])
   /// A value isn't a valid record.
-  case unreadable(Digest)
+  case unreadable([UInt8])
   /// The stated holdings of the changed records are wrong.
   case wrongSum(claimed: Int128, found: Int128)
   /// The total value changes; the key is the last record whose holdings differ.
-  case unbalanced(Digest, before: Int128, after: Int128)
+  case unbalanced([UInt8], before: Int128, after: Int128)
   /// The economic rules changed, or the token totals changed in a forbidden way.
-  case unruly(Digest)
+  case unruly([UInt8])
   /// More rewards were issued than the schedule allows.
   case overIssued(Amount, allowed: Amount)
   /// The changes result in another root.
@@ -178,15 +181,15 @@ public enum TransitionFault: Error, Hashable, Sendable, CustomStringConvertible 
       "it starts from state \(before.short), but the current state is \(present.short)"
     case .misplaced(let height, let last): "block \(height) doesn't come after block \(last)"
     case .unproved(let fault): "its proof doesn't match the previous state: \(fault)"
-    case .unordered(let key): "key \(key.short) is out of order or repeated"
-    case .overflow(let key): "the amount at key \(key.short) exceeds the maximum supply"
-    case .unreadable(let key): "the value at key \(key.short) isn't a valid record"
+    case .unordered(let key): "key \(Hex.encode(key)) is out of order or repeated"
+    case .overflow(let key): "the amount at key \(Hex.encode(key)) exceeds the maximum supply"
+    case .unreadable(let key): "the value at key \(Hex.encode(key)) isn't a valid record"
     case .wrongSum(let claimed, let found):
       "the changed records hold \(found) units, not \(claimed)"
     case .unbalanced(let key, let before, let after):
-      "the changed records hold \(before) units before and \(after) after; see key \(key.short)"
+      "the changed records hold \(before) units before and \(after) after; see key \(Hex.encode(key))"
     case .unruly(let key):
-      "the rules or token totals change in a forbidden way; see key \(key.short)"
+      "the rules or token totals change in a forbidden way; see key \(Hex.encode(key))"
     case .overIssued(let rewarded, let allowed):
       "\(rewarded) tokens were issued as rewards, but the schedule allows \(allowed)"
     case .wrongRoot(let claimed, let found):
@@ -195,7 +198,7 @@ public enum TransitionFault: Error, Hashable, Sendable, CustomStringConvertible 
   }
 }
 
-extension MerkleTree {
+extension StateMap {
   /// Applies a transition atomically.
   public mutating func apply(
     _ transition: StateTransition, on chain: Digest
@@ -203,15 +206,16 @@ extension MerkleTree {
     guard transition.chain == chain else {
       throw .otherChain(transition.chain, expected: chain)
     }
+    let root = (try? root) ?? .zero
     guard transition.before == root else {
       throw .stale(before: transition.before, present: root)
     }
     let next = try transition.applied(to: self)
-    if let record = try? Ledger.record(StateKey.economy.digest, in: self),
+    if let record = try? Ledger.record(.economy, in: self),
       case .economy(let economy) = record
     {
       try transition.check(
-        economy, after: try? Ledger.record(StateKey.supply.digest, in: self).supply)
+        economy, after: try? Ledger.record(.supply, in: self).supply)
     }
     self = next
   }
@@ -256,7 +260,7 @@ extension StateTransition: Canonical {
     writer.write(UInt64(truncatingIfNeeded: sum >> 64))
     writer.writeCount(changes.count)
     for change in changes {
-      writer.write(change.key)
+      writer.write(bytes: change.key)
       writer.write(change.value != nil)
       if let value = change.value { writer.write(bytes: value) }
     }
@@ -272,18 +276,16 @@ extension StateTransition: Canonical {
     after = try reader.readFixed()
     let low = try reader.readUInt64()
     sum = Int128(truncatingIfNeeded: try reader.readUInt64()) << 64 | Int128(low)
-    let count = try reader.readCount("changes", limit: 1 << 20, minimumSize: 33)
-    var changes: [MerkleTree.Change] = []
+    let count = try reader.readCount("changes", limit: 1 << 20, minimumSize: 5)
+    var changes: [StateMap.Change] = []
     for _ in 0..<count {
-      let key: Digest = try reader.readFixed()
-      guard try reader.readFlag("value of a change") else {
-        changes.append(.delete(key))
-        continue
-      }
-      let value = try reader.readBytes("bytes of a value", limit: MerkleTree.valueLimit)
-      changes.append(.put(key, value))
+      let key = try reader.readBytes("bytes of a key", limit: StateMap.keyLimit)
+      let value =
+        try reader.readFlag("value of a change")
+        ? reader.readBytes("bytes of a value", limit: StateMap.valueLimit) : nil
+      changes.append(StateMap.Change(key, value))
     }
     self.changes = changes
-    proof = try TreeProof(from: &reader)
+    proof = try StateProof(from: &reader)
   }
 }

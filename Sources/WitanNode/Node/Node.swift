@@ -6,7 +6,7 @@ import WitanText
 /// let node = try Node(Guestbook(), configuration)  // no side effects yet
 /// try await node.run()                             // until the task is cancelled
 /// ```
-public final class Node<Application: StateMachine>: Sendable {
+public final class Node<Application: Replicated>: Sendable {
   private let application: Application
   private let configuration: NodeConfiguration
   let identity: ReplicaID
@@ -58,14 +58,22 @@ public final class Node<Application: StateMachine>: Sendable {
     }
     let owner = JournalOwner(genesis: configuration.genesis.digest, replica: identity)
     let records = try configuration.storage.open().map(owner.records)
-    let recovered = try records.flatMap(recoveredHost)
-    if recovered == nil {
+    if records == nil {
       configuration.log(
         .critical,
         "the journal is missing, damaged or too old: the replica follows the others, and doesn't vote until that is safe"
       )
     }
-    let host = try recovered ?? self.host(nil) { _ in application }
+    let worker = StateWorker(
+      PatientStorage(storage: configuration.storage, published: published, log: configuration.log),
+      cacheBytes: configuration.cacheBytes)
+    let host = try Host(
+      genesis: configuration.genesis, from: configuration.checkpoint, identity: identity,
+      signer: Signer(configuration.key), scheme: .remembered(verified),
+      journal: (records ?? []).map { try Journal.Record(decoding: $0) },
+      hasLostVotes: records == nil,
+      nonce: .random(in: 0 ... .max), pages: worker.pages, at: SystemClock.now,
+      application: application)
     let transport = try configuration.makeTransport()
     let mailbox = mailbox
     let address = try transport.start { mailbox.append($0) }
@@ -73,35 +81,9 @@ public final class Node<Application: StateMachine>: Sendable {
     configuration.log(.notice, "\(identity) of \(configuration.genesis.name) listens at \(address)")
     published.update { $0.address = address }
     let loop = try ReplicaLoop(
-      host, configuration, transport: transport, mailbox: mailbox, published: published,
+      host, worker, configuration, transport: transport, mailbox: mailbox, published: published,
       inspections: inspections)
-    try loop.run(replacingJournal: recovered == nil || records?.isEmpty == true)
-  }
-
-  /// The host where its journal ends, or nil if its state is lost.
-  private func recoveredHost(from records: ArraySlice<[UInt8]>) throws -> Host<Application>? {
-    do {
-      return try host(records.map { try Journal.Record(decoding: $0) }) { checkpoint in
-        var restored = application
-        try restored.restore(configuration.storage.state(at: checkpoint))
-        return restored
-      }
-    } catch let error as Diagnostic where error.cause == .damage {
-      configuration.log(.critical, "\(error)")
-      return nil
-    }
-  }
-
-  /// `records` are nil if they are lost.
-  private func host(
-    _ records: [Journal.Record]?, state: (SequenceNumber) throws -> Application
-  ) throws -> Host<Application> {
-    try Host(
-      genesis: configuration.genesis, from: configuration.checkpoint, identity: identity,
-      signer: Signer(configuration.key),
-      scheme: .remembered(verified), journal: records ?? [],
-      hasLostVotes: records == nil, nonce: .random(in: 0 ... .max), at: SystemClock.now
-    ) { try $0.map(state) ?? application }
+    try loop.run(replacingJournal: records?.isEmpty ?? true)
   }
 
   // MARK: Observing

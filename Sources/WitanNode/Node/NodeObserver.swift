@@ -6,11 +6,11 @@ package protocol NodeObserver: Sendable {
   func received(_ message: Message)
   func performs(_ action: HostAction)
   /// The host's application is in the state after this block.
-  func executed(_ execution: Execution, with results: [[UInt8]], on host: Host<some StateMachine>)
+  func executed(_ execution: Execution, with results: [[UInt8]], on host: Host<some Replicated>)
 }
 
 /// Closures of other threads that wait for a look at the host.
-final class Inspections<Application: StateMachine>: Sendable {
+final class Inspections<Application: Replicated>: Sendable {
   typealias Inspection = @Sendable (Host<Application>) -> Void
 
   private let waiting = Mutex<[Inspection]>([])

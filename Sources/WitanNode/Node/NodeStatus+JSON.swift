@@ -10,6 +10,7 @@ extension NodeStatus {
       "connected": .array(connected.sorted().map { .count($0.rawValue) }),
       "waitingRequests": .count(waitingRequests), "votes": .bool(votes),
       "executedRequests": .unsigned(metrics.executedRequests),
+      "fetchedBytes": .unsigned(metrics.fetchedBytes),
       "viewChanges": .unsigned(metrics.viewChanges),
       "journalWrites": .unsigned(metrics.journalWrites),
       "journalMillis": .number(Double(metrics.journalTime.rawValue) / 1e3),

@@ -37,6 +37,8 @@ public struct NodeMetrics: Hashable, Sendable {
   /// Frames that were refused, or dropped from a full queue.
   public internal(set) var refusedFrames: UInt64 = 0
   public internal(set) var droppedFrames: UInt64 = 0
+  /// The size of the pages that peers sent for state transfers.
+  public internal(set) var fetchedBytes: UInt64 = 0
   public internal(set) var viewChanges: UInt64 = 0
   public internal(set) var journalWrites: UInt64 = 0
   /// The total duration of these writes.
@@ -57,6 +59,7 @@ extension NodeStatus {
       ("sent_frames", "Frames sent.", metrics.sentFrames),
       ("refused_frames", "Frames refused.", metrics.refusedFrames),
       ("dropped_frames", "Frames dropped from a full queue.", metrics.droppedFrames),
+      ("fetched_bytes", "Bytes of state fetched from peers.", metrics.fetchedBytes),
       ("view_changes", "Views entered, including regular turns.", metrics.viewChanges),
       ("journal_writes", "Synced writes to the journal.", metrics.journalWrites),
       ("journal_microseconds", "Duration of these writes.", metrics.journalTime.rawValue),

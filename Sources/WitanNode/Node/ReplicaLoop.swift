@@ -1,10 +1,19 @@
+import Synchronization
 import WitanText
 
 /// Runs a host on the calling thread. This thread never waits for the disk, the network or many
 /// signature checks.
-final class ReplicaLoop<Application: StateMachine> {
+final class ReplicaLoop<Application: Replicated> {
+  /// Used by one job at a time.
+  private final class SharedWorker: Sendable {
+    let value: Mutex<StateWorker<PatientStorage>>
+
+    init(_ worker: StateWorker<PatientStorage>) { value = Mutex(worker) }
+  }
+
   private var host: Host<Application>
-  private let storage: any Storage
+  private let storage: PatientStorage
+  private let worker: SharedWorker
   private let log: LogHandler
   private let transport: any Transport
   private let mailbox: Mailbox
@@ -15,8 +24,10 @@ final class ReplicaLoop<Application: StateMachine> {
   private let handlers: [String: @Sendable ([UInt8]) -> [UInt8]?]
   /// Writes to the journal and the archive, in order.
   private let journal: WorkerPool
-  /// Saves and deletes states, which may take longer than a vote can wait.
+  /// Performs jobs on the state, which may take longer than a vote can wait.
   private let states: WorkerPool
+  /// Reads pages for peers.
+  private let readers: WorkerPool
   private let checkers: WorkerPool
   private let checkerCount: Int
   /// Frames to check after this turn's actions.
@@ -40,11 +51,12 @@ final class ReplicaLoop<Application: StateMachine> {
   private var admitted: Epoch = 0
 
   init(
-    _ host: Host<Application>, _ configuration: NodeConfiguration, transport: any Transport,
+    _ host: Host<Application>, _ worker: StateWorker<PatientStorage>,
+    _ configuration: NodeConfiguration, transport: any Transport,
     mailbox: Mailbox, published: PublishedState, inspections: Inspections<Application>
   ) throws(Diagnostic) {
     self.host = host
-    (storage, log) = (configuration.storage, configuration.log)
+    (storage, self.worker, log) = (worker.store, SharedWorker(worker), configuration.log)
     (self.transport, self.mailbox, self.published) = (transport, mailbox, published)
     owner = JournalOwner(genesis: configuration.genesis.digest, replica: host.replica.id).record
     (self.inspections, observer) = (inspections, configuration.observer)
@@ -53,7 +65,7 @@ final class ReplicaLoop<Application: StateMachine> {
     if responder != nil || observer != nil { self.host.delegated = .all }
     checkerCount = max(1, configuration.checkingThreads ?? SystemThread.processors)
     journal = try WorkerPool(threads: 1)
-    states = try WorkerPool(threads: 1)
+    (states, readers) = try (WorkerPool(threads: 1), WorkerPool(threads: 1))
     checkers = try WorkerPool(threads: checkerCount)
     // Enough that no thread runs out of work during a turn of the loop.
     self.host.checksAtOnce = 64 * checkerCount
@@ -64,9 +76,9 @@ final class ReplicaLoop<Application: StateMachine> {
     isJournalStale = replacingJournal
     defer {
       mailbox.close()
-      // Bounded: one write and one state at most.
+      // Bounded: one write and one job at most.
       published.update { $0.isRunning = false }
-      for queue in [journal, states, checkers] { queue.finish() }
+      for queue in [journal, states, readers, checkers] { queue.finish() }
     }
     performActions()
     while true {
@@ -112,6 +124,9 @@ final class ReplicaLoop<Application: StateMachine> {
   private func handle(_ checked: Checked) {
     if let (key, connection) = checked.client, let (number, isQuery) = checked.call {
       clients.add(.init(key: key, number: number, isQuery: isQuery), from: connection)
+    }
+    if case .chunk(let chunk)? = checked.message {
+      metrics.fetchedBytes += UInt64(chunk.body.byteCount)
     }
     if let observer, let message = checked.message { observer.received(message) }
     host.handle(.checked(checked), at: SystemClock.now)
@@ -226,7 +241,7 @@ final class ReplicaLoop<Application: StateMachine> {
   }
 
   private func perform(_ action: HostAction) {
-    let storage = storage
+    let storage = storage.storage
     observer?.performs(action)
     switch action {
     case .write(let records) where !isJournalStale:
@@ -241,17 +256,9 @@ final class ReplicaLoop<Application: StateMachine> {
         try storage.archive(records.map(\.encoded), until: end)
         return .archived
       }
-    case .save(let checkpoint):
-      let state = host.state(at: checkpoint)
-      save(on: states) {
-        if let state { try storage.save(state.snapshot, at: checkpoint) }
-        return .saved(checkpoint)
-      }
-    case .deleteStates(let checkpoint):
-      save(on: states) {
-        try storage.deleteStates(before: checkpoint)
-        return nil
-      }
+    case .work(let job):
+      submit(to: states) { [worker] in try .worked(worker.value.withLock { try $0.perform(job) }) }
+    case .read(let request): submit(to: readers) { request.read() }
     case .send(let message, let replica): send(message, to: replica)
     case .reply(let reply):
       send(reply.encoded, for: .init(key: reply.body.client, number: reply.body.number))
@@ -278,35 +285,13 @@ final class ReplicaLoop<Application: StateMachine> {
 
   private func write(_ work: @escaping @Sendable () throws -> HostEvent) {
     writeBegan = SystemClock.uptime
-    save(on: journal, work)
+    submit(to: journal) { [storage] in try storage.waitingForSpace(work) }
   }
 
-  /// Performs a write on another thread, and reports its end to the host. While the disk is full, the
-  /// node waits for space: the host doesn't vote until the write is reported.
-  private func save(
-    on queue: WorkerPool, _ work: @escaping @Sendable () throws -> HostEvent?
-  ) {
-    let (mailbox, published, log) = (mailbox, published, log)
-    queue.submit {
-      var isFull = false
-      while true {
-        do {
-          if let event = try work() { mailbox.append(.host(event)) }
-          if isFull {
-            published.update { $0.isDiskFull = false }
-            log(.notice, "the disk has space again: the node continues")
-          }
-          return
-        } catch let error as DiskFull {
-          if !isFull { log(.error, "\(error); the node doesn't vote until there is space") }
-          isFull = true
-          published.update { $0.isDiskFull = true }
-          guard published.status.isRunning else { return }
-          SystemClock.sleep(for: .milliseconds(500))
-        } catch {
-          return mailbox.append(.failed(error))
-        }
-      }
+  /// Performs work on another thread, and reports its result to the host. An error ends the node.
+  private func submit(to pool: WorkerPool, _ work: @escaping @Sendable () throws -> HostEvent) {
+    pool.submit { [mailbox] in
+      do { mailbox.append(.host(try work())) } catch { mailbox.append(.failed(error)) }
     }
   }
 

@@ -23,6 +23,10 @@ extension Report {
     case .transferBegan(let sequence):
       return (.notice, "fetches the state after block \(sequence)")
     case .transferEnded(let state): return (.notice, "has the state after block \(state.sequence)")
+    case .damaged:
+      return (
+        .critical, "the stored state is damaged: the node fetches what it lacks from its peers"
+      )
     case .invalidChunk(let sender): return (.warning, "\(sender) sent an invalid part of a state")
     case .diverged(let sequence, _, _):
       return (

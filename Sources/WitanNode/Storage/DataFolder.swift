@@ -7,7 +7,7 @@ import WitanText
 /// ```
 /// lock              held by the process that uses the folder
 /// journal           the votes and blocks since the last checkpoints
-/// state-640         the application's state after block 640
+/// state             the pages of the state at the last checkpoints, with LMDB's `state-lock`
 /// archive-20473-1   records for audits, deleted after that day (counted from 1970)
 /// ```
 public final class DataFolder: Storage {
@@ -21,6 +21,8 @@ public final class DataFolder: Storage {
 
   public let path: String
   private let state = Mutex(State())
+  /// Apart from the journal, whose lock is held during a sync.
+  private let pages = Mutex<PageFile?>(nil)
 
   /// Opens nothing yet.
   public init(_ path: String) { self.path = path }
@@ -53,6 +55,7 @@ public final class DataFolder: Storage {
       }
       let memory = JournalMemory(of: path)
       (state.lock, state.memory) = (lock, memory)
+      try pages.withLock { $0 = try PageFile(file("state")) }
       guard access(file("journal"), F_OK) == 0 else { return nil }
       var records: [[UInt8]] = []
       var ends: Set<Digest> = []
@@ -69,6 +72,7 @@ public final class DataFolder: Storage {
   }
 
   public func close() {
+    pages.withLock { $0 = nil }
     state.withLock { state in
       // A child process that is just starting has a copy of the descriptor, and would keep the lock.
       if let lock = state.lock { flock(lock.descriptor, LOCK_UN) }
@@ -154,45 +158,14 @@ public final class DataFolder: Storage {
 
   // MARK: States
 
-  /// A state is followed by its SHA-256.
-  public func state(at checkpoint: SequenceNumber) throws -> [UInt8] {
-    let name = file("state-\(checkpoint)")
-    guard access(name, F_OK) == 0 || errno != ENOENT else { throw Self.damage(name) }
-    var bytes = try File(name, O_RDONLY).contents()
-    let checksum = bytes.suffix(Digest.byteCount)
-    guard checksum.count == Digest.byteCount else { throw Self.damage(name) }
-    bytes.removeLast(Digest.byteCount)
-    guard SHA256.hash(bytes).bytes.elementsEqual(checksum) else { throw Self.damage(name) }
-    return bytes
+  public func page(_ digest: Digest) -> Page? { pages.withLock(\.self)?.page(digest) }
+
+  public func write(_ added: [Page], deleting deleted: [Digest]) throws {
+    guard let pages = pages.withLock(\.self) else { throw File.failure("write", path, EBADF) }
+    try pages.write(added, deleting: deleted)
   }
 
-  private static func damage(_ name: String) -> Diagnostic {
-    var damage = Diagnostic(
-      "\(name.quotedPath) is missing or damaged",
-      remedy: "check the disk; the replica can join again without it")
-    damage.cause = .damage
-    return damage
-  }
-
-  public func save(_ state: [UInt8], at checkpoint: SequenceNumber) throws {
-    try File.replace(file("state-\(checkpoint)"), in: path) { file in
-      try file.write(state, at: 0)
-      try file.write(SHA256.hash(state).bytes, at: state.count)
-    }
-  }
-
-  public func deleteStates(before checkpoint: SequenceNumber) throws {
-    for name in try File.names(in: path) {
-      if let saved = name.number(after: "state-"), saved < checkpoint.rawValue {
-        unlink(file(name))
-      }
-    }
-  }
-}
-
-extension String {
-  /// The number that follows a prefix and ends the name.
-  fileprivate func number(after prefix: String) -> UInt64? {
-    hasPrefix(prefix) ? UInt64(dropFirst(prefix.count)) : nil
+  public func digests(after digest: Digest, limit: Int) -> [Digest] {
+    pages.withLock(\.self)?.digests(after: digest, limit: limit) ?? []
   }
 }

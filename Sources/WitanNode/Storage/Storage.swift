@@ -1,12 +1,13 @@
 /// A node's disk. ``DataFolder`` is the usual one.
 ///
 /// Each method returns once its data is on stable storage. A node calls the methods for the journal
-/// and the archive on one thread, and those for states on another.
+/// and the archive on one thread, and those of `PageStore` on others, all between `open` and
+/// `close`.
 ///
 /// If there is no space, throw ``DiskFull``: the node doesn't vote until there is. After any other
 /// error, above all a failed sync, the node ends: a second attempt could succeed although the data
 /// is lost.
-public protocol Storage: Sendable {
+public protocol Storage: PageStore {
   /// Opens the journal for this process alone, and returns its records in order. Nil if it is
   /// missing, damaged or older than it was: the node then doesn't vote until that is safe.
   func open() throws -> [[UInt8]]?
@@ -18,13 +19,6 @@ public protocol Storage: Sendable {
   func replaceJournal(with records: [[UInt8]]) throws -> Int
   /// Appends records to the archive, which keeps them until this time of day.
   func archive(_ records: [[UInt8]], until end: Micros) throws
-
-  /// The saved state of a checkpoint.
-  func state(at checkpoint: SequenceNumber) throws -> [UInt8]
-  /// Saves the state of a checkpoint.
-  func save(_ state: [UInt8], at checkpoint: SequenceNumber) throws
-  /// Deletes the states of earlier checkpoints.
-  func deleteStates(before checkpoint: SequenceNumber) throws
 }
 
 /// The disk has no space for the data. Nothing was changed.

@@ -5,22 +5,24 @@ import WitanLedger
 struct ContractDraft {
   private struct Entry {
     let key: ContractKey
-    let digest: Digest
     let before: [UInt8]?
     var now: [UInt8]?
     /// The change in the value held by the record.
     var gain: Int128
   }
 
+  /// The maximum size of a record.
+  private static let recordLimit = 1 << 16
+
   let rules: RollupRules
   let network: Contracts.Network
   var events: [ContractEvent] = []
-  private let tree: MerkleTree
+  private let state: StateMap
   /// A transaction touches few records, so a linear search is faster than a dictionary.
   private var entries: [Entry] = []
 
-  init(_ tree: MerkleTree, rules: RollupRules, network: Contracts.Network) {
-    self.tree = tree
+  init(_ state: StateMap, rules: RollupRules, network: Contracts.Network) {
+    self.state = state
     self.rules = rules
     self.network = network
   }
@@ -38,7 +40,7 @@ struct ContractDraft {
     _ key: ContractKey, as type: Value.Type = Value.self
   ) throws(ContractRefusal) -> Value? {
     let bytes: [UInt8]?
-    do { bytes = try tree.value(of: key.digest) } catch { throw .unreadable }
+    do { bytes = try state.value(of: key.bytes) } catch { throw .unreadable }
     guard let bytes else { return nil }
     return try decode(bytes)
   }
@@ -80,7 +82,7 @@ struct ContractDraft {
   private mutating func write(
     bytes: [UInt8]?, to key: ContractKey, gain: Int128
   ) throws(ContractRefusal) {
-    guard bytes.map({ $0.count <= MerkleTree.valueLimit }) ?? true else { throw .tooLarge }
+    guard bytes.map({ $0.count <= Self.recordLimit }) ?? true else { throw .tooLarge }
     let index = try index(of: key)
     entries[index].now = bytes
     entries[index].gain += gain
@@ -88,19 +90,16 @@ struct ContractDraft {
 
   private mutating func index(of key: ContractKey) throws(ContractRefusal) -> Int {
     if let index = entries.firstIndex(where: { $0.key == key }) { return index }
-    let digest = key.digest
     let bytes: [UInt8]?
-    do { bytes = try tree.value(of: digest) } catch { throw .unreadable }
-    entries.append(Entry(key: key, digest: digest, before: bytes, now: bytes, gain: 0))
+    do { bytes = try state.value(of: key.bytes) } catch { throw .unreadable }
+    entries.append(Entry(key: key, before: bytes, now: bytes, gain: 0))
     return entries.count - 1
   }
 
   /// The changes. Throws if the total value would change.
-  func changes() throws(ContractRefusal) -> [MerkleTree.Change] {
+  func changes() throws(ContractRefusal) -> [StateMap.Change] {
     guard entries.reduce(Int128(0), { $0 + $1.gain }) == 0 else { throw .unbalanced }
-    return entries.filter { $0.now != $0.before }.map { entry in
-      entry.now.map { .put(entry.digest, $0) } ?? .delete(entry.digest)
-    }
+    return entries.filter { $0.now != $0.before }.map { StateMap.Change($0.key.bytes, $0.now) }
   }
 }
 

@@ -17,10 +17,9 @@ enum ContractKey: Hashable, Sendable {
   case bond(Epoch)
   case seed
 
-  /// The key in the tree.
-  var digest: Digest {
+  /// The key in the state.
+  var bytes: [UInt8] {
     var writer = ByteWriter()
-    for byte in "witan/1K".utf8 { writer.write(byte) }
     switch self {
     case .clock: writer.write(UInt8(1))
     case .head: writer.write(UInt8(2))
@@ -41,6 +40,6 @@ enum ContractKey: Hashable, Sendable {
     case .bond(let epoch): writer.write(tag: 13, epoch)
     case .seed: writer.write(UInt8(14))
     }
-    return writer.withBytes { SHA256.hash($0) }
+    return writer.finish()
   }
 }

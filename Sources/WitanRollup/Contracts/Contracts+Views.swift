@@ -52,7 +52,7 @@ extension Contracts {
   public func bond(of epoch: Epoch) -> EpochBond? { read(.bond(epoch)) }
 
   private func read<Value: Canonical>(_ key: ContractKey) -> Value? {
-    guard let bytes = try? tree.value(of: key.digest) else { return nil }
+    guard let bytes = try? state.value(of: key.bytes) else { return nil }
     return try? Value(decoding: bytes)
   }
 }

@@ -2,10 +2,10 @@ import Witan
 import WitanLedger
 import WitanProofs
 
-/// The rollup's contracts on L1, as a deterministic state machine on a ``MerkleTree``.
+/// The rollup's contracts on L1, as a deterministic state machine on a `StateMap`.
 ///
 /// ```
-///   transaction: calls of one sender ─▶ draft ─▶ total value unchanged? ─▶ the tree
+///   transaction: calls of one sender ─▶ draft ─▶ total value unchanged? ─▶ the state
 ///                                         │
 ///                              refused: the violated rule
 /// ```
@@ -50,7 +50,7 @@ public struct Contracts: Sendable {
     public init() {}
   }
 
-  public internal(set) var tree: MerkleTree
+  public var state = StateMap()
   public let rules: RollupRules
   public let network: Network
 
@@ -61,7 +61,6 @@ public struct Contracts: Sendable {
     guard rules.fault == nil else { throw .malformed }
     self.rules = rules
     self.network = network
-    tree = MerkleTree()
     var (head, treasury, registry) = (ChainHead(), Treasury(), Registry())
     treasury.free = genesis.treasury
     treasury.rewards = genesis.rewards
@@ -78,36 +77,35 @@ public struct Contracts: Sendable {
     else { throw .duplicateKey }
     let clock = L1Block(height: 0, time: 0)
     // Bypass the draft, whose linear search is slow for many records.
-    var changes: [MerkleTree.Change] = [
-      .put(ContractKey.clock.digest, clock.encoded), .put(ContractKey.head.digest, head.encoded),
-      .put(ContractKey.treasury.digest, treasury.encoded),
-      .put(ContractKey.registry.digest, registry.encoded),
-      .put(ContractKey.seed.digest, NextSeed(value: genesis.randomness).encoded),
+    var changes: [StateMap.Change] = [
+      .init(ContractKey.clock.bytes, clock.encoded), .init(ContractKey.head.bytes, head.encoded),
+      .init(ContractKey.treasury.bytes, treasury.encoded),
+      .init(ContractKey.registry.bytes, registry.encoded),
+      .init(ContractKey.seed.bytes, NextSeed(value: genesis.randomness).encoded),
     ]
     for (key, amount) in genesis.balances {
       var account = L1Account()
       account.balance = amount
-      changes.append(.put(ContractKey.account(key).digest, account.encoded))
+      changes.append(.init(ContractKey.account(key).bytes, account.encoded))
     }
     for (index, (key, stake)) in genesis.validators.enumerated() {
       guard stake >= rules.minimumStake else { throw .belowMinimum }
       guard stake <= rules.maximumStake else { throw .aboveMaximum }
       let record = StakeRecord(
         amount: stake, state: .active(index: UInt64(index)), lastSeen: 0)
-      changes.append(.put(ContractKey.stake(key).digest, record.encoded))
-      changes.append(.put(ContractKey.seat(UInt64(index)).digest, key.bytes))
+      changes.append(.init(ContractKey.stake(key).bytes, record.encoded))
+      changes.append(.init(ContractKey.seat(UInt64(index)).bytes, key.bytes))
     }
-    do { try tree.apply(changes) } catch { throw .unreadable }
+    do { try state.apply(changes) } catch { throw .unreadable }
     try begin(L1Block(height: 0, time: 0))
+    do { try state.commit() } catch { throw .unreadable }
   }
 
-  public var root: Digest { tree.root }
-
-  func draft() -> ContractDraft { ContractDraft(tree, rules: rules, network: network) }
+  func draft() -> ContractDraft { ContractDraft(state, rules: rules, network: network) }
 
   private mutating func commit(_ draft: ContractDraft) throws(ContractRefusal) {
     let changes = try draft.changes()
-    do { try tree.apply(changes) } catch { throw .unreadable }
+    do { try state.apply(changes) } catch { throw .unreadable }
   }
 
   /// Starts an L1 block: draws the committee in the first block of an epoch, from the state before

@@ -19,7 +19,7 @@ final class NodeRecorder: NodeObserver {
     var executed: SequenceNumber = 0
   }
 
-  typealias Hook = @Sendable (any StateMachine, Execution, NodeID, inout ReplicaRecorder) -> Void
+  typealias Hook = @Sendable (any Replicated, Execution, NodeID, inout ReplicaRecorder) -> Void
 
   private let node: NodeID
   private let hook: Hook?
@@ -83,7 +83,7 @@ final class NodeRecorder: NodeObserver {
     }
   }
 
-  func executed(_ execution: Execution, with results: [[UInt8]], on host: Host<some StateMachine>) {
+  func executed(_ execution: Execution, with results: [[UInt8]], on host: Host<some Replicated>) {
     guard let decision = host.decision(at: execution.sequence),
       let members = host.verifier.members(of: decision.certificate.epoch)
     else { return }

@@ -19,7 +19,8 @@ extension NodeService {
       "network": .text, "chain": .digest, "application": .text, "requestLifetime": .count,
       "replica": .optional(.count), "epoch": .count, "view": .count, "leader": .optional(.count),
       "executed": .count, "stable": .count, "connected": [.count], "waitingRequests": .count,
-      "votes": .flag, "executedRequests": .count, "viewChanges": .count, "journalWrites": .count,
+      "votes": .flag, "executedRequests": .count, "fetchedBytes": .count, "viewChanges": .count,
+      "journalWrites": .count,
       "journalMillis": .number,
     ]
     return RPCMethod(

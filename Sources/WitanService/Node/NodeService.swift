@@ -10,7 +10,7 @@ import WitanText
 /// let service = try NodeService(Guestbook(), configuration, ServiceConfiguration())
 /// try await service.run()  // runs the node, too, until the task is cancelled
 /// ```
-public final class NodeService<Application: StateMachine>: Sendable {
+public final class NodeService<Application: Replicated>: Sendable {
   public let node: Node<Application>
   let configuration: NodeConfiguration
   let hooks: ServiceHooks<Application>

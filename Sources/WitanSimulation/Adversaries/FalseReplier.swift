@@ -12,8 +12,14 @@ struct FalseReplier: Adversary {
 
     /// The answer and proof that a correct replica gave for this state.
     func answer(_ question: [UInt8]) -> Claimed? {
-      guard let certificate, let proved = state.prove(question, in: state.image) else { return nil }
-      return (.result(proved.answer), .init(certificate: certificate, proof: proved.proof))
+      var map = StateMap()
+      state.save(to: &map)
+      guard let certificate,
+        case (let answer?, let proof)? = try? map.proving({
+          try state.certifiedAnswer(to: question, in: $0)
+        })
+      else { return nil }
+      return (.result(answer), .init(certificate: certificate, proof: proof.encoded))
     }
   }
 
@@ -39,7 +45,7 @@ struct FalseReplier: Adversary {
       guard let state = context.state else { break }
       if past.count == Self.memory { past.removeFirst() }
       past.append(Past(sequence: execution.sequence, state: state))
-    case .query(let ticket, let question, at: .some): asked = (ticket, question)
+    case .query(let ticket, let question, under: .some): asked = (ticket, question)
     default: break
     }
     return response
@@ -94,7 +100,7 @@ struct FalseReplier: Adversary {
     case 2:
       let other = question.dropLast() + question.suffix(1).map { $0 ^ 1 }
       claimed = past.last { $0.sequence == now }?.answer(Array(other))
-    case 3, 4: claimed = (.result(KeyValueStore.Finding.absent.bytes), shifted(honest))
+    case 3, 4: claimed = (.result(KeyValueStore.Finding.absent.bytes), shortened(honest))
     case 5:
       claimed = (.result(KeyValueStore.Finding.value(Array("no such thing".utf8)).bytes), honest)
     default: claimed = (outcome, nil)
@@ -102,10 +108,10 @@ struct FalseReplier: Adversary {
     return claimed ?? (outcome, honest)
   }
 
-  /// The same proof at the next index, as if the key were absent.
-  private func shifted(_ honest: AnswerBody.Certification) -> AnswerBody.Certification {
-    guard let proof = try? KeyValueStore.Proof(decoding: honest.proof) else { return honest }
-    let moved = KeyValueStore.Proof(index: proof.index &+ 1, shown: proof.shown)
-    return AnswerBody.Certification(certificate: honest.certificate, proof: moved.encoded)
+  /// The same proof without one of its pages, as if the key were absent.
+  private func shortened(_ honest: AnswerBody.Certification) -> AnswerBody.Certification {
+    let pages = (try? StateProof(decoding: honest.proof))?.pages ?? []
+    return AnswerBody.Certification(
+      certificate: honest.certificate, proof: StateProof(Array(pages.dropLast())).encoded)
   }
 }

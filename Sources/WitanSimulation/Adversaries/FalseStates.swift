@@ -20,7 +20,7 @@ struct FalseCheckpointVoter: Adversary {
   }
 }
 
-/// Serves false states: chunks with wrong bytes, proofs or addresses, and checkpoints without a
+/// Serves false states: chunks with wrong or missing pages, and checkpoints without a
 /// quorum's signatures.
 struct FalseStateServer: Adversary {
   /// The last chunk that the replica served.
@@ -41,24 +41,18 @@ struct FalseStateServer: Adversary {
   private mutating func spoilt(_ chunk: StateChunk, _ context: inout AdversaryContext) -> StateChunk
   {
     defer { last = chunk }
-    // Only a large state has two.
-    if let last, case .application(let index) = chunk.address,
-      case .application(let other) = last.address, index != other, context.draw.chance(0.25)
-    {
-      return StateChunk(address: chunk.address, bytes: last.bytes, proof: last.proof)
-    }
-    switch context.draw.integer(in: 0...2) {
-    case 0:
-      var bytes = chunk.bytes
-      if bytes.isEmpty { bytes = [1] } else { bytes[bytes.count / 2] ^= 1 }
-      return StateChunk(address: chunk.address, bytes: bytes, proof: chunk.proof)
-    case 1:
-      let proof = chunk.proof.isEmpty ? [Digest.zero] : chunk.proof.dropLast()
-      return StateChunk(address: chunk.address, bytes: chunk.bytes, proof: proof)
+    var pages = chunk.pages
+    let index = context.draw.integer(in: 0...max(0, pages.count - 1))
+    switch context.draw.integer(in: 0...3) {
+    case 0: pages = last?.pages ?? []
+    case 1: pages = Array(pages.prefix(1))
+    case 2: pages += pages.suffix(pages.count < Bounds.chunkPages ? 1 : 0)
     default:
-      return StateChunk(
-        address: chunk.address, bytes: Array(chunk.bytes.dropLast()), proof: chunk.proof)
+      var bytes = pages[index].bytes
+      bytes[bytes.count - 1] ^= 1
+      pages[index] = Page(bytes) ?? pages[index]
     }
+    return StateChunk(query: chunk.query, pages: pages)
   }
 
   private func spoilt(_ manifest: Manifest, _ context: inout AdversaryContext) -> Manifest {
@@ -69,8 +63,7 @@ struct FalseStateServer: Adversary {
     let summary = CheckpointSummary(
       sequence: old.sequence.advanced(by: context.parameters.checkpointInterval),
       lastBlock: old.lastBlock.madeUp, timestamp: old.timestamp,
-      applicationRoot: old.applicationRoot.madeUp, applicationChunks: old.applicationChunks,
-      sessionsRoot: old.sessionsRoot, sessionChunks: old.sessionChunks, epoch: old.epoch,
+      applicationRoot: old.applicationRoot.madeUp, systemRoot: old.systemRoot, epoch: old.epoch,
       members: old.members)
     return Manifest(
       lineage: manifest.lineage,

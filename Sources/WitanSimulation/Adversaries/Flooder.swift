@@ -94,7 +94,7 @@ struct Flooder: Adversary {
       let body = Manifest(lineage: [], certificate: stable)
       return context.seal(kind, body, sequence: base).map(Message.manifest)
     default:
-      let body = StateChunk(address: .application(UInt32(step)), bytes: [1], proof: [])
+      let body = StateChunk(query: UInt64(step).encodedDigest, pages: [])
       return context.seal(kind, body, sequence: base).map(Message.chunk)
     }
   }
@@ -126,7 +126,7 @@ struct Flooder: Adversary {
       let body = ViewChangeQuery(wanted: wanted)
       return context.seal(kind, body, view: context.view).map(Message.fetchViewChanges)
     case .fetchState:
-      let query = StateQuery(chunk: nil, knownEpoch: 0)
+      let query = StateQuery(knownEpoch: 0)
       return context.seal(kind, query).map(Message.fetchState)
     default:
       let body = StatusBody(isChangingView: true, stable: 0, held: 0)

@@ -63,7 +63,7 @@ struct Forger: Adversary {
     let summary = CheckpointSummary(
       sequence: offset.sequence, lastBlock: last.block.digest,
       timestamp: last.block.header.timestamp, applicationRoot: offset.digest.madeUp,
-      applicationChunks: 1, sessionsRoot: offset.digest.madeUp, sessionChunks: 1,
+      systemRoot: offset.digest.madeUp,
       epoch: offset.epoch.next, members: members.digest)
     let certificate = CheckpointCertificate(
       summary: summary, epoch: offset.epoch,
@@ -156,8 +156,7 @@ struct Forger: Adversary {
     let summary = CheckpointSummary(
       sequence: old.sequence, lastBlock: old.lastBlock, timestamp: old.timestamp,
       applicationRoot: context.draw.chance(0.5) ? old.applicationRoot.madeUp : old.applicationRoot,
-      applicationChunks: old.applicationChunks, sessionsRoot: old.sessionsRoot,
-      sessionChunks: old.sessionChunks, epoch: old.epoch, members: old.members)
+      systemRoot: old.systemRoot, epoch: old.epoch, members: old.members)
     return CheckpointCertificate(
       summary: summary, epoch: certificate.epoch,
       signatures: forged(certificate.signatures, &context))

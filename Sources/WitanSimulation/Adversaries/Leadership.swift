@@ -75,7 +75,7 @@ struct InvalidProposer: Adversary {
       number += 1
       let operations =
         context.examiner?.falseClaims(number, context)
-        ?? [KeyValueStore.Operation.impossible.bytes]
+        ?? [SimulatedStore.impossible]
       let limit = max(1, Int(context.parameters.blockRequestLimit))
       return context.request(number, operations).map {
         block.with(requests: block.requests.prefix(limit - 1) + [$0])

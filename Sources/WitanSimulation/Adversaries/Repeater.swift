@@ -69,7 +69,7 @@ struct Repeater: Adversary {
   /// Fetches a chunk of state: replicas rarely expect one, and it is the most expensive answer.
   private func askForPiece(_ member: ReplicaID, _ context: inout AdversaryContext) {
     guard let stable = context.stableCheckpoint else { return }
-    let query = StateQuery(chunk: .sessions(0), knownEpoch: context.epoch)
+    let query = StateQuery(pages: [stable.summary.systemRoot], knownEpoch: context.epoch)
     let message = context.seal(.fetchState, query, view: context.view, sequence: stable.sequence)
     if let message { context.pass(.fetchState(message), to: .one(member)) }
   }

@@ -3,9 +3,9 @@ import WitanDraw
 
 /// Replays messages that its coalition sent or received.
 ///
-/// If sessions expire soon, it also acts as a client, whose requests are valid as long as possible.
+/// If requests expire soon, it also acts as a client, whose requests are valid as long as possible.
 /// It asks until one runs at the first possible sequence number, and proposes that request again at
-/// its last valid one, just before the session is forgotten.
+/// its last valid one, when its session may be evicted.
 struct Replayer: Adversary {
   static let name = "stale-replays"
   private static let period: Micros = .milliseconds(100)

@@ -15,7 +15,7 @@ struct BlockWithholder: Adversary {
   private static let requests: UInt64 = 64
   private static let write = KeyValueStore.Operation.put(key: Array("withheld".utf8), value: [1])
     .bytes
-  private static let withdrawal = [KeyValueStore.Operation.deposit, .withdraw].map(\.bytes)
+  private static let withdrawal = [SimulatedStore.deposit, SimulatedStore.withdraw]
 
   /// The certificate that its view-changes contain.
   private var certificate: PreparedCertificate?

@@ -49,10 +49,8 @@ package protocol ClaimExaminer: Sendable {
 }
 
 /// An application with accounts, and possibly with claims.
-package protocol AccountingApplication: StateMachine {
+package protocol AccountingApplication: Replicated {
   var claimExaminer: (any ClaimExaminer)? { get }
-  /// The approximate size of the state in units of 64 bytes.
-  var entryCount: Int { get }
   /// The state transition of the last block, if it is recorded.
   var lastTransition: (any Sendable)? { get }
   /// The result of the last block.

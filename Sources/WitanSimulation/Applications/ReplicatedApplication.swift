@@ -1,22 +1,24 @@
 import Witan
 
-/// The application of a simulated cluster: a built-in one, or any other state machine.
-public struct ReplicatedApplication: StateMachine {
+/// The application of a simulated cluster: a built-in one, or any other.
+public struct ReplicatedApplication: Replicated {
   /// The application itself.
-  public private(set) var machine: any StateMachine
+  public private(set) var machine: any Replicated
   /// Saves a failing cast for each block.
   private let hasAccounts: Bool
   /// The share of requests that are valid alone, but not with another such request.
   private let exclusive: Double
 
-  public init(_ machine: any StateMachine, exclusive: Double = 0) {
+  public init(_ machine: any Replicated, exclusive: Double = 0) {
     self.machine = machine
     self.exclusive = exclusive
     hasAccounts = machine is any AccountingApplication
   }
 
   /// The key-value store; nil for another application.
-  public var store: KeyValueStore? { machine as? KeyValueStore }
+  public var store: KeyValueStore? { simulatedStore?.store }
+
+  var simulatedStore: SimulatedStore? { machine as? SimulatedStore }
 
   var accounts: (any AccountingApplication)? {
     hasAccounts ? machine as? any AccountingApplication : nil
@@ -27,18 +29,16 @@ public struct ReplicatedApplication: StateMachine {
     accounts.map { Self($0.replicated(judging: judge), exclusive: exclusive) } ?? self
   }
 
-  /// The approximate number of entries, to estimate how long a state transfer takes.
-  var size: Int { store?.values.count ?? accounts?.entryCount ?? machine.snapshot.count / 64 }
-
   /// The expected answer to a certified read.
-  func finding(_ question: [UInt8]) -> [UInt8] {
-    guard let store else { return machine.answer(question) }
-    return (store.values[question].map { KeyValueStore.Finding.value($0) } ?? .absent).bytes
+  func finding(_ question: [UInt8]) -> [UInt8]? {
+    var state = StateMap()
+    save(to: &state)
+    return try? certifiedAnswer(to: question, in: state)
   }
 
   /// The check that clients apply to certified reads.
   var proofCheck: LightClient.ProofCheck {
-    func check<Application: StateMachine>(_: Application) -> LightClient.ProofCheck {
+    func check<Application: Replicated>(_: Application) -> LightClient.ProofCheck {
       Application.check
     }
     return check(machine)
@@ -66,10 +66,14 @@ public struct ReplicatedApplication: StateMachine {
   public func admits(_ request: Request) -> Bool { machine.admits(request) }
   public func isPaid(_ request: Request) -> Bool { machine.isPaid(request) }
   public func answer(_ query: [UInt8]) -> [UInt8] { machine.answer(query) }
-  public var snapshot: [UInt8] { machine.snapshot }
   public var nextMembers: [Member]? { machine.nextMembers }
-  public mutating func restore(_ snapshot: [UInt8]) throws { try machine.restore(snapshot) }
-  public mutating func restore(chunks: [[UInt8]]) throws { try machine.restore(chunks: chunks) }
+  public func save(to state: inout StateMap) { machine.save(to: &state) }
+  public mutating func restore(from state: StateMap) throws { try machine.restore(from: state) }
+  public mutating func updateMap(_ update: (inout StateMap) -> Void) { machine.updateMap(update) }
+
+  public func certifiedAnswer(to query: [UInt8], in state: StateMap) throws -> [UInt8]? {
+    try machine.certifiedAnswer(to: query, in: state)
+  }
 
   /// The queue of any application.
   public struct Queue: RequestQueue {
@@ -89,40 +93,8 @@ public struct ReplicatedApplication: StateMachine {
   public var queue: Queue { Queue(base: machine.queue) }
 
   public func weigh(_ request: Request) -> any Sendable {
-    func weigh(_ application: some StateMachine) -> any Sendable { application.weigh(request) }
+    func weigh(_ application: some Replicated) -> any Sendable { application.weigh(request) }
     return weigh(machine)
-  }
-
-  /// The certified state of any application.
-  public struct Image: StateImage {
-    fileprivate let base: any StateImage
-
-    public var root: Digest { base.root }
-    public var count: Int { base.count }
-
-    public func chunk(_ index: Int) -> (bytes: [UInt8], proof: [Digest])? { base.chunk(index) }
-
-    /// Verifies chunks of the default image only. Hosts ask the application, which knows its image.
-    public static func verifies(
-      _ bytes: [UInt8], proof: [Digest], at index: Int, of count: Int, root: Digest
-    ) -> Bool {
-      ChunkTree.verifies(bytes, proof: proof, at: index, of: count, root: root)
-    }
-  }
-
-  public var image: Image { Image(base: machine.image) }
-
-  public func verifies(
-    _ chunk: [UInt8], proof: [Digest], at index: Int, of count: Int, root: Digest
-  ) -> Bool {
-    machine.verifies(chunk, proof: proof, at: index, of: count, root: root)
-  }
-
-  public func prove(_ query: [UInt8], in image: Image) -> ProvedAnswer? {
-    func prove<Application: StateMachine>(_ application: Application) -> ProvedAnswer? {
-      (image.base as? Application.Image).flatMap { application.prove(query, in: $0) }
-    }
-    return prove(machine)
   }
 }
 

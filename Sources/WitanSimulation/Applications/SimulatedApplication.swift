@@ -23,7 +23,7 @@ public struct SimulatedApplication: Hashable, Sendable {
 
   /// An application whose clients draw each operation from the run's seed.
   public init(
-    _ name: String, _ application: some StateMachine,
+    _ name: String, _ application: some Replicated,
     operation: @escaping @Sendable (inout Draw) -> [UInt8]
   ) {
     self.init(name, workload: OperationWorkload(application: application) { operation(&$1) })
@@ -31,7 +31,7 @@ public struct SimulatedApplication: Hashable, Sendable {
 
   /// An application whose clients send these operations in turn, and then start again. Without
   /// operations they send nothing.
-  public init(_ name: String, _ application: some StateMachine, operations: [[UInt8]]) {
+  public init(_ name: String, _ application: some Replicated, operations: [[UInt8]]) {
     let workload = OperationWorkload(application: application) { number, _ in
       operations.isEmpty ? nil : operations[Int(number % UInt64(operations.count))]
     }

@@ -8,8 +8,8 @@ struct StoreWorkload: Workload {
   func beginning(
     _ configuration: Cluster.Configuration, members: [Member], clients: [PublicKey],
     scheme: SignatureScheme
-  ) throws -> (Genesis, any StateMachine) {
-    let store = KeyValueStore(needsDeposit: needsDeposit)
+  ) throws -> (Genesis, any Replicated) {
+    let store = SimulatedStore(needsDeposit: needsDeposit, entries: configuration.entries)
     return (try configuration.genesis(of: store, members: members), store)
   }
 
@@ -17,7 +17,7 @@ struct StoreWorkload: Workload {
 
   /// Each value is unique, so that reads identify the write.
   func write(_ attempt: UInt8, by client: Int, in run: Run) -> [[UInt8]] {
-    KeyValueStore(needsDeposit: needsDeposit)
+    SimulatedStore(needsDeposit: needsDeposit)
       .covered([.put(key: key(of: client), value: [attempt])])
   }
 
@@ -37,7 +37,7 @@ extension Run {
           value: value(index)
         )
       }
-      let store = cluster.application.store ?? KeyValueStore()
+      let store = cluster.application.simulatedStore ?? SimulatedStore()
       let withdraws = store.needsDeposit && draw.chance(0.125)
       return cluster.ask(
         client,

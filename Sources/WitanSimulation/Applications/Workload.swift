@@ -7,7 +7,7 @@ package protocol Workload: Sendable {
   func beginning(
     _ configuration: Cluster.Configuration, members: [Member], clients: [PublicKey],
     scheme: SignatureScheme
-  ) throws -> (Genesis, any StateMachine)
+  ) throws -> (Genesis, any Replicated)
   /// Sends a client's next request or read, with the tag `run.asked`.
   func ask(_ client: Int, in run: inout Run)
   /// Operations that a cluster at rest must execute.
@@ -28,23 +28,23 @@ extension Workload {
 }
 
 extension Cluster.Configuration {
-  func genesis(of application: some StateMachine, members: [Member]) throws -> Genesis {
+  func genesis(of application: some Replicated, members: [Member]) throws -> Genesis {
     try Genesis(
       name: "simulation", members: members, parameters: parameters,
-      applicationRoot: application.image.root)
+      applicationRoot: application.root)
   }
 }
 
 /// Clients that only submit operations.
 struct OperationWorkload: Workload {
-  let application: any StateMachine
+  let application: any Replicated
   /// The operation with a number.
   let operation: @Sendable (UInt64, inout Draw) -> [UInt8]?
 
   func beginning(
     _ configuration: Cluster.Configuration, members: [Member], clients: [PublicKey],
     scheme: SignatureScheme
-  ) throws -> (Genesis, any StateMachine) {
+  ) throws -> (Genesis, any Replicated) {
     (try configuration.genesis(of: application, members: members), application)
   }
 

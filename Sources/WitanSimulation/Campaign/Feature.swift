@@ -81,8 +81,7 @@ public enum Feature: String, CaseIterable, Sendable {
   case judgedClaims = "judged-claims"
   /// Applications need time to validate requests and blocks.
   case slowVerdicts = "slow-verdicts"
-  /// Sessions expire soon, all clients but one pause for that long, and there is room for few more
-  /// sessions than clients.
+  /// Requests expire soon, and all clients but one pause until their sessions are evicted.
   case shortMemory = "short-memory"
   /// Replicas broadcast over gossip.
   case gossip
@@ -108,6 +107,10 @@ public enum Feature: String, CaseIterable, Sendable {
   case manyCalls = "many-calls"
   /// Frames pass through a node's inbox.
   case inbox
+  /// The state has hundreds of pages, which some replica has to fetch.
+  case largeState = "large-state"
+  /// Pages of stored states are damaged.
+  case damage
 
   /// The probability of the feature in the default profile.
   var usualShare: Double {
@@ -126,6 +129,8 @@ public enum Feature: String, CaseIterable, Sendable {
     case .gossip: 0.05
     // Each receiver decodes and verifies each frame.
     case .inbox: 0.05
+    // Each replica stores it.
+    case .largeState: 0.12
     case .bandwidth, .death, .lateSynchrony: 0.15
     case .weights, .epochs, .crash, .crashBetweenActions, .partition, .victims, .reconfiguration:
       0.3
@@ -138,7 +143,7 @@ public enum Feature: String, CaseIterable, Sendable {
     switch self {
     case .ledger, .deposits, .judgedClaims, .slowVerdicts, .shortMemory, .gossip, .strategy, .costs,
       .sustainedLoad, .trustedStart, .smallBlocks, .batchDelay, .exclusiveRequests, .cutClients,
-      .restartClients, .manyCalls, .inbox:
+      .restartClients, .manyCalls, .inbox, .largeState, .damage:
       true
     default: false
     }
@@ -156,7 +161,7 @@ public enum Feature: String, CaseIterable, Sendable {
   var isOfMachines: Bool {
     switch self {
     case .crash, .crashBetweenActions, .pause, .drift, .clockStep, .fullDisk, .slowDisk, .flip,
-      .death, .slowSyncs:
+      .damage, .death, .slowSyncs:
       true
     default: false
     }
@@ -214,6 +219,7 @@ extension Scenario {
     case .batchDelay: return batchDelay > 0
     case .exclusiveRequests: return exclusive > 0
     case .manyCalls: return calls > 1
+    case .largeState: return entries > 0
     case .inbox: return delivery == .inbox
     default: return befalls { $0.feature == feature }
     }
@@ -236,6 +242,7 @@ extension Fault {
     case .fullDisk: .fullDisk
     case .slowDisk: .slowDisk
     case .flip: .flip
+    case .damage: .damage
     case .cutClients: .cutClients
     case .restartClients: .restartClients
     case .reconfigure: nil

@@ -34,6 +34,10 @@ public enum Milestone: String, CaseIterable, Sendable {
   case checkpointInViewChange = "checkpoint-in-view-change"
   /// A replica installed a state fetched from others.
   case stateTransfer = "state-transfer"
+  /// Three checkpoints became stable during a state transfer.
+  case longTransfer = "long-state-transfer"
+  /// A replica found its stored state damaged.
+  case stateDamaged = "state-damaged"
   /// A state transfer began during a view change.
   case transferInViewChange = "state-transfer-in-view-change"
   /// A machine crashed during a state transfer.
@@ -70,8 +74,8 @@ public enum Milestone: String, CaseIterable, Sendable {
   case votesAgain = "votes-again"
   /// A request expired before it could run.
   case requestExpired = "request-expired"
-  /// An idle client's session expired.
-  case sessionForgotten = "session-forgotten"
+  /// An idle client's session was evicted.
+  case sessionEvicted = "session-evicted"
   /// A client gave up a request without knowing its fate.
   case unknownFate = "unknown-fate"
   /// A read wasn't answered.

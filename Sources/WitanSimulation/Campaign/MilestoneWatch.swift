@@ -7,6 +7,8 @@ public struct MilestoneWatch: Sendable {
     /// The view that it asked for; nil in an open view.
     var asked: View?
     var isFetching = false
+    /// The latest stable checkpoint of all machines when its transfer began.
+    var stableAtTransfer: SequenceNumber = 0
     var epoch: Epoch = 0
   }
 
@@ -14,7 +16,8 @@ public struct MilestoneWatch: Sendable {
   private var positions: [Position]
   private var proposedIn: [Digest: View] = [:]
   private var members: Membership
-  private let horizon: UInt64
+  private var stable: SequenceNumber = 0
+  private let parameters: Parameters
   /// The highest executed sequence number, and the last one at which each client's request ran.
   private var frontier: SequenceNumber = 0
   private var sessions: [PublicKey: SequenceNumber] = [:]
@@ -22,7 +25,7 @@ public struct MilestoneWatch: Sendable {
   init(of cluster: Cluster) {
     positions = Array(repeating: Position(), count: cluster.machineCount)
     members = cluster.genesis.members
-    horizon = cluster.genesis.parameters.sessionHorizon
+    parameters = cluster.genesis.parameters
   }
 
   /// The number of proposals remembered.
@@ -63,11 +66,11 @@ public struct MilestoneWatch: Sendable {
   }
 
   private mutating func follow(_ execution: Execution) {
-    guard execution.sequence > frontier, !reached.contains(.sessionForgotten) else { return }
+    guard execution.sequence > frontier, !reached.contains(.sessionEvicted) else { return }
     frontier = execution.sequence
     for request in execution.requests { sessions[request.client] = frontier }
-    let isForgotten = sessions.values.contains { frontier.distance(after: $0) > horizon }
-    if isForgotten { record(.sessionForgotten) }
+    let isIdle = sessions.values.contains { frontier.distance(after: $0) > 2 * parameters.window }
+    if isIdle, sessions.count > parameters.sessionLimit { record(.sessionEvicted) }
   }
 
   private mutating func observe(_ completion: ClientSession.Completion) {
@@ -97,13 +100,18 @@ public struct MilestoneWatch: Sendable {
       if view > 0 { record(.viewOpened) }
       positions[node].asked = nil
     case .enteredEpoch(let epoch, let members): observe(epoch, members, at: node)
-    case .stable:
+    case .stable(let certificate):
+      stable = max(stable, certificate.sequence)
       record(.checkpoint)
       if positions[node].asked != nil { record(.checkpointInViewChange) }
     case .transferBegan:
+      if !positions[node].isFetching { positions[node].stableAtTransfer = stable }
       positions[node].isFetching = true
       if positions[node].asked != nil { record(.transferInViewChange) }
+    case .damaged: record(.stateDamaged)
     case .transferEnded:
+      let passed = stable.distance(after: positions[node].stableAtTransfer)
+      if passed >= 3 * parameters.checkpointInterval { record(.longTransfer) }
       positions[node].isFetching = false
       record(.stateTransfer)
     case .votesAgain: record(.votesAgain)

@@ -36,6 +36,7 @@ extension Scenario {
     draft.drawStraggler(&draw)
     draft.drawCosts(&draw)
     draft.drawClients(&draw)
+    draft.drawState(&draw)
     self = draft.scenario
   }
 }
@@ -141,8 +142,8 @@ struct ScenarioDraft {
     scenario.validationTime = .uniform(low: 0, high: longest.rawValue)
   }
 
-  /// Short sessions, with room for all clients and few more. The run lasts until a session expired,
-  /// unless that takes too long. Half of the adversaries exploit expired sessions.
+  /// Short-lived requests, and room for few sessions. The run lasts until a session was evicted,
+  /// unless that takes too long. Half of the adversaries exploit evicted sessions.
   mutating func drawMemory(_ draw: inout Draw) {
     let isFloodedForEver = scenario.adversaries.contains {
       [Flooder.name, Repeater.name].contains($0.adversary) && $0.trigger.until == nil
@@ -152,16 +153,14 @@ struct ScenarioDraft {
     else { return }
     // The first client never pauses.
     scenario.clients = max(2, scenario.clients)
-    // A request is valid for a quarter of the horizon. It may be overtaken by two requests of each
+    // A request is valid for at least half of the horizon. It may be overtaken by two requests of each
     // other client; with a shorter horizon all clients could expire each other's requests for ever.
     let least = max(scenario.window, 8 * UInt64(scenario.clients))
     scenario.horizon = least * draw.integer(in: 1...2)
     if scenario.horizon < 60 {
       scenario.blocks = max(scenario.blocks, min(64, 2 * scenario.horizon))
     }
-    // The reconfiguring client needs a session, too.
-    let askers = scenario.clients + scenario.machines + 1
-    scenario.sessions = UInt32(askers + draw.integer(in: 0...2))
+    scenario.sessions = draw.integer(in: 1...3)
     guard profile.adversaries.contains(Replayer.name), scenario.application == .store,
       scenario.twins.isEmpty
     else { return }

@@ -90,6 +90,35 @@ extension ScenarioDraft {
       scenario.faults.insert(crash, at: 0)
     }
   }
+
+  /// A large state that a replica has to fetch, and crashes and damage while it does.
+  mutating func drawState(_ draw: inout Draw) {
+    // Damage needs no tolerance of faults, but some correct member must have the state.
+    let spare = unreliable.isEmpty && scenario.replicas >= 4 && scenario.weights.isEmpty
+    let victims = spare && !has(.reconfiguration) ? [draw.integer(in: 0...3)] : damaged
+    guard let victim = draw.pick(victims), !isCustom else { return }
+    var time = moment(&draw)
+    if draw.chance(profile.share(of: .largeState)), scenario.replicas <= 7 {
+      scenario.entries = draw.integer(in: 200...2_000)
+      let begins = draw.chance(0.5) ? 0 : time
+      time = end(of: time, &draw)
+      scenario.faults.append(Fault(.crash([victim]), from: begins, until: time))
+      let slow = Fault.Effect.slowDisk([victim], .milliseconds(draw.integer(in: 10...100)))
+      scenario.faults.append(Fault(slow, from: time, until: time + .seconds(2)))
+      for _ in 0..<draw.integer(in: 0...2) {
+        let begins = end(of: time, &draw)
+        time = end(of: begins, &draw)
+        scenario.faults.append(Fault(.crash([victim]), from: begins, until: time))
+      }
+    }
+    if draw.chance(profile.share(of: .damage)) {
+      for _ in 0..<draw.integer(in: 1...4) {
+        scenario.faults.append(Fault(.damage([victim]), from: time, until: nil))
+        time = end(of: time, &draw)
+      }
+    }
+    scenario.faults.sort { $0.begins < $1.begins }
+  }
 }
 
 extension Scenario {

@@ -283,6 +283,7 @@ extension Fault.Effect {
     case .fullDisk(let nodes): return whole(change(nodes)) ? .fullDisk(change(nodes)) : nil
     case .slowDisk(let nodes, let span):
       return whole(change(nodes)) ? .slowDisk(change(nodes), span) : nil
+    case .damage(let nodes): return whole(change(nodes)) ? .damage(change(nodes)) : nil
     case .flip(let nodes): return whole(change(nodes)) ? .flip(change(nodes)) : nil
     case .cutClients(let nodes): return whole(change(nodes)) ? .cutClients(change(nodes)) : nil
     case .restartClients, .reconfigure: return self

@@ -50,10 +50,11 @@ public struct AgreementChecker: Checker {
     switch observation.event {
     case .executed(let execution): executed(execution, observation)
     case .installed(let summary): installed(summary, observation)
-    // A fetched state is saved before its installation is reported.
+    // A fetched state is in the journal before its installation is reported.
     case .report(.transferBegan(let sequence)):
       standings[observation.node].furthest = max(standings[observation.node].furthest, sequence)
-    case .started: standings[observation.node].isKnown = false
+    // A damaged state is replaced by the last certified one, which may be earlier.
+    case .started, .report(.damaged): standings[observation.node].isKnown = false
     case .restored(let sequence, _): restored(sequence, observation)
     default: break
     }

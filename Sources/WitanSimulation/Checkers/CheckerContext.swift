@@ -17,7 +17,7 @@ public struct CheckerContext: Sendable {
 
   public init(
     genesis: Genesis, scheme: SignatureScheme, names: [ReplicaID], clients: [PublicKey] = [],
-    application: ReplicatedApplication = .init(KeyValueStore()), faulty: NodeSet = []
+    application: ReplicatedApplication = .init(SimulatedStore()), faulty: NodeSet = []
   ) {
     self.genesis = genesis
     self.scheme = scheme

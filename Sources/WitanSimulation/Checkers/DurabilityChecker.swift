@@ -78,10 +78,6 @@ public struct DurabilityChecker: Checker {
     case .unfit(.journalUnreadable):
       findings.add(
         .invariant, at: observation, detail: "it can't start: its own journal is unreadable")
-    case .unfit(.stateLost(let sequence)):
-      findings.add(
-        .state, at: observation, sequence,
-        detail: "it can't start: it deleted a state that its journal needs")
     case .lapsed(let detail): findings.add(.contradiction, at: observation, detail: detail)
     default: break
     }

@@ -88,7 +88,7 @@ public struct LinearisabilityChecker: Checker {
       switch KeyValueStore.Operation(bytes) {
       case .put(let name, let value): (key, action) = (name, .write(value))
       case .get(let name): (key, action) = (name, .read)
-      case .reconfigure, .impossible, .deposit, .withdraw, .nextMembers, nil: continue
+      case .reconfigure, .delete, .list, .nextMembers, nil: continue
       }
       if let index = effects.firstIndex(where: { $0.key == key }) {
         if action != .read { effects[index].action = action }

@@ -29,19 +29,8 @@ public struct MemoryChecker: Sendable {
   /// Inspects the correct ones among some machines.
   mutating func inspect(at nodes: some Sequence<Int>, of cluster: Cluster, context: CheckerContext)
   {
-    let parameters = cluster.configuration.parameters
-    // From the oldest state served to others, each up to a window below the next, to the highest
-    // executed one, a window above.
-    let states =
-      Replica.servedStatesLimit * Int(parameters.window / max(1, parameters.checkpointInterval)) + 3
     for node in nodes where context.isCorrect(node) {
       inspect(at: cluster.machines[node].host, of: node, at: cluster.now)
-      let held = cluster.machines[node].disk.states.count
-      if held > states {
-        findings.add(
-          .memory, node: node, time: cluster.now,
-          detail: "its disk holds the states of \(held) checkpoints; at most \(states) are needed")
-      }
     }
   }
 }

@@ -213,7 +213,7 @@ public struct Oracle: Sendable {
   private mutating func observe(_ report: Report, _ observation: Observation) {
     switch report {
     case .decided: certificates.observe(observation)
-    case .transferBegan: agreement.observe(observation)
+    case .transferBegan, .damaged: agreement.observe(observation)
     case .stable:
       certificates.observe(observation)
       state.observe(observation)

@@ -75,10 +75,9 @@ public struct ProgressBound: Sendable {
       UInt64(waiting + cluster.clients.count) / UInt64(parameters.blockRequestLimit) + 2
     let turn = Self.slowed(parameters.turn, in: cluster)
     let slow = cluster.faulty.isEmpty ? 0 : (turn + turn / 2 + ceiling) * (missing + tolerated)
-    let pieces = cluster.machines.reduce(0) { sum, machine in
-      max(sum, (machine.host.application.size * 64 + machine.host.waitingRequests) / 4_096)
-    }
-    let catching = 4 + UInt64(pieces) / 8 + parameters.window / 4
+    // A small state has two levels of pages, and each takes an exchange and a write.
+    let pages = cluster.machines.reduce(0) { max($0, $1.disk.worker.store.pages.count) }
+    let catching = 6 + UInt64(pages) / 64 + parameters.window / 4
     (catchingUp, workingOff) = (exchange * catching + ceiling, exchange * 4 * blocks)
     var acquaintance: [Part] = []
     if case .gossip(let gossip) = cluster.configuration.topology, gossip.bootstrap > 0 {

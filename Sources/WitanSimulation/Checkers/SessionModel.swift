@@ -1,45 +1,41 @@
 import Witan
 
-/// A plain specification of client sessions. A request runs if it hasn't expired and its number is
-/// above the last one of its client's session. A session expires when its last run is more than a
-/// horizon past. New sessions need room.
+/// A plain specification of client sessions. A request runs if it hasn't expired, its number is
+/// above the last one of its client's session, and it can't have run in an evicted session. Beyond
+/// the limit, the sessions that were idle longest are evicted, except those of the last two windows.
 struct SessionModel: Sendable {
   private struct Session {
     var number: UInt64
     var sequence: SequenceNumber
+    var lastExpiry: SequenceNumber
+    let floor: SequenceNumber
   }
 
-  private let limit: Int
-  private let horizon: UInt64
+  private let parameters: Parameters
   private var sessions: [PublicKey: Session] = [:]
+  private var floor: SequenceNumber = 0
 
-  init(_ parameters: Parameters) {
-    limit = Int(parameters.sessionLimit)
-    horizon = parameters.sessionHorizon
-  }
+  init(_ parameters: Parameters) { self.parameters = parameters }
 
   /// The requests of a block that run, which updates their sessions.
   mutating func run(_ requests: [Request], at sequence: SequenceNumber) -> [Request] {
-    requests.filter { request in
-      guard mayRun(request, at: sequence) else { return false }
-      sessions[request.client] = Session(number: request.number, sequence: sequence)
+    while sessions.count > parameters.sessionLimit,
+      let oldest = sessions.min(by: { ($0.value.sequence, $0.key) < ($1.value.sequence, $1.key) }),
+      sequence.distance(after: oldest.value.sequence) > 2 * parameters.window
+    {
+      floor = max(floor, oldest.value.lastExpiry.next)
+      sessions[oldest.key] = nil
+    }
+    return requests.filter { request in
+      let (last, expiry) = (sessions[request.client], request.expiry)
+      guard expiry >= max(sequence, last?.floor ?? floor),
+        expiry.distance(after: sequence) <= parameters.sessionHorizon,
+        last.map({ request.number > $0.number }) ?? true
+      else { return false }
+      sessions[request.client] = Session(
+        number: request.number, sequence: sequence, lastExpiry: max(expiry, last?.lastExpiry ?? 0),
+        floor: last?.floor ?? floor)
       return true
     }
-  }
-
-  private mutating func mayRun(_ request: Request, at sequence: SequenceNumber) -> Bool {
-    guard request.expiry >= sequence, request.expiry.distance(after: sequence) <= horizon else {
-      return false
-    }
-    if let session = sessions[request.client],
-      sequence.distance(after: session.sequence) <= horizon
-    {
-      return request.number > session.number
-    }
-    if sessions.count >= limit {
-      let horizon = horizon
-      sessions = sessions.filter { sequence.distance(after: $0.value.sequence) <= horizon }
-    }
-    return sessions.count < limit
   }
 }

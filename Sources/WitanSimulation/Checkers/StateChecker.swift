@@ -188,6 +188,7 @@ public struct StateChecker: Checker {
     reference.end(execution.header)
     if let transition = reference.accounts?.lastTransition { transitions.append(transition) }
     guard execution.isCheckpoint else { return }
+    reference.updateMap { try? $0.commit() }
     roots[frontier] = reference.root
     if states.count >= Self.statesKept { states.removeFirst() }
     states.append((frontier, reference))

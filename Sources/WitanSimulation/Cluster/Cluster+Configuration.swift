@@ -35,8 +35,8 @@ extension Cluster {
     public var start = Scenario.Start.genesis
     /// The way in which frames reach a host.
     public var delivery = Scenario.Delivery.direct
-    /// The number of additional accounts in a ledger, which make its state large.
-    public var accounts = 0
+    /// The number of entries or accounts that the store or the ledger begins with.
+    public var entries = 0
     /// Whether ``StateChecker`` records a ledger's state transitions.
     public var leavesTransitions = false
     /// The number of clients with sessions.

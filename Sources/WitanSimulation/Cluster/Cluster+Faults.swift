@@ -166,6 +166,14 @@ extension Cluster {
     machines[machine].diskDraw = diskDraw
   }
 
+  /// Damages pages of a machine's state, which is detected when they are read.
+  public mutating func damageState(_ machine: Int) {
+    var diskDraw = machines[machine].diskDraw
+    machines[machine].disk.damagePages(&diskDraw)
+    (machines[machine].diskDraw, machines[machine].wasDamaged) = (diskDraw, true)
+    machines[machine].host.read(from: machines[machine].disk.worker.pages)
+  }
+
   mutating func die(_ index: Int) {
     guard machines[index].isUp else { return }
     for ticket in machines[index].missed {
@@ -209,10 +217,7 @@ extension Cluster {
     }
     let life = machines[index].life
     emit(.reports, index, .started(life: life))
-    if !machines[index].host.engine.replica.isTrusted {
-      emit(.reports, index, .lapsed("it was started and has forgotten its sessions"))
-    }
-    if observed.contains(.seam) {
+    if observed.contains(.seam), machines[index].host.engine.replica.isTrusted {
       let executed = machines[index].host.engine.replica.executed
       let root = machines[index].host.application.root
       emit(.seam, index, .restored(executed, root: root))
@@ -239,22 +244,11 @@ extension Machine {
     if records.isEmpty { trusted = recent ?? trusted }
     let light = LightClient(genesis: genesis, from: trusted, timeOfDay: clock.timeOfDay(at: now))
     if isDamaged, light.isExpired { return .outdatedStart }
-    var unfitness: Observation.Unfitness?
     let restored = try? Host(
       genesis: genesis, from: trusted, identity: id, signer: signer, others: laterSigners,
       scheme: scheme, journal: records, hasLostVotes: isDamaged, nonce: UInt64(life) + 1,
-      at: clock.moment(at: now)
-    ) { sequence in
-      guard let sequence else { return initialApplication }
-      unfitness = .stateLost(sequence)
-      guard let saved = disk.states.first(where: { $0.sequence == sequence }) else {
-        throw Unfit()
-      }
-      var application = initialApplication
-      try application.restore(saved.application.snapshot)
-      return application
-    }
-    guard let restored else { return unfitness ?? .journalUnreadable }
+      pages: disk.worker.pages, at: clock.moment(at: now), application: initialApplication)
+    guard let restored else { return .journalUnreadable }
     host = restored
     journalWatch?.begin([], isWhole: true)
     isObserved = true
@@ -262,6 +256,4 @@ extension Machine {
     life &+= 1
     return isDamaged ? .journalDamaged : nil
   }
-
-  private struct Unfit: Error {}
 }

@@ -71,8 +71,9 @@ extension Cluster {
     case .archive(let records, _):
       if observed.contains(.messages) { machines[index].disk.archive(records) }
       machines[index].host.handle(.archived, at: machines[index].clock.moment(at: now))
-    case .save(let sequence): save(sequence, at: index)
-    case .deleteStates(let sequence): machines[index].disk.deleteStates(before: sequence)
+    case .work(let job): begin(job, at: index)
+    case .read(let request):
+      machines[index].host.handle(request.read(), at: machines[index].clock.moment(at: now))
     case .send(let message, let receiver): send(message, from: index, to: receiver)
     case .reply(let reply): send(reply, from: index)
     case .answer(let answer): send(answer, from: index)
@@ -85,6 +86,9 @@ extension Cluster {
   private mutating func record(_ report: Report, at index: Int) {
     emit(.reports, index, .report(report))
     if case .transferEnded(let summary) = report { emit(.seam, index, .installed(summary)) }
+    if case .damaged = report, !machines[index].wasDamaged {
+      emit(.reports, index, .lapsed("it lacks pages of its state, although its disk is intact"))
+    }
     guard !lightClients.isEmpty else { return }
     if case .executed(let execution) = report { schedulePublication(execution.sequence, at: index) }
     if case .enteredEpoch(let epoch, _) = report, epoch > 0,
@@ -98,6 +102,9 @@ extension Cluster {
 
   private mutating func write(_ records: [Journal.Record], isWhole: Bool, at index: Int) {
     machines[index].disk.write(records, isWhole: isWhole)
+    for case .checkpoint(let own) in records where !isWhole && observed.contains(.seam) {
+      emit(.seam, index, .reached(own.summary.sequence, root: own.summary.applicationRoot))
+    }
     if machines[index].disk.syncTime == 0, !machines[index].disk.isFull {
       finishWriting(at: index)
     } else {
@@ -115,24 +122,18 @@ extension Cluster {
     if !hadCheckpoint { emitStableCheckpoint(at: index) }
   }
 
-  private mutating func save(_ sequence: SequenceNumber, at index: Int) {
-    guard let application = machines[index].host.state(at: sequence) else { return }
-    if observed.contains(.seam), machines[index].lastExecuted == sequence,
-      let root = machines[index].host.root(at: sequence)
-    {
-      emit(.seam, index, .reached(sequence, root: root))
-    }
-    machines[index].disk.save(application, at: sequence)
+  private mutating func begin(_ job: StateJob, at index: Int) {
+    machines[index].disk.job = job
     if machines[index].disk.syncTime == 0, !machines[index].disk.isFull {
-      finishSaving(at: index)
+      finishJob(at: index)
     } else {
       schedule(.saved, at: index)
     }
   }
 
-  private mutating func finishSaving(at index: Int) {
-    guard let sequence = machines[index].disk.finishSaving() else { return }
-    machines[index].host.handle(.saved(sequence), at: machines[index].clock.moment(at: now))
+  private mutating func finishJob(at index: Int) {
+    guard let done = machines[index].disk.finishJob() else { return }
+    machines[index].host.handle(.worked(done), at: machines[index].clock.moment(at: now))
   }
 
   private mutating func schedule(_ kind: ScheduledEvent.Kind, at index: Int) {
@@ -153,7 +154,7 @@ extension Cluster {
     if event.kind == .written {
       finishWriting(at: event.node)
     } else {
-      finishSaving(at: event.node)
+      finishJob(at: event.node)
     }
     perform(at: event.node)
   }
@@ -195,7 +196,6 @@ extension Cluster {
   mutating func response(to question: Question, at index: Int) -> Response? {
     var response = machines[index].host.respond(to: question)
     if case .execute(let execution) = question {
-      machines[index].lastExecuted = execution.sequence
       // The replies to a block share one signature.
       if hasCosts {
         spend(costs.execute * UInt64(execution.requests.count) + costs.sign, at: index)
@@ -209,6 +209,7 @@ extension Cluster {
     switch (question, response) {
     case (.validate(let block), .validated(_, let verdict)?):
       emit(.seam, index, .validated(block, verdict))
+    case (_, .damaged?): break
     case (.execute(let execution), _):
       emit(.seam, index, .executed(execution))
       if observed.contains(.figures) { emitAccount(of: execution, at: index) }

@@ -88,6 +88,7 @@ extension Cluster {
     case .fullDisk(let nodes): for node in nodes { setDisk(node, isFull: true) }
     case .slowDisk(let nodes, let span): for node in nodes { setDisk(node, syncTime: span) }
     case .flip(let nodes): for node in nodes { flipBit(node) }
+    case .damage(let nodes): for node in nodes { damageState(node) }
     case .cutClients(let nodes):
       let all = NodeSet(machines.count..<machines.count + clients.count)
       network.cut([
@@ -109,7 +110,7 @@ extension Cluster {
     case .slowDisk(let nodes, _):
       for node in nodes { setDisk(node, syncTime: configuration.usualSyncTime) }
     case .step(let nodes, let micros): for node in nodes { setClock(node, step: 0 &- micros) }
-    case .swizzle, .flip, .restartClients, .reconfigure: break
+    case .swizzle, .flip, .damage, .restartClients, .reconfigure: break
     }
   }
 

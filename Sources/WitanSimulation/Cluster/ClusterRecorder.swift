@@ -134,7 +134,6 @@ public struct ClusterRecorder: Sendable {
     case .died: died(.killed)
     case .unfit(.journalDamaged), .unfit(.journalUnreadable), .unfit(.outdatedStart):
       died(.journalDamaged)
-    case .unfit(.stateLost): died(.stateLost)
     case .paused: replicas.record(.machineHalted, actor: actor)
     case .resumed: replicas.record(.machineResumed, actor: actor)
     case .planned(let index, let begins):
@@ -229,6 +228,7 @@ extension PlannedFaultKind {
       case .fullDisk: .fullDisk
       case .slowDisk: .slowDisk
       case .flip: .flip
+      case .damage: .damage
       case .cutClients: .cutClients
       case .restartClients: .restartClients
       case .reconfigure: .reconfigure

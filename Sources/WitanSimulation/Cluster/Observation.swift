@@ -78,8 +78,6 @@ public struct Observation: Sendable {
     case journalUnreadable
     /// The journal is lost, and by the machine's clock its starting point is too old to be trusted.
     case outdatedStart
-    /// The disk lacks the state that the journal builds on.
-    case stateLost(SequenceNumber)
   }
 
   public let time: Micros

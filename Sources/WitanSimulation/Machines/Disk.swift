@@ -1,7 +1,7 @@
 import Witan
 import WitanDraw
 
-/// A machine's disk: the journal, and the application's states at checkpoints.
+/// A machine's disk: the journal, and the pages of the state.
 ///
 /// Writes take time. A crash meanwhile loses all records from some point on, and may leave a torn
 /// record, which its checksum reveals. Only the replacement of the whole journal is atomic.
@@ -35,9 +35,9 @@ struct Disk: Sendable {
   /// The first part of a record whose write was interrupted.
   private var torn: Line?
   private var writing: (records: [Journal.Record], isWhole: Bool)?
-  /// The application's states at checkpoints.
-  private(set) var states: [(sequence: SequenceNumber, application: ReplicatedApplication)] = []
-  private var saving: (sequence: SequenceNumber, application: ReplicatedApplication)?
+  /// The shipped worker, with the pages.
+  private(set) var worker = StateWorker(MemoryPages())
+  var job: StateJob?
   /// The latest records that were archived for audits.
   private var archived: [Journal.Record] = []
   /// The duration of a write.
@@ -74,21 +74,8 @@ struct Disk: Sendable {
     isMissing = false
   }
 
-  mutating func save(_ application: ReplicatedApplication, at sequence: SequenceNumber) {
-    saving = (sequence, application)
-  }
-
-  /// Completes the save; returns the state's sequence number.
-  mutating func finishSaving() -> SequenceNumber? {
-    guard let state = saving.take() else { return nil }
-    states.removeAll { $0.sequence == state.sequence }
-    states.append(state)
-    return state.sequence
-  }
-
-  mutating func deleteStates(before sequence: SequenceNumber) {
-    states.removeAll { $0.sequence < sequence }
-  }
+  /// Completes the job.
+  mutating func finishJob() -> StateJob.Done? { job.take().flatMap { try? worker.perform($0) } }
 
   // MARK: Audits
 
@@ -109,8 +96,17 @@ struct Disk: Sendable {
   /// was lost.
   @discardableResult
   mutating func losePower(_ draw: inout Draw) -> Bool {
-    if saving != nil, draw.chance(0.5) { _ = finishSaving() }
-    (saving, stalled) = (nil, [])
+    var store = worker.store
+    if finishJob() != nil {
+      let share = draw.pick([0, 0.5, 1]) ?? 0
+      let (before, after) = (store, worker.store)
+      let written = after.digests().filter {
+        before.page($0) != after.page($0) && draw.chance(share)
+      }
+      let deleted = before.digests().filter { after.page($0) == nil && draw.chance(share) }
+      store.write(written.compactMap(after.page), deleting: deleted)
+    }
+    (worker, stalled) = (StateWorker(store), [])
     guard let (records, isWhole) = writing.take(), !records.isEmpty else { return true }
     // A missing journal is created as a whole, too.
     if isWhole || isMissing {
@@ -129,7 +125,7 @@ struct Disk: Sendable {
 
   /// Removes everything.
   mutating func erase() {
-    (journal, lines, torn, states) = ([], nil, nil, [])
+    (journal, lines, torn, worker) = ([], nil, nil, StateWorker(MemoryPages()))
     isMissing = true
   }
 
@@ -142,6 +138,18 @@ struct Disk: Sendable {
     flipped[line].bytes[byte] ^= 1 << draw.integer(in: 0...UInt8(7))
     lines = flipped
     return true
+  }
+
+  /// Damages one, some or all pages: each is lost, or has the content of another.
+  mutating func damagePages(_ draw: inout Draw) {
+    let digests = draw.shuffled(worker.store.digests())
+    let count = draw.pick([1, 1, 1 + digests.count / 4, digests.count]) ?? 0
+    for digest in digests.prefix(count) {
+      let other = digests.last.flatMap {
+        $0 != digest && draw.chance(0.5) ? worker.store.page($0) : nil
+      }
+      worker.store.pages[digest] = other
+    }
   }
 
   // MARK: Reading

@@ -52,8 +52,8 @@ package struct Machine: Sendable {
   var alarms: UInt32 = 0
   /// The last reported metrics.
   var gauges = ReplicaGauges()
-  /// The last block that its application executed.
-  var lastExecuted: SequenceNumber = 0
+  /// Whether pages on its disk were ever damaged.
+  var wasDamaged = false
   /// The votes for blocks with claims; nil without claims.
   var falseVoteDetector: (any VoteWatch)?
   /// Examines claims; nil if the application has none.
@@ -82,8 +82,7 @@ package struct Machine: Sendable {
     self.signer = signer
     host = try Host(
       genesis: genesis, identity: id, signer: signer, scheme: scheme,
-      at: Moment(uptime: 0, timeOfDay: 0)
-    ) { _ in application }
+      at: Moment(uptime: 0, timeOfDay: 0), application: application)
     initialApplication = application
     examiner = application.accounts?.claimExaminer
     falseVoteDetector = examiner?.voteWatch

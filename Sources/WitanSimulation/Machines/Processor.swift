@@ -94,7 +94,7 @@ extension Message {
     case .prePrepare(let sealed), .block(let sealed): bytes(of: sealed.body)
     case .decision(let sealed): bytes(of: sealed.body.block)
     case .request(let request): request.operationBytes
-    case .chunk(let sealed): sealed.body.bytes.count
+    case .chunk(let sealed): sealed.body.byteCount
     default: 0
     }
   }

@@ -113,6 +113,9 @@ package struct FaultForm: Sendable {
       .flip(try words.nodes())
     },
     FaultForm(
+      name: "damage", usage: "1", help: "damage pages of the stored state"
+    ) { (words) throws(Diagnostic) in .damage(try words.nodes()) },
+    FaultForm(
       name: "cut-clients", usage: "1,2",
       help: "no messages between these replicas and the clients"
     ) { (words) throws(Diagnostic) in
@@ -214,6 +217,7 @@ extension Fault.Effect: CustomStringConvertible {
     case .fullDisk(let nodes): "full-disk \(nodes)"
     case .slowDisk(let nodes, let span): "slow-disk \(nodes) \(span)"
     case .flip(let nodes): "flip \(nodes)"
+    case .damage(let nodes): "damage \(nodes)"
     case .cutClients(let nodes): "cut-clients \(nodes)"
     case .restartClients: "restart-clients"
     case .reconfigure(let seats):

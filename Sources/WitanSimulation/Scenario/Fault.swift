@@ -29,6 +29,8 @@ public struct Fault: Hashable, Sendable {
     case slowDisk(NodeSet, Micros)
     /// Flips a bit on disks, which is detected at the next restart.
     case flip(NodeSet)
+    /// Damages pages of the state on disks, which is detected when they are read.
+    case damage(NodeSet)
     /// Drops messages between machines and all clients.
     case cutClients(NodeSet)
     /// Restarts all clients. They keep only their keys.
@@ -84,7 +86,7 @@ extension Fault.Effect {
   /// Whether it needs no duration.
   public var isMomentary: Bool {
     switch self {
-    case .step, .flip, .restartClients, .reconfigure: true
+    case .step, .flip, .damage, .restartClients, .reconfigure: true
     default: false
     }
   }
@@ -100,6 +102,7 @@ extension Fault.Effect {
       NodeSet(Array(from) + Array(to))
     case .swizzle(let nodes), .crash(let nodes, _), .pause(let nodes), .drift(let nodes, _),
       .step(let nodes, _), .fullDisk(let nodes), .slowDisk(let nodes, _), .flip(let nodes),
+      .damage(let nodes),
       .cutClients(let nodes):
       nodes
     case .restartClients: []

@@ -111,8 +111,10 @@ extension Scenario {
     Setting("batch-delay", \.batchDelay, .duration(), "time that a busy leader gathers requests"),
     Setting(
       "horizon", \.horizon, .integer(2...(1 << 40)),
-      "sequence numbers after which an idle client's session expires"),
-    Setting("sessions", \.sessions, .integer(1...1_048_576), "maximum client sessions"),
+      "sequence numbers after which a request expires"),
+    Setting("sessions", \.sessions, .integer(1...1_048_576), "client sessions that are kept"),
+    Setting(
+      "entries", \.entries, .integer(0...1_000_000), "entries or accounts in the first state"),
     Setting("view-timeout", \.viewTimeout, .duration(), "initial time-out for a request"),
   ]
 

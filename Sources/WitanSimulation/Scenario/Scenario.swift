@@ -114,9 +114,11 @@ public struct Scenario: Hashable, Sendable {
   public var blockBytes: UInt64 = 1 << 20
   /// The longest time that a leader gathers requests while its previous block is undecided.
   public var batchDelay: Micros = 0
-  /// The number of sequence numbers after which requests and idle sessions expire.
+  /// The number of entries or accounts that the store or the ledger begins with.
+  public var entries = 0
+  /// The number of sequence numbers after which requests expire.
   public var horizon: UInt64 = 65_536
-  /// The maximum number of client sessions.
+  /// The number of client sessions beyond which idle ones are evicted.
   public var sessions: UInt32 = 4_096
   /// The initial time-out for a request.
   public var viewTimeout = Micros.seconds(2)
@@ -180,6 +182,7 @@ public struct Scenario: Hashable, Sendable {
     configuration.parameters.requestByteLimit = min(
       configuration.parameters.requestByteLimit, configuration.parameters.blockByteLimit)
     configuration.parameters.batchDelay = batchDelay
+    configuration.entries = entries
     configuration.parameters.sessionHorizon = horizon
     configuration.parameters.sessionLimit = sessions
     configuration.parameters.viewTimeout = viewTimeout

@@ -51,7 +51,8 @@ extension AdversaryContext {
     case .manifest: return falseState(certifiedIn: term).map(Message.manifest)
     case .decision: return falseDecision(certifiedIn: term).map(Message.decision)
     case .fetchState:
-      let query = StateQuery(chunk: .sessions(0), knownEpoch: epoch)
+      let query = StateQuery(
+        pages: [stableCheckpoint?.summary.systemRoot ?? .zero], knownEpoch: epoch)
       return seal(.fetchState, query, view: view, sequence: stableCheckpoint?.sequence ?? 0)
         .map(Message.fetchState)
     case let kind?: return Flooder.message(kind, 0, self)
@@ -65,7 +66,7 @@ extension AdversaryContext {
     let madeUp = lastBlock.madeUp
     let summary = CheckpointSummary(
       sequence: SequenceNumber(next &* interval), lastBlock: madeUp, timestamp: now,
-      applicationRoot: madeUp, applicationChunks: 1, sessionsRoot: madeUp, sessionChunks: 1,
+      applicationRoot: madeUp, systemRoot: madeUp,
       epoch: epoch, members: members.digest)
     let statement = Statement(
       .checkpoint, epoch: term.epoch, sequence: summary.sequence, digest: summary.digest)

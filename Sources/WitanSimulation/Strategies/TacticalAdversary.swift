@@ -109,11 +109,11 @@ struct TacticalAdversary: Adversary {
   private mutating func submit(_ context: inout AdversaryContext) {
     requests += 1
     let key = Array("submitted".utf8)
-    let operations: [KeyValueStore.Operation] = [
-      .put(key: key, value: [1]), .get(key: key), .deposit, .withdraw,
-    ]
+    let operations =
+      [KeyValueStore.Operation.put(key: key, value: [1]), .get(key: key)].map(\.bytes)
+      + [SimulatedStore.deposit, SimulatedStore.withdraw]
     guard let operation = context.draw.pick(operations),
-      let request = context.request(requests, [operation.bytes])
+      let request = context.request(requests, [operation])
     else { return }
     context.ask(request, of: context.victims == nil ? .one(context.id) : .all)
   }

@@ -24,6 +24,7 @@ struct ByzantineCase: DrawnCase {
     scenario.clients = min(scenario.clients, 3)
     scenario.blocks = draw.integer(in: 2...6)
     scenario.claims = min(scenario.claims, 2)
+    scenario.entries = min(scenario.entries, 300)
     self.scenario = scenario
   }
 

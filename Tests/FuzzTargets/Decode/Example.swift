@@ -41,12 +41,10 @@ enum Example {
     .committed(network.committed(blocks[2].header, view: 1, by: [1, 2, 3]), blocks[2].header),
   ]
 
-  /// A proof of a state's second chunk.
-  static var snapshotProof: SnapshotProof? {
-    let start = ChunkTree.chunkSize
-    let tree = ChunkTree(Array(repeating: 7, count: start + 9))
-    return SnapshotProof(of: [start..<start + 9], in: tree)
-  }
+  // MARK: States
+
+  static let pageQuery = StateQuery(pages: TestNetwork.state.pages.map(\.digest), knownEpoch: 0)
+  static let chunk = StateChunk(query: pageQuery.statementDigest, pages: TestNetwork.state.pages)
 
   // MARK: Messages between replicas
 
@@ -95,12 +93,12 @@ enum Example {
       .decision(network.seal(.decision, decision, sequence: 1, by: 2)),
       .fetchState(
         network.seal(
-          .fetchState, StateQuery(chunk: .application(0), knownEpoch: 0), sequence: 1, by: 3)),
+          .fetchState, pageQuery, sequence: 1, by: 3)),
       .manifest(
         network.seal(
           .manifest, Manifest(lineage: [change], certificate: change.certificate), sequence: 3,
           by: 0)),
-      .chunk(network.seal(.chunk, network.chunk(1, isCorrect: true), sequence: 1, by: 0)),
+      .chunk(network.seal(.chunk, chunk, sequence: 1, by: 0)),
       .request(blocks[0].requests[0]),
     ]
   }

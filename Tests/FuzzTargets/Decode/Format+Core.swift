@@ -25,7 +25,6 @@ extension Format {
     Format(Parameters.self, examples: [Parameters()]),
     Format(Membership.self, examples: [TestNetwork.four.members]),
     Format(CheckpointRecord.self, examples: [try Example.checkpoint]),
-    Format(SnapshotProof.self, examples: [Example.snapshotProof]),
     Format(Evidence.self, examples: Example.evidence) { (evidence) throws(Finding) in
       _ = try? evidence.verify(by: TestNetwork.four.verifier)
     },

@@ -42,34 +42,10 @@ extension Format {
   // MARK: States
 
   static let states: [Format] = [
-    Format("KeyValueStore", examples: [Example.store.snapshot]) { (bytes) throws(Finding) in
-      var store = KeyValueStore()
-      guard (try? store.restore(bytes)) != nil else { return false }
-      var again = KeyValueStore()
-      try expect(
-        (try? again.restore(store.snapshot)) != nil, "round trip", "a snapshot can't be restored")
-      try expect(again.snapshot == store.snapshot, "canonicity", "a state has two snapshots")
-      return true
+    Format(Page.self, examples: TestNetwork.state.pages + [try Example.innerPage]) {
+      (page) throws(Finding) in StateProof([page]).readAndChange()
     },
-    Format("LedgerPieces", examples: [try TreeChunk.piece(0, of: Example.ledger.tree)?.encoded]) {
-      (bytes) throws(Finding) in
-      guard let tree = try? MerkleTree(pieces: [bytes]) else { return false }
-      let pieces = (0..<TreeChunk.count(of: tree)).compactMap { index in
-        (try? TreeChunk.piece(index, of: tree))?.encoded
-      }
-      try expect(
-        pieces.count == TreeChunk.count(of: tree), "round trip",
-        "a tree can't be divided into chunks")
-      let again = try? MerkleTree(pieces: pieces)
-      try expect(again?.root == tree.root, "round trip", "a tree's chunks make another tree")
-      for (index, piece) in pieces.enumerated() {
-        try expect(
-          LedgerImage.verifies(
-            piece, proof: [], at: index, of: pieces.count, root: tree.root), "piece",
-          "a tree's own chunk is rejected")
-      }
-      return true
-    },
+    Format(StateChunk.self, examples: [Example.chunk]),
   ]
 
   // MARK: JSON
@@ -117,10 +93,27 @@ extension Example {
 
     """
 
-  /// The store after the first block.
-  static var store: KeyValueStore {
-    var store = KeyValueStore()
-    for request in blocks[0].requests { _ = store.apply(request, in: blocks[0].header) }
-    return store
+  /// A page above leaves.
+  static var innerPage: Page? {
+    get throws {
+      var (state, top): (StateMap, Page?) = (StateMap(), nil)
+      for key in UInt8(0)..<8 { try state.set([7, key], to: Array(repeating: key, count: 1_000)) }
+      _ = try state.save { top = $0 }
+      return top
+    }
+  }
+}
+
+extension StateProof {
+  /// Uses the pages under their own root, which an attacker can choose. That must not trap.
+  func readAndChange() {
+    var state = PageTree(self).state
+    var (entries, keys): (StateMap.Cursor, [[UInt8]]) = (state.entries(), [[], [7], [255]])
+    while keys.count < 8, let entry = try? entries.next() { keys.append(entry.key) }
+    for key in keys {
+      _ = try? state.value(of: key)
+      try? state.set(key, to: key.count.isMultiple(of: 2) ? nil : Array(repeating: 1, count: 900))
+      try? state.commit()
+    }
   }
 }

@@ -5,15 +5,15 @@ import WitanProofs
 
 extension Format {
   static let ledger: [Format] = [
-    Format(
-      TreeProof.self,
-      examples: [try Example.ledger.tree.proof(of: [StateKey.supply.digest, .zero])]),
+    Format(StateProof.self, examples: [StateProof(TestNetwork.state.pages)]) {
+      (proof) throws(Finding) in proof.readAndChange()
+    },
     Format(LedgerOperation.self, examples: try Example.operations),
     Format(StateTransition.self, examples: [try Example.ledger.transition]) {
       (transition) throws(Finding) in
       _ = try? transition.rooted.check(on: transition.chain)
     },
-    Format(LedgerProof.self, examples: [try LedgerProof(of: .supply, in: Example.ledger.tree)]),
+    Format(LedgerProof.self, examples: [try LedgerProof(of: .supply, in: Example.ledger.state)]),
     Format(
       StateKey.self,
       examples: [
@@ -133,12 +133,8 @@ extension Example {
 extension StateTransition {
   /// The transition with the root of its proof, which an attacker can choose as well.
   fileprivate var rooted: StateTransition {
-    do throws(TreeFault) { _ = try proof.tree(under: before) } catch {
-      guard case .otherRoot(let shown, _) = error else { return self }
-      return StateTransition(
-        chain: chain, height: height, before: shown, after: after, changes: changes, proof: proof,
-        sum: sum)
-    }
-    return self
+    StateTransition(
+      chain: chain, height: height, before: PageTree(proof).root, after: after, changes: changes,
+      proof: proof, sum: sum)
   }
 }

@@ -3,36 +3,19 @@ import WitanCrypto
 
 /// A host that starts from a journal, and the messages that it sends before it receives any.
 struct RestartedHost {
-  /// An application without state that reports whatever root a journal names.
-  struct StubApplication: StateMachine {
-    struct Image: StateImage {
-      let root: Digest
-      var count: Int { 1 }
-      func chunk(_ index: Int) -> (bytes: [UInt8], proof: [Digest])? { nil }
-      static func verifies(
-        _ bytes: [UInt8], proof: [Digest], at index: Int, of count: Int, root: Digest
-      ) -> Bool { false }
-    }
-
-    let image: Image
-    var snapshot: [UInt8] { [] }
-    mutating func restore(_ snapshot: [UInt8]) {}
-    mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] { [] }
-  }
-
-  private(set) var host: Host<StubApplication>
+  private(set) var host: Host<KeyValueStore>
+  /// It has all states that a drawn journal can name.
+  private var worker = StateWorker(MemoryPages((0...2).compactMap(TestNetwork.leaf)))
   private var sent: [Message] = []
 
   /// Nil if the host refuses the journal because of votes that need a trusted checkpoint.
   init?(from records: [Journal.Record], in network: TestNetwork) throws(Finding) {
-    let foundation = Journal.Recovery(records).foundation?.summary
-    let root = foundation?.applicationRoot ?? network.genesis.applicationRoot
     do {
       host = try Host(
         genesis: network.genesis, identity: 0, signer: network.signers[0], scheme: network.scheme,
-        journal: records, at: Moment(uptime: 1, timeOfDay: 1)
-      ) { _ in StubApplication(image: .init(root: root)) }
-    } catch Host<StubApplication>.Failure.missingCheckpoint {
+        journal: records, pages: worker.pages, at: Moment(uptime: 1, timeOfDay: 1),
+        application: KeyValueStore())
+    } catch Host<KeyValueStore>.Failure.missingCheckpoint {
       return nil
     } catch { throw Finding("start", "\(error)") }
     try perform(at: 1)
@@ -51,7 +34,10 @@ struct RestartedHost {
       switch action {
       case .write, .rewrite: host.handle(.written(journalSize: 0), at: now)
       case .archive: host.handle(.archived, at: now)
-      case .save(let sequence): host.handle(.saved(sequence), at: now)
+      case .work(let job):
+        guard let done = try? worker.perform(job) else { throw Finding("state", "a job fails") }
+        host.handle(.worked(done), at: now)
+      case .report(.damaged): throw Finding("state", "an intact state is reported as damaged")
       case .send(let message, _): sent.append(message)
       default: break
       }

@@ -35,13 +35,7 @@ extension ReplicaDriver {
     case .fetch(let by, let what, let index): [fetch(max(1, by), what, index)]
     case .decision(let index, let view): decision(index, view)
     case .manifest(let state, let height): [manifest(state, height)]
-    case .chunk(let by, let index, let isCorrect):
-      [
-        .chunk(
-          network.seal(
-            .chunk, network.chunk(index, isCorrect: isCorrect), epoch: epoch,
-            sequence: forgedCheckpoint, by: max(1, by)))
-      ]
+    case .chunk(let by, let index, let isCorrect): chunk(by, index, isCorrect)
     case .again(let index, _): (delivered + sent).fromEnd(index).map { [$0] } ?? []
     case .request, .query, .alarm, .answers, .sync, .crash, .wait: []
     }
@@ -121,16 +115,16 @@ extension ReplicaDriver {
     return seats(by).map { .checkpoint(network.sign(vote, by: $0)) }
   }
 
-  private mutating func manifest(_ state: Int, _ height: Int) -> Message {
+  private func manifest(_ state: Int, _ height: Int) -> Message {
     var certificate = state == 0 ? host.stableCheckpoint : nil
     if state > 1 || certificate == nil && state == 1 {
       let interval = network.genesis.parameters.checkpointInterval
       let last = UInt64.max / interval
       let count =
         height == 7 ? last : min(last, replica.executed.rawValue / interval + UInt64(height))
-      forgedCheckpoint = SequenceNumber(count * interval)
       let summary = network.summary(
-        at: forgedCheckpoint, after: blocks.last?.digest ?? network.chain, epoch: epoch,
+        at: SequenceNumber(count * interval), after: blocks.last?.digest ?? network.chain,
+        epoch: epoch,
         members: members)
       certificate = network.certificate(summary, by: peersInOffice)
     }
@@ -138,6 +132,21 @@ extension ReplicaDriver {
       network.seal(
         .manifest, Manifest(lineage: [], certificate: certificate), epoch: epoch,
         sequence: certificate?.sequence ?? 0, by: 1))
+  }
+
+  /// The answer to the replica's last query for pages, or to the one before. Unless `by` is 3, it
+  /// comes from the peer that was asked.
+  private func chunk(_ by: Int, _ index: Int, _ isCorrect: Bool) -> [Message] {
+    guard let (query, peer) = pageQueries.fromEnd(index / 2) else { return [] }
+    let forged = MemoryPages(TestNetwork.state.pages)
+    var pages = query.body.pages.compactMap { forged.page($0) ?? worker.pages.page($0) }
+    if !isCorrect { pages += [TestNetwork.leaf(0)].compactMap(\.self) }
+    let chunk = StateChunk(query: query.body.statementDigest, pages: pages)
+    return [
+      .chunk(
+        network.seal(
+          .chunk, chunk, epoch: epoch, sequence: query.statement.sequence, by: by == 3 ? 3 : peer))
+    ]
   }
 
   private func fetch(_ by: Int, _ what: Int, _ index: Int) -> Message {
@@ -150,10 +159,12 @@ extension ReplicaDriver {
             .fetchBlock, epoch: epoch, view: replica.view, sequence: header?.height ?? 1,
             digest: header?.digest ?? .zero), by: by))
     case 1, 2:
-      let chunk: ChunkAddress? = what == 1 ? nil : index == 0 ? .sessions(0) : .application(0)
+      let summary = host.stableCheckpoint?.summary
+      let root = index == 0 ? summary?.systemRoot : summary?.applicationRoot
       return .fetchState(
         network.seal(
-          .fetchState, StateQuery(chunk: chunk, knownEpoch: 0), epoch: epoch,
+          .fetchState, StateQuery(pages: what == 1 ? [] : [root ?? .zero], knownEpoch: 0),
+          epoch: epoch,
           sequence: replica.stableSequence, by: by))
     default:
       let names = viewChanges.suffix(4).map {

@@ -9,7 +9,7 @@ struct ReplicaDriver {
   static let peers = [1, 2, 3]
 
   let network: TestNetwork
-  private(set) var host: Host<KeyValueStore>
+  private(set) var host: Host<SimulatedStore>
   private(set) var now: Micros = 0
   private var checker: StatementChecker
 
@@ -17,9 +17,11 @@ struct ReplicaDriver {
   private var journal: [Journal.Record] = []
   /// The journal write in progress.
   private var writing: HostAction?
-  /// The checkpoint state that is being saved.
-  private var saving: SequenceNumber?
-  private var states: [(sequence: SequenceNumber, state: KeyValueStore)] = []
+  /// The job on the stored state that is in progress.
+  private var job: StateJob?
+  private(set) var worker = StateWorker(MemoryPages())
+  /// Whether the replica has reported damage, although this disk never has any.
+  private var hasReportedDamage = false
   private var questions: [Question] = []
   /// Requests whose offer the application has postponed once.
   private var postponed: Set<Digest> = []
@@ -30,8 +32,8 @@ struct ReplicaDriver {
   private(set) var blocks: [Block] = []
   private(set) var viewChanges: [ViewChange] = []
   var requestCount: UInt64 = 0
-  /// The height of the checkpoint that was forged last.
-  var forgedCheckpoint: SequenceNumber = 0
+  /// The replica's latest queries for pages, with the seats that were asked.
+  private(set) var pageQueries: [(query: Sealed<StateQuery>, peer: Int)] = []
 
   var replica: Replica { host.replica }
   private var moment: Moment { Moment(uptime: now, timeOfDay: now) }
@@ -40,8 +42,8 @@ struct ReplicaDriver {
     let start = Moment(uptime: 0, timeOfDay: 0)
     guard
       let network = TestNetwork(
-        weights: [1, 1, 1, 1], parameters: parameters, applicationRoot: KeyValueStore().root),
-      let host = try? Self.host(network, at: start, application: { _ in KeyValueStore() })
+        weights: [1, 1, 1, 1], parameters: parameters, applicationRoot: SimulatedStore().root),
+      let host = try? Self.host(network, at: start)
     else { return nil }
     self.network = network
     self.host = host
@@ -50,13 +52,14 @@ struct ReplicaDriver {
   }
 
   private static func host(
-    _ network: TestNetwork, journal: [Journal.Record] = [], at now: Moment,
-    application: (SequenceNumber?) throws -> KeyValueStore
-  ) throws -> Host<KeyValueStore> {
+    _ network: TestNetwork, journal: [Journal.Record] = [], pages: any PageSource = MemoryPages(),
+    at now: Moment
+  ) throws -> Host<SimulatedStore> {
     var host = try Host(
       genesis: network.genesis, identity: ReplicaID(UInt32(target)),
-      signer: network.signers[target], scheme: network.scheme, journal: journal, at: now,
-      application: application)
+      signer: network.signers[target], scheme: network.scheme, journal: journal, pages: pages,
+      at: now,
+      application: SimulatedStore())
     host.delegated = .all
     return host
   }
@@ -70,11 +73,16 @@ struct ReplicaDriver {
       handle(.alarm)
     case .answers(let count, let place, let refuses):
       for _ in 0...count { answer(from: place, refuses) }
-    case .sync: finishWriting()
+    case .sync: try finishWriting()
     case .crash(let kept): try crash(kept)
     case .wait(let span): now = now + span
     case .request(let client, let number, let operation): request(client, number, operation)
     case .query(let client, let isCertified): query(client, isCertified)
+    case .chunk(_, let index, _) where index < 2:
+      // The replica asks for pages once a job has found them missing.
+      try finishJob()
+      for message in messages(step) { deliver(message) }
+      if index == 1 { try finishJob() }
     case .again(_, let bit) where bit > 0:
       for message in messages(step) { try expectRejection(of: message, flipping: bit) }
     default: for message in messages(step) { deliver(message) }
@@ -87,7 +95,7 @@ struct ReplicaDriver {
   mutating func conclude() throws(Finding) {
     for _ in 0..<64 {
       if !questions.isEmpty { answer(from: 0, false) }
-      finishWriting()
+      try finishWriting()
     }
     try checkInvariants()
     try checker.conclude(replica)
@@ -151,20 +159,24 @@ struct ReplicaDriver {
         for record in records { checker.record(record) }
         writing = action
       case .archive: writing = action
-      case .save(let sequence): saving = sequence
-      case .deleteStates(let sequence): states.removeAll { $0.sequence < sequence }
-      case .send(let message, _): record(message)
+      case .work(let job): self.job = job
+      case .read(let request): host.handle(request.read(), at: moment)
+      case .send(let message, let peer): record(message, to: peer)
+      case .report(.damaged): hasReportedDamage = true
       case .ask(let question): questions.append(question)
       case .reply, .answer, .report, .check: break
       }
     }
   }
 
-  private mutating func record(_ message: Message) {
+  private mutating func record(_ message: Message, to peer: ReplicaID?) {
     sent.append(message)
     if sent.count > 256 { sent.removeFirst(128) }
     if case .prePrepare(let proposal) = message { remember(proposal.body) }
     if case .viewChange(let viewChange) = message { remember(viewChange) }
+    if case .fetchState(let query) = message, !query.body.pages.isEmpty, let peer {
+      pageQueries = pageQueries.suffix(1) + [(query, Int(peer.rawValue))]
+    }
     checker.check(message)
   }
 
@@ -186,11 +198,8 @@ struct ReplicaDriver {
     if let response { handle(.response(response)) }
   }
 
-  private mutating func finishWriting() {
-    if let sequence = saving.take() {
-      save(sequence)
-      handle(.saved(sequence))
-    }
+  private mutating func finishWriting() throws(Finding) {
+    try finishJob()
     switch writing.take() {
     case .write(let records)?:
       journal += records
@@ -203,10 +212,10 @@ struct ReplicaDriver {
     }
   }
 
-  private mutating func save(_ sequence: SequenceNumber) {
-    guard let state = host.state(at: sequence) else { return }
-    states.removeAll { $0.sequence == sequence }
-    states.append((sequence, state))
+  private mutating func finishJob() throws(Finding) {
+    guard let job = job.take() else { return }
+    guard let done = try? worker.perform(job) else { throw Finding("state", "a job fails") }
+    handle(.worked(done))
   }
 
   /// Restarts the replica. `kept` selects the part of an unfinished write that reached the disk.
@@ -216,20 +225,19 @@ struct ReplicaDriver {
     case .rewrite(let records)? where kept % 2 == 1: journal = records
     default: break
     }
-    if let sequence = saving.take(), kept % 3 == 1 { save(sequence) }
+    if let job = job.take(), kept % 3 == 1 { _ = try? worker.perform(job) }
+    worker = StateWorker(worker.store)
     questions = []
     postponed = []
     do {
-      host = try Self.host(network, journal: journal, at: moment) { sequence in
-        guard let sequence else { return KeyValueStore() }
-        guard let state = states.first(where: { $0.sequence == sequence })?.state else {
-          throw Finding("state", "the journal needs the state at \(sequence), which was deleted")
-        }
-        return state
+      // The host reads only the pages that it needs.
+      let summary = Journal.Recovery(journal).foundation?.summary
+      for root in summary.map({ [$0.applicationRoot, $0.systemRoot] }) ?? [] {
+        var entries = StateMap(root: root, in: worker.pages).entries()
+        while try entries.next() != nil {}
       }
-    } catch {
-      throw error as? Finding ?? Finding("state", "the replica can't restart: \(error)")
-    }
+      host = try Self.host(network, journal: journal, pages: worker.pages, at: moment)
+    } catch { throw Finding("state", "the replica can't restart: \(error)") }
     performActions()
   }
 
@@ -237,6 +245,7 @@ struct ReplicaDriver {
 
   private func checkInvariants() throws(Finding) {
     if let fault = replica.invariantFault { throw Finding("invariant", fault) }
+    try expect(!hasReportedDamage, "state", "an intact state is reported as damaged")
     let exceeded = host.resourceUsage.exceeded
     try expect(
       exceeded.isEmpty, "memory",

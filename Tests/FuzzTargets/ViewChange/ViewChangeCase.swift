@@ -117,7 +117,7 @@ struct BlockTree: Sendable {
   func summary(_ height: UInt64, _ root: UInt8, epoch: Epoch = 0) -> CheckpointSummary {
     network.summary(
       at: SequenceNumber(height), after: header(height, 0).digest,
-      applicationRoot: SHA256.hash([root]), epoch: epoch)
+      applicationRoot: TestNetwork.leaf(root)?.digest ?? .zero, epoch: epoch)
   }
 }
 

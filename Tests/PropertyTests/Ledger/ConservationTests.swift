@@ -51,15 +51,21 @@ import WitanLedger
     property { draw in
       var fixture = try LedgerFixture(drawing: &draw)
       try fixture.live(&draw, blocks: draw.integer(in: 0...3))
-      let before = fixture.ledger.tree
+      let before = fixture.ledger.state
       let forgery = try draw(Forgery.any)
       var changes = try forgery.changes(of: fixture.ledger)
       var after = before
       try after.apply(changes)
-      changes.sort { $0.key < $1.key }
+      changes.sort { $0.key.lexicographicallyPrecedes($1.key) }
+      let (root, proof) = try before.proving { state in
+        var next = state
+        for change in changes { _ = try state.value(of: change.key) }
+        try next.apply(changes)
+        return try next.root
+      }
       let forged = StateTransition(
-        chain: fixture.chain, height: fixture.height.next, before: before.root, after: after.root,
-        changes: changes, proof: try before.proof(of: changes.map(\.key)),
+        chain: fixture.chain, height: fixture.height.next, before: fixture.ledger.root, after: root,
+        changes: changes, proof: proof,
         sum: try changes.reduce(0) { sum, change in
           let had = try before.value(of: change.key).map { try Record(decoding: $0) }
           return sum + (had.map(Self.holdings) ?? 0)
@@ -72,14 +78,14 @@ import WitanLedger
       var history = fixture.history
       for transition in honest { try history.append(transition) }
       #expect(throws: TransitionFault.self) { try history.append(forged) }
-      #expect(history.root == before.root)
-      var tree = before
-      #expect(throws: TransitionFault.self) { try tree.apply(forged, on: fixture.chain) }
+      #expect(history.root == fixture.ledger.root)
+      var state = before
+      #expect(throws: TransitionFault.self) { try state.apply(forged, on: fixture.chain) }
       let unproved = StateTransition(
-        chain: fixture.chain, height: forged.height, before: before.root, after: after.root,
-        changes: changes, proof: try before.proof(of: []), sum: forged.sum)
-      #expect(throws: TransitionFault.self) { try tree.apply(unproved, on: fixture.chain) }
-      #expect(tree == before)
+        chain: fixture.chain, height: forged.height, before: fixture.ledger.root, after: root,
+        changes: changes, proof: StateProof([]), sum: forged.sum)
+      #expect(throws: TransitionFault.self) { try state.apply(unproved, on: fixture.chain) }
+      #expect(try state.root == before.root)
       for transition in usurped.transitions.dropFirst(honest.count) {
         #expect(throws: TransitionFault.self) { try history.append(transition) }
       }
@@ -140,38 +146,38 @@ private enum Forgery: String, CaseIterable {
 
   static var any: Generator<Forgery> { .elements(of: allCases) }
 
-  func changes(of ledger: Ledger) throws -> [MerkleTree.Change] {
+  func changes(of ledger: Ledger) throws -> [StateMap.Change] {
     let key = LedgerFixture.person(0).publicKey
     var account = try ledger.account(of: key)
     var supply = try ledger.supply()
     let more = Amount.tokens(77)
     account.balance = try account.balance.plus(more)
-    let rich = MerkleTree.Change.put(StateKey.account(key).digest, Record.account(account).encoded)
+    let rich = StateMap.Change(StateKey.account(key).encoded, Record.account(account).encoded)
     switch self {
     case .mints: return [rich]
     case .burnsNothing:
       supply.burnt = Amount(supply.burnt.units + more.units)
-      return [.put(StateKey.supply.digest, Record.supply(supply).encoded)]
+      return [.init(StateKey.supply.encoded, Record.supply(supply).encoded)]
     case .issuesBesideTheSchedule:
       supply.issued = try supply.issued.plus(more)
-      return [rich, .put(StateKey.supply.digest, Record.supply(supply).encoded)]
+      return [rich, .init(StateKey.supply.encoded, Record.supply(supply).encoded)]
     case .issuesBeyondIt:
       let most = ledger.economy.allowance(at: 1_000)
       supply.issued = try supply.issued.plus(most)
       supply.rewarded = try supply.rewarded.plus(most)
       account.balance = try account.balance.minus(more).plus(most)
       return [
-        .put(StateKey.account(key).digest, Record.account(account).encoded),
-        .put(StateKey.supply.digest, Record.supply(supply).encoded),
+        .init(StateKey.account(key).encoded, Record.account(account).encoded),
+        .init(StateKey.supply.encoded, Record.supply(supply).encoded),
       ]
     case .keepsSecondBooks:
       var second = Supply()
       second.issued = more
-      return [rich, .put(SHA256.hash([1]), Record.supply(second).encoded)]
+      return [rich, .init(SHA256.hash([1]).bytes, Record.supply(second).encoded)]
     case .changesRules:
       var economy = ledger.economy
       economy.minimumStake = 1
-      return [.put(StateKey.economy.digest, Record.economy(economy).encoded)]
+      return [.init(StateKey.economy.encoded, Record.economy(economy).encoded)]
     }
   }
 }

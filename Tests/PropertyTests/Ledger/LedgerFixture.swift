@@ -44,9 +44,9 @@ struct LedgerFixture {
   }
 
   /// A copy that continues from another state.
-  init(_ other: LedgerFixture, in tree: MerkleTree) throws {
+  init(_ other: LedgerFixture, in state: StateMap) throws {
     self = other
-    ledger = try Ledger(tree: tree, network: other.ledger.network)
+    ledger = try Ledger(state: state, network: other.ledger.network)
     ledger.leavesTransitions = true
   }
 
@@ -127,5 +127,5 @@ struct LedgerFixture {
   }
 
   /// The value of all entries minus the issued supply.
-  func imbalance() throws -> Int128 { try ledger.tree.audit().holdings }
+  func imbalance() throws -> Int128 { try ledger.audit().holdings }
 }

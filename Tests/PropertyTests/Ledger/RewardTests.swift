@@ -115,16 +115,17 @@ import WitanLedger
             try fixture.validator(index).earned.units - before.validator(index).earned.units
         }
       }
-      let image = fixture.ledger.image
       let state = CheckpointSummary(
-        sequence: fixture.height, lastBlock: .zero, timestamp: 1, applicationRoot: image.root,
-        applicationChunks: UInt32(image.count), sessionsRoot: .zero, sessionChunks: 1, epoch: 0,
-        members: .zero)
+        sequence: fixture.height, lastBlock: .zero, timestamp: 1,
+        applicationRoot: fixture.ledger.root, systemRoot: .zero, epoch: 0, members: .zero)
       for index in 0..<fixture.seats {
         let query = StateKey.validator(ReplicaID(UInt32(index))).encoded
-        let proved = try #require(fixture.ledger.prove(query, in: image))
-        try Ledger.check(query: query, answer: proved.answer, proof: proved.proof, under: state)
-        guard case .validator(let validator)? = Ledger.record(in: proved.answer) else {
+        let answer = fixture.ledger.answer(query)
+        let (_, proof) = try fixture.ledger.state.proving {
+          try Ledger.certifiedAnswer(to: query, in: $0)
+        }
+        try Ledger.check(query: query, answer: answer, proof: proof.encoded, under: state)
+        guard case .validator(let validator)? = Ledger.record(in: answer) else {
           Issue.record("the answer is no validator")
           return
         }

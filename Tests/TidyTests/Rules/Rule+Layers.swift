@@ -6,6 +6,7 @@ extension Rule {
     "WitanText": [], "WitanDraw": [], "Witan": [], "WitanLedger": [], "WitanRollup": [],
     "WitanNetwork": [],
     "WitanCrypto": ["CCrypto", "CSodium", "Synchronization"],
+    "WitanState": ["CCrypto", "Synchronization"],
     "WitanProofs": ["CZ3", "Synchronization"],
   ]
 

@@ -43,16 +43,16 @@ import WitanLedger
 
   @Test func `a damaged ledger or proof is invalid`() throws {
     simulate()
-    let (tree, proof) = (try SavedLedger(out).ledger.tree, folder.path("r2.proof"))
-    try TextFile.write(try LedgerProof(of: .validator(2), in: tree).encoded, to: proof)
-    #expect(ledger("verify \(proof) --root \(tree.root.hex)").code == .success)
+    let (state, proof) = (try SavedLedger(out).ledger.state, folder.path("r2.proof"))
+    try TextFile.write(try LedgerProof(of: .validator(2), in: state).encoded, to: proof)
+    #expect(ledger("verify \(proof) --root \(try state.root.hex)").code == .success)
     #expect(ledger("verify \(proof) --root \(String(repeating: "1", count: 64))").code == .bad)
     try change("r2.proof") { $0[$0.count - 9] ^= 1 }
     let refused = ledger("verify \(proof)")
     #expect(refused.code == .bad && refused.errors.contains("the proof is invalid"))
-    // Most of the file consists of nodes.
-    try change("out/ledger.sqlite") { data in
-      for index in stride(from: 4_096, to: data.count, by: 512) { data[index] ^= 4 }
+    // Most of the file consists of pages, after two of metadata.
+    try change("out/state") { data in
+      for index in stride(from: 8_192, to: data.count, by: 512) { data[index] ^= 4 }
     }
     let broken = ledger("show \(out)")
     #expect(broken.code == .bad && !broken.errors.isEmpty)

@@ -37,8 +37,7 @@ import WitanCrypto
         hosts.append(
           try Host(
             genesis: genesis, identity: ReplicaID(index), signer: authority.signer(UInt64(index)),
-            scheme: .simulated(authority), at: Self.now
-          ) { _ in Counter() })
+            scheme: .simulated(authority), at: Self.now, application: Counter()))
         var recorder = ReplicaRecorder()
         recorder.began(genesis)
         recorder.present(NodeID(ReplicaID(index)), as: ReplicaID(index))
@@ -68,7 +67,6 @@ import WitanCrypto
         switch action {
         case .write, .rewrite: hosts[index].handle(.written(journalSize: 0), at: Self.now)
         case .archive: hosts[index].handle(.archived, at: Self.now)
-        case .save(let sequence): hosts[index].handle(.saved(sequence), at: Self.now)
         case .send(let message, let receiver):
           let receivers = receiver.map { [Int($0.rawValue)] } ?? (0..<4).filter { $0 != index }
           for other in receivers { hear(message, from: index, at: other) }

@@ -118,58 +118,50 @@ struct AttackTests {
     #expect(try run(1, beyond) == .refused(.malformed, operation: 0))
     #expect(Amount.limit.tallied(with: .limit) == .limit)
     #expect(Amount(.max).tallied(with: Amount(.max)) == .limit)
-    #expect(try ledger.tree.audit().holdings == 0)
+    #expect(try ledger.audit().holdings == 0)
   }
 
   @Test("If the state can't be read, a block changes nothing")
   func unreadable() throws {
     var bank = try Bank()
     try bank.ask(0, bank.transfer(0, 1, 5))
-    var store = TreeStore(MemoryBacking())
-    try store.keep(bank.ledger.tree, at: 1)
-    let isBroken = Switch()
-    let inner = store.backing.source
-    var tree = try #require(try store.latest()).tree
-    tree.source = NodeSource { (digest) throws(TreeFault) in
-      if isBroken.isOn { throw .unreadable("the disk is gone") }
-      return try inner.read(digest)
-    }
-    bank.ledger = try Ledger(tree: tree, network: bank.ledger.network)
     let root = bank.ledger.root
+    let disk = FailingDisk(try bank.ledger.pages())
     let request = bank.request(0, [try bank.transfer(0, 1, .tokens(7))])
     let header = Block(
       height: 2, previous: .zero, proposer: 0, timestamp: 1, epoch: 0, requests: [request]
     ).header
-    bank.ledger.begin([request], in: header)
-    #expect(LedgerReceipt(bank.ledger.apply(request, in: header)) == .done)
-    isBroken.turn(on: true)
-    bank.ledger.end(header)
-    #expect(bank.ledger.root == root && bank.ledger.events.isEmpty)
-    #expect(
-      try bank.ledger.execute([request], in: header) == [.refused(.unreadable, operation: 0)])
-    isBroken.turn(on: false)
-    #expect(try bank.balance(0) == Amount(Amount.tokens(1_000).units - 5))
-    try bank.block([])
-    #expect(bank.ledger.root == root, "no change is left over")
-  }
-
-  @Test("A stub for the whole state isn't a valid chunk, whatever weight it claims")
-  func hiddenPiece() throws {
-    let bank = try Bank()
-    let image = bank.ledger.image
-    #expect(image.count == 1)
-    for weight in [0, 1, bank.ledger.tree.weight] as [UInt64] {
-      let hidden = TreeProof([.stub(image.root, weight: weight)])
-      #expect(!LedgerImage.verifies(hidden.encoded, proof: [], at: 0, of: 1, root: image.root))
-      #expect(
-        TreeChunk.entries(of: hidden, at: 0, of: 1, under: image.root) == nil)
-      #expect(throws: Malformed.self) { try TreeProof(decoding: hidden.encoded) }
+    // The disk fails at each read in turn: during the request, and while its changes are hashed.
+    var outcomes: [[LedgerReceipt]?] = []
+    for reads in 0... {
+      disk.fail(after: .max)
+      var ledger = try Ledger(state: StateMap(root: root, in: disk), network: bank.ledger.network)
+      disk.fail(after: reads)
+      let receipts = try? ledger.execute([request], in: header)
+      if receipts == [.done] { break }
+      outcomes.append(receipts)
+      disk.fail(after: .max)
+      #expect(ledger.root == root && ledger.events.isEmpty)
+      _ = try ledger.execute([], in: header)
+      #expect(ledger.root == root, "no change is left over")
     }
+    #expect(outcomes.first == [.refused(.unreadable, operation: 0)])
+    #expect(outcomes.contains(nil))
   }
 }
 
-private final class Switch: Sendable {
-  private let state = Mutex(false)
-  var isOn: Bool { state.withLock { $0 } }
-  func turn(on: Bool) { state.withLock { $0 = on } }
+private final class FailingDisk: PageSource {
+  private let pages: MemoryPages
+  private let readsLeft = Mutex(Int.max)
+
+  init(_ pages: [Page]) { self.pages = MemoryPages(pages) }
+
+  func fail(after reads: Int) { readsLeft.withLock { $0 = reads } }
+
+  func page(_ digest: Digest) -> Page? {
+    readsLeft.withLock {
+      $0 -= 1
+      return $0 < 0 ? nil : pages.page(digest)
+    }
+  }
 }

@@ -24,15 +24,15 @@ struct FrontPageTests {
       height: 1, previous: .zero, proposer: 0, timestamp: 0, epoch: 0, requests: [request])
     let receipts = try ledger.execute(block.requests, in: block.header)  // [.done]
 
-    let proof = try LedgerProof(of: .account(bob), in: ledger.tree)
+    let proof = try LedgerProof(of: .account(bob), in: ledger.state)
     let record = try proof.record(under: ledger.root)  // 5 tokens
     // front page
     #expect(receipts == [.done])
     var account = Account()
     account.balance = .tokens(5)
     #expect(record == .account(account))
-    #expect(throws: TreeFault.self) {
-      try LedgerProof(decoding: proof.encoded).record(under: .zero)
+    #expect(throws: StateFault.self) {
+      try LedgerProof(decoding: proof.encoded).record(under: SHA256.hash([1]))
     }
 
     let source = try String(contentsOf: URL(filePath: #filePath), encoding: .utf8)
@@ -64,9 +64,9 @@ struct FrontPageTests {
       applicationRoot: ledger.root)
     ledger.network = Ledger.Network(genesis: genesis, scheme: scheme)
     let now = Moment(uptime: 1, timeOfDay: 1)
-    var host = try Host(genesis: genesis, identity: 0, signer: signer, scheme: scheme, at: now) {
-      _ in ledger
-    }
+    var host = try Host(
+      genesis: genesis, identity: 0, signer: signer, scheme: scheme, at: now, application: ledger)
+    var worker = StateWorker(MemoryPages())
 
     func receipts(for request: Request) throws -> [LedgerReceipt?] {
       host.handle(.request(try host.verifier.verify(request)), at: now)
@@ -75,7 +75,7 @@ struct FrontPageTests {
         switch action {
         case .write, .rewrite: host.handle(.written(journalSize: 0), at: now)
         case .archive: host.handle(.archived, at: now)
-        case .save(let sequence): host.handle(.saved(sequence), at: now)
+        case .work(let job): host.handle(.worked(try worker.perform(job)), at: now)
         case .reply(let reply):
           if case .result(let bytes) = reply.body.outcome { receipts.append(LedgerReceipt(bytes)) }
         default: break

@@ -127,11 +127,10 @@ struct StakeTests {
     let ledger = try Ledger(ledgerGenesis)
     #expect(try ledger.epochMembers()?.seats.count == 4_096)
     #expect(ledger.nextMembers == nil)
-    let (answer, place) = (ledger.answer(StateKey.epochMembers.encoded), ledger.image)
-    #expect(ledger.prove(StateKey.epochMembers.encoded, in: place)?.answer == answer)
-    #expect(
-      LedgerImage.verifies(
-        try #require(place.chunk(0)).bytes, proof: [], at: 0, of: place.count, root: place.root))
+    let query = StateKey.epochMembers.encoded
+    let proof = try ledger.prove(query).proof
+    try Ledger.check(
+      query: query, answer: ledger.answer(query), proof: proof, under: ledger.summary)
   }
 
   @Test(

@@ -6,13 +6,13 @@ import WitanLedger
 /// Requirements of the proof-of-proof system by number.
 @Suite("Requirements of the source system")
 struct SourceRequirementTests {
-  @Test("3.5: a replica restored from a state file continues like the others")
+  @Test("3.5: a replica restored from stored pages continues like the others")
   func requirement35() throws {
     var bank = try Bank()
     try bank.ask(0, bank.transfer(0, 1, .tokens(1)))
-    let file = try bank.ledger.tree.flattened()
+    let stored = StateMap(root: bank.ledger.root, in: MemoryPages(try bank.ledger.pages()))
     var late = bank
-    late.ledger = try Ledger(tree: MerkleTree(flattened: file), network: bank.ledger.network)
+    late.ledger = try Ledger(state: stored, network: bank.ledger.network)
     for number in 2...3 {
       let give = try bank.transfer(0, number, .tokens(1))
       #expect(try bank.ask(0, give) == late.ask(0, give))

@@ -164,7 +164,7 @@ struct Bank {
   /// The sum of all holdings, computed independently of ``Record/holdings``.
   func total() throws -> Int128 {
     var sum: Int128 = 0
-    var cursor = try ledger.tree.cursor()
+    var cursor = ledger.state.entries()
     while let entry = try cursor.next() {
       switch try Record(decoding: entry.value) {
       case .account(let account): sum += Int128(account.balance.units)

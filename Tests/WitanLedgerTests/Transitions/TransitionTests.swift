@@ -6,11 +6,11 @@ import WitanLedger
 
 @Suite("Transitions")
 struct TransitionTests {
-  /// A transition with a transfer, a penalty and a reward, with the tree before it.
-  private func sample() throws -> (StateTransition, MerkleTree, Bank) {
+  /// A transition with a transfer, a penalty and a reward, with the state before it.
+  private func sample() throws -> (StateTransition, StateMap, Bank) {
     var bank = try Bank()
     try bank.ask(0, bank.transfer(0, 1, .tokens(5)))
-    let before = bank.ledger.tree
+    let before = bank.ledger.state
     try bank.block([
       (0, [bank.transfer(0, 1, .tokens(5))]), (2, [bank.doubleSigning(1)]),
       (3, [bank.settle(bank.outcome(1), by: [0, 2, 3])]),
@@ -20,7 +20,7 @@ struct TransitionTests {
 
   private func changed(
     _ one: StateTransition, chain: Digest? = nil, before: Digest? = nil, after: Digest? = nil,
-    changes: [MerkleTree.Change]? = nil, proof: TreeProof? = nil, sum: Int128? = nil
+    changes: [StateMap.Change]? = nil, proof: StateProof? = nil, sum: Int128? = nil
   ) -> StateTransition {
     StateTransition(
       chain: chain ?? one.chain, height: one.height, before: before ?? one.before,
@@ -31,27 +31,27 @@ struct TransitionTests {
   @Test("5.2: a transition is verified against its roots and reproduces the next state")
   func checks() throws {
     let bank = try sample().2
-    var tree = try Bank().ledger.tree
+    var state = try Bank().ledger.state
     for transition in bank.transitions {
       try transition.check(on: bank.chain)
-      try tree.apply(transition, on: bank.chain)
-      #expect(try tree.audit().holdings == 0)
+      try state.apply(transition, on: bank.chain)
+      #expect(try Ledger(state: state).audit().holdings == 0)
       #expect(try StateTransition(decoding: transition.encoded) == transition)
     }
-    #expect(tree.root == bank.ledger.root)
+    #expect(try state.root == bank.ledger.root)
   }
 
   @Test("3.6: each kind of invalid transition is rejected with its reason and changes nothing")
   func refused() throws {
     let (good, before, bank) = try sample()
     let other = SHA256.hash([1])
-    var tree = before
+    var state = before
     func refuse(_ transition: StateTransition, _ expected: (TransitionFault) -> Bool) {
       do throws(TransitionFault) {
-        try tree.apply(transition, on: bank.chain)
+        try state.apply(transition, on: bank.chain)
         Issue.record("the transition was applied")
       } catch { #expect(expected(error), "\(error)") }
-      #expect(tree.root == before.root)
+      #expect((try? state.root) == good.before)
     }
     refuse(changed(good, chain: other)) { if case .otherChain = $0 { true } else { false } }
     refuse(changed(good, before: other)) { if case .stale = $0 { true } else { false } }
@@ -63,39 +63,51 @@ struct TransitionTests {
     // Creates value, with the matching root.
     var account = Account()
     account.balance = .tokens(1_000_000)
-    let key = StateKey.account(Bank.key(5)).digest
-    let minted = try forged(before, .put(key, Record.account(account).encoded), bank)
+    let key = StateKey.account(Bank.key(5)).encoded
+    let minted = try forged(before, .init(key, Record.account(account).encoded), bank)
     refuse(minted) {
       if case .unbalanced(key, _, _) = $0 { true } else { false }
     }
     // An amount beyond the maximum supply makes the record invalid.
     var bytes = Record.account(account).encoded
     for index in 1...8 { bytes[index] = 0xff }
-    refuse(try forged(before, .put(key, bytes), bank)) { $0 == .overflow(key) }
-    refuse(try forged(before, .put(key, [99]), bank)) { $0 == .unreadable(key) }
+    refuse(try forged(before, .init(key, bytes), bank)) { $0 == .overflow(key) }
+    refuse(try forged(before, .init(key, [99]), bank)) { $0 == .unreadable(key) }
   }
 
   /// A transition with this single change, and matching roots and proof.
   private func forged(
-    _ before: MerkleTree, _ change: MerkleTree.Change, _ bank: Bank
+    _ before: StateMap, _ change: StateMap.Change, _ bank: Bank
   ) throws -> StateTransition {
-    var after = before
-    try after.apply([change])
-    let old = try before.value(of: change.key).map { try Record(decoding: $0) }
+    let ((old, after), proof) = try before.proving { state in
+      var next = state
+      try next.apply([change])
+      return try (state.value(of: change.key).map { try Record(decoding: $0) }, next.root)
+    }
     var sum: Int128 = 0
     if case .account(let account)? = old { sum = Int128(account.balance.units) }
-    return StateTransition(
-      chain: bank.chain, height: bank.height, before: before.root, after: after.root,
-      changes: [change], proof: try before.proof(of: [change.key]), sum: sum)
+    return try StateTransition(
+      chain: bank.chain, height: bank.height, before: before.root, after: after,
+      changes: [change], proof: proof, sum: sum)
+  }
+
+  @Test("A transition that deletes a record is verified, wherever the record is in its page")
+  func deletion() throws {
+    let bank = try Bank()
+    var state = bank.ledger.state
+    let keys = (0..<200).map { StateKey.bounty(SHA256.hash([$0])).encoded }
+    try state.apply(keys.map { .init($0, Record.mark(1).encoded) })
+    try state.commit()
+    for key in keys { try forged(state, .init(key, nil), bank).check(on: bank.chain) }
   }
 
   @Test("3.3, 7.4: a history that creates value is rejected, even if its roots are correct")
   func history() throws {
     var bank = try Bank()
-    var trees = [bank.ledger.tree]
+    var states = [bank.ledger.state]
     for _ in 0..<6 {
       try bank.ask(0, bank.transfer(0, 1, 7))
-      trees.append(bank.ledger.tree)
+      states.append(bank.ledger.state)
     }
     func check(_ transitions: [StateTransition]) throws -> Digest {
       var history = bank.history()
@@ -108,11 +120,11 @@ struct TransitionTests {
     for index in 0..<6 {
       var account = Account()
       account.balance = .tokens(2_000)
-      let change = MerkleTree.Change.put(
-        StateKey.account(Bank.key(4)).digest, Record.account(account).encoded)
-      let tree = trees[index]
+      let change = StateMap.Change(
+        StateKey.account(Bank.key(4)).encoded, Record.account(account).encoded)
+      let state = states[index]
       var forged: [StateTransition] = Array(bank.transitions[..<index])
-      forged.append(try self.forged(tree, change, bank).at(SequenceNumber(UInt64(index + 1))))
+      forged.append(try self.forged(state, change, bank).at(SequenceNumber(UInt64(index + 1))))
       #expect(throws: TransitionFault.self) { try check(forged) }
     }
   }
@@ -127,8 +139,8 @@ struct TransitionTests {
       bad[index] ^= draw.integer(in: UInt8(1)...255)
       guard let transition = try? StateTransition(decoding: bad) else { return }
       try expect(transition.encoded == bad)
-      var tree = before
-      let outcome = Result { try tree.apply(transition, on: bank.chain) }
+      var state = before
+      let outcome = Result { try state.apply(transition, on: bank.chain) }
       // The roots don't determine the height, so only a history detects a wrong one.
       if case .success = outcome, transition.height == good.height {
         try expect((try? transition.check(on: bank.chain)) == nil)

@@ -127,6 +127,23 @@ struct NodeTests {
     await #expect(throws: ClientFailure.self) { try await last.value }
   }
 
+  @Test("A checkpoint waits until there is space for its pages")
+  func fullForPages() async throws {
+    var parameters = Parameters()
+    (parameters.checkpointInterval, parameters.window) = (2, 4)
+    let network = try LocalNetwork(1, parameters: parameters)
+    let storage = FaultyStorage(DataFolder("\(network.folder)/r0"))
+    storage.isFullForPages.store(true, ordering: .relaxed)
+    try await network.run(adjusting: { $0.storage = storage }) { client, nodes in
+      for _ in 0..<3 { _ = try await client.submit([1]) }
+      while !nodes[0].status.isDiskFull { try await Task.sleep(for: .milliseconds(10)) }
+      #expect(nodes[0].status.stable == 0)
+      storage.isFullForPages.store(false, ordering: .relaxed)
+      while nodes[0].status.stable < 2 { try await Task.sleep(for: .milliseconds(10)) }
+      #expect(nodes[0].status.votes)
+    }
+  }
+
   @Test("A configuration that can't work is refused before anything happens")
   func impossible() throws {
     let network = try LocalNetwork(1)
@@ -156,7 +173,7 @@ struct NodeTests {
     #expect(File.failure("sync", "journal", ENOSPC) is Diagnostic)
   }
 
-  @Test("A node starts although its states are missing and its archive is damaged")
+  @Test("A node keeps its journal although its state is missing and its archive is damaged")
   func damagedFolder() async throws {
     var parameters = Parameters()
     (parameters.checkpointInterval, parameters.window) = (2, 4)
@@ -167,7 +184,7 @@ struct NodeTests {
         while nodes[3].status.executed.rawValue < 4 * round || nodes[3].status.stable < 2 {
           try await Task.sleep(for: .milliseconds(10))
         }
-        #expect(nodes[3].status.isFollowing || round != 2)
+        #expect(nodes[3].status.votes)
       }
       for name in try File.names(in: "\(network.folder)/r3") where round == 1 {
         let path = "\(network.folder)/r3/\(name)"
@@ -262,21 +279,6 @@ struct NodeTests {
     }
   }
 
-  @Test("A client logs why it waits when all sessions are taken")
-  func sessionsFull() async throws {
-    var parameters = Parameters()
-    parameters.sessionLimit = 1
-    let network = try LocalNetwork(1, parameters: parameters)
-    try await network.run { first, _ in
-      _ = try await first.submit([1])
-      let (messages, log) = AsyncStream<String>.makeStream()
-      let second = try network.client { if $0 == .warning { log.yield($1) } }
-      let call = Task { try await second.submit([2]) }
-      defer { call.cancel() }
-      #expect(await messages.first { _ in true }?.contains("all sessions are taken") == true)
-    }
-  }
-
   @Test("A node logs once where and why it can't reach a member")
   func unreachable() async throws {
     let network = try LocalNetwork(2)
@@ -364,6 +366,7 @@ struct NodeTests {
 /// A disk whose next write can fail or hang.
 private final class FaultyStorage: Storage {
   let hangs = Atomic(false)
+  let isFullForPages = Atomic(false)
   let fault = Mutex<(any Error)?>(nil)
   private let disk: DataFolder
 
@@ -392,14 +395,15 @@ private final class FaultyStorage: Storage {
     try disk.archive(records, until: end)
   }
 
-  func state(at checkpoint: SequenceNumber) throws -> [UInt8] { try disk.state(at: checkpoint) }
+  func page(_ digest: Digest) -> Page? { disk.page(digest) }
 
-  func save(_ state: [UInt8], at checkpoint: SequenceNumber) throws {
-    try disk.save(state, at: checkpoint)
+  func write(_ pages: [Page], deleting deleted: [Digest]) throws {
+    if isFullForPages.load(ordering: .relaxed) { throw DiskFull("the disk is full") }
+    try disk.write(pages, deleting: deleted)
   }
 
-  func deleteStates(before checkpoint: SequenceNumber) throws {
-    try disk.deleteStates(before: checkpoint)
+  func digests(after digest: Digest, limit: Int) -> [Digest] {
+    disk.digests(after: digest, limit: limit)
   }
 }
 

@@ -247,7 +247,7 @@ extension Contracts {
     var contracts = try Contracts(
       rules, genesis: Genesis(),
       network: .init(chain: network.chain, scheme: network.scheme, adjudicator: adjudicator))
-    try contracts.restore(snapshot)
+    contracts.restore(from: state)
     return contracts
   }
 }

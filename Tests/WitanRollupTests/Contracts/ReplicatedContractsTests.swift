@@ -70,7 +70,7 @@ import WitanLedger
     #expect(contracts.root == root)
   }
 
-  @Test func `a replica restored from a snapshot or from chunks continues like the others`() {
+  @Test func `a replica restored from stored pages continues like the others`() {
     property(cases: 12) { draw in
       var rollup = try TestRollup()
       for slot in 1...draw.integer(in: 1...14) {
@@ -78,23 +78,15 @@ import WitanLedger
         if draw.chance(0.7) { try rollup.propose(in: SlotNumber(UInt64(slot - 1)), fees: 1) }
       }
       let contracts = rollup.contracts
-      var (copy, pieced) = (try TestRollup().contracts, try TestRollup().contracts)
-      try copy.restore(contracts.snapshot)
-      let image = contracts.image
-      let pieces = try (0..<image.count).map { index in
-        let piece = try #require(image.chunk(index))
-        #expect(
-          LedgerImage.verifies(
-            piece.bytes, proof: piece.proof, at: index, of: image.count, root: contracts.root))
-        return piece.bytes
-      }
-      try pieced.restore(chunks: pieces)
-      #expect(copy.root == contracts.root && pieced.root == contracts.root)
+      var pages: [Page] = []
+      let root = try contracts.state.save { pages.append($0) }
+      var copy = try TestRollup().contracts
+      copy.restore(from: StateMap(root: root, in: MemoryPages(pages)))
+      #expect(copy.root == contracts.root)
       let next = header(99, at: contracts.clock.time + TestRollup.slotLength)
       rollup.contracts.begin([], in: next)
       copy.begin([], in: next)
-      pieced.begin([], in: next)
-      #expect(copy.root == rollup.contracts.root && pieced.root == rollup.contracts.root)
+      #expect(copy.root == rollup.contracts.root)
     }
   }
 }

@@ -212,7 +212,9 @@ import WitanLedger
       for sender in [0, 600 + Int(byte)] {
         try rollup.perform([.publish([byte])], from: TestRollup.key(sender))
       }
-      return rollup.contracts.snapshot.count
+      var (entries, size) = (rollup.contracts.state.entries(), 0)
+      while let (key, value) = try entries.next() { size += key.count + value.count }
+      return size
     }
     #expect(sizes[15] == sizes[19])
   }

@@ -58,21 +58,23 @@ import WitanLedgerSimulation
     #expect(proposals.contains { $0.body.footprint >= 65_536 })
   }
 
-  @Test func `a false state server swaps chunks`() throws {
+  @Test func `a false state server swaps, omits, repeats and changes pages`() throws {
     var context = try Self.context()
     var attacker = FalseStateServer()
-    var isSwapped = false
-    for index in 0..<UInt32(40) {
-      let chunk = StateChunk(
-        address: .application(index % 2), bytes: [UInt8(index % 2), 7, 7], proof: [.zero])
+    let pages = try (0..<4).map { try #require(Page([0xFF, $0, 7])) }
+    let honest = [[pages[0], pages[1]], [pages[2], pages[3]]]
+    for index in 0..<40 {
+      let chunk = StateChunk(query: .zero, pages: honest[index % 2])
       let message = Message.chunk(try #require(context.seal(.chunk, chunk)))
       attacker.send(message, to: .one(3), &context)
     }
-    for case .chunk(let sent) in Self.messages(context) {
-      guard case .application(let index) = sent.body.address else { continue }
-      if sent.body.bytes == [UInt8(1 - index), 7, 7] { isSwapped = true }
+    let sent = Self.messages(context).compactMap { message -> [Page]? in
+      if case .chunk(let chunk) = message { chunk.body.pages } else { nil }
     }
-    #expect(isSwapped)
+    #expect(sent.count == 40 && sent.indices.allSatisfy { sent[$0] != honest[$0 % 2] })
+    #expect(sent.indices.contains { sent[$0] == honest[1 - $0 % 2] })
+    #expect(sent.contains { $0.count == 1 } && sent.contains { $0.count == 3 })
+    #expect(sent.joined().contains { !pages.contains($0) })
   }
 
   @Test func `a false replier sends results for future sequence numbers`() throws {
@@ -90,7 +92,7 @@ import WitanLedgerSimulation
     #expect(sent.contains(3) && sent.contains { $0 > 3 })
   }
 
-  @Test func `a replayed request is proposed again just before its session expires`() throws {
+  @Test func `a replayed request is proposed again just before it expires`() throws {
     var context = try Self.context(horizon: 8)
     var replayer = Replayer()
     func asked() -> [Request] {
@@ -122,7 +124,7 @@ import WitanLedgerSimulation
     #expect(asked().count == 2)
     #expect(try proposed(at: 12).isEmpty)
     #expect(try proposed(at: 14) == [asked()[1]])
-    // With long sessions it doesn't act as a client.
+    // With a long horizon it doesn't act as a client.
     context = try Self.context()
     replayer = Replayer()
     execute(4, [])

@@ -9,11 +9,12 @@ import WitanLedgerSimulation
 @Suite("Deposits") struct DepositTests {
   private typealias Operation = KeyValueStore.Operation
 
-  private static let write = Operation.put(key: [1], value: [1])
+  private static let write = Operation.put(key: [1], value: [1]).bytes
+  private static let (deposit, withdraw) = (SimulatedStore.deposit, SimulatedStore.withdraw)
 
-  private static func request(_ operations: Operation..., by client: UInt64) -> Request {
+  private static func request(_ operations: [UInt8]..., by client: UInt64) -> Request {
     Request(
-      number: 1, expiry: 100, operations: operations.map(\.bytes),
+      number: 1, expiry: 100, operations: operations,
       signer: SimulatedAuthority(seed: 1).signer(client), chain: .zero)
   }
 
@@ -22,37 +23,37 @@ import WitanLedgerSimulation
   }
 
   @Test func `a client can't write after it withdrew its deposit, until it pays again`() {
-    var store = KeyValueStore(needsDeposit: true)
+    var store = SimulatedStore(needsDeposit: true)
     let header = Self.block().header
     let write = Self.request(Self.write, by: 1)
     #expect(store.admits(write))
-    _ = store.apply(Self.request(.withdraw, by: 1), in: header)
+    _ = store.apply(Self.request(Self.withdraw, by: 1), in: header)
     #expect(!store.admits(write))
     #expect(store.validate(Self.block(write)) != .valid)
-    #expect(store.admits(Self.request(.get(key: [1]), by: 1)))
+    #expect(store.admits(Self.request(Operation.get(key: [1]).bytes, by: 1)))
     #expect(store.admits(Self.request(Self.write, by: 2)))
-    let paying = Self.request(.deposit, Self.write, by: 1)
+    let paying = Self.request(Self.deposit, Self.write, by: 1)
     #expect(store.validate(Self.block(paying)) == .valid)
     _ = store.apply(paying, in: header)
     #expect(store.admits(write))
   }
 
-  @Test func `a snapshot contains the clients without a deposit`() throws {
-    var store = KeyValueStore(needsDeposit: true)
+  @Test func `the state contains the clients without a deposit`() {
+    var store = SimulatedStore(needsDeposit: true)
     for client in 1...3 as ClosedRange<UInt64> {
-      _ = store.apply(Self.request(.withdraw, by: client), in: Self.block().header)
+      _ = store.apply(Self.request(Self.withdraw, by: client), in: Self.block().header)
     }
-    var other = KeyValueStore(needsDeposit: true)
-    try other.restore(store.snapshot)
-    #expect(other.snapshot == store.snapshot)
+    var other = SimulatedStore(needsDeposit: true)
+    other.restore(from: store.state)
+    #expect(other.root == store.root)
     #expect(!other.admits(Self.request(Self.write, by: 2)))
     #expect(other.admits(Self.request(Self.write, by: 4)))
   }
 
   @Test func `a store without deposits ignores withdrawals`() {
-    var store = KeyValueStore()
-    let result = store.apply(Self.request(.withdraw, by: 1), in: Self.block().header)
-    #expect(result == Operation.withdraw.bytes)
+    var store = SimulatedStore()
+    let result = store.apply(Self.request(Self.withdraw, by: 1), in: Self.block().header)
+    #expect(result == Self.withdraw)
     #expect(store.admits(Self.request(Self.write, by: 1)))
   }
 
@@ -65,6 +66,6 @@ import WitanLedgerSimulation
     #expect(flaws.isEmpty)
     let blocks = (1...80).compactMap { story.run.cluster.machines[1].host.decision(at: .init($0)) }
     let operations = blocks.flatMap(\.block.requests).flatMap(\.operations)
-    #expect(operations.contains(Operation.withdraw.bytes))
+    #expect(operations.contains(Self.withdraw))
   }
 }

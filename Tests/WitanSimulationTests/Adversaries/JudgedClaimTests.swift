@@ -24,7 +24,7 @@ import WitanProofs
   private func proved(_ run: Run) throws -> Int {
     let ledger = try #require(run.bestLedger)
     var count = 0
-    var cursor = try ledger.tree.cursor()
+    var cursor = ledger.state.entries()
     while let entry = try cursor.next() {
       if case .claim = try Record(decoding: entry.value) { count += 1 }
     }

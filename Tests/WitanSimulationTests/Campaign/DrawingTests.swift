@@ -29,7 +29,7 @@ import WitanLedgerSimulation
     }
     let features = drawn.flatMap(\.features).reduce(into: [:]) { $0[$1, default: 0.0] += 1 }
     for feature in Feature.allCases {
-      let rare: [Feature: Double] = [.coalition: 0.03, .judgedClaims: 0.005]
+      let rare: [Feature: Double] = [.coalition: 0.03, .judgedClaims: 0.005, .largeState: 0.01]
       let least = rare[feature] ?? min(0.05, feature.usualShare / 2)
       #expect(features[feature, default: 0] / Double(drawn.count) > least, "\(feature)")
     }
@@ -52,9 +52,9 @@ import WitanLedgerSimulation
     #expect(3 * aboutClaims.count > faulty.count)
     // False neighbours need gossip.
     #expect(drawn.allSatisfy { !$0.cast.contains("false-neighbour") || $0.topology == .gossip })
-    // There are enough sessions for all clients.
+    // Often there are fewer sessions than clients.
     let crowded = drawn.filter { $0.features.contains(.shortMemory) }
-    #expect(crowded.allSatisfy { Int($0.sessions) > $0.clients + $0.machines })
+    #expect(crowded.count { $0.sessions < $0.clients } > crowded.count / 4)
     #expect(crowded.contains { $0.blocks > $0.horizon })
     // Some clients pause, and adversaries exploit that.
     #expect(crowded.allSatisfy { $0.clients > 1 })

@@ -42,7 +42,12 @@ import WitanLedgerSimulation
     // Two blocks are pending, and the request in the second is valid only in the first.
     ("clients 2\nbatch 1\ncheckpoint 1\nwindow 2\nhorizon 2", [.requestExpired]),
     // A client that pauses that long needs a new session.
-    ("clients 2\ncheckpoint 2\nwindow 4\nhorizon 16\nblocks 40", [.sessionForgotten]),
+    ("clients 2\ncheckpoint 2\nwindow 4\nhorizon 16\nsessions 1\nblocks 40", [.sessionEvicted]),
+    ("checkpoint 2\nwindow 4\n900ms damage 2", [.stateDamaged, .stateTransfer]),
+    (
+      "entries 200\ncheckpoint 1\nwindow 2\nblocks 30\n0us..1s crash 3\n1s..3s slow-disk 3 200ms",
+      [.longTransfer]
+    ),
   ])
   func `milestones are detected`(text: String, milestones: [Milestone]) throws {
     let trial = try trial(text)
@@ -60,22 +65,11 @@ import WitanLedgerSimulation
   }
 
   @Test func `more clients than sessions cause no violation`() throws {
-    // Two clients get sessions at once. The next block has several new clients, and there is room
-    // for one.
-    let scenario = try Scenario(
-      parsing: "clients 6\nsessions 3\ncheckpoint 1\nwindow 2\n500ms..900ms crash 2,3")
-    var run = try Run(scenario)
-    var isFull = false
-    run.run(
-      until: .seconds(30),
-      onObservations: { observations in
-        for case .replied(let reply) in observations.map(\.event)
-        where reply.body.outcome == .refused(.sessionsFull) {
-          isFull = true
-        }
-      })
-    #expect(isFull && run.isDone)
-    #expect(run.violations == [])
+    let trial = try trial(
+      "clients 6\nsessions 3\ncheckpoint 1\nwindow 2\nhorizon 16\nblocks 40\n500ms..900ms crash 2,3"
+    )
+    #expect(trial.verdict == nil && trial.decided >= 40)
+    #expect(trial.reached.contains(.sessionEvicted))
   }
 
   @Test func `a trial ends at the violation that it seeks`() throws {

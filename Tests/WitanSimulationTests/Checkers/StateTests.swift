@@ -38,8 +38,7 @@ import WitanCrypto
     #expect(recording.findings(after: [(1, .installed(summary))]) == [])
     let other = CheckpointSummary(
       sequence: summary.sequence, lastBlock: summary.lastBlock, timestamp: summary.timestamp,
-      applicationRoot: .zero, applicationChunks: 1, sessionsRoot: summary.sessionsRoot,
-      sessionChunks: 1, epoch: 0, members: summary.members)
+      applicationRoot: .zero, systemRoot: summary.systemRoot, epoch: 0, members: summary.members)
     #expect(recording.findings(after: [(1, .installed(other))]).map(\.kind) == [.state])
   }
 

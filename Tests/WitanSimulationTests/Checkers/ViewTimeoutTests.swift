@@ -35,8 +35,9 @@ struct ViewTimeoutTests {
       cluster.run(for: .milliseconds(137 + round % 50))
     }
     cluster.run(for: .seconds(5))
-    #expect(Self.blame(in: &cluster).isEmpty)
-    #expect(cluster.applications.map(\.count) == [180, 180, 180, 180])
+    let observations = cluster.takeObservations()
+    #expect(Self.blame(in: observations).isEmpty)
+    #expect(observations.executedRequests == [180, 180, 180, 180])
   }
 
   // Red if requests that weren't forwarded count against the leader.
@@ -52,8 +53,9 @@ struct ViewTimeoutTests {
       cluster.send(request, to: [1, 2, 3])
     }
     cluster.run(for: .seconds(5))
-    #expect(Self.blame(in: &cluster).isEmpty)
-    #expect(cluster.applications.allSatisfy { $0.count == 3_000 })
+    let observations = cluster.takeObservations()
+    #expect(Self.blame(in: observations).isEmpty)
+    #expect(observations.executedRequests.allSatisfy { $0 == 3_000 })
   }
 
   // Red if requests that wait behind others count against the leader.
@@ -67,8 +69,9 @@ struct ViewTimeoutTests {
     cluster.watch = [.reports]
     for round in 0..<800 { cluster.submit(.put(key: [1], value: [UInt8(round & 255)])) }
     cluster.run(for: .seconds(10))
-    #expect(Self.blame(in: &cluster).isEmpty)
-    #expect(cluster.applications.map(\.count) == [800, 800, 800, 800])
+    let observations = cluster.takeObservations()
+    #expect(Self.blame(in: observations).isEmpty)
+    #expect(observations.executedRequests == [800, 800, 800, 800])
   }
 
   // Red if the limit ignores the size of requests.
@@ -82,13 +85,14 @@ struct ViewTimeoutTests {
     let value = [UInt8](repeating: 1, count: 600)
     for _ in 0..<800 { cluster.submit(.put(key: [1], value: value)) }
     cluster.run(for: .seconds(10))
-    #expect(Self.blame(in: &cluster).isEmpty)
-    #expect(cluster.applications.map(\.count) == [800, 800, 800, 800])
+    let observations = cluster.takeObservations()
+    #expect(Self.blame(in: observations).isEmpty)
+    #expect(observations.executedRequests == [800, 800, 800, 800])
   }
 
   /// The reasons for suspicions, except for joining others.
-  private static func blame(in cluster: inout Cluster) -> [Suspicion] {
-    cluster.takeObservations().compactMap {
+  private static func blame(in observations: [Observation]) -> [Suspicion] {
+    observations.compactMap {
       if case .report(.suspected(_, _, let suspicion)) = $0.event, suspicion != .joined {
         suspicion
       } else {

@@ -16,8 +16,8 @@ import WitanSimulation
     return try Cluster(configuration)
   }
 
-  private static func finished(_ cluster: inout Cluster) -> [Cluster.Finished] {
-    cluster.takeObservations().compactMap {
+  private static func finished(_ observations: [Observation]) -> [Cluster.Finished] {
+    observations.compactMap {
       if case .finished(let finished) = $0.event { finished } else { nil }
     }
   }
@@ -30,10 +30,11 @@ import WitanSimulation
     var cluster = try Self.cluster(clients: 1)
     cluster.startClient(0, Load(.closedLoop(pause: .fixed(50_000)), limit: 5))
     cluster.run(for: .seconds(20))
-    let finished = Self.finished(&cluster)
+    let observations = cluster.takeObservations()
+    let finished = Self.finished(observations)
     #expect(finished.map(\.tag) == [1, 2, 3, 4, 5])
     #expect(Self.ran(finished) == 5)
-    #expect(cluster.applications.map(\.count) == [5, 5, 5, 5])
+    #expect(observations.executedRequests == [5, 5, 5, 5])
   }
 
   @Test func `an open loop sends requests without waiting for answers`() throws {
@@ -41,17 +42,17 @@ import WitanSimulation
     cluster.partition([[0, 1], [2, 3]])
     cluster.startClient(0, Load(.openLoop(gap: .fixed(100_000)), limit: 20))
     cluster.run(for: .seconds(3))
-    #expect(Self.finished(&cluster).isEmpty)
+    #expect(Self.finished(cluster.takeObservations()).isEmpty)
     cluster.heal()
     cluster.run(for: .seconds(60))
-    #expect(Self.ran(Self.finished(&cluster)) == 20)
+    #expect(Self.ran(Self.finished(cluster.takeObservations())) == 20)
   }
 
   @Test func `a burst sends several requests at once`() throws {
     var cluster = try Self.cluster(clients: 1)
     cluster.startClient(0, Load(.bursts(size: .fixed(6), gap: .fixed(500_000)), limit: 15))
     cluster.run(for: .seconds(20))
-    #expect(Self.ran(Self.finished(&cluster)) == 15)
+    #expect(Self.ran(Self.finished(cluster.takeObservations())) == 15)
   }
 
   @Test func `sessions get correct answers despite loss and false replies`() throws {
@@ -61,7 +62,7 @@ import WitanSimulation
       cluster.startClient(client, Load(.closedLoop(pause: .exponential(mean: 20_000)), limit: 4))
     }
     cluster.run(for: .seconds(120))
-    let finished = Self.finished(&cluster)
+    let finished = Self.finished(cluster.takeObservations())
     #expect(Self.ran(finished) == 32)
     for one in finished {
       guard case .executed(let result, _) = one.completion else { continue }
@@ -76,11 +77,12 @@ import WitanSimulation
     cluster.startClient(0, Load(.closedLoop(pause: .fixed(100_000)), limit: 5))
     // Longer than the replicas' view time-out on this network.
     cluster.run(for: .milliseconds(1_250))
-    #expect(Self.ran(Self.finished(&cluster).filter { $0.client == 0 }) == 5)
+    let observations = cluster.takeObservations()
+    #expect(Self.ran(Self.finished(observations).filter { $0.client == 0 }) == 5)
     #expect(Set(cluster.replicas.map(\.view)) == [0])
     switch behaviour {
-    case .signsBadly: #expect(cluster.applications.map(\.count) == [5, 5, 5, 5])
-    case .equivocates, .floods: #expect(cluster.applications.allSatisfy { $0.count > 10 })
+    case .signsBadly: #expect(observations.executedRequests == [5, 5, 5, 5])
+    case .equivocates, .floods: #expect(observations.executedRequests.allSatisfy { $0 > 10 })
     }
   }
 }

@@ -29,7 +29,7 @@ import WitanSimulation
   @Test func `all ledgers are balanced, and follow from the genesis by their transitions`() throws {
     let run = try run()
     let ledger = try #require(run.bestLedger)
-    #expect(try ledger.tree.audit().holdings == 0)
+    #expect(try ledger.audit().holdings == 0)
     let earned = try ledger.validators().map(\.earned)
     #expect(earned.allSatisfy { $0 > 0 })
     #expect(

@@ -56,23 +56,25 @@ import WitanLedgerSimulation
     #expect(found == [5, 2])
   }
 
-  @Test func `a saved state survives a crash`() {
+  @Test func `a crash preserves saved pages and any part of those in progress`() throws {
+    let (first, second) = (SimulatedStore(entries: 1).state, SimulatedStore(entries: 40).state)
     var disk = Disk()
-    for sequence in [2, 4] as [SequenceNumber] {
-      disk.save(.init(KeyValueStore()), at: sequence)
-      #expect(disk.finishSaving() == sequence && disk.finishSaving() == nil)
-    }
-    disk.deleteStates(before: 4)
-    #expect(disk.states.map(\.sequence) == [4])
-    var found: Set<[SequenceNumber]> = []
+    disk.job = StateJob(.save([first], kept: nil))
+    #expect(disk.finishJob() != nil && disk.finishJob() == nil)
+    let before = Set(disk.worker.store.digests())
+    disk.job = StateJob(.save([second], kept: nil))
+    var finished = disk
+    _ = finished.finishJob()
+    let after = Set(finished.worker.store.digests())
+    var found: Set<Set<Digest>> = []
     for seed in 0..<20 as Range<UInt64> {
       var disk = disk
-      disk.save(.init(KeyValueStore()), at: 6)
       var draw = Draw(seed: seed)
       disk.losePower(&draw)
-      found.insert(disk.states.map(\.sequence))
+      found.insert(Set(disk.worker.store.digests()))
     }
-    #expect(found == [[4], [4, 6]])
+    #expect(!before.isEmpty && found.contains(before) && found.contains(after) && found.count > 2)
+    #expect(found.allSatisfy { $0.isSuperset(of: before) && $0.isSubset(of: after) })
   }
 
   @Test func `a machine with a slow disk restarts after a crash`() throws {

@@ -58,6 +58,7 @@ import WitanText
       batch 4
       horizon 64
       sessions 12
+      entries 300
       view-timeout 1s
       limit 90s
       seed 77
@@ -77,6 +78,7 @@ import WitanText
       1s..2s full-disk 1
       1s.. slow-disk 1 5ms
       4s flip 9
+      4s damage 1,2
       1s..2s cut-clients 0,1
       2s restart-clients
       3s reconfigure 0 1 2 7:2

@@ -72,7 +72,7 @@ struct CertifiedReadTests {
     let empty = AnswerBody.Certification(certificate: own.certificate, proof: [])
     let malformed = AnswerBody.Certification(certificate: own.certificate, proof: [1])
     #expect(refusal(right) == nil)
-    #expect(refusal(other.body.outcome, proof) == fault(.irrelevant("the entry before")))
+    #expect(refusal(other.body.outcome, proof) == fault(.otherAnswer))
     #expect(refusal(other.body.outcome, own) == fault(.otherAnswer))
     #expect(refusal(absent, own) == fault(.otherAnswer))
     #expect(refusal(.result([]), empty) == fault(.noProof))
@@ -118,7 +118,7 @@ struct CertifiedReadTests {
     }
     // A new certificate doesn't make an old proof valid.
     let mixed = AnswerBody.Certification(certificate: new.certificate, proof: old.proof)
-    #expect(throws: fault(.foreignChunk(0))) {
+    #expect(throws: fault(.incomplete)) {
       try read(cluster.answer(to: late, four, at: 8, by: 3, certification: mixed), late)
     }
     #expect(throws: LightClient.Fault.self) {

@@ -57,42 +57,37 @@ struct CatchingUpTests {
       })
     let cluster = try ManualCluster()
     var transfer = StateTransfer()
-    let summary = cluster.summary(at: 4, chunks: 2, sessionChunks: 0)
-    transfer.begin(cluster.certificate(summary), from: 40)
-    var now: Micros = 0
-    while !transfer.isComplete, now < .seconds(2) {
-      let asked = transfer.nextQuestions(
-        peers: StateTransfer.Peer.all(of: members), now: now, timeout: .milliseconds(100))
-      for (address, peer) in asked where weights[Int(peer.rawValue)] > 1 {
-        transfer.settle(address, at: now)
+    transfer.begin(cluster.certificate(cluster.summary(at: 4)), chunks: 2, from: 40)
+    var (now, arrived): (Micros, Int) = (0, 0)
+    while arrived < 2, now < .seconds(2) {
+      let peers = StateTransfer.Peer.all(of: members)
+      for (query, peer) in transfer.ask(peers, at: now, timeout: .milliseconds(100))
+      where weights[Int(peer.rawValue)] > 1 && transfer.answer(query, from: peer, at: now) {
+        arrived += 1
       }
       now = now + .milliseconds(10)
     }
-    #expect(transfer.isComplete)
+    #expect(arrived == 2)
   }
 
   // Red if silent members are asked as often as others.
   @Test("A member that serves no state delays few chunks")
   func silentServer() throws {
     let cluster = try ManualCluster()
-    let summary = cluster.summary(at: 4, chunks: 400, sessionChunks: 0)
     var transfer = StateTransfer()
-    transfer.begin(cluster.certificate(summary), from: 0)
-    var now: Micros = 0
-    var unanswered = 0
-    while !transfer.isComplete, now < .seconds(60) {
-      for (address, peer) in transfer.nextQuestions(
-        peers: [0, 1, 3], now: now, timeout: .milliseconds(100))
-      {
+    transfer.begin(cluster.certificate(cluster.summary(at: 4)), chunks: 400, from: 0)
+    var (now, arrived, unanswered): (Micros, Int, Int) = (0, 0, 0)
+    while arrived < 400, now < .seconds(60) {
+      for (query, peer) in transfer.ask([0, 1, 3], at: now, timeout: .milliseconds(100)) {
         if peer == 3 {
           unanswered += 1
-        } else {
-          transfer.settle(address, at: now + .milliseconds(1))
+        } else if transfer.answer(query, from: peer, at: now + .milliseconds(1)) {
+          arrived += 1
         }
       }
       now = now + .milliseconds(1)
     }
-    #expect(transfer.isComplete)
+    #expect(arrived == 400)
     #expect(unanswered > 0 && unanswered < 400 / 16)
     #expect(now < .seconds(3))
   }

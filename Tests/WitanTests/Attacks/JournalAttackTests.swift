@@ -43,7 +43,7 @@ struct JournalAttackTests {
     var cluster = try ManualCluster()
     try cluster.execute(1...3)
     cluster.delivers = { $0.to != 3 || kind != .prepare || $0.kind != .prepare }
-    cluster.nodes[3].savesSlowly = true
+    cluster.nodes[3].worksSlowly = true
     try cluster.execute(4)
     var host = cluster.nodes[3].host
     if kind == .prepare {
@@ -54,7 +54,8 @@ struct JournalAttackTests {
         .message(try host.verifier.verify(#require(cluster.last(.prepare, by: 1)))),
         at: cluster.moment)
     } else {
-      host.handle(.saved(4), at: cluster.moment)
+      let saved = cluster.work(at: 3)
+      host.handle(try #require(saved), at: cluster.moment)
     }
     let query = Query(
       number: 1, mode: .certified(since: 0), content: [1], signer: cluster.client(0),
@@ -117,11 +118,11 @@ struct JournalAttackTests {
     #expect(try cluster.ask(query, at: 4)?.body.outcome == .result([1]))
   }
 
-  /// A request ran at 1, and its session is gone in the state that r3 fetches. If r3 called it
-  /// expired at 20, its client would sign it again.
+  /// A request ran at 1, and its session is gone in the state that r3 fetches. Until that
+  /// state is installed, r3 answers from its own.
   @Test("A refusal names the state that it comes from", arguments: [true, false])
-  func refusalWhileInstalling(isSaved: Bool) throws {
-    var cluster = try ManualCluster { $0.sessionHorizon = 64 }
+  func refusalWhileInstalling(isInstalled: Bool) throws {
+    var cluster = try ManualCluster { ($0.sessionHorizon, $0.sessionLimit) = (64, 1) }
     let request = try cluster.submit(cluster.request(1, by: 9, expiry: 16))
     for number in UInt64(2)...80 {
       if number == 21 { cluster.delivers = { $0.to != 3 && $0.from != 3 } }
@@ -129,14 +130,17 @@ struct JournalAttackTests {
       try cluster.submit(cluster.request(number, expiry: SequenceNumber(number + 10)), to: [0])
       cluster.run()
     }
-    cluster.nodes[3].savesSlowly = true
+    cluster.nodes[3].worksSlowly = true
     cluster.delivers = { _ in true }
-    cluster.elapse { !$0.nodes[3].saving.isEmpty }
-    if isSaved { cluster.finishSaving(at: 3) }
+    cluster.elapse { $0.nodes[3].job != nil }
+    while isInstalled, cluster.nodes[3].job != nil {
+      cluster.finishJob(at: 3)
+      cluster.run()
+    }
     try cluster.submit(request, to: [3])
     let reply = try #require(cluster.nodes[3].replies.last)
-    #expect(reply.body.outcome == .refused(isSaved ? .expired : .notServing))
-    #expect(reply.statement.sequence == (isSaved ? 80 : 20))
+    #expect(reply.body.outcome == (isInstalled ? .refused(.forgotten) : .result([])))
+    #expect(reply.statement.sequence == (isInstalled ? 80 : 1))
   }
 
   /// The leader fills every slot but the first, so that no block is validated.

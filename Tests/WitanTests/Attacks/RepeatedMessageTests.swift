@@ -46,7 +46,8 @@ struct RepeatedMessageTests {
   private func piecesOfState(
     from correct: [Int], at sequence: SequenceNumber, in cluster: inout ManualCluster
   ) throws -> [Int: Message] {
-    let query = StateQuery(chunk: .sessions(0), knownEpoch: 0)
+    let root = try #require(cluster[correct[0]].stableCheckpoint).summary.systemRoot
+    let query = StateQuery(pages: [root], knownEpoch: 0)
     for index in correct {
       cluster.send(.fetchState(cluster.seal(.fetchState, query, at: sequence, by: 0)), to: index)
     }
@@ -82,9 +83,10 @@ struct RepeatedMessageTests {
       cluster.cooperate(as: 3)
     }
     for _ in 0..<5 { try ask() }
+    let root = try #require(cluster[2].stableCheckpoint).summary.systemRoot
     cluster.send(
       .fetchState(
-        cluster.seal(.fetchState, StateQuery(chunk: .sessions(0), knownEpoch: 0), at: 4, by: 3)),
+        cluster.seal(.fetchState, StateQuery(pages: [root], knownEpoch: 0), at: 4, by: 3)),
       to: 2)
     let piece = try #require(cluster.last(.chunk, by: 2))
     cluster.delivers = { $0.to != 2 && $0.from != 2 }

@@ -203,7 +203,7 @@ import WitanCrypto
     for epoch in [2, 3, Epoch(.max)] {
       let summary = CheckpointSummary(
         sequence: 1, lastBlock: right.lastBlock, timestamp: 0, applicationRoot: .zero,
-        applicationChunks: 0, sessionsRoot: .zero, sessionChunks: 1, epoch: epoch,
+        systemRoot: .zero, epoch: epoch,
         members: right.members)
       let certificate = network.certificate(summary)
       #expect(network.verifier.fault(of: certificate) == .mismatch("the next epoch"))

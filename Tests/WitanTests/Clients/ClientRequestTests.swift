@@ -16,7 +16,7 @@ struct ClientRequestTests {
     let request = try #require(client.request)
     #expect(request.number == 1)
     #expect(request.operations == [[1]])
-    #expect(request.expiry.rawValue == 1_000 + 65_536 / 4)
+    #expect(request.expiry.rawValue == 1_000 + 65_536 - 128)
   }
 
   @Test("An idle session asks for the sequence again")
@@ -38,7 +38,7 @@ struct ClientRequestTests {
     client.receive(.refused(.expired), to: void, at: 500, from: [0])
     client.receive(.refused(.expired), to: void, at: 510, from: [1])
     let expiry = try #require(client.request?.expiry.rawValue)
-    let believed = expiry - 65_536 / 4
+    let believed = expiry - (65_536 - 128)
     #expect(believed == 500 || believed == 510)
   }
 
@@ -207,10 +207,10 @@ struct ClientRequestTests {
     #expect(client.finished[1] == .executed([7], at: 20_000))
   }
 
-  @Test("A request isn't signed again if its session may be forgotten")
+  @Test("A request isn't signed again if its session was evicted")
   func forgotten() throws {
     var client = try ClientHarness.submitting(after: 100)
-    client.receive(.refused(.expired), to: client.request, at: 65_638, from: [0, 1])
+    client.receive(.refused(.forgotten), to: client.request, at: 400, from: [0, 1])
     #expect(client.finished[1] == .unknown)
     client.handle(.submit(tag: 2, operations: [[1]]))
     #expect(client.request?.number == 3, "the number isn't used again")

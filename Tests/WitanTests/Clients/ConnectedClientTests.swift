@@ -10,9 +10,9 @@ struct ConnectedClientTests {
 
   private func get(_ key: UInt8) -> [UInt8] { KeyValueStore.Operation.get(key: [key]).bytes }
 
-  private func counts(_ client: ConnectedClient) -> Set<Int> {
-    let running = client.cluster.nodes.filter(\.isUp)
-    return Set(running.map { Int($0.host.application.count) })
+  private func counts(_ client: ConnectedClient) -> Set<Int?> {
+    let cluster = client.cluster
+    return Set(cluster.correct.filter { cluster.nodes[$0].isUp }.map(cluster.requestCount))
   }
 
   @Test("Each submission is executed once and completes once")
@@ -107,19 +107,41 @@ struct ConnectedClientTests {
     _ = try client.wait(for: 1)
     client.losesRequests = true
     try client.handle(.submit(tag: 2, operations: put(2, 2)))
-    for number in UInt64(1)...8 {
+    for number in UInt64(1)...12 {
       try client.cluster.submit(
         client.cluster.request(number, by: 1, expiry: SequenceNumber(number + 8)))
       try client.run(for: .milliseconds(60))
     }
-    #expect(client.cluster.haveExecuted(9))
+    #expect(client.cluster.haveExecuted(13))
     client.losesRequests = false
     guard case .executed([], _)? = try client.wait(for: 2) else {
       Issue.record("\(String(describing: client.completions[2]))")
       return
     }
     try client.run(for: .seconds(1))
-    #expect(counts(client) == [10])
+    #expect(counts(client) == [14])
+  }
+
+  // Red if a client's requests expire below the floor that other clients' requests have raised.
+  @Test("A client is served as a newcomer to a full table, and again after its eviction")
+  func eviction() throws {
+    var client = try ConnectedClient {
+      ($0.checkpointInterval, $0.window, $0.sessionHorizon, $0.sessionLimit) = (2, 4, 100, 1)
+    }
+    for tag in UInt64(1)...2 {
+      // Other clients use the latest possible expiry.
+      for _ in 0..<12 {
+        let next = client.cluster[0].executed.next
+        try client.cluster.submit(
+          client.cluster.request(1, by: 100 + next.rawValue, expiry: next.advanced(by: 100)))
+        client.cluster.run()
+      }
+      try client.run(for: .seconds(60))
+      try client.handle(.submit(tag: tag, operations: put(2, UInt8(tag))))
+      #expect(
+        try client.wait(for: tag) == .executed(tag == 1 ? [] : [1], at: SequenceNumber(13 * tag)))
+    }
+    #expect(counts(client) == [26])
   }
 
   @Test("A client that knows only the genesis follows the members through epochs")

@@ -76,7 +76,28 @@ extension ManualCluster {
     }.map(\.outcome)
   }
 
-  func sessions(of index: Int) -> SessionList { nodes[index].host.engine.sessions.sessions }
+  /// The root of a replica's present sessions.
+  func sessions(of index: Int) throws -> Digest {
+    try nodes[index].host.engine.sessions.state.root
+  }
+
+  /// The number of requests in the history of a replica's application, also in a fetched state. Nil
+  /// if the executed blocks don't lead to that history.
+  func requestCount(at index: Int) -> Int? {
+    var blocks: [SequenceNumber: [Request]] = [:]
+    for case .executed(let execution) in nodes.flatMap(\.reports) {
+      blocks[execution.sequence] = execution.requests
+    }
+    var histories = [Digest.zero]
+    for request in blocks.sorted(by: { $0.key < $1.key }).flatMap(\.value) {
+      histories.append(SHA256.hash(histories[histories.count - 1].bytes + request.digest.bytes))
+    }
+    return histories.firstIndex(of: nodes[index].host.application.history)
+  }
+
+  func hasReportedDamage(_ index: Int) -> Bool {
+    nodes[index].reports.contains { if case .damaged = $0 { true } else { false } }
+  }
 
   /// Whether all running members have executed the same blocks.
   var isConsistent: Bool {

@@ -7,7 +7,7 @@ extension ManualCluster {
   mutating func crash(_ index: Int) {
     nodes[index].isUp = false
     nodes[index].actionsLeft = nil
-    nodes[index].saving = []
+    nodes[index].job = nil
   }
 
   /// Starts a replica from its disk, or from a trusted checkpoint.
@@ -15,9 +15,10 @@ extension ManualCluster {
     _ index: Int, from checkpoint: TrustedCheckpoint? = nil, hasLostVotes: Bool = false
   ) throws {
     let node = nodes[index]
+    (nodes[index].worker, nodes[index].job) = (StateWorker(node.worker.store), nil)
     nodes[index].host = try host(
       node.id, node.signer, from: checkpoint, journal: node.records, hasLostVotes: hasLostVotes,
-      states: node.states)
+      pages: nodes[index].worker.pages)
     nodes[index].isUp = true
     nodes[index].actionsLeft = nil
     nodes[index].latest = []
@@ -28,7 +29,7 @@ extension ManualCluster {
   /// Starts a replica that has lost its disk. Messages from before don't arrive any more.
   mutating func restartWithoutDisk(_ index: Int) throws {
     crash(index)
-    (nodes[index].records, nodes[index].states) = ([], [:])
+    (nodes[index].records, nodes[index].worker) = ([], StateWorker(RecordedPages()))
     inFlight.removeAll { $0.to == index }
     try restart(index, hasLostVotes: true)
   }
@@ -57,19 +58,13 @@ extension ManualCluster {
     return left >= count
   }
 
-  /// Completes the oldest save that is under way.
-  mutating func finishSaving(at index: Int) {
-    guard !nodes[index].saving.isEmpty else { return }
-    let (sequence, state) = nodes[index].saving.removeFirst()
-    nodes[index].states[sequence] = state
-    handle(.saved(sequence), at: index)
-  }
-
   /// Replaces a replica's state, as a faulty disk or application would.
   mutating func replaceState(
     of index: Int, by state: KeyValueStore = KeyValueStore(), at sequence: SequenceNumber
   ) {
-    nodes[index].host.hosted = HostedApplication(state, at: sequence)
+    nodes[index].host.hosted = HostedApplication(state)
+    nodes[index].host.hosted.executed = sequence
+    nodes[index].host.read(from: nodes[index].worker.pages)
   }
 
   /// A cluster where the state of r3 is damaged after the second block. It finds out after `last`
@@ -123,6 +118,7 @@ extension ManualCluster {
     cluster.nodes[index].sent = kept.map { node.sent[$0] }
     cluster.nodes[index].recordsWhenSent = kept.map { _ in 0 }
     cluster.nodes[index].records = Array(node.records.prefix(count))
+    cluster.nodes[index].worker.store.undelete()
     try cluster.restart(index)
     return cluster
   }

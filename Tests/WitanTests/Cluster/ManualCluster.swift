@@ -1,3 +1,4 @@
+import Testing
 import WitanCrypto
 
 @testable import Witan
@@ -21,9 +22,7 @@ struct ManualCluster: MessageForger {
     var signer: Signer
     var host: Host<KeyValueStore>
     var records: [Journal.Record] = []
-    var states: [SequenceNumber: KeyValueStore] = [:]
-    /// The arguments of `deleteStates`. The states are kept, for restarts from earlier records.
-    var released: [SequenceNumber] = []
+    var worker = StateWorker(RecordedPages())
     var reports: [Report] = []
     var replies: [Reply] = []
     var answers: [Answer] = []
@@ -39,9 +38,9 @@ struct ManualCluster: MessageForger {
     var actionsLeft: Int?
     /// The action before which it crashed.
     var prevented: HostAction?
-    /// Whether a save lasts until `finishSaving`.
-    var savesSlowly = false
-    var saving: [(sequence: SequenceNumber, state: KeyValueStore?)] = []
+    /// Whether a job of the worker lasts until `finishJob`.
+    var worksSlowly = false
+    var job: StateJob?
 
     var replica: Replica {
       get { host.engine.replica }
@@ -106,12 +105,12 @@ struct ManualCluster: MessageForger {
   func host(
     _ id: ReplicaID, _ signer: Signer, from checkpoint: TrustedCheckpoint? = nil,
     journal: [Journal.Record] = [], hasLostVotes: Bool = false,
-    states: [SequenceNumber: KeyValueStore] = [:]
+    pages: any PageSource = MemoryPages()
   ) throws -> Host<KeyValueStore> {
     var host = try Host(
       genesis: genesis, from: checkpoint, identity: id, signer: signer, scheme: scheme,
-      journal: journal, hasLostVotes: hasLostVotes, at: moment
-    ) { sequence in sequence.flatMap { states[$0] } ?? KeyValueStore() }
+      journal: journal, hasLostVotes: hasLostVotes, pages: pages, at: moment,
+      application: KeyValueStore())
     host.delegated = .all
     return host
   }
@@ -256,15 +255,13 @@ struct ManualCluster: MessageForger {
     case .write(let records): write(nodes[index].records + records, at: index)
     case .rewrite(let records): write(records, at: index)
     case .archive: nodes[index].host.handle(.archived, at: moment)
-    case .save(let sequence):
-      let state = nodes[index].host.state(at: sequence)
-      if nodes[index].savesSlowly {
-        nodes[index].saving.append((sequence, state))
-      } else {
-        nodes[index].states[sequence] = state
-        nodes[index].host.handle(.saved(sequence), at: moment)
+    case .work(let job):
+      if nodes[index].job != nil { Issue.record("r\(index) has two jobs at once") }
+      nodes[index].job = job
+      if !nodes[index].worksSlowly, let event = work(at: index) {
+        nodes[index].host.handle(event, at: moment)
       }
-    case .deleteStates(let sequence): nodes[index].released.append(sequence)
+    case .read(let request): nodes[index].host.handle(request.read(), at: moment)
     case .send(let message, let receiver): send(message, from: index, to: receiver)
     case .reply(let reply): nodes[index].replies.append(reply)
     case .answer(let answer): nodes[index].answers.append(answer)

@@ -110,7 +110,7 @@ import WitanDraw
       {
         .checkpoint(
           CheckpointRecord(
-            summary: $0.checkpointCertificate().summary, sessions: $0.sessionChanges(),
+            summary: $0.checkpointCertificate().summary,
             nextMembers: $0.chance(0.5) ? $0.membership() : nil))
       },
       { .stable($0.checkpointCertificate()) },

@@ -1,6 +1,7 @@
 import Foundation
 import Testing
 import Witan
+import WitanCrypto
 
 /// The example node in Embedding.md, and the application in README.md.
 @Suite struct EmbeddingTests {
@@ -50,13 +51,24 @@ import Witan
     #expect(network.crashes > 12)
   }
 
-  @Test("A node refuses to start with a state that differs from its journal")
-  func otherState() throws {
-    var network = try NodeNetwork(1)
+  @Test("A node that has lost its pages fetches them from the others")
+  func lostPages() throws {
+    var network = try NodeNetwork(4)
     for number: UInt8 in 1...4 { _ = try network.write(number) }
-    network.machines[0].corruptStates()
-    network.machines[0].writesLeft = 0
-    #expect(throws: Host<Guestbook>.Failure.self) { try network.write(5) }
+    network.machines[3].stored = MemoryPages()
+    network.machines[3].writesLeft = 0
+    #expect(try network.write(5) == Array(repeating: [1, 2, 3, 4, 5], count: 4))
+    #expect(network.crashes == 1)
+  }
+
+  @Test("A host refuses to start with a first state that differs from its genesis")
+  func otherState() throws {
+    let signer = SimulatedAuthority(seed: 1).signer(0)
+    #expect(throws: Witan.Host<Guestbook>.Failure.otherState) {
+      try Witan.Host(
+        genesis: Guestbook.genesis([signer.publicKey]), identity: 0, signer: signer,
+        at: Moment(uptime: 0, timeOfDay: 0), application: Guestbook(text: [1]))
+    }
   }
 
   @Test("Nodes with different uptimes agree without a view change")

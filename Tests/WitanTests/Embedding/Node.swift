@@ -46,12 +46,9 @@ protocol Environment {
   /// Appends records to the archive, which keeps them until this time of day.
   func archive(_ records: [[UInt8]], until end: Micros) throws
 
-  /// Reads the saved state of a checkpoint.
-  func state(at checkpoint: SequenceNumber) throws -> [UInt8]
-  /// Saves the state of a checkpoint.
-  func save(_ state: [UInt8], at checkpoint: SequenceNumber) throws
-  /// Deletes the states of earlier checkpoints.
-  func deleteStates(before checkpoint: SequenceNumber) throws
+  associatedtype Pages: PageStore
+  /// The pages of the state: a table from digests to bytes.
+  var pages: Pages { get }
 
   /// Sends a frame to a replica, or to all others if `nil`. The frame may be lost.
   func send(_ frame: [UInt8], to replica: ReplicaID?)
@@ -65,17 +62,18 @@ protocol Environment {
 struct Node<World: Environment> {
   private(set) var host: Host<Guestbook>
   private let world: World
+  /// Saves checkpoints, deletes old pages and stores fetched ones.
+  private var worker: StateWorker<World.Pages>
   /// The connections of each client.
   private var connections: [PublicKey: Set<UInt64>] = [:]
 
   init(genesis: Genesis, id: ReplicaID, signer: Signer, in world: World) throws {
     self.world = world
+    worker = StateWorker(world.pages, cacheBytes: 64 << 20)
     let journal = try world.journal().map { try Journal.Record(decoding: $0) }
     host = try Host(
-      genesis: genesis, identity: id, signer: signer, journal: journal, at: world.now
-    ) { checkpoint in
-      try checkpoint.map { Guestbook(text: try world.state(at: $0)) } ?? Guestbook()
-    }
+      genesis: genesis, identity: id, signer: signer, journal: journal, pages: worker.pages,
+      at: world.now, application: Guestbook())
     try performActions()
   }
 
@@ -101,12 +99,8 @@ struct Node<World: Environment> {
     case .archive(let records, let end):
       try world.archive(records.map(\.encoded), until: end)
       return .archived
-    case .save(let checkpoint):
-      if let state = host.state(at: checkpoint) {
-        try world.save(state.snapshot, at: checkpoint)
-      }
-      return .saved(checkpoint)
-    case .deleteStates(let checkpoint): try world.deleteStates(before: checkpoint)
+    case .work(let job): return .worked(try worker.perform(job))
+    case .read(let request): return request.read()
     case .send(let message, let replica): world.send(message.encoded, to: replica)
     case .reply(let reply): send(reply.encoded, to: reply.body.client)
     case .answer(let answer): send(answer.encoded, to: answer.body.client)

@@ -22,7 +22,7 @@ final class MemoryMachine: Environment {
 
   private var records: [[UInt8]] = []
   private(set) var archived = 0
-  private var states: [SequenceNumber: [UInt8]] = [:]
+  var stored = MemoryPages()
 
   init(_ id: ReplicaID, age: Micros) {
     self.id = id
@@ -61,19 +61,28 @@ final class MemoryMachine: Environment {
     archived += records.count
   }
 
-  func state(at checkpoint: SequenceNumber) throws -> [UInt8] { try #require(states[checkpoint]) }
+  /// The tests use a machine on one thread.
+  struct Pages: PageStore, @unchecked Sendable {
+    let machine: MemoryMachine
 
-  func save(_ state: [UInt8], at checkpoint: SequenceNumber) throws {
-    try write()
-    states[checkpoint] = state
+    func page(_ digest: Digest) -> Page? { machine.stored.page(digest) }
+
+    func write(_ pages: [Page], deleting deleted: [Digest]) throws {
+      do { try machine.write() } catch {
+        guard machine.keepsHalves else { throw error }
+        machine.stored.write(
+          Array(pages.prefix(pages.count / 2)), deleting: Array(deleted.prefix(deleted.count / 2)))
+        throw error
+      }
+      machine.stored.write(pages, deleting: deleted)
+    }
+
+    func digests(after digest: Digest, limit: Int) -> [Digest] {
+      machine.stored.digests(after: digest, limit: limit)
+    }
   }
 
-  func deleteStates(before checkpoint: SequenceNumber) throws {
-    try write()
-    states = states.filter { $0.key >= checkpoint }
-  }
-
-  func corruptStates() { states = states.mapValues { $0 + [0] } }
+  var pages: Pages { Pages(machine: self) }
 
   // MARK: The network and the clocks
 

@@ -59,8 +59,7 @@ struct OneSlot {
   func participant(seat: Int) throws -> Participant {
     let host = try Host(
       genesis: network.genesis, identity: seat.replicaID, signer: network.signer(seat),
-      scheme: network.scheme, at: Participant.moment
-    ) { _ in Idle() }
+      scheme: network.scheme, at: Participant.moment, application: Idle())
     var participant = Participant(seat: seat, host: host, digests: blocks.map(\.digest))
     if seat == 0 {
       participant.handle(.request(try host.verifier.verify(blocks[0].requests[0])))

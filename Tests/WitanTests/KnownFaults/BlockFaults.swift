@@ -29,7 +29,7 @@ struct BlockFaults {
       cluster.send(cluster.decide(blocks[index]), to: 3)
     }
     #expect(cluster.executed(by: 3) == [1, 2, 3, 4, 5, 6])
-    #expect(cluster.nodes[3].host.application.count == 6)
+    #expect(cluster.requestCount(at: 3) == 6)
   }
 
   // Red if a change of the view or the window repeats an execution.
@@ -50,7 +50,7 @@ struct BlockFaults {
     #expect(cluster[0].stableCheckpoint?.sequence ?? 0 >= 28)
     for index in 0...3 {
       #expect(cluster.executed(by: index) == (1...30).map { SequenceNumber($0) })
-      #expect(cluster.nodes[index].host.application.count == 30)
+      #expect(cluster.requestCount(at: index) == 30)
     }
   }
 
@@ -65,7 +65,7 @@ struct BlockFaults {
       cluster.send(cluster.decide(block), to: 3)
     }
     #expect(cluster[3].executed == 2)
-    #expect(cluster.nodes[3].host.application.count == 2)
+    #expect(cluster.requestCount(at: 3) == 2)
     #expect(Set(cluster.results(for: request, from: 3)).count == 1)
   }
 
@@ -77,7 +77,7 @@ struct BlockFaults {
       try cluster.execute(number)
     }
     #expect(cluster.isConsistent)
-    #expect(cluster.nodes[0].host.application.count == 4)
+    #expect(cluster.requestCount(at: 0) == 4)
   }
 
   // Red if the second copy runs, or is answered as stale.
@@ -86,7 +86,7 @@ struct BlockFaults {
     var cluster = try ManualCluster(faulty: [0, 1, 2])
     let request = cluster.request(1)
     cluster.send(cluster.decide(cluster.block(1, [request, request])), to: 3)
-    #expect(cluster.nodes[3].host.application.count == 1)
+    #expect(cluster.requestCount(at: 3) == 1)
     #expect(Set(cluster.results(for: request, from: 3)) == [.result([])])
   }
 
@@ -154,31 +154,40 @@ struct BlockFaults {
   // clock.
   @Test("F15: execution depends only on the replicated state")
   func f15OnlyReplicatedStateDecides() throws {
-    var cluster = try ManualCluster { $0.sessionLimit = 3 }
+    var cluster = try ManualCluster {
+      ($0.checkpointInterval, $0.window, $0.sessionLimit) = (2, 4, 3)
+    }
     cluster.delivers = { $0.to != 3 && $0.from != 3 }
+    var decisions: [Decision] = []
     // More clients than sessions, expired requests and numbers out of order, all unknown to r3.
     for number in UInt64(1)...8 {
       for client in UInt64(0)...4 {
         let expiry = SequenceNumber(client == 2 ? 3 : 10_000)
         try cluster.submit(
-          cluster.request(number ^ 1, by: client, expiry: expiry), to: [0, 1, 2])
+          cluster.request(number ^ 1, by: client + number / 2, expiry: expiry), to: [0, 1, 2])
       }
       cluster.run()
+      for raw in UInt64(decisions.count)..<cluster[0].executed.rawValue {
+        decisions.append(try #require(cluster[0].decision(at: SequenceNumber(raw + 1))))
+      }
     }
     let executed = cluster[0].executed
-    #expect(executed >= 8)
+    #expect(executed > 12)
     cluster.now = .seconds(100_000)
-    for raw in 1...executed.rawValue {
-      guard let decision = cluster[0].decision(at: SequenceNumber(raw)) else { continue }
+    for decision in decisions {
       cluster.send(.decision(cluster.seal(.decision, decision, by: 0)), to: 3)
+      for vote in (0...1).flatMap({ cluster.sent(.checkpoint, by: $0) })
+      where vote.statement.sequence == decision.sequence {
+        cluster.send(.checkpoint(vote), to: 3)
+      }
     }
     #expect(cluster[3].executed == executed)
     #expect(
-      cluster.nodes[3].host.application.snapshot == cluster.nodes[0].host.application.snapshot)
+      cluster.nodes[3].host.application.root == cluster.nodes[0].host.application.root)
     #expect(
       cluster.sent(.checkpoint, by: 3).map(\.statement)
         == cluster.sent(.checkpoint, by: 0).map(\.statement))
-    #expect(cluster.sessions(of: 3) == cluster.sessions(of: 0))
+    #expect(try cluster.sessions(of: 3) == cluster.sessions(of: 0))
   }
 
   // Red if a leader waits for the batch delay although none of its blocks is undecided.

@@ -59,11 +59,10 @@ struct DurabilityFaults {
     }
   }
 
-  // Red if session changes are applied to other sessions than those of the record before.
-  @Test("F19: any part of a journal recovers to certified sessions")
-  func f19SessionsFromAnyCut() throws {
+  // Red if a rewritten journal omits a state that becomes stable later.
+  @Test("F19: a journal that is rewritten at any point recovers to the same certified state")
+  func f19StatesFromAnyCut() throws {
     var restarted = try eventfulRun()
-    // The first checkpoint after the restart doesn't build on one from before.
     restarted.delivers = { $0.kind != .checkpoint }
     for number in UInt64(14)...30 {
       if number == 23 { try restarted.restart(1) }
@@ -74,48 +73,16 @@ struct DurabilityFaults {
     replaced.elapse(.seconds(1))
     for cluster in [restarted, replaced] {
       for node in cluster.nodes {
-        var images = 0
+        let foundation = try #require(node.disk.foundation)
         for cut in (0...node.records.count).sweep(every: 3) {
           let whole = Journal.Recovery(node.records.prefix(cut))
           var rewritten = Journal.Recovery(whole.compacted)
           #expect(rewritten.compacted == whole.compacted)
           rewritten.absorb(contentsOf: node.records[cut...])
-          for recovery in [whole, rewritten] {
-            for image in recovery.images + [recovery.foundation].compactMap(\.self) {
-              images += 1
-              #expect(throws: Never.self) {
-                try SessionTable(
-                  parameters: cluster.genesis.parameters, sessions: image.sessions,
-                  root: image.summary.sessionsRoot)
-              }
-            }
-          }
+          #expect(rewritten.foundation == foundation)
         }
-        #expect(images > 0)
       }
     }
-  }
-
-  // Red if a replica continues with sessions that weren't certified.
-  @Test("F19: a replica whose journal lost a record fetches the sessions")
-  func f19DamagedSessions() throws {
-    var cluster = try ManualCluster()
-    for number in UInt64(1)...9 {
-      // Only the first checkpoint's record has client 5's session.
-      try cluster.submit(cluster.request(number, by: number == 1 ? 5 : number % 3))
-      cluster.run()
-    }
-    let first = try #require(
-      cluster.nodes[3].records.firstIndex { if case .checkpoint = $0 { true } else { false } })
-    cluster.nodes[3].records.remove(at: first)
-    #expect(cluster.nodes[3].disk.foundation?.summary.sequence == 8)
-    try cluster.restart(3)
-    #expect(cluster.nodes[3].host.engine.sessions.count == 0)
-    for number in UInt64(10)...14 {
-      try cluster.submit(cluster.request(number, by: number % 3))
-      cluster.elapse(.seconds(2))
-    }
-    #expect(cluster[3].executed == 14 && cluster.sessions(of: 3) == cluster.sessions(of: 0))
   }
 
   // Red if a state is signed without checking for an earlier signature at its checkpoint.

@@ -7,22 +7,19 @@ import WitanCrypto
 /// core that turn it red.
 @Suite("Known faults: input")
 struct InputFaults {
-  // Red if a chunk's index isn't checked.
-  @Test("F39: queries for impossible chunk indices are refused")
-  func f39ChunkIndices() throws {
+  // Red if the number of pages in a query isn't limited, or a missing page isn't skipped.
+  @Test("F39: queries for too many pages are refused, and unknown pages are left out")
+  func f39ImpossiblePages() throws {
     var cluster = try ManualCluster()
     try cluster.execute(1...4)
-    let stable = try #require(cluster[0].stableCheckpoint?.sequence)
-    for index: UInt32 in [1, UInt32(Bounds.chunks) - 1] {
-      cluster.now = cluster.now + .seconds(10)
-      for address in [ChunkAddress.sessions(index), .application(index)] {
-        let query = StateQuery(chunk: address, knownEpoch: 0)
-        let message = Message.fetchState(cluster.seal(.fetchState, query, at: stable, by: 1))
-        #expect(
-          cluster.send(message, to: 0)
-            == .improper("a query for a chunk that the state doesn't have"))
-      }
+    let root = try #require(cluster[0].stableCheckpoint).summary.systemRoot
+    func query(_ pages: [Digest]) -> Message {
+      .fetchState(cluster.seal(.fetchState, StateQuery(pages: pages, knownEpoch: 0), at: 4, by: 1))
     }
+    let tooMany = query(Array(repeating: root, count: Bounds.chunkPages + 1))
+    #expect(throws: Malformed.self) { try Message(decoding: tooMany.encoded) }
+    for message in [query([.zero]), query([cluster.chain, root])] { cluster.send(message, to: 0) }
+    #expect(cluster.sent(.chunk, by: 0).count == 1 && cluster.pagesSent(by: [0]) == [root])
   }
 
   // Red if one bad message affects the following ones.
@@ -70,7 +67,7 @@ struct InputFaults {
         let status = StatusBody(isChangingView: true, stable: position, held: .max)
         cluster.send(
           .status(cluster.seal(.status, status, view: View(view), at: position, by: 2)), to: 0)
-        let query = StateQuery(chunk: nil, knownEpoch: Epoch(view))
+        let query = StateQuery(knownEpoch: Epoch(view))
         cluster.send(.fetchState(cluster.seal(.fetchState, query, at: position, by: 2)), to: 0)
         let block = cluster.block(position, by: 1, timestamp: Micros(.max), [cluster.request(.max)])
         cluster.send(cluster.propose(block, by: 1, view: View(view)), to: 0)

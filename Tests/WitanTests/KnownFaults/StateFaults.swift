@@ -68,7 +68,7 @@ struct StateFaults {
     var cluster = try ManualCluster(faulty: [0, 1, 2])
     let summary = cluster.summary(
       at: 400, lastBlock: SHA256.hash([1]), timestamp: 1, root: SHA256.hash([2]),
-      sessionsRoot: SHA256.hash([3]))
+      systemRoot: SHA256.hash([3]))
     for voters in [[0], [0, 1]] as [[ReplicaID]] {
       let manifest = cluster.manifest(cluster.certificate(summary, by: voters))
       #expect(cluster.send(manifest, to: 3)?.provesFault == true)
@@ -106,22 +106,26 @@ struct StateFaults {
   }
 
   // Red if the states that an installed one replaces aren't released.
-  @Test("F32: a replica that fetches many states keeps at most two")
+  @Test("F32: a replica that has fetched many states deletes the old ones")
   func f32FetchedStatesAreReleased() throws {
     var cluster = try farAhead()
+    var roots: [Digest] = []
     for number in UInt64(41)...140 {
       if number % 20 == 1 {
         cluster.delivers = { _ in true }
         cluster.elapse(.seconds(5))
         #expect(cluster[3].executed == SequenceNumber(number - 1))
+        roots += try #require(cluster[3].stableCheckpoint).summary.roots
         cluster.delivers = { $0.to != 3 && $0.from != 3 }
       }
       try cluster.execute(number, at: [0, 1, 2])
       cluster.inFlight = []
     }
-    let effects = cluster.nodes[3].released
-    #expect(effects.count >= 4 && effects == effects.sorted())
-    #expect(try #require(effects.last) >= 60)
+    #expect(cluster[3].checkpoints.servedCount <= 2)
+    cluster.delivers = { _ in true }
+    cluster.elapse(.seconds(5))
+    try cluster.execute(141...148)
+    #expect(cluster.haveExecuted(148) && cluster.pages(of: 3).isDisjoint(with: roots))
   }
 
   // Red if answers aren't matched to questions, faulty peers are asked again, or a transfer needs
@@ -130,7 +134,7 @@ struct StateFaults {
   func f36TransferEnds() throws {
     var cluster = try farAhead()
     cluster.crash(0)
-    // Each chunk from r1 has a wrong address or wrong content.
+    // Each chunk from r1 is empty or has another page.
     var turn = 0
     cluster.delivers = { envelope in envelope.from != 1 || envelope.kind != .chunk
     }
@@ -138,8 +142,8 @@ struct StateFaults {
       for envelope in cluster.inFlight where envelope.from == 1 && envelope.to == 3 {
         guard case .chunk(let chunk) = envelope.message else { continue }
         turn += 1
-        let address: ChunkAddress = turn % 2 == 0 ? .application(UInt32(turn)) : chunk.body.address
-        let wrong = StateChunk(address: address, bytes: [1, 2, 3], proof: chunk.body.proof)
+        let pages = turn % 2 == 0 ? [] : [try #require(Page([0xFF, 1, 2, 3]))]
+        let wrong = StateChunk(query: chunk.body.query, pages: pages)
         cluster.send(
           .chunk(cluster.seal(.chunk, wrong, at: chunk.statement.sequence, by: 1)), to: 3)
       }
@@ -150,7 +154,7 @@ struct StateFaults {
     #expect(turn > 0)
     #expect(cluster[3].executed == 40)
     #expect(
-      cluster.nodes[3].host.application.snapshot == cluster.nodes[2].host.application.snapshot)
+      cluster.nodes[3].host.application.root == cluster.nodes[2].host.application.root)
     let suspects = cluster.nodes[3].reports.compactMap { report -> ReplicaID? in
       if case .invalidChunk(let id) = report { id } else { nil }
     }
@@ -161,61 +165,43 @@ struct StateFaults {
   @Test("F36: unrequested chunks are refused")
   func f36UnaskedChunks() throws {
     var cluster = try ManualCluster(faulty: [0, 1, 2])
-    let chunk = StateChunk(address: .sessions(0), bytes: [], proof: [])
+    let chunk = StateChunk(query: cluster.chain, pages: [try #require(Page([0xFF, 1]))])
     #expect(cluster.send(.chunk(cluster.seal(.chunk, chunk, at: 4, by: 0)), to: 3) == .unsolicited)
   }
 
-  /// Shows r3 a certificate for a state of one chunk.
+  /// Shows r3 a certificate for a state that no replica has.
   private func offered(
     _ cluster: inout ManualCluster, at sequence: SequenceNumber, endingEpoch: Bool = false
   ) {
     let members = cluster.genesis.members
     let summary = cluster.summary(
-      at: sequence, lastBlock: SHA256.hash([1]), timestamp: 1, root: ChunkTree([7]).root,
-      sessionsRoot: SHA256.hash([3]), epoch: endingEpoch ? 1 : 0, members: members)
+      at: sequence, lastBlock: SHA256.hash([1]), timestamp: 1,
+      root: SHA256.hash([UInt8(sequence.rawValue & 255)]),
+      systemRoot: SHA256.hash([3]), epoch: endingEpoch ? 1 : 0, members: members)
     let certificate = cluster.certificate(summary)
     let lineage = endingEpoch ? [EpochChange(certificate: certificate, members: members)] : []
     cluster.send(cluster.manifest(certificate, lineage: lineage), to: 3)
   }
 
-  /// Sends the application's chunk from the member that r3 asked.
-  private func sendChunk(_ cluster: inout ManualCluster, at sequence: SequenceNumber) throws {
-    let asked = try #require(
-      cluster.inFlight.last { envelope in
-        guard case .fetchState(let query) = envelope.message else { return false }
-        return query.body.chunk == .application(0) && query.statement.sequence == sequence
-      }?.to)
-    let chunk = StateChunk(address: .application(0), bytes: [7], proof: [])
-    #expect(
-      cluster.send(.chunk(cluster.seal(.chunk, chunk, at: sequence, by: asked)), to: 3) == nil)
-  }
-
-  // Red if a verdict on a chunk isn't matched with the checkpoint, or is accepted before the chunk.
-  @Test("F36: a late verdict on a chunk doesn't count for another checkpoint")
-  func f36LateWords() throws {
-    var cluster = try ManualCluster(faulty: [0, 1, 2])
-    offered(&cluster, at: 16)
+  // Red if the result of a job isn't matched with the checkpoint.
+  @Test("F36: pages that are stored late don't complete the state of another checkpoint")
+  func f36LateJob() throws {
+    var cluster = try ManualCluster()
+    cluster.delivers = { $0.to != 3 }
+    try cluster.execute(1...4, at: [0, 1, 2])
+    cluster.delivers = { _ in true }
+    cluster.send(cluster.manifest(cluster[0].stableCheckpoint), to: 3)
+    cluster.nodes[3].worksSlowly = true
+    cluster.run()
+    try #require(cluster.nodes[3].job != nil)
     offered(&cluster, at: 20)
-    #expect(
-      !cluster.inFlight.contains { $0.message.signed?.statement.sequence == 20 },
-      "the first transfer continues")
-    for _ in 0..<80 { cluster.fire(.fetch, at: 3) }
+    #expect(cluster[3].transfer.certificate?.sequence == 4, "the first transfer continues")
+    cluster.nodes[3].replica.transfer.end()
     offered(&cluster, at: 20)
-    func judge(_ sequence: SequenceNumber, _ isValid: Bool) -> [Rejection] {
-      cluster.nodes[3].reports = []
-      cluster.nodes[3].host.engine.feed(
-        .chunkVerified(.application(0), of: sequence, isValid: isValid))
-      cluster.perform(at: 3)
-      #expect(
-        !cluster.nodes[3].reports.contains { if case .invalidChunk = $0 { true } else { false } })
-      return cluster.rejections(at: 3)
-    }
-    for isValid in [true, false] {
-      #expect(judge(16, isValid) == [.unexpectedAnswer], "for the abandoned checkpoint")
-      #expect(judge(20, isValid) == [.unexpectedAnswer], "for a missing chunk")
-    }
-    try sendChunk(&cluster, at: 20)
-    #expect(judge(20, false) == [.unexpectedAnswer], "for a chunk with a verdict")
+    cluster.nodes[3].worksSlowly = false
+    cluster.finishJob(at: 3)
+    #expect(cluster[3].transfer.certificate?.sequence == 20 && !cluster[3].transfer.isComplete)
+    #expect(cluster[3].executed == 0 && !cluster.hasReportedDamage(3))
   }
 
   // Red if any later state is fetched, even one that is itself outdated.

@@ -32,11 +32,8 @@ struct TermFaults {
   private func forged(
     at sequence: SequenceNumber, by voters: [ReplicaID] = [0, 1, 2], next: [Member]? = nil
   ) throws -> CheckpointCertificate {
-    let image = ChunkTree(Array("forged".utf8))
-    let sessions = SessionTable(parameters: cluster.genesis.parameters).image
     let summary = cluster.summary(
-      at: sequence, timestamp: cluster.now, root: image.root, chunks: UInt32(image.count),
-      sessionsRoot: sessions.root, sessionChunks: UInt32(sessions.count),
+      at: sequence, timestamp: cluster.now, root: SHA256.hash(Array("forged".utf8)),
       epoch: next == nil ? 0 : 1, members: try next.map { try Membership($0) })
     return cluster.certificate(summary, by: voters)
   }

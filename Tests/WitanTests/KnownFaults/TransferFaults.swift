@@ -12,10 +12,10 @@ struct TransferFaults {
   init() throws { network = try Network() }
 
   /// A transfer that r0 caused.
-  private func transfer(of pieces: UInt32) -> StateTransfer {
-    let summary = network.summary(at: 16, timestamp: 1, chunks: pieces, sessionChunks: 0)
+  private func transfer(of chunks: Int) -> StateTransfer {
+    let summary = network.summary(at: 16, timestamp: 1)
     var transfer = StateTransfer()
-    transfer.begin(network.certificate(summary), from: 0)
+    transfer.begin(network.certificate(summary), chunks: chunks, from: 0)
     return transfer
   }
 
@@ -23,11 +23,11 @@ struct TransferFaults {
   @Test("F36: a silent peer isn't asked first for the next state")
   func f36FirstAndSilent() throws {
     var transfer = transfer(of: 64)
-    let first = transfer.nextQuestions(peers: [0, 1, 2], now: 0, timeout: 10)
+    let first = transfer.ask([0, 1, 2], at: 0, timeout: 10)
     #expect(first.allSatisfy { $0.1 == 0 })
-    _ = transfer.nextQuestions(peers: [0, 1, 2], now: 10, timeout: 10)
-    transfer.begin(try #require(transfer.certificate), from: 0)
-    let next = transfer.nextQuestions(peers: [0, 1, 2], now: 11, timeout: 10)
+    _ = transfer.ask([0, 1, 2], at: 10, timeout: 10)
+    transfer.begin(try #require(transfer.certificate), chunks: 4, from: 0)
+    let next = transfer.ask([0, 1, 2], at: 11, timeout: 10)
     #expect(!next.isEmpty && next.allSatisfy { $0.1 != 0 })
   }
 
@@ -36,13 +36,13 @@ struct TransferFaults {
   func f36TimeToAnswer() throws {
     var transfer = transfer(of: 4)
     for now in [0, 10] as [Micros] {
-      _ = transfer.nextQuestions(peers: [0, 1, 2], now: now, timeout: 10)
+      _ = transfer.ask([0, 1, 2], at: now, timeout: 10)
     }
     #expect(transfer.isAbandoned(by: network.members, but: 3))
-    transfer.begin(try #require(transfer.certificate), from: 1)
-    _ = transfer.nextQuestions(peers: [0, 1, 2], now: 11, timeout: 10)
+    transfer.begin(try #require(transfer.certificate), chunks: 4, from: 1)
+    _ = transfer.ask([0, 1, 2], at: 11, timeout: 10)
     #expect(!transfer.isAbandoned(by: network.members, but: 3))
-    _ = transfer.nextQuestions(peers: [0, 1, 2], now: 31, timeout: 10)
+    _ = transfer.ask([0, 1, 2], at: 31, timeout: 10)
     #expect(transfer.isAbandoned(by: network.members, but: 3))
   }
 
@@ -53,29 +53,24 @@ struct TransferFaults {
     let certificate = try #require(transfer.certificate)
     var now: Micros = 0
     for span in [190, 300] as [UInt64] {
-      transfer.begin(certificate, from: 0)
-      let asked = transfer.nextQuestions(
-        peers: [0, 1, 2], now: now, timeout: .milliseconds(200))
+      transfer.begin(certificate, chunks: 4, from: 0)
+      let asked = transfer.ask([0, 1, 2], at: now, timeout: .milliseconds(200))
       now = now + .milliseconds(span)
-      _ = transfer.nextQuestions(peers: [0, 1, 2], now: now, timeout: .milliseconds(200))
-      for (address, peer) in asked where transfer.awaits(address, from: peer) {
-        transfer.settle(address, at: now)
-      }
-      #expect(transfer.isComplete == (span < 200))
+      _ = transfer.ask([0, 1, 2], at: now, timeout: .milliseconds(200))
+      let arrived = asked.count { transfer.answer($0.0, from: $0.1, at: now) }
+      #expect((arrived == 4) == (span < 200))
     }
   }
 
-  // Red if `forgetPeers` forgets the senders of chunks under validation.
-  @Test("F36: the sender of a chunk is remembered across epochs")
-  func f36ChunksUnderJudgement() throws {
+  // Red if `forgetPeers` forgets the pages that were requested.
+  @Test("F36: open queries go to the members of the next epoch")
+  func f36QueriesAcrossEpochs() throws {
     var transfer = transfer(of: 2)
-    _ = transfer.nextQuestions(peers: [0, 1], now: 0, timeout: 10)
-    transfer.recordVerifying(.application(0))
+    let first = transfer.ask([0, 1], at: 0, timeout: 10)
+    transfer.answer(first[0].0, from: first[0].1, at: 0)
     transfer.forgetPeers()
-    let again = transfer.nextQuestions(peers: [2], now: 1, timeout: 10)
-    #expect(again.map(\.0) == [.application(1)])
-    #expect(transfer.sender(judged: .application(0)) == 0)
-    #expect(transfer.sender(judged: .application(1)) == nil)
+    let again = transfer.ask([2], at: 1, timeout: 10)
+    #expect(again.map(\.0) == [first[1].0] && again.map(\.1) == [2])
   }
 
   // Red if the arrival of one chunk cancels others that take as long.
@@ -83,18 +78,15 @@ struct TransferFaults {
   func f36SlowLinks() throws {
     var transfer = transfer(of: 64)
     let (timeout, span) = (Micros.milliseconds(200), Micros.milliseconds(300))
-    var coming: [(address: ChunkAddress, peer: ReplicaID, at: Micros)] = []
+    var coming: [(query: StateQuery, peer: ReplicaID, at: Micros)] = []
     var now: Micros = 0
-    var questions = 0
-    while !transfer.isComplete, questions < 1_000 {
-      let asked = transfer.nextQuestions(peers: [0, 1, 2], now: now, timeout: timeout)
+    var (questions, arrived) = (0, 0)
+    while arrived < 64, questions < 1_000 {
+      let asked = transfer.ask([0, 1, 2], at: now, timeout: timeout)
       questions += asked.count
       coming += asked.map { ($0.0, $0.1, now + span) }
       now = now + .milliseconds(10)
-      for piece in coming where piece.at <= now && transfer.awaits(piece.address, from: piece.peer)
-      {
-        transfer.settle(piece.address, at: now)
-      }
+      arrived += coming.count { $0.at <= now && transfer.answer($0.query, from: $0.peer, at: now) }
       coming.removeAll { $0.at <= now }
     }
     #expect(questions <= 80)
@@ -103,43 +95,40 @@ struct TransferFaults {
   // Red if one peer that sends chunks is enough to continue.
   @Test("F36: a state that only one member serves is given up")
   func f36OneServesForEver() throws {
-    var transfer = transfer(of: 900)
+    var transfer = transfer(of: 400)
     let members = network.members
     #expect(!transfer.isAbandoned(by: members, but: 3))
     // r0 answers as late as possible, and the others don't answer.
-    var asked: [ChunkAddress] = []
+    var asked: [StateQuery] = []
     var now: Micros = 0
     while !transfer.isAbandoned(by: members, but: 3), now < .seconds(600) {
-      let questions = transfer.nextQuestions(
-        peers: [0, 1, 2], now: now, timeout: .milliseconds(200))
+      let questions = transfer.ask([0, 1, 2], at: now, timeout: .milliseconds(200))
       asked += questions.filter { $0.1 == 0 }.map(\.0)
       now = now + .milliseconds(190)
-      if !asked.isEmpty { transfer.settle(asked.removeFirst(), at: now) }
+      if !asked.isEmpty { transfer.answer(asked.removeFirst(), from: 0, at: now) }
     }
     #expect(now < .seconds(60))
   }
 
   // Red if a transfer that takes longer than two checkpoints can't finish.
-  @Test("F36: eight states are kept while a replica fetches one, and otherwise two")
+  @Test("F36: a state is kept while a replica fetches it, and otherwise only the latest")
   func f36StatesThatAreFetched() {
     var book = CheckpointBook(peers: 4)
-    func certify(_ sequences: ClosedRange<UInt64>) {
+    func certify(_ sequences: ClosedRange<UInt64>, fetching fetched: SequenceNumber? = nil) {
       for sequence in sequences {
-        let summary = CheckpointSummary(
-          sequence: SequenceNumber(sequence), lastBlock: .zero, timestamp: 0,
-          applicationRoot: .zero, applicationChunks: 1, sessionsRoot: .zero, sessionChunks: 1,
-          epoch: 0, members: .zero)
+        if let fetched { book.recordAsked(for: fetched, at: .seconds(sequence)) }
+        let summary = network.summary(at: SequenceNumber(sequence))
         book.setFoundation(
-          OwnState(summary: summary, nextMembers: nil), at: .seconds(sequence))
+          CheckpointRecord(summary: summary, nextMembers: nil), at: .seconds(sequence))
       }
     }
+    func served() -> [UInt64] { (1...40).filter { book.servable(at: SequenceNumber($0)) != nil } }
     certify(1...9)
-    #expect(book.leastServed == 8 && book.servable(at: 8) != nil && book.servable(at: 7) == nil)
-    book.recordAsked(at: .seconds(9))
-    certify(10...17)
-    #expect(book.leastServed == 10 && book.servable(at: 10) != nil && book.servedCount == 8)
-    certify(18...19)
-    #expect(book.leastServed == 18 && book.servedCount == 2, "no replica has asked for ten seconds")
+    #expect(served() == [9])
+    certify(10...30, fetching: 9)
+    #expect(served() == [9, 27, 28, 29, 30])
+    certify(31...40)
+    #expect(served() == [40], "no replica has asked for ten seconds")
   }
 
   /// r3 has missed six blocks, and has just asked for the state after the fourth.
@@ -165,17 +154,6 @@ struct TransferFaults {
     cluster.elapse(.seconds(5))
     #expect(cluster.executed(by: 3) == [1, 2, 3, 4, 5, 6])
     #expect(cluster.isConsistent)
-  }
-
-  // Red if the sequence of a verified chunk isn't compared.
-  @Test("F36: the verdict on a chunk of another state is ignored")
-  func f36VerdictOnAnotherState() throws {
-    var replica = try fetching()[3]
-    var effects = Effects()
-    replica.transfer.recordVerifying(.application(0))
-    let other = replica.chunkVerified(.application(0), of: 8, isValid: true, into: &effects)
-    let own = replica.chunkVerified(.application(0), of: 4, isValid: true, into: &effects)
-    #expect(other == .unexpectedAnswer && own == nil)
   }
 
   // Red if an application declines requests after its state was restored.

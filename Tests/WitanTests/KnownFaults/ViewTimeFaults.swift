@@ -142,7 +142,7 @@ struct ViewTimeFaults {
     for client in UInt64(0)...4 { try cluster.submit(cluster.request(1, by: client)) }
     cluster.elapse(.seconds(20))
     #expect(cluster[2].view == 2)
-    #expect(cluster.correct.allSatisfy { cluster.nodes[$0].host.application.count == 5 })
+    #expect(cluster.correct.allSatisfy { cluster.requestCount(at: $0) == 5 })
     #expect(cluster.correct.allSatisfy { cluster.nodes[$0].host.waitingRequests == 0 })
   }
 

@@ -111,7 +111,7 @@ import WitanCrypto
     for request in clashing + others { try cluster.submit(request) }
     cluster.answerWithheld()
     cluster.run()
-    #expect(cluster.nodes[1].host.application.count == 16, "no time has passed")
+    #expect(cluster.requestCount(at: 1) == 16, "no time has passed")
     #expect(cluster[1].executed <= (doClash ? 11 : 1) && cluster.suspicions.isEmpty)
   }
 }

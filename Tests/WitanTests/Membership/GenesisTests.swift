@@ -98,14 +98,8 @@ import WitanCrypto
     expect(reply) { $0.replyByteLimit = 0 }
     expect(reply) { $0.replyByteLimit = 65_537 }
 
-    let limit =
-      "sessionLimit must be from 1 to 1048576, and that many sessions with replies of "
-      + "replyByteLimit must fit in 2^30 bytes"
-    expect(limit) { $0.sessionLimit = 0 }
-    expect(limit) { $0.sessionLimit = 1_048_577 }
-    expect(limit) { ($0.sessionLimit, $0.replyByteLimit) = (16_384, 65_536) }
-    expect(nil) { ($0.sessionLimit, $0.replyByteLimit) = (16_384, 65_450) }
-    expect(nil) { ($0.sessionLimit, $0.replyByteLimit) = (1_048_576, 900) }
+    expect("sessionLimit must be at least 1") { $0.sessionLimit = 0 }
+    expect(nil) { ($0.sessionLimit, $0.replyByteLimit) = (.max, 65_536) }
     let horizon = "sessionHorizon must be from window to 2^40 sequences"
     expect(horizon) { $0.sessionHorizon = 127 }
     expect(nil) { $0.sessionHorizon = 128 }

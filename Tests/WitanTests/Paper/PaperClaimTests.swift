@@ -28,7 +28,7 @@ struct PaperClaimTests {
     var cluster = try ManualCluster()
     for client in UInt64(0)..<100 { try cluster.submit(cluster.request(1, by: client)) }
     cluster.run()
-    #expect(cluster.nodes[0].host.application.count == 100)
+    #expect(cluster.requestCount(at: 0) == 100)
     #expect(cluster[0].executed < 40, "\(cluster[0].executed) blocks for 100 requests")
   }
 
@@ -99,7 +99,7 @@ struct PaperClaimTests {
       try cluster.execute(4, by: client)
       return try #require(cluster[0].stableCheckpoint).summary
     }
-    #expect(summaries[0].sessionsRoot != summaries[1].sessionsRoot)
+    #expect(summaries[0].systemRoot != summaries[1].systemRoot)
     #expect(summaries[0].applicationRoot != summaries[1].applicationRoot)
   }
 
@@ -183,9 +183,9 @@ struct PaperClaimTests {
       cluster.elapse(.milliseconds(300), isConnected: false)
     }
     cluster.elapse(atMost: .seconds(200)) {
-      $0.isConsistent && $0.nodes[0].host.application.count == 8
+      $0.isConsistent && $0.requestCount(at: 0) == 8
     }
-    #expect(cluster.isConsistent && cluster.nodes[0].host.application.count == 8)
+    #expect(cluster.isConsistent && cluster.requestCount(at: 0) == 8)
     #expect(cluster.evidence.isEmpty && cluster.fault == nil)
   }
 
@@ -200,9 +200,9 @@ struct PaperClaimTests {
     #expect(cluster.haveExecuted(0), "neither half is a quorum")
     cluster.delivers = { _ in true }
     cluster.elapse(atMost: .seconds(240)) {
-      $0.isConsistent && $0.nodes[0].host.application.count == 4
+      $0.isConsistent && $0.requestCount(at: 0) == 4
     }
     #expect(cluster.isConsistent && cluster.nodes[0].host.waitingRequests == 0)
-    #expect(cluster.nodes[0].host.application.count == 4)
+    #expect(cluster.requestCount(at: 0) == 4)
   }
 }

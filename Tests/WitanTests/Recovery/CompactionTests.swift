@@ -34,7 +34,7 @@ import WitanCrypto
     let changes = try [network.renewal(in: 1, at: 64), network.renewal(in: 2, at: 128)]
     var writer = JournalWriter([.epoch(changes[0])], window: 128)
     _ = writer.next(archivingUntil: 0)
-    writer.append(.epoch(changes[1]), sessions: SessionList())
+    writer.append(.epoch(changes[1]))
     writer.recordArchived()
     guard case .rewrite(let records)? = writer.next(archivingUntil: 0) else {
       Issue.record("the journal isn't rewritten")

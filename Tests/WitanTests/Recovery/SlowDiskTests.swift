@@ -5,13 +5,32 @@ import WitanCrypto
 
 /// Slow disks and damaged journals, on a correct network.
 @Suite("Slow disks") struct SlowDiskTests {
+  // Red if execution waits for a save, a vote doesn't, or unsaved checkpoints aren't limited.
+  @Test("Execution continues while a checkpoint is saved, and stops at two unsaved ones")
+  func executionDuringSaves() throws {
+    var cluster = try ManualCluster()
+    func votes() -> [Statement] { cluster.sent(.checkpoint, by: 3).map(\.statement) }
+    cluster.nodes[3].worksSlowly = true
+    try cluster.execute(1...7) { .put(key: [UInt8($0 % 5)], value: [UInt8($0)]) }
+    #expect(cluster.haveExecuted(7) && cluster.nodes[3].replies.count == 7)
+    try cluster.execute(8...14) { .put(key: [UInt8($0 % 5)], value: [UInt8($0)]) }
+    #expect(cluster[3].executed == 8 && votes().isEmpty)
+    for (executed, voteCount) in [(12, 1), (14, 2), (14, 3)] as [(SequenceNumber, Int)] {
+      cluster.finishJob(at: 3)
+      #expect(cluster[3].executed == executed && votes().count == voteCount)
+    }
+    #expect(votes() == cluster.sent(.checkpoint, by: 0).map(\.statement))
+    #expect(cluster.nodes[3].replies.map(\.body) == cluster.nodes[0].replies.map(\.body))
+    #expect(cluster.nodes[3].host.application.root == cluster.nodes[0].host.application.root)
+  }
+
   // Red if a checkpoint that was saved late has no record.
   @Test("A replica restarts after a save that outlasted its leader's turn")
   func lateSave() throws {
     var cluster = try ManualCluster()
-    cluster.nodes[3].savesSlowly = true
+    cluster.nodes[3].worksSlowly = true
     try cluster.execute(1...4)
-    #expect(cluster.nodes[3].saving.map(\.sequence) == [4])
+    #expect(cluster.nodes[3].job != nil)
     cluster.elapse(.milliseconds(400))
     for number in UInt64(5)...8 {
       try cluster.execute(number, by: number)
@@ -19,16 +38,16 @@ import WitanCrypto
     cluster.leave(0, for: 1)
     cluster.run()
     #expect(cluster[3].stableSequence == 8, "a view-change showed a later checkpoint")
-    cluster.nodes[3].savesSlowly = false
-    cluster.finishSaving(at: 3)
+    cluster.nodes[3].worksSlowly = false
+    cluster.finishJob(at: 3)
     cluster.elapse(.seconds(1))
     #expect(cluster[3].executed == 8 && cluster[3].execution.isTrusted)
     try cluster.restart(3)
     #expect(cluster[3].execution.isTrusted)
   }
 
-  // Red if two saves of one checkpoint may run at once.
-  @Test("A fetched state is saved after the diverged one of the same checkpoint")
+  // Red if a transfer and a save may run at once.
+  @Test("A state is fetched after the diverged one of the same checkpoint is saved")
   func secondSave() throws {
     var cluster = try ManualCluster()
     cluster.delivers = { $0.kind != .checkpoint || $0.to != 3 }
@@ -36,9 +55,9 @@ import WitanCrypto
       if number == 3 { cluster.replaceState(of: 3, at: 2) }
       try cluster.execute(number)
     }
-    cluster.nodes[3].savesSlowly = true
+    cluster.nodes[3].worksSlowly = true
     try cluster.execute(8)
-    #expect(cluster.nodes[3].saving.map(\.sequence) == [8])
+    #expect(cluster.nodes[3].job != nil)
     for voter in 0...2 {
       for vote in cluster.sent(.checkpoint, by: voter) where vote.statement.sequence == 4 {
         cluster.send(.checkpoint(vote), to: 3)
@@ -46,11 +65,14 @@ import WitanCrypto
     }
     cluster.delivers = { _ in true }
     cluster.elapse(.seconds(2))
-    #expect(cluster.nodes[3].saving.count == 1)
-    // The replica crashes between the two saves.
-    cluster.finishSaving(at: 3)
+    #expect(cluster.hasDiverged(3) && cluster[3].transfer.isActive)
+    // The replica crashes between the two jobs.
+    cluster.finishJob(at: 3)
     cluster.crash(3)
-    #expect(throws: Never.self) { try cluster.restart(3) }
+    cluster.nodes[3].worksSlowly = false
+    try cluster.restart(3)
+    cluster.elapse(.seconds(2))
+    #expect(cluster.haveExecuted(8) && cluster.isConsistent)
   }
 
   // Red if records are appended to an inherited journal.
@@ -64,8 +86,7 @@ import WitanCrypto
     var host = try Host(
       genesis: cluster.genesis, identity: 3, signer: cluster.nodes[3].signer,
       scheme: cluster.scheme,
-      journal: cluster.nodes[3].records, at: cluster.moment
-    ) { _ in KeyValueStore() }
+      journal: cluster.nodes[3].records, at: cluster.moment, application: KeyValueStore())
     // A block is proposed while the archive is written.
     while host.next() != nil {}
     let proposal = try host.verifier.verify(cluster.propose(blocks[2], by: 0), from: 0)
@@ -105,7 +126,7 @@ import WitanCrypto
     var written: [Journal.Record] = []
     // A view fails during each write.
     while let action = writer.next(archivingUntil: 0) {
-      if !waiting.isEmpty { writer.append(waiting.removeFirst(), sessions: SessionList()) }
+      if !waiting.isEmpty { writer.append(waiting.removeFirst()) }
       switch action {
       case .archive(let records, _):
         archive += records

@@ -90,8 +90,7 @@ extension Draw {
     let epoch = Epoch(min(number(), .max - 1))
     let summary = CheckpointSummary(
       sequence: counter(), lastBlock: fixed(), timestamp: micros(), applicationRoot: fixed(),
-      applicationChunks: integer(in: 0...UInt32(Bounds.chunks)), sessionsRoot: fixed(),
-      sessionChunks: integer(in: 0...UInt32(Bounds.chunks)),
+      systemRoot: fixed(),
       epoch: next == nil ? epoch : epoch.next, members: next?.digest ?? fixed())
     return CheckpointCertificate(summary: summary, epoch: epoch, signatures: signatures())
   }
@@ -118,18 +117,9 @@ extension Draw {
     chance(0.5) ? .result(bytes(0...9)) : .refused(pick(Refusal.allCases) ?? .busy)
   }
 
-  mutating func sessionChanges() -> SessionChanges {
-    let slots = (0..<9).filter { _ in chance(0.3) }
-    return SessionChanges(
-      isWhole: chance(0.5), count: 9,
-      entries: slots.map {
-        .init(slot: $0, session: Session(request(), outcome: outcome(), at: counter()))
-      })
-  }
-
-  mutating func address() -> ChunkAddress {
-    let index = integer(in: 0...UInt32(Bounds.chunks - 1))
-    return chance(0.5) ? .sessions(index) : .application(index)
+  /// A leaf with one entry, or a long value.
+  mutating func page() -> Page? {
+    Page(chance(0.5) ? [0, 0, 2, 3, 0] + bytes(5...5) : [0xFF] + bytes(1...50))
   }
 
   mutating func manifest() -> Manifest {
@@ -180,15 +170,14 @@ extension Draw {
       .fetchState(
         sealed(
           .fetchState,
-          StateQuery(chunk: chance(0.5) ? address() : nil, knownEpoch: counter())))
+          StateQuery(pages: several(0...3) { $0.fixed() }, knownEpoch: counter())))
     case .manifest: .manifest(sealed(.manifest, manifest()))
     case .chunk:
       .chunk(
         sealed(
           .chunk,
           StateChunk(
-            address: address(), bytes: bytes(0...50),
-            proof: several(0...Bounds.chunkProof) { $0.fixed() })))
+            query: fixed(), pages: several(0...3) { $0.page() }.compactMap { $0 })))
     case .evidence: .evidence(sealed(.evidence, evidence()))
     case .reply, .answer: nil
     }

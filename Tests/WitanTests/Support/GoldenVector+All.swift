@@ -9,6 +9,8 @@ extension GoldenVector {
     let network: Network
     let blocks: [Block]
     let next: Membership
+    /// The pages of a state with two entries.
+    let pages: [Page]
 
     init() throws {
       var parameters = Parameters()
@@ -19,6 +21,9 @@ extension GoldenVector {
       next = try Membership([
         network.member(1), network.member(2), network.member(3, power: 3), network.member(9),
       ])
+      var state = StateMap()
+      try state.apply([.init([1, 2], [3]), .init([1, 4], [5, 6])])
+      pages = try state.proving { try $0.value(of: [1, 2]) }.proof.pages
     }
 
     var all: [GoldenVector] {
@@ -65,11 +70,7 @@ extension GoldenVector {
       Decision(certificate: network.committed(blocks[0].header), block: blocks[0])
     }
     private var checkpoint: CheckpointRecord {
-      var sessions = SessionTable(parameters: network.genesis.parameters)
-      sessions.record(network.request(), outcome: .result([5, 6]), at: 1)
-      sessions.record(network.request(client: 1), outcome: .refused(.resultTooLong), at: 2)
-      return CheckpointRecord(
-        summary: change.certificate.summary, sessions: sessions.takeCheckpoint(), nextMembers: next)
+      CheckpointRecord(summary: change.certificate.summary, nextMembers: next)
     }
 
     private var votes: [GoldenVector] {
@@ -133,16 +134,17 @@ extension GoldenVector {
     }
 
     private var transfers: [GoldenVector] {
-      [
+      let query = StateQuery(pages: pages.map(\.digest), knownEpoch: 1)
+      return [
         message(
           "message-fetch-manifest", "Asks for the latest checkpoint",
           .fetchState(
-            network.seal(.fetchState, StateQuery(chunk: nil, knownEpoch: 0), view: 1, by: 3))),
+            network.seal(.fetchState, StateQuery(knownEpoch: 0), view: 1, by: 3))),
         message(
-          "message-fetch-chunk", "Asks for a piece of the application's state",
+          "message-fetch-chunk", "Asks for pages of a state",
           .fetchState(
             network.seal(
-              .fetchState, StateQuery(chunk: .application(2), knownEpoch: 1), at: 4, by: 3))),
+              .fetchState, query, at: 4, by: 3))),
         message(
           "message-manifest", "A checkpoint, and one change of members that leads to it",
           .manifest(
@@ -150,13 +152,12 @@ extension GoldenVector {
               .manifest, Manifest(lineage: [change], certificate: change.certificate), at: 4, by: 0)
           )),
         message(
-          "message-chunk", "A piece of the sessions",
+          "message-chunk", "Pages of a state",
           .chunk(
             network.seal(
               .chunk,
               StateChunk(
-                address: .sessions(0), bytes: [1, 2, 3],
-                proof: [SHA256.hash([1]), SHA256.hash([2])]), at: 4, by: 0))),
+                query: query.statementDigest, pages: pages), at: 4, by: 0))),
       ]
     }
 

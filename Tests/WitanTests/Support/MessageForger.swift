@@ -183,12 +183,11 @@ extension MessageForger {
 
   func summary(
     at sequence: SequenceNumber, lastBlock: Digest = .zero, timestamp: Micros = 0,
-    root: Digest = .zero, chunks: UInt32 = 1, sessionsRoot: Digest = .zero,
-    sessionChunks: UInt32 = 1, epoch: Epoch = 0, members: Membership? = nil
+    root: Digest = .zero, systemRoot: Digest = .zero, epoch: Epoch = 0, members: Membership? = nil
   ) -> CheckpointSummary {
     CheckpointSummary(
       sequence: sequence, lastBlock: lastBlock, timestamp: timestamp, applicationRoot: root,
-      applicationChunks: chunks, sessionsRoot: sessionsRoot, sessionChunks: sessionChunks,
+      systemRoot: systemRoot,
       epoch: epoch, members: (members ?? self.members).digest)
   }
 
@@ -199,7 +198,7 @@ extension MessageForger {
   ) -> CheckpointSummary {
     summary(
       at: header.height, lastBlock: header.digest, timestamp: header.timestamp,
-      root: SHA256.hash([9]), chunks: 3, sessionsRoot: ChunkTree([1, 2, 3]).root,
+      root: SHA256.hash([9]), systemRoot: SHA256.hash([1, 2, 3]),
       epoch: next == nil ? epoch : epoch.next, members: next ?? members)
   }
 

@@ -14,8 +14,8 @@ import WitanCrypto
 /// | `decision B1:weak`, `manifest S4:forged` | a decision or a certified state |
 /// | `block B1`, `fetch-block n1 B1` | a block, or a request for one |
 /// | `fetch-view-changes v1 r1@v1,r2@v1` | a request for view-changes |
-/// | `fetch-state latest`, `fetch-state n4 application 0` | a request for a state or a chunk |
-/// | `chunk n4 application 0 "junk"` | a chunk |
+/// | `fetch-state latest`, `fetch-state n4 S4` | a request for a state, or for its root pages |
+/// | `chunk n4 S4 "junk"` | a false answer to the request for these pages |
 ///
 /// `as=r2` names another signer, `epoch=1` another epoch, and `key=1` signs with a later key.
 struct Forge {
@@ -114,29 +114,25 @@ struct Forge {
       return .fetchBlock(sign(.fetchBlock, sequence: sequence, digest: try digest(&words)))
     case "fetch-state":
       if words.takes("latest") {
-        return .fetchState(seal(.fetchState, StateQuery(chunk: nil, knownEpoch: 0)))
+        return .fetchState(seal(.fetchState, StateQuery(knownEpoch: 0)))
       }
       let sequence = try sequence(&words)
-      let query = StateQuery(chunk: try address(&words), knownEpoch: 0)
-      return .fetchState(seal(.fetchState, query, sequence: sequence))
+      return .fetchState(seal(.fetchState, try query(&words), sequence: sequence))
     case "chunk":
       let sequence = try sequence(&words)
-      let address = try address(&words)
-      let bytes = Array(try words.take("bytes").utf8)
-      let chunk = StateChunk(address: address, bytes: bytes, proof: [])
+      let query = try query(&words)
+      let page = Page([0xFF] + (try words.take("bytes")).utf8)
+      let chunk = StateChunk(query: query.statementDigest, pages: page.map { [$0] } ?? [])
       return .chunk(seal(.chunk, chunk, sequence: sequence))
     default: throw CommandError("expected a kind of message, found \(kind)")
     }
   }
 
-  private func address(_ words: inout Words) throws -> ChunkAddress {
-    let part = try words.take("sessions or application")
-    let index = UInt32(truncatingIfNeeded: try Words.count(try words.take("an index")))
-    switch part {
-    case "sessions": return .sessions(index)
-    case "application": return .application(index)
-    default: throw CommandError("expected sessions or application, found \(part)")
-    }
+  /// The first query of a transfer of a certified state. Any other word is an invented page.
+  private func query(_ words: inout Words) throws -> StateQuery {
+    let name = try words.take("a state")
+    let roots = names.checkpoints[name]?.summary.roots ?? [SHA256.hash(Array(name.utf8))]
+    return StateQuery(pages: roots.reversed(), knownEpoch: 0)
   }
 
   private mutating func vote(_ kind: StatementKind, _ words: inout Words) throws -> SignedStatement

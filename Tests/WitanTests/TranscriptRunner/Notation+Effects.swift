@@ -27,10 +27,10 @@ extension Notation {
     case .write(let records), .rewrite(let records), .archive(let records, _):
       let rest = records.map { record($0) }.joined(separator: ", ")
       return EffectLine(kind: .journal, verb: "writes", rest: rest)
-    case .save(let sequence):
-      return EffectLine(kind: .journal, verb: "saves", rest: "the state at n\(sequence)")
-    case .deleteStates(let sequence):
-      return EffectLine(kind: .journal, verb: "deletes", rest: "states before n\(sequence)")
+    case .work(let job): return line(job)
+    case .read(let request):
+      return EffectLine(
+        kind: .journal, verb: "reads", rest: pages(request.ticket.query.pages.count))
     case .send(let message, let to): return sends("-> \(to.map { "\($0)" } ?? "all")", message)
     case .reply(let reply):
       let body = reply.body
@@ -42,6 +42,16 @@ extension Notation {
     case .report(let report): return line(report)
     case .ask(let question): return line(question, response)
     case .check: return EffectLine(kind: .messages, verb: "checks", rest: "a frame")
+    }
+  }
+
+  private func line(_ job: StateJob) -> EffectLine {
+    switch job.kind {
+    case .save: EffectLine(kind: .journal, verb: "saves", rest: "the state")
+    case .fetch(let fetched, _, _, _) where fetched.isEmpty:
+      EffectLine(kind: .journal, verb: "looks for", rest: "missing pages")
+    case .fetch(let fetched, _, _, _):
+      EffectLine(kind: .journal, verb: "stores", rest: pages(fetched.count))
     }
   }
 
@@ -68,6 +78,7 @@ extension Notation {
     case .assembled(let digests)?: rest = list(digests.map { names.name(of: $0) })
     case .validated(_, .valid)?: rest += ": valid"
     case .validated(_, .invalid(let reason))?: rest += ": invalid, \(reason)"
+    case .damaged?: rest += ": damaged"
     case .admitted?, .executed?, .answered?: break
     case nil:
       switch question {
@@ -90,8 +101,8 @@ extension Notation {
     case .execute(let execution):
       let name = names.name(of: execution.header.digest)
       return ("executes", "n\(execution.sequence) \(name) \(requests(execution.requests))")
-    case .query(_, let content, let sequence):
-      let place = sequence.map { " at n\($0)" } ?? ""
+    case .query(_, let content, let checkpoint):
+      let place = checkpoint.map { " at n\($0.sequence)" } ?? ""
       return ("looks up", "\"\(String(decoding: content, as: UTF8.self))\"\(place)")
     }
   }
@@ -130,7 +141,8 @@ extension Notation {
       return ("rejects", "n\(sequence) \(names.name(of: digest)): \(reason)")
     case .transferBegan(let sequence): return ("fetches", "the state at n\(sequence)")
     case .transferEnded(let summary): return ("has", "the state at n\(summary.sequence)")
-    case .invalidChunk(let peer): return ("distrusts", "\(peer): its piece doesn't belong")
+    case .invalidChunk(let peer): return ("distrusts", "\(peer): its chunk doesn't match the query")
+    case .damaged: return ("finds", "its state damaged")
     case .diverged(let sequence, let own, let certified):
       let ours = names.name(of: own)
       return ("diverged", "at n\(sequence): has \(ours), certified \(names.name(of: certified))")

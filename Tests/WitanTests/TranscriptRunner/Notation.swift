@@ -81,11 +81,12 @@ struct Notation {
     case .block(let block): return "\(kind) \(proposal(block.body))"
     case .decision(let decision): return "\(kind) \(self.decision(decision.body.certificate))"
     case .fetchState(let query):
-      let chunk = query.body.chunk.map { "n\(statement.sequence) \(address($0))" }
-      return "\(kind) \(chunk ?? "latest") (knows e\(query.body.knownEpoch))"
+      let count = query.body.pages.count
+      let wanted = count == 0 ? "latest" : "n\(statement.sequence) \(pages(count))"
+      return "\(kind) \(wanted) (knows e\(query.body.knownEpoch))"
     case .manifest(let manifest): return "\(kind) \(self.manifest(manifest))"
     case .chunk(let chunk):
-      return "\(kind) n\(statement.sequence) \(address(chunk.body.address))"
+      return "\(kind) n\(statement.sequence) \(pages(chunk.body.pages.count))"
     case .evidence(let evidence): return "\(kind) \(evidence.body.culprit)"
     case .request: return kind
     }
@@ -132,12 +133,7 @@ struct Notation {
     return "\(certificate ?? "no checkpoint")\(steps.isEmpty ? "" : " steps \(list(steps))")"
   }
 
-  func address(_ address: ChunkAddress) -> String {
-    switch address {
-    case .sessions(let index): "sessions \(index)"
-    case .application(let index): "application \(index)"
-    }
-  }
+  func pages(_ count: Int) -> String { count == 1 ? "1 page" : "\(count) pages" }
 
   func members(_ membership: Membership) -> String {
     list(

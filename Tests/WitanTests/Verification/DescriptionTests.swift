@@ -33,8 +33,7 @@ struct DescriptionTests {
       ] as [LightClient.Fault])
     expectDistinct(
       [
-        .noProof, .noCheck, .malformed(.truncated), .foreignChunk(1), .misplacedChunk(1),
-        .missing(0..<1), .irrelevant("the entry"), .otherAnswer,
+        .noProof, .noCheck, .malformed(.truncated), .incomplete, .otherAnswer,
       ] as [Unproved])
   }
 }

@@ -273,7 +273,7 @@ import WitanCrypto
     }
     let status = StatusBody(isChangingView: true, stable: max, held: .max)
     let query = StateQuery(
-      chunk: .application(UInt32(Bounds.chunks - 1)), knownEpoch: Epoch(.max))
+      pages: Array(repeating: last.digest, count: Bounds.chunkPages), knownEpoch: Epoch(.max))
     let messages: [Message] = [
       .prepare(votes[0]), .commit(votes[1]), .checkpoint(votes[2]), .fetchBlock(votes[3]),
       .prePrepare(network.proposal(last, view: View(.max))),

@@ -2,7 +2,7 @@ import Foundation
 import Synchronization
 import WitanTesting
 
-// Five applications. Each makes one classic mistake unless it is correct.
+// Six applications. Each makes one classic mistake unless it is correct.
 
 /// Counts votes, and returns the candidate who leads.
 struct Poll: StateMachine {
@@ -62,6 +62,21 @@ struct Gauge: StateMachine {
   mutating func restore(_ snapshot: [UInt8]) {
     readings = snapshot
     if isCorrect { cachedMaximum = readings.max() ?? 0 }
+  }
+}
+
+/// Stores names in a map, and returns how many it was sent.
+struct Register: MapApplication {
+  var isCorrect = false
+  var state = StateMap()
+  var count: UInt64 = 0
+
+  mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] {
+    if isCorrect { count = UInt64(bytes: (try? state.value(of: [])) ?? []) }
+    count += 1
+    if isCorrect { try? state.set([], to: count.bytes) }
+    for name in request.operations { try? state.set([1] + name, to: []) }
+    return count.bytes
   }
 }
 

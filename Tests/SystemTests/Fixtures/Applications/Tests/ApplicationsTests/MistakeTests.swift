@@ -16,6 +16,12 @@ import WitanTesting
       "missing from `snapshot`", operations: 2)
   }
 
+  @Test(.cases(4)) func `a property that the map lacks`() async throws {
+    try await examineAttack(Register(), operation: digit).expect(
+      "missing from `state`", operations: 2)
+    try await attack(Register(isCorrect: true), operation: digit)
+  }
+
   @Test func `a side effect`() async throws {
     try await examineAttack(Tickets(), operation: digit).expect("has a side effect", operations: 1)
   }

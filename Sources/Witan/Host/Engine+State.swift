@@ -1,0 +1,196 @@
+/// The state after a block, until it is saved.
+struct UnsavedCheckpoint: Sendable {
+  let header: BlockHeader
+  /// The application's part and the engine's.
+  let maps: [StateMap]
+  let members: Membership
+  /// Whether `members` are those of a new epoch.
+  let endsEpoch: Bool
+}
+
+/// The stored state: checkpoints, transfers and damage. Everything that may take long is a job for
+/// the replica's `StateWorker`, one at a time.
+extension Engine {
+  /// The job in progress.
+  enum Job: Sendable {
+    case none, save, fetch
+    /// Its state was replaced, or its transfer has ended.
+    case outdated
+  }
+
+  /// The maximum number of queries for pages that wait for the disk.
+  private static let readLimit = 64
+  /// The maximum number of bytes of fetched pages that wait for the disk.
+  private static let storeLimit = 64 << 20
+
+  /// Whether messages must be dropped, because they could bring further pages.
+  @inline(__always)
+  var isStoreBehind: Bool {
+    fetching.map { $0.pages.reduce(0) { $0 + $1.bytes.count } > Self.storeLimit } ?? false
+  }
+
+  mutating func read(from pages: any PageSource) {
+    sessions.state.reader = PageReader(pages, isHosted: true)
+  }
+
+  // MARK: Jobs
+
+  mutating func beginJob() {
+    if !replica.isTrusted { unsaved = [] }
+    if !replica.transfer.isActive { fetching = nil }
+    if var maps = unsaved.first?.maps {
+      job = .save
+      for (part, root) in (saved?.roots ?? []).enumerated() {
+        maps[part].rebase(on: root, of: saved?.sequence.rawValue ?? 0)
+      }
+      let kept = replica.transfer.isActive ? nil : keptRoots
+      add(.act(.work(StateJob(.save(maps, kept: kept)))))
+    } else if let (pages, target) = fetching.take() {
+      job = .fetch
+      let own = replica.isTrusted ? saved?.roots ?? [] : []
+      add(.act(.work(StateJob(.fetch(pages, target: target, own: own, kept: keptRoots)))))
+    }
+  }
+
+  /// The roots of the states that a restart, a peer or the application may still read.
+  var keptRoots: [Digest] {
+    let journal = gate.journal.fold
+    let records = [journal.foundation, replica.checkpoints.foundation].compactMap(\.self)
+    return (records + journal.images + replica.checkpoints.earlier).flatMap(\.summary.roots)
+      + (saved?.roots ?? [])
+  }
+
+  mutating func finishJob(_ done: StateJob.Done) {
+    let isCurrent =
+      job != .outdated && (job == .save ? replica.isTrusted : replica.transfer.isActive)
+    job = .none
+    read(from: done.pages)
+    if isCurrent, case .saved(let roots) = done.outcome { return recordSaved(roots) }
+    add(.rebase(nil))
+    switch done.outcome {
+    case .missing(let digests, let hasWork) where isCurrent:
+      if hasWork, fetching == nil { fetching = ([], nil) }
+      feed(.missing(digests))
+    case .complete where isCurrent: feed(.stored)
+    case .damaged(let fault) where isCurrent || fault == .storeLost:
+      if replica.isTrusted { recordDamage() } else { feed(.damaged) }
+    default: break
+    }
+  }
+
+  // MARK: Checkpoints
+
+  /// Completes the state of a checkpoint. Execution continues, and only the vote waits until it is
+  /// saved.
+  mutating func beginCheckpoint(
+    after header: BlockHeader, of application: StateMap, nextMembers: [Member]?
+  ) {
+    let present = replica.members
+    var members = present
+    // Members that can't form an epoch are ignored, equally by all replicas (F41).
+    do throws(ImpossibleMembership) {
+      if let nextMembers { members = try present.successor(nextMembers) }
+    } catch { if hasReports { add(.act(.report(.impossibleMembers(header.height, error)))) } }
+    let endsEpoch = members.members != present.members
+    if endsEpoch { sessions.state.put(SystemKey.members.bytes, members.encoded) }
+    sessions.flush()
+    sessions.state.freeze(as: header.height.rawValue)
+    unsaved.append(
+      UnsavedCheckpoint(
+        header: header, maps: [application, sessions.state], members: endsEpoch ? members : present,
+        endsEpoch: endsEpoch))
+    feed(.executed(header.height))
+  }
+
+  private mutating func recordSaved(_ roots: [Digest]) {
+    let checkpoint = unsaved.removeFirst()
+    let (header, sequence) = (checkpoint.header, checkpoint.header.height)
+    sessions.state.rebase(on: roots[1], of: sequence.rawValue)
+    let summary = CheckpointSummary(
+      sequence: sequence, lastBlock: header.digest, timestamp: header.timestamp,
+      applicationRoot: roots[0], systemRoot: roots[1],
+      epoch: checkpoint.endsEpoch ? replica.epoch.next : replica.epoch,
+      members: checkpoint.members.digest)
+    saved = summary
+    add(.rebase(summary))
+    let next = checkpoint.endsEpoch ? checkpoint.members : nil
+    feed(.saved(CheckpointRecord(summary: summary, nextMembers: next)))
+  }
+
+  // MARK: Transfers
+
+  mutating func serve(_ ticket: ChunkTicket) {
+    guard reads < Self.readLimit else { return }
+    reads += 1
+    add(.act(.read(PageRequest(ticket: ticket, source: sessions.state.reader.source))))
+  }
+
+  /// The application has installed a stored state, or failed to.
+  mutating func recordInstalled(_ summary: CheckpointSummary, succeeded: Bool) {
+    let reader = sessions.state.reader
+    let failures = reader.failures
+    let table = SessionTable(
+      StateMap(root: summary.systemRoot, reader), parameters: replica.parameters)
+    guard succeeded, reader.failures == failures else {
+      feed(.installed(summary.sequence, succeeded: false))
+      // The next transfer checks all pages, also those that the own state shares.
+      return recordDamage()
+    }
+    replaceState(by: table, saved: summary)
+    // Requests that ran in the installed state needn't wait any more.
+    withdraw(mempool.removeVoid { table.judge($0, at: summary.sequence.next) != .run })
+    feed(.installed(summary.sequence, succeeded: true))
+  }
+
+  // MARK: Damage
+
+  /// Runs `body`, and returns nil if it needed sessions that can't be read.
+  mutating func checked<Result>(_ body: (inout Engine) -> Result) -> Result? {
+    let failures = sessions.state.reader.failures
+    let result = body(&self)
+    guard sessions.state.reader.failures != failures else { return result }
+    recordDamage()
+    return nil
+  }
+
+  /// The state is repaired like any other that differs from the certified one: by a transfer.
+  mutating func recordDamage() {
+    guard replica.isTrusted else { return }
+    if hasReports { add(.act(.report(.damaged))) }
+    feed(.damaged)
+    // Before the first stable checkpoint no peer has a state to offer, but no block is forgotten.
+    if replica.stableSequence == 0 { add(.rewind) }
+  }
+
+  /// The application is in its first state again. Executes all blocks once more.
+  mutating func rewind() {
+    let first = SessionTable(of: replica.genesis, reading: sessions.state.reader)
+    replaceState(by: first, saved: nil)
+    feed(.rewound)
+  }
+
+  private mutating func replaceState(by table: SessionTable, saved summary: CheckpointSummary?) {
+    (sessions, executing, unsaved, saved) = (table, nil, [], summary)
+    if job != .none { job = .outdated }
+    executedBefore = max(executedBefore, replica.executed)
+    for question in postponed { ask(question) }
+    postponed = []
+  }
+
+  mutating func recordDamage(in question: Question) {
+    switch question {
+    case .query(let ticket, _, let checkpoint):
+      answer(ticket, QueryResult(outcome: .refused(.notServing), at: replica.executed))
+      // The state of an old checkpoint may have been collected.
+      if let checkpoint, replica.checkpoints.servable(at: checkpoint.sequence) == nil { return }
+    case .offer, .validate:
+      let low = replica.window.low
+      postponed.removeAll {
+        if case .validate(let block) = $0 { block.header.height <= low } else { false }
+      }
+      postponed.append(question)
+    default: break
+    }
+    recordDamage()
+  }
+}

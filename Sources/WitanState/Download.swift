@@ -1,0 +1,93 @@
+import WitanCrypto
+
+/// Finds the pages of a state that a store lacks, from the top down.
+///
+/// A subtree is skipped if the replica's own state has it, or if it was found complete before, also
+/// for another target. All other pages are read from the store and checked, so that the same walk
+/// resumes after a restart and finds damage.
+struct Download: Sendable {
+  /// The maximum number of pages that are wanted at a time.
+  private static let breadth = 2_048
+  /// The maximum number of stored pages that one step checks.
+  private static let stepLimit = 4_096
+
+  private(set) var roots: [Digest] = []
+  /// Pages with links whose subtrees are stored.
+  private var complete: Set<Digest> = []
+  /// Whether `complete` relies on the replica's own state.
+  private var trustsOwn = false
+  /// Pages whose subtrees aren't complete, with the number of such children.
+  private var open: [Digest: (parents: [Digest], lacking: Int)] = [:]
+  /// Open pages that weren't looked for yet.
+  private var ahead: [Digest] = []
+  private var wanted: Set<Digest> = []
+
+  var isComplete: Bool { open.isEmpty }
+  /// Whether another step would find more without further pages.
+  var hasWork: Bool { !ahead.isEmpty && wanted.count < Self.breadth }
+
+  /// `own` are the roots of the replica's saved state, or empty if that may be damaged.
+  mutating func begin(_ roots: [Digest], own: [Digest]) {
+    if trustsOwn, own.isEmpty { complete = [] }
+    (self.roots, trustsOwn) = (roots, !own.isEmpty)
+    (open, ahead, wanted) = ([:], [], [])
+    for root in roots where root != .zero && !own.contains(root) { _ = need(root, for: nil) }
+  }
+
+  /// Continues after pages were stored, and returns further ones that are missing.
+  mutating func step(after stored: [Page], own: [Digest], in store: some PageSource) -> [Digest] {
+    for page in stored where wanted.remove(page.digest) != nil { expand(page, own, store) }
+    var (missing, budget): ([Digest], Int) = ([], Self.stepLimit)
+    while budget > 0, hasWork, let digest = ahead.popLast() {
+      if let page = store.page(digest), page.digest == digest {
+        expand(page, own, store)
+        budget -= 1
+      } else {
+        wanted.insert(digest)
+        missing.append(digest)
+      }
+    }
+    return missing
+  }
+
+  /// Returns false if the subtree is complete.
+  private mutating func need(_ digest: Digest, for parent: Digest?) -> Bool {
+    guard !complete.contains(digest) else { return false }
+    if open[digest] == nil { ahead.append(digest) }
+    open[digest, default: ([], 0)].parents += parent.map { [$0] } ?? []
+    return true
+  }
+
+  private mutating func expand(_ page: Page, _ own: [Digest], _ store: some PageSource) {
+    let links = page.links
+    let shared = links.isEmpty ? [] : Self.subtrees(near: page, under: own, in: store)
+    var lacking = 0
+    for link in links.reversed() where !shared.contains(link.digest) {
+      if need(link.digest, for: page.digest) { lacking += 1 }
+    }
+    open[page.digest]?.lacking = lacking
+    if lacking == 0 { finish(page.digest, hasLinks: !links.isEmpty) }
+  }
+
+  private mutating func finish(_ digest: Digest, hasLinks: Bool) {
+    if hasLinks { complete.insert(digest) }
+    for parent in open.removeValue(forKey: digest)?.parents ?? [] {
+      open[parent]?.lacking -= 1
+      if open[parent]?.lacking == 0 { finish(parent, hasLinks: true) }
+    }
+  }
+
+  /// The subtrees of the own state along the path to a page's keys.
+  private static func subtrees(
+    near page: Page, under roots: [Digest], in store: some PageSource
+  ) -> Set<Digest> {
+    var (subtrees, next): (Set<Digest>, [Digest]) = ([], roots)
+    while let digest = next.popLast() {
+      guard let own = store.page(digest), own.digest == digest, own.count > 0 else { continue }
+      subtrees.formUnion(own.links.lazy.map(\.digest))
+      let link = own.link(at: max(0, own.index(atOrBefore: page.key(at: page.count / 2))))
+      if let link, link.hasLinks { next.append(link.digest) }
+    }
+    return subtrees
+  }
+}

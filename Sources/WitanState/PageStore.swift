@@ -1,0 +1,114 @@
+import Synchronization
+import WitanCrypto
+
+/// Pages by digest. A source isn't trusted: each page is checked against the digest asked for.
+public protocol PageSource: Sendable {
+  /// Nil if the page is missing or can't be read. Called on several threads.
+  func page(_ digest: Digest) -> Page?
+}
+
+/// The pages of a replica's states.
+public protocol PageStore: PageSource {
+  /// Adds or replaces some pages, deletes others, and returns when that is durable. After a crash,
+  /// any part of an unfinished write may have taken effect.
+  ///
+  /// Throws ``StateFault/storeLost`` if the store was damaged and has become empty.
+  mutating func write(_ pages: [Page], deleting: [Digest]) throws
+
+  /// Up to `limit` digests of stored pages in ascending order, beginning after `digest`.
+  func digests(after digest: Digest, limit: Int) -> [Digest]
+}
+
+/// Pages in memory, as a value: a simulated disk, or the content of a proof.
+public struct MemoryPages: PageStore {
+  package var pages: [Digest: Page] = [:]
+
+  public init(_ pages: [Page] = []) { write(pages, deleting: []) }
+
+  public func page(_ digest: Digest) -> Page? { pages[digest] }
+
+  public mutating func write(_ added: [Page], deleting deleted: [Digest]) {
+    for page in added { pages[page.digest] = page }
+    for digest in deleted { pages[digest] = nil }
+  }
+
+  public func digests(after digest: Digest = .zero, limit: Int = .max) -> [Digest] {
+    Array(pages.keys.filter { $0 > digest }.sorted().prefix(limit))
+  }
+}
+
+/// An error from reading or changing a state.
+public enum StateFault: Error, Hashable, Sendable, CustomStringConvertible {
+  /// A page is missing from the store or the proof, or damaged.
+  case missing(Digest)
+  /// The store was damaged, and has lost all pages.
+  case storeLost
+  case keyTooLong(Int)
+  case valueTooLong(Int)
+
+  public var description: String {
+    switch self {
+    case .missing(let digest): "page \(digest.short) of the state is missing or damaged"
+    case .storeLost: "the stored state is damaged"
+    case .keyTooLong(let count):
+      "the key has \(count) bytes; at most \(StateMap.keyLimit) are allowed"
+    case .valueTooLong(let count):
+      "the value has \(count) bytes; at most \(StateMap.valueLimit) are allowed"
+    }
+  }
+}
+
+/// A page that is held in memory, with those of its children that are.
+final class Resident: Sendable {
+  let page: Page
+  let children: [Resident?]
+
+  init(_ page: Page, children: [Resident?]) { (self.page, self.children) = (page, children) }
+}
+
+/// A page that was read, as the starting point for reading its children.
+struct Node {
+  let page: Page
+  let resident: Resident?
+}
+
+/// The only way in which a map reads pages. It checks each one, and counts the failures: a caller
+/// that ignores an error can't hide it from the host.
+package final class PageReader: Sendable {
+  package let source: any PageSource
+  private let failureCount = Atomic(0)
+  /// The pages that were read for a proof.
+  private let log = Mutex<[Digest: Page]>([:])
+  private let isLogging: Bool
+  /// Whether a host saves the maps that use this reader.
+  let isHosted: Bool
+
+  package init(_ source: any PageSource, isHosted: Bool = false, isLogging: Bool = false) {
+    (self.source, self.isHosted, self.isLogging) = (source, isHosted, isLogging)
+  }
+
+  package var failures: Int { failureCount.load(ordering: .relaxed) }
+
+  var logged: [Page] { log.withLock { $0.values.sorted { $0.digest < $1.digest } } }
+
+  func read(_ digest: Digest, resident: Resident?, height: Int? = nil) throws(StateFault) -> Node {
+    guard let page = resident?.page ?? source.page(digest), page.digest == digest,
+      height == nil ? page.height != Page.valueHeight : page.height == height
+    else {
+      failureCount.add(1, ordering: .relaxed)
+      throw .missing(digest)
+    }
+    if isLogging { log.withLock { $0[digest] = page } }
+    return Node(page: page, resident: resident)
+  }
+
+  /// The page that an entry links to, or nil if the entry contains its value.
+  func child(_ index: Int, of node: Node) throws(StateFault) -> Node? {
+    guard let link = node.page.link(at: index) else { return nil }
+    return try read(link.digest, resident: node.resident?.children[index], height: link.height)
+  }
+
+  func value(_ index: Int, of leaf: Node) throws(StateFault) -> [UInt8] {
+    Array(try child(index, of: leaf)?.page.bytes.dropFirst() ?? leaf.page.payload(at: index))
+  }
+}

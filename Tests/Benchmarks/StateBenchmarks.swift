@@ -1,0 +1,145 @@
+import Foundation
+import WitanText
+
+/// Benchmarks of four nodes with large states, and values of 128 bytes. Filling takes long, so that
+/// each size has one network for all its benchmarks.
+enum StateBenchmarks {
+  private typealias Pair = (value: Double, yardstick: Double?)
+
+  static let all: [Benchmark] = [
+    Benchmark(
+      "state.single", "a write of a single client to one of a million keys", atMost: 1.25,
+      times: "one to an empty store"
+    ) { try million.get().single },
+    Benchmark("state.wait", "that client's longest wait", atMost: 10, times: "its median") {
+      try million.get().wait
+    },
+    Benchmark(
+      "state.bundle", "a write to a random one of a million keys, in bundles of 256", atMost: 2.5,
+      times: "one of 8,192 keys"
+    ) { try million.get().bundle },
+    Benchmark(
+      "state.fetched",
+      "the state that a node fetches after it missed 1,000 changes of a million keys",
+      in: .bytes, atMost: 0.1, times: "the keys and values"
+    ) { try million.get().fetched },
+    Benchmark(
+      "state.disk", "a node's folder after each of a million keys was overwritten ten times",
+      in: .bytes, atMost: 2, times: "its size before"
+    ) { try million.get().disk },
+    Benchmark(
+      "state.memory", "a node's peak memory with ten million keys, without the page cache",
+      in: .bytes,
+      atMost: Double(512 << 20)
+    ) { try tenMillion.get().memory },
+    Benchmark(
+      "state.restart", "a restart after a kill with ten million keys", atMost: 2,
+      times: "one with a thousand"
+    ) { try tenMillion.get().restart },
+    Benchmark(
+      "state.join",
+      "a new member's way to its first votes with ten million keys (1.3 GiB), under load",
+      atMost: 180
+    ) { try tenMillion.get().join },
+  ]
+
+  private static let bundles = "--clients 32 --bundle 256"
+
+  private static func filled(_ keys: Int, epochLength: Int = 0) throws -> LocalNetwork {
+    let network = try LocalNetwork(epochLength: epochLength)
+    try network.load("--keys \(keys) --fill \(bundles)")
+    return network
+  }
+
+  /// Lets the checkpoints after a heavy load finish, and their blocks leave the journal.
+  private static func settle(_ network: LocalNetwork) throws {
+    try network.load("--clients 1 --keys 300 --fill")
+    for index in 1..<4 { try network.awaitCaughtUp(index) }
+  }
+
+  private static let million = Result {
+    let (large, small) = try (filled(1_000_000), LocalNetwork())
+    try settle(large)
+    let sizeBefore = try large.diskSize(of: 0)
+
+    // The two networks take turns.
+    func compare(_ options: String, with smallKeys: Int, for seconds: Int) throws -> (
+      times: Pair, large: [JSON]
+    ) {
+      let results = try (0..<3).map { _ in
+        try [(large, 1_000_000), (small, smallKeys)].map { network, keys in
+          defer { try? settle(network) }
+          return try network.load("--for \(seconds)s --keys \(keys) \(options)")
+        }
+      }
+      let times = (0..<2).map { side in
+        results.map { 1 / ($0[side]["perSecond"]?.real ?? 0) }.median
+      }
+      return ((times[0], times[1]), results.map { $0[0] })
+    }
+    let single = try compare("--clients 1", with: 1, for: 4)
+    let latencies = single.large.map { $0["latencyMillis"] }
+    let wait: Pair = (
+      (latencies.compactMap { $0?["max"]?.real }.max() ?? .nan) / 1e3,
+      latencies.compactMap { $0?["p50"]?.real }.median / 1e3
+    )
+
+    large.stop(3)
+    var changes: UInt64 = 0
+    while changes < 1_000 {
+      changes +=
+        try large.load("--for 500ms --clients 1 --keys 1000000")["operations"]?.unsigned ?? 0
+    }
+    try large.start(3)
+    let bytes = try large.awaitCaughtUp(3)["fetchedBytes"]?.real ?? 0
+    try require(bytes > 0, "the node fetched no state")
+    let fetched: Pair = (bytes, 1e6 * 139)
+
+    for _ in 0..<10 { try large.load("--keys 1000000 --fill \(bundles)") }
+    try settle(large)
+    let disk: Pair = (try large.diskSize(of: 0), sizeBefore)
+    let bundle = try compare(bundles, with: 8_192, for: 12).times
+    return (single: single.times, wait: wait, bundle: bundle, fetched: fetched, disk: disk)
+  }
+
+  private static let tenMillion = Result {
+    let large = try LocalNetwork(epochLength: 256)
+    var memory = 0.0
+    for options in ["--fill", "--for 20s"] {
+      let (client, _) = try large.launch(
+        "client --cluster . load --keys 10000000 \(options) \(bundles)")
+      while client.isRunning {
+        memory = (0..<4).map(large.memory).reduce(memory, max)
+        Thread.sleep(forTimeInterval: 0.1)
+      }
+      try require(client.terminationStatus == 0, "the nodes executed nothing")
+    }
+
+    let small = try filled(1_000)
+    for network in [large, small] { try settle(network) }
+    let restarts = try (0..<5).map { _ in try [large, small].map(restartTime) }
+    let restart: Pair = (restarts.map { $0[0] }.median, restarts.map { $0[1] }.median)
+
+    let (client, _) = try large.launch(
+      "client --cluster . load --keys 10000000 --clients 4 --bundle 16 --for 1000s")
+    defer { client.terminate() }
+    let began = Date()
+    try large.addMember()
+    try large.awaitCaughtUp(4)
+    return (memory: memory, restart: restart, join: -began.timeIntervalSinceNow)
+  }
+
+  /// The seconds until a write succeeds for which the restarted node is needed.
+  private static func restartTime(_ network: LocalNetwork) throws -> Double {
+    let leader = Int(try network.status(of: 0)?["leader"]?.unsigned ?? 0)
+    let (restarted, absent) = ((leader + 1) % 4, (leader + 2) % 4)
+    for index in [restarted, absent] { network.stop(index) }
+    let began = Date()
+    try network.start(restarted)
+    try network.run("client --cluster . submit a b")
+    let seconds = -began.timeIntervalSinceNow
+    try network.start(absent)
+    try network.awaitCaughtUp(absent)
+    return seconds
+  }
+}

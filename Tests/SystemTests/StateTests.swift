@@ -1,0 +1,197 @@
+import Glibc
+import Testing
+import Witan
+import WitanDraw
+import WitanText
+
+@testable import WitanClient
+@testable import WitanCommand
+@testable import WitanNode
+
+extension ProcessTests {
+  @Suite("A state of many pages", .timeLimit(.minutes(20)))
+  struct StateTests {
+    @Test("The command fills the store, lists its keys and deletes them")
+    func commands() throws {
+      let cluster = try ProcessCluster(1)
+      func client(_ words: String, exitingWith code: ExitCode = .success) throws -> String {
+        let arguments = words.split(separator: " ").map(String.init)
+        return try cluster.witan(
+          ["client", "--cluster", cluster.folder.path] + arguments, exitingWith: code)
+      }
+      #expect(try client("load --fill", exitingWith: .usage).contains("--keys"))
+      // More keys than one reply can list.
+      _ = try client("load --keys 700 --fill --clients 3 --bundle 64 --size 16B")
+      _ = try client("load --keys 700 --clients 1 --bundle 8 --for 100ms")
+      _ = try client("submit colour blue")
+      let keys = (0..<700).map { "load \($0)\n" }.sorted().joined()
+      #expect(try client("list") == "colour\n" + keys)
+      #expect(try client("list col") == "colour\n")
+      #expect(try client("delete colour").contains("blue"))
+      _ = try client("read colour", exitingWith: .bad)
+      #expect(try client("list") == keys)
+    }
+
+    // Red if the node stops voting as if its journal were lost, or keeps a damaged page.
+    @Test(
+      "A node whose state is deleted or overwritten keeps its journal, and repairs itself",
+      arguments: [true, false])
+    func repair(isDeleted: Bool) async throws {
+      let cluster = try Self.cluster()
+      let writer = try await StateWriter(filling: 600, in: cluster)
+      try await writer.writing {
+        try await cluster.waitForCheckpoint(of: 1)
+        cluster.kill(1)
+        let path = "\(cluster.data(of: 1))/state"
+        if isDeleted {
+          unlink(path)
+        } else {
+          let file = try File(path, O_RDWR)
+          let third = try file.contents().count / 3
+          var draw = Draw(seed: 1)
+          try file.write((0..<third).map { _ in draw.integer(in: 0...255) }, at: third)
+        }
+        try cluster.start(1)
+        while try !cluster.log(of: 1).contains("the stored state is damaged") {
+          try await cluster.expectService(1)
+        }
+        try await cluster.waitForCheckpoint(of: 1)
+        // r1 is needed now.
+        cluster.kill(2)
+        try await cluster.expectService(5)
+        try cluster.start(2)
+      }
+      try await writer.checkFiles(of: cluster)
+      #expect(try cluster.complaints(of: 1).allSatisfy { $0.contains("stored state is damaged") })
+      for index in [0, 2, 3] { #expect(try cluster.complaints(of: index) == []) }
+    }
+
+    // Red if a node votes for a checkpoint or installs a state before its pages are synced.
+    @Test("Kills and power failures during checkpoints and transfers lose no acknowledged write")
+    func interruptions() async throws {
+      let cluster = try Self.cluster()
+      let power = try PowerSupply(for: cluster)
+      let writer = try await StateWriter(
+        filling: ProcessCluster.isLong ? 40_000 : 600, in: cluster)
+      var draw = Draw(seed: UInt64(getpid()))
+      // Each kind of fault comes once in eight rounds.
+      let rounds = ProcessCluster.isLong ? Array(0..<100) : [0, 3, 5, 6]
+      try await writer.writing {
+        try await cluster.underLoad(clients: 1) {
+          for round in rounds {
+            let (isTransfer, losesPower, hitsAll) = (round & 1 != 0, round & 2 != 0, round & 4 != 0)
+            // Only r3 ever loses its state: the others must never report damage.
+            let losesState = isTransfer && draw.chance(0.5)
+            let victim = losesState ? 3 : draw.integer(in: 0...3)
+            try await cluster.waitForCheckpoint(of: victim)
+            if isTransfer {
+              cluster.kill(victim)
+              if losesState { unlink("\(cluster.data(of: victim))/state") }
+              try await Self.interruptTransfer(of: victim, in: cluster, power, &draw)
+            } else {
+              try power.setFuse(of: victim, to: draw.integer(in: 1...6))
+              try await cluster.waitForKill(of: victim)
+            }
+            let victims = hitsAll ? Array(0..<4) : [victim]
+            for index in victims { cluster.kill(index) }
+            for index in victims {
+              if losesPower { try power.fail(index, &draw) }
+              try power.start(index)
+            }
+            try await cluster.waitForCheckpoint(of: victim)
+          }
+        }
+      }
+      try await writer.checkFiles(of: cluster)
+      #expect(try cluster.complaints(of: 3).allSatisfy { $0.contains("stored state is damaged") })
+      for index in 0..<3 { #expect(try cluster.complaints(of: index) == []) }
+    }
+
+    private static func cluster() throws -> ProcessCluster {
+      try ProcessCluster(4) { ($0.checkpointInterval, $0.window) = (8, 16) }
+    }
+
+    /// Lets a node fall behind and start again, until its fuse blows during a transfer.
+    private static func interruptTransfer(
+      of victim: Int, in cluster: ProcessCluster, _ power: PowerSupply, _ draw: inout Draw
+    ) async throws {
+      while true {
+        for _ in 0..<3 { try await cluster.waitForCheckpoint(of: (victim + 1) % 4) }
+        let earlier = try cluster.log(of: victim).utf8.count
+        try power.start(victim, fuse: draw.integer(in: 1...(ProcessCluster.isLong ? 24 : 9)))
+        try await cluster.waitForKill(of: victim)
+        let log = String(
+          decoding: try cluster.log(of: victim).utf8.dropFirst(earlier), as: UTF8.self)
+        let last = log.split(separator: "\n").last { $0.contains(" the state after block ") }
+        if last?.contains("fetches") == true { return }
+      }
+    }
+  }
+}
+
+/// A client that writes values all over a large state, and remembers those that were acknowledged.
+private final class StateWriter: Sendable {
+  private let client: Client
+  private let count: Int
+  private let acknowledged = ConditionLock<[Int: UInt64]>([:])
+
+  init(filling count: Int, in cluster: ProcessCluster) async throws {
+    (client, self.count) = (try cluster.client(), count)
+    for start in stride(from: 0, to: count, by: 64) {
+      try await write(Array(start..<min(count, start + 64)), version: 0)
+    }
+  }
+
+  private static func key(_ number: Int) -> [UInt8] { Array("key \(number)".utf8) }
+
+  /// Every eighth value is too long for a leaf.
+  private static func value(_ number: Int, version: UInt64) -> [UInt8] {
+    key(number) + version.encoded + [UInt8](repeating: 1, count: number % 8 == 0 ? 1_500 : 500)
+  }
+
+  private func write(_ numbers: [Int], version: UInt64) async throws {
+    let operations = numbers.map {
+      KeyValueStore.Operation.put(key: Self.key($0), value: Self.value($0, version: version)).bytes
+    }
+    _ = try await client.submit(operations)
+    acknowledged.enter { for number in numbers { $0[number] = version } }
+  }
+
+  /// Runs `body` while random values are replaced.
+  func writing(_ body: () async throws -> Void) async throws {
+    let isOver = ConditionLock(false)
+    try await withThrowingTaskGroup(of: Void.self) { group in
+      group.addTask { [self] in
+        var draw = Draw(seed: 2)
+        while !isOver.enter({ $0 }) {
+          let numbers = (0..<4).map { _ in draw.integer(in: 0...count - 1) }
+          try await write(numbers, version: draw.next())
+        }
+      }
+      try await body()
+      isOver.enter { $0 = true }
+      try await group.waitForAll()
+    }
+  }
+
+  /// Stops the nodes, and looks for each acknowledged value in each node's own file.
+  func checkFiles(of cluster: ProcessCluster) async throws {
+    for index in 0..<4 { try await cluster.waitForCheckpoint(of: index) }
+    for index in 0..<4 { cluster.stop(index) }
+    for index in 0..<4 {
+      let folder = DataFolder(cluster.data(of: index))
+      defer { folder.close() }
+      // The first record names the journal's owner.
+      let records = try #require(try folder.open()).dropFirst()
+      let recovery = try Journal.Recovery(records.map { try Journal.Record(decoding: $0) })
+      let root = try #require(recovery.foundation).summary.applicationRoot
+      let pages = folder.digests(after: .zero, limit: 1 << 20).compactMap(folder.page)
+      var store = KeyValueStore()
+      store.state = StateMap(root: root, in: MemoryPages(pages))
+      let lost = acknowledged.enter { $0 }.filter {
+        store[Self.key($0)] != Self.value($0, version: $1)
+      }
+      #expect(lost.count == 0, "r\(index)")
+    }
+  }
+}

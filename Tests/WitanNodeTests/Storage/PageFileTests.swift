@@ -1,0 +1,88 @@
+import Glibc
+import Testing
+import WitanDraw
+import WitanText
+
+@testable import WitanClient
+@testable import WitanNode
+
+@Suite("Files of pages")
+struct PageFileTests {
+  // In a process of its own, because a damaged file is never closed.
+  @Test("Garbage and truncation end no process, and the pages can be written again")
+  func damaged() async {
+    await #expect(processExitsWith: .success) {
+      var (lost, replaced) = (0, 0)
+      for seed in UInt64(0)..<48 {
+        let outcome = try PageFileTests.damageAndRepair(seed: seed)
+        lost += outcome.isLost ? 1 : 0
+        replaced += outcome.isReplaced ? 1 : 0
+      }
+      #expect(lost > 24 && replaced > 8)
+    }
+  }
+
+  @Test("A file that is deleted while it is open is lost at the next write")
+  func deleted() throws {
+    var template = Array("/tmp/witan-XXXXXX\0".utf8.map { CChar(bitPattern: $0) })
+    let folder = String(cString: try #require(mkdtemp(&template)))
+    defer { _ = ["state", "state-lock", ""].map { remove("\(folder)/\($0)") } }
+    let (file, page) = (try PageFile("\(folder)/state"), try #require(Page([0xFF, 1])))
+    unlink("\(folder)/state")
+    #expect(throws: StateFault.storeLost) { try file.write([page], deleting: []) }
+    try file.write([page], deleting: [])
+    #expect(file.page(page.digest) == page && access("\(folder)/state", F_OK) == 0)
+  }
+
+  private static func damageAndRepair(seed: UInt64) throws -> (isLost: Bool, isReplaced: Bool) {
+    var template = Array("/tmp/witan-XXXXXX\0".utf8.map { CChar(bitPattern: $0) })
+    let folder = String(cString: try #require(mkdtemp(&template)))
+    let path = "\(folder)/state"
+    defer {
+      for suffix in ["", "-lock", ".damaged"] { unlink(path + suffix) }
+      rmdir(folder)
+    }
+    var draw = Draw(seed: seed)
+    // The first byte marks a page with a single value.
+    let pages = (0..<120).compactMap { (number: UInt8) in
+      Page([0xFF] + Array(repeating: number, count: draw.pick([40, 900, 4_000, 9_000]) ?? 1))
+    }
+    var file: PageFile? = try PageFile(path)
+    try file?.write(Array(pages[..<80]), deleting: [])
+    // Leaves free pages, of which LMDB keeps a list.
+    try file?.write(Array(pages[80...]), deleting: pages[..<20].map(\.digest))
+    let isRunning = draw.chance(0.5)
+    if !isRunning { file = nil }
+    try damage(File(path, O_RDWR), &draw)
+
+    let store = try file ?? PageFile(path)
+    let isLost = pages[20...].count { store.page($0.digest) != $0 } > 0
+    _ = store.digests(after: .zero, limit: 1_000)
+    // A transfer does the same: it writes the pages that it can't read, until there are none.
+    for _ in 0..<4 {
+      let missing = pages.filter { store.page($0.digest) != $0 }
+      do { try store.write(missing, deleting: []) } catch StateFault.storeLost {}
+    }
+    #expect(pages.allSatisfy { store.page($0.digest) == $0 }, "seed \(seed)")
+    return (isLost, access("\(path).damaged", F_OK) == 0)
+  }
+
+  private static func damage(_ file: File, _ draw: inout Draw) throws {
+    let size = lseek(file.descriptor, 0, SEEK_END)
+    func overwrite(_ count: Int, at offset: Int) throws {
+      let isBlank = draw.chance(0.25)
+      try file.write((0..<count).map { _ in isBlank ? 0 : draw.integer(in: 0...255) }, at: offset)
+    }
+    switch draw.integer(in: 0...3) {
+    case 0: #expect(ftruncate(file.descriptor, draw.integer(in: 0...size)) == 0)
+    case 1: try overwrite(draw.integer(in: 1...40_000), at: draw.integer(in: 0...size))
+    case 2: for _ in 0..<8 { try overwrite(512, at: 512 * draw.integer(in: 0...size / 512 - 1)) }
+    default:
+      // LMDB's structure is at the beginning of its pages.
+      for _ in 0..<20 {
+        let start = 4_096 * draw.integer(in: 0...size / 4_096 - 1)
+        try overwrite(draw.integer(in: 1...4), at: start + draw.integer(in: 0...40))
+      }
+    }
+  }
+}

@@ -1,0 +1,52 @@
+import Testing
+import Witan
+
+@testable import WitanSimulation
+
+/// A new replica fetches the state from several members.
+@Suite struct NewcomerTests {
+  @Test func `a new replica fetches a large state despite false chunks`() throws {
+    var configuration = Cluster.Configuration(replicas: 4, seed: 1)
+    configuration.entries = 3_000
+    configuration.clients = 1
+    configuration.asleep = [3]
+    configuration.adversaryRoles = [AdversaryRole("false-states", machines: [2])]
+    configuration.conditions.quality.latency = .fixed(20_000)
+    configuration.parameters.checkpointInterval = 2
+    configuration.parameters.window = 4
+    var cluster = try Cluster(configuration)
+    // The first blocks are forgotten, so only a state transfer helps.
+    for number in UInt64(0)..<12 {
+      let write = KeyValueStore.Operation.put(key: [1], value: number.encoded)
+      cluster.ask(0, .submit(tag: number, operations: [write.bytes]))
+      pass(&cluster, until: 0, has: SequenceNumber(number + 1))
+    }
+    _ = cluster.takeObservations()
+    let begins = cluster.now
+    try cluster.restart(ReplicaID(3))
+    pass(&cluster, until: 3, has: 12)
+    #expect(cluster.replica(at: 3).executed >= 12)
+    #expect(cluster.stateRoots[3] == cluster.stateRoots[0])
+    // Enough chunks to fetch them from several members.
+    #expect(cluster.machines[3].disk.worker.store.digests().count > 8 * Bounds.chunkPages)
+    #expect(cluster.now - begins < .seconds(20))
+    var attackers: Set<ReplicaID> = []
+    var sources = 0
+    for observation in cluster.takeObservations() where observation.node == 3 {
+      switch observation.event {
+      case .report(.invalidChunk(let peer)): attackers.insert(peer)
+      case .report(.transferEnded): sources += 1
+      default: break
+      }
+    }
+    #expect(attackers == [2])
+    #expect(sources == 1)
+  }
+
+  private func pass(_ cluster: inout Cluster, until machine: Int, has sequence: SequenceNumber) {
+    let limit = cluster.now + .seconds(60)
+    while cluster.replica(at: machine).executed < sequence, cluster.now < limit {
+      cluster.run(for: .milliseconds(10))
+    }
+  }
+}

@@ -1,0 +1,113 @@
+import PropertyKit
+import Testing
+import WitanCrypto
+import WitanState
+
+@Suite struct StateMapTests {
+  @Test func `a map, its copies, its root and its proofs agree with a sorted dictionary`() {
+    property(cases: 100) { draw in
+      var (map, model): (StateMap, [Bytes: Bytes]) = (StateMap(), [:])
+      var worker = StateWorker(MemoryPages())
+      var copies: [(StateMap, [Bytes: Bytes])] = []
+      for checkpoint in 0..<draw.integer(in: UInt64(1)...4) {
+        for change in draw.changes(upTo: 24) {
+          try map.set(change.key, to: change.value)
+          model[change.key] = change.value
+        }
+        copies.append((map, model))
+        switch draw.integer(in: 0...2) {
+        case 0: map.freeze(as: checkpoint)
+        case 1: try map.commit()
+        default: map = try StateMap(root: worker.save(map), in: worker.pages)
+        }
+      }
+      try expect(map.root == StateMap(model).root)
+      for (map, model) in copies + [(map, model)] {
+        try expect(map.entries().all() == model.entries { _ in true })
+      }
+      let (key, start, end) = (draw.key(), draw.key(), draw.key())
+      func read(_ map: StateMap) throws -> [[StateMap.Change]] {
+        try [
+          [.init(key, map.value(of: key))], map.entries(from: start, below: end).all(),
+          map.entries(withPrefix: Array(key.prefix(1))).all(),
+        ]
+      }
+      let expected = [
+        [.init(key, model[key])],
+        model.entries { !$0.lexicographicallyPrecedes(start) && $0.lexicographicallyPrecedes(end) },
+        model.entries { $0.starts(with: key.prefix(1)) },
+      ]
+      try expect(read(map) == expected)
+      let (root, proof) = try (map.root, map.proving(read).proof)
+      try expect(read(StateMap(root: root, in: proof.source)) == expected)
+      // A proof has no page that isn't needed.
+      guard let lost = draw.pick(proof.pages) else { return }
+      let rest = MemoryPages(proof.pages.filter { $0 != lost })
+      try expect((try? read(StateMap(root: root, in: rest))) == nil)
+    }
+  }
+
+  @Test func `the root of a high tree doesn't depend on the order of changes`() {
+    property(cases: 10) { draw in
+      let value = Bytes(repeating: 1, count: 1_000)
+      var (map, model): (StateMap, [Bytes: Bytes]) = (StateMap(), [:])
+      // Whole ranges come and go, so that pages split and merge on all levels.
+      for round in 0..<5 {
+        let (start, step) = (draw.integer(in: 0...300), draw.integer(in: 1...2))
+        let change = round > 0 && draw.chance(0.6) ? nil : value
+        for index in stride(from: start, to: start + draw.integer(in: 1...500), by: step) {
+          try map.set(StateMap.key(index), to: change)
+          model[StateMap.key(index)] = change
+        }
+        try map.commit()
+      }
+      try expect(map.root == StateMap(model).root)
+    }
+  }
+
+  @Test func `a transaction that throws changes nothing`() throws {
+    var map = try StateMap([[1]: [1]])
+    let long = Bytes(repeating: 0, count: StateMap.keyLimit + 1)
+    #expect(throws: StateFault.keyTooLong(256)) {
+      try map.apply([.init([1], nil), .init([2], [2]), .init(long, [])])
+    }
+    #expect(throws: StateFault.valueTooLong(StateMap.valueLimit + 1)) {
+      try map.set([1], to: Bytes(repeating: 0, count: StateMap.valueLimit + 1))
+    }
+    #expect(try map.entries().all() == [.init([1], [1])])
+  }
+
+  @Test func `a page that isn't the one asked for is damage, even if the error is ignored`() throws
+  {
+    var worker = StateWorker(MemoryPages())
+    let (root, other) = try (worker.save(StateMap([[1]: [1]])), worker.save(StateMap([[1]: [2]])))
+    worker.store.pages[root] = worker.store.page(other)
+    let map = StateMap(root: root, in: worker.pages)
+    #expect(throws: StateFault.missing(root)) { try map.value(of: [1]) }
+    #expect(throws: StateFault.missing(root)) { try map.proving { try? $0.value(of: [1]) } }
+  }
+
+  /// The attacker adds a leaf at each of the places where a key can part from the victim's.
+  @Test(arguments: [(32, 6), (255, 30)])
+  func `chosen keys lengthen a path by a page for each nine bytes`(length: Int, pages: Int) throws {
+    let victim = Bytes(repeating: 0x55, count: length)
+    var map = try StateMap([victim: []])
+    for index in victim.indices {
+      let siblings = (0..<8).map { victim[..<index] + [victim[index] ^ 1 << $0] }
+      for key in siblings + [victim[..<index]] {
+        try map.set(Array(key), to: Bytes(repeating: 0, count: 1_024))
+      }
+    }
+    let proof = try map.proving { try $0.value(of: victim) }.proof
+    #expect((pages - 2...pages).contains(proof.pages.count))
+    #expect(proof.pages.allSatisfy { $0.bytes.count <= 4_096 })
+  }
+
+  @Test func `the bytes of pages stay the same`() throws {
+    var pages: [Page] = []
+    let root = try StateMap([[1, 2]: [3], [1, 2, 4]: []]).save { pages.append($0) }
+    #expect(pages.map(\.bytes) == [[0, 0, 2, 1, 0, 1, 2, 3, 2, 1, 0, 0, 4]])
+    #expect(root == SHA256.hash(pages[0].bytes))
+    #expect(try StateMap.large().root.short == "9b0b274b")
+  }
+}
