@@ -8,18 +8,11 @@ import WitanText
 
 @Suite("Files of pages")
 struct PageFileTests {
-  // In a process of its own, because a damaged file is never closed.
+  // Not an exit test: its monitor would spin while the processes of other tests wait to be reaped.
   @Test("Garbage and truncation end no process, and the pages can be written again")
-  func damaged() async {
-    await #expect(processExitsWith: .success) {
-      var (lost, replaced) = (0, 0)
-      for seed in UInt64(0)..<48 {
-        let outcome = try PageFileTests.damageAndRepair(seed: seed)
-        lost += outcome.isLost ? 1 : 0
-        replaced += outcome.isReplaced ? 1 : 0
-      }
-      #expect(lost > 24 && replaced > 8)
-    }
+  func damaged() throws {
+    let outcomes = try (UInt64(0)..<48).map(Self.damageAndRepair)
+    #expect(outcomes.count(where: \.isLost) > 24 && outcomes.count(where: \.isReplaced) > 8)
   }
 
   @Test("A file that is deleted while it is open is lost at the next write")
