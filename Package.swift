@@ -252,17 +252,27 @@ let package = Package(
   swiftLanguageModes: [.v6]
 )
 
-// A debug build of these takes twelve times as long for an attack.
+// `.ci/test` names test targets here, so that only they and their dependencies are built.
+let wanted = Context.environment["WITAN_TEST_TARGETS"]?.split(separator: ",").map(String.init)
+
+// A module compiles a third faster as a whole; the compiler then remarks that the build isn't
+// incremental. `.ci/test` compiles file by file, which is faster after a small change.
+let wholeModule = [
+  "-whole-module-optimization", "-disable-batch-mode", "-no-emit-module-separately-wmo",
+  "-num-threads", "4", "-index-ignore-system-modules",
+]
+// Unoptimised, these take twelve times as long for an attack.
 let simulated = [
   "Witan", "WitanCrypto", "WitanDraw", "WitanNetwork", "WitanSimulation", "WitanState",
 ]
-for target in package.targets where simulated.contains(target.name) {
-  let flags = ["-O", "-whole-module-optimization", "-disable-batch-mode", "-num-threads", "4"]
-  target.swiftSettings = [.unsafeFlags(flags, .when(traits: ["Optimised"]))]
+for target in package.targets where wanted == nil && target.type != .system {
+  target.swiftSettings = [.unsafeFlags(wholeModule, .when(configuration: .debug))]
+  if simulated.contains(target.name) {
+    target.swiftSettings?.append(.unsafeFlags(["-O"], .when(traits: ["Optimised"])))
+  }
 }
 
-// `.ci/test` names test targets here, so that only they and their dependencies are built.
-if let wanted = Context.environment["WITAN_TEST_TARGETS"]?.split(separator: ",").map(String.init) {
+if let wanted {
   var needed = Set(wanted)
   // Each pass adds one level of dependencies.
   for _ in package.targets {

@@ -79,6 +79,16 @@ int witan_lmdb_open(const char *path, bool is_read_only, MDB_env **env) {
   return code;
 }
 
+witan_lmdb_usage witan_lmdb_measure(MDB_env *env) {
+  MDB_stat tree;
+  MDB_envinfo file;
+  int code;
+  GUARD(code, mdb_env_stat(env, &tree) || mdb_env_info(env, &file));
+  if (code) return (witan_lmdb_usage){0};
+  size_t used = tree.ms_branch_pages + tree.ms_leaf_pages + tree.ms_overflow_pages;
+  return (witan_lmdb_usage){tree.ms_entries, used * tree.ms_psize, (file.me_last_pgno + 1) * tree.ms_psize};
+}
+
 static int copy_value(MDB_txn *txn, const void *key, size_t limit, void **value, size_t *size) {
   MDB_val name = {key_size, (void *)key}, found;
   int code = mdb_get(txn, main_database, &name, &found);
@@ -143,6 +153,7 @@ static int find_map(MDB_env *env, MDB_txn *txn) {
 }
 
 static int begin(MDB_env *env, MDB_txn **txn) {
+  memset(checked, 0, sizeof checked);
   int code = mdb_txn_begin(env, NULL, 0, txn);
   if (code || MDB_VERSION_MAJOR > 0 || sizeof(size_t) != 8) return code;
   if (!mdb_env_get_userctx(env) && find_map(env, *txn)) return MDB_CORRUPTED;
@@ -157,19 +168,20 @@ int witan_lmdb_begin(MDB_env *env, MDB_txn **txn) {
   return code;
 }
 
-static int set(MDB_txn *txn, const void *key, const void *value, size_t size) {
+static int set(MDB_txn *txn, const void *key, const void *value, size_t size, bool replaces) {
   const void *start = mdb_env_get_userctx(mdb_txn_env(txn));
   if (start && !is_path_whole(map_at(start), key, !value)) return MDB_CORRUPTED;
   MDB_val name = {key_size, (void *)key}, new = {size, (void *)value}, old = new;
   int code = value ? mdb_put(txn, main_database, &name, &old, MDB_NOOVERWRITE) : mdb_del(txn, main_database, &name, NULL);
   if (code == MDB_NOTFOUND && !value) return 0;
   if (code != MDB_KEYEXIST) return code;
-  return old.mv_size == size && !memcmp(old.mv_data, value, size) ? 0 : mdb_put(txn, main_database, &name, &new, 0);
+  bool stays = !replaces || (old.mv_size == size && !memcmp(old.mv_data, value, size));
+  return stays ? 0 : mdb_put(txn, main_database, &name, &new, 0);
 }
 
-int witan_lmdb_set(MDB_txn *txn, const void *key, const void *value, size_t size) {
+int witan_lmdb_set(MDB_txn *txn, const void *key, const void *value, size_t size, bool replaces) {
   int code;
-  GUARD(code, set(txn, key, value, size));
+  GUARD(code, set(txn, key, value, size, replaces));
   if (code && code != MDB_CORRUPTED) mdb_txn_abort(txn);
   return code;
 }

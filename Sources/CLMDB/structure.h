@@ -74,10 +74,14 @@ static const Page *page_at(Map map, uint64_t number, int flags) {
   return page->number == number && page->flags == flags ? page : NULL;
 }
 
+// Some pages that this thread's transaction has found whole. Successive keys mostly have the same path.
+static _Thread_local struct { const Page *page; size_t key_size; } checked[64];
+
 // A leaf has depth 1. The entries must fill the end of the page exactly.
 static const Page *tree_page(Map map, uint64_t number, int depth, size_t key_size) {
   const Page *page = page_at(map, number, depth == 1 ? leaf_page : branch_page);
   if (!page || depth > depth_limit || count_of(page) < 1 || page->lower % 2 || page->lower > page->upper) return NULL;
+  if (checked[number % 64].page == page && checked[number % 64].key_size == key_size) return page;
   size_t end = page->upper;
   for (int index = 0; index < count_of(page); index++) {
     size_t offset = page->offsets[index];
@@ -89,7 +93,9 @@ static const Page *tree_page(Map map, uint64_t number, int depth, size_t key_siz
     if (!has_key || (depth == 1 && entry->flags > long_value) || offset + size > map.page_size) return NULL;
     end += size + size % 2;
   }
-  return end == map.page_size ? page : NULL;
+  if (end != map.page_size) return NULL;
+  checked[number % 64].key_size = key_size;
+  return checked[number % 64].page = page;
 }
 
 // LMDB frees the pages that a long value's header names, even if they are billions.

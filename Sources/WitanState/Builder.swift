@@ -58,6 +58,13 @@ struct Builder {
 
   private mutating func merge(_ changes: ArraySlice<StateMap.Change>, into node: Node) throws {
     let page = node.page
+    if page.height == 0, let leaf = Page(page, overwriting: changes) {
+      try output?(leaf)
+      // It isn't in the store yet, and may have to be joined with a neighbour.
+      let resident = Resident(leaf, children: node.resident?.children ?? [])
+      return try add(
+        link: Item(key: leaf.key(at: 0), payload: leaf.link[...], isLink: true, resident: resident))
+    }
     var next = changes.startIndex
     for index in 0..<page.count {
       let item = Self.item(index, of: node)
@@ -86,8 +93,7 @@ struct Builder {
       if next < end, let child = try reader.child(index, of: node) {
         try merge(changes[next..<end], into: child)
       } else {
-        let link = Page.Link(item.payload)
-        try add(item, Group(start: 0, height: link.height, weight: link.weight, isClosed: true))
+        try add(link: item)
       }
       next = end
     }
@@ -97,7 +103,7 @@ struct Builder {
   private static func item(_ index: Int, of node: Node) -> Item {
     Item(
       key: node.page.key(at: index), payload: node.page.payload(at: index),
-      isLink: node.page.isLink(at: index), resident: node.resident?.children[index])
+      isLink: node.page.isLink(at: index), resident: node.resident?.child(index))
   }
 
   private mutating func add(_ change: StateMap.Change) throws {
@@ -106,6 +112,11 @@ struct Builder {
       return try add(entry: Item(key: change.key[...], payload: value[...], isLink: false))
     }
     try add(entry: emit([UInt8(Page.valueHeight)] + value, key: change.key[...], children: []))
+  }
+
+  private mutating func add(link item: consuming Item) throws {
+    let link = Page.Link(item.payload)
+    try add(item, Group(start: 0, height: link.height, weight: link.weight, isClosed: true))
   }
 
   private mutating func add(entry: consuming Item) throws {

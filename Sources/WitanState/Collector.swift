@@ -33,6 +33,8 @@ struct Collector: Sendable {
       ahead = (kept.map { ($0, false) } + latest.map { ($0, true) }).filter { $0.0 != .zero }
       marked = Set(ahead.map { Self.mark(of: $0.digest) })
     }
+    // One leaf below each page is read, too. Damage would otherwise build up in data that is never used.
+    let sample = Int(latest.reduce(0) { $0 ^ Self.mark(of: $1) } >> 40)
     var (budget, position) = (budget, swept ?? .zero)
     swept = position
     while budget > 0, let (digest, isLatest) = ahead.popLast() {
@@ -41,11 +43,12 @@ struct Collector: Sendable {
         if isLatest { throw .missing(digest) }
         continue
       }
-      for link in page.links {
+      let links = page.links
+      for (index, link) in links.enumerated() {
         marked.insert(Self.mark(of: link.digest))
-        if link.hasLinks { ahead.append((link.digest, isLatest)) }
+        if link.hasLinks || index == sample % links.count { ahead.append((link.digest, isLatest)) }
       }
-      budget -= page.count
+      budget -= max(1, links.count)
     }
     guard budget > 0 else { return [] }
     let digests = store.digests(after: position, limit: budget)

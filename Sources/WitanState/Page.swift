@@ -68,6 +68,21 @@ public final class Page: Equatable, Sendable {
     digest = SHA256.hash(bytes)
   }
 
+  /// A leaf with other values of the same sizes, which is much faster to make than a new one. Nil if
+  /// the changes do more than that.
+  init?(_ leaf: Page, overwriting changes: ArraySlice<StateMap.Change>) {
+    var bytes = leaf.bytes
+    for change in changes {
+      let index = leaf.index(atOrBefore: change.key[...])
+      guard index >= 0, !leaf.isLink(at: index), compare(leaf.key(at: index), change.key[...]) == 0,
+        let value = change.value, value.count == leaf.slots[index].payload.count
+      else { return nil }
+      bytes.replaceSubrange(leaf.slots[index].payload, with: value)
+    }
+    (self.bytes, height, weight, slots, keys) = (bytes, 0, leaf.weight, leaf.slots, leaf.keys)
+    digest = SHA256.hash(bytes)
+  }
+
   /// Returns the keys, or nil if the entries aren't valid.
   private static func parse(
     _ bytes: UnsafeRawBufferPointer, into slots: inout [Slot], _ weight: inout Int

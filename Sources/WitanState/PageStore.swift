@@ -64,6 +64,8 @@ final class Resident: Sendable {
   let children: [Resident?]
 
   init(_ page: Page, children: [Resident?]) { (self.page, self.children) = (page, children) }
+
+  func child(_ index: Int) -> Resident? { children.isEmpty ? nil : children[index] }
 }
 
 /// A page that was read, as the starting point for reading its children.
@@ -105,7 +107,7 @@ package final class PageReader: Sendable {
   /// The page that an entry links to, or nil if the entry contains its value.
   func child(_ index: Int, of node: Node) throws(StateFault) -> Node? {
     guard let link = node.page.link(at: index) else { return nil }
-    return try read(link.digest, resident: node.resident?.children[index], height: link.height)
+    return try read(link.digest, resident: node.resident?.child(index), height: link.height)
   }
 
   func value(_ index: Int, of leaf: Node) throws(StateFault) -> [UInt8] {

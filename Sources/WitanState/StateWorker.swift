@@ -34,13 +34,14 @@ public struct StateJob: Sendable {
 /// Saves checkpoints, collects old pages and stores fetched ones. Use one for each run of a replica.
 public struct StateWorker<Store: PageStore>: Sendable {
   /// The number of bytes that are written at once.
-  private static var batchBytes: Int { 12 << 20 }
+  private static var batchBytes: Int { 20 << 20 }
+  /// The number of pages that are deleted at once.
+  private static var deletionLimit: Int { 65_536 }
 
   public package(set) var store: Store
   private var collector = Collector()
   private var download = Download()
-  /// The size of the pages that were written since the collector's last step, or were fetched since
-  /// its last cycle.
+  /// The size of the pages that were written or fetched recently, which sets the collector's pace.
   private var unswept = 0
   private let cache: PageCache?
 
@@ -70,38 +71,46 @@ public struct StateWorker<Store: PageStore>: Sendable {
     return StateJob.Done(outcome: outcome, pages: pages)
   }
 
+  /// Collects first, so that the new pages can take the space of the old ones.
   private mutating func save(_ maps: [StateMap], keeping kept: [Digest]?) throws -> [Digest] {
-    var (batch, batchBytes): ([Page], Int) = ([], 0)
+    var (batch, batchBytes, garbage): ([Page], Int, Set<Digest>) = ([], 0, [])
+    if let kept {
+      download = Download()
+      let bases = maps.filter { $0.base.resident == nil }.map(\.base.digest)
+      garbage = Set(try collect(latest: bases, kept: kept))
+      // The pages that a checkpoint replaces become garbage only some checkpoints later.
+      unswept /= 2
+    }
     var roots: [Digest] = []
     for var map in maps {
       map.reader = PageReader(store)
       let root = try map.save { page in
         collector.recordWritten(page)
+        garbage.remove(page.digest)
         batch.append(page)
         batchBytes += page.bytes.count
         unswept += max(page.bytes.count, Page.capacity)
         guard batchBytes >= Self.batchBytes else { return }
-        try store.write(batch, deleting: [])
-        (batch, batchBytes) = ([], 0)
+        try store.write(batch, deleting: garbage.sorted())
+        (batch, batchBytes, garbage) = ([], 0, [])
       }
       roots.append(root)
     }
-    try store.write(batch, deleting: [])
-    batch = []
-    guard let kept else { return roots }
-    download = Download()
-    try collect(latest: roots, kept: kept)
-    unswept = 0
+    try store.write(batch, deleting: garbage.sorted())
     return roots
   }
 
-  /// With 32 steps for each written page, garbage stays near an eighth of the kept pages.
-  private mutating func collect(latest: [Digest], kept: [Digest]) throws {
-    let budget = 1_024 + 32 * unswept / Page.capacity
-    let garbage = try collector.step(latest: latest, kept: kept, budget: budget, in: store)
-    for start in stride(from: 0, to: garbage.count, by: 6_144) {
-      try store.write([], deleting: Array(garbage[start...].prefix(6_144)))
+  /// Deletes garbage, and returns its last part, which can share a write with new pages.
+  ///
+  /// With 32 steps for each written page in all, garbage stays near an eighth of the kept pages.
+  private mutating func collect(latest: [Digest], kept: [Digest]) throws -> [Digest] {
+    let budget = 1_024 + 16 * unswept / Page.capacity
+    var garbage = try collector.step(latest: latest, kept: kept, budget: budget, in: store)[...]
+    while garbage.count > 1_024 {
+      try store.write([], deleting: Array(garbage.prefix(Self.deletionLimit)))
+      garbage = garbage.dropFirst(Self.deletionLimit)
     }
+    return Array(garbage)
   }
 
   private mutating func fetch(
@@ -115,8 +124,11 @@ public struct StateWorker<Store: PageStore>: Sendable {
     let missing = download.step(after: pages, own: own, in: store)
     guard download.isComplete else { return .missing(missing, hasWork: download.hasWork) }
     // A replica that chases the others may fetch many states without saving one.
-    if !download.roots.isEmpty { try collect(latest: download.roots, kept: kept) }
-    if !download.roots.isEmpty, collector.isIdle { unswept = 0 }
+    if !download.roots.isEmpty {
+      let garbage = try collect(latest: download.roots, kept: kept)
+      try store.write([], deleting: garbage)
+      if collector.isIdle { unswept = 0 }
+    }
     download = Download()
     return .complete
   }

@@ -18,7 +18,7 @@ enum EntryPoint {
 
     Runs the benchmarks with these names, or of these groups; by default all. Exits
     with 1 if a goal is missed. The groups "node" and "state" need witan in the same
-    folder; "state" takes a quarter of an hour and 20 GB of disk.
+    folder; "state" takes half an hour and 20 GB of disk.
     --page prints the page "Performance" of the documentation instead.
 
     Example:

@@ -5,7 +5,8 @@ import WitanText
 /// Everything is done with the `witan` command.
 final class LocalNetwork {
   let folder = FileManager.default.temporaryDirectory.appending(path: "witan-\(UUID())")
-  private let port = Int.random(in: 20_000...30_000)
+  /// That of r0. The other nodes have the following ones.
+  let port = Int.random(in: 20_000...30_000)
   private var nodes: [Int: Process] = [:]
 
   /// Starts four nodes, and waits until they are connected.

@@ -1,4 +1,5 @@
 import Foundation
+import WitanClient
 import WitanText
 
 /// Benchmarks of four nodes with large states, and values of 128 bytes. Filling takes long, so that
@@ -24,7 +25,8 @@ enum StateBenchmarks {
       in: .bytes, atMost: 0.1, times: "the keys and values"
     ) { try million.get().fetched },
     Benchmark(
-      "state.disk", "a node's folder after each of a million keys was overwritten ten times",
+      "state.disk",
+      "a node's folder at rest, after each of a million keys was overwritten ten times",
       in: .bytes, atMost: 2, times: "its size before"
     ) { try million.get().disk },
     Benchmark(
@@ -41,6 +43,9 @@ enum StateBenchmarks {
       "a new member's way to its first votes with ten million keys (1.3 GiB), under load",
       atMost: 180
     ) { try tenMillion.get().join },
+    Benchmark(
+      "state.sessions", "a node's memory after a million new keys have sent one request each",
+      in: .bytes, atMost: Double(512 << 20), sessions),
   ]
 
   private static let bundles = "--clients 32 --bundle 256"
@@ -63,11 +68,12 @@ enum StateBenchmarks {
     let sizeBefore = try large.diskSize(of: 0)
 
     // The two networks take turns.
-    func compare(_ options: String, with smallKeys: Int, for seconds: Int) throws -> (
+    func compare(_ options: String, with smallKeys: Int, for seconds: [Int], turns: Int) throws -> (
       times: Pair, large: [JSON]
     ) {
-      let results = try (0..<3).map { _ in
-        try [(large, 1_000_000), (small, smallKeys)].map { network, keys in
+      let results = try (0..<turns).map { _ in
+        try [(large, 1_000_000, seconds[0]), (small, smallKeys, seconds[1])].map {
+          network, keys, seconds in
           defer { try? settle(network) }
           return try network.load("--for \(seconds)s --keys \(keys) \(options)")
         }
@@ -77,7 +83,7 @@ enum StateBenchmarks {
       }
       return ((times[0], times[1]), results.map { $0[0] })
     }
-    let single = try compare("--clients 1", with: 1, for: 4)
+    let single = try compare("--clients 1", with: 1, for: [4, 4], turns: 3)
     let latencies = single.large.map { $0["latencyMillis"] }
     let wait: Pair = (
       (latencies.compactMap { $0?["max"]?.real }.max() ?? .nan) / 1e3,
@@ -96,9 +102,11 @@ enum StateBenchmarks {
     let fetched: Pair = (bytes, 1e6 * 139)
 
     for _ in 0..<10 { try large.load("--keys 1000000 --fill \(bundles)") }
-    try settle(large)
+    // Long enough that most writes are saved meanwhile.
+    let bundle = try compare(bundles, with: 8_192, for: [30, 8], turns: 2).times
+    // A node waits 20 s before it gives unused space back.
+    Thread.sleep(forTimeInterval: 30)
     let disk: Pair = (try large.diskSize(of: 0), sizeBefore)
-    let bundle = try compare(bundles, with: 8_192, for: 12).times
     return (single: single.times, wait: wait, bundle: bundle, fetched: fetched, disk: disk)
   }
 
@@ -127,6 +135,30 @@ enum StateBenchmarks {
     try large.addMember()
     try large.awaitCaughtUp(4)
     return (memory: memory, restart: restart, join: -began.timeIntervalSinceNow)
+  }
+
+  /// Fails unless an old and a new client are served afterwards, and no repeated request runs again.
+  private static func sessions() throws -> Double {
+    let network = try LocalNetwork()
+    let oldClient = "client --cluster . --key old submit a b"
+    try network.run("keygen --out old")
+    try network.run(oldClient)
+    let flood = try RequestFlood(network)
+    var samples: [Request] = []
+    let outcomes = try flood.send(1_000_000) { number, expiry in
+      let request = flood.requestOfNewKey(expiry: expiry)
+      if number.isMultiple(of: 100), let request { samples.append(request) }
+      return request
+    }
+    try require(outcomes == [.result([]): 1_000_000], "new keys were refused: \(outcomes)")
+    let before = try network.awaitCaughtUp(0)["executedRequests"]?.unsigned ?? 0
+    let repeated = try flood.send(samples.count) { number, _ in samples[number] }
+    try require(repeated[.refused(.forgotten)] != nil, "no session was evicted")
+    try network.run(oldClient)
+    try network.run("client --cluster . submit a b")
+    let after = try network.awaitCaughtUp(0)["executedRequests"]?.unsigned ?? .max
+    try require(after <= before + 2, "requests ran twice")
+    return (0..<4).map(network.memory).reduce(0, max)
   }
 
   /// The seconds until a write succeeds for which the restarted node is needed.

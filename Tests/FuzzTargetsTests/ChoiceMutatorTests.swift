@@ -4,7 +4,7 @@ import WitanDraw
 @testable import FuzzTargets
 
 /// Mutated inputs are valid cases and similar to the original.
-@Suite struct ChoiceMutatorTests {
+struct ChoiceMutatorTests {
   private struct Groups: DrawnCase, Equatable {
     let groups: [[UInt16]]
 

@@ -8,7 +8,7 @@ import WitanDraw
 @testable import FuzzTargets
 
 /// Each check detects a fault that is planted for it.
-@Suite struct DetectionTests {
+struct DetectionTests {
   /// A format with several encodings of true.
   private struct Lax: Canonical, Equatable {
     let flag: Bool

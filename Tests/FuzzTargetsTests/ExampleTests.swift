@@ -3,7 +3,7 @@ import Testing
 @testable import FuzzTargets
 
 /// Searches begin with valid examples of all formats.
-@Suite struct ExampleTests {
+struct ExampleTests {
   @Test(
     "Every format has valid examples",
     arguments: zip(Format.all.indices, Format.all))

@@ -4,7 +4,7 @@ import WitanDraw
 @testable import FuzzTargets
 
 /// Searches that continue from rare states get further.
-@Suite struct FrontierTests {
+struct FrontierTests {
   /// A combination lock with nine digits. A wrong digit resets it.
   private struct Lock: DrawnCase {
     let steps: [UInt64]

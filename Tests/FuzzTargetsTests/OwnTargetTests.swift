@@ -75,7 +75,7 @@ struct Till {
   }
 }
 
-@Suite struct OwnTargetTests {
+struct OwnTargetTests {
   private static let target = FuzzTarget("Till", "A till.", drawing: TillCase.self)
 
   @Test("The article's code compiles")

@@ -4,7 +4,7 @@ import PropertyKit
 import Testing
 
 /// Replays the corpus, the examples and all past findings without a fuzzer.
-@Suite struct ReplayTests {
+struct ReplayTests {
   /// Scanner changes the working directory and output of the process, so it has its own.
   private static let shared = FuzzTarget.all.filter { $0.name != "Scanner" }
 

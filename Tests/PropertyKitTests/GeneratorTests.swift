@@ -3,7 +3,7 @@ import PropertyKit
 import Testing
 
 /// Generators draw all values of their range, and frequently the extreme ones.
-@Suite struct GeneratorTests {
+struct GeneratorTests {
   private func sample<Value>(_ generator: Generator<Value>, _ count: Int = 400) -> [Value] {
     (0..<UInt64(count)).compactMap { seed in
       var draw = Draw(seed: seed)

@@ -3,7 +3,7 @@ import PropertyKit
 import Testing
 
 /// Cases that crash or hang are failures like any other.
-@Suite struct IsolationTests {
+struct IsolationTests {
   @Test func `a trap is shrunk and reported with its message`() {
     // Nearly every case traps. Replacing the process after several traps is slow.
     let report = examine(options { $0.cases = 8 }) { draw in

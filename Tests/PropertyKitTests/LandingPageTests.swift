@@ -67,7 +67,7 @@ struct StackSpecification: Specification {
 }
 // page
 
-@Suite struct LandingPageTests {
+struct LandingPageTests {
   @Test func `the landing page's code compiles`() throws {
     let here = URL(filePath: #filePath)
     let folder = here.deletingLastPathComponent().deletingLastPathComponent()

@@ -5,7 +5,7 @@ import Synchronization
 import Testing
 
 /// Running properties, and their reports.
-@Suite struct PropertyTests {
+struct PropertyTests {
   @Test(.property { $0.isSaving = false }) func `a failure is an issue of the test`() {
     withKnownIssue {
       property { draw in

@@ -4,7 +4,7 @@ import Testing
 @testable import PropertyKit
 
 /// Failures that are easy to miss or to misread.
-@Suite struct ReportTests {
+struct ReportTests {
   private struct Odd: Error {}
 
   @Test func `half-open and missing ranges work, and the seed is reported`() {

@@ -6,7 +6,7 @@ import Testing
 @testable import PropertyKit
 
 /// Saved cases, options and names of properties.
-@Suite struct SavedCaseTests {
+struct SavedCaseTests {
   @Test func `a failing case is saved until it passes`() {
     var options = PropertyOptions()
     func run(_ cases: Int, limit: Int) -> PropertyReport {

@@ -5,7 +5,7 @@ import Testing
 
 /// The public benchmark for shrinkers (jlink/shrinking-challenge). Each failure must shrink to the
 /// smallest one from any seed.
-@Suite struct ShrinkingChallengeTests {
+struct ShrinkingChallengeTests {
   /// The shrunk values of a property's failure, for several seeds: 60 if `WITAN_CASES` is set. The
   /// median number of attempts must then be below that of Hypothesis.
   private func smallest(

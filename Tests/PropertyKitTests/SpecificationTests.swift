@@ -3,7 +3,7 @@ import PropertyKit
 import Testing
 
 /// Stateful systems compared with their specifications.
-@Suite struct SpecificationTests {
+struct SpecificationTests {
   @Test func `a wrong queue fails with a short program`() async {
     let report = await examine(options()) { draw in
       try await draw.follow(RingSpecification.self)

@@ -4,7 +4,6 @@ import WitanNode
 @testable import WitanCommand
 
 /// r0 and r1 are Byzantine. They decide one block with r2, and another one with r3.
-@Suite("Conflicting blocks")
 final class ForkTests {
   private let folder: ClusterFolder
   private let signers: [Signer]

@@ -70,7 +70,7 @@ extension ProcessTests {
       let cluster = try ProcessCluster(1, epochLength: 64, age: .seconds(15 * 86_400))
       let (folder, peer) = (cluster.folder.path, cluster.folder.peers[0].address)
       let remote = ["client", "--genesis", "\(folder)/genesis", "--peers", "0=\(peer)"]
-      let submit = remote + ["--key", "\(folder)/client.key", "submit", "a", "b"]
+      let submit = remote + ["submit", "a", "b"]
       _ = try cluster.witan(["client", "--cluster", folder, "submit", "a", "b"])
       #expect(try cluster.witan(submit, exitingWith: .usage).contains("--trust"))
       _ = try cluster.witan(submit + ["--trust-days", "16", "--receipt", "\(folder)/receipt"])
@@ -94,22 +94,6 @@ extension ProcessTests {
       _ = try cluster.witan(remote + trusting + ["verify", "\(folder)/recent"])
       // Its signers are still in office at the checkpoint.
       _ = try cluster.witan(remote + trusting + ["verify", "\(folder)/receipt"])
-    }
-
-    @Test("Clients of the command use their keys again, but not at the same time")
-    func clientKeys() throws {
-      let cluster = try ProcessCluster(1)
-      let (folder, witan) = (cluster.folder.path, try #require(ProcessCluster.witan))
-      func key(_ name: String) throws -> PublicKey {
-        let file = "\(folder)/\(name)"
-        try cluster.run(
-          witan, ["client", "--cluster", folder, "submit", "a", "b", "--receipt", file])
-        return try Receipt(decoding: TextFile.readBytes(file, limit: 1 << 16)).request.client
-      }
-      let first = try key("first")
-      #expect(try key("second") == first)
-      #expect(ClientKeys.take(in: folder, for: cluster.folder.genesis.digest)?.publicKey == first)
-      #expect(try key("third") != first)
     }
 
     @Test("The nodes of a cluster end when its terminal is closed")

@@ -4,7 +4,7 @@ import WitanLedgerSimulation
 import WitanNode
 import WitanSimulation
 
-@Suite("The simulator over the nodes' connections")
+/// The simulator over the nodes' connections.
 struct SimulatedTLSTests {
   /// A pair of ``Channel``s for each two machines, until one restarts or a bit flips.
   private final class Channels: SimulatedConnections, @unchecked Sendable {

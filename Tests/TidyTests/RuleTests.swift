@@ -1,7 +1,7 @@
 import Testing
 
 /// Each rule reports violations, and accepts similar code that is right.
-@Suite struct RuleTests {
+struct RuleTests {
   private func findings(_ rule: Rule, _ text: String, at path: String) -> [String] {
     rule.check(Repository(SourceFile(path, text))).map(\.description)
   }

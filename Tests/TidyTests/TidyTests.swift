@@ -1,7 +1,7 @@
 import Testing
 
 /// Conventions that neither the compiler nor the formatter checks.
-@Suite struct TidyTests {
+struct TidyTests {
   @Test(arguments: [Rule.layers, .noFatalErrors, .noHashOrder, .mutants, .domainTags])
   func `the repository follows the rule`(_ rule: Rule) {
     let findings = rule.check(.real)

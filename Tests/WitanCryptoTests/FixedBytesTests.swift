@@ -1,7 +1,7 @@
 import Testing
 import WitanCrypto
 
-@Suite struct FixedBytesTests {
+struct FixedBytesTests {
   static let counting = (0..<32).map { UInt8($0) }
 
   @Test("Encoding uses lowercase digits, and decoding accepts both cases")

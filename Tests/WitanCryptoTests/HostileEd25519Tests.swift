@@ -4,7 +4,7 @@ import Testing
 @testable import WitanCrypto
 
 /// Crafted signatures and keys that strict verification must reject.
-@Suite struct HostileEd25519Tests {
+struct HostileEd25519Tests {
   let seed = (1...32).map { UInt8($0) }
   let message = Array("prepare 7 in view 2".utf8)
 

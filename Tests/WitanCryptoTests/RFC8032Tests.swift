@@ -2,7 +2,7 @@ import Testing
 import WitanCrypto
 
 /// Test vectors from RFC 8032, section 7.1.
-@Suite struct RFC8032Tests {
+struct RFC8032Tests {
   struct Vector: Sendable, CustomTestStringConvertible {
     let name: String
     let seed: String

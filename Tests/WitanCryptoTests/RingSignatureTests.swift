@@ -3,7 +3,6 @@ import Testing
 
 @testable import WitanCrypto
 
-@Suite("Ring signatures")
 struct RingSignatureTests {
   private static let secrets = (UInt8(0)..<6).compactMap {
     Ed25519.SecretKey(seed: [UInt8](repeating: $0, count: 32))

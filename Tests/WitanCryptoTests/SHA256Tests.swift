@@ -2,7 +2,7 @@ import Testing
 import WitanCrypto
 
 /// NIST's examples for FIPS 180-4, and incremental hashing.
-@Suite struct SHA256Tests {
+struct SHA256Tests {
   @Test(
     "Digests match the published examples",
     arguments: [

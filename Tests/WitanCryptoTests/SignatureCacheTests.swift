@@ -1,7 +1,7 @@
 import Testing
 import WitanCrypto
 
-@Suite struct SignatureCacheTests {
+struct SignatureCacheTests {
   private let known = SignatureCache<Int>(limit: 2)
 
   private func signatures(

@@ -2,7 +2,7 @@ import Testing
 import WitanCrypto
 
 /// Properties that all signature schemes share.
-@Suite struct SignatureSchemeTests {
+struct SignatureSchemeTests {
   struct Variant: Sendable, CustomTestStringConvertible {
     let testDescription: String
     let scheme: SignatureScheme

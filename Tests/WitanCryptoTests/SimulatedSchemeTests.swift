@@ -1,7 +1,7 @@
 import Testing
 import WitanCrypto
 
-@Suite struct SimulatedSchemeTests {
+struct SimulatedSchemeTests {
   let authority = SimulatedAuthority(seed: 7)
   let message = (0..<100).map { UInt8($0) }
 

@@ -3,7 +3,7 @@ import Testing
 @testable import WitanCrypto
 
 /// Test vectors from RFC 9381, appendix B.3, and invalid proofs.
-@Suite struct VRFTests {
+struct VRFTests {
   struct Vector: Sendable, CustomTestStringConvertible {
     let number: Int
     let secret: String

@@ -3,7 +3,7 @@ import Testing
 @testable import WitanDraw
 
 /// Samples have the right distribution, and never change for a seed.
-@Suite struct DistributionTests {
+struct DistributionTests {
   private static let shapes: [Distribution] = [
     .fixed(20_000), .uniform(low: 10_000, high: 50_000), .normal(mean: 50_000, deviation: 20_000),
     .exponential(mean: 30_000), .lognormal(median: 40_000, sigma: 0.6),

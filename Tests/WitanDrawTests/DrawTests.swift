@@ -3,7 +3,7 @@ import Testing
 @testable import WitanDraw
 
 /// Choices are uniform, and never change for a seed.
-@Suite struct DrawTests {
+struct DrawTests {
   @Test("xoshiro256** and SplitMix64 match their reference implementations")
   func xoshiro() {
     var generator = Xoshiro256(seed: 0)
@@ -147,7 +147,7 @@ import Testing
 }
 
 /// Splits of a seed are independent.
-@Suite struct SplitTests {
+struct SplitTests {
   @Test("Splits don't depend on earlier draws")
   func splitsStandStill() {
     let untouched = Draw(seed: 77)

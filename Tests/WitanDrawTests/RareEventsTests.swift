@@ -2,7 +2,7 @@ import Testing
 
 @testable import WitanDraw
 
-@Suite struct RareEventsTests {
+struct RareEventsTests {
   @Test(arguments: [0.001, 0.05, 0.3, 0.9])
   func `rare events match their probability`(_ probability: Double) {
     var rare = RareEvents(probability: probability, draw: Draw(seed: 3))

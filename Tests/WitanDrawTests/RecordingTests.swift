@@ -3,7 +3,7 @@ import Testing
 import WitanDraw
 
 /// Recorded choices can be replayed.
-@Suite struct RecordingTests {
+struct RecordingTests {
   /// Values of all kinds.
   private func values(_ draw: inout Draw) -> [UInt64] {
     var values: [UInt64] = []

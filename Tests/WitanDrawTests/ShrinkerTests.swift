@@ -3,7 +3,7 @@ import Testing
 import WitanDraw
 
 /// Cases shrink without knowledge of their meaning.
-@Suite struct ShrinkerTests {
+struct ShrinkerTests {
   /// A shrinker for a closure that returns a failure.
   private func shrinker(
     _ seed: UInt64, budget: Int = 5000, isOutOfTime: @escaping () -> Bool = { false },

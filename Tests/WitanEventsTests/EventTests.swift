@@ -4,7 +4,7 @@ import WitanDraw
 
 @testable import WitanEvents
 
-@Suite struct EventTests {
+struct EventTests {
 
   /// A change requires a new version of event files.
   @Test func `events keep their size, and kinds their unique names and contiguous numbers`() {

@@ -3,7 +3,6 @@ import Witan
 import WitanCrypto
 import WitanNetwork
 
-@Suite("Address books")
 struct AddressBookTests {
   private let authority = SimulatedAuthority(seed: 1)
 

@@ -4,7 +4,7 @@ import Witan
 import WitanDraw
 
 /// NATs and churn.
-@Suite struct ReachabilityTests {
+struct ReachabilityTests {
   /// The caller is 0, the callee 1, and 2 an open node.
   private func path(
     _ here: NATClass, _ there: NATClass, hasDialledBack: Bool, relays: [NodeIndex] = [2]

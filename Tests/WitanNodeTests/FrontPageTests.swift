@@ -36,7 +36,7 @@ func judgeClaims(with pending: PendingRulings, in configuration: inout NodeConfi
 }
 // page
 
-@Suite struct FrontPageTests {
+struct FrontPageTests {
   @Test func `the front page's code compiles and is used by these tests`() throws {
     let here = URL(filePath: #filePath)
     let folder = here.deletingLastPathComponent()

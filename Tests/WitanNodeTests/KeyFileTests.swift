@@ -7,7 +7,7 @@ import WitanCrypto
 @testable import WitanNode
 
 /// Key files are private, durable and checked.
-@Suite struct KeyFileTests: ~Copyable {
+struct KeyFileTests: ~Copyable {
   let folder: String
   let secret: Ed25519.SecretKey
 

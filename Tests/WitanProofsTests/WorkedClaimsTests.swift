@@ -5,7 +5,7 @@ import Witan
 @testable import WitanProofs
 
 /// The worked claims of the documentation.
-@Suite struct WorkedClaimsTests {
+struct WorkedClaimsTests {
   private static let folder = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "../../Sources/WitanProofs/WitanProofs.docc/Claims").standardized
 

@@ -7,7 +7,7 @@ import WitanRollup
 @testable import WitanSimulation
 
 /// Duties and slashing models with events of simulated runs.
-@Suite struct DutyTests {
+struct DutyTests {
   private func run(_ change: (inout RollupScenario) -> Void) throws -> (RollupRun, EventLog) {
     var scenario = RollupScenario()
     (scenario.validators, scenario.committee, scenario.epochs) = (40, 16, 8)

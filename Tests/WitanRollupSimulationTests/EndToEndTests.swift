@@ -33,7 +33,7 @@ struct FinishedRun {
 }
 
 /// D46 to D51: the core cases of the network.
-@Suite struct EndToEndTests {
+struct EndToEndTests {
   @Test
   func `D46, D47 and D48 a block is proposed, proven, and final once its proof is final on L1`()
     throws
@@ -109,7 +109,7 @@ struct FinishedRun {
   }
 }
 
-@Suite struct RollupRunTests {
+struct RollupRunTests {
   @Test func `A4 the seed determines the events, and the last one has their number`() throws {
     let log = try FinishedRun().log
     #expect(try log.elementsEqual(FinishedRun().log))

@@ -8,7 +8,7 @@ import WitanRollup
 @testable import WitanRollupSimulation
 
 /// Faults beyond the core cases.
-@Suite struct RollupFaultTests {
+struct RollupFaultTests {
   @Test func `a proposer that equivocates gets no block through and is slashed`() throws {
     let done = try FinishedRun {
       $0.validators = 24

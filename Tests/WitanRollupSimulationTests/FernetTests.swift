@@ -29,7 +29,7 @@ private struct Economy {
   }
 }
 
-@Suite struct FernetTests {
+struct FernetTests {
   @Test func `B10 a round pays its leader, its prover, the relay and the uncles`() throws {
     let economy = try Economy { ($0.uncles, $0.market, $0.fee) = (2, 1, 0) }
     #expect(economy.phases(of: 1) == "proposal bond reveal proof settlement")

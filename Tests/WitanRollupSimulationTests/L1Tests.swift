@@ -8,7 +8,7 @@ import WitanRollup
 
 @testable import WitanSimulation
 
-@Suite struct L1Tests {
+struct L1Tests {
   @Test func `D46 to D48 blocks become pending, proven and final on a replicated L1`()
     throws
   {
@@ -31,7 +31,7 @@ import WitanRollup
     #expect(tips.pending.distance(after: modelled.pending) <= 2)
   }
 
-  @Test func `the lottery works on a replicated L1`() throws {
+  @Test(.sweep) func `the lottery works on a replicated L1`() throws {
     let done = try FinishedRun {
       $0.l1 = .replicated
       $0.selection = .fernet
@@ -42,7 +42,7 @@ import WitanRollup
     #expect(done.events(.leaderSelected).count >= 7)
   }
 
-  @Test func `a replicated L1 tolerates one offline replica and stops with two`() throws {
+  @Test(.sweep) func `a replicated L1 tolerates one offline replica and stops with two`() throws {
     // The first leader is offline, and the others change the view.
     let one = try FinishedRun {
       $0.l1 = .replicated
@@ -69,7 +69,7 @@ import WitanRollup
     #expect(zip(one.log, one.log.dropFirst()).allSatisfy { $0.time <= $1.time })
   }
 
-  @Test func `C15 blocks resume with one validator left on a replicated L1`() throws {
+  @Test(.sweep) func `C15 blocks resume with one validator left on a replicated L1`() throws {
     let done = try FinishedRun {
       $0.l1 = .replicated
       $0.offlineSequencers = 11

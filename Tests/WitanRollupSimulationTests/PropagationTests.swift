@@ -7,7 +7,7 @@ import WitanDraw
 
 @testable import WitanSimulation
 
-@Suite struct PropagationTests {
+struct PropagationTests {
   private func mesh(_ count: Int, latency: Distribution, seed: UInt64) -> Mesh {
     Mesh(
       count: count, sizes: .init(), isPrivate: Array(repeating: false, count: count),

@@ -8,7 +8,7 @@ import WitanRollup
 @testable import WitanSimulation
 
 /// B5 to B12: rounds with a lottery, bonds and races.
-@Suite struct RoundTests {
+struct RoundTests {
   /// Twelve validators that only propose and attest.
   private func lottery(_ change: (inout RollupScenario) -> Void) throws -> FinishedRun {
     try FinishedRun {

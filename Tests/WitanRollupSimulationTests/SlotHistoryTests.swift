@@ -6,7 +6,7 @@ import WitanEvents
 @testable import WitanSimulation
 
 /// The history that follows from events matches the simulation.
-@Suite struct SlotHistoryTests {
+struct SlotHistoryTests {
   private static let networks: [@Sendable (inout RollupScenario) -> Void] = [
     { _ in },
     { $0.offlineSequencers = 4 },

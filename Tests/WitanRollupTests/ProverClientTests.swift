@@ -4,7 +4,7 @@ import Witan
 @testable import WitanRollup
 
 /// The state table of ``ProverClient`` (D19).
-@Suite struct ProverClientTests {
+struct ProverClientTests {
   private let jobs = (1...4).map { ProverClient.Job(block: BlockNumber($0), transactions: 10) }
 
   @Test func `an epoch is proved when it is finalised and all jobs are done`() {

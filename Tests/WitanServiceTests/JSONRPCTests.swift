@@ -83,7 +83,7 @@ struct Exchange: Sendable, CustomTestStringConvertible {
   ]
 }
 
-@Suite struct JSONRPCTests {
+struct JSONRPCTests {
   @Sendable private static func calculate(
     _ call: JSONRPC.Call
   ) throws(RPCFailure) -> JSON {

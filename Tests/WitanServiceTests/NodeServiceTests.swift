@@ -8,7 +8,7 @@ import WitanText
 @testable import WitanLedgerNode
 @testable import WitanService
 
-@Suite struct NodeServiceTests {
+struct NodeServiceTests {
   private let keys: [Ed25519.SecretKey]
 
   init() throws { keys = try (0..<4).map { _ in try #require(Ed25519.SecretKey.random()) } }

@@ -6,7 +6,7 @@ import WitanText
 @testable import WitanService
 
 /// The rules of a service, without sockets. `.ci/service` tests real nodes and the pages.
-@Suite struct ServiceTests {
+struct ServiceTests {
   private static let token = "0123456789abcdef"
 
   private func service(

@@ -3,7 +3,7 @@ import Testing
 import Witan
 import WitanSimulation
 
-@Suite struct ClusterTests {
+struct ClusterTests {
 
   // Red if unobserved reports don't count as actions before a crash.
   @Test(arguments: (0..<40).sweep(every: 5))

@@ -3,7 +3,7 @@ import Witan
 import WitanCrypto
 import WitanSimulation
 
-@Suite("Key rotation") struct KeyRotationTests {
+struct KeyRotationTests {
   private static func cluster() throws -> Cluster {
     var configuration = Cluster.Configuration(replicas: 4, seed: 3)
     configuration.parameters.checkpointInterval = 2

@@ -3,14 +3,19 @@ import Testing
 import WitanCrypto
 import WitanState
 
-@Suite struct StateMapTests {
+struct StateMapTests {
   @Test func `a map, its copies, its root and its proofs agree with a sorted dictionary`() {
     property(cases: 100) { draw in
       var (map, model): (StateMap, [Bytes: Bytes]) = (StateMap(), [:])
       var worker = StateWorker(MemoryPages())
       var copies: [(StateMap, [Bytes: Bytes])] = []
       for checkpoint in 0..<draw.integer(in: UInt64(1)...4) {
-        for change in draw.changes(upTo: 24) {
+        // Values of the same size are replaced in another way.
+        let rewrites = model.entries { _ in true }.filter { _ in draw.chance(0.3) }.map {
+          StateMap.Change(
+            $0.key, draw.chance(0.3) ? nil : Bytes(repeating: 9, count: $0.value?.count ?? 0))
+        }
+        for change in rewrites + draw.changes(upTo: 24) {
           try map.set(change.key, to: change.value)
           model[change.key] = change.value
         }

@@ -29,7 +29,7 @@ extension StateWorker {
   }
 }
 
-@Suite struct StateWorkerTests {
+struct StateWorkerTests {
   private var peer = StateWorker(MemoryPages())
   private let first: Digest
   /// The number of pages of the first state.
@@ -100,11 +100,21 @@ extension StateWorker {
     #expect(peer.store.pages.count <= size + 12)
   }
 
+  @Test mutating func `damage is found in a leaf that is never used`() throws {
+    let path = try StateMap(root: first, in: peer.pages).proving { try $0.value(of: [0, 0]) }.proof
+    let lost = try #require(path.pages.first { $0.bytes[0] == 0 }).digest
+    peer.store.pages[lost] = nil
+    var root = first
+    #expect(throws: StateFault.missing(lost)) {
+      for byte in UInt8(0)...255 { root = try change(root, [599], to: byte, keeping: []) }
+    }
+  }
+
   @Test mutating func `nothing is collected below a damaged page`() throws {
     let path = try StateMap(root: first, in: peer.pages).proving { try $0.value(of: [0, 0]) }.proof
     let lost = try #require(path.pages.first { $0.bytes[0] == 1 }).digest
     peer.store.pages[lost] = nil
     #expect(throws: StateFault.missing(lost)) { try change(first, [599], to: 2, keeping: []) }
-    #expect(peer.store.pages.count == size + 2)
+    #expect(peer.store.pages.count == size - 1)
   }
 }

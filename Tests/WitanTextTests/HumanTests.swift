@@ -4,7 +4,7 @@ import Witan
 
 @testable import WitanEvents
 
-@Suite struct HumanTests {
+struct HumanTests {
   @Test func `thousands are separated`() {
     let cases: [(Int, String)] = [
       (0, "0"), (999, "999"), (1_000, "1,000"), (-1_234_567, "-1,234,567"),

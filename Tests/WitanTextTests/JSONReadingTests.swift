@@ -3,7 +3,7 @@ import Testing
 
 @testable import WitanEvents
 
-@Suite struct JSONReadingTests {
+struct JSONReadingTests {
   @Test func `written JSON is parsed to the same value`() throws {
     let value: JSON = [
       "nothing": nil, "truth": true, "count": -7, "large": .unsigned(.max), "share": 0.125,

@@ -4,7 +4,7 @@ import Testing
 
 @testable import WitanEvents
 
-@Suite struct JSONTests {
+struct JSONTests {
   @Test func `keys keep their order, and a missing value is null`() {
     let value: JSON = ["z": 1, "a": [true, nil, 0.5], "m": ["x": "y"]]
     #expect(value.text == #"{"z":1,"a":[true,null,0.5],"m":{"x":"y"}}"#)

@@ -3,7 +3,7 @@ import Testing
 
 @testable import WitanEvents
 
-@Suite struct QuotingTests {
+struct QuotingTests {
   @Test func `a long path is shortened at its beginning`() {
     let folder = String(repeating: "/and/on", count: 20)
     #expect("\(folder)/run.sqlite".quotedPath.hasPrefix("…"))

@@ -15,6 +15,11 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations: {summary: "The members connected to {{ $labels.instance }} can't form a quorum."}
+      - alert: WitanNoState
+        expr: witan_alert{name="no_state"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} is fetching the state, and counts as faulty."}
       - alert: WitanNewEvidence
         expr: witan_alert{name="new_evidence"} == 1
         labels: {severity: critical}

@@ -12,6 +12,12 @@
 
 int witan_lmdb_open(const char *path, bool is_read_only, MDB_env **env);
 
+// The number of values, the bytes that are in use, and the bytes of the file. All are zero if they can't be read.
+typedef struct {
+  unsigned long count, used, file;
+} witan_lmdb_usage;
+witan_lmdb_usage witan_lmdb_measure(MDB_env *env);
+
 // Returns a copy of the value, which the caller frees.
 int witan_lmdb_get(MDB_env *env, const void *key, size_t limit, void **value, size_t *size);
 
@@ -20,6 +26,6 @@ int witan_lmdb_keys(MDB_env *env, const void *after, void *keys, size_t *count);
 
 // After MDB_CORRUPTED from one of these three, the environment must not be written or closed.
 int witan_lmdb_begin(MDB_env *env, MDB_txn **txn);
-// Deletes the key if the value is NULL.
-int witan_lmdb_set(MDB_txn *txn, const void *key, const void *value, size_t size);
+// Deletes the key if the value is NULL. An existing value stays unless `replaces` is set.
+int witan_lmdb_set(MDB_txn *txn, const void *key, const void *value, size_t size, bool replaces);
 int witan_lmdb_commit(MDB_txn *txn);

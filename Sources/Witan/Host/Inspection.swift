@@ -95,11 +95,10 @@ extension Replica {
     }
     for raw in window.sequences {
       let sequence = SequenceNumber(raw)
-      guard window[sequence].isVotedFor || window[sequence].lockDigest != nil else { continue }
-      if let loss = window[sequence].loss(in: restored.window[sequence]) {
-        return "\(loss) at \(sequence)"
-      }
-      if window[sequence].lock?.view ?? 0 > restored.view { return "the view of a decision" }
+      let slot = window[sequence]
+      guard slot.isVotedFor || slot.lockDigest != nil else { continue }
+      if let loss = slot.loss(in: restored.window[sequence]) { return "\(loss) at \(sequence)" }
+      if slot.lock?.view ?? 0 > restored.view { return "the view of a decision" }
     }
     guard let seat = current.seat else { return nil }
     if let left = viewChanges[seat], left.statement.view > votedView,

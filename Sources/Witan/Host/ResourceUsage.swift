@@ -32,6 +32,7 @@ extension Engine {
   var resourceUsage: ResourceUsage {
     let (parameters, early) = (replica.parameters, replica.early)
     let peers = UInt64(replica.members.count)
+    let fetchers = UInt64(replica.checkpoints.fetcherCount)
     let checkpoints = parameters.window / max(1, parameters.checkpointInterval)
     // One conflict for each kind of statement, and one omission, for members of this epoch and
     // those before.
@@ -59,8 +60,8 @@ extension Engine {
       .init("uncertified checkpoints", replica.checkpoints.candidateCount, atMost: checkpoints + 1),
       .init(
         "states for others", replica.checkpoints.servedCount,
-        atMost: 2 * UInt64(CheckpointBook.servedLimit)),
-      .init("kept states", keptRoots.count / 2, atMost: 8 * checkpoints + 12),
+        atMost: UInt64(CheckpointBook.servedLimit) + fetchers),
+      .init("kept states", keptRoots.count / 2, atMost: 8 * checkpoints + 12 + fetchers),
       .init("proofs of faults", replica.evidence.evidence.count, atMost: proofs),
     ])
   }

@@ -23,13 +23,12 @@ struct CheckpointBook: Sendable {
   private(set) var foundation: CheckpointRecord?
   /// Earlier own states that are still served, oldest first.
   private(set) var earlier: [CheckpointRecord] = []
-  /// The time of the last query for pages.
-  private var askedAt: Micros?
-  /// The states that peers are fetching, with the time of the last query for each.
-  private var fetched: [(sequence: SequenceNumber, at: Micros)] = []
+  /// Each peer's last query for pages. Its state is kept, however long the transfer takes. A peer
+  /// holds only one state, and can't displace that of another.
+  private var fetched: [(peer: Seat, sequence: SequenceNumber, at: Micros)] = []
 
-  /// While any peer fetches a state, this many of the latest ones are kept for it to choose from,
-  /// and as many that are being fetched, however long that takes. At other times only one is kept.
+  /// While any peer fetches a state, this many of the latest ones are kept for it to choose from.
+  /// At other times only one is kept.
   static let servedLimit = 4
   /// The time after which a replica that stopped asking no longer counts as fetching.
   private static let askingPause: Micros = .seconds(10)
@@ -79,13 +78,13 @@ struct CheckpointBook: Sendable {
   }
 
   var servedCount: Int { earlier.count + (foundation == nil ? 0 : 1) }
+  /// The number of seats that have ever fetched a state.
+  var fetcherCount: Int { fetched.count }
 
   /// Records that another replica fetches the state at a sequence.
-  mutating func recordAsked(for sequence: SequenceNumber, at now: Micros) {
-    askedAt = now
-    fetched.removeAll { $0.sequence == sequence || now - $0.at >= Self.askingPause }
-    guard servable(at: sequence) != nil, fetched.count < Self.servedLimit else { return }
-    fetched.append((sequence, now))
+  mutating func recordAsked(for sequence: SequenceNumber, by peer: Seat, at now: Micros) {
+    fetched.removeAll { $0.peer == peer }
+    fetched.append((peer, sequence, now))
   }
 
   /// The state that a quorum voted for at a sequence within the window.
@@ -147,9 +146,8 @@ struct CheckpointBook: Sendable {
       earlier.append(foundation)
     }
     foundation = image
-    let isAsked = askedAt.map { now - $0 < Self.askingPause } ?? false
-    let recent = earlier.suffix(isAsked ? Self.servedLimit - 1 : 0)
     let wanted = fetched.filter { now - $0.at < Self.askingPause }.map(\.sequence)
+    let recent = earlier.suffix(wanted.isEmpty ? 0 : Self.servedLimit - 1)
     earlier.removeAll { !recent.contains($0) && !wanted.contains($0.summary.sequence) }
   }
 

@@ -49,6 +49,8 @@ struct StateTransfer: Sendable {
   /// The missing pages that aren't requested, in the order in which they will be.
   private var missing: [Digest] = []
   private var requests: [Request] = []
+  /// As many pages of the latest size as fit into a chunk, so that long values come in parallel, too.
+  private var pagesPerQuery = Bounds.chunkPages
   /// The number of chunks of the present state that have arrived.
   private var arrived = 0
   private var invalidSenders: Set<ReplicaID> = []
@@ -76,6 +78,14 @@ struct StateTransfer: Sendable {
   private static let unansweredLimit = 16
   /// The number of time-outs without a chunk after which no peer counts as having the state.
   private static let hopeless: UInt64 = 6
+
+  /// The number of time-outs from which peers are probed with queries for a root. After an outage, an
+  /// answer ends a wait that has grown as long as the outage.
+  private static let stalled: UInt64 = 4
+  private var probes = 0
+  private var probedAt: Micros = 0
+  /// The peers that have answered a probe since the last chunk. Each can shorten the wait only once.
+  private var probed: Set<ReplicaID> = []
 
   var isActive: Bool { certificate != nil }
 
@@ -163,7 +173,7 @@ struct StateTransfer: Sendable {
     var queries: [(StateQuery, ReplicaID)] = []
     while requests.count < Self.breadth, !missing.isEmpty {
       let query = StateQuery(
-        pages: Array(missing.prefix(Bounds.chunkPages)), knownEpoch: knownEpoch)
+        pages: Array(missing.prefix(pagesPerQuery)), knownEpoch: knownEpoch)
       missing.removeFirst(query.pages.count)
       let peer = nextPeer(among: candidates)
       requests.append(
@@ -173,13 +183,30 @@ struct StateTransfer: Sendable {
     return queries
   }
 
-  /// Selects peers in proportion to their power: any number of light members may be faulty, or lag.
+  /// The probe to send now, if any.
+  mutating func nextProbe(
+    peers: [Peer], knownEpoch: Epoch, now: Micros, timeout: Micros
+  ) -> (StateQuery, ReplicaID)? {
+    let candidates = peers.filter { !probed.contains($0.id) }
+    guard timeouts >= Self.stalled, now - probedAt >= timeout * 4, !candidates.isEmpty,
+      let root = certificate?.summary.systemRoot
+    else { return nil }
+    (probedAt, probes) = (now, probes &+ 1)
+    let peer = Self.peer(at: probes, among: candidates)
+    return (StateQuery(pages: [root], knownEpoch: knownEpoch), peer)
+  }
+
   private mutating func nextPeer(among candidates: [Peer]) -> ReplicaID {
     if let source, askedOfSource < Self.breadth, candidates.contains(where: { $0.id == source }) {
       askedOfSource += 1
       return source
     }
     turn &+= 1
+    return Self.peer(at: turn, among: candidates)
+  }
+
+  /// Selects peers in proportion to their power: any number of light members may be faulty, or lag.
+  private static func peer(at turn: Int, among candidates: [Peer]) -> ReplicaID {
     // Multiples of the golden ratio are spread evenly, however few they are.
     let fraction = UInt64(turn) &* 0x9E37_79B9_7F4A_7C15
     var rest = fraction.multipliedFullWidth(by: Peer.share(of: candidates)).high
@@ -194,7 +221,14 @@ struct StateTransfer: Sendable {
   /// The sender of an invalid chunk isn't asked again.
   mutating func settle(_ chunk: StateChunk, from peer: ReplicaID, at now: Micros) -> Bool? {
     guard let index = requests.firstIndex(where: { $0.digest == chunk.query && $0.peer == peer })
-    else { return nil }
+    else {
+      guard timeouts >= Self.stalled,
+        chunk.pages.map(\.digest) == [certificate?.summary.systemRoot],
+        probed.insert(peer).inserted
+      else { return nil }
+      (unanswered[peer], timeouts) = (nil, 0)
+      return true
+    }
     let (request, sent) = (requests.remove(at: index), Set(chunk.pages.map(\.digest)))
     let rest = request.pages.filter { !sent.contains($0) }
     guard !sent.isEmpty, request.pages.count - rest.count == chunk.pages.count else {
@@ -215,8 +249,11 @@ struct StateTransfer: Sendable {
       let span = min(now - request.askedAt, Self.tookLimit)
       took = took == 0 ? span : (took * 3 + span) / 4
     }
-    (unanswered[peer], timeouts) = (nil, 0)
+    (unanswered[peer], timeouts, probed) = (nil, 0, [])
     arrived += 1
+    let fitting = 1 + chunk.pages.count * Bounds.chunkBytes / chunk.byteCount
+    // The few small pages at the top of a state say little about those below.
+    pagesPerQuery = min(fitting, 2 * pagesPerQuery, Bounds.chunkPages)
     return true
   }
 }

@@ -93,7 +93,7 @@ package final class EventLoop: @unchecked Sendable {
   // MARK: Timers
 
   @discardableResult
-  func after(_ delay: Micros, _ body: @escaping () -> Void) -> UInt64 {
+  package func after(_ delay: Micros, _ body: @escaping () -> Void) -> UInt64 {
     lastTimer += 1
     let due = SystemClock.uptime + delay
     timers[lastTimer] = (due, body)

@@ -21,9 +21,7 @@ struct ClientOptions: Sendable {
   ]
 
   private static let online: [Parameter<ClientOptions>] = [
-    .option(
-      "key", \.key, .file,
-      "the client's key file (default: one from client.key in --cluster or ~/.local/state/witan)"),
+    .option("key", \.key, .file, "the client's key file (default: a new key)"),
     .option(
       "trust-days", \.trustDays, .integer(1...UInt64(100_000)),
       "age up to which the genesis or --trust is trusted (default: 14; any with --cluster)"),
@@ -62,14 +60,14 @@ struct ClientOptions: Sendable {
       remedy: "create one with --application \(needed)")
   }
 
-  /// The key of --key, or one that no other client uses.
+  /// The key of --key, or a new one.
   func secret() throws -> Ed25519.SecretKey {
     if let key {
       do { return try KeyFile.read(from: key) } catch {
         throw Diagnostic("--key: \(error)", remedy: "give the client's key file")
       }
     }
-    return try ClientKeys.take(in: cluster, for: genesisAlone().digest) ?? KeygenCommand.newKey()
+    return try KeygenCommand.newKey()
   }
 
   func client() throws -> Client {
@@ -112,8 +110,7 @@ struct ClientOptions: Sendable {
     } catch ClientFailure.superseded {
       throw Diagnostic.environment(
         "another client uses the same key, or the clock was set back",
-        remedy: "give another --key; without one, delete client.key in the cluster's folder or in "
-          + "~/.local/state/witan")
+        remedy: "give another --key")
     } catch let failure as ClientFailure {
       throw Diagnostic.environment("\(failure)", remedy: "see witan client status")
     }

@@ -9,7 +9,6 @@ import WitanText
 /// peers          0=127.0.0.1:7600,1=127.0.0.1:7601,…
 /// token          the bearer token for JSON-RPC
 /// owner.key      the key with a ledger's tokens, or a rollup's slasher
-/// client.key     the source of the keys of witan client
 /// r0/key         the replica's key
 /// r0/config      the settings of its node
 /// r0/data        its data

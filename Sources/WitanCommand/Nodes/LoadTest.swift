@@ -42,7 +42,7 @@ struct LoadTest: Sendable {
     .option(
       "sharing", \.sharing, .integer(1...Client.sharingLimit),
       "number of clients that share connections"),
-    .option("size", \.size, .size(1...(1 << 15)), "size of each value"),
+    .option("size", \.size, .size(1...(1 << 20)), "size of each value"),
     .option("bundle", \.bundle, .integer(1...4_096), "number of operations in each request"),
     .option(
       "keys", \.keys, .integer(1...1_000_000_000),
@@ -173,7 +173,10 @@ struct LoadTest: Sendable {
       guard !operations.isEmpty else { break }
       let start = Stopwatch.wall.nanoseconds
       do throws(ClientFailure) {
-        _ = try await client.submit(operations)
+        do throws(ClientFailure) { _ = try await client.submit(operations) } catch {
+          // The result is the previous value, which isn't needed.
+          guard case .resultTooLong = error else { throw error }
+        }
         tally.operations += operations.count
         tally.latencies.append(Stopwatch.wall.nanoseconds - start)
       } catch {

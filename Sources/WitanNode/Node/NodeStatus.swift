@@ -23,6 +23,9 @@ public struct NodeStatus: Sendable {
   public internal(set) var isDiskFull = false
   /// Whether a write to the journal has taken more than five seconds so far.
   public internal(set) var isDiskHanging = false
+  /// Whether the state is damaged or outdated. The node has to fetch it before it can answer clients
+  /// and vote for checkpoints.
+  public internal(set) var lacksState = false
   /// Whether the present members know the replica by its ID and key, and it isn't following.
   public internal(set) var hasSeat = false
   public internal(set) var metrics = NodeMetrics()
@@ -48,8 +51,8 @@ public struct NodeMetrics: Hashable, Sendable {
 extension NodeStatus {
   package typealias Metric = (name: String, help: String, value: UInt64)
 
-  /// Whether the replica takes part in the agreement.
-  public var votes: Bool { isRunning && hasSeat && !isDiskFull && !isDiskHanging }
+  /// Whether the replica takes its full part. Otherwise it counts as faulty.
+  public var votes: Bool { isRunning && hasSeat && !lacksState && !isDiskFull && !isDiskHanging }
 
   package var counters: [Metric] {
     [

@@ -196,7 +196,7 @@ final class ReplicaLoop<Application: Replicated> {
       status.executed = replica.executed
       status.stable = replica.stableSequence
       status.connected = connected
-      status.isFollowing = replica.hasLostVotes
+      (status.isFollowing, status.lacksState) = (replica.hasLostVotes, replica.lacksState)
       (status.hasSeat, status.isDiskHanging) = (replica.hasSeat, isDiskHanging)
       status.waitingRequests = host.waitingRequests
       status.metrics = metrics

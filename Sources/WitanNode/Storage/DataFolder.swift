@@ -72,7 +72,7 @@ public final class DataFolder: Storage {
   }
 
   public func close() {
-    pages.withLock { $0 = nil }
+    pages.withLock { $0.take() }?.close()
     state.withLock { state in
       // A child process that is just starting has a copy of the descriptor, and would keep the lock.
       if let lock = state.lock { flock(lock.descriptor, LOCK_UN) }

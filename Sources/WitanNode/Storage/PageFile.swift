@@ -1,131 +1,173 @@
-import CLMDB
 import Glibc
 import Synchronization
 import WitanText
 
 /// Pages of states in an LMDB file.
 ///
-/// If the file is too damaged to be written, it is renamed to `PATH.damaged`. Then, or if it was
-/// deleted, an empty one takes its place.
+/// If the file is too damaged to be written, it is renamed to `PATH.damaged`, and an empty one takes
+/// its place.
+///
+/// LMDB never shrinks a file. If a third of it stays unused, a thread copies the pages to `PATH.new`,
+/// which receives all writes meanwhile and then replaces the file. The same restores a file that is
+/// deleted while it is open.
 public final class PageFile: PageStore {
-  /// Closed when the last reader is done with it.
-  private final class Environment: @unchecked Sendable {
-    // Unchecked: LMDB synchronises its readers and writers.
-    let handle: OpaquePointer?
-
-    init(_ handle: OpaquePointer?) { self.handle = handle }
-
-    deinit { mdb_env_close(handle) }
+  private enum Compaction {
+    case idle
+    /// Copying begins at this time, unless the space is used again.
+    case due(at: Micros)
+    case copying(to: PageDatabase, after: Digest)
+    /// The copy has replaced the file, but that may not be durable.
+    case failed(any Error)
   }
 
   private let path: String
-  private let environment = Mutex<Environment?>(nil)
+  private var copyPath: String { "\(path).new" }
+  private let compactionDelay: Micros
+  private let database = Mutex<PageDatabase?>(nil)
+  /// Former databases, which may have to stay open.
+  private let damaged = Mutex<[PageDatabase]>([])
+  /// Locked during each write.
+  private let compaction = Mutex(Compaction.idle)
 
   /// Opens the file, or creates it. Other processes may read it meanwhile, but this process must not
   /// open it twice.
-  public init(_ path: String, isReadOnly: Bool = false) throws {
-    self.path = path
+  public init(
+    _ path: String, isReadOnly: Bool = false, compactingAfter delay: Micros = .seconds(20)
+  )
+    throws
+  {
+    // The file may be a link to another disk.
+    let target = realpath(path, nil)
+    var status = stat()
+    defer { free(target) }
+    let isLink = lstat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFLNK
+    let path = target.flatMap { isLink ? String(cString: $0) : nil } ?? path
+    (self.path, compactionDelay) = (path, delay)
     guard !isReadOnly else {
-      try open(isReadOnly: true)
+      try database.withLock { $0 = try PageDatabase(path, isReadOnly: true) }
       return
     }
+    compaction.withLock { end(&$0) }
     // The first write waits for space.
     do { _ = try opened() } catch is DiskFull {}
+    try SystemThread { [weak self] in
+      while let pause = self?.compact() { SystemClock.sleep(for: pause) }
+    }.detach()
   }
 
-  private func opened() throws -> Environment {
-    if let environment = environment.withLock(\.self) { return environment }
-    do { return try open(isReadOnly: false) } catch StateFault.storeLost {
-      try moveAside()
-      return try open(isReadOnly: false)
+  /// Returns when the file is no longer written.
+  public func close() {
+    compaction.withLock { compaction in
+      if case .copying = compaction { end(&compaction) }
+      database.withLock { $0 = nil }
     }
   }
 
-  @discardableResult
-  private func open(isReadOnly: Bool) throws -> Environment {
-    var handle: OpaquePointer?
-    try check(witan_lmdb_open(path, isReadOnly, &handle), "open")
-    let opened = Environment(handle)
-    environment.withLock { $0 = opened }
-    if !isReadOnly { try File.syncFolder(folder) }
+  private func opened() throws -> PageDatabase {
+    if let present = database.withLock(\.self) { return present }
+    let opened: PageDatabase
+    do { opened = try PageDatabase(path) } catch StateFault.storeLost {
+      try moveAside()
+      opened = try PageDatabase(path)
+    }
+    database.withLock { $0 = opened }
     return opened
   }
 
-  private var folder: String { path.lastIndex(of: "/").map { String(path[...$0]) } ?? "." }
-
   private func moveAside() throws {
-    environment.withLock { $0 = nil }
+    if let former = database.withLock({ $0.take() }) { damaged.withLock { $0.append(former) } }
     guard rename(path, "\(path).damaged") == 0 || errno == ENOENT else {
       throw File.failure("rename", path)
     }
     unlink("\(path)-lock")
   }
 
-  /// LMDB's own errors are negative. All but a full map mean that the file is damaged.
-  private func check(_ code: Int32, _ step: String) throws {
-    guard code != 0 else { return }
-    // Without space, LMDB crashes on a new lock file, and reports a partial write as an I/O error.
-    var disk = statvfs()
-    let isFull = statvfs(folder, &disk) == 0 && disk.f_bavail * disk.f_frsize < 1 << 20
-    if isFull, code == EIO || step == "open" { throw File.failure(step, path, ENOSPC) }
-    guard code > 0 || code == MDB_MAP_FULL else { throw StateFault.storeLost }
-    throw File.failure(step, path, code > 0 ? code : EFBIG)
-  }
-
-  /// Throws if the file was deleted or replaced: a restart wouldn't find what is written to it.
-  private func checkName(of environment: Environment) throws {
-    var (descriptor, own, named) = (Int32(-1), stat(), stat())
-    mdb_env_get_fd(environment.handle, &descriptor)
-    guard fstat(descriptor, &own) == 0, stat(path, &named) != 0 || own.st_ino != named.st_ino else {
-      return
-    }
-    // The folder may have been renamed, with the file in it.
-    if access(folder, F_OK) == 0 { throw StateFault.storeLost }
-  }
-
-  public func page(_ digest: Digest) -> Page? {
-    guard let environment = environment.withLock(\.self) else { return nil }
-    var (value, size): (UnsafeMutableRawPointer?, Int) = (nil, 0)
-    defer { withExtendedLifetime(environment) { free(value) } }
-    let code = digest.withBytes {
-      witan_lmdb_get(environment.handle, $0.baseAddress, Page.byteLimit, &value, &size)
-    }
-    return code == 0 ? Page([UInt8](UnsafeRawBufferPointer(start: value, count: size))) : nil
-  }
+  public func page(_ digest: Digest) -> Page? { database.withLock(\.self)?.page(digest) }
 
   public func digests(after digest: Digest, limit: Int) -> [Digest] {
-    guard let environment = environment.withLock(\.self) else { return [] }
-    defer { withExtendedLifetime(environment) {} }
-    return [Digest](unsafeUninitializedCapacity: limit) { digests, count in
-      count = limit
-      _ = digest.withBytes {
-        witan_lmdb_keys(environment.handle, $0.baseAddress, digests.baseAddress, &count)
-      }
-    }
+    database.withLock(\.self)?.digests(after: digest, limit: limit) ?? []
   }
 
   public func write(_ pages: [Page], deleting deleted: [Digest]) throws {
-    let environment = try opened()
-    defer { withExtendedLifetime(environment) {} }
-    var transaction: OpaquePointer?
-    do {
-      try checkName(of: environment)
-      try check(witan_lmdb_begin(environment.handle, &transaction), "write")
-      for digest in deleted {
-        try check(digest.withBytes { witan_lmdb_set(transaction, $0.baseAddress, nil, 0) }, "write")
+    try compaction.withLock { compaction in
+      while isDeleted(try opened()), step(&compaction) {}
+      if case .failed(let error) = compaction { throw error }
+      let database = try opened()
+      do {
+        guard !database.isGone(from: path) else { throw StateFault.storeLost }
+        try database.write(pages, deleting: deleted)
+      } catch {
+        end(&compaction)
+        if error is StateFault { try moveAside() }
+        throw error
       }
-      for page in pages {
-        let code = page.digest.withBytes {
-          witan_lmdb_set(transaction, $0.baseAddress, page.bytes, page.bytes.count)
-        }
-        try check(code, "write")
-      }
-      try check(witan_lmdb_commit(transaction), "write")
-    } catch StateFault.storeLost {
-      // LMDB may have stopped in the middle of a change, and can't even close the file then.
-      _ = Unmanaged.passRetained(environment)
-      try moveAside()
-      throw StateFault.storeLost
+      guard case .copying(let copy, _) = compaction else { return }
+      do { try copy.write(pages, deleting: deleted) } catch { end(&compaction) }
     }
+  }
+
+  // MARK: Compaction
+
+  /// Takes one step, and returns the time until the next. Writes get at least half of the time.
+  private func compact() -> Micros {
+    damaged.withLock { $0.removeAll { $0.releaseIfDeleted() } }
+    return compaction.withLock { compaction in
+      let began = SystemClock.uptime
+      return step(&compaction) ? SystemClock.uptime - began : compactionDelay / 20
+    }
+  }
+
+  private func isDeleted(_ source: PageDatabase) -> Bool {
+    access(path, F_OK) != 0 && source.isGone(from: path)
+  }
+
+  /// Returns whether there is more to copy.
+  private func step(_ compaction: inout Compaction) -> Bool {
+    guard let source = database.withLock(\.self) else { return false }
+    do { try step(&compaction, from: source) } catch {
+      end(&compaction)
+      compaction = .due(at: SystemClock.uptime + compactionDelay * 15)
+    }
+    if case .copying = compaction { return true } else { return false }
+  }
+
+  private func step(_ compaction: inout Compaction, from source: PageDatabase) throws {
+    let usage = source.usage
+    let isSparse = usage.file / 3 > usage.used / 2 + (1 << 20)
+    switch compaction {
+    case .failed: break
+    case .idle where isDeleted(source), .due where isDeleted(source):
+      compaction = .copying(to: try PageDatabase(copyPath), after: .zero)
+    case .idle: if isSparse { compaction = .due(at: SystemClock.uptime + compactionDelay) }
+    case _ where !isSparse && !isDeleted(source): end(&compaction)
+    case .due(let time):
+      guard time <= SystemClock.uptime, source.room / 2 > usage.used else { return }
+      compaction = .copying(to: try PageDatabase(copyPath), after: .zero)
+    case .copying(let copy, var last):
+      var (pages, bytes): ([Page], Int) = ([], 0)
+      for digest in source.digests(after: last, limit: 512) where bytes < 2 << 20 {
+        // A damaged file stays as it is until it is repaired.
+        guard let page = source.page(digest), page.digest == digest else {
+          throw StateFault.missing(digest)
+        }
+        pages.append(page)
+        (last, bytes) = (digest, bytes + page.bytes.count)
+      }
+      compaction = .copying(to: copy, after: last)
+      guard pages.isEmpty else { return try copy.write(pages, deleting: []) }
+      guard copy.usage.count == usage.count, !copy.isGone(from: copyPath),
+        rename(copyPath, path) == 0
+      else { throw StateFault.storeLost }
+      rename("\(copyPath)-lock", "\(path)-lock")
+      database.withLock { $0 = copy }
+      compaction = .idle
+      do { try File.syncFolder(copy.folder) } catch { compaction = .failed(error) }
+    }
+  }
+
+  private func end(_ compaction: inout Compaction) {
+    compaction = .idle
+    unlink(copyPath)
+    unlink("\(copyPath)-lock")
   }
 }

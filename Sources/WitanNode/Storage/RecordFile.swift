@@ -95,22 +95,27 @@ final class RecordFile {
     try file.sync()
   }
 
+  /// Writes one batch. It may have all blocks of a window, and is therefore never copied as a whole.
   private func write(_ records: [[UInt8]]) throws {
     let length = records.reduce(0) { $0 + 4 + $1.count }
-    var batch: [UInt8] = []
-    batch.reserveCapacity(8 + length + Self.content)
-    withUnsafeBytes(of: UInt64(length).littleEndian) { batch.append(contentsOf: $0) }
-    for record in records {
-      withUnsafeBytes(of: UInt32(record.count).littleEndian) { batch.append(contentsOf: $0) }
-      batch += record
+    let count = (8 + length + Self.content - 1) / Self.content
+    try reserve(size + count * Self.sector)
+    var (content, end, checksums) = (UInt64(length).encoded, size, chain.bytes)
+    func writeFullSectors() throws {
+      let sectors = seal(content, at: end / Self.sector)
+      try file.write(sectors, at: end)
+      content.removeFirst(sectors.count / Self.sector * Self.content)
+      checksums += Self.checksums(in: sectors[...])
+      end += sectors.count
     }
-    let rest = batch.count % Self.content
-    if rest > 0 { batch += [UInt8](repeating: 0, count: Self.content - rest) }
-    let sectors = seal(batch, at: size / Self.sector)
-    try reserve(size + sectors.count)
-    try file.write(sectors, at: size)
-    size += sectors.count
-    chain = next(after: sectors)
+    for record in records {
+      content += UInt32(record.count).encoded
+      content += record
+      if content.count >= Self.step { try writeFullSectors() }
+    }
+    content += repeatElement(0, count: count * Self.content - 8 - length)
+    try writeFullSectors()
+    (size, chain) = (end, SHA256.hash(checksums))
   }
 
   /// Makes sure that there is space up to an offset. Fails before anything is written if the disk is
@@ -125,12 +130,12 @@ final class RecordFile {
     reserved = target
   }
 
-  /// Splits content into sectors, and adds the checksums.
+  /// Splits content into sectors, and adds the checksums. Leaves out a rest that fills none.
   private func seal(_ content: [UInt8], at first: Int = 0) -> [UInt8] {
     var sectors: [UInt8] = []
     sectors.reserveCapacity(content.count / Self.content * Self.sector)
     var number = first
-    for index in stride(from: 0, to: content.count, by: Self.content) {
+    for index in stride(from: 0, through: content.count - Self.content, by: Self.content) {
       content.withUnsafeBytes { bytes in
         let part = UnsafeRawBufferPointer(rebasing: bytes[index..<index + Self.content])
         sectors.append(contentsOf: part)
@@ -149,16 +154,10 @@ final class RecordFile {
     return hash.finish()
   }
 
-  /// The chain after a batch: it covers the checksums of all its sectors.
-  private func next(after sectors: [UInt8]) -> Digest {
-    var hash = SHA256()
-    hash.update(chain)
-    sectors.withUnsafeBytes { bytes in
-      for end in stride(from: Self.sector, through: bytes.count, by: Self.sector) {
-        hash.update(UnsafeRawBufferPointer(rebasing: bytes[end - 16..<end]))
-      }
-    }
-    return hash.finish()
+  /// The chain after a batch is the digest of the previous one, and of these.
+  private static func checksums(in sectors: ArraySlice<UInt8>) -> [UInt8] {
+    stride(from: sectors.startIndex + sector, through: sectors.endIndex, by: sector)
+      .flatMap { sectors[$0 - 16..<$0] }
   }
 
   // MARK: Reading
@@ -215,7 +214,7 @@ final class RecordFile {
       }
       batch += content
     }
-    chain = next(after: Array(bytes[size..<end]))
+    chain = SHA256.hash(chain.bytes + Self.checksums(in: bytes[size..<end]))
     size = end
     return Array(batch[8..<8 + Int(length)])
   }

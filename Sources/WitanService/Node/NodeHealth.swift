@@ -56,7 +56,7 @@ struct NodeHealth: Sendable {
     if !isResponsive { return "the replica doesn't run" }
     if status.isDiskFull { return "the disk is full" }
     if status.isFollowing { return "the replica lost its journal, and doesn't vote yet" }
-    return missingQuorum ?? stall
+    return missingState ?? missingQuorum ?? stall
   }
 
   var alerts: [Alert] {
@@ -67,6 +67,7 @@ struct NodeHealth: Sendable {
       Alert(
         name: "no_quorum", rule: "The connected members can't form a quorum.",
         problem: missingQuorum),
+      Alert(name: "no_state", rule: "The state is damaged or outdated.", problem: missingState),
       Alert(
         name: "new_evidence", rule: "A member was proven faulty within the last hour.",
         problem: conviction),
@@ -74,6 +75,10 @@ struct NodeHealth: Sendable {
         name: "low_disk_space", rule: "Less than 1 GiB or 5 % of the data folder's disk is free.",
         problem: shortage),
     ]
+  }
+
+  private var missingState: String? {
+    status.lacksState ? "the state is being fetched from other members" : nil
   }
 
   private var stall: String? {

@@ -25,6 +25,7 @@ struct ByzantineCase: DrawnCase {
     scenario.blocks = draw.integer(in: 2...6)
     scenario.claims = min(scenario.claims, 2)
     scenario.entries = min(scenario.entries, 300)
+    scenario.signatures = .simulated
     self.scenario = scenario
   }
 

@@ -5,7 +5,7 @@ import WitanLedgerSimulation
 @testable import WitanSimulation
 
 /// Each rule rejects a step without its preconditions.
-@Suite struct RuleBookTests {
+struct RuleBookTests {
   /// A run with a crash of the first leader, and two checkpoints.
   private struct History {
     /// Shared by all tests.

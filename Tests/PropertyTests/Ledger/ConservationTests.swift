@@ -5,7 +5,7 @@ import WitanCrypto
 import WitanLedger
 
 /// Value is conserved, and forged transitions are rejected.
-@Suite struct ConservationTests {
+struct ConservationTests {
   @Test(.cases(100)) func `P14 value is conserved by every transition`() {
     property { draw in
       var fixture = try LedgerFixture(drawing: &draw)

@@ -6,7 +6,7 @@ import WitanLedger
 import WitanProofs
 
 /// Members of a ring act anonymously.
-@Suite struct GhostTests {
+struct GhostTests {
   private static let secrets = (UInt8(0)..<12).compactMap {
     Ed25519.SecretKey(seed: [UInt8](repeating: $0 + 1, count: 32))
   }

@@ -5,7 +5,7 @@ import WitanCrypto
 import WitanLedger
 
 /// Penalties for false verdicts, and for nothing else.
-@Suite struct OffenceTests {
+struct OffenceTests {
   @Test(.cases(150)) func `P5 a false verification is rejected and recorded`() {
     property { draw in
       var fixture = try LedgerFixture(stakes: Array(repeating: .tokens(2_000), count: 7))

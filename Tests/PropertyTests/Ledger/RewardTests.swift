@@ -5,7 +5,7 @@ import WitanCrypto
 import WitanLedger
 
 /// Rewards for verification: their amount, receivers and time.
-@Suite struct RewardTests {
+struct RewardTests {
   @Test(.cases(150)) func `P2 reward grows with difficulty`() {
     property { draw in
       var economy = Economy()

@@ -5,7 +5,7 @@ import WitanLedgerSimulation
 import WitanSimulation
 
 /// The replicated ledger under faults and attacks.
-@Suite struct SpreadingTests {
+struct SpreadingTests {
   @Test(.cases(100)) func `P11 every correct node gets each finalised update of the state`() {
     property { draw in
       var scenario = Scenario()

@@ -9,7 +9,7 @@ import WitanProofs
 import WitanSimulation
 
 /// Metrics derived from events match the state of the cluster.
-@Suite struct MonitoringTests {
+struct MonitoringTests {
   /// A recorded run and its metrics.
   private struct Watched {
     var run: Run

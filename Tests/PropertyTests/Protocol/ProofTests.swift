@@ -7,7 +7,7 @@ import WitanLedger
 import WitanProofs
 
 /// The promises of claims and their verification.
-@Suite struct ProofTests {
+struct ProofTests {
   private static let words = ["proved", "proved", "proved", "refuted", "undecided", "rejected"]
 
   @Test(.cases(100)) func `P1 every proof of a block is verified before a replica takes part`() {

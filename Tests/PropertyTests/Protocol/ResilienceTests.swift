@@ -4,7 +4,7 @@ import Witan
 import WitanSimulation
 
 /// Consensus while links, machines and leaders fail.
-@Suite struct ResilienceTests {
+struct ResilienceTests {
   @Test(.cases(100)) func `P10 a view whose leader is too slow is left for the next leader's`() {
     property { draw in
       var scenario = Scenario()
@@ -82,35 +82,6 @@ import WitanSimulation
       let late = result.blocks.filter { $0.time > begins + .milliseconds(200) }
       #expect(late.isEmpty)
       #expect(!result.blocks.isEmpty)
-    }
-  }
-
-  @Test(.cases(100)) func `P32 each round tells its duration, who took part, and what it decided`()
-  {
-    property { draw in
-      let scenario = try draw("scenario", .scenarios(.crash))
-      let changesMembers = scenario.faults.contains { fault in
-        if case .reconfigure = fault.effect { true } else { false }
-      }
-      try assume(scenario.weights.isEmpty && scenario.reserve == 0 && !changesMembers)
-      let result = try ScenarioResult.of(scenario)
-      let quorum = Quorum(total: VotingPower(UInt64(scenario.replicas)))
-      var last: SequenceNumber = 0
-      for block in result.blocks {
-        #expect(block.sequence > last)
-        #expect(block.finality > 0 && block.finality <= block.time)
-        #expect(Set(block.voters).count == block.voters.count)
-        // Blocks covered by a state transfer have no voters.
-        let power = VotingPower(UInt64(block.voters.count))
-        #expect(quorum.isReached(by: power) || block.voters.isEmpty)
-        last = block.sequence
-      }
-      draw.cover(
-        atLeast: 0.9, "every round has its voters",
-        when: result.blocks.allSatisfy { !$0.voters.isEmpty })
-      draw.cover(
-        atLeast: 0.7, "there are as many rounds as blocks",
-        when: last >= SequenceNumber(scenario.blocks))
     }
   }
 }

@@ -4,7 +4,7 @@ import Witan
 import WitanSimulation
 
 /// Consensus with many members.
-@Suite struct ScaleTests {
+struct ScaleTests {
   @Test(.cases(100))
   func `P24 many members decide within seconds, however long their links take up to 100 ms`() {
     property { draw in

@@ -4,7 +4,7 @@ import Witan
 import WitanSimulation
 
 /// Voting power depends on stake, not on the number of members.
-@Suite struct StakeTests {
+struct StakeTests {
   @Test(.cases(100)) func `P27 many members with one purse have one purse's influence`() {
     property { draw in
       var scenario = Scenario()

@@ -4,10 +4,10 @@ import Witan
 import WitanSimulation
 
 /// Invalid blocks are rejected and valid ones accepted, despite false votes.
-@Suite struct ValidityTests {
+struct ValidityTests {
   @Test(.cases(100)) func `P7 conflicting verifications are settled by a quorum`() {
     property { draw in
-      let scenario = try draw("scenario", .liarsAboutBlocks(weighing: 0.1...0.33))
+      let scenario = try draw("scenario", .falseVoters(weighing: 0.1...0.33))
       let result = try ScenarioResult(scenario)
       draw.cover(atLeast: 0.2, "something was found invalid", when: result.refusals > 0)
       #expect(result.violations.map(\.description) == [])
@@ -18,7 +18,7 @@ import WitanSimulation
   @Test(.cases(100))
   func `P28 with up to half of the members malicious no invalid verification is accepted`() {
     property { draw in
-      var scenario = try draw("scenario", .liarsAboutBlocks(weighing: 0.34...0.51))
+      var scenario = try draw("scenario", .falseVoters(weighing: 0.34...0.51))
       scenario.limit = .seconds(1)
       let result = try ScenarioResult(scenario)
       draw.cover(

@@ -64,7 +64,7 @@ final class ScenarioResult: Sendable {
       }
     }
     // The run doesn't wait for the last replica to catch up.
-    for _ in 0..<20 where outcome.isLive {
+    for _ in 0..<20 where outcome.isLive && outcome.noProgressReason == nil {
       let heights = Set(correctMachines().map { run.cluster.replica(at: $0).executed })
       guard heights.count > 1 else { break }
       run.cluster.run(for: .milliseconds(500))

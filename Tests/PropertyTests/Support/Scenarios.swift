@@ -11,14 +11,14 @@ extension Generator where Value == Scenario {
       var scenario = Scenario(drawing: &draw, profile: profile)
       try assume(scenario.replicas + scenario.reserve <= 7 && scenario.clients <= 3)
       scenario.blocks = draw.integer(in: 2...6)
-      scenario.claims = 1
+      (scenario.claims, scenario.entries) = (1, min(scenario.entries, 100))
       return scenario
     }
   }
 
   /// Adversaries with this share of the members: the first proposes invalid blocks, and the others
   /// vote for them. A single one does either.
-  static func liarsAboutBlocks(weighing share: ClosedRange<Double>) -> Generator {
+  static func falseVoters(weighing share: ClosedRange<Double>) -> Generator {
     Generator { draw in
       var scenario = Scenario()
       scenario.replicas = draw.integer(in: 4...7)

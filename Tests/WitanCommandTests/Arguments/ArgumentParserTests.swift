@@ -4,7 +4,7 @@ import WitanSimulation
 
 @testable import WitanCommand
 
-@Suite struct ArgumentParserTests {
+struct ArgumentParserTests {
   private func parse(_ arguments: String...) throws(Diagnostic) -> Sample.Options {
     var options = Sample.Options()
     try ArgumentParser(parameters: Sample.parameters).parse(arguments, into: &options)

@@ -3,7 +3,7 @@ import WitanDraw
 
 @testable import WitanCommand
 
-@Suite struct DistributionTextTests {
+struct DistributionTextTests {
   private func fault(_ text: String) -> String {
     do {
       return "parsed as \(try Distribution(parsing: text))"

@@ -4,7 +4,7 @@ import Testing
 
 @testable import WitanCommand
 
-@Suite struct HelpTests {
+struct HelpTests {
   @Test func `a page shows arguments, options and examples`() {
     #expect(
       Session("copy", "--help", program: Sample.program).output == """

@@ -4,7 +4,7 @@ import Testing
 
 @testable import WitanCommand
 
-@Suite struct NamedFileTests {
+struct NamedFileTests {
   private let folder: TemporaryFolder
 
   init() throws { folder = try TemporaryFolder() }

@@ -4,7 +4,7 @@ import WitanSimulation
 
 @testable import WitanCommand
 
-@Suite struct SuggestionTests {
+struct SuggestionTests {
   @Test func `the distance counts insertions, deletions, replacements and swaps`() {
     let cases: [(String, String, Int)] = [
       ("", "", 0), ("", "abc", 3), ("abc", "", 3), ("bench", "bench", 0), ("bnech", "bench", 1),

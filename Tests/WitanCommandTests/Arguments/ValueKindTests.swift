@@ -4,7 +4,7 @@ import Witan
 
 @testable import WitanCommand
 
-@Suite struct ValueKindTests {
+struct ValueKindTests {
   private func fault<Value>(_ kind: ValueKind<Value>, _ text: String) -> String {
     do {
       let value = try kind.parse(text)

@@ -1,11 +1,12 @@
 import Foundation
+import Sweeps
 import Testing
 import WitanSimulation
 
 @testable import WitanCommand
 @testable import WitanText
 
-@Suite struct CampaignTests {
+struct CampaignTests {
   /// Eleven scenarios from this seed on are small. Others may take a thousand times as long.
   private static let seed = "501184"
 
@@ -57,7 +58,7 @@ import WitanSimulation
     #expect(try folder.text("notes") == "my notes\n")
   }
 
-  @Test func `the canary finds a fork and shrinks it`() throws {
+  @Test(.sweep) func `the canary finds a fork and shrinks it`() throws {
     let session = Session(
       line: "campaign --profile canary --seed 7 --count 3 --shrink 80 --save \(path("."))")
     #expect(session.code == .success)
@@ -161,7 +162,7 @@ import WitanSimulation
   }
 }
 
-@Suite struct ShrinkCommandTests {
+struct ShrinkCommandTests {
   @Test func `a fork is shrunk, and a scenario that doesn't fail is refused`() throws {
     let folder = try TemporaryFolder()
     let small = folder.path("small.scenario")

@@ -2,7 +2,7 @@ import Testing
 
 @testable import WitanCommand
 
-@Suite struct OrderedWorkTests {
+struct OrderedWorkTests {
   @Test(arguments: [1, 3, 8])
   func `results are delivered in the order of the tasks`(size: Int) throws {
     var next = 0

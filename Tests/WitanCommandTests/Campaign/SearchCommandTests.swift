@@ -1,14 +1,17 @@
+import Sweeps
 import Testing
 
 @testable import WitanCommand
 @testable import WitanText
 
-@Suite struct SearchCommandTests {
+struct SearchCommandTests {
   private let folder: TemporaryFolder
 
   init() throws { folder = try TemporaryFolder() }
 
-  @Test func `a search reports a delay with its scenario, whatever the number of threads`() throws {
+  @Test(.sweep) func `a search reports a delay with its scenario, whatever the number of threads`()
+    throws
+  {
     let cluster = try folder.write("blocks 2\nview-timeout 300ms\n", to: "cluster.scenario")
     func search(_ options: String) throws -> JSON {
       let session = Session(
@@ -63,7 +66,7 @@ import Testing
     #expect(try #require(try finality("")) > #require(try finality("--free")))
   }
 
-  @Test func `the audits of forks convict the guilty`() throws {
+  @Test(.sweep) func `the audits of forks convict the guilty`() throws {
     let session = Session(line: "campaign --profile forks --count 3 --shrink 0 --json")
     #expect(session.code == .success)
     #expect(try JSON(parsing: session.output)["forks"]?.unsigned ?? 0 > 0)

@@ -1,4 +1,5 @@
 import Foundation
+import Sweeps
 import Testing
 import WitanEventFiles
 import WitanEvents
@@ -8,14 +9,14 @@ import WitanText
 
 /// `witan events inactivity`, `witan events summary` and `witan report` read missed attestations from one
 /// `DutyBook`, so they can't contradict each other.
-@Suite struct DutyAgreementTests {
+struct DutyAgreementTests {
   private func answers(_ line: String) throws -> [JSON] {
     let session = Session(line: "\(line) --json")
     #expect(session.code == .success, "\(session.errors)")
     return try session.output.split(separator: "\n").map { try JSON(parsing: $0) }
   }
 
-  @Test func `all commands agree on missed attestations where blocks are invalid`() throws {
+  @Test(.sweep) func `all commands agree on missed attestations where blocks are invalid`() throws {
     let folder = try TemporaryFolder()
     let file = folder.path("run.sqlite")
     let run = Session(line: "rollup --invalid-blocks 5 --seed 6 --events \(file)")

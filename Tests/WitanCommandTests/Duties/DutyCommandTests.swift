@@ -6,7 +6,7 @@ import WitanEvents
 @testable import WitanCommand
 
 /// Events of a rollup run, recorded once for the suite.
-@Suite struct DutyCommandTests {
+struct DutyCommandTests {
   private static let file: String = {
     let path = FileManager.default.temporaryDirectory.appending(path: "\(UUID()).sqlite").path
     let session = Session(

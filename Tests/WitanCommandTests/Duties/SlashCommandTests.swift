@@ -6,7 +6,7 @@ import WitanNode
 
 @testable import WitanCommand
 
-@Suite struct SlashCommandTests {
+struct SlashCommandTests {
   private static func address(_ byte: UInt8) -> String {
     "0x" + Hex.encode([UInt8](repeating: byte, count: 32))
   }

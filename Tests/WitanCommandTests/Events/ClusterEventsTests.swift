@@ -8,7 +8,7 @@ import WitanEvents
 @testable import WitanCommand
 
 /// `witan events` with a cluster whose first replica votes twice.
-@Suite struct ClusterEventsTests {
+struct ClusterEventsTests {
   private let folder: TemporaryFolder
   /// The JSON output of the run.
   private let account: JSON

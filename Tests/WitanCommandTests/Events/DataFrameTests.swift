@@ -7,7 +7,7 @@ import WitanSimulation
 @testable import WitanCommand
 
 /// Reads each format with one line of pandas.
-@Suite struct DataFrameTests {
+struct DataFrameTests {
   private static func python(_ script: String, _ arguments: String...) throws -> ProcessRun {
     // Python may be anywhere in the path, and needs its environment.
     try ProcessRun(

@@ -9,7 +9,7 @@ import WitanSimulation
 
 @testable import WitanCommand
 
-@Suite struct EventsCommandTests {
+struct EventsCommandTests {
   /// A run in each format, recorded once.
   private static let folder = Result {
     let folder = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)

@@ -8,7 +8,7 @@ import WitanSimulation
 
 @testable import WitanCommand
 
-@Suite struct ExperimentTests {
+struct ExperimentTests {
   private let folder: TemporaryFolder
 
   init() throws { folder = try TemporaryFolder() }

@@ -6,7 +6,7 @@ import WitanEvents
 
 @testable import WitanCommand
 
-@Suite struct ReportTests {
+struct ReportTests {
   private let folder: TemporaryFolder
 
   init() throws { folder = try TemporaryFolder() }

@@ -4,7 +4,7 @@ import WitanLedger
 
 @testable import WitanCommand
 
-@Suite struct LedgerCommandTests {
+struct LedgerCommandTests {
   private let folder: TemporaryFolder
   private let out: String
 

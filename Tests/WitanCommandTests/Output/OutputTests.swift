@@ -2,7 +2,7 @@ import Testing
 
 @testable import WitanCommand
 
-@Suite struct OutputTests {
+struct OutputTests {
   private let out = MemorySink()
   private let errors = MemorySink()
 

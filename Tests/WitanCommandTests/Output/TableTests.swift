@@ -2,7 +2,7 @@ import Testing
 
 @testable import WitanCommand
 
-@Suite struct TableTests {
+struct TableTests {
   private var table: Table {
     var table = Table([.init("name"), .init("count", .right), .init("state")])
     table.append("a", "1", "good")

@@ -4,7 +4,7 @@ import Testing
 
 @testable import WitanCommand
 
-@Suite struct CompletionTests {
+struct CompletionTests {
   @Test(arguments: [
     ("", "simulate campaign"), ("simulate --signatures", "simulated real"),
     ("simulate --signatures =", "simulated real"), ("simulate --replicas", ""),

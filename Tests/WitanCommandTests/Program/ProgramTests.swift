@@ -4,7 +4,7 @@ import Testing
 
 @testable import WitanCommand
 
-@Suite struct ProgramTests {
+struct ProgramTests {
   @Test func `exit codes are as documented`() {
     let codes: [ExitCode] = [.success, .bad, .usage, .safety, .liveness, .environment]
     #expect(codes.map(\.rawValue) == [0, 1, 2, 3, 4, 5])

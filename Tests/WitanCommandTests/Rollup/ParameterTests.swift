@@ -5,7 +5,7 @@ import WitanText
 @testable import WitanCommand
 
 /// The parameters of the source documents, by requirement, with the option that sets each.
-@Suite struct ParameterTests {
+struct ParameterTests {
   /// The option, and a value that isn't the default.
   private static let rollup: [(requirement: String, option: String)] = [
     ("A20", "mesh 3,2,4,1"), ("A21", "latency fixed:90ms"), ("A21 floor", "min-latency 80ms"),

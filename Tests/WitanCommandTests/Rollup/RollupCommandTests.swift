@@ -7,7 +7,7 @@ import WitanSimulation
 
 @testable import WitanCommand
 
-@Suite struct RollupCommandTests {
+struct RollupCommandTests {
   private func json(_ session: Session) throws -> [String: Any] {
     let data = Data(session.output.utf8)
     return try #require(try JSONSerialization.jsonObject(with: data) as? [String: Any])

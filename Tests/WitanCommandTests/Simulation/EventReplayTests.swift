@@ -5,7 +5,7 @@ import WitanText
 @testable import WitanCommand
 
 /// Recorded events give the same information as running the scenario again.
-@Suite struct EventReplayTests {
+struct EventReplayTests {
   private static let scenario = """
     blocks 4
     adversary double-voter on 3

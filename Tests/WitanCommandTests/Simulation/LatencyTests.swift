@@ -3,7 +3,7 @@ import WitanText
 
 @testable import WitanCommand
 
-@Suite struct LatencyTests {
+struct LatencyTests {
   private func run(_ options: String) throws -> JSON {
     try JSON(parsing: Session(line: "simulate --application store --json \(options)").output)
   }

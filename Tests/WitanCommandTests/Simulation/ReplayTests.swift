@@ -3,7 +3,7 @@ import Testing
 
 @testable import WitanCommand
 
-@Suite struct ReplayTests {
+struct ReplayTests {
   /// The first leader crashes during its second block.
   private static let scenario = """
     # The leader crashes.

@@ -3,7 +3,7 @@ import Testing
 
 @testable import WitanCommand
 
-@Suite struct SimulateInputTests {
+struct SimulateInputTests {
   /// Messages about scenarios come from WitanSimulation. These tests only check that the option or
   /// the file at fault is named.
   @Test(arguments: [

@@ -8,7 +8,7 @@ import WitanLedgerSimulation
 @testable import WitanCommand
 @testable import WitanSimulation
 
-@Suite struct SimulateTests {
+struct SimulateTests {
   // MARK: Correct runs
 
   @Test func `--json prints one object with all documented fields`() throws {

@@ -3,7 +3,7 @@ import Testing
 
 @testable import WitanCommand
 
-@Suite struct TextFileTests {
+struct TextFileTests {
   private let folder: TemporaryFolder
 
   init() throws { folder = try TemporaryFolder() }

@@ -3,7 +3,7 @@ import Testing
 
 @testable import WitanCommand
 
-@Suite struct TraceTests {
+struct TraceTests {
   /// The columns of a line.
   private struct Line {
     let time: String

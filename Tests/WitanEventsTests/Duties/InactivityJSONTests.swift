@@ -4,7 +4,7 @@ import Witan
 
 @testable import WitanEvents
 
-@Suite struct InactivityJSONTests {
+struct InactivityJSONTests {
   private func answer(withKeys: Bool) throws -> JSON {
     var story = DutyScenario()
     story.tell([1, 2], [.init(leader: 1, onL1: 1, signed: [1])])

@@ -71,7 +71,7 @@ private struct AnyRun {
   }
 }
 
-@Suite struct InactivityPropertyTests {
+struct InactivityPropertyTests {
   private func entries(_ report: Inactivity) -> [NodeID: PlainInactivity.Entry] {
     let entries = report.validators.map { entry in
       (

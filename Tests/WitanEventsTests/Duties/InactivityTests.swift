@@ -72,7 +72,7 @@ struct DutyRule: Sendable, CustomTestStringConvertible {
   ]
 }
 
-@Suite struct InactivityTests {
+struct InactivityTests {
   @Test(arguments: DutyRule.all)
   func `duties are counted by the rules`(_ rule: DutyRule) {
     var story = DutyScenario()

@@ -7,7 +7,7 @@ import WitanDraw
 
 @testable import WitanEvents
 
-@Suite struct EventDatabaseTests {
+struct EventDatabaseTests {
   private let folder: TemporaryFolder
   private let events = (0..<100).map {
     Event(

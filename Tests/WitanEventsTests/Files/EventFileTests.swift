@@ -7,7 +7,7 @@ import Witan
 
 @testable import WitanEvents
 
-@Suite struct EventFileTests {
+struct EventFileTests {
   private let folder: TemporaryFolder
 
   init() throws { folder = try TemporaryFolder() }

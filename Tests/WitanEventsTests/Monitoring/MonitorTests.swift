@@ -3,7 +3,7 @@ import Witan
 
 @testable import WitanEvents
 
-@Suite struct MonitorTests {
+struct MonitorTests {
   private func round(
     _ sequence: UInt64, at time: Micros, by reporter: Int = 0, requests: Int = 2
   ) -> [Event] {

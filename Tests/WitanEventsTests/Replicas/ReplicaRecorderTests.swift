@@ -5,7 +5,7 @@ import WitanCrypto
 @testable import WitanEvents
 
 /// Recording by nodes, without a simulator.
-@Suite struct ReplicaRecorderTests {
+struct ReplicaRecorderTests {
   /// Four replicas with recorders in one process. Messages arrive at once.
   private struct Quartet {
     struct Counter: StateMachine {

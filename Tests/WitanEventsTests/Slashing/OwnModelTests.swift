@@ -22,7 +22,7 @@ func wronglySlashed(in log: EventLog) -> [NodeID] {
 // model
 
 /// The model of the article <doc:SlashingModels>, compiled as a user would write it.
-@Suite struct OwnModelTests {
+struct OwnModelTests {
   @Test func `the article's model compiles`() throws {
     let here = URL(filePath: #filePath)
     let top = (0..<4).reduce(here) { url, _ in url.deletingLastPathComponent() }

@@ -3,7 +3,7 @@ import Witan
 
 @testable import WitanEvents
 
-@Suite struct SlashingModelTests {
+struct SlashingModelTests {
   /// Epochs of two slots, in which validator 3 does nothing and 4 attests every second time.
   private static func story(epochs: Int, blocks: Bool = true) -> [Event] {
     var story = DutyScenario()
@@ -110,7 +110,7 @@ import Witan
   }
 }
 
-@Suite struct SlashingTrialTests {
+struct SlashingTrialTests {
   @Test func `outcomes compare penalties with real faults`() throws {
     var story = DutyScenario()
     for _ in 0..<4 {
@@ -147,7 +147,7 @@ import Witan
   }
 }
 
-@Suite struct PayloadModelTests {
+struct PayloadModelTests {
   /// Epochs of four slots that all members see. Validator 4 never attests, and 3 doesn't in some
   /// epochs.
   private static func events(_ epochs: Int, lazy: Set<Int> = []) -> [Event] {

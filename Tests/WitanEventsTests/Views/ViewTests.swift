@@ -6,7 +6,7 @@ import WitanDraw
 
 @testable import WitanEvents
 
-@Suite struct ViewTests {
+struct ViewTests {
   @Test func `a validator's view is the same from a database, a log and single events`() {
     property(cases: 25) { draw in
       let events = try draw("events", ToyNetwork.histories(slots: 0...14))
@@ -34,12 +34,12 @@ import WitanDraw
   @Test func `a reader returns exactly the matching events`() throws {
     // More events than a reader takes at once.
     var draw = Draw(seed: 5)
-    let events = (0..<21_000).map { number in
-      Event(
-        draw.chance(0.9)
-          ? draw.chance(0.5) ? .attestationReceived : .messageReceived
-          : EventKind.allCases[draw.integer(in: 0...EventKind.allCases.count - 1)],
-        at: Micros(UInt64(number / 3)), slot: UInt32(number / 420),
+    let events = (0..<21_000).map { (number: Int) -> Event in
+      let kinds: [EventKind] =
+        draw.chance(0.9) ? [.attestationReceived, .messageReceived] : EventKind.allCases
+      let kind = draw.pick(kinds) ?? .messageReceived
+      return Event(
+        kind, at: Micros(UInt64(number / 3)), slot: UInt32(number / 420),
         actor: NodeID(draw.integer(in: 0...200)), subject: NodeID(draw.integer(in: 0...200)))
     }
     let folder = try TemporaryFolder()

@@ -5,7 +5,7 @@ import WitanCrypto
 
 @testable import WitanLedger
 
-@Suite("Attacks on the ledger")
+/// Attacks on the ledger.
 struct AttackTests {
   @Test("Evidence is valid in any epoch, but only on its own network")
   func evidenceOfAnyEpoch() throws {

@@ -3,7 +3,6 @@ import Witan
 import WitanCrypto
 import WitanLedger
 
-@Suite("Replicated ledger")
 struct EngineTests {
   @Test("A certified read proves a record or its absence, and rejects other answers")
   func certifiedRead() throws {

@@ -4,7 +4,6 @@ import Witan
 import WitanCrypto
 import WitanLedger
 
-@Suite("Ledger documentation")
 struct FrontPageTests {
   private let authority = SimulatedAuthority(seed: 1)
 

@@ -7,7 +7,7 @@ import WitanLedger
 import WitanProofs
 
 /// Attacks for profit. The article "Incentives" lists their gains with and without each rule.
-@Suite struct IncentiveTests {
+struct IncentiveTests {
   private static func expectNoGain(_ moves: [Move]) throws {
     var coalition = try Coalition.start.get()
     for move in moves {

@@ -4,7 +4,6 @@ import WitanCrypto
 import WitanLedger
 import WitanProofs
 
-@Suite("Proved claims")
 struct ProvedClaimTests {
   private func bank() throws -> Bank { try Bank().judging() }
 

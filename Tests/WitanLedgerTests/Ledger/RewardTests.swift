@@ -4,7 +4,6 @@ import Witan
 import WitanCrypto
 import WitanLedger
 
-@Suite("Rewards")
 struct RewardTests {
   @Test("The reward is proportional to the difficulty: ten tokens for a million")
   func base() {

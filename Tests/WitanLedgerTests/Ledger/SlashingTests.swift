@@ -5,7 +5,6 @@ import WitanCrypto
 import WitanLedger
 import WitanProofs
 
-@Suite("Slashing")
 struct SlashingTests {
   @Test("4.2, 8.5: equivocation costs a fifth of the stake, once, whatever the evidence")
   func doubleSigning() throws {
@@ -123,7 +122,6 @@ struct SlashingTests {
   }
 }
 
-@Suite("Anonymous attribution")
 struct AttributionTests {
   private static let secrets = (UInt8(0)..<5).compactMap {
     Ed25519.SecretKey(seed: [UInt8](repeating: $0 + 1, count: 32))

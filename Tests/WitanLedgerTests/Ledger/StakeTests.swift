@@ -3,7 +3,6 @@ import Witan
 import WitanCrypto
 import WitanLedger
 
-@Suite("Stakes")
 struct StakeTests {
   /// Registers a validator and stakes for it; its key is that of `Bank.validatorSigner(index)`.
   private func join(_ bank: inout Bank, _ index: Int, owner: Int, stake: Amount) throws {

@@ -4,7 +4,6 @@ import Witan
 import WitanCrypto
 import WitanLedger
 
-@Suite("Accounts and transfers")
 struct TransferTests {
   @Test("A transfer moves an amount and uses a nonce, and one to oneself keeps the balance")
   func moves() throws {

@@ -4,7 +4,6 @@ import WitanCrypto
 import WitanLedger
 
 /// Requirements of the proof-of-proof system by number.
-@Suite("Requirements of the source system")
 struct SourceRequirementTests {
   @Test("3.5: a replica restored from stored pages continues like the others")
   func requirement35() throws {

@@ -4,7 +4,6 @@ import Witan
 import WitanCrypto
 import WitanLedger
 
-@Suite("Transitions")
 struct TransitionTests {
   /// A transition with a transfer, a penalty and a reward, with the state before it.
   private func sample() throws -> (StateTransition, StateMap, Bank) {

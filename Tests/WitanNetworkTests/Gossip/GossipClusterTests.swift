@@ -4,7 +4,7 @@ import Testing
 import Witan
 
 /// Gossip among many routers.
-@Suite struct GossipClusterTests {
+struct GossipClusterTests {
   private let topic = GossipCluster.topic
 
   @Test(arguments: (UInt64(1)...3).sweep(every: 3))

@@ -3,7 +3,7 @@ import Testing
 import Witan
 
 /// Grafts and prunes.
-@Suite struct GossipMeshTests {
+struct GossipMeshTests {
   private let topic = LoneRouter.topic
 
   @Test func `subscribing grafts D subscribers and informs all neighbours`() throws {

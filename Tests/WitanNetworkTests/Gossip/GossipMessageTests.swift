@@ -4,7 +4,7 @@ import Witan
 import WitanDraw
 
 /// Messages, announcements and requests.
-@Suite struct GossipMessageTests {
+struct GossipMessageTests {
   private let topic = LoneRouter.topic
 
   @Test func `a new message is delivered and forwarded to the mesh, but not to its sender`() throws

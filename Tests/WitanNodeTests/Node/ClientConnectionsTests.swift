@@ -4,7 +4,7 @@ import WitanCrypto
 @testable import WitanClient
 @testable import WitanNode
 
-@Suite struct ClientConnectionsTests {
+struct ClientConnectionsTests {
   private let keys = (0..<200).map { SimulatedAuthority(seed: 1).signer($0).publicKey }
 
   @Test func `replays can't take a reply away, and get one reply each`() {

@@ -7,7 +7,7 @@ import WitanProofs
 @testable import WitanNode
 @testable import WitanNodeProofs
 
-@Suite struct JobQueueTests {
+struct JobQueueTests {
   @Test func `urgent claims come first, each kind in order of arrival`() async {
     await property { draw in try await draw.follow(JobQueueSpecification.self, steps: 0...60) }
   }

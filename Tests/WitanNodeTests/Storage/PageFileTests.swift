@@ -6,7 +6,6 @@ import WitanText
 @testable import WitanClient
 @testable import WitanNode
 
-@Suite("Files of pages")
 struct PageFileTests {
   // Not an exit test: its monitor would spin while the processes of other tests wait to be reaped.
   @Test("Garbage and truncation end no process, and the pages can be written again")
@@ -15,16 +14,44 @@ struct PageFileTests {
     #expect(outcomes.count(where: \.isLost) > 24 && outcomes.count(where: \.isReplaced) > 8)
   }
 
-  @Test("A file that is deleted while it is open is lost at the next write")
+  @Test("A file that is deleted while it is open is restored")
   func deleted() throws {
     var template = Array("/tmp/witan-XXXXXX\0".utf8.map { CChar(bitPattern: $0) })
     let folder = String(cString: try #require(mkdtemp(&template)))
     defer { _ = ["state", "state-lock", ""].map { remove("\(folder)/\($0)") } }
     let (file, page) = (try PageFile("\(folder)/state"), try #require(Page([0xFF, 1])))
-    unlink("\(folder)/state")
-    #expect(throws: StateFault.storeLost) { try file.write([page], deleting: []) }
     try file.write([page], deleting: [])
-    #expect(file.page(page.digest) == page && access("\(folder)/state", F_OK) == 0)
+    unlink("\(folder)/state")
+    try file.write([], deleting: [])
+    file.close()
+    #expect(try PageFile("\(folder)/state").page(page.digest) == page)
+  }
+
+  // Red if the copy misses a write.
+  @Test("A sparse file shrinks while it is written and read", .timeLimit(.minutes(1)))
+  func compaction() throws {
+    var template = Array("/tmp/witan-XXXXXX\0".utf8.map { CChar(bitPattern: $0) })
+    let folder = String(cString: try #require(mkdtemp(&template)))
+    defer { _ = ["state", "state-lock", ""].map { remove("\(folder)/\($0)") } }
+    func page(_ number: UInt64) -> Page? {
+      Page([0xFF] + number.encoded + Array(repeating: 1, count: 30_000))
+    }
+    let (path, all) = ("\(folder)/state", (0..<1_000).compactMap(page))
+    let file = try PageFile(path, compactingAfter: .milliseconds(20))
+    try file.write(all, deleting: [])
+    try file.write([], deleting: all[300...].map(\.digest))
+    var (kept, status) = (Array(all[..<300]), stat())
+    for number in UInt64(1_000)..<20_000 where stat(path, &status) == 0 && status.st_size > 15 << 20
+    {
+      kept.append(try #require(page(number)))
+      try file.write([kept[300]], deleting: [kept.removeFirst().digest])
+      #expect(file.page(kept[0].digest) == kept[0])
+    }
+    file.close()
+    #expect(status.st_size <= 15 << 20)
+    let reopened = try PageFile(path)
+    #expect(reopened.digests(after: .zero, limit: 1_000) == kept.map(\.digest).sorted())
+    #expect(kept.allSatisfy { reopened.page($0.digest) == $0 })
   }
 
   private static func damageAndRepair(seed: UInt64) throws -> (isLost: Bool, isReplaced: Bool) {
@@ -45,7 +72,7 @@ struct PageFileTests {
     // Leaves free pages, of which LMDB keeps a list.
     try file?.write(Array(pages[80...]), deleting: pages[..<20].map(\.digest))
     let isRunning = draw.chance(0.5)
-    if !isRunning { file = nil }
+    if !isRunning { file.take()?.close() }
     try damage(File(path, O_RDWR), &draw)
 
     let store = try file ?? PageFile(path)

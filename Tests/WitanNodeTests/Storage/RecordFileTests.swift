@@ -7,7 +7,6 @@ import WitanText
 @testable import WitanClient
 @testable import WitanNode
 
-@Suite("Files of records")
 struct RecordFileTests {
   private static let sector = 512
 
@@ -47,14 +46,17 @@ struct RecordFileTests {
   @Test("Records are read as they were appended, before and after a restart")
   func appended() throws {
     var draw = Draw(seed: 1)
-    for _ in 0..<20 {
+    for round in 0..<20 {
+      // A large batch is written in parts.
+      let more = (UInt8(1)...3).map { Array(repeating: $0, count: round == 0 ? 600_000 : 1) }
       let sample = try Sample(&draw)
       defer { unlink(sample.path) }
       #expect(try sample.read(sample.bytes) == sample.first + sample.last)
       let file = try RecordFile(reading: File(sample.path, O_RDWR)) { _, _ in }
+      try file.append(more)
       try file.append([[9]])
       let bytes = try File(sample.path, O_RDONLY).contents()
-      #expect(try sample.read(bytes) == sample.first + sample.last + [[9]])
+      #expect(try sample.read(bytes) == sample.first + sample.last + more + [[9]])
     }
   }
 

@@ -7,7 +7,6 @@ import WitanDraw
 @testable import WitanClient
 @testable import WitanNode
 
-@Suite("Channels")
 struct ChannelTests {
   /// Two ends of a connection, whose bytes are passed on by hand.
   private struct Pair {

@@ -3,7 +3,6 @@ import Testing
 @testable import WitanClient
 @testable import WitanNode
 
-@Suite("Limits for strangers")
 struct GuestLimitsTests {
   @Test("A member's machine finishes its handshake, from however many machines strangers come")
   func reservedHandshakes() {

@@ -4,7 +4,7 @@ import WitanCrypto
 
 @testable import WitanProofs
 
-@Suite struct ClaimTests {
+struct ClaimTests {
   private let x = Term.int("x")
   private let author: Signer
   private let party: Signer

@@ -1,7 +1,7 @@
 import Testing
 import WitanProofs
 
-@Suite struct TheoremTests {
+struct TheoremTests {
   private func claim(_ script: String) throws -> Claim {
     try Claim("a", script: Array(script.utf8))
   }

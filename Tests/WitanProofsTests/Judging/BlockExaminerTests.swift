@@ -5,7 +5,7 @@ import WitanCrypto
 
 @testable import WitanProofs
 
-@Suite struct BlockExaminerTests {
+struct BlockExaminerTests {
   /// Counts the claims that it judges.
   private final class CountingAdjudicator: Adjudicator {
     let asked = Mutex(0)

@@ -6,7 +6,7 @@ import WitanDraw
 
 @testable import WitanProofs
 
-@Suite struct DeterminismTests {
+struct DeterminismTests {
   private static let corpus = Corpus.scripts(240, seed: 6)
 
   private static let claims: [Claim] = corpus.compactMap {

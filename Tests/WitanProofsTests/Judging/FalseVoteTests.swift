@@ -4,7 +4,7 @@ import WitanCrypto
 
 @testable import WitanProofs
 
-@Suite struct FalseVoteTests {
+struct FalseVoteTests {
   private let authority = SimulatedAuthority(seed: 1)
   private let genesis: Genesis
   private let examiner: BlockExaminer

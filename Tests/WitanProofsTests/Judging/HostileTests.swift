@@ -5,7 +5,7 @@ import Witan
 
 @testable import WitanProofs
 
-@Suite struct HostileTests {
+struct HostileTests {
   @Test(.urgent)
   func `a thousand malicious scripts are rejected with a reason and have no side effects`()
     async throws

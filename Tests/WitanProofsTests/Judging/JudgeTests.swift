@@ -5,7 +5,7 @@ import Witan
 
 @testable import WitanProofs
 
-@Suite struct JudgeTests {
+struct JudgeTests {
   private func ruling(_ script: String, budget: UInt32 = 1_000_000) throws -> Ruling {
     Judge().ruling(on: try Claim("test", script: Array(script.utf8), budget: budget))
   }

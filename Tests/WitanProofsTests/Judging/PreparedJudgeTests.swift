@@ -4,7 +4,7 @@ import Witan
 
 @testable import WitanProofs
 
-@Suite struct PreparedJudgeTests {
+struct PreparedJudgeTests {
   private func claim(_ script: String, budget: UInt32 = 200_000) throws -> Claim {
     try Claim("claim", script: Array(script.utf8), budget: budget)
   }

@@ -4,7 +4,7 @@ import WitanCrypto
 
 @testable import WitanProofs
 
-@Suite struct ClaimQueueTests {
+struct ClaimQueueTests {
   private let authority = SimulatedAuthority(seed: 1)
 
   private func request(_ number: UInt64, by client: UInt64 = 1, bytes: Int = 10) -> Request {

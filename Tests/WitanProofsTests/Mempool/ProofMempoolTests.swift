@@ -4,7 +4,7 @@ import WitanCrypto
 
 @testable import WitanProofs
 
-@Suite struct ProofMempoolTests {
+struct ProofMempoolTests {
   private let authority = SimulatedAuthority(seed: 1)
 
   private func claim(_ number: Int, by author: UInt64 = 0, spends: [Spend] = [], bytes: Int = 10)

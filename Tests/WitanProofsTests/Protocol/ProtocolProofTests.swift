@@ -3,7 +3,7 @@ import Witan
 
 @testable import WitanProofs
 
-@Suite struct ProtocolProofTests {
+struct ProtocolProofTests {
   @Test
   func `the quorum rule and the view change are proved, and counterexamples exist without them`()
     throws

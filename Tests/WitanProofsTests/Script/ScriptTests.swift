@@ -2,7 +2,7 @@ import Testing
 
 @testable import WitanProofs
 
-@Suite struct ScriptTests {
+struct ScriptTests {
   private func refusal(_ text: String) -> ScriptRefusal? {
     do throws(ScriptRefusal) {
       _ = try Script(text)

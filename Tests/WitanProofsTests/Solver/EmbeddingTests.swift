@@ -3,7 +3,7 @@ import Testing
 import WitanProofs
 
 /// The solver's public API.
-@Suite struct EmbeddingTests {
+struct EmbeddingTests {
   @Test func `a solver returns models, unsatisfiable cores and statistics`() throws {
     let (price, fee) = (Term.int("price"), Term.int("fee"))
     let solver = try Solver(in: SolverContext(), budget: 1_000_000)

@@ -4,7 +4,7 @@ import Testing
 
 @testable import WitanProofs
 
-@Suite struct SolverTests {
+struct SolverTests {
   private let x = Term.int("x")
   private let y = Term.int("y")
 

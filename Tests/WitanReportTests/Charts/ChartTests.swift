@@ -43,7 +43,7 @@ enum ChartSample {
   static let all: [any Chart] = [line, histogram, heat, network, timeline, sequence]
 }
 
-@Suite struct ChartTests {
+struct ChartTests {
   private func count(_ mark: String, in chart: any Chart) -> Int {
     chart.svg.split(separator: "<").count { $0.contains(mark) }
   }
@@ -97,10 +97,12 @@ enum ChartSample {
     #expect(cells.map { $0.2.count { $0 == "z" } } == [1, 1, 3])
     #expect(chart.svg.contains(">50.0 %</text>"))
     // Without room for numbers, each cell has a letter for its tooltip.
+    let values = (0..<8_000).map { (cell: Int) -> Double? in cell % 3 == 0 ? nil : Double(cell % 2)
+    }
     let large = HeatMap(
       title: "", axes: ("", ""), rows: (0..<80).map(String.init),
       columns: (0..<100).map(String.init),
-      values: (0..<8_000).map { $0 % 3 == 0 ? nil : Double($0 % 2) })
+      values: values)
     let letters = large.data.first { $0.name == "cells" }?.value
     #expect(letters?.count == 8_000 && letters?.prefix(6) == " }# #}")
     #expect(large.svg.utf8.count < 250_000)

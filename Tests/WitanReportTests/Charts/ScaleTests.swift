@@ -3,7 +3,7 @@ import Testing
 
 @testable import WitanEvents
 
-@Suite struct ScaleTests {
+struct ScaleTests {
   private func texts(_ scale: Scale) -> [String] { scale.ticks.map(\.text) }
 
   @Test func `ticks are round values`() {

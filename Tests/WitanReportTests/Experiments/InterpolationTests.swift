@@ -2,7 +2,7 @@
 import Testing
 import WitanDraw
 
-@Suite struct InterpolationTests {
+struct InterpolationTests {
   @Test func `interpolated values are short, and a logarithmic scale has no zero`() throws {
     let share = try #require(Interpolation(from: "0", to: "0.2"))
     #expect(
@@ -25,7 +25,7 @@ import WitanDraw
   }
 }
 
-@Suite struct EstimateTests {
+struct EstimateTests {
   @Test func `95 % of confidence intervals contain the true mean`() throws {
     var draw = Draw(seed: 3)
     var hits = 0

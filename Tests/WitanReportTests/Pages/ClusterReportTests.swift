@@ -5,7 +5,7 @@ import Witan
 
 @testable import WitanEvents
 
-@Suite struct ClusterReportTests {
+struct ClusterReportTests {
   /// Replicas that receive prepares after 10 ms, except for a lost one, and decide a block every
   /// 40 ms.
   private func events(replicas: Int, blocks: UInt64) -> [Event] {

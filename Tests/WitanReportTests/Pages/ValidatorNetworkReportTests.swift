@@ -5,7 +5,7 @@ import Witan
 
 @testable import WitanEvents
 
-@Suite struct ValidatorNetworkReportTests {
+struct ValidatorNetworkReportTests {
   /// A run in which all members but the last attest, and each seventh slot is empty.
   private func story(validators: Int, epochs: Int) -> ValidatorNetworkReport {
     var story = ValidatorNetworkReport()

@@ -8,7 +8,7 @@ import WitanLedger
 
 @testable import WitanRollup
 
-@Suite struct TimetableTests {
+struct TimetableTests {
   @Test func `slots and epochs are contiguous, and large numbers don't trap`() throws {
     let table = try #require(Timetable(slotLength: .seconds(36), slotsPerEpoch: 4))
     for slot in SlotNumber(0).rawValue..<20 {
@@ -33,7 +33,7 @@ import WitanLedger
   }
 }
 
-@Suite struct ChainTests {
+struct ChainTests {
   @Test func `D3 each chain is a prefix of the one before, however L1 reorganises`() {
     property(cases: 12) { draw in
       var rollup = try TestRollup()
@@ -117,7 +117,7 @@ import WitanLedger
   }
 }
 
-@Suite struct InactivityTests {
+struct InactivityTests {
   /// Runs slots in which only these validators are online, and returns the filled slots.
   private func run(
     _ rollup: inout TestRollup, slots: Range<UInt64>, present: Set<PublicKey>

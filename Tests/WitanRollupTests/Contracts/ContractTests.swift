@@ -7,7 +7,7 @@ import WitanLedger
 
 @testable import WitanRollup
 
-@Suite struct ContractTests {
+struct ContractTests {
   private static let keys =
     (0..<6).map(TestRollup.key) + TestRollup.owners + [
       TestRollup.user, TestRollup.slasher, RollupRules.rollup,

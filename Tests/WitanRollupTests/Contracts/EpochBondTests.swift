@@ -6,7 +6,7 @@ import WitanLedger
 @testable import WitanRollup
 
 /// Bonds of provers, and open races without a bond (B6, B8, B9).
-@Suite struct EpochBondTests {
+struct EpochBondTests {
   private let prover = TestRollup.user
 
   /// Epoch 0 has two blocks. Bonds can be posted until slot 6, and its proof until slot 14.

@@ -6,7 +6,7 @@ import WitanLedger
 @testable import WitanRollup
 
 /// The confirmation rules of the pending chain, each violated separately.
-@Suite struct PendingChainTests {
+struct PendingChainTests {
   /// A rollup in slot 2, without blocks.
   private func rollup() throws -> TestRollup {
     var rollup = try TestRollup()

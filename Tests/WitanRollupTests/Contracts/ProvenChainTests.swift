@@ -9,7 +9,7 @@ import WitanProofs
 
 @testable import WitanRollup
 
-@Suite struct ProvenChainTests {
+struct ProvenChainTests {
   /// A rollup in the last slot of epoch 1, with two blocks in epoch 0 and one in epoch 1.
   private func rollup() throws -> TestRollup {
     var rollup = try TestRollup()

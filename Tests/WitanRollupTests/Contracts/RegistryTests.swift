@@ -5,7 +5,7 @@ import WitanLedger
 
 @testable import WitanRollup
 
-@Suite struct RegistryTests {
+struct RegistryTests {
   private let user = TestRollup.user
 
   @Test func `D30 a staked key waits in the queue until the governance activates it`() throws {
@@ -144,7 +144,7 @@ import WitanLedger
   }
 }
 
-@Suite struct GovernanceTests {
+struct GovernanceTests {
   @Test func `D29 an approved proposal is executed once, in the name of the governance`() throws {
     var rollup = try TestRollup()
     let grant = ContractCall.allocateRewards(RollupRules.rollup, .tokens(50))

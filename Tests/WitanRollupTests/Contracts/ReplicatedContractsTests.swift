@@ -7,7 +7,7 @@ import WitanLedger
 
 @testable import WitanRollup
 
-@Suite struct ReplicatedContractsTests {
+struct ReplicatedContractsTests {
   private func header(_ height: UInt64, at time: Micros) -> BlockHeader {
     BlockHeader(
       height: SequenceNumber(height), previous: SHA256.hash(height.description.utf8.map { $0 }),

@@ -7,7 +7,7 @@ import WitanLedger
 @testable import WitanRollup
 
 /// Attacks for profit. The ledger's article "Incentives" lists their gains.
-@Suite struct RollupIncentiveTests {
+struct RollupIncentiveTests {
   /// A step of a coalition that leads L1 and knows the next seed.
   private enum Move: CaseIterable {
     case changeTimestamp, exit, addKey, repeatContribution, copyProof, chargeFees

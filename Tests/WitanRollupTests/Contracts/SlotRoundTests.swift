@@ -8,7 +8,7 @@ import WitanLedger
 @testable import WitanRollup
 
 /// Lottery rounds of slots (B5 to B12).
-@Suite struct SlotRoundTests {
+struct SlotRoundTests {
   /// Three validators with a stake of 150 tokens each and a minimum of 100. All have entered slot 1.
   private func rollup(
     uncles: Int = 1, _ change: (inout RollupRules) -> Void = { _ in }

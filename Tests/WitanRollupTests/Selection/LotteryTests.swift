@@ -16,7 +16,7 @@ private func excess(_ counts: [Int], _ expected: [Double]) -> Double {
   return (square - freedom) / (2 * freedom).squareRoot()
 }
 
-@Suite struct LotteryTests {
+struct LotteryTests {
   private static let keys = (0..<20).map(TestRollup.key)
 
   private func winners(_ size: Int, of tickets: [UInt8], seed: UInt64) -> [Int] {
@@ -65,7 +65,7 @@ private func excess(_ counts: [Int], _ expected: [Double]) -> Double {
   }
 }
 
-@Suite struct FernetTests {
+struct FernetTests {
   private let committee = Committee(epoch: 0, seed: SHA256.hash([4]), members: [])
 
   private func secret(_ index: UInt8) throws -> Ed25519.SecretKey {

@@ -7,7 +7,7 @@ import WitanLedgerSimulation
 @testable import WitanSimulation
 
 /// The messages of single adversaries.
-@Suite("What adversaries say") struct AdversaryMessageTests {
+struct AdversaryMessageTests {
   /// The context of an adversary on the second of four machines, after a few blocks.
   private static func context(horizon: UInt64 = 65_536) throws -> AdversaryContext {
     var configuration = Cluster.Configuration(replicas: 4, seed: 1)

@@ -7,7 +7,7 @@ import WitanLedgerSimulation
 
 /// Each adversary misbehaves as its description says, without harm to the others. ``ToleranceTests``
 /// covers them in larger networks and in pairs.
-@Suite struct AdversaryTests {
+struct AdversaryTests {
   /// Former members need a change of members: see ``FormerMemberTests``.
   private static let names = Adversaries.all.map(\.name).filter { $0 != "former-member" }
 

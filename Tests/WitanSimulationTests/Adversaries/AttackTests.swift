@@ -5,7 +5,7 @@ import WitanLedgerSimulation
 @testable import WitanSimulation
 
 /// Attacks that once halted or forked a network within the fault bound.
-@Suite("Attacks") struct AttackTests {
+struct AttackTests {
   @Test(arguments: [
     // The faulty leaders have blocks prepared by a few replicas, which then give up the first block
     // for the second. No correct replica has the first any more, but new leaders must propose it.

@@ -7,7 +7,7 @@ import WitanLedgerSimulation
 @testable import WitanSimulation
 
 /// Equivocating replicas are convicted. Stories and ``LimitsTests`` cover coalitions beyond the bound.
-@Suite struct ConvictionTests {
+struct ConvictionTests {
   @Test(arguments: [1, 2, 3].sweep(every: 3))
   func `a double voter is convicted`(seed: Int) throws {
     let scenario = try Scenario(parsing: "blocks 5\nseed \(seed)\nadversary double-voter on 1")

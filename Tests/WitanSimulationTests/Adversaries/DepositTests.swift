@@ -6,7 +6,7 @@ import WitanLedgerSimulation
 @testable import WitanSimulation
 
 /// The key-value store with deposits.
-@Suite("Deposits") struct DepositTests {
+struct DepositTests {
   private typealias Operation = KeyValueStore.Operation
 
   private static let write = Operation.put(key: [1], value: [1]).bytes

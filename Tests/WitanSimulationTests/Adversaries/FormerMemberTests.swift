@@ -5,7 +5,7 @@ import WitanLedgerSimulation
 @testable import WitanSimulation
 
 /// Former members and their old keys.
-@Suite("Former members") struct FormerMemberTests {
+struct FormerMemberTests {
   /// Three of four members are replaced. Two of them, less than a quorum, attack afterwards.
   @Test func `former members count as faulty after they left, and can't certify anything`() throws {
     let scenario = try Scenario(

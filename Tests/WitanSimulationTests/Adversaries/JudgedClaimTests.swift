@@ -8,7 +8,7 @@ import WitanProofs
 @testable import WitanSimulation
 
 /// Replicas check claims before they vote.
-@Suite struct JudgedClaimTests {
+struct JudgedClaimTests {
   private func scenario(
     _ judge: ClaimJudge, attackers: [(String, NodeSet)] = [], replicas: Int = 4, seed: UInt64 = 1
   ) -> Scenario {

@@ -4,7 +4,7 @@ import Witan
 import WitanSimulation
 
 /// Undetected harmful leaders lead only in their turn.
-@Suite struct LeadershipTests {
+struct LeadershipTests {
   /// The number of completed requests, with one pending request for each client.
   private static func throughput(
     _ adversary: String? = nil, clients: Int = 16, latency: Micros = .milliseconds(10),
@@ -61,7 +61,9 @@ import WitanSimulation
     return try #require(run.targetDecidedAt)
   }
 
-  @Test func `a slow leader gets no more time than a correct one needs for an epoch`() throws {
+  @Test(.sweep) func `a slow leader gets no more time than a correct one needs for an epoch`()
+    throws
+  {
     let usual = try timeWithShortEpochs("")
     let attacked = try timeWithShortEpochs("adversary delay pre-prepare,new-view by 75% on 0")
     #expect(attacked > usual && attacked < usual * 3 / 2)
@@ -75,7 +77,7 @@ import WitanSimulation
     #expect(run.complete(scenario).isLive)
   }
 
-  @Test func `light members that withhold answers cost a client little`() throws {
+  @Test(.sweep) func `light members that withhold answers cost a client little`() throws {
     let spans = try ["", "adversary omit answer on 1-5"].map { attack in
       let cluster = "replicas 7\nweights 20,1,1,1,1,1,20\ncheckpoint 4\nwindow 8\nblocks 200\n"
       var run = try Run(Scenario(parsing: cluster + attack), isChecked: false, keepsLog: false)

@@ -4,7 +4,7 @@ import WitanCrypto
 import WitanSimulation
 
 /// Triggers and victims of adversaries, and the keys that they can use.
-@Suite("Triggers, victims and keys") struct TriggerTests {
+struct TriggerTests {
   private static func sent(
     by node: Int, in cluster: inout Cluster
   ) -> [(message: Message, receiver: ReplicaID?)] {

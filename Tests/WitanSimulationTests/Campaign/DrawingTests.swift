@@ -6,7 +6,7 @@ import WitanLedgerSimulation
 
 @testable import WitanSimulation
 
-@Suite("Drawn scenarios") struct DrawingTests {
+struct DrawingTests {
   private static func scenarios(_ count: UInt64, _ profile: Profile = .default) -> [Scenario] {
     (1...count).map { seed in
       var draw = Draw(seed: seed)

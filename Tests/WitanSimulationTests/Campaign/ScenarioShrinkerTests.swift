@@ -5,7 +5,7 @@ import WitanLedgerSimulation
 
 @testable import WitanSimulation
 
-@Suite("Shrinking scenarios") struct ScenarioShrinkerTests {
+struct ScenarioShrinkerTests {
   /// Shrinks a scenario while a condition holds.
   private func shrunk(
     _ text: String, budget: Int = 4_000, while fails: @escaping (Scenario) -> Bool

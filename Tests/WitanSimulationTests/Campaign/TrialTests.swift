@@ -7,7 +7,7 @@ import WitanLedgerSimulation
 
 @testable import WitanSimulation
 
-@Suite("Trials") struct TrialTests {
+struct TrialTests {
   private func trial(_ text: String) throws -> Trial {
     try Trial(of: Scenario(parsing: text))
   }
@@ -82,7 +82,7 @@ import WitanLedgerSimulation
     #expect(try Trial(of: scenario, seeking: .liveness).events == whole.events)
   }
 
-  @Test func `a cluster that refuses all requests violates liveness`() throws {
+  @Test(.sweep) func `a cluster that refuses all requests violates liveness`() throws {
     let scenario = try Scenario(parsing: "clients 2\nblocks 2\ncheckpoint 1\nwindow 2")
     func violations(_ befall: (inout Run) throws -> Void) throws -> [Violation.Kind] {
       var run = try Run(scenario)

@@ -4,7 +4,8 @@ import Witan
 
 @testable import WitanSimulation
 
-@Suite("All ways of twins") struct TwinsSpaceTests {
+/// All ways of twins.
+struct TwinsSpaceTests {
   private func scenarios(_ space: TwinsSpace) -> [Scenario] {
     (0..<space.indexCount).compactMap(space.scenario(at:))
   }

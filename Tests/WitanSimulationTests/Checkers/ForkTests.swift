@@ -41,7 +41,7 @@ private struct Forger: Adversary {
 }
 
 /// Forks beyond the fault bound are detected, and their culprits convicted.
-@Suite struct ForkTests {
+struct ForkTests {
   @Test func `two Byzantine replicas of four fork the chain and are convicted`() throws {
     var run = try Run(.init(replicas: 4, seed: 5), blocks: 4)
     run.cluster.corrupt(0, with: Forger())

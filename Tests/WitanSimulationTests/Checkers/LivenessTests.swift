@@ -6,7 +6,7 @@ import WitanDraw
 @testable import WitanSimulation
 
 /// Progress is demanded unless there is a reason, and stalls are explained.
-@Suite struct LivenessTests {
+struct LivenessTests {
   private func run(_ replicas: Int, seed: UInt64, load: Run.Load = Run.Load()) throws -> Run {
     var configuration = Cluster.Configuration(replicas: replicas, seed: seed)
     configuration.clients = 2

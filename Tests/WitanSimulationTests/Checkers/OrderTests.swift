@@ -5,7 +5,7 @@ import WitanCrypto
 @testable import WitanSimulation
 
 /// The checkers for agreement and validity detect faults injected into a correct run.
-@Suite struct OrderTests {
+struct OrderTests {
   private let recording: RecordedRun
 
   init() throws { recording = try #require(RecordedRun.usual) }

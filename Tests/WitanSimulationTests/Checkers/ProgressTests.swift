@@ -1,10 +1,11 @@
+import Sweeps
 import Testing
 import Witan
 
 @testable import WitanSimulation
 
 /// Liveness under load. Adversaries that count as correct stand for faults in the replica.
-@Suite struct ProgressTests {
+struct ProgressTests {
   /// Follows a tactic, on a machine that the checkers take for correct.
   private struct Defect: Adversary {
     var inner: TacticalAdversary
@@ -45,7 +46,7 @@ import Witan
     #expect(detail.hasPrefix("the request of client 0 has waited"), "\(detail)")
   }
 
-  @Test func `a request that one faulty leader censors waits for one turn`() throws {
+  @Test(.sweep) func `a request that one faulty leader censors waits for one turn`() throws {
     let scenario = try scenario("clients 2\nsustain 4s\nadversary censor on 0")
     #expect(try Trial(of: scenario).verdict == nil)
   }
@@ -56,7 +57,7 @@ import Witan
     #expect(detail.hasPrefix("the checkpoint at 4 has waited"), "\(detail)")
   }
 
-  @Test func `a member that stays behind violates liveness`() throws {
+  @Test(.sweep) func `a member that stays behind violates liveness`() throws {
     let detail = try stall("adversary defect on 3", defect: .ignore(.all))
     #expect(detail.hasPrefix("block ") && detail.contains(" at r3 has waited"), "\(detail)")
   }

@@ -2,7 +2,8 @@ import Testing
 import Witan
 import WitanSimulation
 
-@Suite("Receipts in the simulator") struct ReceiptCheckTests {
+/// Receipts in the simulator.
+struct ReceiptCheckTests {
   @Test func `of two requests with one number, only the one that ran has a receipt`() throws {
     var configuration = Cluster.Configuration(replicas: 4, seed: 1)
     configuration.clients = 2

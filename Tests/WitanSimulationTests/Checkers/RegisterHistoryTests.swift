@@ -3,7 +3,7 @@ import Testing
 @testable import WitanSimulation
 
 /// Orders that explain operations on one key.
-@Suite struct RegisterHistoryTests {
+struct RegisterHistoryTests {
   /// An event of the operation with this number. A write returns the previous value.
   enum Step {
     case write(UInt64, [UInt8])

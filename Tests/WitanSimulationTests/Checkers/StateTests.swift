@@ -5,7 +5,7 @@ import WitanCrypto
 @testable import WitanSimulation
 
 /// The checkers for states, certificates and clients' answers.
-@Suite struct StateTests {
+struct StateTests {
   private let recording: RecordedRun
 
   init() throws { recording = try #require(RecordedRun.usual) }

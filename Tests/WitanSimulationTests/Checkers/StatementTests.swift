@@ -6,7 +6,7 @@ import WitanCrypto
 @testable import WitanSimulation
 
 /// The checkers for signed statements, evidence and memory.
-@Suite struct StatementTests {
+struct StatementTests {
   private let recording: RecordedRun
 
   init() throws { recording = try #require(RecordedRun.usual) }

@@ -5,7 +5,7 @@ import WitanCrypto
 @testable import WitanSimulation
 
 /// The checker for views.
-@Suite struct ViewTests {
+struct ViewTests {
   private let recording: RecordedRun
 
   init() throws { recording = try #require(RecordedRun.usual) }

@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import Witan
 import WitanCrypto
@@ -5,7 +6,6 @@ import WitanCrypto
 @testable import WitanSimulation
 
 /// Correct leaders aren't suspected, and time-outs grow on a slow network.
-@Suite("The view time-out")
 struct ViewTimeoutTests {
   @Test(
     "OSDI §4.5.2: view time-out doubles from view to view until a correct leader has time enough")
@@ -41,7 +41,8 @@ struct ViewTimeoutTests {
   }
 
   // Red if requests that weren't forwarded count against the leader.
-  @Test("F44: clients that keep a burst of requests from the leader alone cause no view change")
+  @Test(
+    "F44: clients that keep a burst of requests from the leader alone cause no view change", .sweep)
   func f44BurstsThatAvoidTheLeader() throws {
     var cluster = try Cluster(.init(replicas: 4, seed: 3))
     cluster.watch = [.reports]
@@ -75,7 +76,7 @@ struct ViewTimeoutTests {
   }
 
   // Red if the limit ignores the size of requests.
-  @Test("F44: a burst of large requests causes no view change either")
+  @Test("F44: a burst of large requests causes no view change either", .sweep)
   func f44LargeBursts() throws {
     var configuration = Cluster.Configuration(replicas: 4, seed: 3)
     configuration.parameters.requestByteLimit = 1_024

@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import Witan
 import WitanCrypto
@@ -5,7 +6,7 @@ import WitanDraw
 import WitanSimulation
 
 /// Clients with a load, and hostile clients.
-@Suite("Clients") struct ClientTests {
+struct ClientTests {
   private static func cluster(
     clients: Int, adversaryRoles: [AdversaryRole] = [], loss: Double = 0
   ) throws -> Cluster {
@@ -70,7 +71,7 @@ import WitanSimulation
     }
   }
 
-  @Test(arguments: HostileBehaviour.allCases)
+  @Test(arguments: HostileBehaviour.allCases.filter { isSweeping || $0 != .floods })
   func `a hostile client doesn't delay others`(behaviour: HostileBehaviour) throws {
     var cluster = try Self.cluster(clients: 2)
     cluster.startClient(1, behaviour)

@@ -16,7 +16,7 @@ private struct Hasty: Adversary {
 }
 
 /// Runs with one seed are equal, on any machine and in any build.
-@Suite("Determinism") struct DeterminismTests {
+struct DeterminismTests {
   @Test(.sweep) func `two runs with one seed are equal`() throws {
     var configuration = Cluster.Configuration(replicas: 4, seed: 3)
     configuration.conditions.quality = LinkQuality(

@@ -6,7 +6,7 @@ import WitanDraw
 @testable import WitanSimulation
 
 /// Nodes that follow decisions over gossip.
-@Suite struct FollowerTests {
+struct FollowerTests {
   private func cluster(
     _ replicas: Int, followers: Int, seed: UInt64 = 1,
     _ change: (inout Cluster.Configuration) -> Void = { _ in }

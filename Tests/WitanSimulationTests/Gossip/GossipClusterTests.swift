@@ -6,7 +6,7 @@ import WitanDraw
 import WitanSimulation
 
 /// Replicas that broadcast over gossip.
-@Suite struct GossipClusterTests {
+struct GossipClusterTests {
   private func configuration(
     _ replicas: Int, seed: UInt64 = 1, _ change: (inout Cluster.Gossip) -> Void = { _ in }
   ) -> Cluster.Configuration {

@@ -7,7 +7,7 @@ import WitanDraw
 import WitanSimulation
 
 /// Peer discovery, false neighbours and churn.
-@Suite struct NeighbourhoodTests {
+struct NeighbourhoodTests {
   private func configuration(
     _ replicas: Int, followers: Int = 0, seed: UInt64 = 1,
     _ change: (inout Cluster.Gossip) -> Void = { _ in }
@@ -32,7 +32,7 @@ import WitanSimulation
     #expect(run.violations == [])
   }
 
-  @Test func `members find each other among many followers`() throws {
+  @Test(.sweep) func `members find each other among many followers`() throws {
     var cluster = try Cluster(configuration(7, followers: 120))
     cluster.run(for: .seconds(30))
     for member in 0..<7 {
@@ -46,7 +46,7 @@ import WitanSimulation
     #expect(cluster.followedByAll == 1)
   }
 
-  @Test func `a bootstrap node has a limited number of neighbours`() throws {
+  @Test(.sweep) func `a bootstrap node has a limited number of neighbours`() throws {
     var cluster = try Cluster(
       configuration(4, followers: 120) {
         $0.bootstrap = 1
@@ -73,7 +73,7 @@ import WitanSimulation
     #expect(cluster.followedByAll == 1)
   }
 
-  @Test func `false neighbours within the fault bound are tolerated`() throws {
+  @Test(.sweep) func `false neighbours within the fault bound are tolerated`() throws {
     var configuration = configuration(10, seed: 4)
     configuration.adversaryRoles = [AdversaryRole("false-neighbour", machines: [7, 8, 9])]
     var run = try Run(configuration, blocks: 60)
@@ -97,7 +97,7 @@ import WitanSimulation
     #expect(run.cluster.neighbours(of: 0).contains(3))
   }
 
-  @Test func `online followers know the decisions despite churn`() throws {
+  @Test(.sweep) func `online followers know the decisions despite churn`() throws {
     var cluster = try Cluster(
       configuration(4, followers: 60) {
         $0.stay = .exponential(mean: 20_000_000)

@@ -7,7 +7,7 @@ import WitanLedgerSimulation
 import WitanSimulation
 
 /// The replicated ledger under load, observed by all checkers.
-@Suite("A cluster that runs the ledger") struct LedgerClusterTests {
+struct LedgerClusterTests {
   private func run(
     _ blocks: UInt64 = 60, _ change: (inout Scenario) -> Void = { _ in }
   ) throws -> Run {

@@ -5,7 +5,7 @@ import WitanText
 
 @testable import WitanSimulation
 
-@Suite("Costs") struct CostTests {
+struct CostTests {
   /// A run up to its last block or its limit. Semicolons separate statements.
   private static func run(_ text: String) throws -> Run {
     let scenario = try Scenario(parsing: text.replacing(";", with: "\n"))

@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import WitanCrypto
 import WitanDraw
@@ -7,7 +8,7 @@ import WitanLedgerSimulation
 @testable import WitanSimulation
 
 /// A disk keeps completed writes, and a random part of those in progress.
-@Suite struct DiskTests {
+struct DiskTests {
   private static let records = (1...8).map { height in
     Journal.Record.block(
       Block(
@@ -77,7 +78,7 @@ import WitanLedgerSimulation
     #expect(found.allSatisfy { $0.isSuperset(of: before) && $0.isSubset(of: after) })
   }
 
-  @Test func `a machine with a slow disk restarts after a crash`() throws {
+  @Test(.sweep) func `a machine with a slow disk restarts after a crash`() throws {
     let scenario = try Scenario(
       parsing: """
         checkpoint 1

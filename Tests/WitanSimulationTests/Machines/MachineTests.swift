@@ -6,7 +6,7 @@ import WitanCrypto
 @testable import WitanSimulation
 
 /// Crashes, suspensions and clocks of machines.
-@Suite("Machines") struct MachineTests {
+struct MachineTests {
   private func run(seed: UInt64, blocks: UInt64) throws -> Run {
     var configuration = Cluster.Configuration(replicas: 4, seed: seed)
     configuration.parameters.checkpointInterval = 2

@@ -4,7 +4,7 @@ import Witan
 @testable import WitanSimulation
 
 /// A new replica fetches the state from several members.
-@Suite struct NewcomerTests {
+struct NewcomerTests {
   @Test func `a new replica fetches a large state despite false chunks`() throws {
     var configuration = Cluster.Configuration(replicas: 4, seed: 1)
     configuration.entries = 3_000

@@ -6,7 +6,7 @@ import WitanLedgerSimulation
 @testable import WitanSimulation
 
 /// Applications that need time for validation.
-@Suite("Applications that take their time") struct ValidationTimeTests {
+struct ValidationTimeTests {
   @Test func `slow validation delays requests without suspicions`() throws {
     var configuration = Cluster.Configuration(replicas: 4, seed: 2)
     configuration.validationTime = .fixed(300_000)

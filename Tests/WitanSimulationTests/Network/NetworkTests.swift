@@ -5,7 +5,7 @@ import WitanDraw
 @testable import WitanSimulation
 
 /// The effects of links on messages.
-@Suite("Network") struct NetworkTests {
+struct NetworkTests {
   private static let sample = 4_000
 
   private func network(

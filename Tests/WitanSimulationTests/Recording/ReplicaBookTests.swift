@@ -7,7 +7,7 @@ import WitanDraw
 @testable import WitanSimulation
 
 /// The book, which is derived from events, matches the replicas' state.
-@Suite struct ReplicaBookTests {
+struct ReplicaBookTests {
   private static func scenario(_ seed: UInt64) -> Scenario {
     var scenario = Scenario()
     scenario.seed = seed

@@ -5,7 +5,7 @@ import WitanLedgerSimulation
 @testable import WitanSimulation
 
 /// Runs of whole scenarios.
-@Suite struct ScenarioRunTests {
+struct ScenarioRunTests {
   private func scenario(_ text: String) throws -> Scenario { try Scenario(parsing: text) }
 
   @Test func `a run without faults ends soon after its last block`() throws {

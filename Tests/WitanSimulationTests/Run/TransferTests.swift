@@ -1,11 +1,10 @@
-import Sweeps
 import Testing
 import Witan
 import WitanSimulation
 
 /// State transfer under load. ``AttackTests`` has a shorter run with a faulty source.
-@Suite struct TransferTests {
-  @Test("A replica fetches a large state while checkpoints advance quickly", .sweep)
+struct TransferTests {
+  @Test("A replica fetches a large state while checkpoints advance quickly")
   func underLoad() throws {
     var configuration = Cluster.Configuration(replicas: 4, seed: 5)
     configuration.conditions.quality.latency = .fixed(10_000)

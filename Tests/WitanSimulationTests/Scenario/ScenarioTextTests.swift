@@ -5,7 +5,7 @@ import WitanLedgerSimulation
 import WitanSimulation
 import WitanText
 
-@Suite("Scenario text") struct ScenarioTextTests {
+struct ScenarioTextTests {
   @Test func `omitted settings have their defaults`() throws {
     #expect(try Scenario(parsing: "") == Scenario())
     #expect(Scenario().description.isEmpty)

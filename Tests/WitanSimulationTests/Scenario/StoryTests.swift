@@ -7,7 +7,7 @@ import WitanLedgerSimulation
 @testable import WitanSimulation
 
 /// Classic scenarios of consensus, in files that can be run with `witan simulate`.
-@Suite("Stories") struct StoryTests {
+struct StoryTests {
   @Test(arguments: Story.all.sweep(every: 8)) func `a story has the expected outcome`(story: Story)
     throws
   {

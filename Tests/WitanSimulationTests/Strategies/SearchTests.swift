@@ -5,7 +5,7 @@ import WitanLedgerSimulation
 
 @testable import WitanSimulation
 
-@Suite("Searches") struct SearchTests {
+struct SearchTests {
   private static func result(_ text: String) throws -> StrategySearch.Result {
     try StrategySearch.Result(of: Scenario(parsing: text))
   }

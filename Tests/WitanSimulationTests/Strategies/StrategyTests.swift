@@ -6,7 +6,7 @@ import WitanText
 
 @testable import WitanSimulation
 
-@Suite("Strategies") struct StrategyTests {
+struct StrategyTests {
   private struct Sent {
     let message: Message
     let receiver: ReplicaID?

@@ -5,7 +5,7 @@ import WitanSimulation
 import WitanTesting
 
 /// The test network and its handles.
-@Suite struct TestNetworkTests {
+struct TestNetworkTests {
   private final class Log {
     var messages: [TestMessage] = []
   }

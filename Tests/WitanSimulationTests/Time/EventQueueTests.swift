@@ -4,7 +4,7 @@ import WitanDraw
 
 @testable import WitanSimulation
 
-@Suite("Event queue") struct EventQueueTests {
+struct EventQueueTests {
   /// A slow reference: a sorted list.
   private struct Model {
     private var entries: [(time: UInt64, ticket: UInt64)] = []

@@ -2,7 +2,7 @@ import Testing
 import Witan
 import WitanSimulation
 
-@Suite("Local clock") struct LocalClockTests {
+struct LocalClockTests {
   @Test(arguments: [-500_000, -1, 0, 1, 100_000, 500_000] as [Int64])
   func `no span has zero duration on a drifting clock`(drift: Int64) {
     var clock = LocalClock()

@@ -6,7 +6,7 @@ import Witan
 
 /// One more than the tolerated number of faults breaks safety or liveness, with evidence or a
 /// diagnosis.
-@Suite("Limits of tolerance") struct LimitsTests {
+struct LimitsTests {
   @Test(arguments: [4, 7, 10], ["twins", "equivocating-leader"])
   func `one more than the tolerated number of Byzantine replicas forks the chain and is convicted`(
     replicas: Int, adversary: String

@@ -8,7 +8,7 @@ import Witan
 /// Adversaries within the fault bound are tolerated on an unreliable network. `WITAN_CASES=2000
 /// swift test -c release -Xswiftc -enable-testing --filter ToleranceTests` runs all cases, then
 /// repeats them with other seeds.
-@Suite struct ToleranceTests {
+struct ToleranceTests {
   /// A case and its seed.
   struct Case: Sendable, CustomTestStringConvertible {
     let tolerated: ToleranceCase

@@ -3,7 +3,6 @@ import WitanCrypto
 
 @testable import Witan
 
-@Suite("Early messages")
 struct EarlyMessagesTests {
   let network: Network
 

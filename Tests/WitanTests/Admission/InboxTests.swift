@@ -3,7 +3,6 @@ import Testing
 
 @testable import Witan
 
-@Suite("Inbox")
 struct InboxTests {
   private let network: Network
   private var inbox: Inbox<Int>

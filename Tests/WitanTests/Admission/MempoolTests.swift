@@ -3,7 +3,6 @@ import WitanCrypto
 
 @testable import Witan
 
-@Suite("Mempool")
 struct MempoolTests {
   static let authority = SimulatedAuthority(seed: 3)
 

@@ -2,7 +2,6 @@ import Testing
 
 @testable import Witan
 
-@Suite("Peer allowances")
 struct PeerAllowancesTests {
   @Test("Each peer has an allowance of its own")
   func spend() {

@@ -2,7 +2,6 @@ import Testing
 
 @testable import Witan
 
-@Suite("Open queries")
 struct QueriesTests {
   private let network: Network
   private var queries = Queries()

@@ -2,7 +2,7 @@ import Testing
 
 @testable import Witan
 
-@Suite("Slot window") struct SlotWindowTests {
+struct SlotWindowTests {
   /// A loop over a window would not end if the next number were the same again.
   @Test func `a window never contains the largest sequence`() {
     for distance in UInt64(0)...6 {

@@ -4,7 +4,6 @@ import WitanCrypto
 @testable import Witan
 
 /// Certified reads from correct replicas and from a faulty one.
-@Suite("Certified reads")
 struct CertifiedReadTests {
   private let fault: @Sendable (Unproved) -> LightClient.Fault = { .unproved($0) }
 
@@ -44,6 +43,17 @@ struct CertifiedReadTests {
       #expect(KeyValueStore.Finding(bytes) == finding)
     }
     #expect(client.latest?.sequence == 8)
+  }
+
+  @Test("An application without certified answers refuses the read")
+  func withoutProofs() throws {
+    struct Plain: MapApplication {
+      var state = StateMap()
+
+      func apply(_ request: Request, in header: BlockHeader) -> [UInt8] { [] }
+    }
+    let result = HostedApplication(Plain()).prove([1], under: try Network().summary(at: 4))
+    #expect(result?.outcome == .refused(.unprovable))
   }
 
   // Red if the application's check isn't called, or gets another question or state.

@@ -3,7 +3,7 @@ import Witan
 import WitanCrypto
 
 /// The order in which the default application proposes requests.
-@Suite struct ClientTurnsTests {
+struct ClientTurnsTests {
   private let authority = SimulatedAuthority(seed: 5)
 
   private func request(_ client: UInt64, _ number: UInt64) -> Request {

@@ -4,7 +4,6 @@ import WitanCrypto
 @testable import Witan
 
 /// The example application's operations, and its proofs from a replica that may be faulty.
-@Suite("Key-value store")
 struct KeyValueStoreTests {
   let network: Network
   var store = KeyValueStore()

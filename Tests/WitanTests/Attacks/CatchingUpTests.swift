@@ -5,7 +5,6 @@ import WitanCrypto
 @testable import Witan
 
 /// Replicas that catch up while some members are down or serve nothing.
-@Suite("Attacks: catching up")
 struct CatchingUpTests {
   // Red if all members answer a status with blocks.
   @Test(

@@ -4,7 +4,6 @@ import WitanCrypto
 @testable import Witan
 
 /// Attacks where the protocol meets the journal and state transfer. Each has a control.
-@Suite("Attacks: journals and states")
 struct JournalAttackTests {
   /// r3 enters a view that begins with a block that it lacks. The block arrives with its decision,
   /// or just before it in the control. r3 commits the next block, and restarts.

@@ -5,7 +5,6 @@ import WitanCrypto
 @testable import Witan
 
 /// Leaders that are down, slow or faulty.
-@Suite("Attacks: leaders")
 struct LeaderAttackTests {
   // Red if every failed view doubles the next one's time.
   @Test(

@@ -6,7 +6,6 @@ import WitanCrypto
 /// A faulty member repeats questions and answers that others signed. Their cost must be charged to
 /// the connection that delivers them. Otherwise correct members would soon refuse to help each
 /// other.
-@Suite("Attacks: repeated messages")
 struct RepeatedMessageTests {
   /// r0 is faulty. It leads well until a checkpoint is stable, and requests a chunk from each
   /// replica. Then it proposes nothing, sends its view-changes only to the next leader, and repeats

@@ -5,7 +5,6 @@ import WitanCrypto
 @testable import Witan
 
 /// Attacks on restarted replicas and with replaced keys.
-@Suite("Attacks: restarts and old keys")
 struct RestartAttackTests {
   /// r0 is faulty and leads. r3 starts from a trusted checkpoint, votes before it has the state,
   /// crashes, and restarts.

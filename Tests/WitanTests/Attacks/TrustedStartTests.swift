@@ -4,7 +4,6 @@ import WitanCrypto
 @testable import Witan
 
 /// r3 starts from a trusted checkpoint in the middle of an epoch, and knows nothing before it.
-@Suite("Attacks: a start from a trusted checkpoint")
 struct TrustedStartTests {
   /// The checkpoint in the view-changes of the faulty r0.
   enum Base: CaseIterable { case start, unsignedStart, earlier, trustedAsStart }

@@ -4,7 +4,6 @@ import WitanCrypto
 @testable import Witan
 
 /// Blocks that were valid when they were prepared and no longer are.
-@Suite("Attacks: temporary validity")
 struct ValidityTests {
   /// r0 and r1 of seven are faulty. r0 proposes two valid blocks, and r1 prepares the second only
   /// towards r2, which locks it. After the first is executed, the second isn't valid any more.

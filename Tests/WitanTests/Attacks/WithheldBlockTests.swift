@@ -6,7 +6,6 @@ import WitanCrypto
 /// Faulty members obtain a prepared certificate for a block and withhold the block. A new leader
 /// must not wait for it forever, open its view with it, or lose a block that a correct member has
 /// locked.
-@Suite("Attacks: withheld blocks")
 struct WithheldBlockTests {
   /// r0 and r1 of seven are faulty. r2, r3 and r4 prepare a block of r0, and r1 prepares it only
   /// towards r0. So only the faulty two have a prepared certificate. r1 opens view 1 without it and

@@ -5,7 +5,7 @@ import WitanCrypto
 
 /// Two of four members fork the network over several views. Only the first new-view that hides a
 /// decision convicts them.
-@Suite struct ArchiveTests {
+struct ArchiveTests {
   /// r0 and the faulty r1 and r3 decide a block in view 0. The faulty two open view 1 to r2 without
   /// it, and r2 locks another block, which it decides in view 2.
   private func fork() throws -> ManualCluster {

@@ -4,7 +4,6 @@ import WitanCrypto
 
 @testable import Witan
 
-@Suite("Audits")
 struct AuditTests {
   /// Networks with more faulty members than they tolerate, up to twice as many.
   static let coalitions: [(count: Int, faulty: Int)] = [

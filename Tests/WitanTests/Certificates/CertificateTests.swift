@@ -4,7 +4,7 @@ import WitanCrypto
 @testable import Witan
 
 /// The verification of certificates (F1, F3, F4, F6, F18, F33).
-@Suite struct CertificateTests {
+struct CertificateTests {
   let network: Network
   let header: BlockHeader
 
@@ -234,7 +234,7 @@ import WitanCrypto
 
 }
 
-@Suite struct SignatureSetTests {
+struct SignatureSetTests {
   @Test("A set's capacity doesn't change its encoding")
   func room() throws {
     var seats = SeatSet(capacity: 4_096)

@@ -4,7 +4,7 @@ import WitanDraw
 
 @testable import Witan
 
-@Suite struct MerkleTreeTests {
+struct MerkleTreeTests {
   private func leaf(_ draw: inout Draw, at index: Int) -> Digest {
     MerkleTree.leaf(draw.bytes(0...9), at: index)
   }

@@ -2,7 +2,6 @@ import Testing
 import Witan
 import WitanCrypto
 
-@Suite("Client reads")
 struct ClientReadTests {
   @Test("F48: a fast read needs equal answers from a quorum, not from f + 1")
   func fast() throws {

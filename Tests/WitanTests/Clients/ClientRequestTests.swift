@@ -2,7 +2,6 @@ import Testing
 import Witan
 import WitanCrypto
 
-@Suite("Client requests")
 struct ClientRequestTests {
   @Test("A void request first asks a quorum for the network's sequence")
   func sounding() throws {

@@ -2,7 +2,6 @@ import Testing
 import Witan
 import WitanCrypto
 
-@Suite("Clients and replicas")
 struct ConnectedClientTests {
   private func put(_ key: UInt8, _ value: UInt8) -> [[UInt8]] {
     [KeyValueStore.Operation.put(key: [key], value: [value]).bytes]

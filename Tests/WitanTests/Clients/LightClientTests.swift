@@ -2,7 +2,6 @@ import Testing
 import Witan
 import WitanCrypto
 
-@Suite("Light client")
 struct LightClientTests {
   let network: Network
   var client: LightClient

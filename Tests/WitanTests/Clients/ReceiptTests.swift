@@ -2,7 +2,6 @@ import Testing
 import Witan
 import WitanCrypto
 
-@Suite("Receipts")
 struct ReceiptTests {
   private let network: Network
   private let request: Request

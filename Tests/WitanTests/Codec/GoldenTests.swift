@@ -6,7 +6,7 @@ import WitanCrypto
 
 /// The byte format. To change it, run the tests with `WITAN_RECORD=1`, review the changes in
 /// `Golden/`, and raise the format's version.
-@Suite struct GoldenTests {
+struct GoldenTests {
   @Test(
     "Every kind of value has its recorded bytes, which decode to it", arguments: GoldenVector.all)
   func bytes(of vector: GoldenVector) throws {

@@ -6,7 +6,7 @@ import WitanDraw
 @testable import Witan
 
 /// Damaged bytes must be refused with a reason, or decode to a value that encodes to them.
-@Suite struct HostileBytesTests {
+struct HostileBytesTests {
   /// In vectors up to this size all values are tried for bytes that are restricted, such as tags
   /// and counts.
   private static let smallSize = 126
@@ -83,7 +83,7 @@ import WitanDraw
 }
 
 /// Random bytes and random changes to valid ones.
-@Suite struct RandomBytesTests {
+struct RandomBytesTests {
   @Test(
     "Random bytes after a valid beginning are refused or encode to themselves",
     arguments: GoldenVector.all)

@@ -4,7 +4,7 @@ import WitanCrypto
 @testable import Witan
 
 /// Message sizes with a thousand members and a full window of locks.
-@Suite struct MessageSizeTests {
+struct MessageSizeTests {
   private static let members = 1_000
   private let parameters = Parameters()
 

@@ -6,7 +6,7 @@ import WitanDraw
 @testable import Witan
 
 /// Random values of every type decode to themselves.
-@Suite struct RoundTripTests {
+struct RoundTripTests {
   private func expectRoundTrips<Value: Canonical & Equatable & SendableMetatype>(
     _ name: String, sourceLocation: SourceLocation = #_sourceLocation,
     _ make: @escaping @Sendable (inout Draw) -> Value?

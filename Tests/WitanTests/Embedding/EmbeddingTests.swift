@@ -4,7 +4,7 @@ import Witan
 import WitanCrypto
 
 /// The example node in Embedding.md, and the application in README.md.
-@Suite struct EmbeddingTests {
+struct EmbeddingTests {
   @Test("The code in Embedding.md and README.md equals the code that is tested here")
   func pages() throws {
     let folder = URL(filePath: #filePath).deletingLastPathComponent()

@@ -10,7 +10,7 @@ private enum Exclusive {
 }
 
 /// Pairs of signed statements of which a correct replica makes only one.
-@Suite struct ConflictTests {
+struct ConflictTests {
   let network: Network
   let first: Digest
   let second: Digest

@@ -5,7 +5,6 @@ import WitanCrypto
 
 /// A replica in an old view may learn what a later view decided. It must not blame the members of
 /// its own view for not knowing it.
-@Suite("False blame")
 struct FalseBlameTests {
   /// Shows a replica a certificate in a view-change that no other member follows.
   private func show(

@@ -5,7 +5,7 @@ import WitanCrypto
 
 /// View-changes that hide a commit of their signer, and correct ones that seem to. By default r2
 /// committed to block 3 of 4 in view 2.
-@Suite struct OmissionTests {
+struct OmissionTests {
   let network: Network
   let blocks: [Block]
   /// Another chain, which replaces the first one.

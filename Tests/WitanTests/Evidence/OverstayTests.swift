@@ -3,7 +3,7 @@ import WitanCrypto
 
 @testable import Witan
 
-@Suite("Evidence of votes after a term")
+/// Evidence of votes after a term.
 struct OverstayTests {
   let network: Network
   let change: EpochChange

@@ -4,7 +4,7 @@ import Testing
 
 /// All orders in which one slot's messages can reach one replica of four, with every subset of
 /// them lost. `InterleavingTests` covers repeated messages.
-@Suite struct DeliveryOrderTests {
+struct DeliveryOrderTests {
   /// Checks every standing that each set of events can lead to. Equal standings are followed once:
   /// ``Participant/Standing`` explains why that is enough.
   private func expect(

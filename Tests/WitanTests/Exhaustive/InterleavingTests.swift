@@ -4,7 +4,7 @@ import Testing
 
 /// All interleavings of one slot's deliveries in a network of four. ``Interleavings`` describes the
 /// reductions.
-@Suite struct InterleavingTests {
+struct InterleavingTests {
   /// The events for r1 in view 0. The leader may propose and commit each of the blocks.
   private static func events(blocks: Int) -> [OneSlot.Event] {
     (0..<blocks).flatMap { block -> [OneSlot.Event] in

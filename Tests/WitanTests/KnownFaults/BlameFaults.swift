@@ -5,7 +5,6 @@ import WitanCrypto
 
 /// F44: correct leaders that are suspected because of requests. Each test names the changes to the
 /// core that turn it red.
-@Suite("Known faults: blame for requests")
 struct BlameFaults {
   // Red if backups check a proposal's requests against their own mempool or sessions.
   @Test("F44: requests that backups never saw or would refuse cause no view change")

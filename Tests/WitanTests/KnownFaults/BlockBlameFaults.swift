@@ -5,7 +5,6 @@ import WitanCrypto
 
 /// F44: correct leaders that are suspected because of slow validation or execution. Each test names
 /// the changes to the core that turn it red.
-@Suite("Known faults: blame for blocks")
 struct BlockBlameFaults {
   // Red if the time for a request's admission isn't added to the time for its block.
   @Test("F44: a leader gets time for verdicts on requests that it admitted before")

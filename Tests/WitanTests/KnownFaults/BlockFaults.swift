@@ -5,7 +5,6 @@ import WitanCrypto
 
 /// F8 and F11–F15: the content of blocks and its execution. Each test names the changes to the core
 /// that turn it red.
-@Suite("Known faults: blocks and execution")
 struct BlockFaults {
   // Red if `Block.init(from:)` doesn't verify the header's payload.
   @Test("F8: a header that doesn't match its requests can't be decoded")

@@ -8,7 +8,6 @@ import WitanCrypto
 /// way. It must not contradict anything that it may have sent before.
 ///
 /// Red if a record isn't written before the messages that depend on it, or isn't restored.
-@Suite("Known faults: crashes")
 struct CrashFaults {
   /// Outside a sweep it tries each `step`th case, so that the provocations rotate over the crashes.
   private func expectNoContradiction(

@@ -5,7 +5,6 @@ import WitanCrypto
 @testable import Witan
 
 /// F19: the durability of votes. Each test names the changes to the core that turn it red.
-@Suite("Known faults: durability")
 struct DurabilityFaults {
   /// A run with agreement, a view change, checkpoints and an epoch change.
   private func eventfulRun() throws -> ManualCluster {

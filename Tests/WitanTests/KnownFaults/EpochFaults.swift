@@ -4,7 +4,6 @@ import WitanCrypto
 @testable import Witan
 
 /// F29, F35, F36 and F49: epoch changes. Each test names the changes to the core that turn it red.
-@Suite("Known faults: epochs")
 struct EpochFaults {
   // Red if `learn` accepts only certificates of the current epoch.
   @Test("F29: a replica that lost an epoch's last votes enters the next by certificate")

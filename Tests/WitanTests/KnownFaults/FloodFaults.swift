@@ -5,7 +5,6 @@ import WitanCrypto
 
 /// F39, F43, F46 and F48: cheap requests that cost a replica much. Each test names the changes to
 /// the core that turn it red.
-@Suite("Known faults: floods")
 struct FloodFaults {
   private func ask(
     _ query: Query, from connection: UInt64 = 0, of index: Int, in cluster: inout ManualCluster

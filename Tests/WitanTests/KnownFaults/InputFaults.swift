@@ -5,7 +5,6 @@ import WitanCrypto
 
 /// F39, F40, F42 and F43: invalid messages and extreme numbers. Each test names the changes to the
 /// core that turn it red.
-@Suite("Known faults: input")
 struct InputFaults {
   // Red if the number of pages in a query isn't limited, or a missing page isn't skipped.
   @Test("F39: queries for too many pages are refused, and unknown pages are left out")

@@ -5,7 +5,6 @@ import WitanCrypto
 
 /// F45 and F49: leaders that do harm within the rules. Each test names the changes to the core that
 /// turn it red.
-@Suite("Known faults: leaders")
 struct LeaderFaults {
   // Red if a backup makes room for forwarded requests.
   @Test("F49: requests forwarded to a backup don't displace its own")

@@ -5,7 +5,6 @@ import WitanCrypto
 
 /// F43 and F46: peers that use up a replica's resources. Each test names the changes to the core
 /// that turn it red.
-@Suite("Known faults: load")
 struct LoadFaults {
   // Red if a declined request stays when a proposal named it.
   @Test("F43: a request that is declined after its proposal takes no room")

@@ -4,7 +4,6 @@ import WitanCrypto
 @testable import Witan
 
 /// F47 and F48: reads. Each test names the changes to the core that turn it red.
-@Suite("Known faults: reads")
 struct ReadFaults {
   // Red if decisions aren't sent to replicas that lack them.
   @Test("F47: a replica that the leader leaves behind catches up without it")

@@ -5,7 +5,6 @@ import WitanCrypto
 
 /// F32–F37 and F41: checkpoints, state transfer and membership. Each test names the changes to the
 /// core that turn it red.
-@Suite("Known faults: checkpoints, state transfer, membership")
 struct StateFaults {
   // Red if `window.advance` isn't called, or old checkpoints and decisions are kept.
   @Test("F32: the window moves on, and the journal stays bounded")

@@ -5,7 +5,6 @@ import WitanCrypto
 
 /// F67: statements of former members about blocks after their term. r0 to r3 served up to block 4,
 /// and r4 to r7 have served since. Each test names the changes to the core that turn it red.
-@Suite("Known faults: terms")
 struct TermFaults {
   var cluster: ManualCluster
   let newcomers: [Member]

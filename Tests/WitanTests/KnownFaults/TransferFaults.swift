@@ -5,7 +5,6 @@ import WitanCrypto
 
 /// F36: which peers a state transfer asks, and when it gives a state up. Each test names the
 /// changes to the core that turn it red.
-@Suite("Known faults: peers of a state transfer")
 struct TransferFaults {
   let network: Network
 
@@ -116,7 +115,13 @@ struct TransferFaults {
     var book = CheckpointBook(peers: 4)
     func certify(_ sequences: ClosedRange<UInt64>, fetching fetched: SequenceNumber? = nil) {
       for sequence in sequences {
-        if let fetched { book.recordAsked(for: fetched, at: .seconds(sequence)) }
+        if let fetched {
+          // A faulty peer asks for every state, to have them all kept.
+          for held in 1..<sequence {
+            book.recordAsked(for: SequenceNumber(held), by: Seat(1), at: .seconds(sequence))
+          }
+          book.recordAsked(for: fetched, by: Seat(2), at: .seconds(sequence))
+        }
         let summary = network.summary(at: SequenceNumber(sequence))
         book.setFoundation(
           CheckpointRecord(summary: summary, nextMembers: nil), at: .seconds(sequence))

@@ -5,7 +5,6 @@ import WitanCrypto
 
 /// F67: attacks by former members on clients and replicas that were away. Each test names the
 /// changes to the core that turn it red.
-@Suite("Known faults: the trusting period")
 struct TrustFaults {
   let network: Network
   static let day: Micros = .seconds(86_400)

@@ -4,7 +4,6 @@ import WitanCrypto
 @testable import Witan
 
 /// F5, F20 and F23–F25: view changes. Each test names the changes to the core that turn it red.
-@Suite("Known faults: view changes")
 struct ViewChangeFaults {
   // Red if `Selection` begins at any checkpoint but the highest.
   @Test("F20: a new view begins at the highest checkpoint of all its view-changes")

@@ -5,7 +5,6 @@ import WitanCrypto
 
 /// F21, F22 and F26–F29: timers and views. Each test names the changes to the core that turn it
 /// red.
-@Suite("Known faults: views and time")
 struct ViewTimeFaults {
   // Red if `statusTimerFired` doesn't repeat the view-change.
   @Test("F21: lost view-changes and new-views are sent again", arguments: [2, 4, 6])

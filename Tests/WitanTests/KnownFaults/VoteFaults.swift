@@ -4,7 +4,6 @@ import WitanCrypto
 
 /// F1, F4–F7, F9, F10 and F16: counting votes. Each test names the changes to the core that turn it
 /// red.
-@Suite("Known faults: votes")
 struct VoteFaults {
   /// Only r3 is correct.
   var cluster: ManualCluster

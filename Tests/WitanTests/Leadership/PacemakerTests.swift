@@ -2,7 +2,7 @@ import Testing
 
 @testable import Witan
 
-@Suite("Time-outs") struct PacemakerTests {
+struct PacemakerTests {
   private var pacemaker = Pacemaker(parameters: Parameters())
   private var now: Micros = .seconds(1)
   private let members: Membership

@@ -3,7 +3,7 @@ import WitanCrypto
 
 @testable import Witan
 
-@Suite("Leaders' turns") struct TurnTests {
+struct TurnTests {
   @Test("Replicas follow a leader that leaves its view, but no other single member")
   func leaderLeaves() throws {
     var cluster = try ManualCluster()

@@ -4,7 +4,7 @@ import WitanCrypto
 @testable import Witan
 
 /// An invalid genesis is refused with the reason and the valid range.
-@Suite struct GenesisTests {
+struct GenesisTests {
   private let authority = SimulatedAuthority(seed: 1)
 
   private func member(_ id: UInt32, key: UInt64? = nil, power: VotingPower = 1) -> Member {

@@ -4,7 +4,7 @@ import WitanDraw
 
 @testable import Witan
 
-@Suite struct MembershipTests {
+struct MembershipTests {
   @Test("Seats follow the order of the identities")
   func seats() throws {
     let network = try Network()
@@ -116,7 +116,7 @@ import WitanDraw
   }
 }
 
-@Suite struct SeatSetTests {
+struct SeatSetTests {
   @Test("A seat set behaves like a set of numbers")
   func model() {
     var draw = Draw(seed: 5)

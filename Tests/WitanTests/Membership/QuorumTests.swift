@@ -4,7 +4,7 @@ import WitanCrypto
 @testable import Witan
 
 /// The quorum rule, checked with all subsets of members.
-@Suite struct QuorumTests {
+struct QuorumTests {
   /// All weights from 1 to 3 of up to seven members, in one order: the rule depends on the sum.
   private static let weightings: [[UInt64]] = (1...7).flatMap { count in
     var vectors: [[UInt64]] = [[]]

@@ -5,7 +5,6 @@ import WitanCrypto
 
 /// Claims of the PBFT papers, OSDI '99 and TOCS '02, and deliberate deviations from them. Tests in
 /// other suites cover further claims and name their sections.
-@Suite("The papers' claims")
 struct PaperClaimTests {
   // MARK: Clients and agreement
 

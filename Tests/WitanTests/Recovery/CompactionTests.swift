@@ -4,7 +4,7 @@ import WitanCrypto
 @testable import Witan
 
 /// Compaction doesn't change what a journal recovers to.
-@Suite struct CompactionTests {
+struct CompactionTests {
   // Red if reading a proposal drops other blocks for its place.
   @Test("Compaction keeps a locked block beside another proposal for its place")
   func lockedBlock() throws {

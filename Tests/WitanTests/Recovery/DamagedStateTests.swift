@@ -4,7 +4,6 @@ import WitanCrypto
 @testable import Witan
 
 /// Pages that are lost or overwritten on one replica's disk.
-@Suite("Damaged pages")
 struct DamagedStateTests {
   /// The page that is damaged.
   enum Part: CaseIterable {
@@ -122,6 +121,21 @@ struct DamagedStateTests {
     try cluster.store(13...16)
     #expect(cluster.haveExecuted(16) && cluster.isConsistent && !cluster.hasDiverged(3))
     #expect(cluster.sent(.checkpoint, by: 3).last?.statement.sequence == 16)
+  }
+
+  // Red if the wait for a chunk stays as long as the outage has made it.
+  @Test("A repair continues soon after a long outage, although one peer has only a root")
+  mutating func outage() throws {
+    cluster.damage(cluster.pages(of: 3), of: 3)
+    cluster.delivers = { $0.kind != .chunk }
+    try cluster.restart(3)
+    cluster.elapse(.seconds(30))
+    #expect(cluster[3].lacksState)
+    cluster.damage(
+      cluster.pages(of: 0).filter { $0 != cluster[0].stableCheckpoint?.summary.systemRoot }, of: 0)
+    cluster.delivers = { _ in true }
+    cluster.elapse(.seconds(5))
+    #expect(!cluster[3].lacksState)
   }
 
   // Red if lost pages cost the journal.

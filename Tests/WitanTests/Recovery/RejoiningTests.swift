@@ -4,7 +4,7 @@ import WitanCrypto
 
 @testable import Witan
 
-@Suite("Replicas that have lost their journal")
+/// Replicas that have lost their journal.
 struct RejoiningTests {
   /// Runs in which every replica has signed something of each kind.
   private static func runs() throws -> [ManualCluster] {

@@ -4,7 +4,7 @@ import WitanCrypto
 @testable import Witan
 
 /// Slow disks and damaged journals, on a correct network.
-@Suite("Slow disks") struct SlowDiskTests {
+struct SlowDiskTests {
   // Red if execution waits for a save, a vote doesn't, or unsaved checkpoints aren't limited.
   @Test("Execution continues while a checkpoint is saved, and stops at two unsaved ones")
   func executionDuringSaves() throws {
@@ -191,7 +191,7 @@ import WitanCrypto
   }
 }
 
-@Suite("Late answers") struct LateAnswerTests {
+struct LateAnswerTests {
   // Red if a request that is admitted late stays in the queue.
   @Test("A request that is admitted after its execution doesn't stay in the queue")
   func lateOffers() throws {

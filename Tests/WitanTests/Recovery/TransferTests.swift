@@ -19,7 +19,6 @@ extension ManualCluster {
 }
 
 /// Which pages a state transfer fetches.
-@Suite("Fetched pages")
 struct TransferTests {
   var cluster: ManualCluster
 

@@ -5,7 +5,7 @@ import WitanDraw
 @testable import Witan
 
 /// Requests run at most once, decided by the replicated state alone (F12, F13, F15).
-@Suite struct SessionTableTests {
+struct SessionTableTests {
   let network: Network
 
   init() throws { network = try Network() }

@@ -1,6 +1,6 @@
 import Testing
 
-@Suite struct TranscriptRunnerTests {
+struct TranscriptRunnerTests {
   private static func only(_ text: String) throws -> Transcript.Case {
     try #require(try Transcript(file: "x.txt", text: text).cases.first)
   }

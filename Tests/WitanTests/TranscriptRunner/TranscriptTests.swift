@@ -2,7 +2,7 @@ import Foundation
 import Testing
 
 /// Protocol exchanges as text files in `Transcripts`.
-@Suite struct TranscriptTests {
+struct TranscriptTests {
   @Test(.enabled(if: !TranscriptRun.isRecording), arguments: TranscriptRun.cases)
   func `replicas act as the transcript shows`(_ item: Transcript.Case) throws {
     if let difference = try TranscriptRun.difference(in: item) {

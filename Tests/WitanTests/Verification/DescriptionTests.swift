@@ -2,7 +2,6 @@ import Testing
 
 @testable import Witan
 
-@Suite("Descriptions of errors")
 struct DescriptionTests {
   private func expectDistinct(_ errors: [any CustomStringConvertible]) {
     let texts = Set(errors.map(\.description))

@@ -4,7 +4,7 @@ import WitanCrypto
 @testable import Witan
 
 /// Manifests, in which each epoch change is proved by the members before.
-@Suite struct ManifestTests {
+struct ManifestTests {
   let network: Network
   /// The members of epochs 0 to 3. Each replaces one member.
   let terms: [Membership]
@@ -16,10 +16,11 @@ import WitanCrypto
     terms = try (0..<4).map { epoch in
       try Membership((epoch..<epoch + 4).map { network.member(ReplicaID($0)) })
     }
-    changes = (0..<3).map { [terms] in
-      network.change(
-        from: Epoch(UInt64($0)), members: terms[$0], to: terms[$0 + 1],
-        at: SequenceNumber(64 * UInt64($0 + 1)))
+    changes = (0..<3).map { [terms] (index: Int) in
+      let epoch = UInt64(index)
+      return network.change(
+        from: Epoch(epoch), members: terms[index], to: terms[index + 1],
+        at: SequenceNumber(64 * epoch + 64))
     }
   }
 

@@ -5,7 +5,7 @@ import WitanCrypto
 
 /// New-views, and the proposals that follow from their view-changes (OSDI '99 §4.4, TOCS '02 §4.5;
 /// F16, F17, F30).
-@Suite struct NewViewVerificationTests {
+struct NewViewVerificationTests {
   let network: Network
   let blocks: [Block]
   /// View-changes to view 1, which r1 leads. r0 has locks on two blocks, and r2 on the first.

@@ -4,7 +4,7 @@ import WitanCrypto
 @testable import Witan
 
 /// View-changes share most of their signatures, and each signature is verified once.
-@Suite struct RepeatedSignaturesTests {
+struct RepeatedSignaturesTests {
   // Red if a member's signature is accepted in place of another one.
   @Test("A verified signature doesn't replace another one over the same statement")
   func certificates() throws {

@@ -4,7 +4,7 @@ import WitanCrypto
 @testable import Witan
 
 /// The verification of messages. View changes and manifests have their own suites.
-@Suite struct VerifierTests {
+struct VerifierTests {
   let network: Network
   let block: Block
 

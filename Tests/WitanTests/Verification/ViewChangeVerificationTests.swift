@@ -4,7 +4,7 @@ import WitanCrypto
 @testable import Witan
 
 /// View-changes: a certified checkpoint and proved locks without gaps (TOCS §4.5.1; F18, F31).
-@Suite struct ViewChangeVerificationTests {
+struct ViewChangeVerificationTests {
   let network: Network
   let blocks: [Block]
 

@@ -4,7 +4,6 @@ import WitanCrypto
 @testable import Witan
 
 /// The journal's records of how a view opened, which other replicas may request after a restart.
-@Suite("View openings in the journal")
 struct OpenedJournalTests {
   /// Only r3 is correct. It has entered view 1.
   let cluster: ManualCluster

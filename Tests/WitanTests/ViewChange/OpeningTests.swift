@@ -5,7 +5,6 @@ import WitanCrypto
 
 /// New-views wait until all view-changes that they name have arrived, or their leader's time is
 /// over.
-@Suite("View openings")
 struct OpeningTests {
   /// Only r3 is correct. r0 and r2 prepared block 1 in view 0, and r1 leads view 1.
   var cluster: ManualCluster

@@ -1,0 +1,101 @@
+import CLMDB
+import Glibc
+import WitanText
+
+/// An open LMDB file with pages. It is closed when the last reader is done with it.
+final class PageDatabase: PageStore, @unchecked Sendable {
+  // Unchecked: LMDB synchronises its readers and writers.
+
+  /// As long as LMDB's reference to a long value.
+  private static let placeholder = [UInt8](repeating: 0, count: 8)
+
+  private var handle: OpaquePointer?
+  private let path: String
+
+  /// Throws ``StateFault/storeLost`` if the file is damaged.
+  init(_ path: String, isReadOnly: Bool = false) throws {
+    self.path = path
+    var opened: OpaquePointer?
+    try check(witan_lmdb_open(path, isReadOnly, &opened), "open")
+    handle = opened
+    if !isReadOnly { try File.syncFolder(folder) }
+  }
+
+  deinit { mdb_env_close(handle) }
+
+  var folder: String { path.lastIndex(of: "/").map { String(path[...$0]) } ?? "." }
+
+  /// The bytes that are available on the file's disk.
+  var room: UInt {
+    var disk = statvfs()
+    return statvfs(folder, &disk) == 0 ? disk.f_bavail * disk.f_frsize : .max
+  }
+
+  /// The number of pages, the bytes that they take, and the bytes of the whole file.
+  var usage: witan_lmdb_usage { withExtendedLifetime(self) { witan_lmdb_measure(handle) } }
+
+  private var file: (descriptor: Int32, status: stat)? {
+    var (descriptor, status) = (Int32(-1), stat())
+    mdb_env_get_fd(handle, &descriptor)
+    return fstat(descriptor, &status) == 0 ? (descriptor, status) : nil
+  }
+
+  /// Frees the space of a file that can't be closed. Returns false unless it was deleted.
+  func releaseIfDeleted() -> Bool {
+    file.map { $0.status.st_nlink == 0 && ftruncate($0.descriptor, 0) == 0 } ?? false
+  }
+
+  /// Whether the file was deleted or replaced: a restart wouldn't find what is written to it.
+  func isGone(from path: String) -> Bool {
+    var named = stat()
+    // The folder may have been renamed, with the file in it.
+    return (stat(path, &named) != 0 || file?.status.st_ino != named.st_ino)
+      && access(folder, F_OK) == 0
+  }
+
+  /// LMDB's own errors are negative. All but a full map mean that the file is damaged.
+  private func check(_ code: Int32, _ step: String) throws {
+    guard code != 0 else { return }
+    // Without space, LMDB crashes on a new lock file, and reports a partial write as an I/O error.
+    if room < 1 << 20, code == EIO || handle == nil { throw File.failure(step, path, ENOSPC) }
+    if code > 0 || code == MDB_MAP_FULL { throw File.failure(step, path, code > 0 ? code : EFBIG) }
+    // LMDB may have stopped in the middle of a change, and can't even close the file then.
+    if handle != nil { _ = Unmanaged.passRetained(self) }
+    throw StateFault.storeLost
+  }
+
+  func page(_ digest: Digest) -> Page? {
+    var (value, size): (UnsafeMutableRawPointer?, Int) = (nil, 0)
+    defer { withExtendedLifetime(self) { free(value) } }
+    let code = digest.withBytes {
+      witan_lmdb_get(handle, $0.baseAddress, Page.byteLimit, &value, &size)
+    }
+    return code == 0 ? Page([UInt8](UnsafeRawBufferPointer(start: value, count: size))) : nil
+  }
+
+  func digests(after digest: Digest, limit: Int) -> [Digest] {
+    defer { withExtendedLifetime(self) {} }
+    return [Digest](unsafeUninitializedCapacity: limit) { digests, count in
+      count = limit
+      _ = digest.withBytes { witan_lmdb_keys(handle, $0.baseAddress, digests.baseAddress, &count) }
+    }
+  }
+
+  func write(_ pages: [Page], deleting deleted: [Digest]) throws {
+    var transaction: OpaquePointer?
+    func set(_ digest: Digest, to bytes: [UInt8]?, replacing: Bool = true) throws {
+      let code = digest.withBytes {
+        witan_lmdb_set(transaction, $0.baseAddress, bytes, bytes?.count ?? 0, replacing)
+      }
+      try check(code, "write")
+    }
+    try check(witan_lmdb_begin(handle, &transaction), "write")
+    for digest in deleted { try set(digest, to: nil) }
+    // Pages are collected in the same order, so that free space comes in runs.
+    let pages = pages.sorted { $0.digest < $1.digest }
+    // With placeholders first, LMDB's short-lived index pages don't interrupt those runs.
+    for page in pages { try set(page.digest, to: Self.placeholder, replacing: false) }
+    for page in pages { try set(page.digest, to: page.bytes) }
+    try check(witan_lmdb_commit(transaction), "write")
+  }
+}
