@@ -125,7 +125,7 @@ extension ProcessTests {
       }
     }
 
-    @Test("A node that missed many blocks, and a new one, catch up while the others work")
+    @Test("A node that missed many blocks, and a new one, catch up while the others work", .sweep)
     func catchingUp() async throws {
       let cluster = try ProcessCluster(4, epochLength: 64)
       func executed(by id: ReplicaID) async throws -> UInt64 {
@@ -149,7 +149,7 @@ extension ProcessTests {
       }
     }
 
-    @Test("Steps of a node's clock stop nothing")
+    @Test("Steps of a node's clock stop nothing", .sweep)
     func clockSteps() async throws {
       let cluster = try ProcessCluster(4)
       let (library, file) = ("\(cluster.folder.path)/clock.so", "\(cluster.folder.path)/offset")

@@ -91,6 +91,7 @@ struct StateWorkerTests {
     peer.store.write(garbage, deleting: [])
     var root = try change(first, 0..<100, to: 9)
     let kept = root
+    peer = StateWorker(peer.store)
     for round in 0..<12 {
       root = try change(
         root, [200 + round % 3 * 150], to: UInt8(round / 3 % 2), keeping: [kept, root])
@@ -98,6 +99,23 @@ struct StateWorkerTests {
     }
     #expect(isWhole(kept, in: peer) && !isWhole(first, in: peer))
     #expect(peer.store.pages.count <= size + 12)
+  }
+
+  @Test mutating func `a page stays if it is written again just when it is collected`() throws {
+    let second = try change(first, [0], to: 2, keeping: [])
+    #expect(try change(second, [0], to: 1, keeping: []) == first)
+    #expect(isWhole(first, in: peer))
+  }
+
+  @Test mutating func `an overwritten leaf is joined with a neighbour that shrinks`() throws {
+    let (old, new) = (Bytes(repeating: 1, count: 1_000), Bytes(repeating: 2, count: 1_000))
+    var model: [Bytes: Bytes] = [
+      [0, 0]: old, [0, 1]: old, [0, 2]: old, [1, 0]: old, [1, 1]: old,
+    ]
+    var map = try StateMap(root: peer.save(StateMap(model)), in: peer.pages)
+    try map.apply([.init([0, 0], new), .init([1, 1], nil)])
+    (model[[0, 0]], model[[1, 1]]) = (new, nil)
+    #expect(try peer.save(map) == StateMap(model).root)
   }
 
   @Test mutating func `damage is found in a leaf that is never used`() throws {

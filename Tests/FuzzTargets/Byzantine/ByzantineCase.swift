@@ -25,7 +25,8 @@ struct ByzantineCase: DrawnCase {
     scenario.blocks = draw.integer(in: 2...6)
     scenario.claims = min(scenario.claims, 2)
     scenario.entries = min(scenario.entries, 300)
-    scenario.signatures = .simulated
+    // Real signatures, and load for many turns, are left to campaigns.
+    (scenario.signatures, scenario.sustain) = (.simulated, 0)
     self.scenario = scenario
   }
 

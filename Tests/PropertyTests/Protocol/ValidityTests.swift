@@ -19,7 +19,8 @@ struct ValidityTests {
   func `P28 with up to half of the members malicious no invalid verification is accepted`() {
     property { draw in
       var scenario = try draw("scenario", .falseVoters(weighing: 0.34...0.51))
-      scenario.limit = .seconds(1)
+      // The first view and the beginning of the second. Without a quorum, only probes follow.
+      (scenario.viewTimeout, scenario.limit) = (.milliseconds(200), .milliseconds(350))
       let result = try ScenarioResult(scenario)
       draw.cover(
         atLeast: 0.2, "an attacker voted for what others found invalid",

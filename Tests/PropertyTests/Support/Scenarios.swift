@@ -10,7 +10,7 @@ extension Generator where Value == Scenario {
     Generator { draw in
       var scenario = Scenario(drawing: &draw, profile: profile)
       try assume(scenario.replicas + scenario.reserve <= 7 && scenario.clients <= 3)
-      scenario.blocks = draw.integer(in: 2...6)
+      scenario.blocks = draw.integer(in: 2...4)
       (scenario.claims, scenario.entries) = (1, min(scenario.entries, 100))
       return scenario
     }

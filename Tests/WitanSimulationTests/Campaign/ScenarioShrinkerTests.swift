@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import Witan
 import WitanDraw
@@ -72,7 +73,7 @@ struct ScenarioShrinkerTests {
     #expect(shrinker.best.faults.count < 4)
   }
 
-  @Test func `a fork beyond the fault bound shrinks to a few statements`() throws {
+  @Test(.sweep) func `a fork beyond the fault bound shrinks to a few statements`() throws {
     var draw = Draw(seed: 8)
     let scenario = Scenario(drawing: &draw, profile: .canary)
     let trial = try Trial(of: scenario)

@@ -62,7 +62,7 @@ struct GossipClusterTests {
     #expect(run.decided > 0)
   }
 
-  @Test func `replicas that can't be dialled use relays`() throws {
+  @Test(.sweep) func `replicas that can't be dialled use relays`() throws {
     var configuration = configuration(10, seed: 5) {
       $0.nat = 0.5
       $0.symmetric = 1

@@ -86,7 +86,7 @@ struct LedgerClusterTests {
     #expect(roots.count <= 2, "only the last block may be under way")
   }
 
-  @Test func `voting power follows stake from the next epoch on`() throws {
+  @Test(.sweep) func `voting power follows stake from the next epoch on`() throws {
     let run = try run(100) {
       $0.epoch = 16
       $0.replicas = 5

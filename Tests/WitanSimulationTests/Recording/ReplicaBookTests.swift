@@ -143,7 +143,8 @@ struct ReplicaBookTests {
     #expect((0..<4).allSatisfy { book[NodeID($0)]?.part == 0 && book[NodeID($0)]?.parts == 1 })
   }
 
-  @Test func `a cluster's record matches a recorder's, and neither affects the simulation`() throws
+  @Test(.sweep) func `a cluster's record matches a recorder's, and neither affects the simulation`()
+    throws
   {
     let scenario = Self.scenario(3)
     var watched = try Run(scenario)

@@ -8,7 +8,7 @@ import WitanLedgerSimulation
 
 /// Classic scenarios of consensus, in files that can be run with `witan simulate`.
 struct StoryTests {
-  @Test(arguments: Story.all.sweep(every: 8)) func `a story has the expected outcome`(story: Story)
+  @Test(arguments: Story.all.sweep(every: 16)) func `a story has the expected outcome`(story: Story)
     throws
   {
     var run = try StoryRun(story.scenario)

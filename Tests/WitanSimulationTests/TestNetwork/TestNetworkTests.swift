@@ -1,3 +1,4 @@
+import Sweeps
 import Testing
 import Witan
 import WitanDraw
@@ -120,7 +121,7 @@ struct TestNetworkTests {
     }
   }
 
-  @Test func `E-N2 forged peer records don't spread`() throws {
+  @Test(.sweep) func `E-N2 forged peer records don't spread`() throws {
     var configuration = TestNetwork.Configuration(nodes: 16, byzantine: 5, seed: 2)
     configuration.adversaries = ["false-neighbour"]
     let network = try TestNetwork(configuration)
@@ -182,7 +183,7 @@ struct TestNetworkTests {
     }
   }
 
-  @Test func `E-N2 a node that lost its neighbours finds others`() throws {
+  @Test(.sweep) func `E-N2 a node that lost its neighbours finds others`() throws {
     let network = try Self.started(30)
     network.run(for: .seconds(10))
     for node in network.dropFirst(6) { node.stop() }

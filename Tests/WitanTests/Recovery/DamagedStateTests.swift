@@ -78,6 +78,24 @@ struct DamagedStateTests {
     #expect(cluster.hasReportedDamage(3) && cluster.haveExecuted(6) && cluster.isConsistent)
   }
 
+  // Red if the result of a job counts for a checkpoint of the state that has replaced its own.
+  @Test("A save that began before the state was replaced is ignored")
+  mutating func outdatedSave() throws {
+    cluster = try ManualCluster()
+    cluster.delivers = { $0.kind != .checkpoint }
+    try cluster.store(1...4)
+    cluster.nodes[3].worksSlowly = true
+    try cluster.store(5...8)
+    cluster.damage([ManualCluster.page(of: 2)], of: 3)
+    _ = try cluster.ask(cluster.query([2], mode: .fast), at: 3)
+    #expect(cluster.hasReportedDamage(3))
+    // The save of 8 succeeds when the replica waits for that of 4 again.
+    let page = Page([0xFF] + ManualCluster.longValue(2))
+    cluster.damage([ManualCluster.page(of: 2)], of: 3, with: page)
+    for _ in 0..<2 { cluster.finishJob(at: 3) }
+    #expect(cluster[3].checkpoints.image(at: 4) == cluster[0].checkpoints.image(at: 4))
+  }
+
   // Red if a failed read counts as an absent key.
   @Test(
     "A query that needs a damaged page is refused", arguments: [Part.value, .application],
