@@ -158,7 +158,7 @@ class Pages(unittest.TestCase):
         page.get_by_role("slider", name="Time").fill("180000")
         expect(self.tile("parts of the network")).not_to_have_text("1")
         page.get_by_role("tab", name="A validator's view").press("ArrowRight")
-        expect(self.rows("Slashable validators")).to_have_count(len(witan("inactivity", file)["validators"]))
+        expect(self.rows("Slashable validators")).to_have_count(len(witan("events", "inactivity", file)["validators"]))
         self.tab("Events")
         self.button("Later").click()
         expect(page.get_by_role("heading", name="Events 101 to 200")).to_be_visible()

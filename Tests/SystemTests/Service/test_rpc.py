@@ -70,7 +70,7 @@ class Ledger(unittest.TestCase):
         proof = self.node.call("ledger_getAccount", self.transaction["client"])["proof"]
         file.write_bytes(bytes.fromhex(proof["proof"][2:]))
         witan("ledger", "verify", file, "--root", proof["root"][2:])
-        witan("ledger", "verify", file, "--root", "0" * 64, code=1)
+        witan("ledger", "verify", file, "--root", "1" * 64, code=1)
 
     def test_validators_are_paid(self):
         paid = [validator for validator in self.node.call("ledger_getRewards")["validators"] if float(validator["earned"]) > 0]
@@ -182,7 +182,7 @@ class Slashing(unittest.TestCase):
         file = folder(self.addCleanup) / "run.sqlite"
         witan("rollup", "--validators", 16, "--offline-sequencers", 2, "--epochs", 4, "--events", file)
         answer = Server(self.addCleanup, "dashboard", "--events", file).call("node_getSlashable")
-        self.assertEqual(answer, witan("inactivity", file))
+        self.assertEqual(answer, witan("events", "inactivity", file))
         self.assertGreaterEqual(len(answer["validators"]), 2)
 
 
