@@ -37,7 +37,7 @@ private struct PlainStorage: Storage {
     .dropLast().map { Array(Data(base64Encoded: $0) ?? Data()) }
   }
 
-  func replaceJournal(with records: [[UInt8]]) throws -> Int {
+  func replaceJournal(with records: some Sequence<[UInt8]> & Sendable) throws -> Int {
     let bytes = Array(records.map { Data($0).base64EncodedString() + "," }.joined().utf8)
     try write(bytes, to: "journal")
     return bytes.count

@@ -99,6 +99,7 @@ package struct Engine: Sendable {
         reaching: replica.progress, archivingUntil: now.timeOfDay + auditPeriod)
     {
       if case .write = write { writeBegan = now.uptime }
+      if case .rewrite = write { replica.pacemaker.rewrite = (now.uptime, nil) }
       return .act(write)
     }
     if inbox != nil, let check = nextCheck() { return check }
@@ -170,6 +171,7 @@ package struct Engine: Sendable {
     case .written(let size):
       gate.recordWritten(journalSize: size)
       if let began = writeBegan.take() { replica.pacemaker.addSync(now.uptime - began) }
+      if replica.pacemaker.rewrite.ended == nil { feed(.rewritten) }
     case .archived: gate.recordArchived()
     case .worked(let done): finishJob(done)
     case .read(let request):

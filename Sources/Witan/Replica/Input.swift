@@ -25,6 +25,8 @@ enum Input: Sendable {
   case damaged
   /// The state is that of the genesis again.
   case rewound
+  /// A rewrite of the journal has ended.
+  case rewritten
 }
 
 /// The purpose of a timer. There is at most one timer for each.

@@ -59,6 +59,7 @@ extension Replica {
     certified(
       CheckpointCertificate(
         summary: image.summary, epoch: current.epoch, signatures: signatures), into: &effects)
+    considerEndingTurn(into: &effects)
   }
 
   // MARK: Certificates

@@ -48,6 +48,7 @@ extension Replica {
     case .installed(let sequence, let succeeded):
       rejection = installed(sequence, succeeded: succeeded, into: &effects)
     case .damaged: distrustState(into: &effects)
+    case .rewritten: pacemaker.rewrite.ended = self.now
     case .rewound:
       transfer.end()
       checkpoints.forgetImages()

@@ -147,7 +147,8 @@ enum NodeCommand {
     FreedMemory.keep()
     let trimming = Task {
       while true {
-        try await Task.sleep(for: .seconds(10))
+        // Allocations wait meanwhile, so members that started together shouldn't do it together.
+        try await Task.sleep(for: .milliseconds(Int.random(in: 6_000...10_000)))
         FreedMemory.giveBack()
       }
     }

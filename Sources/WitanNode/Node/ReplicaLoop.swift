@@ -1,19 +1,11 @@
-import Synchronization
 import WitanText
 
 /// Runs a host on the calling thread. This thread never waits for the disk, the network or many
 /// signature checks.
 final class ReplicaLoop<Application: Replicated> {
-  /// Used by one job at a time.
-  private final class SharedWorker: Sendable {
-    let value: Mutex<StateWorker<PatientStorage>>
-
-    init(_ worker: StateWorker<PatientStorage>) { value = Mutex(worker) }
-  }
-
   private var host: Host<Application>
   private let storage: PatientStorage
-  private let worker: SharedWorker
+  private let worker: StaggeredWorker
   private let log: LogHandler
   private let transport: any Transport
   private let mailbox: Mailbox
@@ -56,7 +48,7 @@ final class ReplicaLoop<Application: Replicated> {
     mailbox: Mailbox, published: PublishedState, inspections: Inspections<Application>
   ) throws(Diagnostic) {
     self.host = host
-    (storage, self.worker, log) = (worker.store, SharedWorker(worker), configuration.log)
+    (storage, self.worker, log) = (worker.store, StaggeredWorker(worker), configuration.log)
     (self.transport, self.mailbox, self.published) = (transport, mailbox, published)
     owner = JournalOwner(genesis: configuration.genesis.digest, replica: host.replica.id).record
     (self.inspections, observer) = (inspections, configuration.observer)
@@ -248,16 +240,16 @@ final class ReplicaLoop<Application: Replicated> {
       write { .written(journalSize: try storage.append(records.map(\.encoded))) }
     case .write(let records), .rewrite(let records):
       isJournalStale = false
-      write { [owner] in
-        .written(journalSize: try storage.replaceJournal(with: [owner] + records.map(\.encoded)))
-      }
+      let journal = EncodedJournal(owner: owner, records: records[...])
+      write { .written(journalSize: try storage.replaceJournal(with: journal)) }
     case .archive(let records, let end):
       write {
         try storage.archive(records.map(\.encoded), until: end)
         return .archived
       }
     case .work(let job):
-      submit(to: states) { [worker] in try .worked(worker.value.withLock { try $0.perform(job) }) }
+      let seat = host.replica.currentMembers.seat(of: host.replica.id)
+      submit(to: states) { [worker] in try .worked(worker.perform(job, at: seat)) }
     case .read(let request): submit(to: readers) { request.read() }
     case .send(let message, let replica): send(message, to: replica)
     case .reply(let reply):
@@ -326,6 +318,14 @@ final class ReplicaLoop<Application: Replicated> {
     if let (level, text) = report.logMessage { log(level, text) }
     if published.reports.isHeard { published.reports.send(report) }
   }
+}
+
+/// Encodes each record when it is written.
+private struct EncodedJournal: Sequence, IteratorProtocol, Sendable {
+  var owner: [UInt8]?
+  var records: ArraySlice<Journal.Record>
+
+  mutating func next() -> [UInt8]? { owner.take() ?? records.popFirst()?.encoded }
 }
 
 extension Message {

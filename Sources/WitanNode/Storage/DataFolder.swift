@@ -90,7 +90,7 @@ public final class DataFolder: Storage {
     return try size ?? replaceJournal(with: records)
   }
 
-  public func replaceJournal(with records: [[UInt8]]) throws -> Int {
+  public func replaceJournal(with records: some Sequence<[UInt8]> & Sendable) throws -> Int {
     try state.withLock { state in
       let (old, memory) = (state.journal?.chain, state.memory)
       var journal: RecordFile?
@@ -100,6 +100,7 @@ public final class DataFolder: Storage {
         memory?.remember([old, new.chain].compactMap(\.self))
         journal = new
       }
+      state.journal?.closeInBackground()
       state.journal = journal
       memory?.remember([journal?.chain].compactMap(\.self))
       return journal?.size ?? 0

@@ -4,7 +4,7 @@ import WitanText
 /// An open file. Errors name its path.
 final class File {
   private(set) var path: String
-  let descriptor: Int32
+  private(set) var descriptor: Int32
 
   init(_ path: String, _ flags: Int32) throws {
     self.path = path
@@ -12,7 +12,14 @@ final class File {
     guard descriptor >= 0 else { throw Self.failure("open", path) }
   }
 
-  deinit { close(descriptor) }
+  deinit { if descriptor >= 0 { close(descriptor) } }
+
+  /// Closing a deleted file frees its space, which can take longer than a view time-out.
+  func closeInBackground() {
+    guard let thread = try? SystemThread({ [descriptor] in close(descriptor) }) else { return }
+    thread.detach()
+    descriptor = -1
+  }
 
   /// The error of the last system call.
   static func failure(_ step: String, _ path: String, _ code: Int32 = errno) -> any Error {

@@ -31,7 +31,7 @@ final class RecordFile {
   private var reserved = 0
 
   /// Starts an empty file with these records.
-  init(_ file: File, with records: [[UInt8]]) throws {
+  init(_ file: File, with records: some Sequence<[UInt8]> & Sendable) throws {
     self.file = file
     // The header exists twice: a single flipped bit doesn't hide what the file is.
     let header = Self.signature + [UInt8](repeating: 0, count: Self.content - Self.signature.count)
@@ -39,7 +39,16 @@ final class RecordFile {
     try reserve(sectors.count)
     try file.write(sectors, at: 0)
     size = sectors.count
-    try write(records)
+    var (batch, bytes): ([[UInt8]], Int) = ([], 0)
+    for record in records {
+      if bytes >= 8 * Self.step {
+        try write(batch)
+        (batch, bytes) = ([], 0)
+      }
+      batch.append(record)
+      bytes += record.count
+    }
+    try write(batch)
   }
 
   /// Opens a file, and passes its records to `take`, with the chain after their batch.
@@ -87,6 +96,8 @@ final class RecordFile {
     return damage
   }
 
+  func closeInBackground() { file.closeInBackground() }
+
   // MARK: Writing
 
   /// Appends records, and syncs them.
@@ -95,7 +106,7 @@ final class RecordFile {
     try file.sync()
   }
 
-  /// Writes one batch. It may have all blocks of a window, and is therefore never copied as a whole.
+  /// Writes one batch. It may have many blocks, and is therefore never copied as a whole.
   private func write(_ records: [[UInt8]]) throws {
     let length = records.reduce(0) { $0 + 4 + $1.count }
     let count = (8 + length + Self.content - 1) / Self.content

@@ -15,8 +15,9 @@ public protocol Storage: PageStore {
   func close()
   /// Appends records to the journal. Returns its size in bytes.
   func append(_ records: [[UInt8]]) throws -> Int
-  /// Replaces the journal atomically. Returns its size in bytes.
-  func replaceJournal(with records: [[UInt8]]) throws -> Int
+  /// Replaces the journal atomically. Returns its size in bytes. The records may have all blocks of
+  /// a window, and are encoded one by one.
+  func replaceJournal(with records: some Sequence<[UInt8]> & Sendable) throws -> Int
   /// Appends records to the archive, which keeps them until this time of day.
   func archive(_ records: [[UInt8]], until end: Micros) throws
 }

@@ -91,7 +91,7 @@ extension ScenarioDraft {
     }
   }
 
-  /// A large state that a replica has to fetch, and crashes and damage while it does.
+  /// A large state that a replica has to fetch, and outages, crashes and damage while it does.
   mutating func drawState(_ draw: inout Draw) {
     // Damage needs no tolerance of faults, but some correct member must have the state.
     let spare = unreliable.isEmpty && scenario.replicas >= 4 && scenario.weights.isEmpty
@@ -105,6 +105,13 @@ extension ScenarioDraft {
       scenario.faults.append(Fault(.crash([victim]), from: begins, until: time))
       let slow = Fault.Effect.slowDisk([victim], .milliseconds(draw.integer(in: 10...100)))
       scenario.faults.append(Fault(slow, from: time, until: time + .seconds(2)))
+      if draw.chance(0.1) {
+        // An outage for which every back-off grows to its limit.
+        let alone = (0..<scenario.machines).map { NodeSet([$0]) }
+        let begins = end(of: time, &draw)
+        time = begins + .seconds(draw.integer(in: 30...300))
+        scenario.faults.append(Fault(.partition(alone), from: begins, until: time))
+      }
       for _ in 0..<draw.integer(in: 0...2) {
         let begins = end(of: time, &draw)
         time = end(of: begins, &draw)

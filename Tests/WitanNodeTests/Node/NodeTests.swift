@@ -386,7 +386,7 @@ private final class FaultyStorage: Storage {
     return try disk.append(records)
   }
 
-  func replaceJournal(with records: [[UInt8]]) throws -> Int {
+  func replaceJournal(with records: some Sequence<[UInt8]> & Sendable) throws -> Int {
     try check()
     return try disk.replaceJournal(with: records)
   }

@@ -43,6 +43,21 @@ struct RecordFileTests {
     }
   }
 
+  @Test("A new file with many blocks is written in several batches")
+  func largeStart() throws {
+    var draw = Draw(seed: 1)
+    let path = try Sample(&draw).path
+    defer { unlink(path) }
+    let records = (UInt8(1)...4).map { Array(repeating: $0, count: 3 << 20) }
+    let written = try RecordFile(File(path, O_RDWR | O_TRUNC), with: records)
+    var batches: [[Digest]] = []
+    let read = try RecordFile(reading: File(path, O_RDWR)) { batch, _ in
+      batches.append(batch.map { SHA256.hash($0) })
+    }
+    #expect(batches.count == 2 && read.chain == written.chain)
+    #expect(Array(batches.joined()) == records.map { SHA256.hash($0) })
+  }
+
   @Test("Records are read as they were appended, before and after a restart")
   func appended() throws {
     var draw = Draw(seed: 1)

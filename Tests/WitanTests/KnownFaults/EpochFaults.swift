@@ -38,7 +38,18 @@ struct EpochFaults {
     #expect(cluster.correct.map { cluster[$0].executed } == [8, 8, 8, 8])
   }
 
-  // Red if a decision's epoch isn't compared with the current epoch.
+  @Test("F35: the members of an ended epoch decide no further block")
+  func f35BlocksOfTheLastEpoch() throws {
+    var cluster = try ManualCluster { $0.epochLength = 4 }
+    try cluster.reconfigure(to: cluster.reweighted([2, 2, 2, 2]))
+    let late = cluster.decision(cluster.block(5, after: cluster[3].lastBlock, [cluster.request(5)]))
+    // It may have been verified on another thread before the epoch ended.
+    let verifier = try cluster.host(3, cluster.nodes[3].signer).verifier
+    let message = Message.decision(cluster.seal(.decision, late, by: 0))
+    cluster.handle(.message(try verifier.verify(message)), at: 3)
+    #expect(cluster[3].epoch == 1 && cluster[3].executed == 4)
+  }
+
   @Test("F35: blocks of the next epoch aren't executed before it begins")
   func f35BlocksOfTheNextEpoch() throws {
     var cluster = try ManualCluster { $0.epochLength = 4 }
@@ -110,6 +121,22 @@ struct EpochFaults {
     try cluster.submit(cluster.request(7), to: [0, 1, 2, 4])
     cluster.elapse { $0.haveExecuted(7, [0, 1, 2, 4]) }
     #expect(cluster.haveExecuted(7, [0, 1, 2, 4]))
+  }
+
+  @Test("F35: a newcomer with several keys asks for pages with the one that the members know")
+  func f35KeyOfNewcomer() throws {
+    var cluster = try ManualCluster(observers: 1) { $0.epochLength = 4 }
+    cluster.crash(4)
+    try cluster.reconfigure(to: cluster.reweighted([1, 1, 1, 1, 1]), until: 40, at: [0, 1, 2, 3])
+    try cluster.restart(4)
+    cluster.nodes[4].host.add(cluster.authority.signer(99))
+    cluster.delivers = { $0.kind != .chunk }
+    cluster.elapse(.seconds(10))
+    let queries = cluster.nodes[4].sent.filter {
+      if case .fetchState(let query) = $0 { !query.body.pages.isEmpty } else { false }
+    }
+    #expect(queries.count > 4)
+    for query in queries { _ = try cluster[0].verifier.verify(query, from: 4) }
   }
 
   // Red if requests from forgotten epochs are refused, a partial manifest can't be verified, or a

@@ -30,6 +30,20 @@ struct TurnTests {
     #expect(cluster.haveExecuted(50))
   }
 
+  @Test(
+    "A turn ends at a checkpoint in its last eighth, so that no block is voted on again",
+    arguments: [(130, 60), (390, 20), (560, nil)] as [(UInt64, SequenceNumber?)])
+  func endsAtCheckpoint(pause: UInt64, last: SequenceNumber?) throws {
+    var cluster = try ManualCluster()
+    for number in UInt64(1)...70 where cluster[1].view == 0 {
+      try cluster.submit(cluster.request(number))
+      cluster.elapse(.milliseconds(pause))
+    }
+    let newView = try #require(cluster[1].openedBy?.newView)
+    #expect((newView.body.proposals.isEmpty ? newView.statement.sequence : nil) == last)
+    #expect(cluster.suspicions.isEmpty)
+  }
+
   @Test("A turn doesn't pass while there is no work")
   func quietNetwork() throws {
     var cluster = try ManualCluster()

@@ -109,6 +109,29 @@ struct SlowDiskTests {
     #expect(order.first == "rewrite" && order.contains("vote"), "\(order)")
   }
 
+  @Test("The time of a journal's rewrite doesn't count against the leader")
+  func slowRewrite() throws {
+    var cluster = try ManualCluster(faulty: [0])
+    cluster.send(cluster.propose(cluster.blocks(1...1)[0], by: 0), to: 3)
+    var host = try cluster.host(3, cluster.nodes[3].signer, journal: cluster.nodes[3].records)
+    func view(after event: HostEvent, milliseconds: UInt64 = 0) -> View {
+      cluster.now = cluster.now + .milliseconds(milliseconds)
+      host.handle(event, at: cluster.moment)
+      while let action = host.next() {
+        if case .archive = action { host.handle(.archived, at: cluster.moment) }
+        if case .ask(let question) = action, let response = host.respond(to: question) {
+          host.handle(.response(response), at: cluster.moment)
+        }
+      }
+      return host.replica.view
+    }
+    #expect(view(after: .alarm) == 0)
+    #expect(view(after: .alarm, milliseconds: 3_000) == 0)
+    #expect(view(after: .written(journalSize: 1)) == 0)
+    #expect(view(after: .alarm, milliseconds: 1_900) == 0)
+    #expect(view(after: .alarm, milliseconds: 3_000) == 1)
+  }
+
   // Red if a rewritten journal omits records that aren't archived yet.
   @Test("Records for audits stay in the journal until they are archived")
   func archive() throws {
