@@ -17,7 +17,16 @@ static _Thread_local sigjmp_buf *volatile escape;
 static struct sigaction previous[NSIG];
 
 static void on_signal(int number, siginfo_t *info, void *context) {
-  if (escape) siglongjmp(*escape, 1);
+  if (escape) {
+    // Another handler may have passed the signal on, and never returns to unblock it.
+    pthread_sigmask(SIG_SETMASK, &((ucontext_t *)context)->uc_sigmask, NULL);
+    siglongjmp(*escape, 1);
+  }
+  // The previous handler may keep the process alive, so this one must stay installed.
+  if ((previous[number].sa_flags & (SA_SIGINFO | SA_RESETHAND)) == SA_SIGINFO && previous[number].sa_sigaction) {
+    previous[number].sa_sigaction(number, info, context);
+    return;
+  }
   sigaction(number, &previous[number], NULL);
   // A fault happens again by itself.
   if (info->si_code <= 0) raise(number);
@@ -28,7 +37,7 @@ static void on_assertion(MDB_env *env, const char *text) {
 }
 
 static void catch_signals(void) {
-  struct sigaction action = {.sa_sigaction = on_signal, .sa_flags = SA_SIGINFO | SA_NODEFER | SA_ONSTACK};
+  struct sigaction action = {.sa_sigaction = on_signal, .sa_flags = SA_SIGINFO | SA_ONSTACK};
   sigaction(SIGSEGV, &action, &previous[SIGSEGV]);
   sigaction(SIGBUS, &action, &previous[SIGBUS]);
   sigaction(SIGFPE, &action, &previous[SIGFPE]);

@@ -37,10 +37,12 @@ public final class PageFile: PageStore {
     throws
   {
     // The file may be a link to another disk.
-    let target = realpath(path, nil)
     var status = stat()
-    defer { free(target) }
     let isLink = lstat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFLNK
+    // A link can be resolved only if its target exists.
+    if isLink, !isReadOnly { _ = try? File(path, O_RDWR | O_CREAT) }
+    let target = realpath(path, nil)
+    defer { free(target) }
     let path = target.flatMap { isLink ? String(cString: $0) : nil } ?? path
     (self.path, compactionDelay) = (path, delay)
     guard !isReadOnly else {

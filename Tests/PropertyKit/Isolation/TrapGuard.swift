@@ -30,11 +30,7 @@ enum TrapGuard {
     for signal in signals {
       var action = sigaction()
       action.sa_flags = SA_SIGINFO | Int32(bitPattern: UInt32(SA_ONSTACK))
-      #if canImport(Darwin)
-        action.__sigaction_u.__sa_sigaction = { signal, _, _ in TrapGuard.caught(signal) }
-      #else
-        action.__sigaction_handler.sa_sigaction = { signal, _, _ in TrapGuard.caught(signal) }
-      #endif
+      action.handler = { TrapGuard.caught($0, $1, $2) }
       sigaction(signal, &action, previous + Int(signal))
     }
     return true
@@ -53,9 +49,16 @@ enum TrapGuard {
   }
 
   /// The signal handler. It must not take locks or allocate memory.
-  private static func caught(_ signal: Int32) {
+  private static func caught(
+    _ signal: Int32, _ info: UnsafeMutablePointer<siginfo_t>?, _ context: UnsafeMutableRawPointer?
+  ) {
     guard let mark = pthread_getspecific(key)?.assumingMemoryBound(to: Mark.self) else {
-      // Not a protected thread: restore the previous handler, and trap again on return.
+      // Not a protected thread. The previous handler may recover, so this one stays installed.
+      if previous[Int(signal)].sa_flags & SA_SIGINFO != 0, let other = previous[Int(signal)].handler
+      {
+        return other(signal, info, context)
+      }
+      // The thread traps again on return.
       sigaction(signal, previous + Int(signal), nil)
       return
     }
@@ -65,4 +68,23 @@ enum TrapGuard {
     _ = write(mark.pointee.wake, &byte, 1)
     while true { pause() }
   }
+}
+
+extension sigaction {
+  fileprivate typealias Handler =
+    @convention(c) (
+      Int32, UnsafeMutablePointer<siginfo_t>?, UnsafeMutableRawPointer?
+    ) -> Void
+
+  #if canImport(Darwin)
+    fileprivate var handler: Handler? {
+      get { __sigaction_u.__sa_sigaction }
+      set { __sigaction_u.__sa_sigaction = newValue }
+    }
+  #else
+    fileprivate var handler: Handler? {
+      get { __sigaction_handler.sa_sigaction }
+      set { __sigaction_handler.sa_sigaction = newValue }
+    }
+  #endif
 }

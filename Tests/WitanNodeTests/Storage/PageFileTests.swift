@@ -1,4 +1,5 @@
 import Glibc
+import Sweeps
 import Testing
 import WitanDraw
 import WitanText
@@ -14,17 +15,35 @@ struct PageFileTests {
     #expect(outcomes.count(where: \.isLost) > 24 && outcomes.count(where: \.isReplaced) > 8)
   }
 
-  @Test("A file that is deleted while it is open is restored")
-  func deleted() throws {
+  @Test("Damage is still caught after the program has handled a fault of its own", .sweep)
+  func foreignFault() async {
+    await #expect(processExitsWith: .success) {
+      var action = sigaction()
+      action.sa_flags = SA_SIGINFO
+      // A fault has a positive code, unlike a raised signal.
+      action.__sigaction_handler.sa_sigaction = { _, info, _ in
+        if info?.pointee.si_code ?? 0 > 0 { _exit(1) }
+      }
+      for signal in [SIGSEGV, SIGBUS] { sigaction(signal, &action, nil) }
+      for seed in UInt64(0)..<48 {
+        _ = try PageFileTests.damageAndRepair(seed: seed)
+        for signal in [SIGSEGV, SIGBUS] { raise(signal) }
+      }
+    }
+  }
+
+  @Test("A file that is deleted while it is open is restored", arguments: ["state", "linked"])
+  func deleted(name: String) throws {
     var template = Array("/tmp/witan-XXXXXX\0".utf8.map { CChar(bitPattern: $0) })
     let folder = String(cString: try #require(mkdtemp(&template)))
-    defer { _ = ["state", "state-lock", ""].map { remove("\(folder)/\($0)") } }
+    defer { _ = ["state", name, "\(name)-lock", ""].map { remove("\(folder)/\($0)") } }
+    if name != "state" { symlink(name, "\(folder)/state") }
     let (file, page) = (try PageFile("\(folder)/state"), try #require(Page([0xFF, 1])))
     try file.write([page], deleting: [])
-    unlink("\(folder)/state")
+    unlink("\(folder)/\(name)")
     try file.write([], deleting: [])
     file.close()
-    #expect(try PageFile("\(folder)/state").page(page.digest) == page)
+    #expect(try PageFile("\(folder)/\(name)").page(page.digest) == page)
   }
 
   // Red if the copy misses a write.
@@ -54,7 +73,7 @@ struct PageFileTests {
     #expect(kept.allSatisfy { reopened.page($0.digest) == $0 })
   }
 
-  private static func damageAndRepair(seed: UInt64) throws -> (isLost: Bool, isReplaced: Bool) {
+  static func damageAndRepair(seed: UInt64) throws -> (isLost: Bool, isReplaced: Bool) {
     var template = Array("/tmp/witan-XXXXXX\0".utf8.map { CChar(bitPattern: $0) })
     let folder = String(cString: try #require(mkdtemp(&template)))
     let path = "\(folder)/state"
