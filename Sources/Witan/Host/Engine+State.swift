@@ -44,11 +44,13 @@ extension Engine {
         maps[part].rebase(on: root, of: saved?.sequence.rawValue ?? 0)
       }
       let kept = replica.transfer.isActive ? nil : keptRoots
-      add(.act(.work(StateJob(.save(maps, kept: kept)))))
+      let delay = schedule.begin(as: replica.current.seat, at: now.uptime)
+      add(.act(.work(StateJob(.save(maps, kept: kept)), after: delay)))
     } else if let (pages, target) = fetching.take() {
       job = .fetch
       let own = replica.isTrusted ? saved?.roots ?? [] : []
-      add(.act(.work(StateJob(.fetch(pages, target: target, own: own, kept: keptRoots)))))
+      let fetch = StateJob(.fetch(pages, target: target, own: own, kept: keptRoots))
+      add(.act(.work(fetch, after: schedule.begin(as: nil, at: now.uptime))))
     }
   }
 
@@ -64,6 +66,7 @@ extension Engine {
     let isCurrent =
       job != .outdated && (job == .save ? replica.isTrusted : replica.transfer.isActive)
     job = .none
+    schedule.end(at: now.uptime)
     read(from: done.pages)
     if isCurrent, case .saved(let roots) = done.outcome { return recordSaved(roots) }
     add(.rebase(nil))

@@ -47,6 +47,7 @@ package struct Engine: Sendable {
   /// The next job of a transfer: pages to store, and the roots of a new target.
   var fetching: (pages: [Page], target: [Digest]?)?
   var job = Job.none
+  var schedule = SaveSchedule()
   /// The number of `.read` actions in progress.
   var reads = 0
   /// The questions to ask again when the state is repaired.

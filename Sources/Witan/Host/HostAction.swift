@@ -10,8 +10,8 @@ public enum HostAction: Sendable {
   /// the given time of day.
   case archive([Journal.Record], until: Micros)
   /// Have the replica's `StateWorker` perform this job, on another thread, and report `.worked`. No
-  /// other job is requested until then.
-  indirect case work(StateJob)
+  /// other job is requested until then. The delay only keeps the members from saving all at once.
+  indirect case work(StateJob, after: Micros)
   /// Read pages for a peer, on any thread, and report the resulting event.
   indirect case read(PageRequest)
   /// Send a message to a replica, or to all other members if `to` is nil. It may be lost.

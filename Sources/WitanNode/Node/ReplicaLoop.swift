@@ -5,7 +5,7 @@ import WitanText
 final class ReplicaLoop<Application: Replicated> {
   private var host: Host<Application>
   private let storage: PatientStorage
-  private let worker: StaggeredWorker
+  private let worker: ConditionLock<StateWorker<PatientStorage>>
   private let log: LogHandler
   private let transport: any Transport
   private let mailbox: Mailbox
@@ -48,7 +48,7 @@ final class ReplicaLoop<Application: Replicated> {
     mailbox: Mailbox, published: PublishedState, inspections: Inspections<Application>
   ) throws(Diagnostic) {
     self.host = host
-    (storage, self.worker, log) = (worker.store, StaggeredWorker(worker), configuration.log)
+    (storage, self.worker, log) = (worker.store, ConditionLock(worker), configuration.log)
     (self.transport, self.mailbox, self.published) = (transport, mailbox, published)
     owner = JournalOwner(genesis: configuration.genesis.digest, replica: host.replica.id).record
     (self.inspections, observer) = (inspections, configuration.observer)
@@ -247,9 +247,11 @@ final class ReplicaLoop<Application: Replicated> {
         try storage.archive(records.map(\.encoded), until: end)
         return .archived
       }
-    case .work(let job):
-      let seat = host.replica.currentMembers.seat(of: host.replica.id)
-      submit(to: states) { [worker] in try .worked(worker.perform(job, at: seat)) }
+    case .work(let job, let delay):
+      submit(to: states) { [worker] in
+        SystemClock.sleep(for: delay)
+        return .worked(try worker.enter { worker in Result { try worker.perform(job) } }.get())
+      }
     case .read(let request): submit(to: readers) { request.read() }
     case .send(let message, let replica): send(message, to: replica)
     case .reply(let reply):

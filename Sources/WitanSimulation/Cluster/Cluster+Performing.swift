@@ -71,7 +71,7 @@ extension Cluster {
     case .archive(let records, _):
       if observed.contains(.messages) { machines[index].disk.archive(records) }
       machines[index].host.handle(.archived, at: machines[index].clock.moment(at: now))
-    case .work(let job): begin(job, at: index)
+    case .work(let job, let delay): begin(job, after: delay, at: index)
     case .read(let request):
       machines[index].host.handle(request.read(), at: machines[index].clock.moment(at: now))
     case .send(let message, let receiver): send(message, from: index, to: receiver)
@@ -122,12 +122,12 @@ extension Cluster {
     if !hadCheckpoint { emitStableCheckpoint(at: index) }
   }
 
-  private mutating func begin(_ job: StateJob, at index: Int) {
+  private mutating func begin(_ job: StateJob, after delay: Micros, at index: Int) {
     machines[index].disk.job = job
-    if machines[index].disk.syncTime == 0, !machines[index].disk.isFull {
+    if delay == 0, machines[index].disk.syncTime == 0, !machines[index].disk.isFull {
       finishJob(at: index)
     } else {
-      schedule(.saved, at: index)
+      schedule(.saved, after: delay, at: index)
     }
   }
 
@@ -136,10 +136,12 @@ extension Cluster {
     machines[index].host.handle(.worked(done), at: machines[index].clock.moment(at: now))
   }
 
-  private mutating func schedule(_ kind: ScheduledEvent.Kind, at index: Int) {
+  private mutating func schedule(
+    _ kind: ScheduledEvent.Kind, after delay: Micros = 0, at index: Int
+  ) {
     queue.schedule(
       ScheduledEvent(kind, node: index, number: machines[index].life).ticket,
-      at: now + machines[index].disk.syncTime)
+      at: now + delay + machines[index].disk.syncTime)
   }
 
   /// A disk has finished a write, unless it is full.

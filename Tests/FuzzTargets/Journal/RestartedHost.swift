@@ -34,7 +34,7 @@ struct RestartedHost {
       switch action {
       case .write, .rewrite: host.handle(.written(journalSize: 0), at: now)
       case .archive: host.handle(.archived, at: now)
-      case .work(let job):
+      case .work(let job, _):
         guard let done = try? worker.perform(job) else { throw Finding("state", "a job fails") }
         host.handle(.worked(done), at: now)
       case .report(.damaged): throw Finding("state", "an intact state is reported as damaged")

@@ -159,7 +159,7 @@ struct ReplicaDriver {
         for record in records { checker.record(record) }
         writing = action
       case .archive: writing = action
-      case .work(let job): self.job = job
+      case .work(let job, _): self.job = job
       case .read(let request): host.handle(request.read(), at: moment)
       case .send(let message, let peer): record(message, to: peer)
       case .report(.damaged): hasReportedDamage = true

@@ -74,7 +74,7 @@ struct FrontPageTests {
         switch action {
         case .write, .rewrite: host.handle(.written(journalSize: 0), at: now)
         case .archive: host.handle(.archived, at: now)
-        case .work(let job): host.handle(.worked(try worker.perform(job)), at: now)
+        case .work(let job, _): host.handle(.worked(try worker.perform(job)), at: now)
         case .reply(let reply):
           if case .result(let bytes) = reply.body.outcome { receipts.append(LedgerReceipt(bytes)) }
         default: break

@@ -255,7 +255,7 @@ struct ManualCluster: MessageForger {
     case .write(let records): write(nodes[index].records + records, at: index)
     case .rewrite(let records): write(records, at: index)
     case .archive: nodes[index].host.handle(.archived, at: moment)
-    case .work(let job):
+    case .work(let job, _):
       if nodes[index].job != nil { Issue.record("r\(index) has two jobs at once") }
       nodes[index].job = job
       if !nodes[index].worksSlowly, let event = work(at: index) {

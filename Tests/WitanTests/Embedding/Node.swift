@@ -99,7 +99,7 @@ struct Node<World: Environment> {
     case .archive(let records, let end):
       try world.archive(records.map(\.encoded), until: end)
       return .archived
-    case .work(let job): return .worked(try worker.perform(job))
+    case .work(let job, _): return .worked(try worker.perform(job))
     case .read(let request): return request.read()
     case .send(let message, let replica): world.send(message.encoded, to: replica)
     case .reply(let reply): send(reply.encoded, to: reply.body.client)

@@ -27,7 +27,7 @@ extension Notation {
     case .write(let records), .rewrite(let records), .archive(let records, _):
       let rest = records.map { record($0) }.joined(separator: ", ")
       return EffectLine(kind: .journal, verb: "writes", rest: rest)
-    case .work(let job): return line(job)
+    case .work(let job, _): return line(job)
     case .read(let request):
       return EffectLine(
         kind: .journal, verb: "reads", rest: pages(request.ticket.query.pages.count))
