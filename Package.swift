@@ -105,13 +105,14 @@ let package = Package(
     .target(
       name: "WitanLedgerNode",
       dependencies: [
-        "WitanEvents", "WitanLedger", "WitanNode", "WitanNodeProofs", "WitanProofs", "WitanService",
+        "Witan", "WitanEvents", "WitanLedger", "WitanNode", "WitanNodeProofs", "WitanProofs",
+        "WitanService",
         "WitanText",
       ],
       packageAccess: false),
     .target(
       name: "WitanRollupNode",
-      dependencies: ["WitanNode", "WitanRollup", "WitanService", "WitanText"],
+      dependencies: ["Witan", "WitanNode", "WitanRollup", "WitanService", "WitanText"],
       packageAccess: false),
     .executableTarget(
       name: "WitanCommand",
@@ -126,7 +127,8 @@ let package = Package(
     .executableTarget(
       name: "Benchmarks",
       dependencies: [
-        "WitanClient", "WitanEventFiles", "WitanEvents", "WitanLedger", "WitanLedgerSimulation",
+        "Witan", "WitanClient", "WitanEventFiles", "WitanEvents", "WitanLedger",
+        "WitanLedgerSimulation",
         "WitanNode",
         "WitanNodeProofs", "WitanProofs", "WitanRollupSimulation", "WitanSimulation", "WitanText",
       ], path: "Tests/Benchmarks"),
@@ -142,7 +144,8 @@ let package = Package(
         "WitanSimulation", "WitanText",
       ], path: "Tests/WitanTesting"),
     .target(
-      name: "WitanNodeTesting", dependencies: ["CInterception", "PropertyKit", "WitanNode"],
+      name: "WitanNodeTesting",
+      dependencies: ["CInterception", "PropertyKit", "Witan", "WitanNode"],
       path: "Tests/WitanNodeTesting"),
     .target(
       name: "FuzzTargets",
@@ -157,6 +160,8 @@ let package = Package(
     .testTarget(name: "WitanDrawTests", dependencies: ["Shrinking", "WitanDraw"]),
     .testTarget(name: "PropertyKitTests", dependencies: ["PropertyKit", "WitanDraw"]),
     .testTarget(name: "WitanTestingTests", dependencies: ["WitanNodeTesting", "WitanTesting"]),
+    .testTarget(
+      name: "ExampleTests", dependencies: ["WitanService", "WitanTesting"], packageAccess: false),
     .testTarget(name: "WitanCryptoTests", dependencies: ["WitanCrypto", "CSodium"]),
     .testTarget(
       name: "WitanStateTests",

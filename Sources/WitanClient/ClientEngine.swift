@@ -1,4 +1,5 @@
 import Synchronization
+import Witan
 
 /// Runs a client's session over a link.
 final class ClientEngine: @unchecked Sendable {
@@ -7,10 +8,11 @@ final class ClientEngine: @unchecked Sendable {
   let key: PublicKey
   /// For other threads.
   let members: Mutex<Membership>
+  private let lastTag = Atomic<UInt64>(0)
   private unowned let link: ClientLink
   private var session: ClientSession
   private var timers: [ClientSession.Timer.Purpose: UInt64] = [:]
-  private var completions: [UInt64: (ClientSession.Completion, Receipt?) -> Void] = [:]
+  private var completions: [UInt64: (Result<ClientReply, ClientFailure>) -> Void] = [:]
   /// The receipt of the bundle that finishes next.
   private var receipt: Receipt?
 
@@ -19,17 +21,20 @@ final class ClientEngine: @unchecked Sendable {
     members = Mutex(session.members)
   }
 
+  func nextTag() -> UInt64 { lastTag.add(1, ordering: .relaxed).newValue }
+
   func awaits(_ reply: Reply) -> Bool { session.awaits(reply) }
 
   func begin(
     _ input: ClientSession.Input, _ tag: UInt64,
-    _ completion: @escaping (ClientSession.Completion, Receipt?) -> Void
+    _ completion: @escaping (Result<ClientReply, ClientFailure>) -> Void
   ) {
     link.engines[key] = self
     completions[tag] = completion
     var effects: [ClientSession.Effect] = []
     session.catchUp(with: link.share(session.light), into: &effects)
     perform(effects)
+    session.skipNumbers(below: SystemClock.timeOfDay.rawValue)
     handle(input)
   }
 
@@ -59,7 +64,8 @@ final class ClientEngine: @unchecked Sendable {
     case .finished(let tag, let completion):
       link.share(session.light)
       let receipt = receipt.take()
-      completions.removeValue(forKey: tag)?(completion, receipt)
+      completions.removeValue(forKey: tag)?(
+        Result { () throws(ClientFailure) in try ClientReply(completion, receipt) })
     case .enteredEpoch: link.share(session.light)
     case .congested(let refusal):
       link.log(refusal == .busy ? .notice : .warning, "a request has to wait: \(refusal)")

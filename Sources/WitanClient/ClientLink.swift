@@ -1,3 +1,4 @@
+import Witan
 import WitanText
 
 /// The connections to the replicas that one or several clients use.
@@ -5,7 +6,7 @@ final class ClientLink: @unchecked Sendable {
   // Unchecked: used only on the loop's thread once that runs.
 
   let loop: EventLoop
-  let log: LogHandler
+  let log: LogFunction
   /// The clients, by their keys.
   var engines: [PublicKey: ClientEngine] = [:]
   /// The latest members that any of the clients has verified.
@@ -31,7 +32,7 @@ final class ClientLink: @unchecked Sendable {
 
   init(
     to members: Membership, at peers: [ReplicaID: Address], chain: Digest,
-    log: @escaping LogHandler
+    log: @escaping LogFunction
   ) throws(Diagnostic) {
     (self.members, self.log, loop) = (members, log, try EventLoop())
     connections = Connections(on: loop)

@@ -1,2 +1,26 @@
-// A client needs the core's types as well: one import is enough.
-@_exported import Witan
+// The types that an application and its clients need. `import Witan` gives the rest.
+@_exported import enum Witan.Aborted
+@_exported import enum Witan.Access
+@_exported import protocol Witan.Application
+@_exported import enum Witan.CBOR
+@_exported import struct Witan.Deployed
+@_exported import struct Witan.Done
+@_exported import struct Witan.Emitted
+@_exported import struct Witan.EventBatch
+@_exported import struct Witan.EventCursor
+@_exported import struct Witan.Genesis
+@_exported import struct Witan.Member
+@_exported import struct Witan.Micros
+@_exported import protocol Witan.OrderedKey
+@_exported import struct Witan.Pair
+@_exported import struct Witan.ReplicaID
+@_exported import struct Witan.Row
+@_exported import struct Witan.RowRange
+@_exported import struct Witan.Rows
+@_exported import struct Witan.SequenceNumber
+@_exported import struct Witan.Snapshot
+@_exported import struct Witan.Table
+@_exported import struct Witan.TrustedCheckpoint
+@_exported import enum WitanCrypto.Ed25519
+@_exported import struct WitanCrypto.PublicKey
+@_exported import struct WitanText.Diagnostic

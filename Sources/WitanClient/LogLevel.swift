@@ -1,3 +1,5 @@
+import Witan
+
 /// The importance of a log message, as in swift-log.
 public enum LogLevel: String, CaseIterable, Comparable, Sendable {
   case trace, debug, info, notice, warning, error, critical
@@ -8,4 +10,4 @@ public enum LogLevel: String, CaseIterable, Comparable, Sendable {
 }
 
 /// Called on any thread. It must return quickly.
-public typealias LogHandler = @Sendable (LogLevel, String) -> Void
+public typealias LogFunction = @Sendable (LogLevel, String) -> Void

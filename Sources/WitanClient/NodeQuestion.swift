@@ -1,3 +1,4 @@
+import Witan
 import WitanText
 
 /// A question of a client that a node answers by itself, without agreement. Questions and answers

@@ -1,4 +1,5 @@
 import Synchronization
+import Witan
 import WitanEvents
 import WitanLedger
 import WitanNode
@@ -28,7 +29,7 @@ extension NodeConfiguration {
   }
 }
 
-extension Client {
+extension ByteClient {
   /// The verdicts of a ledger's validators on a claim that a recent block has proved, as far as they
   /// arrive within this time. `LedgerOperation.settle` submits them.
   public func verdicts(on claim: Digest, within time: Micros = .seconds(2)) async -> [SignedOutcome]
@@ -51,19 +52,19 @@ private final class Outcomes: Sendable {
 }
 
 /// Judges claims before a vote, and keeps the outcomes of executed ones.
-private struct LedgerResponder: Responder {
+private struct LedgerResponder: NodeResponder {
   var claims: ClaimResponder
   let examiner: BlockExaminer?
   let pool: ProofPool
   let outcomes: Outcomes
 
-  mutating func respond(to question: Question, _ application: Application) -> Response? {
+  mutating func respond(to question: Question, _ application: Respond) -> Response? {
     let response = claims.respond(to: question, application)
     if case .execute(let execution) = question { keepOutcomes(of: execution) }
     return response
   }
 
-  mutating func resume(_ application: Application) -> [Response] { claims.resume(application) }
+  mutating func resume(_ application: Respond) -> [Response] { claims.resume(application) }
 
   /// A replica that was slower than the quorum hasn't judged the claims of a block. It does so when
   /// the pool is idle, to earn its share.

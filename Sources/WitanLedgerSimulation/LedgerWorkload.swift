@@ -36,7 +36,7 @@ struct LedgerWorkload: Workload {
   }
 
   func question(by client: Int, in run: Run) -> [UInt8]? {
-    StateKey.account(run.cluster.key(of: client)).encoded
+    StateKey.account(run.cluster.key(of: client)).row.question
   }
 
   var hasClaims: Bool { true }

@@ -58,7 +58,7 @@ extension Run {
     let recent = decidedFinally.rawValue - min(decidedFinally.rawValue, 2 * interval)
     let question = draw.chance(0.5) ? StateKey.account(own) : .validator(ReplicaID(UInt32(client)))
     let read = ClientSession.Read.certified(since: SequenceNumber(recent))
-    cluster.ask(client, .read(tag: asked, question: question.encoded, read))
+    cluster.ask(client, .read(tag: asked, question: question.row.question, read))
   }
 
   private mutating func operations(_ ledger: Ledger, of own: PublicKey) -> [LedgerOperation] {

@@ -1,2 +1,2 @@
-// An application needs the client's and the core's types as well: one import is enough.
+// A server needs the types of applications and clients as well.
 @_exported import WitanClient

@@ -1,4 +1,5 @@
 import Synchronization
+import Witan
 import WitanNode
 import WitanProofs
 
@@ -21,7 +22,7 @@ import WitanProofs
 ///
 /// The application's adjudicator must be the same ``PendingRulings``. Use the responder on the
 /// host's thread only; `wake` is called on a thread of the pool.
-public struct ClaimResponder: Responder, Sendable {
+public struct ClaimResponder: NodeResponder, Sendable {
   private let pending: PendingRulings
   private let completions: Completions
   private var delayed: [UInt64: DelayedQuestion] = [:]
@@ -94,7 +95,7 @@ public struct ClaimResponder: Responder, Sendable {
   public var waiting: Int { delayed.count + offered.count }
 
   /// The response to a question; nil if there is none, or none yet.
-  public mutating func respond(to question: Question, _ application: Application) -> Response? {
+  public mutating func respond(to question: Question, _ application: Respond) -> Response? {
     switch question {
     case .offer, .validate:
       guard case .answered(let response) = attempt(DelayedQuestion(question: question), application)
@@ -120,7 +121,7 @@ public struct ClaimResponder: Responder, Sendable {
   }
 
   /// The responses that have become available.
-  public mutating func resume(_ application: Application) -> [Response] {
+  public mutating func resume(_ application: Respond) -> [Response] {
     var responses: [Response] = []
     for (ticket, rulings) in completions.clear() {
       guard var question = delayed.removeValue(forKey: ticket) else { continue }
@@ -142,8 +143,7 @@ public struct ClaimResponder: Responder, Sendable {
 
   /// Asks the application. If a ruling is missing, its response is ignored; the application hasn't
   /// changed then, because it doesn't admit requests with unknown claims.
-  private mutating func attempt(_ question: DelayedQuestion, _ application: Application) -> Attempt
-  {
+  private mutating func attempt(_ question: DelayedQuestion, _ application: Respond) -> Attempt {
     let isOffer = question.request != nil
     let (response, missing) = pending.answer(knowing: question.rulings, isOffer: isOffer) {
       application(question.question)

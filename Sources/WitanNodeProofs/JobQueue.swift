@@ -1,3 +1,4 @@
+import Witan
 import WitanNode
 import WitanProofs
 

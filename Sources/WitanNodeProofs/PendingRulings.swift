@@ -1,5 +1,6 @@
 import Glibc
 import Synchronization
+import Witan
 import WitanNode
 import WitanProofs
 

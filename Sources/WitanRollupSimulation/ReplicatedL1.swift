@@ -222,7 +222,9 @@ struct ReplicatedL1: RollupL1 {
     var outcomes: [L1Outcome] = []
     for request in execution.requests {
       let result: Result<[ContractEvent], ContractRefusal>
-      do throws(ContractRefusal) { result = .success(try contracts.perform(request)) } catch {
+      do throws(ContractRefusal) {
+        result = .success(try contracts.perform(request, in: execution.header))
+      } catch {
         result = .failure(error)
       }
       guard let index = tickets.firstIndex(where: { $0.request == request }) else { continue }

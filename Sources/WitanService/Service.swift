@@ -1,6 +1,7 @@
 import CDashboard
 import Glibc
 import Synchronization
+import Witan
 import WitanEvents
 import WitanNode
 import WitanText

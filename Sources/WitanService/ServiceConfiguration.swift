@@ -1,3 +1,4 @@
+import Witan
 import WitanNode
 
 /// The settings of an HTTP service.

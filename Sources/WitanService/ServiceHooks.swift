@@ -1,3 +1,4 @@
+import Witan
 import WitanEvents
 import WitanNode
 
@@ -13,15 +14,15 @@ import WitanNode
 ///   return [size]
 /// }
 /// ```
-public struct ServiceHooks<Application: Replicated>: Sendable {
+public struct ServiceHooks<App: Replicated>: Sendable {
   /// A number for `/metrics`.
   public struct Gauge: Sendable {
     let name: String
     let help: String
-    let value: @Sendable (Application) throws -> UInt64
+    let value: @Sendable (App) throws -> UInt64
 
     public init(
-      _ name: String, _ help: String, _ value: @escaping @Sendable (Application) throws -> UInt64
+      _ name: String, _ help: String, _ value: @escaping @Sendable (App) throws -> UInt64
     ) { (self.name, self.help, self.value) = (name, help, value) }
   }
 
@@ -29,24 +30,24 @@ public struct ServiceHooks<Application: Replicated>: Sendable {
   public struct Alert: Sendable {
     let name: String
     let rule: String
-    let problem: @Sendable (Application) throws -> String?
+    let problem: @Sendable (App) throws -> String?
 
     /// `problem` returns nil unless the alert fires.
     public init(
-      _ name: String, rule: String, problem: @escaping @Sendable (Application) throws -> String?
+      _ name: String, rule: String, problem: @escaping @Sendable (App) throws -> String?
     ) { (self.name, self.rule, self.problem) = (name, rule, problem) }
   }
 
   /// The application's name in `node_getStatus`.
   public var name: String
   /// Further JSON-RPC methods.
-  public var methods: @Sendable (NodeService<Application>) -> [RPCMethod] = { _ in [] }
+  public var methods: @Sendable (NodeService<App>) -> [RPCMethod] = { _ in [] }
   /// Gauges and alerts are computed once a second from a copy of the state, on another thread.
   public var gauges: [Gauge] = []
   public var alerts: [Alert] = []
   /// Records events of an executed block for the node with this ID, given the state after it. Called
   /// on the replica's thread: it must return quickly.
-  public var record: (@Sendable (Application, Execution, NodeID, inout ReplicaRecorder) -> Void)?
+  public var record: (@Sendable (App, Execution, NodeID, inout ReplicaRecorder) -> Void)?
 
-  public init(name: String = "\(Application.self)") { self.name = name }
+  public init(name: String = "\(App.self)") { self.name = name }
 }

@@ -138,14 +138,17 @@ struct Builder {
   /// Joins the last two groups, which are the two sides of a fork.
   ///
   /// The higher side's page takes in the other side: as entries if it is equally high, otherwise as
-  /// one child. If that doesn't fit, both become children of a new, higher page.
+  /// one child. If that doesn't fit, both become children of a new, higher page. So do the two
+  /// sides of a key's first bit: a proof for one half of the map shows no entry of the other.
   private mutating func join() throws {
     let (left, right) = (groups[groups.count - 2], groups[groups.count - 1])
     var height = max(left.height, right.height)
     var weight =
       (left.height == height ? left.weight : Page.childWeight)
       + (right.height == height ? right.weight : Page.childWeight)
-    if weight > Page.capacity { (height, weight) = (height + 1, 2 * Page.childWeight) }
+    if weight > Page.capacity || right.depth == 1 {
+      (height, weight) = (height + 1, 2 * Page.childWeight)
+    }
     try right.height == height ? open(groups.count - 1) : close(groups.count - 1)
     try left.height == height ? open(groups.count - 2) : close(groups.count - 2)
     groups.removeLast()

@@ -11,7 +11,7 @@ func compare(_ a: UnsafeRawBufferPointer, _ b: UnsafeRawBufferPointer) -> Int {
   return order == 0 ? a.count - b.count : Int(order)
 }
 
-func compare(_ a: Key, _ b: Key) -> Int {
+package func compare(_ a: ArraySlice<UInt8>, _ b: ArraySlice<UInt8>) -> Int {
   a.withUnsafeBytes { a in b.withUnsafeBytes { compare(a, $0) } }
 }
 
@@ -32,7 +32,7 @@ func forkDepth(_ a: Key, _ b: Key) -> Int {
 
 /// The first index in a range at which `isAfter` is true. It must be true for all later ones.
 @inline(__always)
-func bisect(_ range: Range<Int>, isAfter: (Int) -> Bool) -> Int {
+package func bisect(_ range: Range<Int>, isAfter: (Int) -> Bool) -> Int {
   var (low, high) = (range.lowerBound, range.upperBound)
   while low < high {
     let middle = (low + high) / 2

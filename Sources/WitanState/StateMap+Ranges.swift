@@ -81,8 +81,12 @@ extension StateMap {
 
   /// The entries whose keys begin with `prefix`, optionally from a later key on.
   public func entries(withPrefix prefix: [UInt8], from start: [UInt8] = []) -> Cursor {
-    let end = prefix.lastIndex { $0 < .max }.map { prefix[..<$0] + [prefix[$0] + 1] }
     let first = compare(start[...], prefix[...]) > 0 ? start : prefix
-    return entries(from: first, below: end.map(Array.init))
+    return entries(from: first, below: Self.key(afterPrefix: prefix))
+  }
+
+  /// The first key after all that begin with a prefix.
+  package static func key(afterPrefix prefix: [UInt8]) -> [UInt8]? {
+    prefix.lastIndex { $0 < .max }.map { Array(prefix[..<$0]) + [prefix[$0] + 1] }
   }
 }

@@ -35,7 +35,8 @@ public struct StateMap: Sendable {
   public static let valueLimit = 8 << 20
 
   var base = Root()
-  /// The changes up to each checkpoint that isn't saved yet, oldest first.
+  /// The changes up to each checkpoint that isn't saved yet, oldest first. Then those before each
+  /// open transaction, with the maximum number.
   var frozen: [(checkpoint: UInt64, changes: Changes)] = []
   var changes = Changes()
   package var reader: PageReader
@@ -94,11 +95,29 @@ public struct StateMap: Sendable {
   public mutating func transaction<Result, Failure>(
     _ body: (inout StateMap) throws(Failure) -> Result
   ) throws(Failure) -> Result {
-    var draft = self
-    let result = try body(&draft)
-    self = draft
+    var succeeded = false
+    beginTransaction()
+    defer { endTransaction(keeping: succeeded) }
+    let result = try body(&self)
+    succeeded = true
     return result
   }
+
+  /// Keeps the following changes apart until ``endTransaction(keeping:)``. Transactions may nest.
+  public mutating func beginTransaction() { freeze(as: .max) }
+
+  /// Keeps or discards the changes of the innermost transaction, and returns them by ascending key.
+  @discardableResult
+  public mutating func endTransaction(keeping: Bool) -> [Change] {
+    guard isInTransaction else { return [] }
+    var own: [Change] = []
+    changes.append(to: &own)
+    changes = frozen.removeLast().changes
+    if keeping { for change in own { changes.set(change) } }
+    return own
+  }
+
+  private var isInTransaction: Bool { frozen.last?.checkpoint == .max }
 
   // MARK: Hashing and proving
 
@@ -108,9 +127,11 @@ public struct StateMap: Sendable {
     get throws(StateFault) { try hashed().base.digest }
   }
 
-  /// Hashes the changes, and keeps the new pages in memory. Does nothing in the state of a hosted
-  /// application: the host hashes it at checkpoints.
-  public mutating func commit() throws(StateFault) { if !reader.isHosted { self = try hashed() } }
+  /// Hashes the changes, and keeps the new pages in memory. Does nothing in a transaction, or in
+  /// the state of a hosted application: the host hashes it at checkpoints.
+  public mutating func commit() throws(StateFault) {
+    if !reader.isHosted, !isInTransaction { self = try hashed() }
+  }
 
   private func hashed() throws(StateFault) -> StateMap {
     var map = StateMap(root: .zero, reader)

@@ -9,7 +9,7 @@ enum EntryPoint {
 
   private static let all =
     ProofBenchmarks.all + LedgerBenchmarks.all + SimulationBenchmarks.all + RollupBenchmarks.all
-    + EventBenchmarks.all + NodeBenchmarks.all + StateBenchmarks.all
+    + EventBenchmarks.all + NodeBenchmarks.all + ApplicationBenchmarks.all + StateBenchmarks.all
 
   private static let help = """
     witan-bench: measure speed and memory

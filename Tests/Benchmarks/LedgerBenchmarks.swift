@@ -1,3 +1,4 @@
+import Witan
 import WitanLedger
 import WitanNode
 

@@ -1,4 +1,5 @@
 import Glibc
+import Witan
 import WitanNode
 
 /// The memory of this process, according to the kernel.

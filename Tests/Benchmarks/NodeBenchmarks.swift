@@ -1,4 +1,5 @@
 import Foundation
+import Witan
 import WitanNode
 import WitanText
 
@@ -19,7 +20,7 @@ enum NodeBenchmarks {
     ) { ((try load("--clients 1")["latencyMillis"]?["p50"]?.real ?? .nan) / 1e3, try sync() * 4) },
   ]
 
-  private static func inNewFolder<Value>(_ body: (URL) throws -> Value) throws -> Value {
+  static func inNewFolder<Value>(_ body: (URL) throws -> Value) throws -> Value {
     let folder = FileManager.default.temporaryDirectory.appending(path: "witan-\(UUID())")
     try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(at: folder) }

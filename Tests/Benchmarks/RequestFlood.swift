@@ -1,4 +1,5 @@
 import Foundation
+import Witan
 import WitanClient
 
 /// Sends requests of many keys to four nodes, as a stranger would: it checks no signatures, and can
@@ -18,7 +19,7 @@ struct RequestFlood {
   func requestOfNewKey(expiry: SequenceNumber) -> Request? {
     Ed25519.SecretKey.random().map {
       Request(
-        number: 1, expiry: expiry, operations: [KeyValueStore.Operation.get(key: []).bytes],
+        number: 1, expiry: expiry, operations: [Request.separateCalls],
         signer: Signer($0), chain: genesis.digest)
     }
   }
@@ -64,7 +65,7 @@ struct RequestFlood {
 
     for link in links {
       link.start(receive)
-      for _ in 0..<Client.sharingLimit { sendNext(over: link) }
+      for _ in 0..<ByteClient.sharingLimit { sendNext(over: link) }
     }
     retransmit()
     loop.turnEnded = connections.flush

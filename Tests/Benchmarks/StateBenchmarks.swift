@@ -1,4 +1,5 @@
 import Foundation
+import Witan
 import WitanClient
 import WitanText
 

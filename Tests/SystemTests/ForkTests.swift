@@ -1,4 +1,5 @@
 import Testing
+import Witan
 import WitanNode
 
 @testable import WitanCommand

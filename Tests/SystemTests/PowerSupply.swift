@@ -1,5 +1,6 @@
 import Glibc
 import Testing
+import Witan
 import WitanDraw
 
 @testable import WitanCommand

@@ -110,13 +110,13 @@ final class ProcessCluster {
     let client = try client()
     var goal: UInt64?
     while true {
-      let reply = try await client.submit([KeyValueStore.Operation.get(key: [0]).bytes])
-      goal = goal ?? reply.sequence.rawValue
+      let reply = try await client.submit(.put(key: [0], value: nil))
+      goal = goal ?? reply.block.rawValue
       if processes[index]?.exitCode != nil {
         throw Diagnostic("r\(index) ended: \(try log(of: index))", remedy: "read its log")
       }
       // The call waits for nodes that are down, too.
-      let status = await client.statuses(within: .milliseconds(100))[ReplicaID(UInt32(index))]
+      let status = await client.bytes.statuses(within: .milliseconds(100))[ReplicaID(UInt32(index))]
       let reached = ["stable", "executed"].map { status?[$0]?.unsigned ?? 0 }
       if reached.allSatisfy({ $0 >= goal ?? 0 }) { return }
     }
@@ -124,10 +124,10 @@ final class ProcessCluster {
 
   func data(of index: Int) -> String { "\(folder.path)/r\(index)/data" }
 
-  func client() throws -> Client {
-    try Client(
+  func client() throws -> ApplicationClient<KeyValueStore> {
+    try ApplicationClient<KeyValueStore>(
       genesis: folder.genesis, peers: folder.addresses,
-      key: try #require(Ed25519.SecretKey.random()))
+      key: try #require(Ed25519.SecretKey.random()), timeout: .hours(1))
   }
 
   /// Runs another program, and waits for it.
@@ -165,9 +165,9 @@ final class ProcessCluster {
     let client = try client()
     // Teaches the client the present members.
     if folder.genesis.members.seat(of: id) == nil {
-      _ = try await client.submit(KeyValueStore.Operation.get(key: [0]).bytes)
+      _ = try await client.submit(.put(key: [0], value: nil))
     }
-    return await client.statuses(within: .seconds(2))[id]
+    return await client.bytes.statuses(within: .seconds(2))[id]
   }
 
   /// Makes r4 a member from the next epoch on, and starts it. It knows only the address of r2, and no
@@ -198,7 +198,7 @@ final class ProcessCluster {
       isOver.enter { $0 = true }
       return try await group.reduce([]) { $0 + $1.swaps }
     }
-    let last = try await clients[0].submit(KeyValueStore.Operation.get(key: [1]).bytes)
+    let last = try await clients[0].read(KeyValueStore.values[[1]]) ?? []
     #expect(swaps.count > 3 * count)
     SwapHistory(swaps: swaps).check(endingIn: String(decoding: last, as: UTF8.self))
   }
@@ -208,7 +208,7 @@ final class ProcessCluster {
     let client = try client()
     for number in 0..<count {
       _ = try await client.submit(
-        KeyValueStore.Operation.put(key: [3], value: [UInt8(number % 256)]).bytes)
+        .put(key: [3], value: [UInt8(number % 256)]))
     }
   }
 

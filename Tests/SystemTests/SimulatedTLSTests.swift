@@ -1,4 +1,5 @@
 import Testing
+import Witan
 import WitanDraw
 import WitanLedgerSimulation
 import WitanNode

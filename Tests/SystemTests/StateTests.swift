@@ -131,7 +131,7 @@ extension ProcessTests {
 
 /// A client that writes values all over a large state, and remembers those that were acknowledged.
 private final class StateWriter: Sendable {
-  private let client: Client
+  private let client: ApplicationClient<KeyValueStore>
   private let count: Int
   private let acknowledged = ConditionLock<[Int: UInt64]>([:])
 
@@ -151,9 +151,9 @@ private final class StateWriter: Sendable {
 
   private func write(_ numbers: [Int], version: UInt64) async throws {
     let operations = numbers.map {
-      KeyValueStore.Operation.put(key: Self.key($0), value: Self.value($0, version: version)).bytes
+      KeyValueStore.Command.put(key: Self.key($0), value: Self.value($0, version: version))
     }
-    _ = try await client.submit(operations)
+    _ = try await client.submit(atomically: operations)
     acknowledged.enter { for number in numbers { $0[number] = version } }
   }
 
@@ -186,10 +186,9 @@ private final class StateWriter: Sendable {
       let recovery = try Journal.Recovery(records.map { try Journal.Record(decoding: $0) })
       let root = try #require(recovery.foundation).summary.applicationRoot
       let pages = folder.digests(after: .zero, limit: 1 << 20).compactMap(folder.page)
-      var store = KeyValueStore()
-      store.state = StateMap(root: root, in: MemoryPages(pages))
+      let store = Snapshot(StateMap(root: root, in: MemoryPages(pages)))
       let lost = acknowledged.enter { $0 }.filter {
-        store[Self.key($0)] != Self.value($0, version: $1)
+        store[KeyValueStore.values[Self.key($0)]] != Self.value($0, version: $1)
       }
       #expect(lost.count == 0, "r\(index)")
     }

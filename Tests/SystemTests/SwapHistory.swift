@@ -18,14 +18,14 @@ struct SwapHistory: Sendable {
 
   /// Writes one value after the other until `isOver` returns true.
   static func record(
-    by client: Client, named name: String, until isOver: @Sendable () -> Bool
+    by client: ApplicationClient<KeyValueStore>, named name: String,
+    until isOver: @Sendable () -> Bool
   ) async throws -> SwapHistory {
     var history = SwapHistory()
     while !isOver() {
       let new = "\(name).\(history.swaps.count)"
-      let operation = KeyValueStore.Operation.put(key: [1], value: Array(new.utf8))
       let start = Stopwatch.wall.nanoseconds
-      let old = try await client.submit(operation.bytes)
+      let old = try await client.submit(.swap(key: [1], value: Array(new.utf8))).reply ?? []
       history.swaps.append(
         Swap(
           old: String(decoding: old, as: UTF8.self), new: new, start: start,

@@ -74,6 +74,15 @@ def text(data):
     return struct.pack("<I", len(data)) + data
 
 
+def cbor(item):
+    """Bytes, ASCII text, or a dictionary with its shorter keys first."""
+    kind, size = {bytes: 0x40, str: 0x60, dict: 0xA0}[type(item)], len(item)
+    head = bytes([kind + size] if size < 24 else [kind + 24, size] if size < 256 else [kind + 25, *divmod(size, 256)])
+    if isinstance(item, dict):
+        return head + b"".join(cbor(key) + cbor(value) for key, value in item.items())
+    return head + (item.encode() if isinstance(item, str) else item)
+
+
 def sha256(*parts):
     return hashlib.sha256(b"".join(parts)).digest()
 
@@ -130,7 +139,7 @@ connections[0].sendall(text(json.dumps({"id": 1, "method": "status"}).encode()))
 latest = json.loads(receive(connections[0]))["result"]["executed"]
 
 seed, number = os.urandom(32), 1
-operation = b"\1" + text(key.encode()) + text(value.encode())
+operation = cbor({"swap": {"key": key.encode(), "value": value.encode()}})
 public, _ = sign(seed, b"")
 content = public + struct.pack("<QQI", number, latest + 1_000, 1) + text(operation)
 request = b"\1\x20" + content + sign(seed, b"witan/1r" + chain + content)[1]
@@ -142,5 +151,7 @@ for connection in connections:
     if reply:
         replies.setdefault(reply[:2], set()).add(reply[2])
         if len(replies[reply[:2]]) >= quorum:
-            sys.exit(print(reply[0].decode()))
+            # Zero, a length, and the previous value in CBOR: null, or bytes after their own length.
+            status, first, rest = reply[0][0], reply[0][5], reply[0][6:]
+            sys.exit("it was aborted" if status else print(rest[{0x58: 1, 0x59: 2}.get(first, 0):].decode()))
 sys.exit("the replicas don't agree")

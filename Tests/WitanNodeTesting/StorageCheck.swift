@@ -1,9 +1,10 @@
 import Foundation
 @_exported import PropertyKit
 import Testing
+import Witan
 @_exported import WitanNode
 
-/// Tests a ``Storage`` with random calls and simulated power failures, and records an issue for the
+/// Tests a ``NodeStorage`` with random calls and simulated power failures, and records an issue for the
 /// first failure.
 ///
 /// ```swift
@@ -14,7 +15,7 @@ import Testing
 /// `pwrite` to a descriptor with `O_DSYNC`.
 public func checkStorage(
   sourceLocation: SourceLocation = #_sourceLocation,
-  _ make: @escaping @Sendable (_ folder: String) throws -> any Storage
+  _ make: @escaping @Sendable (_ folder: String) throws -> any NodeStorage
 ) async {
   let options = PropertyOptions.current { ($0.failures, $0.timeLimit) = (1, .seconds(600)) }
   let report = await examine(options, name: "storage", sourceLocation: sourceLocation) {
@@ -55,7 +56,7 @@ private struct StorageCheck {
     var uncertain: [Page] = []
   }
 
-  let make: (String) throws -> any Storage
+  let make: (String) throws -> any NodeStorage
   let folder: WatchedFolder
   let draw: Draw
 
@@ -80,7 +81,8 @@ private struct StorageCheck {
 
   /// Updates the expectation, and returns the one for an interrupted call.
   private func perform(
-    _ call: StorageCall, number: Int, on storage: inout any Storage, _ expected: inout Expectation
+    _ call: StorageCall, number: Int, on storage: inout any NodeStorage,
+    _ expected: inout Expectation
   ) throws -> Expectation {
     func records(_ sizes: [Int]) -> [[UInt8]] {
       sizes.enumerated().map { Array(repeating: UInt8(16 * number + $0), count: $1) }
@@ -149,7 +151,7 @@ private struct StorageCheck {
     }
   }
 
-  private func recover(_ image: WatchedFolder.Instant.Image) throws -> any Storage {
+  private func recover(_ image: WatchedFolder.Instant.Image) throws -> any NodeStorage {
     try? FileManager.default.removeItem(atPath: folder.recoveryPath)
     for (path, data) in image.sorted(by: { $0.key < $1.key }) {
       let url = URL(filePath: folder.recoveryPath + path)
@@ -160,7 +162,7 @@ private struct StorageCheck {
     return try make(folder.recoveryPath)
   }
 
-  private func problem(of storage: any Storage, _ expected: Expectation) -> String? {
+  private func problem(of storage: any NodeStorage, _ expected: Expectation) -> String? {
     do {
       let journal = try storage.open()
       guard expected.journals.contains(journal ?? []) else {

@@ -1,6 +1,7 @@
 import Glibc
 import Synchronization
 import Testing
+import Witan
 
 /// The arguments for one replica's transport.
 public struct TransportSetup: Sendable {

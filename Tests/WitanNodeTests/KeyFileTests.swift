@@ -1,6 +1,7 @@
 import Foundation
 import PropertyKit
 import Testing
+import Witan
 import WitanCrypto
 
 @testable import WitanClient

@@ -1,5 +1,6 @@
 import Glibc
 import Testing
+import Witan
 import WitanEvents
 import WitanLedger
 import WitanNode
@@ -131,9 +132,9 @@ struct NodeServiceTests {
   @Test func `low accuracy and a nearly full disk raise alerts`() throws {
     let genesis = try Genesis(name: "one", members: [members[0]])
     let status = try Node(
-      KeyValueStore(),
+      ByteStore(),
       NodeConfiguration(
-        genesis: Genesis(name: "one", members: [members[0]], applicationRoot: KeyValueStore().root),
+        genesis: Genesis(name: "one", members: [members[0]], applicationRoot: ByteStore().root),
         key: keys[0], folder: "",
         listeningAt: Address(host: "127.0.0.1", port: 0), peers: [:])
     ).status

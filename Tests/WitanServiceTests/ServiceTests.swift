@@ -1,4 +1,5 @@
 import Testing
+import Witan
 import WitanEvents
 import WitanNode
 import WitanText

@@ -1,9 +1,10 @@
 import Foundation
 import Testing
+import Witan
 import WitanNodeTesting
 
 /// Writes each file anew, and renames it.
-private struct PlainStorage: Storage {
+private struct PlainStorage: NodeStorage {
   enum Mistake: String, CaseIterable {
     case missingSync = "missing sync"
     case lostRename = "lost rename"

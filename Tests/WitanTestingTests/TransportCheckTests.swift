@@ -1,5 +1,6 @@
 import Synchronization
 import Testing
+import Witan
 import WitanNodeTesting
 
 /// Calls the receiver directly.

@@ -43,13 +43,16 @@ extension ClientSession {
   public enum Read: Sendable {
     /// Linearisable: equal answers of a quorum from the executed state, in one round trip. If they
     /// don't agree in time, `operation` is submitted as a request instead: it must return the same
-    /// value.
-    case fast(operation: [UInt8], Agreement = .sameState)
+    /// value. Without one, the read ends unanswered.
+    case fast(operation: [UInt8]?, Agreement = .sameState)
     /// Linearisable: executed as a request.
     case ordered(operation: [UInt8])
     /// One replica's answer with a proof, from a certified state after `since` or later. It may not
     /// be the latest state, but is never older than one that the session has seen.
     case certified(since: SequenceNumber)
+    /// Equal answers of members with more than f voting power, from one certified state after `since`
+    /// or later. It is unanswered if their latest certified states differ.
+    case attested(since: SequenceNumber)
   }
 
   /// The condition under which answers from executed state are equal.
@@ -144,7 +147,7 @@ extension ClientSession {
       case .queueFull: "the queue is full; continue when something has finished"
       case .empty: "there are no operations, or one is empty; pass at least one that isn't"
       case .tooLarge: "it exceeds the network's limits; split it"
-      case .abandoned: "it was abandoned before it was sent"
+      case .abandoned: "it was cancelled, or its time ran out"
       case .expired:
         "the latest trusted state is older than the trusting period; start another session"
           + " from a recent checkpoint of a trusted source"

@@ -1,17 +1,20 @@
-/// Fast and certified reads, and queries for epoch changes.
+/// Fast, attested and certified reads, and queries for epoch changes.
 extension ClientSession {
-  /// A member's answer to a fast read.
+  /// A member's answer to a fast or attested read.
   enum AnswerClaim: Hashable, Sendable {
     /// A result. The sequence is nil if it needn't agree.
     case result(Digest, after: SequenceNumber?)
     /// No valid result. Distinct for each seat, so that these never agree.
     case nothing(Seat)
+    /// The refusal of an attested read.
+    case refused
   }
 
   /// A read in progress.
   struct PendingRead: Sendable {
     enum Kind: Sendable {
-      case fast(operation: [UInt8], Agreement, ClaimTally<AnswerClaim>)
+      /// An attested read, too.
+      case fast(operation: [UInt8]?, Agreement, ClaimTally<AnswerClaim>)
       case certified
       /// The session's own query, for the lineage in its answer.
       case lineage
@@ -34,6 +37,8 @@ extension ClientSession {
     var isFast: Bool {
       if case .fast = kind { true } else { false }
     }
+
+    var isAttested: Bool { isFast && query.mode != .fast }
 
     var isLineage: Bool {
       if case .lineage = kind { true } else { false }
@@ -60,6 +65,13 @@ extension ClientSession {
       effects.append(.askAll(pending.query))
       reads.append(pending)
       setReadTimer(at: reads.count - 1, into: &effects)
+    case .attested(let since):
+      let pending = PendingRead(
+        tag: tag, query: query(.attested(since: since), question),
+        kind: .fast(operation: nil, .sameState, ClaimTally(peers: members.count)))
+      effects.append(.askAll(pending.query))
+      reads.append(pending)
+      setReadTimer(at: reads.count - 1, into: &effects)
     case .certified(let since):
       // Never older than what was already shown: certified reads don't go back in time.
       let since = max(since, light.latest?.sequence ?? 0)
@@ -72,9 +84,9 @@ extension ClientSession {
   private func objection(to read: Read, question: [UInt8]) -> Objection? {
     guard question.count <= Bounds.queryBytes else { return .tooLarge }
     switch read {
-    case .fast(let operation, _), .ordered(let operation):
+    case .fast(let operation?, _), .ordered(let operation):
       if let objection = objection(to: [operation]) { return objection }
-    case .certified: break
+    case .fast, .certified, .attested: break
     }
     // A fast read may become an ordered one, and needs a place there.
     let own = reads.contains { $0.isLineage } ? 1 : 0
@@ -94,7 +106,9 @@ extension ClientSession {
     let timer = Timer(purpose: .read(reads[index].query.number), generation: nextGeneration())
     reads[index].generation = timer.generation
     let rounds = reads[index].attempts / UInt64(max(1, members.count))
-    effects.append(.setTimer(timer, after: pacing.wait(after: rounds)))
+    // An attested answer may be long, and has no second round.
+    let least = reads[index].isAttested ? options.timeout : 0
+    effects.append(.setTimer(timer, after: max(least, pacing.wait(after: rounds))))
   }
 
   mutating func readTimerFired(at index: Int, into effects: inout [Effect]) {
@@ -147,7 +161,7 @@ extension ClientSession {
   /// epoch has ended may answer correctly from an outdated state. Neither do answers from before a
   /// state that the session has seen: new members may not have a state yet.
   private mutating func count(
-    _ answer: Answer, readAt index: Int, _ operation: [UInt8], _ agreement: Agreement,
+    _ answer: Answer, readAt index: Int, _ operation: [UInt8]?, _ agreement: Agreement,
     _ tally: ClaimTally<AnswerClaim>, into effects: inout [Effect]
   ) {
     let statement = answer.statement
@@ -165,6 +179,9 @@ extension ClientSession {
     }
     guard let seat = verified.seat else { return }
     executed.record(statement.sequence, of: seat, members: members)
+    guard !reads[index].isAttested else {
+      return count(attested: answer, of: seat, readAt: index, tally, into: &effects)
+    }
     let isOld = statement.sequence < reads[index].seen
     let claim = isOld ? .nothing(seat) : claim(of: answer, by: seat, agreement)
     if case .refused(let refusal) = answer.body.outcome { reads[index].refusal = refusal }
@@ -181,6 +198,25 @@ extension ClientSession {
       finish(readAt: index, .answered(bytes, at: statement.sequence), into: &effects)
     } else if !tally.canAgree(members.quorum) {
       order(readAt: index, into: &effects)
+    }
+  }
+
+  /// One of the members that agree is correct, and has checked the state's certificate.
+  private mutating func count(
+    attested answer: Answer, of seat: Seat, readAt index: Int, _ tally: ClaimTally<AnswerClaim>,
+    into effects: inout [Effect]
+  ) {
+    let sequence = answer.statement.sequence
+    var (tally, claim) = (tally, AnswerClaim.result(answer.statement.digest, after: sequence))
+    if case .refused(let refusal) = answer.body.outcome {
+      (reads[index].refusal, claim) = (refusal, .refused)
+    }
+    let power = tally.record(claim, of: seat, members: members)
+    reads[index].kind = .fast(operation: nil, .sameState, tally)
+    if case .result(let bytes) = answer.body.outcome, members.quorum.includesCorrect(power) {
+      finish(readAt: index, .answered(bytes, at: sequence), into: &effects)
+    } else if members.quorum.isReached(by: power) || tally.heard == members.quorum.total {
+      finish(readAt: index, .unanswered(reads[index].refusal), into: &effects)
     }
   }
 
@@ -201,7 +237,9 @@ extension ClientSession {
   /// Turns a fast read without agreement into a request, which no leader can delay for long (F47).
   /// A single correct replica that is kept behind can prevent fast reads, but not agreement.
   mutating func order(readAt index: Int, into effects: inout [Effect]) {
-    guard case .fast(let operation, _, _) = reads[index].kind else { return }
+    guard case .fast(let operation?, _, _) = reads[index].kind else {
+      return finish(readAt: index, .unanswered(reads[index].refusal), into: &effects)
+    }
     let read = reads.remove(at: index)
     effects.append(.cancelTimer(.read(read.query.number)))
     orderedReads.append(Bundle(tag: read.tag, operations: [operation], isRead: true))

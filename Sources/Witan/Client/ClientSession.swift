@@ -138,6 +138,11 @@ public struct ClientSession: Sendable {
     return count
   }
 
+  /// Skips the numbers that another session with this key may have used in the meantime.
+  package mutating func skipNumbers(below next: UInt64) {
+    if case .idle = phase { number = max(number, next) }
+  }
+
   /// Their tags. The current request is the last, so that abandoning all in order sends nothing.
   package var tags: [UInt64] {
     let queued = waiting.map(\.tag) + orderedReads.map(\.tag) + reads.map(\.tag)

@@ -59,7 +59,7 @@ extension Engine {
     let journal = gate.journal.fold
     let records = [journal.foundation, replica.checkpoints.foundation].compactMap(\.self)
     return (records + journal.images + replica.checkpoints.earlier).flatMap(\.summary.roots)
-      + (saved?.roots ?? [])
+      + (saved?.roots ?? []) + queries.roots
   }
 
   mutating func finishJob(_ done: StateJob.Done) {
@@ -175,6 +175,7 @@ extension Engine {
   private mutating func replaceState(by table: SessionTable, saved summary: CheckpointSummary?) {
     (sessions, executing, unsaved, saved) = (table, nil, [], summary)
     if job != .none { job = .outdated }
+    recordNewState(isCheckpoint: true)
     executedBefore = max(executedBefore, replica.executed)
     for question in postponed { ask(question) }
     postponed = []

@@ -48,6 +48,7 @@ package struct Engine: Sendable {
   var fetching: (pages: [Page], target: [Digest]?)?
   var job = Job.none
   var schedule = SaveSchedule()
+  @usableFromInline var emptyBlocks = EmptyBlocks()
   /// The number of `.read` actions in progress.
   var reads = 0
   /// The questions to ask again when the state is repaired.
@@ -210,6 +211,7 @@ package struct Engine: Sendable {
 
   mutating func fire(_ timer: Timer) {
     if timer == .status || timer == .progress { assessLeader() }
+    if timer == .status { assessNeedForBlock() }
     feed(.timer(timer))
   }
 
@@ -278,6 +280,7 @@ package struct Engine: Sendable {
       execution.requests.count == result.results.count
     else { return }
     executing = nil
+    recordNewState(isCheckpoint: execution.isCheckpoint)
     if hasReports { add(.act(.report(.executed(execution)))) }
     guard checked({ $0.reply(to: plan, result.results) }) != nil else { return }
     withdraw(remove(plan.block))

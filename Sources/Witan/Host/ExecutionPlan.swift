@@ -8,6 +8,8 @@ public struct Execution: Sendable {
   /// Whether the members may change after the block.
   public let mayEndEpoch: Bool
 
+  /// Whether the block has no requests, not even repeated ones.
+  public var isEmpty: Bool { block.requests.isEmpty }
   public var header: BlockHeader { block.header }
   public var sequence: SequenceNumber { block.header.height }
 }

@@ -10,11 +10,11 @@
 /// that they depend on are durable. New events can be handled during a write, and one write
 /// releases everything before it. The article <doc:Embedding> lists the duties of the node around
 /// it.
-public struct Host<Application: Replicated>: Sendable {
+public struct Host<App: Replicated>: Sendable {
   /// A stored property: the simulator reads it with every message, and a computed one would copy
   /// the host.
   @usableFromInline package internal(set) var engine: Engine
-  @usableFromInline var hosted: HostedApplication<Application>
+  @usableFromInline var hosted: HostedApplication<App>
   /// The checkpoint from which the replica started.
   let trusted: TrustedCheckpoint?
 
@@ -66,7 +66,7 @@ public struct Host<Application: Replicated>: Sendable {
     genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil, identity: ReplicaID,
     signer: Signer, others: [Signer] = [], scheme: SignatureScheme = .ed25519,
     journal records: [Journal.Record] = [], hasLostVotes: Bool = false, nonce: UInt64? = nil,
-    pages: any PageSource = MemoryPages(), at now: Moment, application: Application
+    pages: any PageSource = MemoryPages(), at now: Moment, application: App
   ) throws {
     if hasLostVotes,
       LightClient(genesis: genesis, from: checkpoint, timeOfDay: now.timeOfDay).isExpired
@@ -106,7 +106,7 @@ public struct Host<Application: Replicated>: Sendable {
   // MARK: State
 
   /// The application in its latest executed state.
-  @inlinable public var application: Application { hosted.latest }
+  @inlinable public var application: App { hosted.latest }
   @inlinable public var replica: Replica { _read { yield engine.replica } }
   /// Checks messages for this host. Its `horizon` changes when the host learns of new members: copy
   /// it again then.
@@ -166,6 +166,7 @@ public struct Host<Application: Replicated>: Sendable {
   /// Handles an event. Call ``next()`` for the resulting actions.
   @inlinable
   public mutating func handle(_ event: consuming HostEvent, at now: Moment) {
+    engine.emptyBlocks.deadline = hosted.deadline
     engine.handle(consume event, at: now)
   }
 
@@ -193,6 +194,44 @@ public struct Host<Application: Replicated>: Sendable {
   @inlinable
   public mutating func respond(to question: Question) -> Response? {
     hosted.respond(to: question)
+  }
+
+  /// Returns a function that answers a delegated query on any thread, so that slow ones don't delay
+  /// votes. Nil for other questions. Call it as soon as ``next()`` has returned the question.
+  public func detach(_ question: Question) -> (@Sendable () -> Response?)? {
+    guard case .query = question else { return nil }
+    var copy = hosted
+    // A second reference to the queue would have it copied.
+    copy.queue = copy.latest.queue
+    return { [copy] in
+      var copy = copy
+      return copy.respond(to: question)
+    }
+  }
+
+  /// The application in its present or its last certified state, whose pages are kept until `release`.
+  /// Nil while there is no such state.
+  package mutating func retainState(isCertified: Bool) -> (
+    application: App, block: SequenceNumber, root: Digest
+  )? {
+    let base = isCertified ? replica.servableCertificate?.summary : engine.saved
+    guard replica.isTrusted, isCertified ? base != nil : replica.executed >= engine.executedBefore
+    else { return nil }
+    var copy = application
+    let root = base?.applicationRoot ?? .zero
+    copy.updateMap { state in
+      state.reader = PageReader(state.reader.source)
+      if isCertified { state = StateMap(root: root, state.reader) }
+    }
+    engine.queries.retained.append(root)
+    return (copy, isCertified ? base?.sequence ?? 0 : hosted.executed, root)
+  }
+
+  package mutating func release(_ root: Digest, isDamaged: Bool) {
+    if let index = engine.queries.retained.firstIndex(of: root) {
+      engine.queries.retained.remove(at: index)
+    }
+    if isDamaged { engine.recordDamage() }
   }
 
   @inline(never)

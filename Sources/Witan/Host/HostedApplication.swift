@@ -1,17 +1,18 @@
 /// The application with its queue of requests and its part of the state.
 @usableFromInline
-package struct HostedApplication<Application: Replicated>: Sendable {
-  @usableFromInline package private(set) var latest: Application
+package struct HostedApplication<App: Replicated>: Sendable {
+  @usableFromInline package private(set) var latest: App
   @usableFromInline var executed: SequenceNumber = 0
-  @usableFromInline var queue: Application.Queue
+  @usableFromInline var queue: App.Queue
   /// The state at the last checkpoint. A ``MapApplication`` has a copy with the changes since.
   private var saved = StateMap()
-  private let first: Application
+  private let first: App
+  @usableFromInline var deadline: Micros?
 
   /// The application is in its first state.
-  package init(_ application: Application) {
+  package init(_ application: App) {
     (first, latest) = (application, application)
-    queue = application.queue
+    (queue, deadline) = (application.queue, application.deadline)
   }
 
   /// The number of failed reads. An answer that has changed it is worthless.
@@ -48,9 +49,11 @@ package struct HostedApplication<Application: Replicated>: Sendable {
       guard execution.sequence == executed.next else { return nil }
       return .executed(execute(execution))
     case .query(let ticket, let content, let checkpoint?):
-      return prove(content, under: checkpoint).map { .answered(ticket, $0) } ?? .damaged(question)
+      return answer(content, ticket, under: checkpoint).map { .answered(ticket, $0) }
+        ?? .damaged(question)
     case .query(let ticket, let content, nil):
-      return .answered(ticket, QueryResult(outcome: .result(latest.answer(content)), at: executed))
+      return .answered(
+        ticket, QueryResult(latest.answer(content, for: ticket.client), at: executed))
     }
     return nil
   }
@@ -70,14 +73,20 @@ package struct HostedApplication<Application: Replicated>: Sendable {
     latest.begin(execution.requests, in: execution.header)
     let results = execution.requests.map { latest.apply($0, in: execution.header) }
     latest.end(execution.header)
-    executed = execution.sequence
+    (executed, deadline) = (execution.sequence, latest.deadline)
     return ExecutionResult(sequence: execution.sequence, results: results)
   }
 
   /// Returns nil if the state can't be read.
   @usableFromInline
-  func prove(_ query: [UInt8], under checkpoint: CheckpointSummary) -> QueryResult? {
+  func answer(_ query: [UInt8], _ ticket: QueryTicket, under checkpoint: CheckpointSummary)
+    -> QueryResult?
+  {
     let state = StateMap(root: checkpoint.applicationRoot, in: saved.reader.source)
+    if ticket.isAttested {
+      let answer = latest.attestedAnswer(to: query, for: ticket.client, in: state)
+      return state.reader.failures == 0 ? QueryResult(answer, at: checkpoint.sequence) : nil
+    }
     guard
       let (answer, proof) = try? state.proving({ try? latest.certifiedAnswer(to: query, in: $0) })
     else { return nil }
@@ -109,7 +118,7 @@ package struct HostedApplication<Application: Replicated>: Sendable {
 
   mutating func rewind() {
     let reader = saved.reader
-    (latest, saved, executed) = (first, StateMap(), 0)
+    (latest, saved, executed, deadline) = (first, StateMap(), 0, first.deadline)
     update { $0.reader = reader }
   }
 
@@ -119,6 +128,9 @@ package struct HostedApplication<Application: Replicated>: Sendable {
     var candidate = latest
     guard (try? candidate.restore(from: state)) != nil, candidate.root == checkpoint.applicationRoot
     else { return false }
+    let failures = failures
+    deadline = candidate.deadline
+    guard self.failures == failures else { return false }
     (latest, saved, executed) = (candidate, state, checkpoint.sequence)
     return true
   }

@@ -16,7 +16,7 @@ public enum Question: Sendable {
   case validate(Block)
   /// Execute this block.
   case execute(Execution)
-  /// Answer this query from the latest state, or with a proof from the state of a checkpoint.
+  /// Answer this query from the latest state, or from the state of a checkpoint.
   indirect case query(QueryTicket, [UInt8], under: CheckpointSummary?)
 
   /// A set of question topics.
@@ -72,6 +72,8 @@ public struct QueryTicket: Hashable, Sendable {
   public let number: UInt64
   /// The host's number for the query, since clients may reuse theirs.
   let serial: UInt64
+  /// Whether a checkpoint answers without a proof.
+  var isAttested = false
 }
 
 /// An application's answer to a query.
@@ -86,5 +88,10 @@ public struct QueryResult: Sendable {
     self.outcome = outcome
     self.sequence = sequence
     self.proof = proof
+  }
+
+  @usableFromInline
+  init(_ answer: [UInt8]?, at sequence: SequenceNumber) {
+    self.init(outcome: answer.map { .result($0) } ?? .refused(.declined), at: sequence)
   }
 }

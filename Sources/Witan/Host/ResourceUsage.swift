@@ -33,7 +33,8 @@ extension Engine {
     let (parameters, early) = (replica.parameters, replica.early)
     let peers = UInt64(replica.members.count)
     let fetchers = UInt64(replica.checkpoints.fetcherCount)
-    let checkpoints = parameters.window / max(1, parameters.checkpointInterval)
+    // A faulty leader can make each block a checkpoint.
+    let checkpoints = parameters.window
     // One conflict for each kind of statement, and one omission, for members of this epoch and
     // those before.
     let proofs = 7 * (peers + UInt64(Membership.memberLimit) * replica.epoch.rawValue)

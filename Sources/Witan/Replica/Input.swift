@@ -52,10 +52,14 @@ struct Demand: Equatable, Sendable {
   var ready = 0
   /// Whether the leader hasn't proposed a request that was forwarded to it.
   var isOverdue = false
+  /// Whether a block is due although it may be empty: see `EmptyBlocks`.
+  var needsBlock = false
   /// The longest time that the application needed to admit such a request.
   var validationTime: Micros = 0
 
   init() {}
+
+  var awaitsLeader: Bool { isOverdue || needsBlock }
 
   var isNone: Bool { !hasRequests && ready == 0 && !isOverdue }
 }

@@ -33,9 +33,7 @@ extension Replica {
     let statement = vote.statement
     if let fault = wrongEpoch(statement.epoch) { return fault }
     guard statement.sequence > window.low else { return .staleSequence }
-    guard statement.sequence.rawValue.isMultiple(of: parameters.checkpointInterval),
-      statement.view == 0
-    else { return .improper("a checkpoint vote between checkpoints") }
+    guard statement.view == 0 else { return .improper("a checkpoint vote with a view") }
     let isBeyond = statement.sequence > window.high
     let outcome =
       isBeyond

@@ -14,7 +14,7 @@ extension Replica {
       next <= window.high, window.isDecided(next), let block = window[next].decidedBlock
     else { return }
     execution.inFlight = block
-    let isCheckpoint = next.rawValue.isMultiple(of: parameters.checkpointInterval)
+    let isCheckpoint = parameters.isCheckpoint(block)
     effects.append(
       .execute(block, isCheckpoint: isCheckpoint, mayEndEpoch: mayEndEpoch(at: next)))
   }
@@ -28,7 +28,7 @@ extension Replica {
     execution.lastBlock = block.digest
     recordRoundProgress()
     pacemaker.recordProgress(at: now)
-    if sequence.rawValue.isMultiple(of: parameters.checkpointInterval) { execution.unsaved += 1 }
+    if parameters.isCheckpoint(block) { execution.unsaved += 1 }
     return nil
   }
 

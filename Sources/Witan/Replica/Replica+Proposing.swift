@@ -69,6 +69,7 @@ extension Replica {
   /// Asks the host for the requests of the next block, if this replica leads, has a free slot, and
   /// requests are waiting.
   mutating func askForRequests(into effects: inout Effects) {
+    if proposer.demand.needsBlock { proposeEmptyBlock(into: &effects) }
     guard proposer.demand.ready > 0 || !proposer.withdrawn.isEmpty, phase == .active, isLeader,
       execution.isTrusted,
       !proposer.isAsking, !proposer.isWaiting || proposer.hasWaited, let index = nextToPropose
@@ -124,6 +125,30 @@ extension Replica {
       if isLeader { wait(for: parameters.minimumViewTimeout / 4) }
       return nil
     }
+    propose(requests, at: sequence, after: parent, into: &effects)
+    return nil
+  }
+
+  private mutating func proposeEmptyBlock(into effects: inout Effects) {
+    guard phase == .active, isLeader, !proposer.isAsking, !isBehind, let sequence = nextToPropose,
+      let parent = parent(of: sequence)
+    else { return }
+    proposer.demand.needsBlock = false
+    if !hasCheckpoint(before: sequence) { propose([], at: sequence, after: parent, into: &effects) }
+  }
+
+  /// Whether a block that isn't executed yet will, or may, be followed by a checkpoint.
+  private func hasCheckpoint(before end: SequenceNumber) -> Bool {
+    (executed.next.rawValue..<end.rawValue).contains { raw in
+      let slot = window[SequenceNumber(raw)]
+      return (slot.decidedBlock ?? slot.proposedBlock).map(parameters.isCheckpoint) ?? true
+    }
+  }
+
+  private mutating func propose(
+    _ requests: [Request], at sequence: SequenceNumber, after parent: Parent,
+    into effects: inout Effects
+  ) {
     let block = Block(
       height: sequence, previous: parent.digest, proposer: id,
       timestamp: max(timeOfDay, parent.timestamp), epoch: current.epoch, requests: requests)
@@ -131,7 +156,6 @@ extension Replica {
     setProposal(block.header, signature: proposal.signature, .linked)
     window[sequence].keep(block)
     advance(from: sequence, into: &effects)
-    return nil
   }
 
   /// The application refused a block of this leader. It wasn't sent to any replica, and is dropped

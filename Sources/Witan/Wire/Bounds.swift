@@ -12,6 +12,8 @@ public enum Bounds {
   public static let queryBytes = 1 << 20
   /// The size of a result in a reply.
   public static let replyBytes = 65_536
+  /// The size of a row with its key, and of an event. Each then fits into a reply.
+  public static let rowBytes = replyBytes - 256
   /// The number of pages in a chunk of state.
   public static let chunkPages = 64
   /// The size at which a chunk of state gets no further page.

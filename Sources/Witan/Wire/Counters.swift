@@ -1,7 +1,7 @@
 /// An integer with a type of its own.
 public protocol TypedNumber: RawRepresentable, Hashable, Comparable, Sendable, Canonical,
-  CustomStringConvertible, ExpressibleByIntegerLiteral
-where RawValue: FixedWidthInteger & Canonical, IntegerLiteralType == RawValue {
+  OrderedKey, CustomStringConvertible, ExpressibleByIntegerLiteral
+where RawValue: FixedWidthInteger & Canonical & OrderedKey, IntegerLiteralType == RawValue {
   init(rawValue: RawValue)
 }
 

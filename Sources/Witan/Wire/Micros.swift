@@ -16,6 +16,10 @@ public struct Micros: TypedNumber {
     Micros(count.multipliedClamped(by: 1_000_000))
   }
 
+  public static func minutes(_ count: UInt64) -> Micros { .seconds(count) * 60 }
+  public static func hours(_ count: UInt64) -> Micros { .seconds(count) * 3_600 }
+  public static func days(_ count: UInt64) -> Micros { .seconds(count) * 86_400 }
+
   /// The sum, or the maximum on overflow.
   @inlinable
   public static func + (a: Self, b: Self) -> Self {

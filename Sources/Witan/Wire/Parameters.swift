@@ -1,6 +1,6 @@
 /// Settings that all replicas of a network share, as part of the genesis.
 public struct Parameters: Hashable, Sendable, Canonical {
-  /// The number of sequences between two checkpoints.
+  /// A checkpoint follows each multiple of this, and each empty block.
   public var checkpointInterval: UInt64 = 64
   /// The number of sequences between the watermarks: at least two checkpoint intervals, so that one
   /// can become stable while the next is in progress.
@@ -14,8 +14,9 @@ public struct Parameters: Hashable, Sendable, Canonical {
   public var blockByteLimit: UInt32 = 1 << 20
   /// The maximum ``Request/footprint``.
   public var requestByteLimit: UInt32 = 1 << 16
-  /// The maximum size of a reply. Longer results are replaced by a refusal.
-  public var replyByteLimit: UInt32 = 1 << 12
+  /// The maximum size of a reply. Longer results are replaced by a refusal. An ``Application`` needs
+  /// the default.
+  public var replyByteLimit: UInt32 = 1 << 16
   /// The number of client sessions beyond which the one that was idle longest is evicted. Sessions
   /// that were used within two windows stay.
   public var sessionLimit: UInt32 = 1 << 18
@@ -28,8 +29,11 @@ public struct Parameters: Hashable, Sendable, Canonical {
   /// The maximum view time-out, however slow the network is and however many views have failed.
   public var maximumViewTimeout: Micros = .seconds(120)
   /// The longest time that a leader gathers requests while its previous block is undecided. An idle
-  /// network never waits. Real nodes should use 10 to 20 ms: they then sign far fewer blocks.
-  public var batchDelay: Micros = 0
+  /// network never waits.
+  public var batchDelay: Micros = .milliseconds(20)
+  /// The time after a write at which the leader adds an empty block, so that the write can be read with
+  /// a proof, and its events are delivered. With 0, these wait for the checkpoint interval.
+  public var certificationDelay: Micros = .milliseconds(250)
 
   /// The length of a leader's turn, unless the network is so slow that two time-outs are longer.
   public var turn: Micros { viewTimeout * 4 }
@@ -40,6 +44,17 @@ public struct Parameters: Hashable, Sendable, Canonical {
   }
 
   public init() {}
+
+  /// The defaults, but leaders propose each request at once, and nothing else. Blocks can then be counted.
+  public static var withoutDelays: Parameters {
+    var parameters = Parameters()
+    (parameters.batchDelay, parameters.certificationDelay) = (0, 0)
+    return parameters
+  }
+
+  func isCheckpoint(_ block: Block) -> Bool {
+    block.header.height.rawValue.isMultiple(of: checkpointInterval) || block.requests.isEmpty
+  }
 
   public func encode(to writer: inout ByteWriter) {
     writer.write(checkpointInterval)
@@ -55,6 +70,7 @@ public struct Parameters: Hashable, Sendable, Canonical {
     writer.write(minimumViewTimeout)
     writer.write(maximumViewTimeout)
     writer.write(batchDelay)
+    writer.write(certificationDelay)
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
@@ -71,6 +87,7 @@ public struct Parameters: Hashable, Sendable, Canonical {
     minimumViewTimeout = try Micros(from: &reader)
     maximumViewTimeout = try Micros(from: &reader)
     batchDelay = try Micros(from: &reader)
+    certificationDelay = try Micros(from: &reader)
   }
 
   /// The reason why these parameters aren't valid, or nil.

@@ -6,6 +6,9 @@ public struct Query: Equatable, Sendable, Canonical {
     case fast
     /// By a proof from a single replica, for a stable checkpoint at this sequence or later.
     case certified(since: SequenceNumber)
+    /// By equal answers of members with more than f voting power, for such a checkpoint. Unlike a
+    /// proof, they show nothing but the answer.
+    case attested(since: SequenceNumber)
   }
 
   public let client: PublicKey
@@ -49,6 +52,7 @@ public struct Query: Equatable, Sendable, Canonical {
     switch mode {
     case .fast: writer.write(tag: 0, SequenceNumber(0))
     case .certified(let since): writer.write(tag: 1, since)
+    case .attested(let since): writer.write(tag: 2, since)
     }
     writer.write(knownEpoch)
     writer.write(bytes: content)
@@ -69,6 +73,7 @@ public struct Query: Equatable, Sendable, Canonical {
       guard since == 0 else { throw .notCanonical("query's mode") }
       mode = .fast
     case 1: mode = .certified(since: since)
+    case 2: mode = .attested(since: since)
     default: throw .unknownTag(tag, of: "query")
     }
     knownEpoch = try Epoch(from: &reader)

@@ -43,7 +43,6 @@ public enum Rejection: Error, Hashable, Sendable, CustomStringConvertible {
   /// The block doesn't follow the previous one.
   case unlinkedBlock
   case timestampWentBack
-  case emptyBlock
   /// This replica hasn't asked for the answer.
   case unsolicited
   /// A question or answer that another replica than its signer delivered.
@@ -64,7 +63,7 @@ public enum Rejection: Error, Hashable, Sendable, CustomStringConvertible {
     case .badCertificate(.unknownEpoch), .badCertificate(.outsideTerm), .badCertificate(.otherEnd):
       false
     case .badCertificate, .contradictory, .improper, .overLimit, .badNewView, .equivocation,
-      .badClientSignature, .notLeader, .unlinkedBlock, .timestampWentBack, .emptyBlock:
+      .badClientSignature, .notLeader, .unlinkedBlock, .timestampWentBack:
       true
     default: false
     }
@@ -94,7 +93,6 @@ public enum Rejection: Error, Hashable, Sendable, CustomStringConvertible {
     case .superseded: "another block was decided there"
     case .unlinkedBlock: "the block doesn't follow the one before it"
     case .timestampWentBack: "the block's timestamp is before its predecessor's"
-    case .emptyBlock: "the block has no requests"
     case .unsolicited: "it wasn't requested"
     case .relayed: "its signer didn't send it over its own connection"
     case .overQuota: "the sender has exceeded its quota"

@@ -15,7 +15,6 @@ extension Verifier {
 
   /// Checks the size of a block and its requests' signatures.
   func checkContent(_ block: Block) throws(Rejection) {
-    guard !block.requests.isEmpty else { throw .emptyBlock }
     guard block.requests.count <= Int(parameters.blockRequestLimit) else {
       throw .overLimit("requests of a block")
     }

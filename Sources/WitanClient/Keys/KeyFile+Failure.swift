@@ -1,4 +1,5 @@
 import Glibc
+import Witan
 
 extension KeyFile {
   /// The reason why a key file wasn't written or read. Descriptions contain a remedy and never the

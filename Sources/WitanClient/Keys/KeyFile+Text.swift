@@ -1,3 +1,5 @@
+import Witan
+
 /// The text format: exactly four lines, each with a newline.
 extension KeyFile {
   static let header = "witan-key 1"

@@ -1,4 +1,5 @@
 import Glibc
+import Witan
 
 /// A secret key in a file that only its owner can read.
 ///

@@ -1,4 +1,5 @@
 import Glibc
+import Witan
 
 /// A value behind a lock, with threads that wait for a condition.
 package final class ConditionLock<State>: @unchecked Sendable {

@@ -1,4 +1,5 @@
 import Glibc
+import Witan
 
 /// Settings of the allocator for freed memory. Glibc's module doesn't contain malloc.h, so its
 /// functions are looked up by name.

@@ -1,4 +1,5 @@
 import Glibc
+import Witan
 
 /// A monotonic clock.
 package enum Stopwatch: Sendable {

@@ -1,4 +1,5 @@
 import Glibc
+import Witan
 
 /// The clocks of this machine.
 package enum SystemClock {

@@ -1,4 +1,5 @@
 import Glibc
+import Witan
 import WitanText
 
 /// A thread of the operating system.

@@ -1,3 +1,4 @@
+import Witan
 import WitanText
 
 /// Threads that perform work in the order of submission.

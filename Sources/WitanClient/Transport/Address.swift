@@ -1,4 +1,5 @@
 import Glibc
+import Witan
 import WitanText
 
 /// A host with a TCP port: `127.0.0.1:7000`, `[::1]:7000` or `node.example:7000`.

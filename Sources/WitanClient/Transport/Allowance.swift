@@ -1,3 +1,5 @@
+import Witan
+
 /// A number of actions per second, with some at once after a pause.
 package struct Allowance: Sendable {
   let burst: Double

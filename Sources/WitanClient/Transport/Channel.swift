@@ -1,4 +1,5 @@
 import CTransport
+import Witan
 
 /// One end of a TLS connection, without its socket.
 ///

@@ -1,3 +1,5 @@
+import Witan
+
 /// The frames that a connection carries.
 ///
 /// Votes have a connection of their own, so that they never wait behind a state of many megabytes.

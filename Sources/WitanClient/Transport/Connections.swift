@@ -1,4 +1,5 @@
 import Glibc
+import Witan
 
 /// A channel with its socket.
 package final class Connection {

@@ -1,3 +1,5 @@
+import Witan
+
 /// Keeps a connection to a replica open. After a failure it waits, each time longer, and tries
 /// again. If the replica has several possible addresses, it tries them in turn.
 final class Dialer {

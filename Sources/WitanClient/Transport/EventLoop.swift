@@ -1,6 +1,7 @@
 import CTransport
 import Glibc
 import Synchronization
+import Witan
 import WitanText
 
 /// A thread that waits for sockets, timers, and work from other threads.

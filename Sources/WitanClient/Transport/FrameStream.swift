@@ -1,3 +1,5 @@
+import Witan
+
 /// Splits a stream of bytes into frames. Each is preceded by its length as a 32-bit little-endian
 /// number.
 struct FrameReader {

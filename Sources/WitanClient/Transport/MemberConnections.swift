@@ -1,3 +1,5 @@
+import Witan
+
 /// Finds the members of a network, and keeps a node or client connected to them.
 ///
 /// Both replicas of a pair dial, so it is enough if one can reach the other. If both succeed, the

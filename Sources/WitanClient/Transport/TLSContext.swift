@@ -1,4 +1,5 @@
 import CTransport
+import Witan
 import WitanText
 
 /// The certificate and the settings of all connections of a node or client.

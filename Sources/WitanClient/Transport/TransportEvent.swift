@@ -1,3 +1,5 @@
+import Witan
+
 /// An event of a node's or client's connections.
 public enum TransportEvent: Sendable {
   /// A frame, with the replica or connection that was authenticated as its source.

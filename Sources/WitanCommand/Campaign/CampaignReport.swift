@@ -72,8 +72,8 @@ struct CampaignReport {
   }
 
   /// The share of scenarios by state, feature, adversary and number of replicas, side by side.
-  private var coverage: Table {
-    func column(_ names: [String], _ counts: [String: UInt64]) -> [[Table.Cell]] {
+  private var coverage: TextTable {
+    func column(_ names: [String], _ counts: [String: UInt64]) -> [[TextTable.Cell]] {
       names.map { name in
         counts[name].map { [.init(name), .init(percent($0))] }
           ?? [.init(name, .doubtful), .init("never", .doubtful)]
@@ -87,7 +87,7 @@ struct CampaignReport {
         [.init("\($0.key)"), .init(percent($0.value))]
       },
     ]
-    var table = Table(
+    var table = TextTable(
       ["reached", "drawn", "adversary", "replicas"].flatMap { [.init($0), .init("", .right)] })
     table.keys = 0
     for index in 0..<(columns.map(\.count).max() ?? 0) {

@@ -1,3 +1,4 @@
+import Witan
 import WitanClient
 import WitanSimulation
 import WitanText

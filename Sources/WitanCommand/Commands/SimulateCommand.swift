@@ -56,7 +56,7 @@ enum SimulateCommand {
   }
 
   private static func listAdversaries(_ output: Output) {
-    var table = Table([.init("adversary"), .init("behaviour")])
+    var table = TextTable([.init("adversary"), .init("behaviour")])
     let column = 2 + (Adversaries.all.map(\.name.displayWidth).max() ?? 0)
     for role in Adversaries.all {
       for (index, line) in role.sentence.wrapped(to: 96 - column).enumerated() {

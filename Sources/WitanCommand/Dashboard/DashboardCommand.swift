@@ -1,4 +1,5 @@
 import Glibc
+import Witan
 import WitanEvents
 import WitanNode
 import WitanService

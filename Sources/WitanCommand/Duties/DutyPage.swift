@@ -17,7 +17,7 @@ struct DutyPage {
       output.line("All validators fulfilled their last duty.")
       return
     }
-    var table = Table([
+    var table = TextTable([
       .init("validator", .right), .init("address"), .init("last active at", .right),
       .init("attestations", .right), .init("rate", .right), .init("in slots"),
       .init("proposals", .right), .init("rate", .right), .init("in slots"),
@@ -25,9 +25,10 @@ struct DutyPage {
     for entry in report.validators {
       let last = [entry.lastBlockAttestedAt, entry.lastBlockProposedAt].compactMap { $0 }.max()
       table.append(
-        Table.Cell("\(entry.validator)", .strong),
-        Table.Cell(entry.address.utf8.count > 12 ? "\(entry.address.prefix(10))…" : entry.address),
-        Table.Cell(last.map { Human.time($0) } ?? "never"),
+        TextTable.Cell("\(entry.validator)", .strong),
+        TextTable.Cell(
+          entry.address.utf8.count > 12 ? "\(entry.address.prefix(10))…" : entry.address),
+        TextTable.Cell(last.map { Human.time($0) } ?? "never"),
         "\(entry.missedAttestationsStreak)", Self.share(entry.missedAttestationsRate),
         Self.slots(of: entry.why.filter { !$0.isProposal }),
         "\(entry.missedProposalsStreak)", Self.share(entry.missedProposalsRate),
@@ -41,12 +42,12 @@ struct DutyPage {
     output.line("--json has full addresses, and the event that proves each duty.")
   }
 
-  private static func share(_ share: Double) -> Table.Cell {
-    Table.Cell("\(Human.decimal(share * 100, places: 0))%", share >= 0.5 ? .bad : nil)
+  private static func share(_ share: Double) -> TextTable.Cell {
+    TextTable.Cell("\(Human.decimal(share * 100, places: 0))%", share >= 0.5 ? .bad : nil)
   }
 
   /// The last missed slots, with ranges: `…, 5–9, 12`.
-  private static func slots(of misses: [Inactivity.Miss]) -> Table.Cell {
+  private static func slots(of misses: [Inactivity.Miss]) -> TextTable.Cell {
     var ranges: [ClosedRange<UInt32>] = []
     for slot in misses.map(\.slot) {
       if let last = ranges.last, last.upperBound + 1 == slot {
@@ -58,7 +59,7 @@ struct DutyPage {
     let texts = ranges.suffix(2).map {
       $0.count == 1 ? "\($0.lowerBound)" : "\($0.lowerBound)–\($0.upperBound)"
     }
-    return Table.Cell((ranges.count > 2 ? ["…"] + texts : texts).joined(separator: ", "))
+    return TextTable.Cell((ranges.count > 2 ? ["…"] + texts : texts).joined(separator: ", "))
   }
 
   /// An epoch as a node saw it, beside what really happened.
@@ -82,7 +83,7 @@ struct DutyPage {
     let node = view.observer ?? .noNode
     output.line("The attestations of epoch \(view.number) as node \(node) saw them:")
     output.line()
-    output.table(Table(records: members))
+    output.table(TextTable(records: members))
     output.record([
       "epoch": .count(view.number), "node": .count(node.rawValue),
       "members": .array(members.map(\.json)),

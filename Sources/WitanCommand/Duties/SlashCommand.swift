@@ -1,3 +1,4 @@
+import Witan
 import WitanEvents
 import WitanNode
 import WitanRollup
@@ -21,7 +22,7 @@ enum SlashCommand {
     discussion: [
       "Signs one call of the slasher contract, sends it to a node that runs the application rollup, waits "
         + "for its block, and prints the outcome for each address. Exits with 1 if the call was refused.",
-      "The payload is the byte 16, the number of addresses in four bytes, little-endian, and 32 bytes for each.",
+      #"The payload is CBOR: {"slash": {"_0": [ADDRESS, …]}}, with a byte string for each address."#,
     ],
     options: Options(),
     parameters: [
@@ -98,7 +99,7 @@ enum SlashCommand {
     let outcome: JSON? = named.isEmpty ? .none : try send(request, to: node)
     let refusal =
       outcome?["reason"]?.string?.harmless
-      ?? outcome?["result"]?.bytes?.first.flatMap(ContractRefusal.init)?.description
+      ?? outcome?["result"]?.bytes.flatMap(ContractRefusal.init(reply:))?.description
     let records = zip(addresses, zip(before, try stakes())).map { address, stakes in
       let skipped = !named.contains(address) ? "skipped: leaving" : refusal.map { _ in "unchanged" }
       return facts(address, before: stakes.0, after: stakes.1, skipped: skipped)
@@ -106,7 +107,7 @@ enum SlashCommand {
     let executed = outcome?["block"]?.unsigned.map {
       "Block \($0) executed transaction 0x\(request.digest.hex)."
     }
-    output.table(Table(records: records))
+    output.table(TextTable(records: records))
     output.line()
     output.line(
       refusal.map { "The transaction was refused: \($0)." } ?? executed ?? "Nothing was sent.")
@@ -180,7 +181,7 @@ enum SlashCommand {
         "0x\(address.hex) is there twice", remedy: "the contract takes each address once")
     }
     let call = ContractCall.slash(addresses).encoded
-    guard (try? ContractCall(decoding: call)) != nil else {
+    guard Request.footprint(of: [call]) <= Parameters().requestByteLimit else {
       throw Diagnostic(
         "\(addresses.count) addresses are too many for one call", remedy: "give fewer")
     }

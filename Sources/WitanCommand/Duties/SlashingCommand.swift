@@ -66,10 +66,11 @@ enum SlashingCommand {
   }
 
   private static func list(_ output: Output) {
-    var table = Table([.init("model"), .init("slashes"), .init("number")])
+    var table = TextTable([.init("model"), .init("slashes"), .init("number")])
     for item in NamedModel.all {
       let number = item.number.map { "\($0.unit) (\($0.usual))" } ?? ""
-      table.append(Table.Cell(item.name, .strong), Table.Cell(item.summary), Table.Cell(number))
+      table.append(
+        TextTable.Cell(item.name, .strong), TextTable.Cell(item.summary), TextTable.Cell(number))
       output.record([
         "name": .string(item.name), "summary": .string(item.summary),
         "number": .optional(item.number) {

@@ -25,7 +25,7 @@ struct SlashingReport {
   }
 
   private func showVotes(of outcome: SlashingOutcome, _ output: Output) {
-    var table = Table([
+    var table = TextTable([
       .init("round", .right), .init("payload", .right), .init("votes", .right),
       .init("first", .right),
       .init("last", .right), .init(""), .init("would slash"),
@@ -34,10 +34,10 @@ struct SlashingReport {
       for ballot in round.ballots {
         let members = ballot.members.prefix(12).map(\.description).joined(separator: ", ")
         table.append(
-          "\(round.number)", "\(ballot.payload)", Table.Cell("\(ballot.slots.count)", .strong),
+          "\(round.number)", "\(ballot.payload)", TextTable.Cell("\(ballot.slots.count)", .strong),
           "\(ballot.slots.first ?? 0)", "\(ballot.slots.last ?? 0)",
-          ballot.isExecuted ? Table.Cell("executed", .good) : "",
-          Table.Cell(members + (ballot.members.count > 12 ? ", …" : "")))
+          ballot.isExecuted ? TextTable.Cell("executed", .good) : "",
+          TextTable.Cell(members + (ballot.members.count > 12 ? ", …" : "")))
       }
     }
     output.line()

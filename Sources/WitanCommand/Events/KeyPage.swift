@@ -36,7 +36,7 @@ struct KeyPage {
     output.record((result.facts + [Fact("events", .array(steps.map(\.json)))]).json)
     let location = result.epoch.map { ", in epoch \($0)" } ?? ""
     output.line(output.paint("Slot \(slot)\(location): \(result.words)", .strong))
-    var table = Table([.init("", .right), .init(""), .init(""), .init("")])
+    var table = TextTable([.init("", .right), .init(""), .init(""), .init("")])
     for event in steps {
       let since = event.time - (result.start ?? 0)
       table.append(

@@ -33,14 +33,14 @@ struct RoundPage {
       let round = rounds.first?.json.members ?? []
       output.record(.object(round + [.init(key: "events", value: .array(steps.map(\.json)))]))
     }
-    if !rounds.isEmpty { output.table(Table(records: rounds.map(\.facts))) }
+    if !rounds.isEmpty { output.table(TextTable(records: rounds.map(\.facts))) }
     guard !steps.isEmpty else { return page.finish(output) }
     if !rounds.isEmpty { output.line() }
     show(steps, monitor.roster, output)
   }
 
   private func show(_ steps: [Event], _ roster: ReplicaRoster, _ output: Output) {
-    var table = Table([.init("", .right), .init(""), .init(""), .init("")])
+    var table = TextTable([.init("", .right), .init(""), .init(""), .init("")])
     for event in steps {
       let since = event.time - (steps.first?.time ?? 0)
       table.append(

@@ -51,12 +51,12 @@ struct SummaryPage {
         "\(Human.count(tally.count)) events in \(Human.time(last - first))"
           + (first > 0 ? ", from \(Human.time(first)) on" : ""), .strong))
     output.line()
-    for table in [facts.table, monitor.machines.isEmpty ? Table([]) : monitor.facts.table]
+    for table in [facts.table, monitor.machines.isEmpty ? TextTable([]) : monitor.facts.table]
     where !table.rows.isEmpty {
       output.table(table)
       output.line()
     }
-    var table = Table([.init("events", .right), .init("kind")])
+    var table = TextTable([.init("events", .right), .init("kind")])
     for kind in tally.kinds.sorted(by: { tally[$0] > tally[$1] }) {
       table.append(.init(Human.count(tally[kind])), .init(kind.name))
     }
@@ -126,7 +126,8 @@ struct SummaryPage {
         "Attestations seen by validator \(validator) in \(epochs.count.counted("epoch")) "
           + "with \(blocks.counted("block")):", .strong))
     var page = PageCounter(options, output)
-    output.table(Table(records: epochs.totals.filter { _ in page.next() == .within }.map(\.facts)))
+    output.table(
+      TextTable(records: epochs.totals.filter { _ in page.next() == .within }.map(\.facts)))
     page.finish(output)
   }
 

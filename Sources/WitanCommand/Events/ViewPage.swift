@@ -27,7 +27,7 @@ struct ViewPage {
     output.record((facts + [Fact("slots", .array(slots.map(\.json)))]).json)
     output.table(facts.table, indent: 2)
     output.line()
-    output.table(Table(records: slots), indent: 2)
+    output.table(TextTable(records: slots), indent: 2)
   }
 
   private func facts(of view: ValidatorView) -> [Fact] {
@@ -55,14 +55,14 @@ struct ViewPage {
     ]
   }
 
-  private func presence(of view: ValidatorView) -> Table.Cell {
+  private func presence(of view: ValidatorView) -> TextTable.Cell {
     guard let time = view.changedAt else { return .init("always") }
     if !view.isOnline { return .init("no, since \(Human.time(time))", .bad) }
     let rest = view.isCatchingUp ? ", and fetches what it missed" : ""
     return .init("since \(Human.time(time))\(rest)", view.isCatchingUp ? .doubtful : .good)
   }
 
-  private func network(of view: ValidatorView) -> Table.Cell {
+  private func network(of view: ValidatorView) -> TextTable.Cell {
     let partition = view.partition
     guard partition.parts > 1 else { return .init("whole") }
     let largest = partition.largest.map { ", the largest of \($0)" } ?? ""

@@ -31,22 +31,22 @@ struct ExperimentReport {
     for (_, text) in summary.violations { output.line(output.paint(text.onOneLine, .bad)) }
     if exitCode != .success { output.line() }
     let shown = Array(summary.shown.prefix(Self.mostColumns))
-    output.table(points(shown), limit: Table.readableWidth)
+    output.table(points(shown), limit: TextTable.readableWidth)
     let hidden = experiment.points.count * experiment.arms.count - Self.mostRows
     if hidden > 0 { output.line(output.paint("⋮  \(Human.count(hidden)) more rows", .faint)) }
     if hasVariants {
       output.line()
-      output.table(differences, limit: Table.readableWidth)
+      output.table(differences, limit: TextTable.readableWidth)
     }
     if !experiment.dimensions.isEmpty {
       output.line()
-      output.table(influences(shown), limit: Table.readableWidth)
+      output.table(influences(shown), limit: TextTable.readableWidth)
     }
   }
 
   /// The mean of each figure at each point.
-  private func points(_ shown: [Int]) -> Table {
-    var table = Table(
+  private func points(_ shown: [Int]) -> TextTable {
+    var table = TextTable(
       experiment.dimensions.map { .init($0.name, $0.isOrdered ? .right : .left) }
         + (hasVariants ? [.init("variant")] : []) + [.init("runs", .right)]
         + shown.map { .init(figures[$0].label, .right) })
@@ -65,14 +65,14 @@ struct ExperimentReport {
   }
 
   /// The differences between the variants, over all points.
-  private var differences: Table {
+  private var differences: TextTable {
     let names = experiment.arms.map(\.name)
-    var table = Table(
+    var table = TextTable(
       [.init("all points")] + names.map { .init($0, .right) }
         + names.dropFirst().map { .init("\($0) − \(names[0])", .right) })
     for (index, figure) in figures.enumerated() {
       let means = names.indices.map { figure.text(summary.overall(index, arm: $0)?.mean) }
-      let differences = names.indices.dropFirst().map { arm -> Table.Cell in
+      let differences = names.indices.dropFirst().map { arm -> TextTable.Cell in
         let estimate = summary.overallDifference(index, arm: arm)
         let isClear = estimate?.margin.map { abs(estimate?.mean ?? 0) > $0 } ?? false
         return .init(figure.text(estimate, isDifference: true), isClear ? .strong : .faint)
@@ -83,8 +83,8 @@ struct ExperimentReport {
   }
 
   /// The share of the variance that each setting explains by itself.
-  private func influences(_ shown: [Int]) -> Table {
-    var table = Table(
+  private func influences(_ shown: [Int]) -> TextTable {
+    var table = TextTable(
       [.init("variance explained by")] + shown.map { .init(figures[$0].title, .right) })
     let columns = shown.map { summary.influences(on: $0) }
     for (index, name) in summary.influences.enumerated() {

@@ -5,7 +5,7 @@ import WitanText
 struct ValidatorList {
   let records: [[Fact]]
 
-  var table: Table { Table(records: records) }
+  var table: TextTable { TextTable(records: records) }
 
   /// `floor` is the accuracy in per mille under which a validator is marked.
   init(_ validators: [Validator], floor: UInt64 = 0) {

@@ -1,4 +1,5 @@
 import Synchronization
+import Witan
 import WitanNode
 
 /// A way in which a real node misbehaves, for tests of the others. The names are those of the

@@ -1,3 +1,4 @@
+import Witan
 import WitanLedger
 import WitanLedgerNode
 import WitanNode
@@ -40,13 +41,13 @@ struct ClaimSubmission {
         "\(path.quotedPath) isn't proved, so it wasn't sent; see witan judge \(path.shellWord)")
       return .bad
     }
-    let (client, signer) = (try options.client(), Signer(try options.secret()))
+    let (client, signer) = (try options.client(of: Ledger.Rules.self), Signer(try options.secret()))
     let prove = LedgerOperation.prove(SignedClaim(claim, author: signer, chain: genesis.digest))
     let deposit = try Ledger(LedgerGenesis()).deposit(for: prove, by: signer.publicKey)
     let (proved, settled, verdicts) = try options.wait {
       try await Self.submit(deposit, "deposit", with: client)
       let proved = try await Self.submit(prove, "claim", with: client)
-      let verdicts = await Self.verdicts(on: claim.digest, with: client)
+      let verdicts = await Self.verdicts(on: claim.digest, with: client.bytes)
       let settle = LedgerOperation.settle(VerdictCertificate(verdicts))
       return (proved, try await Self.submit(settle, "settlement", with: client), verdicts.count)
     }
@@ -73,7 +74,7 @@ struct ClaimSubmission {
   }
 
   /// The deposit is paid already, so it is worth waiting half a minute for slow validators.
-  private static func verdicts(on claim: Digest, with client: Client) async -> [SignedOutcome] {
+  private static func verdicts(on claim: Digest, with client: ByteClient) async -> [SignedOutcome] {
     var verdicts: [SignedOutcome] = []
     for seconds: UInt64 in [2, 4, 8, 16] {
       verdicts = await client.verdicts(on: claim, within: .seconds(seconds))
@@ -87,13 +88,11 @@ struct ClaimSubmission {
 
   @discardableResult
   private static func submit(
-    _ operation: LedgerOperation, _ name: String, with client: Client
+    _ operation: LedgerOperation, _ name: String, with client: ApplicationClient<Ledger.Rules>
   ) async throws -> SequenceNumber {
-    let reply = try await client.submit([operation.encoded])
-    guard case .refused(let refusal, _)? = LedgerReceipt(reply.result) else {
-      return reply.sequence
+    do { return try await client.submit(operation).block } catch let refusal as LedgerRefusal {
+      throw Diagnostic(
+        "the ledger refused the \(name): \(refusal)", remedy: "give another claim or key")
     }
-    throw Diagnostic(
-      "the ledger refused the \(name): \(refusal)", remedy: "give another claim or key")
   }
 }

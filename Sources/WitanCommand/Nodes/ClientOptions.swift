@@ -1,4 +1,4 @@
-import WitanLedger
+import Witan
 import WitanNode
 import WitanText
 
@@ -70,19 +70,17 @@ struct ClientOptions: Sendable {
     return try KeygenCommand.newKey()
   }
 
-  func client() throws -> Client {
+  func client<App>(of _: App.Type = KeyValueStore.self) throws -> ApplicationClient<App> {
     let (genesis, peers) = try network()
-    let kind: any Replicated.Type = genesis.application.isEmpty ? KeyValueStore.self : Ledger.self
     var settings = ClientSession.Options()
     // The user of a cluster on this machine has all its keys.
     if cluster != nil { settings.trustingPeriod = Micros(.max) }
     if let trustDays { settings.trustingPeriod = .seconds(trustDays * 86_400) }
-    return try Client(
+    // `wait` ends a call, with a better message.
+    return try ApplicationClient(
       genesis: genesis, from: checkpoint.map { try TrustedCheckpoint(file: $0) }, peers: peers,
-      key: secret(), options: settings, log: { if $0 >= .warning { Log.print($0, $1) } },
-      proving: { (question, answer, proof, state) throws(Unproved) in
-        try kind.check(query: question, answer: answer, proof: proof, under: state)
-      })
+      key: secret(), timeout: .days(7), options: settings,
+      log: { if $0 >= .warning { Log.print($0, $1) } })
   }
 
   /// Waits for an asynchronous operation. A signal or the time-out cancels it.
@@ -111,6 +109,8 @@ struct ClientOptions: Sendable {
       throw Diagnostic.environment(
         "another client uses the same key, or the clock was set back",
         remedy: "give another --key")
+    } catch let error as Aborted {
+      throw Diagnostic("\(error)", remedy: "nothing was changed")
     } catch let failure as ClientFailure {
       throw Diagnostic.environment("\(failure)", remedy: "see witan client status")
     }

@@ -1,4 +1,5 @@
 import Glibc
+import Witan
 import WitanNode
 import WitanText
 

@@ -1,4 +1,5 @@
 import Glibc
+import Witan
 import WitanNode
 import WitanNodeProofs
 import WitanProofs
@@ -137,7 +138,7 @@ enum DoctorCommand {
         ))
     }
     guard let key, let peers = options.peers else { return findings }
-    let client = try Client(
+    let client = try ByteClient(
       genesis: genesis, peers: Dictionary(peers.map { ($0.replica, $0.address) }) { $1 }, key: key)
     let statuses = try ClientOptions().wait { await client.statuses(within: .seconds(2)) }
     return findings

@@ -1,4 +1,5 @@
 import Glibc
+import Witan
 import WitanNode
 import WitanText
 
@@ -76,7 +77,6 @@ enum GenesisCommand {
   ) throws -> Genesis {
     var parameters = Parameters()
     parameters.epochLength = epochLength
-    parameters.batchDelay = .milliseconds(20)
     do {
       let members = keys.enumerated().map {
         Member(id: ReplicaID(UInt32($0)), key: $1, power: application.power)

@@ -1,4 +1,5 @@
 import Glibc
+import Witan
 import WitanDraw
 import WitanNode
 import WitanText
@@ -40,7 +41,7 @@ struct LoadTest: Sendable {
   private static let parameters: [Parameter<Options>] = [
     .option("clients", \.clients, .integer(1...10_000), "number of clients"),
     .option(
-      "sharing", \.sharing, .integer(1...Client.sharingLimit),
+      "sharing", \.sharing, .integer(1...ByteClient.sharingLimit),
       "number of clients that share connections"),
     .option("size", \.size, .size(1...(1 << 20)), "size of each value"),
     .option("bundle", \.bundle, .integer(1...4_096), "number of operations in each request"),
@@ -73,12 +74,13 @@ struct LoadTest: Sendable {
   /// The number of keys that clients have begun to fill.
   private let filled = ConditionLock(0)
 
-  private func makeClients() throws -> [Client] {
-    var clients: [Client] = []
+  private func makeClients() throws -> [ByteClient] {
+    var clients: [ByteClient] = []
     for number in 0..<options.clients {
       let other = number.isMultiple(of: options.sharing) ? nil : clients.last
       clients.append(
-        try other.map { try Client(key: network.secret(), sharing: $0) } ?? network.client())
+        try other.map { try ByteClient(key: network.secret(), sharing: $0) }
+          ?? network.client().bytes)
     }
     return clients
   }
@@ -154,7 +156,7 @@ struct LoadTest: Sendable {
     }
   }
 
-  private func use(_ client: Client, _ number: Int, until end: UInt64) async -> Tally {
+  private func use(_ client: ByteClient, _ number: Int, until end: UInt64) async -> Tally {
     var tally = Tally()
     var filler = [UInt8](repeating: 0x61, count: Int(options.size))
     // Writing the same value again would leave the state as it is, and cost less.
@@ -167,16 +169,13 @@ struct LoadTest: Sendable {
       return filler
     }
     while !Task.isCancelled, Stopwatch.wall.nanoseconds < end {
-      let operations = nextKeys(of: number).map {
-        KeyValueStore.Operation.put(key: Array("load \($0)".utf8), value: value()).bytes
+      let operations = nextKeys(of: number).compactMap {
+        try? CBOR.encode(KeyValueStore.Command.put(key: Array("load \($0)".utf8), value: value()))
       }
       guard !operations.isEmpty else { break }
       let start = Stopwatch.wall.nanoseconds
       do throws(ClientFailure) {
-        do throws(ClientFailure) { _ = try await client.submit(operations) } catch {
-          // The result is the previous value, which isn't needed.
-          guard case .resultTooLong = error else { throw error }
-        }
+        _ = try await client.submit(operations)
         tally.operations += operations.count
         tally.latencies.append(Stopwatch.wall.nanoseconds - start)
       } catch {

@@ -1,4 +1,5 @@
 import Glibc
+import Witan
 import WitanNode
 
 /// Messages of a node on standard error, one line each.

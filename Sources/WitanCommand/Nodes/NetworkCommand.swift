@@ -1,3 +1,4 @@
+import Witan
 import WitanNode
 import WitanText
 
@@ -30,7 +31,7 @@ enum NetworkCommand {
     // The reply reveals later epochs to the client.
     _ = try options.wait { try await requestedMembers(client) }
     output.show(
-      client.members.members.map {
+      client.bytes.members.members.map {
         [
           Fact("replica", .count($0.id.rawValue), "replica", "\($0.id)"),
           Fact("power", .unsigned($0.power.rawValue), "voting power"),
@@ -88,18 +89,19 @@ enum NetworkCommand {
       }
       let key = try own.key.map { try GenesisCommand.publicKey($0, "KEY") }
       let client = try options.client()
-      var members = try (options.wait { try await requestedMembers(client) } ?? client.members)
+      var members = try
+        (options.wait { try await requestedMembers(client) } ?? client.bytes.members)
         .members
       try apply(ReplicaID(own.id ?? 0), key, &members)
       do { members = try Membership(members).members } catch {
         throw Diagnostic("these members can't form an epoch: \(error)", remedy: "change others")
       }
-      let operation = KeyValueStore.Operation.reconfigure(members)
-      let done = try options.wait { try await client.submit([operation.bytes]) }
+      let command = KeyValueStore.Command.reconfigure(members: members)
+      let done = try options.wait { try await client.submit(command) }
       output.show([
         Fact("members", .count(members.count), "members"),
         Fact(
-          "afterBlock", .unsigned((done.sequence.rawValue + epoch - 1) / epoch * epoch),
+          "afterBlock", .unsigned((done.block.rawValue + epoch - 1) / epoch * epoch),
           "after block"),
       ])
       return .success
@@ -107,12 +109,10 @@ enum NetworkCommand {
   }
 
   /// The members after an earlier change, which may still wait for the end of its epoch. Nil if there
-  /// was none, or the list doesn't fit into a reply.
-  private static func requestedMembers(_ client: Client) async throws -> Membership? {
-    do {
-      let result = try await client.submit(KeyValueStore.Operation.nextMembers.bytes)
-      guard case .reconfigure(let members)? = KeyValueStore.Operation(result) else { return nil }
-      return try? Membership(members)
-    } catch ClientFailure.resultTooLong { return nil }
+  /// was none.
+  private static func requestedMembers(_ client: ApplicationClient<KeyValueStore>) async throws
+    -> Membership?
+  {
+    try await client.read(KeyValueStore.members).flatMap { try? Membership($0) }
   }
 }

@@ -1,3 +1,4 @@
+import Witan
 import WitanLedger
 import WitanNode
 import WitanNodeProofs
@@ -48,7 +49,9 @@ enum NodeApplication: String, CaseIterable, Sendable {
   }
 
   func root(_ members: [Member], _ founding: Founding?) throws -> Digest {
-    guard self != .store, let owner = founding?.owner else { return KeyValueStore().root }
+    guard self != .store, let owner = founding?.owner else {
+      return try Deployed(KeyValueStore()).root
+    }
     return self == .rollup
       ? try Self.contracts(members, owner, .init(chain: .zero, scheme: .ed25519)).root
       : try Self.ledger(members, owner).root

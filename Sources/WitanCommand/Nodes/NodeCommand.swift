@@ -1,4 +1,5 @@
 import Glibc
+import Witan
 import WitanLedgerNode
 import WitanNode
 import WitanRollupNode
@@ -126,7 +127,9 @@ enum NodeCommand {
     let running = configuration
     switch try NodeApplication(of: running.genesis) {
     case .store:
-      try signals.run { try await run(KeyValueStore(), running, http, ServiceHooks(name: "store")) }
+      try signals.run {
+        try await run(Deployed(KeyValueStore()), running, http, ServiceHooks(name: "store"))
+      }
     case .ledger:
       let ledger = try configuration.judgeClaims(
         of: NodeApplication.ledger(of: running.genesis),

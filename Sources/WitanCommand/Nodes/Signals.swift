@@ -1,4 +1,5 @@
 import Glibc
+import Witan
 import WitanNode
 
 /// SIGINT, SIGTERM, SIGHUP and the end of child processes, received one after the other.

@@ -1,4 +1,5 @@
 import Glibc
+import Witan
 import WitanClient
 
 /// The output streams of a command, and what they can display.

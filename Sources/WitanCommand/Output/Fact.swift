@@ -9,7 +9,7 @@ struct Fact {
   let json: JSON
   /// The heading in the table; nil if only JSON has the fact.
   let title: String?
-  let cell: Table.Cell
+  let cell: TextTable.Cell
 
   /// The text is by default that of the JSON value.
   init(
@@ -17,10 +17,10 @@ struct Fact {
     _ style: TextStyle? = nil
   ) {
     (self.key, self.json, self.title) = (key, json, title)
-    cell = Table.Cell(text ?? json.plainText, style)
+    cell = TextTable.Cell(text ?? json.plainText, style)
   }
 
-  init(_ key: String?, _ json: JSON, _ title: String, cell: Table.Cell) {
+  init(_ key: String?, _ json: JSON, _ title: String, cell: TextTable.Cell) {
     (self.key, self.json, self.title, self.cell) = (key, json, title, cell)
   }
 
@@ -36,8 +36,8 @@ extension [Fact] {
   }
 
   /// A row for each fact.
-  var table: Table {
-    var table = Table([.init(""), .init("")])
+  var table: TextTable {
+    var table = TextTable([.init(""), .init("")])
     for fact in self {
       if let title = fact.title { table.append(.init(title, .faint), fact.cell) }
     }
@@ -45,7 +45,7 @@ extension [Fact] {
   }
 }
 
-extension Table {
+extension TextTable {
   /// A row for each record. All records have the same titles.
   init(records: [[Fact]]) {
     let rows = records.map { $0.filter { $0.title != nil } }

@@ -38,7 +38,7 @@ final class Output {
   }
 
   /// Prints a table that fits the terminal. `limit` is the width if there is no terminal.
-  func table(_ table: Table, indent: Int = 0, limit: Int = .max) {
+  func table(_ table: TextTable, indent: Int = 0, limit: Int = .max) {
     guard !printsJSON else { return }
     let width = max(20, environment.columns ?? limit) - indent
     for (index, part) in table.fitted(to: width).enumerated() {
@@ -67,7 +67,7 @@ final class Output {
 
   /// Prints a list of results: a table with a row for each, or JSON Lines.
   func show(_ records: [[Fact]]) {
-    table(Table(records: records))
+    table(TextTable(records: records))
     for facts in records { record(facts.json) }
   }
 

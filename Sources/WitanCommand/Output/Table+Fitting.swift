@@ -1,12 +1,12 @@
 /// A table that is too wide wraps its heading, then the text of its last column, and is finally
 /// split into tables with fewer columns. No cell is dropped.
-extension Table {
+extension TextTable {
   /// The width for tables with many figures if there is no terminal.
   static let readableWidth = 120
   /// Text isn't wrapped to fewer columns.
   private static let narrowest = 20
 
-  func fitted(to width: Int) -> [Table] {
+  func fitted(to width: Int) -> [TextTable] {
     guard width < 10_000 else { return [self] }
     let cells = columns.indices.map { column in
       rows.map { column < $0.count ? $0[column].text.displayWidth : 0 }.max() ?? 0
@@ -49,8 +49,8 @@ extension Table {
     }
   }
 
-  private func part(of indices: [Int], widths: [Int], within width: Int) -> Table {
-    var table = Table(indices.map { columns[$0] })
+  private func part(of indices: [Int], widths: [Int], within width: Int) -> TextTable {
+    var table = TextTable(indices.map { columns[$0] })
     let titles = zip(table.columns, widths).map { $0.title.wrapped(to: $1) }
     let height = titles.map(\.count).max() ?? 1
     table.heading = (0..<height).map { line in

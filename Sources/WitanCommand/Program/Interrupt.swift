@@ -1,5 +1,6 @@
 import Glibc
 import Synchronization
+import Witan
 import WitanClient
 
 /// Ctrl-C for commands that sum up before they end. It ends all other commands at once, and so does

@@ -1,3 +1,4 @@
+import Witan
 import WitanNode
 import WitanNodeProofs
 import WitanProofs
@@ -64,7 +65,7 @@ enum JudgeCommand {
     }
     output.show(measuredRulings.map { facts($0, $1, options) })
     for (name, measuredRuling) in measuredRulings where !measuredRuling.statistics.isEmpty {
-      var table = Table([.init(name), .init("", .right)])
+      var table = TextTable([.init(name), .init("", .right)])
       for entry in measuredRuling.statistics {
         table.append(.init(entry.name), .init(Human.decimal(entry.value, places: 2)))
       }

@@ -48,7 +48,7 @@ enum FernetCommand {
       if options.traces { print(step, of: run, to: output) }
     }
     for (index, group) in run.figureGroups.enumerated() {
-      var table = Table([.init(group.name), .init("", .right), .init("")])
+      var table = TextTable([.init(group.name), .init("", .right), .init("")])
       for value in group.values {
         let unit =
           value.figure.unit == .share || value.number == nil ? "" : value.figure.unit.rawValue

@@ -47,7 +47,7 @@ struct RollupReport {
   func print(to output: Output) {
     output.table(facts.table)
     output.line()
-    var table = Table([.init("time or rate"), .init("", .right)])
+    var table = TextTable([.init("time or rate"), .init("", .right)])
     for value in self.table { table.append(.init(value.figure.title), .init(value.text)) }
     output.table(table)
     for limit in limits { output.line("limited: \(limit)") }

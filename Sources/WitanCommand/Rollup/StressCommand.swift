@@ -116,14 +116,14 @@ enum StressCommand {
       if strain != Strain.allCases.first { output.line() }
       output.line(output.paint(strain.rawValue.capitalised, .strong))
       output.table(
-        table(outcomes.filter { $0.strain == strain }), indent: 2, limit: Table.readableWidth)
+        table(outcomes.filter { $0.strain == strain }), indent: 2, limit: TextTable.readableWidth)
     }
     return outcomes
   }
 
-  private static func table(_ outcomes: [Outcome]) -> Table {
+  private static func table(_ outcomes: [Outcome]) -> TextTable {
     let titles = outcomes.first?.report.table.map(\.figure.title) ?? []
-    var table = Table(
+    var table = TextTable(
       [.init("slot"), .init("provers", .right), .init("sequencers", .right)]
         + titles.map { .init($0, .right) })
     table.keys = 3

@@ -26,20 +26,20 @@ struct ReplicaView {
     ])
   }
 
-  private var overview: Table {
-    var columns: [Table.Column] = [
+  private var overview: TextTable {
+    var columns: [TextTable.Column] = [
       .init("replica"), .init(""), .init("view", .right), .init("leader"),
       .init("executed", .right), .init("stable", .right), .init("waiting", .right),
     ]
     if inside != nil { columns.append(.init("time-out", .right)) }
-    var table = Table(columns + [.init("in progress")])
+    var table = TextTable(columns + [.init("in progress")])
     for machine in book.roster.machines {
       guard let page = book[machine] else { continue }
       let status = status(of: machine, page)
       let open = page.slots.filter { $0.slot.stage != .executed }
       let shown = open.prefix(3).map { "#\($0.sequence) \($0.slot.stage.rawValue)" }
       let more = open.count > 3 ? ["\(open.count - 3) more"] : []
-      var row: [Table.Cell] = [
+      var row: [TextTable.Cell] = [
         .init(book.roster.label(of: machine), .hue(Int(machine.rawValue))),
         .init(status.text, status.style),
         .init("\(page.view)\(page.isActive ? "" : " (changing)")"),
@@ -105,7 +105,7 @@ struct ReplicaView {
   }
 
   private func printSlots(of page: ReplicaPage, to output: Output) {
-    var table = Table([
+    var table = TextTable([
       .init("sequence", .right), .init("state"), .init("block"), .init("prepares"),
       .init("commits"), .init("locked in view", .right),
     ])

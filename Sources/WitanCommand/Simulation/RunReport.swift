@@ -32,7 +32,7 @@ struct RunReport {
     }
     if !faulty.isEmpty {
       output.line()
-      output.table(Table(records: faulty))
+      output.table(TextTable(records: faulty))
     }
     printViolations(to: output)
     printEvidence(to: output)
@@ -197,8 +197,8 @@ struct RunReport {
     }
   }
 
-  private var messages: Table {
-    var table = Table([.init("messages"), .init("count", .right), .init("size", .right)])
+  private var messages: TextTable {
+    var table = TextTable([.init("messages"), .init("count", .right), .init("size", .right)])
     func row(_ name: String, _ count: UInt64, _ bytes: UInt64, _ style: TextStyle? = nil) {
       table.append(
         .init(name, style), .init(Human.count(count), style), .init(Human.bytes(bytes), style))

@@ -24,7 +24,6 @@ public enum RefusalReason: UInt8, Sendable, CaseIterable {
   case equivocation = 19
   case unlinkedBlock = 20
   case timestampWentBack = 21
-  case emptyBlock = 22
   case unsolicited = 23
   case overQuota = 24
   case notServing = 25
@@ -60,7 +59,6 @@ public enum RefusalReason: UInt8, Sendable, CaseIterable {
       case .equivocation: .equivocation
       case .unlinkedBlock: .unlinkedBlock
       case .timestampWentBack: .timestampWentBack
-      case .emptyBlock: .emptyBlock
       case .unsolicited: .unsolicited
       case .relayed: .relayed
       case .superseded: .superseded
@@ -75,7 +73,7 @@ public enum RefusalReason: UInt8, Sendable, CaseIterable {
   public var provesFault: Bool {
     switch self {
     case .badCertificate, .contradictory, .improper, .overLimit, .badNewView, .equivocation,
-      .badClientSignature, .notLeader, .unlinkedBlock, .timestampWentBack, .emptyBlock,
+      .badClientSignature, .notLeader, .unlinkedBlock, .timestampWentBack,
       .falseChunk:
       true
     default: false

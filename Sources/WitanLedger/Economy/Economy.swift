@@ -1,9 +1,9 @@
 import Witan
 
 /// The economic rules of a ledger, fixed in its genesis.
-public struct Economy: Equatable, Sendable, Canonical {
+public struct Economy: Equatable, Sendable, CanonicalAsCBOR {
   /// A step of the emission schedule.
-  public struct Emission: Equatable, Sendable, Canonical {
+  public struct Emission: Equatable, Sendable, Codable {
     /// The first block to which this step applies.
     public let from: SequenceNumber
     /// The most that a block can issue. The part that it doesn't use lapses.
@@ -13,20 +13,10 @@ public struct Economy: Equatable, Sendable, Canonical {
       self.from = from
       self.perBlock = perBlock
     }
-
-    public func encode(to writer: inout ByteWriter) {
-      writer.write(from)
-      writer.write(perBlock)
-    }
-
-    public init(from reader: inout ByteReader) throws(Malformed) {
-      from = try SequenceNumber(from: &reader)
-      perBlock = try Amount(from: &reader)
-    }
   }
 
   /// The use of slashed stake.
-  public enum Forfeit: UInt8, Sendable {
+  public enum Forfeit: UInt8, Codable, Sendable {
     /// Slashed stake is destroyed.
     case burnt = 0
     /// Slashed stake is added to the next reward.
@@ -114,45 +104,6 @@ public struct Economy: Equatable, Sendable, Canonical {
       return "order of emission steps"
     }
     return nil
-  }
-
-  public func encode(to writer: inout ByteWriter) {
-    writer.write(baseReward)
-    writer.write(difficultyUnit)
-    writer.write(minimumStake)
-    writer.write(unstakeDelay)
-    writer.write(emission)
-    writer.write(falseVerdictPenalty)
-    writer.write(doubleSigningPenalty)
-    writer.write(omissionPenalty)
-    writer.write(whistleblowerShare)
-    writer.write(forfeit.rawValue)
-    writer.write(accuracyWindow)
-    writer.write(accuracyFloor)
-    writer.write(reportDelay)
-    writer.write(verdictPeriod)
-    writer.write(fees)
-  }
-
-  public init(from reader: inout ByteReader) throws(Malformed) {
-    baseReward = try Amount(from: &reader)
-    difficultyUnit = try reader.readUInt64()
-    minimumStake = try Amount(from: &reader)
-    unstakeDelay = try Micros(from: &reader)
-    emission = try reader.readArray("emission steps", limit: 64, minimumSize: 16)
-    falseVerdictPenalty = try reader.readUInt64()
-    doubleSigningPenalty = try reader.readUInt64()
-    omissionPenalty = try reader.readUInt64()
-    whistleblowerShare = try reader.readUInt64()
-    let tag = try reader.readUInt8()
-    guard let forfeit = Forfeit(rawValue: tag) else { throw .unknownTag(tag, of: "forfeit") }
-    self.forfeit = forfeit
-    accuracyWindow = try reader.readUInt8()
-    accuracyFloor = try reader.readUInt64()
-    reportDelay = try reader.readUInt64()
-    verdictPeriod = try reader.readUInt64()
-    fees = try Fees(from: &reader)
-    if let fault { throw .invalid(fault) }
   }
 }
 

@@ -3,7 +3,7 @@ import WitanProofs
 
 /// The prices of solver work and of permanent state. Fees are burnt, so that a leader can't pay
 /// them to itself.
-public struct Fees: Equatable, Sendable, Canonical {
+public struct Fees: Equatable, Sendable, Codable {
   /// The price of a million units of difficulty. With half the reward for that difficulty, holders
   /// of less than half of the stake lose by submitting claims for the sake of the reward.
   public var work: Amount = .tokens(5)
@@ -38,15 +38,4 @@ public struct Fees: Equatable, Sendable, Canonical {
   }
 
   private func price(of difficulty: UInt64) -> Amount { work.times(difficulty, over: 1_000_000) }
-
-  public func encode(to writer: inout ByteWriter) {
-    for fee in [work, account, record, attribution] { writer.write(fee) }
-  }
-
-  public init(from reader: inout ByteReader) throws(Malformed) {
-    work = try Amount(from: &reader)
-    account = try Amount(from: &reader)
-    record = try Amount(from: &reader)
-    attribution = try Amount(from: &reader)
-  }
 }

@@ -10,15 +10,15 @@ public struct LedgerProof: Equatable, Sendable, Canonical {
   public init(of key: StateKey, in state: StateMap) throws {
     self.key = key
     (root, proof) = try state.proving { state in
-      _ = try state.value(of: key.encoded)
+      _ = try state.value(of: key.row.key)
       return try state.root
     }
   }
 
   /// The record under a root, or nil if there is none. Throws if the proof is for another root.
   public func record(under root: Digest) throws -> Record? {
-    try StateMap(root: root, in: proof.source).value(of: key.encoded).map {
-      try Record(decoding: $0)
+    try StateMap(root: root, in: proof.source).value(of: key.row.key).map {
+      try CBOR.decode(from: $0)
     }
   }
 
@@ -48,7 +48,8 @@ extension Ledger {
     var (entries, sum) = (0, Int128(0))
     var cursor = state.entries()
     while let entry = try cursor.next() {
-      sum += try Record(decoding: entry.value).holdings
+      guard let record = try Record(key: entry.key, value: entry.value) else { continue }
+      sum += record.holdings
       entries += 1
     }
     return (entries, sum)

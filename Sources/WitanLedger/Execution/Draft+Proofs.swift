@@ -76,7 +76,7 @@ extension BlockExaminer {
   func budget(ofDenounced requests: [Request]) -> UInt64 {
     var sum: UInt64 = 0
     for operation in requests.lazy.flatMap(\.operations)
-    where operation.first == LedgerOperation.denouncingTag {
+    where LedgerOperation.matches(operation, "denounce") {
       guard let vote = (try? LedgerOperation(decoding: operation))?.denounced,
         let claims = try? claims(of: vote.block.requests)
       else { continue }

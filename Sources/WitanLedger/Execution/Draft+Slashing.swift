@@ -4,7 +4,7 @@ import WitanProofs
 /// An offence for which a validator is slashed. Its digest doesn't depend on the evidence, so that
 /// it is punished once.
 public struct Offence: Hashable, Sendable {
-  public enum Kind: UInt8, Sendable, CaseIterable {
+  public enum Kind: UInt8, Codable, Sendable, CaseIterable {
     /// Signed a verdict that contradicts a quorum's.
     case falseVerdict = 1
     /// Equivocated, or voted in an epoch after its term.

@@ -1,6 +1,6 @@
 import Witan
 
-/// The changes of one request, applied atomically.
+/// The changes of one operation, which must not change the total value.
 struct Draft {
   private struct Entry {
     let key: StateKey
@@ -8,14 +8,20 @@ struct Draft {
     var now: Record?
   }
 
-  /// Reads the ledger, including changes by earlier requests of the block.
-  private let read: (StateKey) throws(LedgerRefusal) -> Record?
+  private let state: Snapshot
   private var entries: [Entry] = []
   /// Index of `entries`, used beyond `linearSearchLimit` entries; below that a linear search is faster.
   private var indexes: [StateKey: Int] = [:]
   private static let linearSearchLimit = 16
 
-  init(_ read: @escaping (StateKey) throws(LedgerRefusal) -> Record?) { self.read = read }
+  /// Runs `body` on a draft, and writes its changes.
+  static func run(
+    in tx: inout Ledger.Rules.Transaction, _ body: (inout Draft) throws(LedgerRefusal) -> Void
+  ) throws(LedgerRefusal) {
+    var draft = Draft(state: tx.state)
+    try body(&draft)
+    for (key, record) in try (consume draft).changes() { tx[key.row] = record }
+  }
 
   mutating func record(_ key: StateKey) throws(LedgerRefusal) -> Record? {
     entries[try index(of: key)].now
@@ -30,7 +36,7 @@ struct Draft {
       entries.count <= Self.linearSearchLimit
       ? entries.firstIndex { $0.key == key } : indexes[key]
     if let known { return known }
-    let record = try read(key)
+    let record = state[key.row]
     entries.append(Entry(key: key, before: record, now: record))
     let index = entries.count - 1
     if entries.count == Self.linearSearchLimit + 1 {

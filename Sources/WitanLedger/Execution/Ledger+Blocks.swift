@@ -5,8 +5,8 @@ extension Ledger {
   /// Decodes a request's operations.
   static func operations(of request: Request) throws(LedgerRefusal) -> [LedgerOperation] {
     var operations: [LedgerOperation] = []
-    for bytes in request.operations {
-      do { operations.append(try LedgerOperation(decoding: bytes)) } catch { throw .malformed }
+    for bytes in request.commands {
+      do { operations.append(try CBOR.decode(from: bytes)) } catch { throw .malformed }
     }
     return operations
   }
@@ -16,11 +16,10 @@ extension Ledger {
   public mutating func execute(
     _ requests: [Request], in header: BlockHeader
   ) throws(LedgerRefusal) -> [LedgerReceipt] {
-    prepare(for: requests, in: header)
-    var receipts: [LedgerReceipt] = []
-    for request in requests { receipts.append(perform(request, in: header)) }
     let before = state
-    try finish(header)
+    begin(requests, in: header)
+    let receipts = requests.compactMap { LedgerReceipt(apply($0, in: header)) }
+    end(header)
     do { try state.commit() } catch {
       (state, events, transition) = (before, [], nil)
       throw .unreadable
@@ -30,97 +29,118 @@ extension Ledger {
 
   /// Detects double spends before the first request runs: if an account uses one nonce for two
   /// different operations within a block, both are refused.
-  mutating func prepare(for requests: [Request], in header: BlockHeader) {
-    block = BlockProgress()
-    events = []
-    transition = nil
-    var seen: [BlockProgress.AccountNonce: Digest] = [:]
+  public mutating func begin(_ requests: [Request], in header: BlockHeader) {
+    (block, transition) = ((leavesTransitions ? state : nil, 0, []), nil)
+    if leavesTransitions { state.beginTransaction() }
+    var (seen, found): ([AccountNonce: LedgerOperation], [Event]) = ([:], [])
     for request in requests {
-      guard let operations = try? Self.operations(of: request) else { continue }
-      for operation in operations {
+      for operation in (try? Self.operations(of: request)) ?? [] {
         guard let nonce = operation.spends else { continue }
-        let used = BlockProgress.AccountNonce(account: request.client, nonce: nonce)
-        let digest = operation.encodedDigest
-        guard let other = seen.updateValue(digest, forKey: used), other != digest,
+        let used = AccountNonce(account: request.client, nonce: nonce)
+        guard let other = seen.updateValue(operation, forKey: used), other != operation,
           block.conflicts.insert(used).inserted
         else { continue }
-        block.events.append(.doubleSpent(request.client, nonce: nonce))
+        found.append(.doubleSpent(request.client, nonce: nonce))
       }
     }
-    let epochMembers = try? epochMembers()
-    if let epochMembers, header.epoch > epochMembers.epoch {
-      install(header.epoch, after: epochMembers, at: header.timestamp)
+    let installed = records(beginningEpochOf: header)
+    events = found
+    _ = try? transact(by: PublicKey(), in: header.height, at: header.timestamp) { tx in
+      for event in found { tx.emit(event) }
+      for (key, record) in installed { tx[key.row] = record }
     }
   }
 
-  /// Installs the members of a new epoch in its first block. They follow from the state that the
-  /// last checkpoint certified.
-  private mutating func install(
-    _ epoch: Epoch, after epochMembers: EpochMembers, at timestamp: Micros
-  ) {
+  /// The changes in the first block of an epoch. Its members follow from the state that the last
+  /// checkpoint certified.
+  private func records(beginningEpochOf header: BlockHeader) -> [(StateKey, Record)] {
+    guard let former = try? epochMembers(), header.epoch > former.epoch else { return [] }
     let next =
-      nextMembers.map { EpochMembers(epoch: epoch, members: $0) }
-      ?? EpochMembers(epoch: epoch, seats: epochMembers.seats)
-    pending.updateValue(.epochMembers(next), forKey: .epochMembers)
-    pending.updateValue(.epochMembers(epochMembers), forKey: .formerMembers)
-    for var validator in (try? validators()) ?? [] {
-      let before = validator.leaving
+      nextMembers.map { EpochMembers(epoch: header.epoch, members: $0) }
+      ?? EpochMembers(epoch: header.epoch, seats: former.seats)
+    var records: [(StateKey, Record)] = [
+      (.epochMembers, .epochMembers(next)), (.formerMembers, .epochMembers(former)),
+    ]
+    for var validator in (try? validators()) ?? [] where !validator.leaving.isEmpty {
       validator.release(
-        power: next.power(of: validator.id), after: economy.unstakeDelay, at: timestamp)
-      if validator.leaving != before {
-        pending.updateValue(.validator(validator), forKey: .validator(validator.id))
+        power: next.power(of: validator.id), after: economy.unstakeDelay, at: header.timestamp)
+      records.append((.validator(validator.id), .validator(validator)))
+    }
+    return records
+  }
+
+  /// Runs a request. ``LedgerReceipt`` reads the reply.
+  public mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] {
+    do { try reserveAttributions(of: request, in: header) } catch {
+      return CallResult.failure((try? CBOR.encode(LedgerRefusal(error))) ?? []).encoded
+    }
+    let (reply, emitted) = execute(request, in: header)
+    events += emitted
+    return reply
+  }
+
+  public mutating func end(_ header: BlockHeader) {
+    guard let before = block.before.take() else { return }
+    transition = try? StateTransition(
+      height: header.height, from: before, changes: state.endTransaction(keeping: true),
+      chain: network?.genesis.digest ?? .zero)
+    // The next transition then hashes only its own changes.
+    try? state.commit()
+  }
+}
+
+struct AccountNonce: Hashable, Sendable {
+  let account: PublicKey
+  let nonce: UInt64
+}
+
+/// The rewards that the current block has issued, and the events of an operation.
+struct BlockProgress {
+  var issued: Amount = 0
+  var events: [Ledger.Event] = []
+}
+
+extension Ledger {
+  /// The ledger's commands and table. Its client is an `ApplicationClient<Ledger.Rules>`.
+  public struct Rules: Application {
+    public static let records = Table<StateKey, Record>("r", .public)
+    /// The last block with rewards, and their sum.
+    private static let issued = Row<Pair<SequenceNumber, Amount>>("issued")
+
+    let economy: Economy
+    let network: Network?
+    let conflicts: Set<AccountNonce>
+
+    public func apply(_ operation: LedgerOperation, in tx: inout Transaction) throws(LedgerRefusal)
+      -> Done
+    {
+      if let nonce = operation.spends, conflicts.contains(.init(account: tx.sender, nonce: nonce)) {
+        throw .doubleSpend
       }
-    }
-  }
-
-  mutating func perform(_ request: Request, in header: BlockHeader) -> LedgerReceipt {
-    var at = 0
-    do throws(LedgerRefusal) {
-      let operations = try Self.operations(of: request)
-      let context = Context(
-        client: request.client, height: header.height, timestamp: header.timestamp,
-        economy: economy, network: network)
-      try reserveAttributions(operations.count(where: \.isAttribution), in: context)
-      try attempt { (draft, progress) throws(LedgerRefusal) in
-        for (index, operation) in operations.enumerated() {
-          at = index
-          if let nonce = operation.spends,
-            progress.conflicts.contains(.init(account: request.client, nonce: nonce))
-          {
-            throw .doubleSpend
-          }
-          try operation.run(on: &draft, &progress, in: context)
-        }
+      var progress = BlockProgress()
+      if case .settle = operation, let last = tx[Self.issued], last.first == tx.block {
+        progress.issued = last.second
       }
-      return .done
-    } catch { return .refused(error, operation: at) }
-  }
-
-  /// Writes all changes of the block to the state.
-  mutating func finish(_ header: BlockHeader) throws(LedgerRefusal) {
-    defer {
-      pending.removeAll(keepingCapacity: true)
-      block = BlockProgress()
+      let context = context(of: tx)
+      try Draft.run(in: &tx) { (draft) throws(LedgerRefusal) in
+        try operation.run(on: &draft, &progress, in: context)
+      }
+      if progress.issued > 0 { tx[Self.issued] = Pair(tx.block, progress.issued) }
+      for event in progress.events { tx.emit(event) }
+      return Done()
     }
-    let before = state
-    let changes = try settle()
-    events = block.events
-    if leavesTransitions {
-      transition = try? StateTransition(
-        height: header.height, from: before, changes: changes,
-        chain: network?.genesis.digest ?? .zero)
-      // The next transition then hashes only its own changes.
-      try? state.commit()
+
+    public func mayReceive(_ event: Ledger.Event, by reader: PublicKey, in state: Snapshot) -> Bool
+    { true }
+
+    func context(of tx: Transaction) -> Context {
+      Context(
+        client: tx.sender, height: tx.block, timestamp: tx.now, economy: economy, network: network)
     }
   }
 
-  @discardableResult
-  mutating func settle() throws(LedgerRefusal) -> [StateMap.Change] {
-    // any order: the state sorts changes by key.
-    let changes = pending.map { StateMap.Change($0.key.encoded, $0.value?.encoded) }
-    do { try state.apply(changes) } catch { throw .unreadable }
-    pending.removeAll(keepingCapacity: true)
-    return changes
+  public var application: Rules {
+    Rules(economy: economy, network: network, conflicts: block.conflicts)
   }
 }
 

@@ -43,8 +43,8 @@ public struct Ledger: Sendable {
     }
   }
 
-  /// An event for monitoring.
-  public enum Event: Hashable, Sendable {
+  /// An event that clients can follow.
+  public enum Event: Hashable, Codable, Sendable {
     /// A validator's accuracy fell below the floor.
     case inaccurate(ReplicaID, permille: UInt64)
     case slashed(ReplicaID, Offence.Kind, Amount)
@@ -71,15 +71,16 @@ public struct Ledger: Sendable {
   public var leavesTransitions = false
   /// The transition of the last block, if they are recorded.
   public internal(set) var transition: StateTransition?
-  /// The changes of the current block.
-  var pending: [StateKey: Record?] = [:]
-  var block = BlockProgress()
+  /// The current block's first state if transitions are recorded, its attributions, including refused
+  /// ones, and its double spends.
+  var block: (before: StateMap?, attributions: Int, conflicts: Set<AccountNonce>) = (nil, 0, [])
 
   /// Opens an existing state.
   public init(state: StateMap, network: Network? = nil) throws(LedgerRefusal) {
     self.state = state
     self.network = network
-    guard case .economy(let economy)? = try Self.record(.economy, in: state) else {
+    guard case .economy(let economy)? = try Self.record(.economy, in: state), economy.fault == nil
+    else {
       throw .unreadable
     }
     self.economy = economy
@@ -87,15 +88,13 @@ public struct Ledger: Sendable {
 
   static func record(_ key: StateKey, in state: StateMap) throws(LedgerRefusal) -> Record? {
     do {
-      guard let bytes = try state.value(of: key.encoded) else { return nil }
-      return try Record(decoding: bytes)
+      return try state.value(of: key.row.key).map { try CBOR.decode(from: $0) }
     } catch { throw .unreadable }
   }
 
   /// The record at a key, including changes of the current block.
   public func record(_ key: StateKey) throws(LedgerRefusal) -> Record? {
-    if let pending = pending[key] { return pending }
-    return try Self.record(key, in: state)
+    try Self.record(key, in: state)
   }
 
   /// The account of a key; empty if it doesn't exist.
@@ -123,45 +122,5 @@ public struct Ledger: Sendable {
   /// The members of the current epoch.
   public func epochMembers() throws(LedgerRefusal) -> EpochMembers? {
     try record(.epochMembers).epochMembers
-  }
-
-  /// Runs `body` on a draft and applies its changes unless it throws.
-  mutating func attempt(
-    _ body: (inout Draft, inout BlockProgress) throws(LedgerRefusal) -> Void
-  ) throws(LedgerRefusal) {
-    let (changes, progress) = try drafted(body)
-    block = progress
-    for change in changes { pending.updateValue(change.record, forKey: change.key) }
-  }
-
-  /// The draft captures a copy of the ledger, which must be released before the ledger changes;
-  /// otherwise `pending` would be copied.
-  private func drafted(
-    _ body: (inout Draft, inout BlockProgress) throws(LedgerRefusal) -> Void
-  ) throws(LedgerRefusal) -> (changes: [(key: StateKey, record: Record?)], progress: BlockProgress)
-  {
-    var draft = Draft { (key) throws(LedgerRefusal) in try record(key) }
-    var progress = block
-    try body(&draft, &progress)
-    return (try draft.changes(), progress)
-  }
-}
-
-/// Totals of the current block.
-struct BlockProgress: Sendable {
-  /// The maximum number of attributions in a block. Verifying one takes as long as hundreds of
-  /// signatures.
-  static let attributionLimit = 16
-  /// Includes refused attributions.
-  var attributions = 0
-  /// Nonces that the block uses for two different operations.
-  var conflicts: Set<AccountNonce> = []
-  /// The rewards issued so far.
-  var issued: Amount = 0
-  var events: [Ledger.Event] = []
-
-  struct AccountNonce: Hashable, Sendable {
-    let account: PublicKey
-    let nonce: UInt64
   }
 }

@@ -40,7 +40,7 @@ extension Ledger {
     economy = ledgerGenesis.economy
     self.network = network
     state = StateMap()
-    try attempt { (draft, _) throws(LedgerRefusal) in
+    func write(_ draft: inout Draft) throws(LedgerRefusal) {
       var supply = Supply()
       try draft.set(.economy, .economy(ledgerGenesis.economy))
       for (key, amount) in ledgerGenesis.balances {
@@ -60,7 +60,6 @@ extension Ledger {
         .epochMembers, .epochMembers(EpochMembers(epoch: 0, members: ledgerGenesis.members)))
       try draft.set(.supply, .supply(supply))
     }
-    try settle()
-    do { try state.commit() } catch { throw .unreadable }
+    do { try start { try Draft.run(in: &$0, write) } } catch { throw LedgerRefusal(error) }
   }
 }

@@ -2,7 +2,7 @@ import Witan
 import WitanProofs
 
 /// An operation of the ledger, in the name of the request's client.
-public enum LedgerOperation: Equatable, Sendable {
+public enum LedgerOperation: Equatable, Sendable, CanonicalAsCBOR {
   /// Transfers an amount; `nonce` is the account's next unused number.
   case transfer(to: PublicKey, amount: Amount, nonce: UInt64)
   /// Registers a validator. The validator's key signs the owner's request.
@@ -31,10 +31,12 @@ public enum LedgerOperation: Equatable, Sendable {
   /// Only that operation can return the amount.
   case deposit(commitment: Digest, amount: Amount)
 
-  static let provingTag: UInt8 = 11
-  static let denouncingTag: UInt8 = 12
+  /// Whether an admitted operation is of a case, without decoding it: it begins with the name.
+  static func matches(_ bytes: [UInt8], _ name: String) -> Bool {
+    bytes.first == 0xA1 && bytes.dropFirst(2).starts(with: name.utf8)
+  }
 
-  public static func carriesClaim(_ bytes: [UInt8]) -> Bool { bytes.first == provingTag }
+  public static func carriesClaim(_ bytes: [UInt8]) -> Bool { matches(bytes, "prove") }
 
   /// The bytes that a validator's key signs to register.
   public static func registration(
@@ -70,94 +72,5 @@ public enum LedgerOperation: Equatable, Sendable {
     case .transfer(_, _, let nonce), .stake(_, _, let nonce): nonce
     default: nil
     }
-  }
-}
-
-extension LedgerOperation: Canonical {
-  public func encode(to writer: inout ByteWriter) {
-    switch self {
-    case .transfer(let receiver, let amount, let nonce):
-      writer.write(UInt8(1))
-      writer.write(receiver)
-      writer.write(amount)
-      writer.write(nonce)
-    case .register(let id, let key, let signature):
-      writer.write(UInt8(2))
-      writer.write(id)
-      writer.write(key)
-      writer.write(signature)
-    case .stake(let id, let amount, let nonce):
-      writer.write(UInt8(3))
-      writer.write(id)
-      writer.write(amount)
-      writer.write(nonce)
-    case .unstake(let id, let amount):
-      writer.write(UInt8(4))
-      writer.write(id)
-      writer.write(amount)
-    case .withdraw(let id): writer.write(tag: 5, id)
-    case .settle(let certificate): writer.write(tag: 6, certificate)
-    case .convict(let evidence): writer.write(tag: 7, evidence)
-    case .refute(let verdict): writer.write(tag: 8, verdict)
-    case .formRing(let keys):
-      writer.write(UInt8(9))
-      writer.write(keys)
-    case .attribute(let theorem, let ring, let signature):
-      writer.write(UInt8(10))
-      writer.write(theorem)
-      writer.write(ring)
-      writer.write(signature.tag)
-      writer.write(signature.challenge)
-      writer.write(signature.responses)
-    case .prove(let claim): writer.write(tag: Self.provingTag, claim)
-    case .denounce(let vote): writer.write(tag: Self.denouncingTag, vote)
-    case .deposit(let commitment, let amount):
-      writer.write(tag: 13, commitment)
-      writer.write(amount)
-    }
-  }
-
-  public init(from reader: inout ByteReader) throws(Malformed) {
-    switch try reader.readUInt8() {
-    case 1:
-      let receiver: PublicKey = try reader.readFixed()
-      let amount = try Amount(from: &reader)
-      self = .transfer(to: receiver, amount: amount, nonce: try reader.readUInt64())
-    case 2:
-      let id = try ReplicaID(from: &reader)
-      let key: PublicKey = try reader.readFixed()
-      self = .register(id, key: key, signature: try reader.readFixed())
-    case 3:
-      let id = try ReplicaID(from: &reader)
-      let amount = try Amount(from: &reader)
-      self = .stake(id, amount: amount, nonce: try reader.readUInt64())
-    case 4:
-      let id = try ReplicaID(from: &reader)
-      self = .unstake(id, amount: try Amount(from: &reader))
-    case 5: self = .withdraw(try ReplicaID(from: &reader))
-    case 6: self = .settle(try VerdictCertificate(from: &reader))
-    case 7: self = .convict(try Evidence(from: &reader))
-    case 8: self = .refute(try SignedOutcome(from: &reader))
-    case 9:
-      self = .formRing(
-        try reader.readFixedArray("keys of a ring", limit: RingSignature.ringSizes.upperBound))
-    case 10: self = try Self.attribution(from: &reader)
-    case Self.provingTag: self = .prove(try SignedClaim(from: &reader))
-    case Self.denouncingTag: self = .denounce(try FalseVote(from: &reader))
-    case 13: self = .deposit(commitment: try reader.readFixed(), amount: try Amount(from: &reader))
-    case let tag: throw .unknownTag(tag, of: "ledger operation")
-    }
-  }
-
-  private static func attribution(from reader: inout ByteReader) throws(Malformed) -> Self {
-    let theorem: Digest = try reader.readFixed()
-    let ring: Digest = try reader.readFixed()
-    let tag: PublicKey = try reader.readFixed()
-    let challenge: Scalar = try reader.readFixed()
-    let responses: [Scalar] = try reader.readFixedArray(
-      "answers of a ring", limit: RingSignature.ringSizes.upperBound)
-    return .attribute(
-      theorem: theorem, ring: ring,
-      signature: RingSignature(tag: tag, challenge: challenge, responses: responses))
   }
 }

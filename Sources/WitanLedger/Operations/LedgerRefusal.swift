@@ -1,5 +1,7 @@
+import Witan
+
 /// The reason why an operation was refused. Raw values are part of the receipt format.
-public enum LedgerRefusal: UInt8, Error, Sendable, CaseIterable, CustomStringConvertible {
+public enum LedgerRefusal: UInt8, Error, Codable, CaseIterable, CustomStringConvertible {
   case malformed = 1
   case insufficient = 2
   case overflow = 3
@@ -78,26 +80,18 @@ public enum LedgerReceipt: Hashable, Sendable {
   /// No operation was executed, because this one was refused.
   case refused(LedgerRefusal, operation: Int)
 
-  /// The encoded receipt, as replies carry it.
-  public var bytes: [UInt8] {
-    switch self {
-    case .done: [0]
-    case .refused(let refusal, let operation):
-      [
-        refusal.rawValue, UInt8(truncatingIfNeeded: operation),
-        UInt8(truncatingIfNeeded: operation >> 8),
-      ]
-    }
-  }
-
-  /// Decodes a receipt; nil if it is malformed.
+  /// Decodes a reply; nil if it is malformed.
   public init?(_ bytes: [UInt8]) {
-    switch bytes.count {
-    case 1 where bytes[0] == 0: self = .done
-    case 3:
-      guard let refusal = LedgerRefusal(rawValue: bytes[0]) else { return nil }
-      self = .refused(refusal, operation: Int(bytes[1]) | Int(bytes[2]) << 8)
-    default: return nil
-    }
+    guard let results = try? CallResult.all(in: bytes), let last = results.last else { return nil }
+    do {
+      _ = try last.get(or: LedgerRefusal.self) as Done
+      self = .done
+    } catch { self = .refused(LedgerRefusal(error), operation: results.count - 1) }
+  }
+}
+
+extension LedgerRefusal {
+  init(_ error: any Error) {
+    self = error as? Self ?? (error as? Aborted == .malformed ? .malformed : .unreadable)
   }
 }

@@ -1,7 +1,7 @@
 import Witan
 
 /// An amount of tokens in the smallest unit. Arithmetic is checked: it never wraps around.
-public struct Amount: Hashable, Comparable, Sendable, Canonical, ExpressibleByIntegerLiteral,
+public struct Amount: Hashable, Comparable, Sendable, CodableAsBytes, ExpressibleByIntegerLiteral,
   CustomStringConvertible
 {
   public let units: UInt64

@@ -41,7 +41,13 @@ public enum Record: Equatable, Sendable {
   }
 }
 
-extension Record: Canonical {
+extension Record: CodableAsBytes {
+  /// The record in an entry of the state; nil for the entries of other tables.
+  public init?(key: [UInt8], value: [UInt8]) throws {
+    guard key.count > 1, key[0] < Access.private.rawValue else { return nil }
+    self = try CBOR.decode(from: value)
+  }
+
   public func encode(to writer: inout ByteWriter) {
     switch self {
     case .account(let account): writer.write(tag: 1, account)

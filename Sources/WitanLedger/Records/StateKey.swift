@@ -1,6 +1,6 @@
 import Witan
 
-/// The key of a record. Its encoding is the key in the state.
+/// The key of a record.
 public enum StateKey: Hashable, Sendable {
   case account(PublicKey)
   case validator(ReplicaID)
@@ -32,7 +32,9 @@ public enum StateKey: Hashable, Sendable {
   case formerMembers
 }
 
-extension StateKey: Canonical {
+extension StateKey: CodableAsBytes {
+  public var row: Row<Record> { Ledger.Rules.records[self] }
+
   public func encode(to writer: inout ByteWriter) {
     switch self {
     case .account(let key): writer.write(tag: 1, key)

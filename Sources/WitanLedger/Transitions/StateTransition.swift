@@ -61,16 +61,16 @@ public struct StateTransition: Equatable, Sendable {
   /// The token totals before and after; nil if they don't change.
   public var supplies: (before: Supply, after: Supply)? {
     guard let after = nextSupply,
-      let old = try? StateMap(root: before, in: proof.source).value(of: StateKey.supply.encoded),
-      case .supply(let before)? = try? Record(decoding: old)
+      let old = try? StateMap(root: before, in: proof.source).value(of: StateKey.supply.row.key),
+      case .supply(let before)? = try? CBOR.decode(Record.self, from: old)
     else { return nil }
     return (before, after)
   }
 
   private var nextSupply: Supply? {
-    let key = StateKey.supply.encoded
+    let key = StateKey.supply.row.key
     guard let bytes = changes.first(where: { $0.key == key })?.value,
-      case .supply(let supply)? = try? Record(decoding: bytes)
+      case .supply(let supply)? = try? Record(key: key, value: bytes)
     else { return nil }
     return supply
   }
@@ -125,7 +125,7 @@ public struct StateTransition: Equatable, Sendable {
     _ key: [UInt8], from old: Record?, to new: Record?
   ) throws(TransitionFault) {
     switch (old, new) {
-    case (.supply(let old)?, .supply(let new)?) where key == StateKey.supply.encoded:
+    case (.supply(let old)?, .supply(let new)?) where key == StateKey.supply.row.key:
       guard new.issued >= old.issued, new.rewarded >= old.rewarded, new.burnt >= old.burnt,
         new.issued.units - old.issued.units == new.rewarded.units - old.rewarded.units
       else { throw .unruly(key) }
@@ -140,8 +140,8 @@ public struct StateTransition: Equatable, Sendable {
     let bytes: [UInt8]?
     do { bytes = try state.value(of: key) } catch { throw .unproved(error) }
     guard let bytes else { return nil }
-    do { return try Record(decoding: bytes) } catch {
-      throw error == .invalid("amount") ? .overflow(key) : .unreadable(key)
+    do { return try Record(key: key, value: bytes) } catch {
+      throw error as? Malformed == .invalid("amount") ? .overflow(key) : .unreadable(key)
     }
   }
 }

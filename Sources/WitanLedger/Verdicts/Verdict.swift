@@ -44,7 +44,7 @@ public struct ClaimOutcome: Hashable, Sendable, Canonical {
 }
 
 /// A validator's signed verdict on a claim.
-public struct SignedOutcome: Hashable, Sendable, Canonical {
+public struct SignedOutcome: Hashable, Sendable, CodableAsBytes {
   public let outcome: ClaimOutcome
   public let signer: ReplicaID
   /// The signature over the outcome and the network.
@@ -95,7 +95,7 @@ public struct SignedOutcome: Hashable, Sendable, Canonical {
 }
 
 /// Verdicts on one claim. Their order and their submitter affect no reward.
-public struct VerdictCertificate: Equatable, Sendable, Canonical {
+public struct VerdictCertificate: Equatable, Sendable, CodableAsBytes {
   /// All verdicts, including dissenting ones.
   public let verdicts: [SignedOutcome]
 

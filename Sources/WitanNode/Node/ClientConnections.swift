@@ -1,7 +1,9 @@
+import Witan
+
 /// The connections over which clients expect replies and answers.
 ///
 /// Anyone can repeat a client's frame, and must not take its reply away with that. So each connection
-/// that delivered a call gets one reply to it. The key's latest connection gets all of them, because a
+/// that delivered a call gets one reply to it. The key's latest connection gets all replies, because a
 /// request may reach this replica only in a block.
 struct ClientConnections {
   /// Identifies a request or query.
@@ -18,8 +20,8 @@ struct ClientConnections {
   }
 
   /// Beyond these numbers the oldest is forgotten.
-  static let keysPerConnection = Client.sharingLimit
-  static let callsPerConnection = 128
+  static let keysPerConnection = ByteClient.sharingLimit
+  static let callsPerConnection = 256
 
   private var open: [UInt64: Traffic] = [:]
   private var waiting: [Call: Set<UInt64>] = [:]
@@ -36,7 +38,7 @@ struct ClientConnections {
     if traffic.calls.count > Self.callsPerConnection {
       forget(traffic.calls.removeFirst(), of: connection)
     }
-    latest[call.key] = connection
+    if !call.isQuery { latest[call.key] = connection }
     traffic.keys.removeAll { $0 == call.key }
     traffic.keys.append(call.key)
     if traffic.keys.count > Self.keysPerConnection {
@@ -49,7 +51,7 @@ struct ClientConnections {
   mutating func takeReceivers(for call: Call) -> Set<UInt64> {
     var receivers = waiting.removeValue(forKey: call) ?? []
     for connection in receivers { open[connection]?.calls.removeAll { $0 == call } }
-    if let connection = latest[call.key] { receivers.insert(connection) }
+    if !call.isQuery, let connection = latest[call.key] { receivers.insert(connection) }
     return receivers
   }
 

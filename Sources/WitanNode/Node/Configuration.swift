@@ -1,3 +1,4 @@
+import Witan
 import WitanText
 
 /// The settings of a ``Node``.
@@ -13,7 +14,7 @@ public struct NodeConfiguration: Sendable {
   /// The address at which others reach this node. By default ``address``, or, if that is a wildcard
   /// like 0.0.0.0, the node's own entry in ``peers``. Without any, only this node can dial.
   public var advertisedAddress: Address?
-  public var storage: any Storage
+  public var storage: any NodeStorage
   /// A custom network. By default, TLS connections at ``address``.
   public var transport: (any Transport)?
   /// Needed by a replica that joins later, or was offline for longer than the trusting period.
@@ -25,11 +26,11 @@ public struct NodeConfiguration: Sendable {
   /// The maximum number of clients with a connection.
   public var clientLimit = 4_096
   /// Receives messages for the operator.
-  public var log: LogHandler = { _, _ in }
-  /// Creates a ``Responder``, if the application can't answer all questions at once. The responder
+  public var log: LogFunction = { _, _ in }
+  /// Creates a ``NodeResponder``, if the application can't answer all questions at once. The responder
   /// calls `wake`, on any thread, when it has delayed responses.
-  public var responder: (@Sendable (_ wake: @escaping @Sendable () -> Void) -> any Responder)?
-  /// Further questions that clients may ask this node with `Client.ask`, by method. Each handler
+  public var responder: (@Sendable (_ wake: @escaping @Sendable () -> Void) -> any NodeResponder)?
+  /// Further questions that clients may ask this node with `ByteClient.ask`, by method. Each handler
   /// gets up to 400 bytes from any stranger, runs on the replica's thread, and returns nil if it has
   /// no answer yet.
   public var questions: [String: @Sendable ([UInt8]) -> [UInt8]?] = [:]

@@ -1,3 +1,5 @@
+import Witan
+
 extension Host {
   /// The changes of members from the genesis to an epoch.
   package func lineage(to epoch: Epoch) -> [EpochChange] {

@@ -1,3 +1,4 @@
+import Witan
 import WitanText
 
 /// The first record of a node's journal: the network and the replica whose votes follow. With another

@@ -1,3 +1,5 @@
+import Witan
+
 /// Events for the replica's thread.
 final class Mailbox: Sendable {
   enum Event: Sendable {

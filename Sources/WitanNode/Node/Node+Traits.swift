@@ -1,3 +1,5 @@
+import Witan
+
 // Each section is compiled only if the package trait of its name is enabled.
 
 #if Logging

@@ -1,3 +1,4 @@
+import Witan
 import WitanText
 
 /// A replica of an application on this machine, with its disk, network and threads.
@@ -6,19 +7,19 @@ import WitanText
 /// let node = try Node(Guestbook(), configuration)  // no side effects yet
 /// try await node.run()                             // until the task is cancelled
 /// ```
-public final class Node<Application: Replicated>: Sendable {
-  private let application: Application
+public final class Node<App: Replicated>: Sendable {
+  private let application: App
   private let configuration: NodeConfiguration
   let identity: ReplicaID
   /// Most requests arrive twice: from their client, and in a block.
   private let verified = VerificationCache(capacity: 1 << 16)
   private let mailbox = Mailbox()
   private let published = PublishedState()
-  private let inspections = Inspections<Application>()
+  private let inspections = Inspections<App>()
 
   /// Throws if the configuration can't work. `application` is in its first state, as named by the
   /// genesis.
-  public init(_ application: Application, _ configuration: NodeConfiguration) throws(Diagnostic) {
+  public init(_ application: App, _ configuration: NodeConfiguration) throws(Diagnostic) {
     let identity = try configuration.id
     guard application.root == configuration.genesis.applicationRoot else {
       throw Diagnostic(
@@ -55,6 +56,7 @@ public final class Node<Application: Replicated>: Sendable {
     defer {
       configuration.storage.close()
       published.finish()
+      inspections.close()
     }
     let owner = JournalOwner(genesis: configuration.genesis.digest, replica: identity)
     let records = try configuration.storage.open().map(owner.records)
@@ -91,11 +93,6 @@ public final class Node<Application: Replicated>: Sendable {
   /// The node's present state.
   public var status: NodeStatus { published.status }
 
-  /// The blocks that are executed from now on. If they aren't read, the oldest ones are dropped.
-  public func executions(buffering count: Int = 1_024) -> AsyncStream<Execution> {
-    published.executions.stream(buffering: count)
-  }
-
   /// Events of the replica from now on. If they aren't read, the oldest ones are dropped.
   public func reports(buffering count: Int = 1_024) -> AsyncStream<Report> {
     published.reports.stream(buffering: count)
@@ -104,14 +101,25 @@ public final class Node<Application: Replicated>: Sendable {
   /// Runs `body` on the replica's thread, and waits for its result. Nil if that thread doesn't
   /// answer in time. Votes wait meanwhile, so `body` should only copy values.
   package func inspect<Value: Sendable>(
-    within time: Micros = .seconds(2), _ body: @escaping @Sendable (Host<Application>) -> Value
+    within time: Micros = .seconds(2), _ body: @escaping @Sendable (inout Host<App>) -> Value
   ) -> Value? {
     let result = ConditionLock<Value?>(nil)
-    guard status.isRunning, inspections.append({ host in result.enter { $0 = body(host) } })
-    else { return nil }
-    mailbox.append(.wake)
+    guard status.isRunning, inspections.count < 256 else { return nil }
+    enqueue { host in result.enter { $0 = body(&host) } }
     return result.wait(until: SystemClock.uptime + time) { $0 }
   }
+
+  func enqueue(
+    _ body: @escaping @Sendable (inout Host<App>) -> Void,
+    orElse cancel: @escaping @Sendable () -> Void = {}
+  ) {
+    inspections.append((body, cancel))
+    mailbox.append(.wake)
+  }
+
+  /// A copy of the application in its latest executed state, or nil if the node doesn't run. Blocks for
+  /// up to two seconds. An `Application` has ``read(_:)`` instead.
+  public var latest: App? { inspect { $0.application } }
 
   /// Passes a request to this replica and to all others, as its client would.
   package func submit(_ request: Verified<Request>) { mailbox.append(.submitted(request)) }

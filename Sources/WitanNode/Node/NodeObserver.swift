@@ -1,4 +1,5 @@
 import Synchronization
+import Witan
 
 /// A recorder of a node's work. It is called on the replica's thread, and must return quickly.
 package protocol NodeObserver: Sendable {
@@ -10,24 +11,19 @@ package protocol NodeObserver: Sendable {
 }
 
 /// Closures of other threads that wait for a look at the host.
-final class Inspections<Application: Replicated>: Sendable {
-  typealias Inspection = @Sendable (Host<Application>) -> Void
+final class Inspections<App: Replicated>: Sendable {
+  /// `cancel` is called instead of `run` if the node has stopped.
+  typealias Inspection = (run: @Sendable (inout Host<App>) -> Void, cancel: @Sendable () -> Void)
 
-  private let waiting = Mutex<[Inspection]>([])
+  private let waiting = Mutex<[Inspection]?>([])
 
-  /// Returns false if too many are waiting.
-  func append(_ inspection: @escaping Inspection) -> Bool {
-    waiting.withLock { waiting in
-      guard waiting.count < 256 else { return false }
-      waiting.append(inspection)
-      return true
-    }
+  var count: Int { waiting.withLock { $0?.count ?? 0 } }
+
+  func append(_ inspection: Inspection) {
+    if waiting.withLock({ $0?.append(inspection) }) == nil { inspection.cancel() }
   }
 
-  func take() -> [Inspection] {
-    waiting.withLock { waiting in
-      defer { waiting = [] }
-      return waiting
-    }
-  }
+  func take() -> [Inspection] { waiting.withLock { exchange(&$0, with: []) } ?? [] }
+
+  func close() { for inspection in waiting.withLock({ $0.take() }) ?? [] { inspection.cancel() } }
 }

@@ -1,4 +1,5 @@
 import Synchronization
+import Witan
 
 /// A node's present state.
 public struct NodeStatus: Sendable {
@@ -84,7 +85,6 @@ extension NodeStatus {
 /// The part of a running node that other threads can see.
 final class PublishedState: Sendable {
   private let state = Mutex((status: NodeStatus(), hasRun: false))
-  let executions = Broadcast<Execution>()
   let reports = Broadcast<Report>()
 
   var status: NodeStatus { state.withLock { $0.status } }
@@ -102,7 +102,6 @@ final class PublishedState: Sendable {
 
   func finish() {
     update { $0.isRunning = false }
-    executions.finish()
     reports.finish()
   }
 }

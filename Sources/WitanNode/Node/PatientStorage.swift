@@ -1,9 +1,11 @@
+import Witan
+
 /// A node's storage, whose writes wait while the disk is full. The host doesn't vote until a write is
 /// reported.
 struct PatientStorage: PageStore {
-  let storage: any Storage
+  let storage: any NodeStorage
   let published: PublishedState
-  let log: LogHandler
+  let log: LogFunction
 
   func page(_ digest: Digest) -> Page? { storage.page(digest) }
 

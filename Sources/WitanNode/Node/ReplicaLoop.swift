@@ -1,18 +1,19 @@
+import Witan
 import WitanText
 
 /// Runs a host on the calling thread. This thread never waits for the disk, the network or many
 /// signature checks.
-final class ReplicaLoop<Application: Replicated> {
-  private var host: Host<Application>
+final class ReplicaLoop<App: Replicated> {
+  private var host: Host<App>
   private let storage: PatientStorage
   private let worker: ConditionLock<StateWorker<PatientStorage>>
-  private let log: LogHandler
+  private let log: LogFunction
   private let transport: any Transport
   private let mailbox: Mailbox
   private let published: PublishedState
-  private let inspections: Inspections<Application>
+  private let inspections: Inspections<App>
   private let observer: (any NodeObserver)?
-  private var responder: (any Responder)?
+  private var responder: (any NodeResponder)?
   private let handlers: [String: @Sendable ([UInt8]) -> [UInt8]?]
   /// Writes to the journal and the archive, in order.
   private let journal: WorkerPool
@@ -20,6 +21,8 @@ final class ReplicaLoop<Application: Replicated> {
   private let states: WorkerPool
   /// Reads pages for peers.
   private let readers: WorkerPool
+  /// Answers queries, which may read many rows.
+  private let answerers: WorkerPool
   private let checkers: WorkerPool
   private let checkerCount: Int
   /// Frames to check after this turn's actions.
@@ -43,9 +46,9 @@ final class ReplicaLoop<Application: Replicated> {
   private var admitted: Epoch = 0
 
   init(
-    _ host: Host<Application>, _ worker: StateWorker<PatientStorage>,
+    _ host: Host<App>, _ worker: StateWorker<PatientStorage>,
     _ configuration: NodeConfiguration, transport: any Transport,
-    mailbox: Mailbox, published: PublishedState, inspections: Inspections<Application>
+    mailbox: Mailbox, published: PublishedState, inspections: Inspections<App>
   ) throws(Diagnostic) {
     self.host = host
     (storage, self.worker, log) = (worker.store, ConditionLock(worker), configuration.log)
@@ -54,9 +57,9 @@ final class ReplicaLoop<Application: Replicated> {
     (self.inspections, observer) = (inspections, configuration.observer)
     responder = configuration.responder? { mailbox.append(.wake) }
     handlers = configuration.questions
-    if responder != nil || observer != nil { self.host.delegated = .all }
+    self.host.delegated = .all
     checkerCount = max(1, configuration.checkingThreads ?? SystemThread.processors)
-    journal = try WorkerPool(threads: 1)
+    (journal, answerers) = try (WorkerPool(threads: 1), WorkerPool(threads: 1))
     (states, readers) = try (WorkerPool(threads: 1), WorkerPool(threads: 1))
     checkers = try WorkerPool(threads: checkerCount)
     // Enough that no thread runs out of work during a turn of the loop.
@@ -70,7 +73,7 @@ final class ReplicaLoop<Application: Replicated> {
       mailbox.close()
       // Bounded: one write and one job at most.
       published.update { $0.isRunning = false }
-      for queue in [journal, states, readers, checkers] { queue.finish() }
+      for queue in [journal, states, readers, answerers, checkers] { queue.finish() }
     }
     performActions()
     while true {
@@ -100,7 +103,7 @@ final class ReplicaLoop<Application: Replicated> {
     for response in responder?.resume({ host.respond(to: $0) }) ?? [] {
       host.handle(.response(response), at: SystemClock.now)
     }
-    for inspect in inspections.take() { inspect(host) }
+    for inspection in inspections.take() { inspection.run(&host) }
   }
 
   private func handle(_ event: HostEvent) {
@@ -266,6 +269,11 @@ final class ReplicaLoop<Application: Replicated> {
   }
 
   private func ask(_ question: Question) {
+    if let answer = host.detach(question) {
+      return answerers.submit { [mailbox] in
+        if let response = answer() { mailbox.append(.host(.response(response))) }
+      }
+    }
     let response =
       responder == nil
       ? host.respond(to: question)
@@ -312,7 +320,6 @@ final class ReplicaLoop<Application: Replicated> {
     case .executed(let execution):
       metrics.executedBlocks += 1
       metrics.executedRequests += UInt64(execution.requests.count)
-      published.executions.send(execution)
     case .enteredView(_, let view, _) where view > 0: metrics.viewChanges += 1
     case .rejected: metrics.refusedFrames += 1
     default: break

@@ -1,3 +1,5 @@
+import Witan
+
 extension Report {
   /// The message for the operator, or nil if there is none.
   var logMessage: (LogLevel, String)? {

@@ -1,5 +1,6 @@
 import Glibc
 import Synchronization
+import Witan
 import WitanText
 
 /// A node's data in a folder.
@@ -10,7 +11,7 @@ import WitanText
 /// state             the pages of the state at the last checkpoints, with LMDB's `state-lock`
 /// archive-20473-1   records for audits, deleted after that day (counted from 1970)
 /// ```
-public final class DataFolder: Storage {
+public final class DataFolder: NodeStorage {
   private struct State {
     var lock: File?
     var journal: RecordFile?

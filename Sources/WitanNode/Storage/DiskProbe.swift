@@ -1,4 +1,5 @@
 import Glibc
+import Witan
 import WitanText
 
 /// Measures how long a disk takes to store something safely.

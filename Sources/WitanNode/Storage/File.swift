@@ -1,4 +1,5 @@
 import Glibc
+import Witan
 import WitanText
 
 /// An open file. Errors name its path.

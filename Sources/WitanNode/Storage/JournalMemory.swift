@@ -1,4 +1,5 @@
 import Glibc
+import Witan
 
 /// The end of a journal, as this machine remembers it until it is switched off.
 ///

@@ -1,5 +1,6 @@
 import CLMDB
 import Glibc
+import Witan
 import WitanText
 
 /// An open LMDB file with pages. It is closed when the last reader is done with it.

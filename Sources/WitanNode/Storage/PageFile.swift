@@ -1,5 +1,6 @@
 import Glibc
 import Synchronization
+import Witan
 import WitanText
 
 /// Pages of states in an LMDB file.

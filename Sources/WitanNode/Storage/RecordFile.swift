@@ -1,4 +1,5 @@
 import Glibc
+import Witan
 import WitanText
 
 /// A file to which records are appended, and in which a write that a crash interrupted can be told

@@ -1,4 +1,5 @@
 import Glibc
+import Witan
 import WitanText
 
 /// Accepts a node's connections, serves those of clients, and hands the others to its

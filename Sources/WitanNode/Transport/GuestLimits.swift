@@ -1,3 +1,5 @@
+import Witan
+
 /// Limits for connections of strangers, by the machine from which they come.
 ///
 /// A handshake costs a signature, and a connection some memory and a file descriptor. Until its

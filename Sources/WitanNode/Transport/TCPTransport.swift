@@ -1,3 +1,4 @@
+import Witan
 import WitanText
 
 /// TLS connections over TCP, on one thread.

@@ -1,3 +1,5 @@
+import Witan
+
 /// Carries frames between a node, other replicas and clients. Frames may be lost, repeated and
 /// reordered. ``TCPTransport`` is the usual one.
 public protocol Transport: Sendable {

@@ -1,7 +1,7 @@
 import Witan
 
 /// A claim with the signatures of its author and all parties.
-public struct SignedClaim: Hashable, Sendable, Canonical {
+public struct SignedClaim: Hashable, Sendable, CodableAsBytes {
   public let claim: Claim
   public let author: PublicKey
   public let signature: Signature

@@ -6,7 +6,7 @@ import Witan
 /// It can be verified with the genesis and the network's solver version. A correct replica examines
 /// a block before it votes, or relies on a quorum that did, so it can't be convicted while at most
 /// f are faulty. Only reproducible faults count: a crash of one machine's solver proves nothing.
-public struct FalseVote: Equatable, Sendable, Canonical {
+public struct FalseVote: Equatable, Sendable, CodableAsBytes {
   /// The replica's signed vote.
   public let vote: SignedStatement
   /// The requests that make the block invalid.

@@ -1,105 +1,16 @@
 import Witan
 import WitanLedger
 
-/// The changes of one transaction, applied atomically.
+/// A transaction that counts the value in the records that it writes.
 struct ContractDraft {
-  private struct Entry {
-    let key: ContractKey
-    let before: [UInt8]?
-    var now: [UInt8]?
-    /// The change in the value held by the record.
-    var gain: Int128
-  }
-
-  /// The maximum size of a record.
-  private static let recordLimit = 1 << 16
-
+  var tx: L1.Transaction
   let rules: RollupRules
   let network: Contracts.Network
-  var events: [ContractEvent] = []
-  private let state: StateMap
-  /// A transaction touches few records, so a linear search is faster than a dictionary.
-  private var entries: [Entry] = []
+  private(set) var gain: Int128 = 0
 
-  init(_ state: StateMap, rules: RollupRules, network: Contracts.Network) {
-    self.state = state
-    self.rules = rules
-    self.network = network
-  }
-
-  /// The record at a key, including changes of this draft.
-  mutating func read<Value: Canonical>(
-    _ key: ContractKey, as type: Value.Type = Value.self
-  ) throws(ContractRefusal) -> Value? {
-    guard let bytes = entries[try index(of: key)].now else { return nil }
-    return try decode(bytes)
-  }
-
-  /// The record at a key before this draft, for scans over many records.
-  func peek<Value: Canonical>(
-    _ key: ContractKey, as type: Value.Type = Value.self
-  ) throws(ContractRefusal) -> Value? {
-    let bytes: [UInt8]?
-    do { bytes = try state.value(of: key.bytes) } catch { throw .unreadable }
-    guard let bytes else { return nil }
-    return try decode(bytes)
-  }
-
-  mutating func has(_ key: ContractKey) throws(ContractRefusal) -> Bool {
-    entries[try index(of: key)].now != nil
-  }
-
-  private func decode<Value: Canonical>(_ bytes: [UInt8]) throws(ContractRefusal) -> Value {
-    do { return try Value(decoding: bytes) } catch { throw .unreadable }
-  }
-
-  mutating func write(_ value: some Canonical, to key: ContractKey) throws(ContractRefusal) {
-    try write(bytes: value.encoded, to: key, gain: 0)
-  }
-
-  /// Writes a record that holds value.
-  mutating func write<Value: Canonical & Holding>(
-    _ value: Value, to key: ContractKey
-  ) throws(ContractRefusal) {
-    let held: Value? = try read(key)
-    try write(
-      bytes: value.encoded, to: key, gain: value.holdings - (held?.holdings ?? 0))
-  }
-
-  /// Deletes a record that holds value.
-  mutating func erase<Value: Canonical & Holding>(
-    _ key: ContractKey, _ type: Value.Type
-  ) throws(ContractRefusal) {
-    let held: Value? = try read(key)
-    try write(bytes: nil, to: key, gain: -(held?.holdings ?? 0))
-  }
-
-  /// Deletes a record that holds no value.
-  mutating func erase(_ key: ContractKey) throws(ContractRefusal) {
-    try write(bytes: nil, to: key, gain: 0)
-  }
-
-  private mutating func write(
-    bytes: [UInt8]?, to key: ContractKey, gain: Int128
-  ) throws(ContractRefusal) {
-    guard bytes.map({ $0.count <= Self.recordLimit }) ?? true else { throw .tooLarge }
-    let index = try index(of: key)
-    entries[index].now = bytes
-    entries[index].gain += gain
-  }
-
-  private mutating func index(of key: ContractKey) throws(ContractRefusal) -> Int {
-    if let index = entries.firstIndex(where: { $0.key == key }) { return index }
-    let bytes: [UInt8]?
-    do { bytes = try state.value(of: key.bytes) } catch { throw .unreadable }
-    entries.append(Entry(key: key, before: bytes, now: bytes, gain: 0))
-    return entries.count - 1
-  }
-
-  /// The changes. Throws if the total value would change.
-  func changes() throws(ContractRefusal) -> [StateMap.Change] {
-    guard entries.reduce(Int128(0), { $0 + $1.gain }) == 0 else { throw .unbalanced }
-    return entries.filter { $0.now != $0.before }.map { StateMap.Change($0.key.bytes, $0.now) }
+  mutating func write<Value: Holding>(_ value: Value?, to row: Row<Value>) {
+    gain += (value?.holdings ?? 0) - (tx[row]?.holdings ?? 0)
+    tx[row] = value
   }
 }
 
@@ -124,21 +35,19 @@ extension Treasury: Holding {
 }
 
 extension ContractDraft {
-  mutating func clock() throws(ContractRefusal) -> L1Block { try required(.clock) }
-  mutating func head() throws(ContractRefusal) -> ChainHead { try required(.head) }
-  mutating func treasury() throws(ContractRefusal) -> Treasury { try required(.treasury) }
-  mutating func registry() throws(ContractRefusal) -> Registry { try required(.registry) }
-  mutating func nextSeed() throws(ContractRefusal) -> NextSeed { try required(.seed) }
+  mutating func clock() throws(ContractRefusal) -> L1Block { try required(L1.clock) }
+  mutating func head() throws(ContractRefusal) -> ChainHead { try required(L1.head) }
+  mutating func treasury() throws(ContractRefusal) -> Treasury { try required(L1.treasury) }
+  mutating func registry() throws(ContractRefusal) -> Registry { try required(L1.registry) }
+  mutating func nextSeed() throws(ContractRefusal) -> NextSeed { try required(L1.seed) }
 
-  private mutating func required<Value: Canonical>(
-    _ key: ContractKey
-  ) throws(ContractRefusal) -> Value {
-    guard let value: Value = try read(key) else { throw .unreadable }
+  private func required<Value>(_ row: Row<Value>) throws(ContractRefusal) -> Value {
+    guard let value = tx[row] else { throw .unreadable }
     return value
   }
 
   mutating func account(_ key: PublicKey) throws(ContractRefusal) -> L1Account {
-    try read(.account(key)) ?? L1Account()
+    tx[L1.accounts[key]] ?? L1Account()
   }
 
   mutating func epoch() throws(ContractRefusal) -> Epoch {
@@ -153,14 +62,14 @@ extension ContractDraft {
   mutating func pay(_ amount: Amount, to key: PublicKey) throws(ContractRefusal) {
     var account = try account(key)
     account.balance = try account.balance.adding(amount)
-    try write(account, to: .account(key))
+    write(account, to: L1.accounts[key])
   }
 
   /// Adds to the rewards that an account can claim.
   mutating func credit(_ amount: Amount, to key: PublicKey) throws(ContractRefusal) {
     var account = try account(key)
     account.claimable = try account.claimable.adding(amount)
-    try write(account, to: .account(key))
+    write(account, to: L1.accounts[key])
   }
 }
 

@@ -2,9 +2,9 @@ import Witan
 import WitanLedger
 
 /// An event emitted by the contracts.
-public enum ContractEvent: Hashable, Sendable {
+public enum ContractEvent: Hashable, Codable, Sendable {
   /// The reason for a reward.
-  public enum RewardReason: UInt8, Sendable {
+  public enum RewardReason: UInt8, Codable, Sendable {
     /// For proposing a pending block.
     case pending = 0
     /// For proposing a proven block.
@@ -18,7 +18,7 @@ public enum ContractEvent: Hashable, Sendable {
   }
 
   /// The reason for slashing.
-  public enum Offence: UInt8, CaseIterable, Sendable {
+  public enum Offence: UInt8, CaseIterable, Codable, Sendable {
     /// Reported by the slasher.
     case named = 0
     /// Led a slot but revealed no block in time.

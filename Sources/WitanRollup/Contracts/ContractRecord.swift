@@ -3,7 +3,7 @@ import WitanLedger
 import WitanProofs
 
 /// A block of L1, as the contracts see it.
-public struct L1Block: Hashable, Sendable, Canonical {
+public struct L1Block: Hashable, Sendable, CodableAsBytes {
   public var height: L1Height
   public var time: Micros
 
@@ -24,7 +24,7 @@ public struct L1Block: Hashable, Sendable, Canonical {
 }
 
 /// The tips of the rollup chain, and the state of committee selection.
-public struct ChainHead: Equatable, Sendable, Canonical {
+public struct ChainHead: Equatable, Sendable, CodableAsBytes {
   public var pending: BlockNumber = 0
   public var proven: BlockNumber = 0
   /// The first slot that the next block can use.
@@ -66,7 +66,7 @@ public struct ChainHead: Equatable, Sendable, Canonical {
 }
 
 /// A block of the pending chain.
-public struct PendingBlock: Equatable, Sendable, Canonical {
+public struct PendingBlock: Equatable, Sendable, Codable {
   public var header: RollupHeader
   /// Commits to this block and all before it.
   public var archive: Digest
@@ -77,22 +77,10 @@ public struct PendingBlock: Equatable, Sendable, Canonical {
     self.archive = archive
     self.proposer = proposer
   }
-
-  public func encode(to writer: inout ByteWriter) {
-    writer.write(header)
-    writer.write(archive)
-    writer.write(proposer)
-  }
-
-  public init(from reader: inout ByteReader) throws(Malformed) {
-    header = try RollupHeader(from: &reader)
-    archive = try reader.readFixed()
-    proposer = try reader.readFixed()
-  }
 }
 
 /// A validator's stake.
-public struct StakeRecord: Equatable, Sendable, Canonical {
+public struct StakeRecord: Equatable, Sendable, CodableAsBytes {
   /// The state of a stake.
   ///
   /// ```
@@ -151,26 +139,16 @@ public struct StakeRecord: Equatable, Sendable, Canonical {
 }
 
 /// An account on L1.
-public struct L1Account: Equatable, Sendable, Canonical {
+public struct L1Account: Equatable, Sendable, Codable {
   public var balance: Amount = 0
   /// Earned or granted rewards that weren't pulled yet.
   public var claimable: Amount = 0
 
   init() {}
-
-  public func encode(to writer: inout ByteWriter) {
-    writer.write(balance)
-    writer.write(claimable)
-  }
-
-  public init(from reader: inout ByteReader) throws(Malformed) {
-    balance = try Amount(from: &reader)
-    claimable = try Amount(from: &reader)
-  }
 }
 
 /// Token totals. Everything that exists was issued.
-public struct Treasury: Equatable, Sendable, Canonical {
+public struct Treasury: Equatable, Sendable, Codable {
   public var issued: Amount = 0
   /// Tokens that the governance can grant.
   public var free: Amount = 0
@@ -181,77 +159,30 @@ public struct Treasury: Equatable, Sendable, Canonical {
   public var burnt: Amount = 0
 
   init() {}
-
-  public func encode(to writer: inout ByteWriter) {
-    writer.write(issued)
-    writer.write(free)
-    writer.write(rewards)
-    writer.write(deposits)
-    writer.write(burnt)
-  }
-
-  public init(from reader: inout ByteReader) throws(Malformed) {
-    issued = try Amount(from: &reader)
-    free = try Amount(from: &reader)
-    rewards = try Amount(from: &reader)
-    deposits = try Amount(from: &reader)
-    burnt = try Amount(from: &reader)
-  }
 }
 
 /// The digests of a validator's latest publications, oldest first.
-struct Publications: Equatable, Sendable, Canonical {
+struct Publications: Equatable, Sendable, Codable {
   static let limit = 16
 
   var digests: [Digest] = []
 
   init() {}
-
-  func encode(to writer: inout ByteWriter) { writer.write(digests) }
-
-  init(from reader: inout ByteReader) throws(Malformed) {
-    digests = try reader.readFixedArray("publications", limit: Self.limit)
-  }
 }
 
 /// The numbers of validators and proposals.
-struct Registry: Equatable, Sendable, Canonical {
+struct Registry: Equatable, Sendable, Codable {
   var active: UInt64 = 0
   var proposals: UInt64 = 0
 
   init() {}
-
-  func encode(to writer: inout ByteWriter) {
-    writer.write(active)
-    writer.write(proposals)
-  }
-
-  init(from reader: inout ByteReader) throws(Malformed) {
-    active = try reader.readUInt64()
-    proposals = try reader.readUInt64()
-  }
 }
 
 /// A governance proposal.
-struct Proposal: Equatable, Sendable, Canonical {
+struct Proposal: Equatable, Sendable, Codable {
   var calls: [ContractCall]
   var approvals: [PublicKey] = []
   var isExecuted = false
 
   init(calls: [ContractCall]) { self.calls = calls }
-
-  func encode(to writer: inout ByteWriter) {
-    writer.write(ContractCall.propose(calls))
-    writer.write(approvals)
-    writer.write(isExecuted)
-  }
-
-  init(from reader: inout ByteReader) throws(Malformed) {
-    guard case .propose(let calls) = try ContractCall(from: &reader) else {
-      throw .invalid("proposal")
-    }
-    self.calls = calls
-    approvals = try reader.readFixedArray("approvals", limit: 1_000)
-    isExecuted = try reader.readFlag("execution of a proposal")
-  }
 }

@@ -1,43 +1,87 @@
 import Witan
 import WitanLedger
 
-/// The contracts as a replicated application, which makes a cluster an L1 chain.
-///
-/// Cluster blocks are L1 blocks, and requests are transactions of their signers.
-extension Contracts: MapApplication {
+/// The calls and tables of the contracts. Their client is an `ApplicationClient<L1>`.
+public struct L1: Application {
+  public static let clock = Row<L1Block>("clock", .public)
+  public static let head = Row<ChainHead>("head", .public)
+  public static let treasury = Row<Treasury>("treasury", .public)
+  static let registry = Row<Registry>("registry", .public)
+  static let seed = Row<NextSeed>("seed", .public)
+  public static let accounts = Table<PublicKey, L1Account>("accounts", .public)
+  public static let stakes = Table<PublicKey, StakeRecord>("stakes", .public)
+  public static let seats = Table<UInt64, PublicKey>("seats", .public)
+  public static let committees = Table<Epoch, Committee>("committees", .public)
+  public static let blocks = Table<BlockNumber, PendingBlock>("blocks", .public)
+  public static let bonds = Table<Epoch, EpochBond>("bonds", .public)
+  static let publications = Table<PublicKey, Publications>("publications", .public)
+  static let rounds = Table<SlotNumber, SlotRound>("rounds", .public)
+  static let proposals = Table<UInt64, Proposal>("proposals", .public)
+
+  let rules: RollupRules
+  let network: Contracts.Network
+
+  public func apply(_ call: ContractCall, in tx: inout Transaction) throws(ContractRefusal) -> Done
+  {
+    try run(in: &tx) { (draft) throws(ContractRefusal) in
+      try draft.perform(call, from: draft.tx.sender)
+    }
+    return Done()
+  }
+
+  public func mayReceive(_ event: ContractEvent, by reader: PublicKey, in state: Snapshot) -> Bool {
+    true
+  }
+
+  /// Throws if the total value would change.
+  func run(in tx: inout Transaction, _ body: (inout ContractDraft) throws(ContractRefusal) -> Void)
+    throws(ContractRefusal)
+  {
+    var draft = ContractDraft(tx: tx, rules: rules, network: network)
+    try body(&draft)
+    guard draft.gain == 0 else { throw .unbalanced }
+    tx = draft.tx
+  }
+}
+
+/// A cluster as an L1 chain: its blocks are L1 blocks, and requests are transactions of their signers.
+extension Contracts: Deployment {
+  public var application: L1 { L1(rules: rules, network: network) }
+
   public mutating func begin(_ requests: [Request], in header: BlockHeader) {
     _ = try? begin(L1Block(header))
   }
 
-  /// Executes a request. The result is one byte: zero, or the raw value of the ``ContractRefusal``.
-  public mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] {
-    do throws(ContractRefusal) {
-      _ = try perform(request)
-      return [0]
-    } catch { return [error.rawValue] }
+  /// Executes a request as a replica does, and returns its events.
+  public mutating func perform(_ request: Request, in header: BlockHeader) throws(ContractRefusal)
+    -> [ContractEvent]
+  {
+    let (reply, events) = execute(request, in: header)
+    if let refusal = ContractRefusal(reply: reply) { throw refusal }
+    return events
+  }
+}
+
+extension ContractRefusal {
+  /// The refusal in the reply to a transaction; nil if it succeeded.
+  public init?(reply: [UInt8]) {
+    do {
+      _ = try CallResult.all(in: reply).last?.get(or: Self.self) as Done?
+      return nil
+    } catch { self.init(error) }
   }
 
-  /// Executes a request atomically.
-  public mutating func perform(_ request: Request) throws(ContractRefusal) -> [ContractEvent] {
-    try perform(try Self.calls(of: request), from: request.client)
-  }
-
-  public func admits(_ request: Request) -> Bool { (try? Self.calls(of: request)) != nil }
-
-  private static func calls(of request: Request) throws(ContractRefusal) -> [ContractCall] {
-    var calls: [ContractCall] = []
-    for operation in request.operations {
-      do throws(Malformed) { calls.append(try ContractCall(decoding: operation)) } catch {
-        throw .malformed
-      }
+  init(_ error: any Error) {
+    switch error as? Aborted {
+    case .malformed: self = .malformed
+    case .unwritable: self = .tooLarge
+    default: self = error as? Self ?? .unreadable
     }
-    return calls
   }
 }
 
 extension L1Block {
   public init(_ header: BlockHeader) {
-    self.init(
-      height: L1Height(header.height.rawValue), time: header.timestamp)
+    self.init(height: L1Height(header.height.rawValue), time: header.timestamp)
   }
 }

@@ -12,19 +12,19 @@ extension ContractDraft {
   mutating func postBond(for epoch: Epoch, from sender: PublicKey) throws(ContractRefusal) {
     guard let bonds = rules.bonds else { throw .noBonds }
     let end = rules.timetable.lastSlot(of: epoch).advanced(by: bonds.slots)
-    guard try has(.committee(epoch)), try slot() <= end else { throw .bondsClosed }
-    guard try !has(.bond(epoch)) else { throw .bondPosted }
+    guard tx[L1.committees[epoch]] != nil, try slot() <= end else { throw .bondsClosed }
+    guard tx[L1.bonds[epoch]] == nil else { throw .bondPosted }
     var account = try account(sender)
     account.balance = try account.balance.taking(bonds.amount)
-    try write(account, to: .account(sender))
-    try write(EpochBond(prover: sender, amount: bonds.amount), to: .bond(epoch))
-    events.append(.bondPosted(epoch, sender, bonds.amount))
+    write(account, to: L1.accounts[sender])
+    write(EpochBond(prover: sender, amount: bonds.amount), to: L1.bonds[epoch])
+    tx.emit(.bondPosted(epoch, sender, bonds.amount))
   }
 
   /// The active bond of an epoch, if any.
   func bond(of epoch: Epoch) throws(ContractRefusal) -> EpochBond? {
     guard rules.bonds != nil else { return nil }
-    return try peek(.bond(epoch))
+    return tx[L1.bonds[epoch]]
   }
 
   /// Whether a bond can still be posted for an epoch, or has been posted and is active.
@@ -32,7 +32,7 @@ extension ContractDraft {
     guard let bonds = rules.bonds else { return false }
     let end = rules.timetable.lastSlot(of: epoch).advanced(by: bonds.slots)
     if try slot() <= end { return true }
-    return try has(.bond(epoch))
+    return tx[L1.bonds[epoch]] != nil
   }
 
   /// Whether a key coordinates an epoch for which a bond can still be posted. The coordinator is
@@ -73,9 +73,9 @@ extension ContractDraft {
   /// posted.
   private mutating func closeBonds(of epoch: Epoch, wasOver: Bool) throws(ContractRefusal) {
     let due = try lastUnproven(of: epoch)
-    if var bond: EpochBond = try read(.bond(epoch)) {
+    if var bond = tx[L1.bonds[epoch]] {
       bond.due = due ?? 0
-      try write(bond, to: .bond(epoch))
+      write(bond, to: L1.bonds[epoch])
     } else if due != nil {
       if wasOver, let coordinator = try coordinators(of: epoch).first {
         try slashStake(rules.bonds?.coordinatorShare ?? 0, of: coordinator, for: .noProver)
@@ -88,7 +88,7 @@ extension ContractDraft {
   private mutating func lastUnproven(of epoch: Epoch) throws(ContractRefusal) -> BlockNumber? {
     let head = try head()
     var number = head.pending
-    while number > head.proven, let block: PendingBlock = try peek(.block(number)) {
+    while number > head.proven, let block = tx[L1.blocks[number]] {
       let own = rules.timetable.epoch(of: block.header.slot)
       if own <= epoch { return own == epoch ? number : nil }
       number = number.previous
@@ -99,20 +99,20 @@ extension ContractDraft {
   /// Ends the proving period. The bond is burnt only if L1 had a block between the bonding period
   /// and the deadline; otherwise the prover had no chance to submit a proof.
   private mutating func settleBond(of epoch: Epoch, wasDue: Bool) throws(ContractRefusal) {
-    guard let bond: EpochBond = try read(.bond(epoch)) else { return }
-    try erase(.bond(epoch), EpochBond.self)
+    guard let bond = tx[L1.bonds[epoch]] else { return }
+    write(nil, to: L1.bonds[epoch])
     let isProven = try head().proven >= bond.due
     if isProven || !wasDue {
       try pay(bond.amount, to: bond.prover)
-      events.append(.bondReturned(epoch, bond.prover, bond.amount))
+      tx.emit(.bondReturned(epoch, bond.prover, bond.amount))
     } else {
       try burn(bond.amount)
-      events.append(.slashed(bond.prover, bond.amount, .noProof))
+      tx.emit(.slashed(bond.prover, bond.amount, .noProof))
     }
     if !isProven { try openRace(for: epoch) }
   }
 
   private mutating func openRace(for epoch: Epoch) throws(ContractRefusal) {
-    if try isRace(for: epoch) { events.append(.raceOpened(epoch)) }
+    if try isRace(for: epoch) { tx.emit(.raceOpened(epoch)) }
   }
 }

@@ -1,4 +1,4 @@
-import WitanCrypto
+import Witan
 
 /// Governance: owners propose, approve and execute calls.
 extension ContractDraft {
@@ -10,30 +10,30 @@ extension ContractDraft {
     var registry = try registry()
     let id = registry.proposals
     registry.proposals += 1
-    try write(registry, to: .registry)
-    try write(Proposal(calls: calls), to: .proposal(id))
-    events.append(.proposed(id))
+    tx[L1.registry] = registry
+    tx[L1.proposals[id]] = Proposal(calls: calls)
+    tx.emit(.proposed(id))
   }
 
   mutating func approve(_ id: UInt64, from sender: PublicKey) throws(ContractRefusal) {
     guard rules.owners.contains(sender) else { throw .notOwner }
-    guard var proposal: Proposal = try read(.proposal(id)) else { throw .noProposal }
+    guard var proposal = tx[L1.proposals[id]] else { throw .noProposal }
     guard !proposal.isExecuted else { throw .executedAlready }
     guard !proposal.approvals.contains(sender) else { throw .approvedAlready }
     proposal.approvals.append(sender)
-    try write(proposal, to: .proposal(id))
-    events.append(.approved(id, count: proposal.approvals.count))
+    tx[L1.proposals[id]] = proposal
+    tx.emit(.approved(id, count: proposal.approvals.count))
   }
 
   mutating func execute(_ id: UInt64, from sender: PublicKey) throws(ContractRefusal) {
     guard rules.owners.contains(sender) else { throw .notOwner }
-    guard var proposal: Proposal = try read(.proposal(id)) else { throw .noProposal }
+    guard var proposal = tx[L1.proposals[id]] else { throw .noProposal }
     guard !proposal.isExecuted else { throw .executedAlready }
     guard proposal.approvals.count >= rules.approvals else { throw .tooFewApprovals }
     proposal.isExecuted = true
-    try write(proposal, to: .proposal(id))
+    tx[L1.proposals[id]] = proposal
     for call in proposal.calls { try perform(call, from: RollupRules.governance) }
-    events.append(.executed(id))
+    tx.emit(.executed(id))
   }
 }
 

@@ -16,12 +16,12 @@ extension ContractDraft {
     let now = try self.slot()
     guard (now...now.next).contains(slot) else { throw .slotClosed }
     guard entry.sequencer == sender else { throw .notYourKey }
-    guard let stake: StakeRecord = try read(.stake(sender)), case .active = stake.state else {
+    guard let stake = tx[L1.stakes[sender]], case .active = stake.state else {
       throw .notActive
     }
     let epoch = rules.timetable.epoch(of: slot)
-    guard let committee: Committee = try read(.committee(epoch)) else { throw .noCommittee }
-    var round: SlotRound = try read(.round(slot)) ?? SlotRound()
+    guard let committee = tx[L1.committees[epoch]] else { throw .noCommittee }
+    var round = tx[L1.rounds[slot]] ?? SlotRound()
     guard entry.ticket < rules.tickets(of: stake, in: epoch) else { throw .noTicket }
     guard !round.entries.contains(where: { $0.sequencer == sender && $0.ticket == entry.ticket })
     else { throw .enteredAlready }
@@ -35,8 +35,8 @@ extension ContractDraft {
     let index = round.entries.firstIndex { entry.leads($0) } ?? round.entries.count
     round.entries.insert(entry, at: index)
     if round.entries.count > uncles + 1 { round.entries.removeLast() }
-    try write(round, to: .round(slot))
-    events.append(.entered(slot, sender))
+    tx[L1.rounds[slot]] = round
+    tx.emit(.entered(slot, sender))
   }
 
   /// Publishes a block. L1 can't judge its quality; that is up to the committee.
@@ -44,7 +44,7 @@ extension ContractDraft {
     _ header: RollupHeader, _ effects: [UInt8], from sender: PublicKey
   ) throws(ContractRefusal) {
     guard case .fernet = rules.proposerSelection else { throw .noLottery }
-    guard var round: SlotRound = try read(.round(header.slot)),
+    guard var round = tx[L1.rounds[header.slot]],
       round.entries.contains(where: { $0.sequencer == sender })
     else { throw .notProposer }
     guard try slot() <= header.slot.advanced(by: rules.revealSlots) else { throw .roundOver }
@@ -53,8 +53,8 @@ extension ContractDraft {
     try publish(effects, from: sender)
     guard !round.revealed.contains(sender) else { return }
     round.revealed.append(sender)
-    try write(round, to: .round(header.slot))
-    events.append(.revealed(header.slot, sender))
+    tx[L1.rounds[header.slot]] = round
+    tx.emit(.revealed(header.slot, sender))
   }
 
   /// Checks that the sender can propose in a slot now: first the leader, then one more uncle per
@@ -62,7 +62,7 @@ extension ContractDraft {
   mutating func checkProposer(
     _ sender: PublicKey, to slot: SlotNumber, of committee: Committee
   ) throws(ContractRefusal) {
-    let round: SlotRound? = try read(.round(slot))
+    let round = tx[L1.rounds[slot]]
     let proposers = rules.selection.proposers(
       of: slot, in: committee, entries: round?.entries ?? [])
     let now = try self.slot()
@@ -78,10 +78,10 @@ extension ContractDraft {
   mutating func fill(
     _ slot: SlotNumber, by sender: PublicKey
   ) throws(ContractRefusal) -> [PublicKey] {
-    guard var round: SlotRound = try read(.round(slot)) else { return [] }
+    guard var round = tx[L1.rounds[slot]] else { return [] }
     round.isFilled = true
     if !round.revealed.contains(sender) { round.revealed.append(sender) }
-    try write(round, to: .round(slot))
+    tx[L1.rounds[slot]] = round
     let used = round.entries.firstIndex { $0.sequencer == sender }
     return round.entries.indices.dropFirst().filter { $0 != used }.map {
       round.entries[$0].sequencer
@@ -95,13 +95,13 @@ extension ContractDraft {
     guard case .fernet = rules.proposerSelection else { return }
     for slot in unsettled(at: passed.lowerBound)
     where passed.contains(slot.advanced(by: rules.revealSlots)) {
-      let round: SlotRound = try read(.round(slot)) ?? SlotRound()
+      let round = tx[L1.rounds[slot]] ?? SlotRound()
       if slot < passed.lowerBound, let leader = round.entries.first?.sequencer,
         !round.revealed.contains(leader)
       {
         try slashStake(rules.silenceShare, of: leader, for: .silence)
       }
-      if !round.isFilled { events.append(.slotSkipped(slot)) }
+      if !round.isFilled { tx.emit(.slotSkipped(slot)) }
     }
   }
 
@@ -109,7 +109,7 @@ extension ContractDraft {
   mutating func isEntered(by key: PublicKey) throws(ContractRefusal) -> Bool {
     guard case .fernet = rules.proposerSelection else { return false }
     for slot in unsettled(at: try self.slot()) {
-      let round: SlotRound? = try read(.round(slot))
+      let round = tx[L1.rounds[slot]]
       if round?.entries.contains(where: { $0.sequencer == key }) ?? false { return true }
     }
     return false

@@ -7,38 +7,37 @@ extension ContractDraft {
     _ amount: Amount, of key: PublicKey, from sender: PublicKey
   ) throws(ContractRefusal) {
     guard key == sender else { throw .notYourKey }
-    guard try !has(.stake(key)) else { throw .stakedAlready }
+    guard tx[L1.stakes[key]] == nil else { throw .stakedAlready }
     guard amount >= rules.minimumStake else { throw .belowMinimum }
     guard amount <= rules.maximumStake else { throw .aboveMaximum }
     var account = try account(sender)
     account.balance = try account.balance.taking(amount)
-    try write(account, to: .account(sender))
-    try write(
-      StakeRecord(amount: amount, state: .queued, lastSeen: try epoch()), to: .stake(key))
-    events.append(.staked(key, amount))
+    write(account, to: L1.accounts[sender])
+    write(StakeRecord(amount: amount, state: .queued, lastSeen: try epoch()), to: L1.stakes[key])
+    tx.emit(.staked(key, amount))
   }
 
   mutating func exitStake(of key: PublicKey, from sender: PublicKey) throws(ContractRefusal) {
     guard key == sender else { throw .notYourKey }
-    guard let stake: StakeRecord = try read(.stake(key)) else { throw .notStaked }
+    guard let stake = tx[L1.stakes[key]] else { throw .notStaked }
     try leave(stake, of: key)
   }
 
   mutating func withdraw(_ key: PublicKey, from sender: PublicKey) throws(ContractRefusal) {
     guard key == sender else { throw .notYourKey }
-    guard let stake: StakeRecord = try read(.stake(key)) else { throw .notStaked }
+    guard let stake = tx[L1.stakes[key]] else { throw .notStaked }
     guard case .leaving(let due) = stake.state, try epoch() >= due, try !isEntered(by: key),
       try !isCoordinating(key)
     else { throw .graceRunning }
-    try erase(.stake(key), StakeRecord.self)
-    try erase(.publications(key))
+    write(nil, to: L1.stakes[key])
+    tx[L1.publications[key]] = nil
     try pay(stake.amount, to: key)
-    events.append(.withdrawn(key, stake.amount))
+    tx.emit(.withdrawn(key, stake.amount))
   }
 
   mutating func addValidator(_ key: PublicKey, from sender: PublicKey) throws(ContractRefusal) {
     guard sender == RollupRules.governance else { throw .notGovernance }
-    guard var stake: StakeRecord = try read(.stake(key)) else { throw .notStaked }
+    guard var stake = tx[L1.stakes[key]] else { throw .notStaked }
     switch stake.state {
     case .active: throw .activeAlready
     case .leaving: throw .leavingAlready
@@ -51,16 +50,16 @@ extension ContractDraft {
     // The next epoch's seed may be known already, and the key chosen to win with it.
     stake.firstEpoch = try epoch().advanced(by: 2)
     stake.lastSeen = try epoch()
-    try write(stake, to: .stake(key))
-    try write(StoredKey(key), to: .seat(registry.active))
+    write(stake, to: L1.stakes[key])
+    tx[L1.seats[registry.active]] = key
     registry.active += 1
-    try write(registry, to: .registry)
-    events.append(.activated(key))
+    tx[L1.registry] = registry
+    tx.emit(.activated(key))
   }
 
   mutating func removeValidator(_ key: PublicKey, from sender: PublicKey) throws(ContractRefusal) {
     guard sender == RollupRules.governance else { throw .notGovernance }
-    guard let stake: StakeRecord = try read(.stake(key)), case .active = stake.state else {
+    guard let stake = tx[L1.stakes[key]], case .active = stake.state else {
       throw .notActive
     }
     try leave(stake, of: key)
@@ -77,8 +76,8 @@ extension ContractDraft {
     }
     let due = try epoch().advanced(by: rules.graceEpochs)
     stake.state = .leaving(due: due)
-    try write(stake, to: .stake(key))
-    events.append(.left(key, due: due))
+    write(stake, to: L1.stakes[key])
+    tx.emit(.left(key, due: due))
   }
 
   /// Fills the gap with the last validator, so that the list stays contiguous.
@@ -86,25 +85,25 @@ extension ContractDraft {
     var registry = try registry()
     let last = registry.active - 1
     if index != last {
-      guard let moved: StoredKey = try read(.seat(last)),
-        var stake: StakeRecord = try read(.stake(moved.key))
+      guard let moved = tx[L1.seats[last]],
+        var stake = tx[L1.stakes[moved]]
       else { throw .unreadable }
       stake.state = .active(index: index)
-      try write(stake, to: .stake(moved.key))
-      try write(moved, to: .seat(index))
+      write(stake, to: L1.stakes[moved])
+      tx[L1.seats[index]] = moved
     }
-    try erase(.seat(last))
+    tx[L1.seats[last]] = nil
     registry.active = last
-    try write(registry, to: .registry)
+    tx[L1.registry] = registry
   }
 
   mutating func declarePresence(of sender: PublicKey) throws(ContractRefusal) {
-    guard var stake: StakeRecord = try read(.stake(sender)), case .active = stake.state else {
+    guard var stake = tx[L1.stakes[sender]], case .active = stake.state else {
       throw .notActive
     }
     stake.lastSeen = try epoch()
-    try write(stake, to: .stake(sender))
-    events.append(.present(sender))
+    write(stake, to: L1.stakes[sender])
+    tx.emit(.present(sender))
   }
 }
 
@@ -129,18 +128,18 @@ extension ContractDraft {
       let since = Epoch(epoch.rawValue - rules.idleEpochs)
       if since > head.seenSince {
         head.seenSince = since
-        events.append(.committeeNarrowed(since: since))
+        tx.emit(.committeeNarrowed(since: since))
       }
     }
     let count = try registry().active
     var members = try drawn(epoch, from: count, seenSince: head.seenSince)
     if members.isEmpty { members = try drawn(epoch, from: count, seenSince: 0) }
     head.nextEpoch = epoch.next
-    try write(head, to: .head)
+    tx[L1.head] = head
     let committee = Committee(epoch: epoch, seed: try nextSeed().value, members: members)
-    try write(NextSeed(value: SHA256.hash(committee.seedInput)), to: .seed)
-    try write(committee, to: .committee(epoch))
-    events.append(.committeeDrawn(epoch, size: members.count))
+    tx[L1.seed] = NextSeed(value: SHA256.hash(committee.seedInput))
+    tx[L1.committees[epoch]] = committee
+    tx.emit(.committeeDrawn(epoch, size: members.count))
   }
 
   private mutating func drawn(
@@ -149,7 +148,7 @@ extension ContractDraft {
     var lottery = Lottery(seed: try nextSeed().value, size: rules.committeeSize)
     for index in 0..<count {
       let key = try validator(at: index)
-      guard let stake: StakeRecord = try peek(.stake(key)) else { throw .unreadable }
+      guard let stake = tx[L1.stakes[key]] else { throw .unreadable }
       if stake.lastSeen >= seenSince { lottery.add(rules.tickets(of: stake, in: epoch), of: key) }
     }
     // The best ticket gets the seat of the first slot. If slots began at any other rank, a
@@ -160,7 +159,7 @@ extension ContractDraft {
   }
 
   private func validator(at index: UInt64) throws(ContractRefusal) -> PublicKey {
-    guard let stored: StoredKey = try peek(.seat(index)) else { throw .unreadable }
-    return stored.key
+    guard let stored = tx[L1.seats[index]] else { throw .unreadable }
+    return stored
   }
 }

@@ -11,9 +11,9 @@ extension ContractDraft {
     let paid = min(amount, treasury.rewards)
     guard paid > 0 else { return }
     treasury.rewards = try treasury.rewards.taking(paid)
-    try write(treasury, to: .treasury)
+    write(treasury, to: L1.treasury)
     try credit(paid, to: key)
-    events.append(.rewarded(key, paid, merit))
+    tx.emit(.rewarded(key, paid, merit))
   }
 
   /// Pays for a pending block: the proposer, and a share for the uncles that stood ready.
@@ -46,9 +46,9 @@ extension ContractDraft {
     guard fees > 0 else { return }
     var treasury = try treasury()
     treasury.deposits = try treasury.deposits.taking(fees)
-    try write(treasury, to: .treasury)
+    write(treasury, to: L1.treasury)
     try credit(fees, to: key)
-    events.append(.rewarded(key, fees, .fees))
+    tx.emit(.rewarded(key, fees, .fees))
   }
 
   mutating func allocateRewards(
@@ -58,9 +58,9 @@ extension ContractDraft {
     var treasury = try treasury()
     treasury.free = try treasury.free.taking(amount)
     if key == RollupRules.rollup { treasury.rewards = try treasury.rewards.adding(amount) }
-    try write(treasury, to: .treasury)
+    write(treasury, to: L1.treasury)
     if key != RollupRules.rollup { try credit(amount, to: key) }
-    events.append(.allocated(key, amount))
+    tx.emit(.allocated(key, amount))
   }
 
   mutating func pullRewards(to sender: PublicKey) throws(ContractRefusal) {
@@ -69,8 +69,8 @@ extension ContractDraft {
     guard amount > 0 else { throw .nothingToPull }
     account.claimable = 0
     account.balance = try account.balance.adding(amount)
-    try write(account, to: .account(sender))
-    events.append(.pulled(sender, amount))
+    write(account, to: L1.accounts[sender])
+    tx.emit(.pulled(sender, amount))
   }
 }
 
@@ -89,12 +89,12 @@ extension ContractDraft {
   mutating func slashStake(
     _ share: UInt64, of key: PublicKey, for offence: ContractEvent.Offence
   ) throws(ContractRefusal) {
-    guard var stake: StakeRecord = try read(.stake(key)) else { return }
+    guard var stake = tx[L1.stakes[key]] else { return }
     let taken = stake.amount.share(share, of: 10_000)
     stake.amount = try stake.amount.taking(taken)
-    try write(stake, to: .stake(key))
+    write(stake, to: L1.stakes[key])
     try burn(taken)
-    events.append(.slashed(key, taken, offence))
+    tx.emit(.slashed(key, taken, offence))
     guard case .active = stake.state, stake.amount < rules.minimumStake else { return }
     try topUp(&stake, of: key)
     if stake.amount < rules.minimumStake { try leave(stake, of: key) }
@@ -114,14 +114,14 @@ extension ContractDraft {
     account.claimable = try account.claimable.taking(earned)
     account.balance = try account.balance.taking(try paid.taking(earned))
     stake.amount = try stake.amount.adding(paid)
-    try write(account, to: .account(key))
-    try write(stake, to: .stake(key))
-    events.append(.toppedUp(key, paid))
+    write(account, to: L1.accounts[key])
+    write(stake, to: L1.stakes[key])
+    tx.emit(.toppedUp(key, paid))
   }
 
   mutating func burn(_ amount: Amount) throws(ContractRefusal) {
     var treasury = try treasury()
     treasury.burnt = try treasury.burnt.adding(amount)
-    try write(treasury, to: .treasury)
+    write(treasury, to: L1.treasury)
   }
 }

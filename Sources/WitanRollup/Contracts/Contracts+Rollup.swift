@@ -6,11 +6,11 @@ extension ContractDraft {
   /// stake, so publishing can't grow it.
   mutating func publish(_ bytes: [UInt8], from sender: PublicKey) throws(ContractRefusal) {
     let digest = SHA256.hash(bytes)
-    events.append(.published(digest))
-    guard try has(.stake(sender)) else { return }
-    var published: Publications = try read(.publications(sender)) ?? Publications()
+    tx.emit(.published(digest))
+    guard tx[L1.stakes[sender]] != nil else { return }
+    var published = tx[L1.publications[sender]] ?? Publications()
     published.digests = published.digests.suffix(Publications.limit - 1) + [digest]
-    try write(published, to: .publications(sender))
+    tx[L1.publications[sender]] = published
   }
 
   mutating func processPendingBlock(
@@ -25,11 +25,11 @@ extension ContractDraft {
     guard header.slot < (try slot()) else { throw .slotNotPast }
     guard header.previous == head.archive else { throw .notOnTip }
     let epoch = rules.timetable.epoch(of: header.slot)
-    guard let committee: Committee = try read(.committee(epoch)) else { throw .noCommittee }
+    guard let committee = tx[L1.committees[epoch]] else { throw .noCommittee }
     try checkProposer(sender, to: header.slot, of: committee)
     guard archive == header.archive else { throw .wrongArchive }
     try check(signatures, on: archive, from: sender, by: committee)
-    let published = try read(.publications(sender), as: Publications.self)?.digests ?? []
+    let published = tx[L1.publications[sender]]?.digests ?? []
     guard published.contains(SHA256.hash(header.encoded)) else { throw .headerUnavailable }
     guard published.contains(header.effects) else { throw .effectsUnavailable }
     let charged = UInt64(min(header.transactions, rules.transactionLimit))
@@ -43,10 +43,9 @@ extension ContractDraft {
     head.archive = archive
     head.value = header.valueAfter
     head.quietSince = try self.epoch().next
-    try write(head, to: .head)
-    try write(
-      PendingBlock(header: header, archive: archive, proposer: sender), to: .block(header.number))
-    events.append(
+    tx[L1.head] = head
+    tx[L1.blocks[header.number]] = PendingBlock(header: header, archive: archive, proposer: sender)
+    tx.emit(
       .pendingBlockProcessed(header.number, slot: header.slot, proposer: sender))
     try rewardPending(sender, uncles: try fill(header.slot, by: sender))
   }
@@ -75,13 +74,13 @@ extension ContractDraft {
     _ last: BlockNumber, _ archive: Digest, _ proof: EpochProof, from sender: PublicKey
   ) throws(ContractRefusal) {
     var head = try head()
-    guard last <= head.pending, let block: PendingBlock = try read(.block(last)),
+    guard last <= head.pending, let block = tx[L1.blocks[last]],
       block.archive == archive
     else { throw .notPending }
     guard last > head.proven else { throw .provenAlready }
     let epoch = rules.timetable.epoch(of: block.header.slot)
     guard epoch < (try self.epoch()) else { throw .epochRunning }
-    let following: PendingBlock? = try read(.block(last.next))
+    let following = tx[L1.blocks[last.next]]
     if last < head.pending, let following,
       rules.timetable.epoch(of: following.header.slot) == epoch
     {
@@ -91,7 +90,7 @@ extension ContractDraft {
     guard proof.block.proposer == sender else { throw .notProver }
     var blocks: [PendingBlock] = []
     for number in head.proven.next.rawValue...last.rawValue {
-      guard let block: PendingBlock = try peek(.block(BlockNumber(number))) else {
+      guard let block = tx[L1.blocks[BlockNumber(number)]] else {
         throw .unreadable
       }
       blocks.append(block)
@@ -101,8 +100,8 @@ extension ContractDraft {
       throw .badProof
     }
     head.proven = last
-    try write(head, to: .head)
-    events.append(.provenBlockProcessed(last, coordinator: sender))
+    tx[L1.head] = head
+    tx.emit(.provenBlockProcessed(last, coordinator: sender))
     try rewardProven(blocks, by: sender)
     for block in blocks { try payFees(block.header.fees, to: block.proposer) }
   }
@@ -130,9 +129,9 @@ extension ContractDraft {
 
   /// The proposer of an epoch's last slot, followed by its substitutes.
   func coordinators(of epoch: Epoch) throws(ContractRefusal) -> [PublicKey] {
-    guard let committee: Committee = try peek(.committee(epoch)) else { return [] }
+    guard let committee = tx[L1.committees[epoch]] else { return [] }
     let slot = rules.timetable.lastSlot(of: epoch)
-    let round: SlotRound? = try peek(.round(slot))
+    let round = tx[L1.rounds[slot]]
     return rules.selection.proposers(of: slot, in: committee, entries: round?.entries ?? [])
   }
 }

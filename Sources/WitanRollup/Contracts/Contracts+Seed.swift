@@ -4,21 +4,9 @@ import Witan
 ///
 /// A contribution is determined by its key and the current seed, and contributions commute. The
 /// only choice of a validator or of L1's leader is to leave one out.
-struct NextSeed: Equatable, Sendable {
+struct NextSeed: Equatable, Sendable, Codable {
   var value: Digest
   var contributors: [PublicKey] = []
-}
-
-extension NextSeed: Canonical {
-  func encode(to writer: inout ByteWriter) {
-    writer.write(value)
-    writer.write(contributors)
-  }
-
-  init(from reader: inout ByteReader) throws(Malformed) {
-    value = try reader.readFixed()
-    contributors = try reader.readFixedArray("contributors", limit: Committee.contributorLimit)
-  }
 }
 
 extension ContractDraft {
@@ -27,7 +15,7 @@ extension ContractDraft {
     _ proof: [UInt8], in epoch: Epoch, from sender: PublicKey
   ) throws(ContractRefusal) {
     guard epoch >= (try self.epoch()) else { return }
-    guard let committee: Committee = try read(.committee(epoch)) else { throw .noCommittee }
+    guard let committee = tx[L1.committees[epoch]] else { throw .noCommittee }
     var seed = try nextSeed()
     guard committee.contributors(rules.timetable).contains(sender),
       !seed.contributors.contains(sender)
@@ -38,6 +26,6 @@ extension ContractDraft {
     else { throw .badContribution }
     seed.value = value
     seed.contributors.append(sender)
-    try write(seed, to: .seed)
+    tx[L1.seed] = seed
   }
 }

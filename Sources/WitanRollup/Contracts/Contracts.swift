@@ -75,72 +75,57 @@ public struct Contracts: Sendable {
     guard Set(genesis.validators.map(\.key)).count == genesis.validators.count,
       Set(genesis.balances.map(\.key)).count == genesis.balances.count
     else { throw .duplicateKey }
-    let clock = L1Block(height: 0, time: 0)
-    // Bypass the draft, whose linear search is slow for many records.
-    var changes: [StateMap.Change] = [
-      .init(ContractKey.clock.bytes, clock.encoded), .init(ContractKey.head.bytes, head.encoded),
-      .init(ContractKey.treasury.bytes, treasury.encoded),
-      .init(ContractKey.registry.bytes, registry.encoded),
-      .init(ContractKey.seed.bytes, NextSeed(value: genesis.randomness).encoded),
-    ]
-    for (key, amount) in genesis.balances {
-      var account = L1Account()
-      account.balance = amount
-      changes.append(.init(ContractKey.account(key).bytes, account.encoded))
-    }
-    for (index, (key, stake)) in genesis.validators.enumerated() {
-      guard stake >= rules.minimumStake else { throw .belowMinimum }
-      guard stake <= rules.maximumStake else { throw .aboveMaximum }
-      let record = StakeRecord(
-        amount: stake, state: .active(index: UInt64(index)), lastSeen: 0)
-      changes.append(.init(ContractKey.stake(key).bytes, record.encoded))
-      changes.append(.init(ContractKey.seat(UInt64(index)).bytes, key.bytes))
-    }
-    do { try state.apply(changes) } catch { throw .unreadable }
-    try begin(L1Block(height: 0, time: 0))
-    do { try state.commit() } catch { throw .unreadable }
+    do {
+      try start { tx in
+        (tx[L1.clock], tx[L1.head]) = (L1Block(height: 0, time: 0), head)
+        (tx[L1.treasury], tx[L1.registry]) = (treasury, registry)
+        tx[L1.seed] = NextSeed(value: genesis.randomness)
+        for (key, amount) in genesis.balances {
+          tx[L1.accounts[key], default: L1Account()].balance = amount
+        }
+        for (index, (key, stake)) in zip(UInt64(0)..., genesis.validators) {
+          guard stake >= rules.minimumStake else { throw ContractRefusal.belowMinimum }
+          guard stake <= rules.maximumStake else { throw ContractRefusal.aboveMaximum }
+          tx[L1.stakes[key]] = StakeRecord(amount: stake, state: .active(index: index), lastSeen: 0)
+          tx[L1.seats[index]] = key
+        }
+      }
+      try begin(clock)
+      try state.commit()
+    } catch { throw ContractRefusal(error) }
   }
 
-  func draft() -> ContractDraft { ContractDraft(state, rules: rules, network: network) }
-
-  private mutating func commit(_ draft: ContractDraft) throws(ContractRefusal) {
-    let changes = try draft.changes()
-    do { try state.apply(changes) } catch { throw .unreadable }
+  mutating func change(
+    in block: L1Block, _ body: (inout ContractDraft) throws(ContractRefusal) -> Void
+  ) throws(ContractRefusal) -> [ContractEvent] {
+    let (application, height) = (application, SequenceNumber(block.height.rawValue))
+    do {
+      return try transact(by: PublicKey(), in: height, at: block.time) {
+        try application.run(in: &$0, body)
+      }
+    } catch { throw ContractRefusal(error) }
   }
 
   /// Starts an L1 block: draws the committee in the first block of an epoch, from the state before
   /// it, then settles passed deadlines.
   @discardableResult
   public mutating func begin(_ block: L1Block) throws(ContractRefusal) -> [ContractEvent] {
-    var draft = draft()
-    try draft.drawCommittee(of: rules.timetable.epoch(at: block.time))
-    let past = try draft.slot()
-    try draft.write(block, to: .clock)
-    try draft.settle(since: past)
-    try commit(draft)
-    return draft.events
+    try change(in: block) { (draft) throws(ContractRefusal) in
+      try draft.drawCommittee(of: draft.rules.timetable.epoch(at: block.time))
+      let past = try draft.slot()
+      draft.tx[L1.clock] = block
+      try draft.settle(since: past)
+    }
   }
 
   /// Executes calls of a sender atomically.
   public mutating func perform(
     _ calls: [ContractCall], from sender: PublicKey
   ) throws(ContractRefusal) -> [ContractEvent] {
-    var draft = draft()
-    for call in calls { try draft.perform(call, from: sender) }
-    try commit(draft)
-    return draft.events
+    try change(in: clock) { (draft) throws(ContractRefusal) in
+      for call in calls { try draft.perform(call, from: sender) }
+    }
   }
-}
-
-/// A public key as a record.
-struct StoredKey: Canonical {
-  let key: PublicKey
-
-  init(_ key: PublicKey) { self.key = key }
-
-  func encode(to writer: inout ByteWriter) { writer.write(key) }
-
-  init(from reader: inout ByteReader) throws(Malformed) { key = try reader.readFixed() }
 }
 
 extension ContractDraft {

@@ -75,7 +75,7 @@ public struct EpochStatement: Hashable, Sendable {
 ///
 /// It refers to the archive of the last block, so it can't be reused for other blocks with the same
 /// amounts. The contract refuses it if the adjudicator finds a reproducible fault.
-public struct EpochProof: Hashable, Sendable, Canonical {
+public struct EpochProof: Hashable, Sendable, CodableAsBytes {
   /// The claims, signed by the prover.
   public let block: ProofBlock
 

@@ -2,7 +2,7 @@ import Witan
 import WitanLedger
 
 /// The header of a rollup block.
-public struct RollupHeader: Hashable, Sendable, Canonical {
+public struct RollupHeader: Hashable, Sendable, CodableAsBytes {
   public var number: BlockNumber
   public var slot: SlotNumber
   /// The archive of the previous block, which commits to all blocks before.

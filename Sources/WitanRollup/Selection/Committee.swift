@@ -2,7 +2,7 @@ import Witan
 import WitanProofs
 
 /// The validators that propose and attest in an epoch, in random order.
-public struct Committee: Hashable, Sendable, Canonical {
+public struct Committee: Hashable, Sendable, CodableAsBytes {
   public let epoch: Epoch
   /// The randomness from which the committee was drawn.
   public let seed: Digest

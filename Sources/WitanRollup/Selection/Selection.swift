@@ -11,7 +11,7 @@ public protocol Selection: Sendable {
 }
 
 /// A sequencer's entry for a slot's lottery.
-public struct Entry: Hashable, Sendable, Canonical {
+public struct Entry: Hashable, Sendable, CodableAsBytes {
   public let sequencer: PublicKey
   /// The number of one of the sequencer's tickets.
   public let ticket: UInt8

@@ -1,5 +1,6 @@
 import CMicroHTTPD
 import Glibc
+import Witan
 import WitanNode
 import WitanText
 

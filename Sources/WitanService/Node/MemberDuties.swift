@@ -1,3 +1,4 @@
+import Witan
 import WitanEvents
 import WitanNode
 

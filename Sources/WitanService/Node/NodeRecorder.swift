@@ -1,4 +1,5 @@
 import Synchronization
+import Witan
 import WitanEvents
 import WitanNode
 

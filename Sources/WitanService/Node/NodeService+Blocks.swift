@@ -1,3 +1,4 @@
+import Witan
 import WitanEvents
 import WitanNode
 import WitanText
@@ -147,14 +148,19 @@ extension NodeService {
   private var query: RPCMethod {
     RPCMethod(
       "node_query", "The application's answer to a query, from this node's latest state.",
-      [.init("query", .encoded, "the query; for the store, a key")],
+      [.init("query", .encoded, "the query, which is answered as for a stranger")],
       returns: ["block": .count, "answer": .encoded]
     ) { [self] arguments in
       let query = arguments.bytes("query")
       guard query.count <= Bounds.queryBytes else {
         throw RPCFailure.parameters("a query has \(Bounds.queryBytes) bytes at most")
       }
-      let (block, answer) = try inspect { ($0.replica.executed, $0.application.answer(query)) }
+      // No client has this key, and the application's first state doesn't name it either.
+      let stranger = PublicKey(bytes: configuration.genesis.digest.bytes) ?? PublicKey()
+      let (block, answer) = try inspect {
+        ($0.replica.executed, $0.application.answer(query, for: stranger))
+      }
+      guard let answer else { throw RPCFailure.parameters("the application refuses the query") }
       return ["block": .unsigned(block.rawValue), "answer": .hex(answer)]
     }
   }

@@ -1,5 +1,6 @@
 import Glibc
 import Synchronization
+import Witan
 import WitanEvents
 import WitanNode
 import WitanText
@@ -10,10 +11,10 @@ import WitanText
 /// let service = try NodeService(Guestbook(), configuration, ServiceConfiguration())
 /// try await service.run()  // runs the node, too, until the task is cancelled
 /// ```
-public final class NodeService<Application: Replicated>: Sendable {
-  public let node: Node<Application>
+public final class NodeService<App: Replicated>: Sendable {
+  public let node: Node<App>
   let configuration: NodeConfiguration
-  let hooks: ServiceHooks<Application>
+  let hooks: ServiceHooks<App>
   private let http: ServiceConfiguration
   private let recorder: NodeRecorder
   private let past: Mutex<NodeHistory>
@@ -22,14 +23,14 @@ public final class NodeService<Application: Replicated>: Sendable {
 
   /// Has no side effects. Throws if the node's configuration can't work.
   public init(
-    _ application: Application, _ configuration: NodeConfiguration, _ http: ServiceConfiguration,
-    hooks: ServiceHooks<Application> = ServiceHooks()
+    _ application: App, _ configuration: NodeConfiguration, _ http: ServiceConfiguration,
+    hooks: ServiceHooks<App> = ServiceHooks()
   ) throws(Diagnostic) {
     let replica = try configuration.id
     var observed = configuration
     let hook = hooks.record.map { record -> NodeRecorder.Hook in
       { state, execution, node, recorder in
-        if let state = state as? Application { record(state, execution, node, &recorder) }
+        if let state = state as? App { record(state, execution, node, &recorder) }
       }
     }
     recorder = NodeRecorder(of: replica, in: configuration.genesis, hook: hook)
@@ -81,9 +82,9 @@ public final class NodeService<Application: Replicated>: Sendable {
 
   /// Copies values from the host, on the replica's thread. Votes wait meanwhile.
   public func inspect<Value: Sendable>(
-    _ body: @escaping @Sendable (Host<Application>) -> Value
+    _ body: @escaping @Sendable (Host<App>) -> Value
   ) throws(RPCFailure) -> Value {
-    guard let value = node.inspect(body) else {
+    guard let value = node.inspect({ body($0) }) else {
       throw .unavailable("the replica doesn't answer; it may be starting")
     }
     return value
@@ -170,5 +171,21 @@ public final class NodeService<Application: Replicated>: Sendable {
       }
     }
     return page.text + history { $0.monitor.metrics }
+  }
+}
+
+extension NodeService where App: Deployment {
+  /// Has no side effects. Throws if the node's configuration can't work.
+  public convenience init<Rules: Application>(
+    _ application: Rules, _ configuration: NodeConfiguration, _ http: ServiceConfiguration,
+    hooks: ServiceHooks<App> = ServiceHooks(name: "\(Rules.self)")
+  ) throws where App == Deployed<Rules> {
+    try self.init(Deployed(application), configuration, http, hooks: hooks)
+  }
+
+  /// Reads the node's latest state for a JSON-RPC method. All tables can be read.
+  public func read<Value>(_ body: (Snapshot) throws -> Value) throws -> Value {
+    if let value = try node.readBlocking(body) { return value }
+    throw RPCFailure.unavailable("the node has no state yet; it may be starting")
   }
 }

@@ -100,9 +100,9 @@ struct FalseReplier: Adversary {
     case 2:
       let other = question.dropLast() + question.suffix(1).map { $0 ^ 1 }
       claimed = past.last { $0.sequence == now }?.answer(Array(other))
-    case 3, 4: claimed = (.result(KeyValueStore.Finding.absent.bytes), shortened(honest))
+    case 3, 4: claimed = (.result(ByteStore.Finding.absent.bytes), shortened(honest))
     case 5:
-      claimed = (.result(KeyValueStore.Finding.value(Array("no such thing".utf8)).bytes), honest)
+      claimed = (.result(ByteStore.Finding.value(Array("no such thing".utf8)).bytes), honest)
     default: claimed = (outcome, nil)
     }
     return claimed ?? (outcome, honest)

@@ -20,7 +20,7 @@ struct Flooder: Adversary {
   mutating func wake(_ context: inout AdversaryContext) {
     for _ in 0..<Self.atOnce { say(&context) }
     number += 1
-    let operation = KeyValueStore.Operation.put(key: [1], value: [1])
+    let operation = ByteStore.Operation.put(key: [1], value: [1])
     if let request = context.request(number, [operation.bytes]) { context.ask(request) }
     context.wake(after: Self.period)
   }

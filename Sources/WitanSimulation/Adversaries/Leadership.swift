@@ -167,7 +167,7 @@ struct EpochChurner: Adversary {
       if member.id == context.id { power = power.isMultiple(of: 2) ? power - 1 : power + 1 }
       return Member(id: member.id, key: member.key, power: VotingPower(power))
     }
-    let operation = KeyValueStore.Operation.reconfigure(next).bytes
+    let operation = ByteStore.Operation.reconfigure(next).bytes
     if let request = context.request(context.epoch.rawValue + 1, [operation]) {
       context.ask(request, of: .one(context.id))
     }

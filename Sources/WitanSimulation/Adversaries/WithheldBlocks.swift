@@ -13,7 +13,7 @@ import Witan
 struct BlockWithholder: Adversary {
   private static let period: Micros = .milliseconds(500)
   private static let requests: UInt64 = 64
-  private static let write = KeyValueStore.Operation.put(key: Array("withheld".utf8), value: [1])
+  private static let write = ByteStore.Operation.put(key: Array("withheld".utf8), value: [1])
     .bytes
   private static let withdrawal = [SimulatedStore.deposit, SimulatedStore.withdraw]
 

@@ -16,7 +16,7 @@ public struct ReplicatedApplication: Replicated {
   }
 
   /// The key-value store; nil for another application.
-  public var store: KeyValueStore? { simulatedStore?.store }
+  public var store: ByteStore? { simulatedStore?.store }
 
   var simulatedStore: SimulatedStore? { machine as? SimulatedStore }
 
@@ -29,10 +29,11 @@ public struct ReplicatedApplication: Replicated {
     accounts.map { Self($0.replicated(judging: judge), exclusive: exclusive) } ?? self
   }
 
-  /// The expected answer to a certified read.
-  func finding(_ question: [UInt8]) -> [UInt8]? {
+  /// The expected answer to a certified read, or to a reader's attested one.
+  func finding(_ question: [UInt8], for reader: PublicKey? = nil) -> [UInt8]? {
     var state = StateMap()
     save(to: &state)
+    if let reader { return attestedAnswer(to: question, for: reader, in: state) }
     return try? certifiedAnswer(to: question, in: state)
   }
 
@@ -65,11 +66,21 @@ public struct ReplicatedApplication: Replicated {
 
   public func admits(_ request: Request) -> Bool { machine.admits(request) }
   public func isPaid(_ request: Request) -> Bool { machine.isPaid(request) }
-  public func answer(_ query: [UInt8]) -> [UInt8] { machine.answer(query) }
+  public var deadline: Micros? { machine.deadline }
   public var nextMembers: [Member]? { machine.nextMembers }
   public func save(to state: inout StateMap) { machine.save(to: &state) }
   public mutating func restore(from state: StateMap) throws { try machine.restore(from: state) }
   public mutating func updateMap(_ update: (inout StateMap) -> Void) { machine.updateMap(update) }
+
+  public func answer(_ query: [UInt8], for reader: PublicKey) -> [UInt8]? {
+    machine.answer(query, for: reader)
+  }
+
+  public func attestedAnswer(to query: [UInt8], for reader: PublicKey, in state: StateMap)
+    -> [UInt8]?
+  {
+    machine.attestedAnswer(to: query, for: reader, in: state)
+  }
 
   public func certifiedAnswer(to query: [UInt8], in state: StateMap) throws -> [UInt8]? {
     try machine.certifiedAnswer(to: query, in: state)

@@ -50,7 +50,7 @@ public struct SimulatedApplication: Hashable, Sendable {
   /// Whether it is the built-in ledger.
   var hasClaims: Bool { workload.hasClaims }
 
-  var isBuiltIn: Bool { !(workload is OperationWorkload) }
+  var isBuiltIn: Bool { workload.isBuiltIn }
 }
 
 /// The applications and additional adversaries that scenarios can name.

@@ -13,9 +13,12 @@ public struct SimulatedStore: MapApplication {
   public static let deposit: [UInt8] = [5]
   public static let withdraw: [UInt8] = [6]
 
-  public private(set) var store = KeyValueStore()
+  public private(set) var store = ByteStore()
   /// Whether clients need a deposit to write. Initially all clients have one.
   public let needsDeposit: Bool
+  /// The time from a request to the deadline that it sets, unless there is one; 0 for none.
+  var delay: Micros = 0
+  private static let deadlineKey = Array("deadline".utf8)
 
   /// The store begins with a number of entries, of sizes that fill leaves and pages of their own.
   public init(needsDeposit: Bool = false, entries: Int = 0) {
@@ -34,10 +37,21 @@ public struct SimulatedStore: MapApplication {
 
   public var nextMembers: [Member]? { store.nextMembers }
 
-  public func answer(_ query: [UInt8]) -> [UInt8] { store.answer(query) }
+  public func answer(_ query: [UInt8], for reader: PublicKey) -> [UInt8]? {
+    store.answer(query, for: reader)
+  }
+
+  public var deadline: Micros? {
+    delay == 0 ? nil : store[Self.deadlineKey].flatMap { try? Micros(decoding: $0) }
+  }
+
+  public mutating func begin(_ requests: [Request], in header: BlockHeader) {
+    guard delay > 0, deadline ?? 0 <= header.timestamp else { return }
+    store[Self.deadlineKey] = requests.isEmpty ? nil : (header.timestamp + delay).encoded
+  }
 
   public static func certifiedAnswer(to query: [UInt8], in state: StateMap) throws -> [UInt8]? {
-    try KeyValueStore.certifiedAnswer(to: query, in: state)
+    try ByteStore.certifiedAnswer(to: query, in: state)
   }
 
   /// Whether a client has the deposit that it needs to write.
@@ -45,7 +59,7 @@ public struct SimulatedStore: MapApplication {
 
   /// Encodes operations as a correct client sends them: with a deposit if the store requires one,
   /// which the client can withdraw immediately.
-  func covered(_ operations: [KeyValueStore.Operation], withdraws: Bool = false) -> [[UInt8]] {
+  func covered(_ operations: [ByteStore.Operation], withdraws: Bool = false) -> [[UInt8]] {
     let bytes = operations.map(\.bytes)
     return needsDeposit ? [Self.deposit] + bytes + (withdraws ? [Self.withdraw] : []) : bytes
   }
@@ -71,7 +85,7 @@ public struct SimulatedStore: MapApplication {
   private func isCovered(_ request: Request) -> Bool {
     hasDeposit(request.client) || request.operations.contains(Self.deposit)
       || !request.operations.contains {
-        if case .put? = KeyValueStore.Operation($0) { true } else { false }
+        if case .put? = ByteStore.Operation($0) { true } else { false }
       }
   }
 

@@ -9,7 +9,8 @@ struct StoreWorkload: Workload {
     _ configuration: Cluster.Configuration, members: [Member], clients: [PublicKey],
     scheme: SignatureScheme
   ) throws -> (Genesis, any Replicated) {
-    let store = SimulatedStore(needsDeposit: needsDeposit, entries: configuration.entries)
+    var store = SimulatedStore(needsDeposit: needsDeposit, entries: configuration.entries)
+    store.delay = configuration.parameters.certificationDelay * 3
     return (try configuration.genesis(of: store, members: members), store)
   }
 
@@ -32,7 +33,7 @@ extension Run {
     let key: [UInt8] = [UInt8(truncatingIfNeeded: draw.integer(in: 0...max(1, load.keys) - 1))]
     guard draw.chance(load.reads) else {
       let operations = (0..<max(1, load.operations)).map { index in
-        KeyValueStore.Operation.put(
+        ByteStore.Operation.put(
           key: [UInt8(truncatingIfNeeded: (UInt64(key[0]) + UInt64(index)) % max(1, load.keys))],
           value: value(index)
         )
@@ -43,7 +44,7 @@ extension Run {
         client,
         .submit(tag: asked, operations: store.covered(operations, withdraws: withdraws)))
     }
-    let operation = KeyValueStore.Operation.get(key: key).bytes
+    let operation = ByteStore.Operation.get(key: key).bytes
     let interval = cluster.configuration.parameters.checkpointInterval
     let read: ClientSession.Read
     switch draw.integer(in: 0...2) {
@@ -53,7 +54,10 @@ extension Run {
     // in vain.
     case 2 where decidedFinally.rawValue > interval:
       let recent = decidedFinally.rawValue - min(decidedFinally.rawValue, 2 * interval)
-      read = .certified(since: SequenceNumber(recent))
+      let isAttested = cluster.genesis.parameters.certificationDelay > 0 && asked.isMultiple(of: 2)
+      read =
+        isAttested
+        ? .attested(since: SequenceNumber(recent)) : .certified(since: SequenceNumber(recent))
     default: read = .ordered(operation: operation)
     }
     cluster.ask(client, .read(tag: asked, question: key, read))

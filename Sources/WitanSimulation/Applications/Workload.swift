@@ -15,12 +15,18 @@ package protocol Workload: Sendable {
   /// A query that a cluster at rest must answer with a proof; nil if there is none.
   func question(by client: Int, in run: Run) -> [UInt8]?
   var hasClaims: Bool { get }
+  /// Whether scenarios may rely on the operations of the store or the ledger.
+  var isBuiltIn: Bool { get }
+  /// The keys of the first clients, if the application knows them.
+  var clientKeys: [Ed25519.SecretKey] { get }
   func claimCount(of requests: [Request]) -> Int
   func hasPaidClaim(in run: Run) throws -> Bool
 }
 
 extension Workload {
   package var hasClaims: Bool { false }
+  package var isBuiltIn: Bool { true }
+  package var clientKeys: [Ed25519.SecretKey] { [] }
 
   package func claimCount(of requests: [Request]) -> Int { 0 }
 
@@ -28,7 +34,7 @@ extension Workload {
 }
 
 extension Cluster.Configuration {
-  func genesis(of application: some Replicated, members: [Member]) throws -> Genesis {
+  package func genesis(of application: some Replicated, members: [Member]) throws -> Genesis {
     try Genesis(
       name: "simulation", members: members, parameters: parameters,
       applicationRoot: application.root)
@@ -37,6 +43,7 @@ extension Cluster.Configuration {
 
 /// Clients that only submit operations.
 struct OperationWorkload: Workload {
+  let isBuiltIn = false
   let application: any Replicated
   /// The operation with a number.
   let operation: @Sendable (UInt64, inout Draw) -> [UInt8]?

@@ -97,6 +97,8 @@ public enum Feature: String, CaseIterable, Sendable {
   case smallBlocks = "small-blocks"
   /// Busy leaders gather requests.
   case batchDelay = "batch-delay"
+  /// Leaders propose empty blocks, for deadlines and to certify writes.
+  case emptyBlocks = "empty-blocks"
   /// The application refuses some requests together that it accepts alone.
   case exclusiveRequests = "exclusive-requests"
   /// Clients can't reach some replicas for a while.
@@ -142,7 +144,8 @@ public enum Feature: String, CaseIterable, Sendable {
   var isDrawnLast: Bool {
     switch self {
     case .ledger, .deposits, .judgedClaims, .slowVerdicts, .shortMemory, .gossip, .strategy, .costs,
-      .sustainedLoad, .trustedStart, .smallBlocks, .batchDelay, .exclusiveRequests, .cutClients,
+      .sustainedLoad, .trustedStart, .smallBlocks, .batchDelay, .emptyBlocks, .exclusiveRequests,
+      .cutClients,
       .restartClients, .manyCalls, .inbox, .largeState, .damage:
       true
     default: false
@@ -217,6 +220,7 @@ extension Scenario {
     case .trustedStart: return start == .checkpoint
     case .smallBlocks: return blockBytes < plain.blockBytes
     case .batchDelay: return batchDelay > 0
+    case .emptyBlocks: return certificationDelay > 0
     case .exclusiveRequests: return exclusive > 0
     case .manyCalls: return calls > 1
     case .largeState: return entries > 0

@@ -37,6 +37,9 @@ extension Scenario {
     draft.drawCosts(&draw)
     draft.drawClients(&draw)
     draft.drawState(&draw)
+    if draw.chance(profile.share(of: .emptyBlocks)) {
+      draft.scenario.certificationDelay = .milliseconds(draw.pick([250, 50, 5]) ?? 250)
+    }
     self = draft.scenario
   }
 }

@@ -85,10 +85,10 @@ public struct LinearisabilityChecker: Checker {
     var effects: [(key: [UInt8], action: RegisterHistory.Action)] = []
     for bytes in operations {
       let (key, action): ([UInt8], RegisterHistory.Action)
-      switch KeyValueStore.Operation(bytes) {
+      switch ByteStore.Operation(bytes) {
       case .put(let name, let value): (key, action) = (name, .write(value))
       case .get(let name): (key, action) = (name, .read)
-      case .reconfigure, .delete, .list, .nextMembers, nil: continue
+      case .reconfigure, nil: continue
       }
       if let index = effects.firstIndex(where: { $0.key == key }) {
         if action != .read { effects[index].action = action }
@@ -108,7 +108,7 @@ public struct LinearisabilityChecker: Checker {
     }
     // The result is that of the last operation. It is the key's value before the request only if no
     // other operation touches the key.
-    switch operations.last.flatMap(KeyValueStore.Operation.init) {
+    switch operations.last.flatMap(ByteStore.Operation.init) {
     case .put(let key, _), .get(let key):
       let touches = operations.count { Self.key(of: $0) == key }
       if touches == 1 { call.answered = key }
@@ -118,7 +118,7 @@ public struct LinearisabilityChecker: Checker {
   }
 
   private static func key(of operation: [UInt8]) -> [UInt8]? {
-    switch KeyValueStore.Operation(operation) {
+    switch ByteStore.Operation(operation) {
     case .put(let key, _), .get(let key): key
     default: nil
     }
@@ -128,6 +128,7 @@ public struct LinearisabilityChecker: Checker {
     _ question: [UInt8], _ read: ClientSession.Read, client: Int, tag: UInt64
   ) {
     if case .certified = read { return }
+    if case .attested = read { return }
     names += 1
     let call = Call(keys: [question], answered: question, isRead: true)
     histories[question, default: RegisterHistory()].begin(names, .read)

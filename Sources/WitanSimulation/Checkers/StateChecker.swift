@@ -20,6 +20,8 @@ public struct StateChecker: Checker {
     let key: [UInt8]
     /// The oldest state that may answer it.
     let since: SequenceNumber
+    /// The client of an attested read.
+    var reader: PublicKey?
   }
 
   public var context: CheckerContext
@@ -94,6 +96,9 @@ public struct StateChecker: Checker {
     case .called(.read(let tag, let key, .certified(let since))):
       questions[QuestionName(node: node, tag: tag)] = Question(
         key: key, since: max(since, shown[node] ?? 0))
+    case .called(.read(let tag, let key, .attested(let since))):
+      questions[QuestionName(node: node, tag: tag)] = Question(
+        key: key, since: since, reader: context.clients[node - context.names.count])
     case .clientRestarted: shown[node] = nil
     case .finished(let finished):
       let question = questions.removeValue(forKey: QuestionName(node: node, tag: finished.tag))
@@ -165,8 +170,12 @@ public struct StateChecker: Checker {
     } else if roots[sequence] == nil {
       fault = "a sequence number without a checkpoint"
     } else {
-      shown[observation.node] = max(sequence, shown[observation.node] ?? 0)
-      guard let state = state(at: sequence), answer != state.finding(question.key) else { return }
+      if question.reader == nil {
+        shown[observation.node] = max(sequence, shown[observation.node] ?? 0)
+      }
+      guard let state = state(at: sequence),
+        answer != state.finding(question.key, for: question.reader)
+      else { return }
       fault = "a wrong value"
     }
     findings.add(
@@ -197,8 +206,15 @@ public struct StateChecker: Checker {
   private mutating func checkPlace(of execution: Execution, _ observation: Observation) {
     let parameters = context.genesis.parameters
     let sequence = execution.sequence.rawValue
-    let isDue = sequence.isMultiple(of: parameters.checkpointInterval)
+    let isDue = sequence.isMultiple(of: parameters.checkpointInterval) || execution.isEmpty
     let mayEnd = parameters.epochLength > 0 && sequence.isMultiple(of: parameters.epochLength)
+    if execution.isEmpty, execution.sequence == frontier.next, roots[frontier] != nil,
+      reference.deadline == nil, !context.isFaulty(execution.header.proposer)
+    {
+      findings.add(
+        .state, at: observation, execution.sequence,
+        detail: "an empty block of a correct leader has no purpose")
+    }
     // Without a checkpoint where one is due: a later state is certified already.
     if execution.isCheckpoint, !isDue {
       findings.add(

@@ -133,7 +133,6 @@ public struct ValidityChecker: Checker {
       height: header.height, previous: header.previous, proposer: header.proposer,
       timestamp: header.timestamp, epoch: header.epoch, requests: block.requests)
     if remade.digest != block.digest { complain("its header doesn't match its requests") }
-    if block.requests.isEmpty { complain("it has no requests") }
     if block.requests.count > Int(parameters.blockRequestLimit) {
       complain("it has \(block.requests.count) requests")
     }

@@ -56,7 +56,7 @@ struct HostileClient: Sendable {
     expiry: SequenceNumber, chain: Digest
   ) -> [(request: Request, isForLaterHalf: Bool?)] {
     func request(_ value: UInt8) -> Request {
-      let operation = KeyValueStore.Operation.put(key: [UInt8(ascii: "r")], value: [value])
+      let operation = ByteStore.Operation.put(key: [UInt8(ascii: "r")], value: [value])
       return Request(
         number: number, expiry: expiry, operations: [operation.bytes], signer: signer,
         chain: chain)

@@ -80,7 +80,7 @@ struct LoadedClient: Sendable {
       var key = ByteWriter()
       key.write(draw.choice(upTo: max(1, load.keys) - 1))
       let value = [UInt8](repeating: UInt8(truncatingIfNeeded: asked), count: load.valueSize)
-      return KeyValueStore.Operation.put(key: key.bytes, value: value).bytes
+      return ByteStore.Operation.put(key: key.bytes, value: value).bytes
     }
   }
 

@@ -17,7 +17,7 @@ extension Cluster {
     /// The conditions of the network.
     public var conditions = Conditions()
     /// The protocol parameters.
-    public var parameters = Parameters()
+    public var parameters = Parameters.withoutDelays
     /// The way in which messages are broadcast.
     public var topology = Topology.full
     /// The number of nodes that follow the decisions over gossip without a vote.

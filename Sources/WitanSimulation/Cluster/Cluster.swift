@@ -105,6 +105,10 @@ public struct Cluster: Sendable {
     followerSigners = Array(signers.suffix(configuration.followers))
     signers.removeLast(configuration.followers)
     bystander = signers.removeLast()
+    for (index, key) in zip(names..<signers.count, configuration.application.workload.clientKeys) {
+      signers[index] =
+        configuration.usesRealSignatures ? Signer(key) : authority.signer(for: key.publicKey)
+    }
     (genesis, application) = try Self.beginning(configuration, signers, scheme: scheme)
     let twins = Self.twins(configuration).filter { $0 < names }
     homes = (0..<names).map { [$0] }
@@ -183,7 +187,7 @@ public struct Cluster: Sendable {
   public var replicas: [Replica] { machines.map(\.host.engine.replica) }
 
   /// The key-value stores by machine; empty for another application.
-  public var applications: [KeyValueStore] { machines.compactMap(\.host.application.store) }
+  public var applications: [ByteStore] { machines.compactMap(\.host.application.store) }
 
   /// Whether each machine is running or suspended.
   public var liveness: [Bool] { machines.map(\.isUp) }
@@ -353,7 +357,7 @@ public struct Cluster: Sendable {
 
   /// Sends an operation to all replicas as a client without a session, and returns its number.
   @discardableResult
-  public mutating func submit(_ operation: KeyValueStore.Operation) -> UInt64 {
+  public mutating func submit(_ operation: ByteStore.Operation) -> UInt64 {
     let request = Request(
       number: nextNumber,
       expiry: SequenceNumber(configuration.parameters.sessionHorizon / 2)

@@ -162,6 +162,7 @@ public struct ClusterRecorder: Sendable {
     case .called(.read(_, _, let read)):
       var since: SequenceNumber = 0
       if case .certified(let sequence) = read { since = sequence }
+      if case .attested(let sequence) = read { since = sequence }
       replicas.record(
         .readAsked, actor: actor, value: since.rawValue, detail: ReadKind(read).rawValue)
     case .finished(let finished):
@@ -191,7 +192,7 @@ extension ReadKind {
       switch read {
       case .fast: .fast
       case .ordered: .ordered
-      case .certified: .certified
+      case .certified, .attested: .certified
       }
   }
 }

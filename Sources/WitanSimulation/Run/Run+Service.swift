@@ -12,7 +12,35 @@ extension Run {
         coalition: cluster.machines[machine].coalition)
     }
     expectWrites()
+    if oracle.violations.isEmpty { expectIdleWork() }
     if oracle.violations.isEmpty { expectReads() }
+  }
+
+  /// Demands that all correct members get a certificate for the last write, and that a deadline which
+  /// is near on all their clocks gets its block, without further requests.
+  private mutating func expectIdleWork() {
+    let delay = cluster.genesis.parameters.certificationDelay
+    guard delay > 0 else { return }
+    let (bound, written) = (ProgressBound(for: cluster), oracle.state.frontier)
+    let limit = cluster.now + delay * 4 + bound.total * 2
+    let clocks = cluster.machines.map { $0.clock.timeOfDay(at: cluster.now + delay * 4) }
+    let deadline = oracle.state.reference.deadline.flatMap { $0 <= clocks.min() ?? 0 ? $0 : nil }
+    var pause = delay
+    while noProgressReason == nil {
+      let late = Connections(in: cluster).core.first {
+        cluster.replica(at: $0).stableSequence < written
+      }
+      guard late != nil || deadline != nil && deadline == oracle.state.reference.deadline else {
+        return
+      }
+      guard cluster.now < limit else {
+        let fault = late.map { "machine \($0) has no certificate for block \(written)" }
+        return oracle.recordStall(
+          "the network is idle, and \(fault ?? "a deadline has passed")", at: cluster.now)
+      }
+      pass(until: cluster.now + pause)
+      pause = pause * 3 / 2
+    }
   }
 
   private mutating func expectWrites() {

@@ -110,6 +110,9 @@ extension Scenario {
       "maximum size of a block's requests"),
     Setting("batch-delay", \.batchDelay, .duration(), "time that a busy leader gathers requests"),
     Setting(
+      "certification-delay", \.certificationDelay, .duration(),
+      "time until an empty block certifies a write"),
+    Setting(
       "horizon", \.horizon, .integer(2...(1 << 40)),
       "sequence numbers after which a request expires"),
     Setting("sessions", \.sessions, .integer(1...1_048_576), "client sessions that are kept"),

@@ -114,6 +114,8 @@ public struct Scenario: Hashable, Sendable {
   public var blockBytes: UInt64 = 1 << 20
   /// The longest time that a leader gathers requests while its previous block is undecided.
   public var batchDelay: Micros = 0
+  /// The time after which an empty block certifies a write; 0 is never. The store then has deadlines, too.
+  public var certificationDelay: Micros = 0
   /// The number of entries or accounts that the store or the ledger begins with.
   public var entries = 0
   /// The number of sequence numbers after which requests expire.
@@ -182,6 +184,7 @@ public struct Scenario: Hashable, Sendable {
     configuration.parameters.requestByteLimit = min(
       configuration.parameters.requestByteLimit, configuration.parameters.blockByteLimit)
     configuration.parameters.batchDelay = batchDelay
+    configuration.parameters.certificationDelay = certificationDelay
     configuration.entries = entries
     configuration.parameters.sessionHorizon = horizon
     configuration.parameters.sessionLimit = sessions

@@ -79,7 +79,7 @@ extension AdversaryContext {
 
   /// A block that follows the last one, certified by those of the coalition that served in a term.
   func falseDecision(certifiedIn term: Term) -> Sealed<Decision>? {
-    let operation = KeyValueStore.Operation.put(key: [1], value: [1])
+    let operation = ByteStore.Operation.put(key: [1], value: [1])
     guard let request = request(1, [operation.bytes]) else { return nil }
     let block = Block(
       height: executed.next, previous: lastBlock, proposer: id, timestamp: now, epoch: term.epoch,

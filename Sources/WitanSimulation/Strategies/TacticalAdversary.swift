@@ -110,7 +110,7 @@ struct TacticalAdversary: Adversary {
     requests += 1
     let key = Array("submitted".utf8)
     let operations =
-      [KeyValueStore.Operation.put(key: key, value: [1]), .get(key: key)].map(\.bytes)
+      [ByteStore.Operation.put(key: key, value: [1]), .get(key: key)].map(\.bytes)
       + [SimulatedStore.deposit, SimulatedStore.withdraw]
     guard let operation = context.draw.pick(operations),
       let request = context.request(requests, [operation])

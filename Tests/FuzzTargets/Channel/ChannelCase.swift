@@ -1,4 +1,5 @@
 import CTransport
+import Witan
 import WitanCrypto
 import WitanDraw
 import WitanNode

@@ -13,7 +13,7 @@ extension Format {
   /// Append new formats at the end: inputs refer to formats by index.
   static let all: [Format] =
     core + certificates + claims + ledger + notes + texts + states + json + contracts
-    + workers
+    + workers + applications
 
   /// The examples of all formats, each with the index of its format.
   static var inputs: [[UInt8]] {

@@ -3,7 +3,7 @@ import WitanCrypto
 
 /// A host that starts from a journal, and the messages that it sends before it receives any.
 struct RestartedHost {
-  private(set) var host: Host<KeyValueStore>
+  private(set) var host: Host<ByteStore>
   /// It has all states that a drawn journal can name.
   private var worker = StateWorker(MemoryPages((0...2).compactMap(TestNetwork.leaf)))
   private var sent: [Message] = []
@@ -14,8 +14,8 @@ struct RestartedHost {
       host = try Host(
         genesis: network.genesis, identity: 0, signer: network.signers[0], scheme: network.scheme,
         journal: records, pages: worker.pages, at: Moment(uptime: 1, timeOfDay: 1),
-        application: KeyValueStore())
-    } catch Host<KeyValueStore>.Failure.missingCheckpoint {
+        application: ByteStore())
+    } catch Host<ByteStore>.Failure.missingCheckpoint {
       return nil
     } catch { throw Finding("start", "\(error)") }
     try perform(at: 1)

@@ -14,7 +14,7 @@ extension TestNetwork {
       chain: chain)
   }
 
-  private func operation(_ operation: Int) -> KeyValueStore.Operation? {
+  private func operation(_ operation: Int) -> ByteStore.Operation? {
     switch operation {
     case 0...3: .put(key: [UInt8(operation)], value: Array(repeating: 7, count: operation * 9))
     case 4: .get(key: [1])
@@ -32,7 +32,7 @@ extension TestNetwork {
 
   /// A store with one long value: a leaf, and the page of the value.
   static let state: PageTree = {
-    var (store, pages): (KeyValueStore, [Page]) = (KeyValueStore(), [])
+    var (store, pages): (ByteStore, [Page]) = (ByteStore(), [])
     store[[1]] = Array(repeating: 7, count: 1_025)
     let root = try? store.state.save { pages.append($0) }
     return PageTree(root: root ?? .zero, pages: pages)

@@ -29,7 +29,8 @@ struct TestNetwork: Sendable {
 
   /// Four members of equal weight with the default parameters.
   static let four: TestNetwork = {
-    guard let network = TestNetwork(weights: [1, 1, 1, 1], parameters: Parameters()) else {
+    guard let network = TestNetwork(weights: [1, 1, 1, 1], parameters: Parameters.withoutDelays)
+    else {
       preconditionFailure("four members of equal weight form a network")
     }
     return network

@@ -36,7 +36,7 @@ struct ViewChangeCase: DrawnCase {
   }
 
   func check(_ trace: inout StateTrace) throws(Finding) {
-    var parameters = Parameters()
+    var parameters = Parameters.withoutDelays
     (parameters.checkpointInterval, parameters.window) = (2, 4)
     guard let network = TestNetwork(weights: weights, parameters: parameters) else { return }
     let reference = ReferenceVerifier(network)

@@ -1,5 +1,5 @@
 /// Formats a value as Swift source that can be pasted into a test, as far as reflection allows.
-func swiftLiteral(_ value: some Any) -> String {
+package func swiftLiteral(_ value: some Any) -> String {
   if let text = plainLiteral(value) { return text }
   let mirror = Mirror(reflecting: value)
   let children = Array(mirror.children)

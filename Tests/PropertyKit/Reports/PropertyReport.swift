@@ -34,7 +34,12 @@ public struct PropertyReport: Sendable, CustomStringConvertible {
   /// Distinct failures in the order in which they were found.
   public internal(set) var failures: [FailedCase] = []
   /// The shares of labelled cases, one line each.
-  public internal(set) var distribution: [String] = []
+  public package(set) var distribution: [String] = []
+
+  /// Reports that the cases together cover too little.
+  package mutating func fail(_ message: String) {
+    failures.append(.init(failure: Failure(kind: .coverage, identity: message, message: message)))
+  }
 
   public var description: String {
     ([summary] + distribution + failures.map { text(of: $0) }).joined(separator: "\n")

@@ -23,6 +23,8 @@ struct RuleBook {
     var approved: Set<Digest> = []
     /// The last executed sequence number.
     var executed: SequenceNumber = 0
+    /// Those of the executed blocks without requests.
+    var empty: Set<SequenceNumber> = []
     /// The latest view in each epoch that it asked for or entered.
     var view: [Epoch: View] = [:]
   }
@@ -103,8 +105,11 @@ struct RuleBook {
     case .prepare: return breach(ofPrepare: statement, by: name, witness)
     case .commit: return breach(ofCommit: statement, by: name, witness)
     case .checkpoint:
-      guard statement.sequence.rawValue.isMultiple(of: parameters.checkpointInterval) else {
-        return "checkpoints are taken at multiples of the interval only"
+      guard
+        statement.sequence.rawValue.isMultiple(of: parameters.checkpointInterval)
+          || witness.empty.contains(statement.sequence)
+      else {
+        return "checkpoints are taken at multiples of the interval only, and after empty blocks"
       }
       return statement.sequence <= witness.executed ? nil : "a checkpoint is of executed state"
     case .viewChange(let viewChange): return breach(of: viewChange, by: name, witness)
@@ -279,6 +284,7 @@ struct RuleBook {
       record("a quorum's commits come before", step, observation)
     }
     witnesses[node].executed = execution.sequence
+    if execution.isEmpty { witnesses[node].empty.insert(execution.sequence) }
     witnesses[node].knowledge.learn(execution.header)
   }
 

@@ -67,7 +67,7 @@ struct ConservationTests {
         chain: fixture.chain, height: fixture.height.next, before: fixture.ledger.root, after: root,
         changes: changes, proof: proof,
         sum: try changes.reduce(0) { sum, change in
-          let had = try before.value(of: change.key).map { try Record(decoding: $0) }
+          let had = try before.value(of: change.key).map { try CBOR.decode(Record.self, from: $0) }
           return sum + (had.map(Self.holdings) ?? 0)
         })
       let honest = fixture.transitions
@@ -152,32 +152,33 @@ private enum Forgery: String, CaseIterable {
     var supply = try ledger.supply()
     let more = Amount.tokens(77)
     account.balance = try account.balance.plus(more)
-    let rich = StateMap.Change(StateKey.account(key).encoded, Record.account(account).encoded)
+    let rich = StateMap.Change(
+      StateKey.account(key).row.key, try CBOR.encode(Record.account(account)))
     switch self {
     case .mints: return [rich]
     case .burnsNothing:
       supply.burnt = Amount(supply.burnt.units + more.units)
-      return [.init(StateKey.supply.encoded, Record.supply(supply).encoded)]
+      return [.init(StateKey.supply.row.key, try CBOR.encode(Record.supply(supply)))]
     case .issuesBesideTheSchedule:
       supply.issued = try supply.issued.plus(more)
-      return [rich, .init(StateKey.supply.encoded, Record.supply(supply).encoded)]
+      return [rich, .init(StateKey.supply.row.key, try CBOR.encode(Record.supply(supply)))]
     case .issuesBeyondIt:
       let most = ledger.economy.allowance(at: 1_000)
       supply.issued = try supply.issued.plus(most)
       supply.rewarded = try supply.rewarded.plus(most)
       account.balance = try account.balance.minus(more).plus(most)
       return [
-        .init(StateKey.account(key).encoded, Record.account(account).encoded),
-        .init(StateKey.supply.encoded, Record.supply(supply).encoded),
+        .init(StateKey.account(key).row.key, try CBOR.encode(Record.account(account))),
+        .init(StateKey.supply.row.key, try CBOR.encode(Record.supply(supply))),
       ]
     case .keepsSecondBooks:
       var second = Supply()
       second.issued = more
-      return [rich, .init(SHA256.hash([1]).bytes, Record.supply(second).encoded)]
+      return [rich, .init(SHA256.hash([1]).bytes, try CBOR.encode(Record.supply(second)))]
     case .changesRules:
       var economy = ledger.economy
       economy.minimumStake = 1
-      return [.init(StateKey.economy.encoded, Record.economy(economy).encoded)]
+      return [.init(StateKey.economy.row.key, try CBOR.encode(Record.economy(economy)))]
     }
   }
 }

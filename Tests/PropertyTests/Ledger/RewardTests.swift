@@ -119,13 +119,13 @@ struct RewardTests {
         sequence: fixture.height, lastBlock: .zero, timestamp: 1,
         applicationRoot: fixture.ledger.root, systemRoot: .zero, epoch: 0, members: .zero)
       for index in 0..<fixture.seats {
-        let query = StateKey.validator(ReplicaID(UInt32(index))).encoded
-        let answer = fixture.ledger.answer(query)
+        let query = StateKey.validator(ReplicaID(UInt32(index))).row.question
+        let answer = fixture.ledger.answer(query, for: PublicKey()) ?? []
         let (_, proof) = try fixture.ledger.state.proving {
           try Ledger.certifiedAnswer(to: query, in: $0)
         }
         try Ledger.check(query: query, answer: answer, proof: proof.encoded, under: state)
-        guard case .validator(let validator)? = Ledger.record(in: answer) else {
+        guard case .validator(let validator)? = try Row<Record>.value(in: answer) else {
           Issue.record("the answer is no validator")
           return
         }

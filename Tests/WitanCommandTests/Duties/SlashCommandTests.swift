@@ -1,8 +1,9 @@
 import Foundation
 import Testing
-import WitanRollup
+import Witan
 import WitanCrypto
 import WitanNode
+import WitanRollup
 
 @testable import WitanCommand
 
@@ -16,7 +17,8 @@ struct SlashCommandTests {
     let session = Session(line: "slash --dry-run \(addresses.joined(separator: " "))")
     #expect(session.code == .success)
     let payload = session.output.trimmingCharacters(in: .newlines)
-    #expect(payload == "0x1003000000" + addresses.map { $0.dropFirst(2) }.joined())
+    #expect(
+      payload == "0xa165736c617368a1625f3083" + addresses.map { "5820\($0.dropFirst(2))" }.joined())
     let bytes = try #require(Hex.decode(payload.dropFirst(2)))
     let keys = try addresses.map { try #require(PublicKey(hex: $0.dropFirst(2))) }
     #expect(try ContractCall(decoding: bytes) == .slash(keys))

@@ -3,8 +3,8 @@ import Testing
 @testable import WitanCommand
 
 struct TableTests {
-  private var table: Table {
-    var table = Table([.init("name"), .init("count", .right), .init("state")])
+  private var table: TextTable {
+    var table = TextTable([.init("name"), .init("count", .right), .init("state")])
     table.append("a", "1", "good")
     table.append("longer", "12,345", .init("bad", .bad))
     table.append("none", "", "x")
@@ -12,7 +12,7 @@ struct TableTests {
   }
 
   @Test func `a wide table wraps its heading and is split, with its keys in each part`() {
-    var table = Table([
+    var table = TextTable([
       .init("run"), .init("median latency", .right), .init("longest stall", .right),
     ])
     table.append("a", "10", "20")
@@ -53,7 +53,7 @@ struct TableTests {
   }
 
   @Test func `lines don't end with spaces, and cells may be missing`() {
-    var table = Table([.init("a"), .init("b", .right), .init("c")])
+    var table = TextTable([.init("a"), .init("b", .right), .init("c")])
     table.append("x", "", "")
     table.append(["yy"])
     table.append([])
@@ -61,17 +61,17 @@ struct TableTests {
   }
 
   @Test func `control characters are escaped`() {
-    var table = Table([.init("title")])
+    var table = TextTable([.init("title")])
     table.append("\u{1B}[31mred\u{9B}31m\r\u{202E}txt\u{7F} é数")
     #expect(
       table.lines()[1] == #"\u{1b}[31mred\u{9b}31m\u{d}\u{202e}txt\u{7f} é数"#)
   }
 
   @Test func `without titles no heading is printed`() {
-    var table = Table([.init(""), .init("")])
+    var table = TextTable([.init(""), .init("")])
     table.append("a", "b")
     #expect(table.lines() == ["a  b"])
-    #expect(Table([]).lines() == [])
+    #expect(TextTable([]).lines() == [])
   }
 
   @Test func `the width of wide and invisible characters is known`() {

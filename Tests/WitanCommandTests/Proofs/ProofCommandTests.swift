@@ -1,3 +1,4 @@
+import Witan
 @testable import WitanText
 import Foundation
 import Testing

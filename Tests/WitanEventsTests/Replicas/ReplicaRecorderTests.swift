@@ -14,7 +14,7 @@ struct ReplicaRecorderTests {
         count &+= 1
         return [count]
       }
-      func answer(_ query: [UInt8]) -> [UInt8] { [count] }
+      func answer(_ query: [UInt8], for reader: PublicKey) -> [UInt8]? { [count] }
       var snapshot: [UInt8] { [count] }
       mutating func restore(_ snapshot: [UInt8]) throws { count = snapshot.first ?? 0 }
     }
@@ -130,7 +130,7 @@ struct ReplicaRecorderTests {
     #expect(Set(RefusalReason.allCases.map(\.words)).count == RefusalReason.allCases.count)
     #expect(RefusalReason(.badSignature).words == "bad signature")
     // Rejections and events agree on which messages prove a fault.
-    for rejection in [.badSignature, .equivocation, .duplicate, .emptyBlock] as [Rejection] {
+    for rejection in [.badSignature, .equivocation, .duplicate] as [Rejection] {
       #expect(RefusalReason(rejection).provesFault == rejection.provesFault)
     }
   }

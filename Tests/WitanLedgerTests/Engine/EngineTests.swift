@@ -10,13 +10,13 @@ struct EngineTests {
     try bank.ask(0, bank.transfer(0, 1, .tokens(5)))
     let state = bank.ledger.summary
     for key in [StateKey.account(Bank.key(1)), .account(Bank.key(77)), .validator(2), .supply] {
-      let query = key.encoded
+      let query = key.row.question
       let proved = try bank.ledger.prove(query)
-      #expect(proved.answer == bank.ledger.answer(query))
+      #expect(proved.answer == bank.ledger.answer(query, for: PublicKey()) ?? [])
       try Ledger.check(query: query, answer: proved.answer, proof: proved.proof, under: state)
       for (wrongQuery, wrongAnswer) in [
         (query, proved.answer + [0]), (query, proved.answer == [0] ? [1] : [0]),
-        (StateKey.account(Bank.key(3)).encoded, proved.answer),
+        (StateKey.account(Bank.key(3)).row.question, proved.answer),
       ] {
         #expect(throws: Unproved.self) {
           try Ledger.check(
@@ -24,8 +24,8 @@ struct EngineTests {
         }
       }
     }
-    let proved = try bank.ledger.prove(StateKey.account(Bank.key(1)).encoded)
-    guard case .account(let account)? = Ledger.record(in: proved.answer) else {
+    let proved = try bank.ledger.prove(StateKey.account(Bank.key(1)).row.question)
+    guard case .account(let account)? = try Row<Record>.value(in: proved.answer) else {
       Issue.record("the answer isn't an account")
       return
     }

@@ -126,10 +126,11 @@ struct StakeTests {
     let ledger = try Ledger(ledgerGenesis)
     #expect(try ledger.epochMembers()?.seats.count == 4_096)
     #expect(ledger.nextMembers == nil)
-    let query = StateKey.epochMembers.encoded
+    let query = StateKey.epochMembers.row.question
     let proof = try ledger.prove(query).proof
     try Ledger.check(
-      query: query, answer: ledger.answer(query), proof: proof, under: ledger.summary)
+      query: query, answer: ledger.answer(query, for: PublicKey()) ?? [], proof: proof,
+      under: ledger.summary)
   }
 
   @Test(

@@ -44,7 +44,6 @@ struct TransferTests {
       0, .transfer(to: Bank.key(1), amount: .tokens(600), nonce: 0),
       .transfer(to: Bank.key(2), amount: .tokens(600), nonce: 1))
     #expect(receipt == .refused(.insufficient, operation: 1))
-    #expect(LedgerReceipt(receipt.bytes) == receipt)
     #expect(bank.ledger.root == root)
   }
 

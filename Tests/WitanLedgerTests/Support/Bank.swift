@@ -166,7 +166,7 @@ struct Bank {
     var sum: Int128 = 0
     var cursor = ledger.state.entries()
     while let entry = try cursor.next() {
-      switch try Record(decoding: entry.value) {
+      switch try Record(key: entry.key, value: entry.value) {
       case .account(let account): sum += Int128(account.balance.units)
       case .validator(let validator):
         sum += Int128(validator.stake.units)

@@ -62,14 +62,14 @@ struct TransitionTests {
     // Creates value, with the matching root.
     var account = Account()
     account.balance = .tokens(1_000_000)
-    let key = StateKey.account(Bank.key(5)).encoded
-    let minted = try forged(before, .init(key, Record.account(account).encoded), bank)
+    let key = StateKey.account(Bank.key(5)).row.key
+    let minted = try forged(before, .init(key, try CBOR.encode(Record.account(account))), bank)
     refuse(minted) {
       if case .unbalanced(key, _, _) = $0 { true } else { false }
     }
     // An amount beyond the maximum supply makes the record invalid.
-    var bytes = Record.account(account).encoded
-    for index in 1...8 { bytes[index] = 0xff }
+    var bytes = try CBOR.encode(Record.account(account))
+    for index in 2...9 { bytes[index] = 0xff }
     refuse(try forged(before, .init(key, bytes), bank)) { $0 == .overflow(key) }
     refuse(try forged(before, .init(key, [99]), bank)) { $0 == .unreadable(key) }
   }
@@ -81,7 +81,9 @@ struct TransitionTests {
     let ((old, after), proof) = try before.proving { state in
       var next = state
       try next.apply([change])
-      return try (state.value(of: change.key).map { try Record(decoding: $0) }, next.root)
+      return try (
+        state.value(of: change.key).map { try CBOR.decode(Record.self, from: $0) }, next.root
+      )
     }
     var sum: Int128 = 0
     if case .account(let account)? = old { sum = Int128(account.balance.units) }
@@ -94,8 +96,8 @@ struct TransitionTests {
   func deletion() throws {
     let bank = try Bank()
     var state = bank.ledger.state
-    let keys = (0..<200).map { StateKey.bounty(SHA256.hash([$0])).encoded }
-    try state.apply(keys.map { .init($0, Record.mark(1).encoded) })
+    let keys = (0..<200).map { StateKey.bounty(SHA256.hash([$0])).row.key }
+    try state.apply(keys.map { .init($0, try CBOR.encode(Record.mark(1))) })
     try state.commit()
     for key in keys { try forged(state, .init(key, nil), bank).check(on: bank.chain) }
   }
@@ -120,7 +122,7 @@ struct TransitionTests {
       var account = Account()
       account.balance = .tokens(2_000)
       let change = StateMap.Change(
-        StateKey.account(Bank.key(4)).encoded, Record.account(account).encoded)
+        StateKey.account(Bank.key(4)).row.key, try CBOR.encode(Record.account(account)))
       let state = states[index]
       var forged: [StateTransition] = Array(bank.transitions[..<index])
       forged.append(try self.forged(state, change, bank).at(SequenceNumber(UInt64(index + 1))))

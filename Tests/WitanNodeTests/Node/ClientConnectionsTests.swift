@@ -1,4 +1,5 @@
 import Testing
+import Witan
 import WitanCrypto
 
 @testable import WitanClient
@@ -15,7 +16,7 @@ struct ClientConnectionsTests {
       clients.add(request, from: connection)
     }
     #expect(clients.takeReceivers(for: .init(key: keys[0], number: 0)) == [100])
-    #expect(clients.takeReceivers(for: .init(key: keys[0], number: 5, isQuery: true)) == [100])
+    #expect(clients.takeReceivers(for: .init(key: keys[0], number: 5, isQuery: true)) == [])
     #expect(clients.takeReceivers(for: request) == Set(1...100))
     #expect(clients.takeReceivers(for: request) == [100])
   }

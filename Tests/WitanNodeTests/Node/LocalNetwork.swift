@@ -64,8 +64,8 @@ final class LocalNetwork: Sendable {
       listeningAt: try #require(addresses[id]), peers: addresses)
   }
 
-  func client(log: @escaping LogHandler = { _, _ in }) throws -> Client {
-    try Client(
+  func client(log: @escaping LogFunction = { _, _ in }) throws -> ByteClient {
+    try ByteClient(
       genesis: genesis, peers: addresses, key: try #require(Ed25519.SecretKey.random()), log: log)
   }
 
@@ -73,7 +73,7 @@ final class LocalNetwork: Sendable {
   func run(
     besides offline: Set<ReplicaID> = [],
     adjusting adjust: (inout NodeConfiguration) -> Void = { _ in },
-    _ body: (Client, [Node<Guestbook>]) async throws -> Void
+    _ body: (ByteClient, [Node<Guestbook>]) async throws -> Void
   ) async throws {
     let nodes = try addresses.keys.sorted().map {
       var configuration = try configuration(of: $0)

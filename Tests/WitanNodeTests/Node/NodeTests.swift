@@ -30,9 +30,9 @@ struct NodeTests {
   func sharing() async throws {
     let network = try LocalNetwork(4)
     try await network.run { _, _ in
-      var first: Client? = try network.client()
+      var first: ByteClient? = try network.client()
       let clients = try (0..<8).map { _ in
-        try Client(key: #require(Ed25519.SecretKey.random()), sharing: #require(first))
+        try ByteClient(key: #require(Ed25519.SecretKey.random()), sharing: #require(first))
       }
       _ = try await first?.submit([255])
       first = nil
@@ -50,13 +50,14 @@ struct NodeTests {
   @Test("Connections are shared by a limited number of clients, each with its own key")
   func sharingLimit() throws {
     let first = try LocalNetwork(1).client()
-    let keys = try (0..<Client.sharingLimit).map { _ in try #require(Ed25519.SecretKey.random()) }
-    var others = [try Client(key: keys[0], sharing: first)]
-    #expect(throws: Diagnostic.self) { try Client(key: keys[0], sharing: first) }
-    others += try keys.dropFirst(2).map { try Client(key: $0, sharing: first) }
-    #expect(throws: Diagnostic.self) { try Client(key: keys[1], sharing: first) }
+    let keys = try (0..<ByteClient.sharingLimit).map { _ in try #require(Ed25519.SecretKey.random())
+    }
+    var others = [try ByteClient(key: keys[0], sharing: first)]
+    #expect(throws: Diagnostic.self) { try ByteClient(key: keys[0], sharing: first) }
+    others += try keys.dropFirst(2).map { try ByteClient(key: $0, sharing: first) }
+    #expect(throws: Diagnostic.self) { try ByteClient(key: keys[1], sharing: first) }
     others.removeFirst()
-    others.append(try Client(key: keys[0], sharing: first))
+    others.append(try ByteClient(key: keys[0], sharing: first))
     withExtendedLifetime(others) {}
   }
 
@@ -78,12 +79,8 @@ struct NodeTests {
   func receipt() async throws {
     let network = try LocalNetwork(4)
     try await network.run { client, nodes in
-      let executions = nodes[0].executions()
       let reply = try await client.submit([[1], [2]])
-      for await execution in executions {
-        #expect(execution.requests.map(\.operations) == [[[1], [2]]])
-        break
-      }
+      #expect(nodes.count { $0.latest?.text == [1, 2] } >= 3)
       let receipt = try #require(reply.receipt)
       #expect(receipt.request.operations == [[1], [2]] && receipt.outcome == .result([1, 2]))
       var light = LightClient(genesis: network.genesis, timeOfDay: 0)
@@ -159,7 +156,7 @@ struct NodeTests {
     let peers = network.addresses.filter { $0.key == known }
     try await network.run(adjusting: { $0.peers = peers }) { _, nodes in
       let key = try #require(Ed25519.SecretKey.random())
-      let client = try Client(genesis: network.genesis, peers: peers, key: key)
+      let client = try ByteClient(genesis: network.genesis, peers: peers, key: key)
       #expect(try await client.submit([1]) == [1])
       while nodes.contains(where: { $0.status.connected.count < 3 }) {
         try await Task.sleep(for: .milliseconds(10))
@@ -283,7 +280,7 @@ struct NodeTests {
   func unreachable() async throws {
     let network = try LocalNetwork(2)
     let warnings = Mutex<[String]>([])
-    let log: LogHandler = { level, text in
+    let log: LogFunction = { level, text in
       if level == .warning, text.hasPrefix("can't") { warnings.withLock { $0.append(text) } }
     }
     try await network.run(besides: [1], adjusting: { $0.log = log }) { _, _ in
@@ -364,7 +361,7 @@ struct NodeTests {
 }
 
 /// A disk whose next write can fail or hang.
-private final class FaultyStorage: Storage {
+private final class FaultyStorage: NodeStorage {
   let hangs = Atomic(false)
   let isFullForPages = Atomic(false)
   let fault = Mutex<(any Error)?>(nil)

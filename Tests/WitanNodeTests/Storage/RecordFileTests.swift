@@ -1,6 +1,7 @@
 import Glibc
 import Sweeps
 import Testing
+import Witan
 import WitanDraw
 import WitanText
 

@@ -222,6 +222,8 @@ struct GovernanceTests {
 
   @Test func `the slasher's payload matches the documentation`() {
     let call = ContractCall.slash([TestRollup.key(0), TestRollup.key(1)])
-    #expect(call.encoded == [16, 2, 0, 0, 0] + TestRollup.key(0).bytes + TestRollup.key(1).bytes)
+    #expect(
+      call.encoded
+        == (try? CBOR.encode(["slash": ["_0": [0, 1].map { TestRollup.key($0).bytes }]])))
   }
 }

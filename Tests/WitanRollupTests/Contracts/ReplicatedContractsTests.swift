@@ -25,7 +25,7 @@ struct ReplicatedContractsTests {
     let header = header(3, at: .seconds(50))
     let wish = request([.stake(TestRollup.user, .tokens(100))], by: TestRollup.signer(500))
     contracts.begin([wish], in: header)
-    #expect(contracts.apply(wish, in: header) == [0])
+    #expect(ContractRefusal(reply: contracts.apply(wish, in: header)) == nil)
     contracts.end(header)
     #expect(contracts.clock == L1Block(height: 3, time: .seconds(50)))
     #expect(contracts.currentSlot == 4)
@@ -49,7 +49,7 @@ struct ReplicatedContractsTests {
     #expect(Set(committees).count == 1)
   }
 
-  @Test func `a refused request changes nothing and returns the rule's number`() throws {
+  @Test func `a refused request changes nothing and returns the rule`() throws {
     var contracts = try TestRollup().contracts
     let root = contracts.root
     let wishes: [(Request, ContractRefusal)] = [
@@ -58,15 +58,14 @@ struct ReplicatedContractsTests {
       (request([.pullRewards], by: TestRollup.signer(1)), .nothingToPull),
     ]
     for (wish, refusal) in wishes {
-      #expect(contracts.admits(wish))
-      #expect(contracts.apply(wish, in: header(1, at: 5)) == [refusal.rawValue])
+      #expect(ContractRefusal(reply: contracts.apply(wish, in: header(1, at: 5))) == refusal)
       #expect(contracts.root == root)
     }
     let nonsense = Request(
       number: 1, expiry: 9, operations: [[99, 1]], signer: TestRollup.signer(1), chain: .zero)
-    #expect(!contracts.admits(nonsense))
     #expect(
-      contracts.apply(nonsense, in: header(1, at: 5)) == [ContractRefusal.malformed.rawValue])
+      ContractRefusal(reply: contracts.apply(nonsense, in: header(1, at: 5)))
+        == ContractRefusal.malformed)
     #expect(contracts.root == root)
   }
 

@@ -206,13 +206,14 @@ struct RollupIncentiveTests {
     #expect(try rollup.enter(16, [0]) == [key])
   }
 
-  @Test func `T13 publishing doesn't grow the state`() throws {
+  @Test func `T13 publishing doesn't grow the tables`() throws {
     var rollup = try TestRollup()
     let sizes = try (UInt8(0)..<20).map { byte in
       for sender in [0, 600 + Int(byte)] {
         try rollup.perform([.publish([byte])], from: TestRollup.key(sender))
       }
-      var (entries, size) = (rollup.contracts.state.entries(), 0)
+      // The private half has only the events, of which a bounded number is kept.
+      var (entries, size) = (rollup.contracts.state.entries(below: [Access.private.rawValue]), 0)
       while let (key, value) = try entries.next() { size += key.count + value.count }
       return size
     }

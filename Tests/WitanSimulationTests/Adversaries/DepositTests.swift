@@ -7,7 +7,7 @@ import WitanLedgerSimulation
 
 /// The key-value store with deposits.
 struct DepositTests {
-  private typealias Operation = KeyValueStore.Operation
+  private typealias Operation = ByteStore.Operation
 
   private static let write = Operation.put(key: [1], value: [1]).bytes
   private static let (deposit, withdraw) = (SimulatedStore.deposit, SimulatedStore.withdraw)

@@ -26,7 +26,7 @@ struct JudgedClaimTests {
     var count = 0
     var cursor = ledger.state.entries()
     while let entry = try cursor.next() {
-      if case .claim = try Record(decoding: entry.value) { count += 1 }
+      if case .claim = try Record(key: entry.key, value: entry.value) { count += 1 }
     }
     return count
   }

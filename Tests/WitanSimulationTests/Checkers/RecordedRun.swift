@@ -39,11 +39,11 @@ struct RecordedRun: Sendable {
         let value = [UInt8(round), UInt8(client)]
         cluster.ask(
           client,
-          .submit(tag: tag, operations: [KeyValueStore.Operation.put(key: key, value: value).bytes])
+          .submit(tag: tag, operations: [ByteStore.Operation.put(key: key, value: value).bytes])
         )
       }
       cluster.run(for: .milliseconds(500))
-      let get = KeyValueStore.Operation.get(key: key).bytes
+      let get = ByteStore.Operation.get(key: key).bytes
       cluster.ask(0, .read(tag: 100 + tag, question: key, .fast(operation: get)))
       cluster.ask(1, .read(tag: 100 + tag, question: key, .certified(since: 4)))
       cluster.run(for: .milliseconds(500))

@@ -219,7 +219,7 @@ struct StateTests {
         return change(answer, sequence)
       }
     }
-    let other = Array(KeyValueStore.Operation.put(key: [0], value: [77]).bytes.dropFirst())
+    let other = Array(ByteStore.Operation.put(key: [0], value: [77]).bytes.dropFirst())
     #expect(found { .answered($0, at: $1) } == [])
     #expect(found { .answered(other, at: $1) } == [.state])
     #expect(found { answer, _ in .answered(answer, at: 3) } == [.state])

@@ -17,7 +17,7 @@ struct NewcomerTests {
     var cluster = try Cluster(configuration)
     // The first blocks are forgotten, so only a state transfer helps.
     for number in UInt64(0)..<12 {
-      let write = KeyValueStore.Operation.put(key: [1], value: number.encoded)
+      let write = ByteStore.Operation.put(key: [1], value: number.encoded)
       cluster.ask(0, .submit(tag: number, operations: [write.bytes]))
       pass(&cluster, until: 0, has: SequenceNumber(number + 1))
     }

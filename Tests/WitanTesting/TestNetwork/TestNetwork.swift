@@ -40,7 +40,7 @@ public final class TestNetwork {
     /// The conditions of the network.
     public var conditions = Conditions()
     /// The protocol parameters.
-    public var parameters = Parameters()
+    public var parameters = Parameters.withoutDelays
     /// The seed of all random choices.
     public var seed: UInt64
 
@@ -161,7 +161,7 @@ public final class TestNetwork {
   public func heal() { cluster.heal() }
 
   /// Sends an operation to all replicas, which execute it in the agreed order.
-  public func submit(_ operation: KeyValueStore.Operation) { cluster.submit(operation) }
+  public func submit(_ operation: ByteStore.Operation) { cluster.submit(operation) }
 
   // MARK: Receiving
 

@@ -37,10 +37,10 @@ struct CertifiedReadTests {
     var client = LightClient(genesis: cluster.genesis, timeOfDay: 0, scheme: cluster.scheme)
     for (key, finding) in [
       (1, .value([8])), (2, .value([2])), (0, .absent), (3, .absent),
-    ] as [(UInt8, KeyValueStore.Finding)] {
+    ] as [(UInt8, ByteStore.Finding)] {
       let (query, answer) = try ask(&cluster, key)
-      let bytes = try client.verify(answer, to: query, proving: KeyValueStore.check)
-      #expect(KeyValueStore.Finding(bytes) == finding)
+      let bytes = try client.verify(answer, to: query, proving: ByteStore.check)
+      #expect(ByteStore.Finding(bytes) == finding)
     }
     #expect(client.latest?.sequence == 8)
   }
@@ -52,7 +52,9 @@ struct CertifiedReadTests {
 
       func apply(_ request: Request, in header: BlockHeader) -> [UInt8] { [] }
     }
-    let result = HostedApplication(Plain()).prove([1], under: try Network().summary(at: 4))
+    let result = HostedApplication(Plain()).answer(
+      [1], QueryTicket(client: PublicKey(), number: 1, serial: 1),
+      under: try Network().summary(at: 4))
     #expect(result?.outcome == .refused(.unprovable))
   }
 
@@ -68,7 +70,7 @@ struct CertifiedReadTests {
     func refusal(_ answer: Answer) -> LightClient.Fault? {
       var client = client
       do throws(LightClient.Fault) {
-        _ = try client.verify(answer, to: first, proving: KeyValueStore.check)
+        _ = try client.verify(answer, to: first, proving: ByteStore.check)
         return nil
       } catch {
         #expect(client.latest == nil, "an unproved state isn't remembered")
@@ -78,7 +80,7 @@ struct CertifiedReadTests {
     func refusal(_ outcome: Outcome, _ proof: AnswerBody.Certification?) -> LightClient.Fault? {
       refusal(cluster.answer(to: first, outcome, at: 8, by: 3, certification: proof))
     }
-    let absent = Outcome.result(KeyValueStore.Finding.absent.bytes)
+    let absent = Outcome.result(ByteStore.Finding.absent.bytes)
     let empty = AnswerBody.Certification(certificate: own.certificate, proof: [])
     let malformed = AnswerBody.Certification(certificate: own.certificate, proof: [1])
     #expect(refusal(right) == nil)
@@ -115,11 +117,11 @@ struct CertifiedReadTests {
     #expect(old.certificate.sequence == 4 && new.certificate.sequence == 8)
     func read(_ answer: Answer, _ query: Query) throws -> [UInt8] {
       var client = LightClient(genesis: cluster.genesis, timeOfDay: 0, scheme: cluster.scheme)
-      return try client.verify(answer, to: query, proving: KeyValueStore.check)
+      return try client.verify(answer, to: query, proving: ByteStore.check)
     }
     let query = cluster.query([1], number: 70, mode: .certified(since: 4))
     let late = cluster.query([1], number: 71, mode: .certified(since: 5))
-    let four = Outcome.result(KeyValueStore.Finding.value([4]).bytes)
+    let four = Outcome.result(ByteStore.Finding.value([4]).bytes)
     #expect(
       try read(cluster.answer(to: query, four, at: 4, by: 3, certification: old), query) == [1, 4],
       "the state is recent enough")
@@ -174,7 +176,7 @@ struct CertifiedReadTests {
     var cluster = try cluster()
     var session = ClientSession(
       genesis: cluster.genesis, signer: cluster.client(), timeOfDay: 0, scheme: cluster.scheme,
-      proving: KeyValueStore.check)
+      proving: ByteStore.check)
     var effects: [ClientSession.Effect] = []
     session.handle(.read(tag: 1, question: [1], .certified(since: 8)), at: 1, into: &effects)
     guard case .ask(let query, let replica)? = effects.first else {
@@ -184,7 +186,7 @@ struct CertifiedReadTests {
     let other = cluster.query([2], number: 99, mode: .certified(since: 8))
     let proof = try #require(try ask(&cluster, other).body.certification)
     let wrong = cluster.answer(
-      to: query, .result(KeyValueStore.Finding.value([2]).bytes), at: 8, by: replica,
+      to: query, .result(ByteStore.Finding.value([2]).bytes), at: 8, by: replica,
       certification: proof)
     effects = []
     session.handle(.answer(wrong), at: 2, into: &effects)
@@ -210,8 +212,8 @@ struct CertifiedReadTests {
     }
     let (query, answer) = try ask(&cluster, 1, since: 8)
     var client = LightClient(genesis: cluster.genesis, timeOfDay: 0, scheme: cluster.scheme)
-    let bytes = try client.verify(answer, to: query, proving: KeyValueStore.check)
-    #expect(KeyValueStore.Finding(bytes) == .value([8]))
+    let bytes = try client.verify(answer, to: query, proving: ByteStore.check)
+    #expect(ByteStore.Finding(bytes) == .value([8]))
   }
 
   // Red if only members answer.
@@ -235,7 +237,7 @@ struct CertifiedReadTests {
     #expect(answer.body.outcome == .refused(.notYetCertified))
     var client = LightClient(genesis: cluster.genesis, timeOfDay: 0, scheme: cluster.scheme)
     #expect(throws: LightClient.Fault.refused(.notYetCertified)) {
-      try client.verify(answer, to: query, proving: KeyValueStore.check)
+      try client.verify(answer, to: query, proving: ByteStore.check)
     }
     #expect(client.epoch == 1)
   }

@@ -11,7 +11,7 @@ struct CatchingUpTests {
     "A replica that was away receives each block from a few members only",
     arguments: [7, 31, 16].sweep(every: 2))
   func copies(count: Int) throws {
-    var cluster = try ManualCluster(count) { $0 = Parameters() }
+    var cluster = try ManualCluster(count) { $0 = Parameters.withoutDelays }
     let last = count - 1
     cluster.delivers = { $0.to != last }
     try cluster.execute(1...8, by: 1, at: Array(0..<last))
@@ -28,7 +28,7 @@ struct CatchingUpTests {
   // Red if the peers that an idle replica asks depend on the round alone.
   @Test("An idle replica eventually asks every member", arguments: [48, 64].sweep(every: 2))
   func idle(count: Int) throws {
-    var cluster = try ManualCluster(count) { $0 = Parameters() }
+    var cluster = try ManualCluster(count) { $0 = Parameters.withoutDelays }
     let last = count - 1
     try cluster.submit(cluster.request(1, by: 1))
     cluster.elapse(.milliseconds(50))

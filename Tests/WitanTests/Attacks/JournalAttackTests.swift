@@ -188,8 +188,7 @@ extension ManualCluster {
   fileprivate var sample: SignedStatement { vote(.commit, for: chain, at: 1, by: 3) }
 
   /// The host of a replica that has lost the votes for its last proposal, and then receives these.
-  fileprivate func restarted(_ index: Int, receiving votes: [Message]) throws -> Host<KeyValueStore>
-  {
+  fileprivate func restarted(_ index: Int, receiving votes: [Message]) throws -> Host<ByteStore> {
     var cluster = self
     cluster.nodes[index].records.removeAll {
       if case .accepted = $0 { false } else { $0.position == 4 }

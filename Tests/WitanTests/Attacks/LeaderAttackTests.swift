@@ -12,7 +12,7 @@ struct LeaderAttackTests {
     arguments: [16, 31].sweep(every: 2))
   func neighboursFail(count: Int) throws {
     let down = (count - 1) / 3
-    var cluster = try ManualCluster(count) { $0 = Parameters() }
+    var cluster = try ManualCluster(count) { $0 = Parameters.withoutDelays }
     for number in UInt64(1)...20 {
       try cluster.submit(cluster.request(number, by: 1))
       cluster.elapse(.milliseconds(20))
@@ -82,7 +82,7 @@ struct LeaderAttackTests {
   // Red if questions about drafts aren't withdrawn.
   @Test("A leader's drafts are withdrawn from its application when its view ends")
   func drafts() throws {
-    var cluster = try ManualCluster(faulty: [1, 2]) { $0 = Parameters() }
+    var cluster = try ManualCluster(faulty: [1, 2]) { $0 = Parameters.withoutDelays }
     cluster.withhold(.validate, at: [0])
     for client in UInt64(1)...5 { try cluster.submit(cluster.request(1, by: client)) }
     let asked = cluster.withheld.compactMap { _, question in

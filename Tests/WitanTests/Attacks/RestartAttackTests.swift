@@ -114,7 +114,7 @@ struct RestartAttackTests {
       }
     }
     #expect(!silent.isEmpty && silent.count <= (count - 1) / 3)
-    var cluster = try ManualCluster(count) { $0 = Parameters() }
+    var cluster = try ManualCluster(count) { $0 = Parameters.withoutDelays }
     cluster.delivers = { $0.to != last }
     try cluster.execute(1...4, by: 1, at: Array(0..<last))
     cluster.delivers = { $0.to != last || !silent.contains($0.from) }

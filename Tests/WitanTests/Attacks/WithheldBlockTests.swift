@@ -63,7 +63,7 @@ struct WithheldBlockTests {
     let light = Array(4..<12)
     var cluster = try ManualCluster(
       powers: [100, 100, 100, 100] + light.map { _ in 1 }, faulty: Set([0] + light), observers: 0,
-      parameters: Parameters(), name: "light", at: .seconds(1))
+      parameters: Parameters.withoutDelays, name: "light", at: .seconds(1))
     cluster.elapse(.seconds(4))
     let blocks = cluster.blocks(1...9, client: 9)
     for block in blocks { cluster.send(cluster.propose(block, by: 0), to: 2) }

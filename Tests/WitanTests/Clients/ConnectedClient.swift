@@ -12,11 +12,11 @@ struct ConnectedClient {
   var unreachable: Set<Int> = []
   private var timers: [(due: Micros, timer: ClientSession.Timer)] = []
 
-  init(_ adjust: (inout Parameters) -> Void = { $0 = Parameters() }) throws {
+  init(_ adjust: (inout Parameters) -> Void = { $0 = Parameters.withoutDelays }) throws {
     cluster = try ManualCluster(4, adjust)
     session = ClientSession(
       genesis: cluster.genesis, signer: cluster.client(), timeOfDay: cluster.now,
-      scheme: cluster.scheme, proving: KeyValueStore.check)
+      scheme: cluster.scheme, proving: ByteStore.check)
   }
 
   mutating func handle(_ input: ClientSession.Input) throws {

@@ -4,10 +4,10 @@ import WitanCrypto
 
 struct ConnectedClientTests {
   private func put(_ key: UInt8, _ value: UInt8) -> [[UInt8]] {
-    [KeyValueStore.Operation.put(key: [key], value: [value]).bytes]
+    [ByteStore.Operation.put(key: [key], value: [value]).bytes]
   }
 
-  private func get(_ key: UInt8) -> [UInt8] { KeyValueStore.Operation.get(key: [key]).bytes }
+  private func get(_ key: UInt8) -> [UInt8] { ByteStore.Operation.get(key: [key]).bytes }
 
   private func counts(_ client: ConnectedClient) -> Set<Int?> {
     let cluster = client.cluster
@@ -88,8 +88,8 @@ struct ConnectedClientTests {
       _ = try client.wait(for: tag)
     }
     for (tag, key, since, completion) in [
-      (10, 1, 4, .answered(KeyValueStore.Finding.value([4]).bytes, at: 4)),
-      (11, 2, 4, .answered(KeyValueStore.Finding.absent.bytes, at: 4)),
+      (10, 1, 4, .answered(ByteStore.Finding.value([4]).bytes, at: 4)),
+      (11, 2, 4, .answered(ByteStore.Finding.absent.bytes, at: 4)),
       (12, 1, 5, .unanswered(.notYetCertified)),
     ] as [(UInt64, UInt8, SequenceNumber, ClientSession.Completion)] {
       try client.handle(.read(tag: tag, question: [key], .certified(since: since)))
@@ -150,7 +150,7 @@ struct ConnectedClientTests {
     }
     let heavier = client.cluster.reweighted([2, 2, 2, 2])
     try client.handle(
-      .submit(tag: 1, operations: [KeyValueStore.Operation.reconfigure(heavier).bytes]))
+      .submit(tag: 1, operations: [ByteStore.Operation.reconfigure(heavier).bytes]))
     for tag in UInt64(2)...9 {
       try client.handle(.submit(tag: tag, operations: put(1, UInt8(tag))))
       guard case .executed? = try client.wait(for: tag) else {

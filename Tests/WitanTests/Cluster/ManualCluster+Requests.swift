@@ -5,7 +5,7 @@ import WitanCrypto
 extension ManualCluster {
   func request(
     _ number: UInt64, by client: UInt64 = 0, expiry: SequenceNumber = 10_000,
-    _ operation: KeyValueStore.Operation = .put(key: [1], value: [1])
+    _ operation: ByteStore.Operation = .put(key: [1], value: [1])
   ) -> Request {
     Request(
       number: number, expiry: expiry, operations: [operation.bytes], signer: self.client(client),
@@ -52,7 +52,7 @@ extension ManualCluster {
   /// Submits one request after the other and delivers what follows from each.
   mutating func execute(
     _ numbers: ClosedRange<UInt64>, by client: UInt64 = 0, at receivers: [Int]? = nil,
-    _ operation: (UInt64) -> KeyValueStore.Operation = { _ in .put(key: [1], value: [1]) }
+    _ operation: (UInt64) -> ByteStore.Operation = { _ in .put(key: [1], value: [1]) }
   ) throws {
     for number in numbers {
       try submit(request(number, by: client, operation(number)), to: receivers)

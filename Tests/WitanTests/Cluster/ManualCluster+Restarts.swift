@@ -60,7 +60,7 @@ extension ManualCluster {
 
   /// Replaces a replica's state, as a faulty disk or application would.
   mutating func replaceState(
-    of index: Int, by state: KeyValueStore = KeyValueStore(), at sequence: SequenceNumber
+    of index: Int, by state: ByteStore = ByteStore(), at sequence: SequenceNumber
   ) {
     nodes[index].host.hosted = HostedApplication(state)
     nodes[index].host.hosted.executed = sequence

@@ -20,7 +20,7 @@ struct ManualCluster: MessageForger {
   struct Node {
     let id: ReplicaID
     var signer: Signer
-    var host: Host<KeyValueStore>
+    var host: Host<ByteStore>
     var records: [Journal.Record] = []
     var worker = StateWorker(RecordedPages())
     var reports: [Report] = []
@@ -73,7 +73,7 @@ struct ManualCluster: MessageForger {
     _ count: Int = 4, powers: [VotingPower] = [], faulty: Set<Int> = [], observers: Int = 0,
     _ adjust: (inout Parameters) -> Void = { _ in }
   ) throws {
-    var parameters = Parameters()
+    var parameters = Parameters.withoutDelays
     (parameters.checkpointInterval, parameters.window) = (4, 16)
     adjust(&parameters)
     try self.init(
@@ -94,7 +94,7 @@ struct ManualCluster: MessageForger {
     self.now = now
     count = powers.count
     genesis = try Genesis(
-      name: name, members: members, parameters: parameters, applicationRoot: KeyValueStore().root)
+      name: name, members: members, parameters: parameters, applicationRoot: ByteStore().root)
     for index in 0..<count + observers {
       let (id, signer) = (index.replicaID, authority.signer(UInt64(index)))
       nodes.append(Node(id: id, signer: signer, host: try host(id, signer)))
@@ -106,11 +106,11 @@ struct ManualCluster: MessageForger {
     _ id: ReplicaID, _ signer: Signer, from checkpoint: TrustedCheckpoint? = nil,
     journal: [Journal.Record] = [], hasLostVotes: Bool = false,
     pages: any PageSource = MemoryPages()
-  ) throws -> Host<KeyValueStore> {
+  ) throws -> Host<ByteStore> {
     var host = try Host(
       genesis: genesis, from: checkpoint, identity: id, signer: signer, scheme: scheme,
       journal: journal, hasLostVotes: hasLostVotes, pages: pages, at: moment,
-      application: KeyValueStore())
+      application: ByteStore())
     host.delegated = .all
     return host
   }
@@ -234,7 +234,7 @@ struct ManualCluster: MessageForger {
   }
 
   private mutating func act(
-    at index: Int, _ body: (inout Host<KeyValueStore>, Moment) -> Void
+    at index: Int, _ body: (inout Host<ByteStore>, Moment) -> Void
   ) {
     nodes[index].latest = []
     nodes[index].responses = [:]

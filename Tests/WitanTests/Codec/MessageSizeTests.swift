@@ -6,7 +6,7 @@ import WitanCrypto
 /// Message sizes with a thousand members and a full window of locks.
 struct MessageSizeTests {
   private static let members = 1_000
-  private let parameters = Parameters()
+  private let parameters = Parameters.withoutDelays
 
   private var quorum: Int {
     Int(Quorum(total: VotingPower(UInt64(Self.members))).threshold.rawValue)

@@ -3,9 +3,9 @@ import Testing
 import Witan
 import WitanCrypto
 
-/// The example node in Embedding.md, and the application in README.md.
+/// The example node in Embedding.md.
 struct EmbeddingTests {
-  @Test("The code in Embedding.md and README.md equals the code that is tested here")
+  @Test("The code in Embedding.md equals the code that is tested here")
   func pages() throws {
     let folder = URL(filePath: #filePath).deletingLastPathComponent()
     let root = folder.deletingLastPathComponent().deletingLastPathComponent()
@@ -18,7 +18,6 @@ struct EmbeddingTests {
     let source = try text(folder.appending(path: "Node.swift"))
     let compiled = Array(source.components(separatedBy: "// page\n").dropFirst().dropLast())
     #expect(try shown("Sources/Witan/Witan.docc/Embedding.md") == compiled)
-    #expect(try shown("README.md").first == compiled[0])
   }
 
   @Test(

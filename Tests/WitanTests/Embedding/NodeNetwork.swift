@@ -115,7 +115,7 @@ struct NodeNetwork {
     }
     client = signers.removeLast()
     self.signers = signers
-    var parameters = Parameters()
+    var parameters = Parameters.withoutDelays
     (parameters.checkpointInterval, parameters.window) = (2, 4)
     genesis = try Guestbook.genesis(signers.map(\.publicKey), parameters: parameters)
     // The first leader has the longest uptime.

@@ -78,7 +78,7 @@ struct ReadFaults {
     #expect(cluster[3].executed == 5)
     let state = try #require(cluster.nodes[3].host.state(at: 4))
     #expect(try state.root == cluster.nodes[0].host.state(at: 4)?.root)
-    #expect(try KeyValueStore.certifiedAnswer(to: [1], in: state) == [1, 1])
+    #expect(try ByteStore.certifiedAnswer(to: [1], in: state) == [1, 1])
   }
 
   // Red if a replica that returns to an earlier state forgets how far it had executed.

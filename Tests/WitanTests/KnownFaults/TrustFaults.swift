@@ -10,7 +10,7 @@ struct TrustFaults {
   static let day: Micros = .seconds(86_400)
 
   init() throws {
-    var parameters = Parameters()
+    var parameters = Parameters.withoutDelays
     parameters.epochLength = 64
     network = try Network(4, parameters: parameters)
   }

@@ -3,7 +3,7 @@ import Testing
 @testable import Witan
 
 struct PacemakerTests {
-  private var pacemaker = Pacemaker(parameters: Parameters())
+  private var pacemaker = Pacemaker(parameters: Parameters.withoutDelays)
   private var now: Micros = .seconds(1)
   private let members: Membership
 
@@ -109,7 +109,7 @@ struct PacemakerTests {
     "A turn is no longer than an epoch needs",
     arguments: [(0, 8_000), (4, 1_040), (64, 2_560), (640, 8_000)] as [(UInt64, UInt64)])
   mutating func shortEpochs(length: UInt64, turn: UInt64) {
-    var parameters = Parameters()
+    var parameters = Parameters.withoutDelays
     parameters.epochLength = length
     pacemaker = Pacemaker(parameters: parameters)
     measure([40, 40, 40, 40])

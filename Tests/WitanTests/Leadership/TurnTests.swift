@@ -114,7 +114,7 @@ struct TurnTests {
 
   @Test("Requests that are refused only together delay no other request", arguments: [true, false])
   func refusedTogether(doClash: Bool) throws {
-    var cluster = try ManualCluster { $0 = Parameters() }
+    var cluster = try ManualCluster { $0 = Parameters.withoutDelays }
     let clashing = (UInt64(1)...8).map { cluster.request(1, by: $0, .get(key: [1])) }
     let others = (UInt64(9)...16).map { cluster.request(1, by: $0) }
     cluster.verdict = { _, block in

@@ -28,7 +28,7 @@ struct CompactionTests {
 
   @Test("A rewritten journal keeps its lineage when the latest change isn't archived yet")
   func unarchivedChange() throws {
-    var parameters = Parameters()
+    var parameters = Parameters.withoutDelays
     parameters.epochLength = 64
     let network = try Network(4, parameters: parameters)
     let changes = try [network.renewal(in: 1, at: 64), network.renewal(in: 2, at: 128)]

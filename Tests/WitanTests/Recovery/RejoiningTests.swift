@@ -122,7 +122,7 @@ struct RejoiningTests {
     var cluster = try ManualCluster { $0.epochLength = 4 }
     try cluster.restartWithoutDisk(3)
     cluster.clockOffset = LightClient.trustingPeriod
-    #expect(throws: Host<KeyValueStore>.Failure.outdatedStart) { try cluster.restartWithoutDisk(3) }
+    #expect(throws: Host<ByteStore>.Failure.outdatedStart) { try cluster.restartWithoutDisk(3) }
   }
 
   /// Six of seven are honest, but r6 has lost its journal. r5 claims that it has executed far more

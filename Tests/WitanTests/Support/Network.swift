@@ -12,7 +12,7 @@ struct Network: MessageForger, Sendable {
 extension Network {
   /// Replicas r0, r1, … of these weights, or of weight 1.
   init(
-    _ count: Int = 4, powers: [UInt64]? = nil, parameters: Parameters = Parameters(),
+    _ count: Int = 4, powers: [UInt64]? = nil, parameters: Parameters = Parameters.withoutDelays,
     name: String = "fixture", seed: UInt64 = 1, timestamp: Micros = 0
   ) throws {
     let authority = SimulatedAuthority(seed: seed)

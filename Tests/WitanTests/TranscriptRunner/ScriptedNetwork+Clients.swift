@@ -52,11 +52,11 @@ extension ScriptedNetwork {
   private func operation(_ text: String) throws -> [UInt8] {
     let parts = text.split(separator: " ").map { Array($0.utf8) }
     switch (text.split(separator: " ").first, parts.count) {
-    case ("put"?, 3): return KeyValueStore.Operation.put(key: parts[1], value: parts[2]).bytes
-    case ("get"?, 2): return KeyValueStore.Operation.get(key: parts[1]).bytes
+    case ("put"?, 3): return ByteStore.Operation.put(key: parts[1], value: parts[2]).bytes
+    case ("get"?, 2): return ByteStore.Operation.get(key: parts[1]).bytes
     case ("members"?, 2...):
       let members = try text.split(separator: " ").dropFirst().map { try member(String($0)) }
-      return KeyValueStore.Operation.reconfigure(members).bytes
+      return ByteStore.Operation.reconfigure(members).bytes
     default: return Array(text.utf8)
     }
   }

@@ -28,7 +28,7 @@ extension ScriptedNetwork {
   static func begin(_ words: inout Words) throws -> ScriptedNetwork {
     try words.expect("network")
     let count = Int(try Words.count(try words.take("the number of members")))
-    var parameters = Parameters()
+    var parameters = Parameters.withoutDelays
     parameters.window = try words.option("window").map(Words.count) ?? 8
     parameters.checkpointInterval = try words.option("checkpoint").map(Words.count) ?? 4
     parameters.epochLength = try words.option("epoch").map(Words.count) ?? 0

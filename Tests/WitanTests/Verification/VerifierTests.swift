@@ -148,12 +148,12 @@ struct VerifierTests {
       rejection(network.block(proposer: 0, epoch: 1)) == .contradictory("the block's epoch"))
   }
 
-  @Test("A proposed or fetched block needs requests, each once and signed by its client (F8, F12)")
+  @Test("A proposed or fetched block has each request once, signed by its client (F8, F12)")
   func requests() {
     func rejection(_ requests: [Request]) -> Rejection? {
       self.rejection(of: .prePrepare(network.proposal(network.block(requests: requests))))
     }
-    #expect(rejection([]) == .emptyBlock)
+    #expect(rejection([]) == nil)
     let right = network.request()
     let forged = Request(
       client: right.client, number: 2, expiry: right.expiry, operations: right.operations,
@@ -162,8 +162,8 @@ struct VerifierTests {
     #expect(rejection([right, right]) == .improper("a block with one request twice"))
 
     #expect(self.rejection(of: .block(network.seal(.block, block, by: 3))) == nil)
-    let empty = network.block(requests: [])
-    #expect(self.rejection(of: .block(network.seal(.block, empty, by: 3))) == .emptyBlock)
+    let other = network.block(requests: [forged])
+    #expect(self.rejection(of: .block(network.seal(.block, other, by: 3))) == .badClientSignature)
   }
 
   @Test("The network's limits are enforced")
@@ -254,7 +254,7 @@ struct VerifierTests {
   func blame() {
     let proofs: [Rejection] = [
       .badCertificate(.leaderCountedTwice), .contradictory("x"), .overLimit("x"), .improper("x"),
-      .badNewView("x"), .notLeader(1), .emptyBlock, .badClientSignature,
+      .badNewView("x"), .notLeader(1), .badClientSignature,
     ]
     let others: [Rejection] = [
       .malformed(.truncated), .unknownEpoch(1), .notMember(1), .badSignature, .staleView,

@@ -6,8 +6,10 @@ let package = Package(
   name: "Nodes",
   dependencies: [.package(name: "Witan", path: "../../../..")],
   targets: [
+    .target(name: "Framework"),
     .target(name: "Guest", dependencies: [.product(name: "WitanClient", package: "Witan")]),
     .testTarget(
-      name: "NodesTests", dependencies: ["Guest", .product(name: "WitanService", package: "Witan")]),
+      name: "NodesTests",
+      dependencies: ["Framework", "Guest", .product(name: "WitanService", package: "Witan")]),
   ]
 )

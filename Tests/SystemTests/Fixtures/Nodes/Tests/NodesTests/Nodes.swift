@@ -2,6 +2,7 @@ import Foundation
 import FoundationNetworking
 import Guest
 import Testing
+import Witan
 import WitanNode
 import WitanService
 
@@ -18,18 +19,18 @@ struct Guestbook: StateMachine {
 }
 
 /// Validates each block 50 ms late, as if another thread had checked it.
-struct LateValidation: Responder {
+struct LateValidation: NodeResponder {
   let wake: @Sendable () -> Void
   var delayed: [Question] = []
 
-  mutating func respond(to question: Question, _ application: Application) -> Response? {
+  mutating func respond(to question: Question, _ application: Respond) -> Response? {
     guard case .validate = question else { return application(question) }
     delayed.append(question)
     DispatchQueue.global().asyncAfter(deadline: .now() + 0.05, execute: wake)
     return nil
   }
 
-  mutating func resume(_ application: Application) -> [Response] {
+  mutating func resume(_ application: Respond) -> [Response] {
     defer { delayed = [] }
     return delayed.compactMap(application)
   }
@@ -61,7 +62,7 @@ struct LateValidation: Responder {
   while service.node.status.address == nil { try await Task.sleep(for: .milliseconds(10)) }
 
   let peers = [ReplicaID(0): try #require(service.node.status.address)]
-  let client = try Client(genesis: genesis, peers: peers, key: keys[1])
+  let client = try ByteClient(genesis: genesis, peers: peers, key: keys[1])
   #expect(try await sign("hello", with: client) == ["first"])
   func fetch(_ path: String, posting body: String? = nil) async throws -> String {
     let address = try #require(service.address)

@@ -1,0 +1,97 @@
+/// The reads and writes of one command. They take effect together, or not at all. Within an
+/// ``Application`` its name is `Transaction`.
+public struct ApplicationTransaction<App: Application> {
+  /// The key that signed the command.
+  public internal(set) var sender: PublicKey
+  /// The block's timestamp, in microseconds since 1970. It never goes back.
+  public let now: Micros
+  public let block: SequenceNumber
+  /// The tables, with the changes so far.
+  public internal(set) var state: Snapshot
+
+  /// The events and alarms of all commands of the request so far.
+  private(set) var events: [App.Event] = []
+  private var encodedEvents: [[UInt8]] = []
+  private var alarms: [PendingAlarm] = []
+  private var hasPrivateChanges = false
+
+  init(_ map: consuming StateMap, sender: PublicKey, now: Micros, block: SequenceNumber) {
+    (state, self.sender, self.now, self.block) = (Snapshot(map), sender, now, block)
+  }
+
+  /// The value of a row. Setting nil deletes it.
+  public subscript<Value>(row: Row<Value>) -> Value? {
+    get { state[row] }
+    set {
+      guard row.key.count <= StateMap.keyLimit else {
+        return state.fail(.keyTooLong(table: row.range.table))
+      }
+      if row.key[0] >= Access.private.rawValue { hasPrivateChanges = true }
+      guard let newValue else { return state.map.put(row.key, nil) }
+      guard let bytes = try? CBOR.encode(newValue), row.key.count + bytes.count <= Bounds.rowBytes
+      else { return state.fail(.unwritable(table: row.range.table)) }
+      state.map.put(row.key, bytes)
+    }
+  }
+
+  public subscript<Value>(row: Row<Value>, default value: @autoclosure () -> Value) -> Value {
+    get { self[row] ?? value() }
+    set { self[row] = newValue }
+  }
+
+  /// The rows by ascending key, as they are now. A loop over them may change the table.
+  public subscript<Key, Value>(rows: Rows<Key, Value>) -> AnySequence<(key: Key, value: Value)> {
+    state[rows]
+  }
+
+  /// Appends an event to the feed that clients follow.
+  public mutating func emit(_ event: App.Event) {
+    events.append(event)
+    if keepsEvents { encodedEvents.append(encode(event)) }
+  }
+
+  /// Has ``Application/wake(_:in:)`` called once, in the first later block at or after a time. An idle
+  /// network makes a block for it.
+  public mutating func wake(at time: Micros, with alarm: App.Alarm) {
+    alarms.append(PendingAlarm(time: time, sender: sender, value: encode(alarm)))
+  }
+
+  // MARK: The engine's part
+
+  var keepsEvents = true
+
+  private func encode(_ value: some Encodable) -> [UInt8] {
+    if case .success(let bytes) = CallResult(value) { return bytes }
+    state.fail(.tooLarge)
+    return []
+  }
+
+  /// Rolls the changes of `body` back if it throws, or was aborted.
+  mutating func attempt<Value>(_ body: (inout Self) throws -> Value) throws -> Value {
+    let counts = (events.count, encodedEvents.count, alarms.count, hasPrivateChanges)
+    state.map.beginTransaction()
+    do {
+      let value = try body(&self)
+      if let fault = state.fault { throw fault }
+      state.map.endTransaction(keeping: true)
+      return value
+    } catch {
+      state.map.endTransaction(keeping: false)
+      events.removeSubrange(counts.0...)
+      encodedEvents.removeSubrange(counts.1...)
+      alarms.removeSubrange(counts.2...)
+      hasPrivateChanges = counts.3
+      throw state.takeFault() ?? error
+    }
+  }
+
+  /// Stores the events and alarms.
+  mutating func finish(salt: Digest, keptEvents: UInt64) {
+    guard hasPrivateChanges || !encodedEvents.isEmpty || !alarms.isEmpty else { return }
+    var totals = state.map.totals
+    totals.salt = SHA256.hash(totals.salt.bytes + salt.bytes)
+    for alarm in alarms { state.map.add(alarm, &totals) }
+    state.map.append(encodedEvents, in: block, at: now, keeping: keptEvents, &totals)
+    state.map.totals = totals
+  }
+}

@@ -1,0 +1,107 @@
+/// The result of one command or read of an ``Application``. A reply has one for each operation that
+/// was attempted.
+public enum CallResult: Hashable, Canonical {
+  /// The reply or answer, as ``CBOR``.
+  case success([UInt8])
+  /// The application's error, as ``CBOR``.
+  case failure([UInt8])
+  case aborted(Aborted)
+  /// A later command of the same transaction failed.
+  case rolledBack
+
+  init(_ value: some Encodable, limit: Int = Bounds.rowBytes) {
+    let bytes = try? CBOR.encode(value)
+    self = bytes.flatMap { $0.count <= limit ? .success($0) : nil } ?? .aborted(.tooLarge)
+  }
+
+  init<Failure: Encodable>(_ error: any Error, of _: Failure.Type) {
+    self = (error as? Failure).map { CallResult($0) } ?? .aborted(error as? Aborted ?? .malformed)
+    if case .success(let bytes) = self { self = .failure(bytes) }
+  }
+
+  /// The value. Throws the application's error, or ``Aborted``.
+  public func get<Value: Decodable>(or failure: (some Decodable & Error).Type) throws -> Value {
+    switch self {
+    case .success(let bytes): return try CBOR.decode(from: bytes)
+    case .failure(let bytes): throw try CBOR.decode(failure, from: bytes)
+    case .aborted(let error): throw error
+    case .rolledBack: throw Malformed.invalid("result")
+    }
+  }
+
+  /// The results in a reply, such as that of a ``Receipt``.
+  public static func all(in reply: [UInt8]) throws -> [CallResult] {
+    try reply.withUnsafeBytes { bytes in
+      var (reader, results): (ByteReader, [CallResult]) = (ByteReader(bytes), [])
+      while reader.remaining > 0 { results.append(try reader.read()) }
+      return results
+    }
+  }
+
+  public func encode(to writer: inout ByteWriter) {
+    let (tag, bytes): (UInt8, [UInt8]?) =
+      switch self {
+      case .success(let bytes): (0, bytes)
+      case .failure(let bytes): (1, bytes)
+      case .aborted(let error): (2, try? CBOR.encode(error))
+      case .rolledBack: (3, nil)
+      }
+    writer.write(tag)
+    if let bytes { writer.write(bytes: bytes) }
+  }
+
+  public init(from reader: inout ByteReader) throws(Malformed) {
+    let tag = try reader.readUInt8()
+    let bytes = tag < 3 ? try reader.readBytes("bytes of a result", limit: Bounds.replyBytes) : []
+    switch (tag, tag == 2 ? try? CBOR.decode(Aborted.self, from: bytes) : nil) {
+    case (0, _): self = .success(bytes)
+    case (1, _): self = .failure(bytes)
+    case (2, let error?): self = .aborted(error)
+    case (3, _): self = .rolledBack
+    default: throw .unknownTag(tag, of: "result")
+    }
+  }
+}
+
+/// A client's question to an ``Application``.
+package enum Reading: Codable, Sendable {
+  /// The answer is a `RowList`.
+  case rows(range: RowRange, limit: Int)
+  /// The answer is an ``EventBatch``.
+  case events(after: EventCursor?)
+  /// The application's own query.
+  case query(bytes: [UInt8])
+
+  package var question: [UInt8] { (try? CBOR.encode(self)) ?? [] }
+
+  /// The question as an operation of a request.
+  package var operation: [UInt8] { Request.separateCalls + question }
+}
+
+package struct RowList: Codable, Sendable {
+  package var keys: [[UInt8]] = []
+  package var values: [[UInt8]] = []
+  /// Whether the range has further rows.
+  package var hasMore = false
+
+  /// Reads as many rows as fit into a reply.
+  init(_ range: RowRange, limit: Int, in state: StateMap) throws {
+    var (cursor, size) = (state.entries(from: range.start, below: range.end), 0)
+    while let (key, value) = try cursor.next() {
+      size += key.count + value.count + 64
+      hasMore = !keys.isEmpty && (keys.count >= limit || size > Bounds.rowBytes)
+      if hasMore { return }
+      keys.append(key)
+      values.append(value)
+    }
+  }
+}
+
+extension Request {
+  /// As the first operation, this makes each of the others a transaction of its own. No ``CBOR`` item
+  /// begins with this byte.
+  package static let separateCalls: [UInt8] = [0xFF]
+
+  /// The operations that are commands of an ``Application``, and not reads.
+  public var commands: [[UInt8]] { operations.filter { $0.first != Self.separateCalls[0] } }
+}

@@ -1,0 +1,212 @@
+/// An ``Application`` together with its state, as a host runs it.
+///
+/// ``Deployed`` does this for any application. Adopt the protocol to also decide on whole requests and
+/// blocks, with the requirements of ``Replicated``, as the ledger does. A request that is declined
+/// there takes all its calls along.
+public protocol Deployment: MapApplication {
+  associatedtype App: Application
+  var application: App { get }
+}
+
+/// An ``Application`` with its state, and nothing else.
+public struct Deployed<App: Application>: Deployment {
+  public let application: App
+  public var state = StateMap()
+
+  /// Creates the first state. Throws if the application's `start` is aborted.
+  public init(_ application: App) throws {
+    self.application = application
+    try start(application.start)
+  }
+
+  /// Continues with an existing state.
+  public init(_ application: App, state: StateMap) {
+    (self.application, self.state) = (application, state)
+  }
+}
+
+extension Deployment {
+  public var snapshot: Snapshot { Snapshot(state) }
+
+  /// Writes the first state.
+  public mutating func start(_ body: (inout ApplicationTransaction<App>) throws -> Void) throws {
+    state.put(ReservedKey.marker, [])
+    try transact(by: PublicKey(), in: 0, at: 0, body)
+    try state.commit()
+  }
+
+  /// Runs a transaction that isn't a command, and returns its events.
+  @discardableResult
+  public mutating func transact(
+    by sender: PublicKey, in block: SequenceNumber, at now: Micros,
+    _ body: (inout ApplicationTransaction<App>) throws -> Void
+  ) throws -> [App.Event] {
+    try lendState(to: sender, in: block, at: now) { try $0.attempt(body) }
+  }
+
+  /// The transaction gets the only reference to the state, so that writes copy nothing.
+  private mutating func lendState(
+    to sender: PublicKey, in block: SequenceNumber, at now: Micros, salt: Digest = .zero,
+    _ body: (inout ApplicationTransaction<App>) throws -> Void
+  ) rethrows -> [App.Event] {
+    let kept = application.keptEvents
+    var tx = ApplicationTransaction<App>(
+      StateMap(root: .zero, state.reader), sender: sender, now: now, block: block)
+    tx.keepsEvents = kept > 0
+    swap(&tx.state.map, &state)
+    defer { swap(&tx.state.map, &state) }
+    try body(&tx)
+    tx.finish(salt: salt, keptEvents: kept)
+    return tx.events
+  }
+
+  // MARK: Blocks
+
+  public var deadline: Micros? { App.Alarm.self == Never.self ? nil : state.totals.nextAlarm }
+
+  public var nextMembers: [Member]? { application.nextMembers(in: snapshot) }
+
+  public mutating func begin(_ requests: [Request], in header: BlockHeader) {
+    wake(before: requests, in: header)
+  }
+
+  /// Handles the alarms that are due, and returns their events and the first error. Their number is
+  /// bounded, but grows with the commands that may set new ones.
+  @discardableResult
+  public mutating func wake(
+    before requests: [Request], in header: BlockHeader
+  ) -> (events: [App.Event], error: (any Error)?) {
+    guard App.Alarm.self != Never.self else { return ([], nil) }
+    let limit = requests.reduce(1_024) { $0 + $1.operations.count }
+    let (alarms, application) = (state.takeAlarms(at: header.timestamp, limit: limit), application)
+    var first: (any Error)?
+    let events = lendState(to: PublicKey(), in: header.height, at: header.timestamp) { tx in
+      for alarm in alarms {
+        tx.sender = alarm.sender
+        do {
+          try tx.attempt { application.wake(try CBOR.decode(from: alarm.value), in: &$0) }
+        } catch {
+          first = first ?? error
+        }
+      }
+    }
+    return (events, first)
+  }
+
+  public mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] {
+    execute(request, in: header).reply
+  }
+
+  /// Executes a request, and returns its ``CallResult``s and events.
+  ///
+  /// Separate calls run in order until the reply is full. The client sends the rest again.
+  public mutating func execute(
+    _ request: Request, in header: BlockHeader
+  ) -> (reply: [UInt8], events: [App.Event]) {
+    let (application, operations) = (application, request.operations)
+    var reply: [UInt8] = []
+    let events = lendState(
+      to: request.client, in: header.height, at: header.timestamp, salt: request.digest
+    ) { tx in
+      guard operations.first == Request.separateCalls else {
+        reply =
+          tx.run(operations[...], of: application, room: Bounds.replyBytes)
+          ?? CallResult.aborted(.tooLarge).encoded
+        return
+      }
+      for index in 1..<operations.count {
+        let room = Bounds.replyBytes - reply.count
+        guard let result = tx.run(operations[index...index], of: application, room: room) else {
+          return
+        }
+        reply += result
+      }
+    }
+    return (reply, events)
+  }
+
+  // MARK: Reads
+
+  public func answer(_ query: [UInt8], for reader: PublicKey) -> [UInt8]? {
+    attestedAnswer(to: query, for: reader, in: state)
+  }
+
+  /// A refusal is an answer like any other, so that a single replica can't invent one.
+  public func attestedAnswer(to query: [UInt8], for reader: PublicKey, in state: StateMap)
+    -> [UInt8]?
+  {
+    let state = Snapshot(state)
+    do {
+      let result = try application.read(CBOR.decode(from: query), for: reader, in: state)
+      return (state.fault.map { .aborted($0) } ?? result).encoded
+    } catch { return CallResult(state.fault ?? error, of: App.Failure.self).encoded }
+  }
+
+  /// A proof shows the neighbours of its rows, so that only public ones have one.
+  public static func certifiedAnswer(to query: [UInt8], in state: StateMap) throws -> [UInt8]? {
+    guard case .rows(let range, let limit) = try CBOR.decode(Reading.self, from: query),
+      range.isValid, range.isPublic
+    else { return nil }
+    return CallResult(try RowList(range, limit: limit, in: state), limit: .max).encoded
+  }
+}
+
+extension Application {
+  fileprivate func read(_ reading: Reading, for reader: PublicKey, in state: Snapshot) throws
+    -> CallResult
+  {
+    switch reading {
+    case .rows(let range, let limit):
+      guard range.isValid else { throw Aborted.malformed }
+      guard range.isPublic || mayRead(range, by: reader, in: state) else { throw Aborted.forbidden }
+      return CallResult(try RowList(range, limit: limit, in: state.map), limit: .max)
+    case .events(let cursor):
+      let batch: EventBatch<Event> = try state.map.events(after: cursor) {
+        mayReceive($0, by: reader, in: state)
+      }
+      return CallResult(batch, limit: .max)
+    case .query(let bytes):
+      return CallResult(try answer(CBOR.decode(from: bytes), for: reader, in: state))
+    }
+  }
+}
+
+private struct ReplyIsFull: Error {}
+
+extension ApplicationTransaction {
+  /// Runs operations as one transaction, and returns their results. Changes nothing, and returns nil,
+  /// if those need more room.
+  fileprivate mutating func run(_ operations: ArraySlice<[UInt8]>, of application: App, room: Int)
+    -> [UInt8]?
+  {
+    var (results, count) = (ByteWriter(), 0)
+    do {
+      try attempt { tx in
+        for operation in operations {
+          let result = try tx.run(operation, of: application)
+          if let fault = tx.state.fault { throw fault }
+          if case .aborted(let error) = result { throw error }
+          results.write(result)
+          count += 1
+          guard results.count <= room else { throw ReplyIsFull() }
+        }
+      }
+    } catch {
+      guard results.count <= room else { return nil }
+      results.reset()
+      for _ in 0..<count { results.write(CallResult.rolledBack) }
+      results.write(CallResult(error, of: App.Failure.self))
+    }
+    return results.count <= room ? results.bytes : nil
+  }
+
+  private mutating func run(_ operation: [UInt8], of application: App) throws -> CallResult {
+    guard operation.first == Request.separateCalls[0] else {
+      return CallResult(try application.apply(CBOR.decode(from: operation), in: &self))
+    }
+    let reading: Reading = try CBOR.decode(from: Array(operation.dropFirst()))
+    // Skipping events takes time without filling the reply.
+    if case .events = reading { throw Aborted.malformed }
+    return try application.read(reading, for: sender, in: state)
+  }
+}

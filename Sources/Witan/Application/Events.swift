@@ -1,0 +1,130 @@
+/// A place among a network's events, which is the same on all its nodes. Its text is like `17@5`.
+public struct EventCursor: Hashable, Comparable, Codable, Canonical, LosslessStringConvertible {
+  /// The number of events up to here.
+  public let number: UInt64
+  /// The block of the last of them.
+  public let block: SequenceNumber
+
+  /// The place before the first event.
+  public static let start = EventCursor(number: 0, block: 0)
+
+  init(number: UInt64, block: SequenceNumber) { (self.number, self.block) = (number, block) }
+
+  public init?(_ text: String) {
+    let parts = text.split(separator: "@", omittingEmptySubsequences: false).map { UInt64($0) }
+    guard parts.count == 2, let number = parts[0], let block = parts[1] else { return nil }
+    self.init(number: number, block: SequenceNumber(block))
+  }
+
+  public var description: String { "\(number)@\(block)" }
+
+  public static func < (a: Self, b: Self) -> Bool { a.number < b.number }
+
+  public func encode(to writer: inout ByteWriter) {
+    writer.write(number)
+    writer.write(block)
+  }
+
+  public init(from reader: inout ByteReader) throws(Malformed) {
+    (number, block) = try (reader.read(), reader.read())
+  }
+}
+
+/// An event with its place in the feed.
+public struct Emitted<Event: Codable & Sendable>: Codable, Sendable {
+  public let event: Event
+  /// The place after this event.
+  public let cursor: EventCursor
+  /// The timestamp of its block.
+  public let time: Micros
+}
+
+extension Emitted: Equatable where Event: Equatable {}
+
+/// The next events after a cursor.
+public struct EventBatch<Event: Codable & Sendable>: Codable, Sendable {
+  public var events: [Emitted<Event>] = []
+  /// The place at which the next batch begins. It also moves over events that the reader may not see.
+  public var cursor: EventCursor
+  /// The place after the network's latest event, as far as it is known.
+  public var latest: EventCursor
+}
+
+/// Successive events of one request, in one row of the state.
+private struct EventRow: Canonical {
+  var last: EventCursor
+  let time: Micros
+  var events: [[UInt8]] = []
+
+  init(after last: EventCursor, at time: Micros) { (self.last, self.time) = (last, time) }
+
+  func encode(to writer: inout ByteWriter) {
+    writer.write(last)
+    writer.write(time)
+    for event in events { writer.write(bytes: event) }
+  }
+
+  init(from reader: inout ByteReader) throws(Malformed) {
+    (last, time) = try (reader.read(), reader.read())
+    while reader.remaining > 0 { events.append(try reader.readBytes("event", limit: .max)) }
+  }
+}
+
+extension StateMap {
+  private func eventRows(after cursor: EventCursor) -> Cursor {
+    entries(withPrefix: ReservedKey.events(), from: ReservedKey.events(cursor.number) + [0])
+  }
+
+  mutating func append(
+    _ events: [[UInt8]], in block: SequenceNumber, at time: Micros, keeping kept: UInt64,
+    _ totals: inout Totals
+  ) {
+    var rest = events[...]
+    while !rest.isEmpty {
+      var (row, size) = (EventRow(after: totals.latest, at: time), 0)
+      // With typical events, a row then fills one page of the disk.
+      while size < 3_700, let event = rest.popFirst() {
+        row.events.append(event)
+        size += 4 + event.count
+      }
+      row.last = EventCursor(number: row.last.number + UInt64(row.events.count), block: block)
+      put(ReservedKey.events(row.last.number), row.encoded)
+      totals.latest = row.last
+    }
+    guard totals.latest.number - totals.dropped.number > kept else { return }
+    var rows = eventRows(after: totals.dropped)
+    while let (key, value) = try? rows.next(),
+      let last = try? EventCursor(decoding: Array(value.prefix(16))),
+      totals.latest.number - last.number >= kept
+    {
+      put(key, nil)
+      totals.dropped = last
+    }
+  }
+
+  /// The events after a cursor that `isWanted` selects. Reads only as many as would fit into a reply.
+  /// Without a cursor, returns an empty batch at the end.
+  package func events<Event>(
+    after start: EventCursor?, where isWanted: (Event) -> Bool
+  ) throws -> EventBatch<Event> {
+    let totals = try value(of: ReservedKey.totals()).map { try Totals(decoding: $0) } ?? Totals()
+    var batch = EventBatch<Event>(cursor: start ?? totals.latest, latest: totals.latest)
+    guard batch.cursor <= totals.latest else { throw Aborted.unknownCursor }
+    guard batch.cursor >= totals.dropped else { throw Aborted.eventsLost(oldest: totals.dropped) }
+    var (rows, size) = (eventRows(after: batch.cursor), 0)
+    while let row = try rows.next().map({ try EventRow(decoding: $0.value) }) {
+      for bytes in row.events.suffix(Int(row.last.number - batch.cursor.number)) {
+        guard size == 0 || size + bytes.count <= Bounds.rowBytes else { return batch }
+        size += bytes.count + 64
+        batch.cursor = EventCursor(number: batch.cursor.number + 1, block: row.last.block)
+        guard let event = try? CBOR.decode(Event.self, from: bytes) else {
+          throw Aborted.unreadable(table: "events")
+        }
+        if isWanted(event) {
+          batch.events.append(Emitted(event: event, cursor: batch.cursor, time: row.time))
+        }
+      }
+    }
+    return batch
+  }
+}

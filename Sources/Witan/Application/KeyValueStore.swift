@@ -1,0 +1,35 @@
+/// The application of `witan node`: values by key, which all clients can read and write.
+public struct KeyValueStore: Application {
+  public enum Command: Hashable, Codable, Sendable {
+    /// Sets a value, or deletes it. Reads nothing, and so never waits for the disk.
+    case put(key: [UInt8], value: [UInt8]?)
+    /// The same, with the previous value as its reply.
+    case swap(key: [UInt8], value: [UInt8]?)
+    /// Changes the members from the next epoch on.
+    case reconfigure(members: [Member])
+  }
+
+  public static let values = Table<[UInt8], [UInt8]>("v", .public)
+  public static let members = Row<[Member]>("members", .public)
+  /// The maximum size of a key. Bytes 0 and 1 count twice.
+  public static let keyLimit = StateMap.keyLimit - 3
+
+  public init() {}
+
+  public func apply(_ command: Command, in tx: inout Transaction) -> [UInt8]? {
+    var previous: [UInt8]?
+    switch command {
+    case .put(let key, let value), .swap(let key, let value):
+      if case .swap = command { previous = tx[Self.values[key]] }
+      tx[Self.values[key]] = value
+      tx.emit(key)
+    case .reconfigure(let members): tx[Self.members] = members
+    }
+    return previous
+  }
+
+  /// An event is the key of a write.
+  public func mayReceive(_ key: [UInt8], by reader: PublicKey, in state: Snapshot) -> Bool { true }
+
+  public func nextMembers(in state: Snapshot) -> [Member]? { state[Self.members] }
+}

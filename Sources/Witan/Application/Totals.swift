@@ -1,0 +1,81 @@
+/// The engine's keys among an application's tables: those of a private table without a name.
+enum ReservedKey: UInt8 {
+  case totals
+  /// Followed by a time and a number.
+  case alarm
+  /// Followed by the number of the last event in the row.
+  case events
+
+  /// A public row that always exists. Without it, the proof that a public row is absent could be a
+  /// page of private ones.
+  static let marker = [Access.public.rawValue]
+
+  func callAsFunction(_ numbers: UInt64...) -> [UInt8] {
+    numbers.reduce(into: [Access.private.rawValue, rawValue]) { $1.append(toKey: &$0) }
+  }
+}
+
+/// The counters of an application's events and alarms.
+struct Totals: Canonical {
+  /// The latest event, and the latest one that is no longer kept.
+  var latest = EventCursor.start
+  var dropped = EventCursor.start
+  var alarms: UInt64 = 0
+  var nextAlarm: Micros?
+  /// A digest of signed requests. Proofs show the digest of the private half, and without this a
+  /// client could test guesses of a small state against it.
+  var salt = Digest.zero
+
+  init() {}
+
+  func encode(to writer: inout ByteWriter) {
+    writer.write(latest)
+    writer.write(dropped)
+    writer.write(alarms)
+    writer.write(nextAlarm)
+    writer.write(salt)
+  }
+
+  init(from reader: inout ByteReader) throws(Malformed) {
+    (latest, dropped, alarms) = try (reader.read(), reader.read(), reader.read())
+    (nextAlarm, salt) = try (reader.readOptional("next alarm"), reader.read())
+  }
+}
+
+struct PendingAlarm: Codable {
+  let time: Micros
+  let sender: PublicKey
+  let value: [UInt8]
+}
+
+extension StateMap {
+  var totals: Totals {
+    get { record(ReservedKey.totals()) ?? Totals() }
+    set { put(ReservedKey.totals(), newValue.encoded) }
+  }
+
+  mutating func add(_ alarm: PendingAlarm, _ totals: inout Totals) {
+    put(ReservedKey.alarm(alarm.time.rawValue, totals.alarms), try? CBOR.encode(alarm))
+    totals.alarms += 1
+    totals.nextAlarm = min(totals.nextAlarm ?? alarm.time, alarm.time)
+  }
+
+  /// Removes and returns the earliest alarms that are due.
+  mutating func takeAlarms(at now: Micros, limit: Int) -> [PendingAlarm] {
+    var (totals, due): (Totals, [PendingAlarm]) = (totals, [])
+    guard let first = totals.nextAlarm.take(), first <= now else { return [] }
+    var cursor = entries(withPrefix: ReservedKey.alarm(), from: ReservedKey.alarm(first.rawValue))
+    while let row = try? cursor.next(),
+      let alarm = try? CBOR.decode(PendingAlarm.self, from: row.value)
+    {
+      guard alarm.time <= now, due.count < limit else {
+        totals.nextAlarm = alarm.time
+        break
+      }
+      due.append(alarm)
+      put(row.key, nil)
+    }
+    self.totals = totals
+    return due
+  }
+}

@@ -1,0 +1,70 @@
+/// Puts the concurrent calls of one client into shared requests, one request at a time.
+///
+/// Calls are executed in the order in which they were added, each at most once.
+package struct CallQueue: Sendable {
+  private struct Call: Sendable {
+    let tag: UInt64
+    /// Several operations form a transaction, which needs a request of its own.
+    let operations: [[UInt8]]
+  }
+
+  /// Cancelled calls stay here until it is their turn.
+  private var waiting: ArraySlice<Call> = []
+  private var sent: [Call] = []
+  /// The calls that have neither ended nor been cancelled.
+  private var open: Set<UInt64> = []
+  private let byteLimit: Int
+
+  package init(_ parameters: Parameters) { byteLimit = Int(parameters.requestByteLimit) }
+
+  package var count: Int { open.count }
+
+  /// Whether there is a request, but no call waits for it any more.
+  package var isAbandoned: Bool { !sent.isEmpty && !sent.contains { open.contains($0.tag) } }
+
+  package mutating func add(_ operations: [[UInt8]], tag: UInt64) {
+    waiting.append(Call(tag: tag, operations: operations))
+    open.insert(tag)
+  }
+
+  /// Ends a call. Returns whether it is part of the present request, and so may still be executed.
+  package mutating func cancel(_ tag: UInt64) -> Bool {
+    open.remove(tag)
+    if waiting.count > 2 * open.count { waiting = waiting.filter { open.contains($0.tag) }[...] }
+    return sent.contains { $0.tag == tag }
+  }
+
+  /// The operations of the next request. Nil while there is one, or no call waits.
+  package mutating func nextRequest() -> [[UInt8]]? {
+    guard sent.isEmpty else { return nil }
+    var size = Request.footprint(of: [Request.separateCalls])
+    while let call = waiting.first {
+      if open.contains(call.tag) {
+        size += Request.footprint(of: call.operations) - Request.footprint(of: [])
+        if let first = sent.first {
+          guard first.operations.count == 1, call.operations.count == 1, size <= byteLimit,
+            sent.count + 1 < Bounds.operations
+          else { break }
+        }
+        sent.append(call)
+      }
+      waiting.removeFirst()
+    }
+    return sent.count > 1
+      ? [Request.separateCalls] + sent.map { $0.operations[0] } : sent.first?.operations
+  }
+
+  /// Ends the request, and returns its open calls with their results: none if it has no valid reply.
+  /// Calls for which the reply had no room weren't executed, and are sent again.
+  package mutating func finish(reply: [UInt8]?) -> [(tag: UInt64, results: ArraySlice<CallResult>)]
+  {
+    defer { sent = [] }
+    let results = reply.flatMap { try? CallResult.all(in: $0) } ?? []
+    var ended = sent.map { (tag: $0.tag, results: results[...]) }
+    if sent.count > 1, !results.isEmpty {
+      ended = zip(sent, results.indices).map { ($0.tag, results[$1...$1]) }
+      if ended.count < sent.count { waiting = sent[ended.count...] + waiting }
+    }
+    return ended.filter { open.remove($0.tag) != nil }
+  }
+}

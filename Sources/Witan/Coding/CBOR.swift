@@ -1,0 +1,107 @@
+/// The encoding of commands, replies, events and rows: deterministic CBOR (RFC 8949 §4.2) for any
+/// `Codable` type.
+///
+/// Equal sets and dictionaries have equal bytes, because their elements are sorted. Fields and cases
+/// are stored by name, so that a later version can add cases and optional fields. Floating-point
+/// numbers always have 64 bits, and there is one NaN.
+///
+/// Decoding takes time and memory in proportion to the number of bytes, whatever they are.
+public enum CBOR {
+  /// The maximum depth of nested values.
+  public static let depthLimit = 64
+
+  public static func encode(_ value: some Encodable) throws -> [UInt8] {
+    var bytes: [UInt8] = []
+    try CBOREncoder.append(value, to: &bytes, depth: 0)
+    return bytes
+  }
+
+  public static func decode<Value: Decodable>(
+    _ type: Value.Type = Value.self, from bytes: [UInt8]
+  ) throws -> Value {
+    let input = CBORInput(bytes)
+    let end = try input.end(ofItemAt: 0)
+    guard end == bytes.count else { throw Malformed.trailingBytes(bytes.count - end) }
+    return try CBORDecoder(input: input, offset: 0, depth: 0).decode(type)
+  }
+
+  /// The major type of an item.
+  package enum Kind: UInt8 { case unsigned, negative, bytes, text, list, map, tag, simple }
+
+  static let (null, double): (UInt8, UInt8) = (0xF6, 0xFB)
+}
+
+extension [UInt8] {
+  /// Appends the beginning of an item in its shortest form.
+  package mutating func append(_ kind: CBOR.Kind, _ argument: UInt64) {
+    guard argument >= 24 else { return append(kind.rawValue << 5 | UInt8(argument)) }
+    let width: UInt8 = argument < 1 << 8 ? 0 : argument < 1 << 16 ? 1 : argument < 1 << 32 ? 2 : 3
+    append(kind.rawValue << 5 | (24 + width))
+    append(bigEndian: argument, count: 1 << Int(width))
+  }
+
+  mutating func append(bigEndian number: UInt64, count: Int) {
+    Swift.withUnsafeBytes(of: number.bigEndian) {
+      append(contentsOf: UnsafeRawBufferPointer(rebasing: $0[(8 - count)...]))
+    }
+  }
+
+  mutating func append(byteString bytes: [UInt8]) {
+    append(.bytes, UInt64(bytes.count))
+    append(contentsOf: bytes)
+  }
+}
+
+/// Bytes that are being decoded.
+package final class CBORInput {
+  let bytes: [UInt8]
+  /// The number of items that may still be read. A type that tries alternatives at each level could
+  /// otherwise need exponential time.
+  private var budget: Int
+
+  package init(_ bytes: [UInt8]) {
+    (self.bytes, budget) = (bytes, 1_024 + 2 * CBOR.depthLimit * bytes.count)
+  }
+
+  /// The beginning of an item. A length is at most the number of bytes that follow.
+  package func head(at offset: Int) throws -> (kind: CBOR.Kind, argument: UInt64, end: Int) {
+    budget -= 1
+    guard budget >= 0 else { throw Malformed.invalid("a value that takes this long to decode") }
+    guard offset < bytes.count else { throw Malformed.truncated }
+    let first = bytes[offset]
+    let (kind, short) = (CBOR.Kind(rawValue: first >> 5) ?? .tag, first & 31)
+    guard kind != .tag, short < 28, kind != .simple || short == 27 || (short > 19 && short < 23)
+    else { throw Malformed.unknownTag(first, of: "value") }
+    var (argument, end) = (UInt64(short), offset + 1)
+    if short >= 24 {
+      let count = 1 << Int(short - 24)
+      guard count <= bytes.count - end else { throw Malformed.truncated }
+      argument = bytes[end..<end + count].reduce(0) { $0 << 8 | UInt64($1) }
+      end += count
+      guard kind == .simple || argument >= max(24, 1 << UInt64(4 * count)) else {
+        throw Malformed.notCanonical("a number")
+      }
+    }
+    switch kind {
+    case .bytes, .text, .list, .map:
+      guard argument <= UInt64(bytes.count - end) else { throw Malformed.truncated }
+    default: break
+    }
+    return (kind, argument, end)
+  }
+
+  func end(ofItemAt start: Int) throws -> Int {
+    var (offset, open) = (start, 1)
+    while open > 0 {
+      let (kind, argument, end) = try head(at: offset)
+      (offset, open) = (end, open - 1)
+      switch kind {
+      case .bytes, .text: offset += Int(argument)
+      case .list: open += Int(argument)
+      case .map: open += 2 * Int(argument)
+      default: break
+      }
+    }
+    return offset
+  }
+}

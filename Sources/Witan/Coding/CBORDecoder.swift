@@ -1,0 +1,162 @@
+/// Decodes the item at an offset. The input is known to contain all of it.
+struct CBORDecoder: Decoder, SingleValueDecodingContainer {
+  let input: CBORInput
+  let offset: Int
+  let depth: Int
+
+  var codingPath: [any CodingKey] { [] }
+  var userInfo: [CodingUserInfoKey: Any] { [:] }
+
+  func decodeNil() -> Bool { input.bytes[offset] == CBOR.null }
+
+  func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
+    guard depth < CBOR.depthLimit else { throw Malformed.tooDeep }
+    if let type = type as? any CBORScalar.Type { return try type.read(from: self) }
+    if let type = type as? any CodableAsBytes.Type { return try type.read(from: self) }
+    return try Value(from: deeper)
+  }
+
+  // The defaults for these two would throw.
+  func decode(_ type: Int128.Type) throws -> Int128 { try type.read(from: self) }
+  func decode(_ type: UInt128.Type) throws -> UInt128 { try type.read(from: self) }
+
+  /// The number of elements or bytes, and the offset of the first one.
+  private func content(of kind: CBOR.Kind) throws -> (count: Int, start: Int) {
+    guard depth <= 2 * CBOR.depthLimit else { throw Malformed.tooDeep }
+    let head = try input.head(at: offset)
+    guard head.kind == kind else { throw mismatch(Any.self) }
+    return (Int(head.argument), head.end)
+  }
+
+  func string(of kind: CBOR.Kind) throws -> ArraySlice<UInt8> {
+    let (count, start) = try content(of: kind)
+    return input.bytes[start..<start + count]
+  }
+
+  func mismatch(_ type: Any.Type) -> DecodingError {
+    .typeMismatch(type, .init(codingPath: [], debugDescription: "another type at byte \(offset)"))
+  }
+
+  private func item(at offset: Int) -> Self { Self(input: input, offset: offset, depth: depth) }
+
+  private var deeper: Self { Self(input: input, offset: offset, depth: depth + 1) }
+
+  // MARK: Containers
+
+  func singleValueContainer() -> any SingleValueDecodingContainer { self }
+
+  func unkeyedContainer() throws -> any UnkeyedDecodingContainer {
+    let (count, start) = try content(of: .list)
+    return Unkeyed(next: item(at: start), count: count)
+  }
+
+  func container<Key>(keyedBy type: Key.Type) throws -> KeyedDecodingContainer<Key> {
+    var (count, offset) = try content(of: .map)
+    var names: [ArraySlice<UInt8>] = []
+    names.reserveCapacity(count)
+    while names.count < count {
+      let name = try item(at: offset).string(of: .text)
+      guard names.last.map({ Self.order($0, name) < 0 }) ?? true else {
+        throw Malformed.notCanonical("the order of keys")
+      }
+      names.append(name)
+      if names.count < count { offset = try input.end(ofItemAt: name.endIndex) }
+    }
+    return KeyedDecodingContainer(Keyed(map: self, names: names))
+  }
+
+  /// Shorter keys come first.
+  private static func order(_ a: ArraySlice<UInt8>, _ b: ArraySlice<UInt8>) -> Int {
+    a.count == b.count ? compare(a, b) : a.count - b.count
+  }
+
+  private struct Keyed<Key: CodingKey>: KeyedDecodingContainerProtocol {
+    let map: CBORDecoder
+    /// Each value begins where its name ends.
+    let names: [ArraySlice<UInt8>]
+
+    var codingPath: [any CodingKey] { [] }
+    var allKeys: [Key] {
+      names.compactMap { Key(stringValue: String(decoding: $0, as: UTF8.self)) }
+    }
+
+    private func find(_ key: String) -> CBORDecoder? {
+      let name = ArraySlice(key.utf8)
+      let index = bisect(names.indices) { order(names[$0], name) >= 0 }
+      guard index < names.count, order(names[index], name) == 0 else { return nil }
+      return map.item(at: names[index].endIndex)
+    }
+
+    private func item(_ key: Key) throws -> CBORDecoder {
+      if let item = find(key.stringValue) { return item }
+      throw DecodingError.keyNotFound(key, .init(codingPath: [], debugDescription: "it is missing"))
+    }
+
+    func contains(_ key: Key) -> Bool { find(key.stringValue) != nil }
+    func decodeNil(forKey key: Key) throws -> Bool { try item(key).decodeNil() }
+    func decode(_ t: Int128.Type, forKey key: Key) throws -> Int128 { try item(key).decode(t) }
+    func decode(_ t: UInt128.Type, forKey key: Key) throws -> UInt128 { try item(key).decode(t) }
+
+    func decode<Value: Decodable>(_ type: Value.Type, forKey key: Key) throws -> Value {
+      try item(key).decode(type)
+    }
+
+    func nestedContainer<Inner>(keyedBy type: Inner.Type, forKey key: Key) throws
+      -> KeyedDecodingContainer<Inner>
+    {
+      try item(key).deeper.container(keyedBy: type)
+    }
+
+    func nestedUnkeyedContainer(forKey key: Key) throws -> any UnkeyedDecodingContainer {
+      try item(key).deeper.unkeyedContainer()
+    }
+
+    func superDecoder(forKey key: Key) throws -> any Decoder { try item(key).deeper }
+
+    func superDecoder() throws -> any Decoder {
+      guard let item = find("super") else { throw map.mismatch(Key.self) }
+      return item.deeper
+    }
+  }
+
+  private struct Unkeyed: UnkeyedDecodingContainer {
+    var next: CBORDecoder
+    let count: Int?
+    var currentIndex = 0
+
+    var codingPath: [any CodingKey] { [] }
+    var isAtEnd: Bool { currentIndex == count }
+
+    /// Moves on only if the element can be read.
+    private mutating func take<Value>(_ read: (CBORDecoder) throws -> Value) throws -> Value {
+      guard !isAtEnd else { throw Malformed.truncated }
+      let value = try read(next)
+      next = try next.item(at: next.input.end(ofItemAt: next.offset))
+      currentIndex += 1
+      return value
+    }
+
+    mutating func decodeNil() throws -> Bool {
+      try !isAtEnd && next.decodeNil() && take { _ in true }
+    }
+
+    mutating func decode(_ t: Int128.Type) throws -> Int128 { try take { try $0.decode(t) } }
+    mutating func decode(_ t: UInt128.Type) throws -> UInt128 { try take { try $0.decode(t) } }
+
+    mutating func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
+      try take { try $0.decode(type) }
+    }
+
+    mutating func nestedContainer<Inner>(keyedBy type: Inner.Type) throws -> KeyedDecodingContainer<
+      Inner
+    > {
+      try take { try $0.deeper.container(keyedBy: type) }
+    }
+
+    mutating func nestedUnkeyedContainer() throws -> any UnkeyedDecodingContainer {
+      try take { try $0.deeper.unkeyedContainer() }
+    }
+
+    mutating func superDecoder() throws -> any Decoder { try take { $0.deeper } }
+  }
+}

@@ -1,0 +1,95 @@
+/// A value that is encoded without a container.
+protocol CBORScalar {
+  func append(to bytes: inout [UInt8])
+  /// Nil if the item has another type, or is out of range.
+  init?(item: CBORDecoder) throws
+}
+
+extension CBORScalar {
+  /// `Value` is this type. A checked cast would take longer than the encoding.
+  static func append<Value>(_ value: Value, to bytes: inout [UInt8]) {
+    unsafeBitCast(value, to: Self.self).append(to: &bytes)
+  }
+
+  static func read<Value>(from decoder: CBORDecoder) throws -> Value {
+    guard let value = try Self(item: decoder) else { throw decoder.mismatch(self) }
+    return unsafeBitCast(value, to: Value.self)
+  }
+}
+
+/// Numbers beyond 64 bits are strings of 16 bytes.
+extension CBORScalar where Self: FixedWidthInteger & OrderedKey {
+  func append(to bytes: inout [UInt8]) {
+    if let number = UInt64(exactly: self < 0 ? ~self : self) {
+      return bytes.append(self < 0 ? .negative : .unsigned, number)
+    }
+    bytes.append(.bytes, 16)
+    append(toKey: &bytes)
+  }
+
+  init?(item: CBORDecoder) throws {
+    switch try item.input.head(at: item.offset) {
+    case (.unsigned, let number, _): self.init(exactly: number)
+    case (.negative, let number, _): self.init(exactly: ~Int128(number))
+    case (.bytes, 16, let start) where Self.bitWidth == 128:
+      var bytes = item.input.bytes[start...]
+      try self.init(key: &bytes)
+    default: return nil
+    }
+  }
+}
+
+extension Int: CBORScalar, OrderedKey {}
+extension Int8: CBORScalar, OrderedKey {}
+extension Int16: CBORScalar, OrderedKey {}
+extension Int32: CBORScalar, OrderedKey {}
+extension Int64: CBORScalar, OrderedKey {}
+extension Int128: CBORScalar, OrderedKey {}
+extension UInt: CBORScalar, OrderedKey {}
+extension UInt8: CBORScalar, OrderedKey {}
+extension UInt16: CBORScalar, OrderedKey {}
+extension UInt32: CBORScalar, OrderedKey {}
+extension UInt64: CBORScalar, OrderedKey {}
+extension UInt128: CBORScalar, OrderedKey {}
+
+extension CBORScalar where Self: BinaryFloatingPoint {
+  func append(to bytes: inout [UInt8]) {
+    bytes.append(CBOR.double)
+    // Processors differ in the bits of a NaN.
+    bytes.append(bigEndian: (isNaN ? .nan : Double(self)).bitPattern, count: 8)
+  }
+
+  init?(item: CBORDecoder) throws {
+    guard item.input.bytes[item.offset] == CBOR.double else { return nil }
+    self.init(Double(bitPattern: try item.input.head(at: item.offset).argument))
+  }
+}
+
+extension Double: CBORScalar {}
+extension Float: CBORScalar {}
+
+extension Bool: CBORScalar {
+  func append(to bytes: inout [UInt8]) { bytes.append(self ? 0xF5 : 0xF4) }
+
+  init?(item: CBORDecoder) {
+    guard item.input.bytes[item.offset] | 1 == 0xF5 else { return nil }
+    self = item.input.bytes[item.offset] == 0xF5
+  }
+}
+
+extension String: CBORScalar {
+  func append(to bytes: inout [UInt8]) {
+    bytes.append(.text, UInt64(utf8.count))
+    bytes.append(contentsOf: utf8)
+  }
+
+  init?(item: CBORDecoder) throws {
+    self.init(validating: try item.string(of: .text), as: UTF8.self)
+  }
+}
+
+extension [UInt8]: CBORScalar {
+  func append(to bytes: inout [UInt8]) { bytes.append(byteString: self) }
+
+  init?(item: CBORDecoder) throws { self.init(try item.string(of: .bytes)) }
+}

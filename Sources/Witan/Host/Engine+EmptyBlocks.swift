@@ -1,0 +1,42 @@
+/// The reasons for a block without requests: a deadline of the application, and writes that no
+/// checkpoint covers. Each empty block is followed by a checkpoint, so that one is enough for both.
+@usableFromInline
+struct EmptyBlocks: Sendable {
+  @usableFromInline var deadline: Micros?
+  /// The times at which the first and the last block since the latest checkpoint were executed.
+  var uncertified: (first: Micros, last: Micros)?
+}
+
+extension Engine {
+  mutating func recordNewState(isCheckpoint: Bool) {
+    let first = emptyBlocks.uncertified?.first ?? now.uptime
+    emptyBlocks.uncertified = isCheckpoint ? nil : (first, now.uptime)
+    replica.proposer.demand.needsBlock = false
+  }
+
+  /// Called in each round, which bounds the rate of empty blocks.
+  mutating func assessNeedForBlock() {
+    var demand = replica.proposer.demand
+    demand.needsBlock = needsBlock()
+    if demand != replica.proposer.demand { feed(.demand(demand)) }
+  }
+
+  private mutating func needsBlock() -> Bool {
+    let delay = replica.parameters.certificationDelay
+    let uncertified = delay > 0 ? emptyBlocks.uncertified : nil
+    guard uncertified != nil || emptyBlocks.deadline != nil, replica.isServing, !replica.isBehind,
+      let next = replica.nextToPropose
+    else { return false }
+    // Under load, the leader chooses: only it knows how long its saves take.
+    if let uncertified, replica.isLeader, job == .none,
+      now.uptime >= max(uncertified.first + delay, schedule.restedAt)
+    {
+      return true
+    }
+    guard next == replica.executed.next else { return false }
+    // Backups suspect a leader without that block. Their clocks may be a little ahead.
+    let grace = replica.isLeader ? 0 : replica.parameters.minimumViewTimeout
+    return uncertified.map { now.uptime >= $0.last + delay + grace } == true
+      || emptyBlocks.deadline.map { now.timeOfDay >= $0 + grace } == true
+  }
+}

@@ -1,0 +1,220 @@
+import Synchronization
+import Witan
+import WitanText
+
+/// A client of an `Application`. It trusts no single replica, and none can block it.
+///
+/// ```swift
+/// let client = try ApplicationClient<Bank>(genesis: genesis, peers: peers, key: key)
+/// let paid = try await client.submit(.transfer(to: bob, amount: 5))
+/// let balance = try await client.read(Bank.balances[ada], provedAfter: paid.block)
+/// for try await emitted in client.events(after: .start) { print(emitted.event) }
+/// ```
+///
+/// Use one client from any number of tasks: their calls share requests. Calls throw the application's
+/// own error, `Aborted`, or ``ClientFailure``. <doc:Calls> explains order, time-outs and cancellation.
+public final class ApplicationClient<App: Application>: Sendable {
+  /// The client underneath, which knows the members.
+  public let bytes: ByteClient
+  private let requests: SharedRequests
+  private let timeout: Micros
+  /// The latest certified state that was read. Later reads don't go back behind it.
+  private let certified = Atomic<UInt64>(0)
+
+  /// `peers` are the addresses of some replicas; one correct one is enough. Connections are opened with
+  /// the first call. `timeout` limits each call, and `log` reports why one waits.
+  public convenience init(
+    genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil, peers: [ReplicaID: Address],
+    key: Ed25519.SecretKey, timeout: Micros = .seconds(60),
+    options: ClientSession.Options = ClientSession.Options(),
+    log: @escaping LogFunction = { _, _ in }
+  ) throws(Diagnostic) {
+    let bytes = try ByteClient(
+      genesis: genesis, from: checkpoint, peers: peers, key: key, options: options, log: log,
+      proving: Deployed<App>.check)
+    self.init(bytes, timeout: timeout)
+  }
+
+  /// A client with another key, and the connections and settings of an existing one. Up to
+  /// ``ByteClient/sharingLimit`` clients can share them.
+  public convenience init(key: Ed25519.SecretKey, sharing other: ApplicationClient)
+    throws(Diagnostic)
+  {
+    self.init(try ByteClient(key: key, sharing: other.bytes), timeout: other.timeout)
+  }
+
+  package init(_ bytes: ByteClient, timeout: Micros) {
+    (self.bytes, self.timeout, requests) = (bytes, timeout, SharedRequests(of: bytes))
+  }
+
+  // MARK: Commands
+
+  /// Has a command executed exactly once.
+  @discardableResult
+  public func submit(_ command: App.Command) async throws -> Executed<App.Reply> {
+    let all = try await submit(atomically: [command])
+    return Executed(reply: all.reply[0], block: all.block, receipt: all.receipt)
+  }
+
+  /// Has commands executed as one transaction. If one throws, all are rolled back.
+  @discardableResult
+  public func submit(atomically commands: [App.Command]) async throws -> Executed<[App.Reply]> {
+    let (results, reply) = try await execute(commands.map { try CBOR.encode($0) }, within: timeout)
+    let replies: [App.Reply] = try results.filter { $0 != .rolledBack }.map {
+      try $0.get(or: App.Failure.self)
+    }
+    guard replies.count == commands.count, let receipt = reply.receipt else {
+      throw ClientFailure.unknown
+    }
+    return Executed(reply: replies, block: reply.sequence, receipt: receipt)
+  }
+
+  private func execute(
+    _ operations: [[UInt8]], within limit: Micros
+  ) async throws(ClientFailure) -> (results: ArraySlice<CallResult>, reply: ClientReply) {
+    try await bytes.call { [requests] in
+      requests.begin(operations, tag: $0, within: limit, end: $1)
+    } cancel: { [requests] in
+      requests.cancel($0)
+    }
+  }
+
+  // MARK: Reads
+
+  /// The value of a row.
+  ///
+  /// By default it is the latest one: it includes every command that any client has seen executed. With
+  /// `provedAfter` it is from a certified state at or after that block, and the call waits for one.
+  public func read<Value>(_ row: Row<Value>, provedAfter block: SequenceNumber? = nil) async throws
+    -> Value?
+  {
+    let list: RowList = try await read(.rows(range: row.range, limit: 1), since: block).value
+    do { return try list.values.first.map { try CBOR.decode(from: $0) } } catch {
+      throw Aborted.unreadable(table: row.range.table)
+    }
+  }
+
+  /// The first rows of a range: up to `limit`, and as many as fit into 64 KiB. None is left out.
+  public func read<Key, Value>(
+    _ rows: Rows<Key, Value>, limit: Int = .max, provedAfter block: SequenceNumber? = nil
+  ) async throws -> RowBatch<Key, Value> {
+    let (list, block): (RowList, SequenceNumber) = try await read(
+      .rows(range: rows.range, limit: limit), since: block)
+    let rest = list.keys.last.map {
+      Rows<Key, Value>(RowRange(start: $0 + [0], end: rows.range.end))
+    }
+    return RowBatch(
+      rows: try zip(list.keys, list.values).map { try rows.decode($0, $1) },
+      rest: list.hasMore ? rest : nil, block: block)
+  }
+
+  /// The application's answer to a query, from a state as for `read`.
+  public func ask(_ query: App.Query, provedAfter block: SequenceNumber? = nil) async throws
+    -> App.Answer
+  {
+    try await read(.query(bytes: CBOR.encode(query)), since: block).value
+  }
+
+  package func read<Value: Decodable>(
+    _ reading: Reading, since: SequenceNumber?
+  ) async throws -> (value: Value, block: SequenceNumber) {
+    let deadline = SystemClock.uptime + timeout
+    let (result, block) =
+      if let since { try await readCertified(reading, since: since, until: deadline) } else {
+        try await readLatest(reading, until: deadline)
+      }
+    return (try result.get(or: App.Failure.self), block)
+  }
+
+  /// If the replicas are at different blocks, or many reads are in progress, the read joins the next
+  /// request.
+  private func readLatest(_ reading: Reading, until deadline: Micros) async throws -> (
+    CallResult, SequenceNumber
+  ) {
+    if let answer = try await attempt(reading, .fast(operation: nil), until: deadline) {
+      return answer
+    }
+    do {
+      let (results, reply) = try await execute(
+        [reading.operation], within: deadline - SystemClock.uptime)
+      return (results.first ?? .aborted(.malformed), reply.sequence)
+    } catch ClientFailure.unknown, ClientFailure.notSent(.abandoned) {
+      try Task.checkCancellation()
+      throw ClientFailure.unanswered(nil)
+    }
+  }
+
+  private func readCertified(
+    _ reading: Reading, since: SequenceNumber, until deadline: Micros
+  ) async throws -> (CallResult, SequenceNumber) {
+    let since = max(since, SequenceNumber(certified.load(ordering: .relaxed)))
+    var mode = ClientSession.Read.attested(since: since)
+    if case .rows(let range, _) = reading, range.isPublic { mode = .certified(since: since) }
+    while SystemClock.uptime < deadline {
+      if let (result, block) = try await attempt(reading, mode, until: deadline) {
+        _ = certified.max(block.rawValue, ordering: .relaxed)
+        return (result, block)
+      }
+      // The first state has no certificate, and a quorum's answer is as good.
+      if since == 0,
+        let answer = try await attempt(reading, .fast(operation: nil), until: deadline),
+        answer.1 == 0
+      {
+        return answer
+      }
+      try await Task.sleep(for: .milliseconds(50))
+    }
+    throw ClientFailure.unanswered(nil)
+  }
+
+  /// Nil if another attempt may succeed.
+  private func attempt(
+    _ reading: Reading, _ mode: ClientSession.Read, until deadline: Micros
+  ) async throws -> (CallResult, SequenceNumber)? {
+    let question = reading.question
+    do {
+      let reply = try await bytes.perform(within: deadline - SystemClock.uptime) {
+        .read(tag: $0, question: question, mode)
+      }
+      return (try CallResult(decoding: reply.result), reply.sequence)
+    } catch ClientFailure.unanswered, ClientFailure.notSent(.queueFull), ClientFailure.notSent(
+      .abandoned)
+    {
+      try Task.checkCancellation()
+      return nil
+    }
+  }
+
+  // MARK: Events
+
+  /// The events after a cursor that this key may receive: in order, each once, and without end.
+  public func events(after cursor: EventCursor) -> EventFeed<App.Event> {
+    EventFeed(after: cursor) { [self] cursor in
+      do { return try await eventBatch(after: cursor) } catch ClientFailure.unanswered {
+        return nil
+      }
+    }
+  }
+
+  /// The next certified events, which may be none. With nil, an empty batch after the latest of them.
+  public func eventBatch(after cursor: EventCursor?) async throws -> EventBatch<App.Event> {
+    try await read(.events(after: cursor), since: cursor?.block ?? 0).value
+  }
+}
+
+/// A command that was executed.
+public struct Executed<Reply: Sendable>: Sendable {
+  public let reply: Reply
+  public let block: SequenceNumber
+  /// Proof for others. It shows all calls that shared the request.
+  public let receipt: Receipt
+}
+
+/// The first rows of a range, by ascending key.
+public struct RowBatch<Key: Codable & Sendable, Value: Codable & Sendable>: Sendable {
+  public let rows: [(key: Key, value: Value)]
+  /// The remaining range, or nil if it has no rows.
+  public let rest: Rows<Key, Value>?
+  /// The last block in the state that was read.
+  public let block: SequenceNumber
+}

@@ -1,0 +1,19 @@
+import Witan
+
+/// The settings that all replicas of a network share.
+public typealias NetworkParameters = Parameters
+
+extension Genesis {
+  /// A network that starts now. Its members have equal voting power, and the IDs 0, 1, 2, ….
+  ///
+  /// Create it once, and give `encoded` to all nodes and clients. 3f + 1 members tolerate f faulty ones.
+  public init(
+    name: String, members keys: [PublicKey], running application: some Application,
+    parameters: NetworkParameters = NetworkParameters()
+  ) throws {
+    try self.init(
+      name: name, members: keys.enumerated().map { Member(id: ReplicaID(UInt32($0)), key: $1) },
+      parameters: parameters, applicationRoot: Deployed(application).root,
+      timestamp: SystemClock.timeOfDay)
+  }
+}

@@ -1,0 +1,55 @@
+import Witan
+
+/// Runs a `CallQueue` over a client's session, and ends calls that take too long.
+final class SharedRequests: @unchecked Sendable {
+  // Unchecked: used only on the loop's thread.
+
+  typealias End = Result<(results: ArraySlice<CallResult>, reply: ClientReply), ClientFailure>
+
+  private let engine: ClientEngine
+  private let loop: EventLoop
+  private var queue: CallQueue
+  private var calls: [UInt64: (end: (End) -> Void, timer: UInt64)] = [:]
+  /// The tag of the present request.
+  private var request: UInt64 = 0
+  /// After a reply its callers often call again. Without waiting a moment for them, the first would get
+  /// a request of its own, and delay the others.
+  private var pause: (awaited: Int, timer: UInt64)?
+
+  init(of client: ByteClient) {
+    (engine, loop) = (client.engine, client.shared.link.loop)
+    queue = CallQueue(client.genesis.parameters)
+  }
+
+  func begin(
+    _ operations: [[UInt8]], tag: UInt64, within limit: Micros, end: @escaping (End) -> Void
+  ) {
+    calls[tag] = (end, loop.after(limit) { self.cancel(tag) })
+    queue.add(operations, tag: tag)
+    if queue.count >= pause?.awaited ?? 0 { send() }
+  }
+
+  func cancel(_ tag: UInt64) {
+    guard calls[tag] != nil else { return }
+    end(tag, .failure(queue.cancel(tag) ? .unknown : .notSent(.abandoned)))
+    if queue.isAbandoned { engine.handle(.abandon(tag: request)) }
+  }
+
+  private func end(_ tag: UInt64, _ result: End) {
+    guard let call = calls.removeValue(forKey: tag) else { return }
+    loop.cancel(call.timer)
+    call.end(result)
+  }
+
+  private func send() {
+    if let pause = pause.take() { loop.cancel(pause.timer) }
+    guard let operations = queue.nextRequest() else { return }
+    request = engine.nextTag()
+    engine.begin(.submit(tag: request, operations: operations), request) { [self] result in
+      pause = (queue.count, loop.after(.milliseconds(1)) { [weak self] in self?.send() })
+      for (tag, results) in queue.finish(reply: try? result.get().result) {
+        end(tag, result.map { (results, $0) })
+      }
+    }
+  }
+}

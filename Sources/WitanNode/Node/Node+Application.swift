@@ -1,0 +1,77 @@
+import Witan
+import WitanText
+
+extension Node where App: Deployment {
+  /// Has no side effects. Throws if the configuration can't work, or the genesis is of another
+  /// application.
+  public convenience init<Rules: Application>(
+    _ application: Rules, _ configuration: NodeConfiguration
+  ) throws
+  where App == Deployed<Rules> {
+    try self.init(Deployed(application), configuration)
+  }
+
+  /// Reads this node's latest executed state, which may be behind that of others. All tables can be read.
+  ///
+  /// `body` sees one state however long it takes, and doesn't delay the node. The call waits while the
+  /// node starts or repairs its state, and throws once it has stopped.
+  public func read<Value>(_ body: (Snapshot) throws -> Value) async throws -> Value {
+    while true {
+      if let value = try await retainedState(isCertified: false)?.read(body) { return value }
+      try await Task.sleep(for: .milliseconds(20))
+    }
+  }
+
+  /// Like `read`, for a thread that may block. Nil if the node has no state to offer.
+  package func readBlocking<Value>(_ body: (Snapshot) throws -> Value) throws -> Value? {
+    try inspect { RetainedState(of: &$0, isCertified: false, in: self) }??.read(body)
+  }
+
+  /// All events after a cursor, as soon as this node has their state certified.
+  public func events(after cursor: EventCursor) -> EventFeed<App.App.Event> {
+    EventFeed(after: cursor) { [self] cursor in
+      guard let state = try await retainedState(isCertified: true), state.block >= cursor.block
+      else { return nil }
+      return try state.read { _ in try state.map.events(after: cursor) { _ in true } }
+    }
+  }
+
+  private func retainedState(isCertified: Bool) async throws -> RetainedState? {
+    let (states, continuation) = AsyncStream<RetainedState?>.makeStream()
+    enqueue {
+      continuation.yield(RetainedState(of: &$0, isCertified: isCertified, in: self))
+    } orElse: {
+      continuation.finish()
+    }
+    for await state in states { return state }
+    try Task.checkCancellation()
+    throw Diagnostic("the node has stopped", remedy: "create another one")
+  }
+}
+
+/// A state whose pages the node keeps for as long as this object lives.
+private final class RetainedState: Sendable {
+  let map: StateMap
+  let block: SequenceNumber
+  private let release: @Sendable (_ isDamaged: Bool) -> Void
+
+  init?<App: Deployment>(of host: inout Host<App>, isCertified: Bool, in node: Node<App>) {
+    guard let (application, block, root) = host.retainState(isCertified: isCertified) else {
+      return nil
+    }
+    (map, self.block) = (application.state, block)
+    release = { isDamaged in node.enqueue { $0.release(root, isDamaged: isDamaged) } }
+  }
+
+  deinit { release(map.reader.failures > 0) }
+
+  /// Nil if the state is damaged.
+  func read<Value>(_ body: (Snapshot) throws -> Value) throws -> Value? {
+    let snapshot = Snapshot(map)
+    let result = Result { try body(snapshot) }
+    withExtendedLifetime(self) {}
+    guard map.reader.failures == 0 else { return nil }
+    if let fault = snapshot.fault { throw fault }
+    return try result.get()
+  }
+}

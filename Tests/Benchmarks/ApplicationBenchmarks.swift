@@ -1,0 +1,175 @@
+import Foundation
+import Witan
+import WitanNode
+
+/// Benchmarks of the example bank. Its four nodes have TLS connections and synced disks, and run in this
+/// process.
+enum ApplicationBenchmarks {
+  static let all: [Benchmark] = [
+    Benchmark(
+      "bank.tasks", "a transfer, with 256 tasks on one client", atMost: 1 / 50,
+      times: "one with a single task"
+    ) {
+      try withBank { client, _ in
+        let pay: @Sendable (Int) async throws -> Void = {
+          try await client.submit(.transfer(to: account($0), amount: 1))
+        }
+        return try await (time(tasks: 256, seconds: 5, pay), time(tasks: 1, seconds: 5, pay))
+      }
+    },
+    Benchmark(
+      "bank.proof",
+      "the longest of 20 waits from a write to its certified read, in an idle network", atMost: 1
+    ) {
+      try withBank { client, _ in
+        try await longest { index in
+          let block = try await client.submit(.mint(to: account(0), amount: 1)).block
+          let start = SystemClock.uptime
+          _ = try await client.read(
+            index.isMultiple(of: 2) ? Bank.supply : Bank.balances[account(0)], provedAfter: block)
+          return SystemClock.uptime - start
+        }
+      }
+    },
+    Benchmark(
+      "bank.alarm",
+      "the longest of 20 waits from a deadline to its event at a client, in an idle network",
+      atMost: 1
+    ) {
+      try withBank { client, _ in
+        var feed = client.events(after: .start)
+        _ = try await feed.next()
+        return try await longest { _ in
+          let deadline = SystemClock.uptime + .seconds(1)
+          try await client.submit(.escrow(to: account(0), amount: 1, for: .seconds(1)))
+          _ = try await feed.next()
+          return SystemClock.uptime - deadline
+        }
+      }
+    },
+    Benchmark(
+      "bank.million",
+      "a transfer to a random one of a million accounts, with 16 clients of 256 tasks", atMost: 2,
+      times: "a write of 128 bytes to a byte-level store of a million keys, in bundles of 256"
+    ) { try (transfers(), writes()) },
+  ]
+
+  private static let million = 0..<1_000_000
+
+  private static func account(_ number: Int) -> PublicKey {
+    PublicKey(bytes: SHA256.hash(UInt64(number).encoded).bytes) ?? PublicKey()
+  }
+
+  private static func key(_ number: Int) throws -> Ed25519.SecretKey {
+    guard let key = Ed25519.SecretKey(seed: account(number).bytes) else {
+      throw CancellationError()
+    }
+    return key
+  }
+
+  private static func transfers() throws -> Double {
+    try withBank { admin, peers in
+      for first in stride(from: 0, to: million.count, by: 500) {
+        try await admin.submit(
+          atomically: (first..<first + 500).map { .mint(to: account($0), amount: 1 << 20) })
+      }
+      let keys = try (10..<26).map(key)
+      for key in keys { try await admin.submit(.mint(to: key.publicKey, amount: 1 << 30)) }
+      let clients = try keys.map {
+        try ApplicationClient<Bank>(genesis: admin.bytes.genesis, peers: peers, key: $0)
+      }
+      return try await time(tasks: 16 * 256, seconds: 20) {
+        try await clients[$0 % 16].submit(.transfer(to: account(.random(in: million)), amount: 1))
+      }
+    }
+  }
+
+  private static func writes() throws -> Double {
+    @Sendable func put(_ number: Int) -> [UInt8] {
+      let value = UInt64.random(in: 0 ... .max).encoded + [UInt8](repeating: 0, count: 120)
+      return ByteStore.Operation.put(key: Array("load \(number)".utf8), value: value).bytes
+    }
+    return try withNodes(of: ByteStore()) { genesis, peers in
+      let clients = try (10..<26).map {
+        try ByteClient(genesis: genesis, peers: peers, key: key($0))
+      }
+      for first in stride(from: 0, to: million.count, by: 250) {
+        _ = try await clients[0].submit((first..<first + 250).map(put))
+      }
+      return try await time(tasks: 16, seconds: 20) {
+        _ = try await clients[$0].submit((0..<256).map { _ in put(.random(in: million)) })
+      } / 256
+    }
+  }
+
+  /// The seconds for each call, if all tasks call again and again.
+  private static func time(
+    tasks: Int, seconds: UInt64, _ call: @escaping @Sendable (Int) async throws -> Void
+  ) async throws -> Double {
+    let start = SystemClock.uptime
+    let count = try await withThrowingTaskGroup(of: Int.self) { group in
+      for task in 0..<tasks {
+        group.addTask {
+          var count = 0
+          while SystemClock.uptime < start + .seconds(seconds) {
+            try await call(task)
+            count += 1
+          }
+          return count
+        }
+      }
+      return try await group.reduce(0, +)
+    }
+    return Double((SystemClock.uptime - start).rawValue) / 1e6 / Double(count)
+  }
+
+  private static func longest(_ wait: (Int) async throws -> Micros) async throws -> Double {
+    var longest: Micros = 0
+    for index in 0..<20 { longest = max(longest, try await wait(index)) }
+    return Double(longest.rawValue) / 1e6
+  }
+
+  /// `body` gets the administrator, who has money.
+  private static func withBank<Value: Sendable>(
+    _ body:
+      @escaping @Sendable (ApplicationClient<Bank>, [ReplicaID: Address]) async throws -> Value
+  ) throws -> Value {
+    try withNodes(of: Deployed(Bank(administrator: key(9).publicKey))) { genesis, peers in
+      let client = try ApplicationClient<Bank>(genesis: genesis, peers: peers, key: key(9))
+      try await client.submit(.mint(to: key(9).publicKey, amount: 1 << 40))
+      return try await body(client, peers)
+    }
+  }
+
+  private static func withNodes<Value: Sendable>(
+    of application: some Replicated,
+    _ body: @escaping @Sendable (Genesis, [ReplicaID: Address]) async throws -> Value
+  ) throws -> Value {
+    let members = try (0..<4).map { Member(id: ReplicaID(UInt32($0)), key: try key($0).publicKey) }
+    let genesis = try Genesis(name: "bench", members: members, applicationRoot: application.root)
+    let addresses = (UInt16.random(in: 20_000...30_000)...).prefix(4).map {
+      Address(host: "127.0.0.1", port: $0)
+    }
+    let peers = Dictionary(uniqueKeysWithValues: zip(members.map(\.id), addresses))
+    let outcome = ConditionLock<Result<Value, any Error>?>(nil)
+    return try NodeBenchmarks.inNewFolder { folder in
+      let nodes = try (0..<4).map { index in
+        let path = "\(folder.path)/\(index)"
+        try DataFolder.create(path)
+        let node = try Node(
+          application,
+          .init(
+            genesis: genesis, key: key(index), folder: path, listeningAt: addresses[index],
+            peers: peers))
+        return Task { try await node.run() }
+      }
+      Task {
+        let result = await Task { try await body(genesis, peers) }.result
+        for node in nodes { node.cancel() }
+        for node in nodes { _ = await node.result }
+        outcome.enter { $0 = result }
+      }
+      return try outcome.wait { $0 }.get()
+    }
+  }
+}

@@ -1,0 +1,1 @@
+../Examples/Bank/Tests/BankTests/BankTests.swift

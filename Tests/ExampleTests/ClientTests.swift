@@ -1,0 +1,92 @@
+import Foundation
+import Testing
+import WitanService
+
+/// The promises of Calls.md, with real nodes.
+@Suite(.serialized) struct ClientTests {
+  @Test func `concurrent calls share requests, and each has its own result`() async throws {
+    try await withBank(port: 7740) { folder, _ in
+      let (client, key) = try (folder.client(of: "admin"), folder.key(of: "admin").publicKey)
+      #expect(try await client.read(Bank.administrator, provedAfter: 0) == key)
+      try await client.submit(.mint(to: key, amount: 1 << 40))
+      // More than a session's queue, its reads, or one request can hold.
+      let held = try await withThrowingTaskGroup(of: (UInt64, Executed<Bank.Reply>)?.self) {
+        group in
+        for amount in UInt64(1)...1_200 {
+          group.addTask {
+            switch amount % 6 {
+            case 0:
+              await #expect(throws: Bank.Denied.noSuchEscrow) {
+                try await client.submit(.release(id: 0))
+              }
+            case 1: #expect(try await client.read(Bank.supply) == 1 << 40)
+            default:
+              return (
+                amount, try await client.submit(.escrow(to: key, amount: amount, for: .days(1)))
+              )
+            }
+            return nil
+          }
+        }
+        return try await group.compactMap(\.self).reduce(into: []) { $0.append($1) }
+      }
+      #expect(Set(held.map(\.1.block)).count < 200)
+      var (rest, stored) = (Optional(Bank.escrows[first: key]), [UInt64: Bank.Reply]())
+      while let rows = rest {
+        let batch = try await client.read(rows, provedAfter: held.map(\.1.block).max())
+        for row in batch.rows {
+          #expect(stored.updateValue(.held(id: row.key.second), forKey: row.value.amount) == nil)
+        }
+        rest = batch.rest
+      }
+      #expect(stored.count == 800 && held.allSatisfy { stored[$0] == $1.reply })
+
+      await #expect(throws: Bank.Denied.noSuchEscrow) {
+        try await client.submit(atomically: [.release(id: 1), .release(id: 1)])
+      }
+      #expect(
+        try await client.submit(atomically: [.release(id: 1), .release(id: 2)]).reply == [
+          .done, .done,
+        ])
+      // Another process may use the key in between.
+      try await folder.client(of: "admin").submit(.release(id: 3))
+      try await client.submit(.release(id: 4))
+      for block in [nil, 1] as [SequenceNumber?] {
+        await #expect(throws: Aborted.forbidden) {
+          try await folder.client(of: "eve").read(Bank.balances[key], provedAfter: block)
+        }
+      }
+    }
+  }
+
+  @Test func `without a quorum, a call ends with its time or its task`() async throws {
+    let folder = Folder(
+      path: "\(NSTemporaryDirectory())/bank-\(UUID())", port: 7760, timeout: .hours(1))
+    try folder.create()
+    defer { try? FileManager.default.removeItem(atPath: folder.path) }
+    let (client, key) = try (folder.client(of: "admin"), folder.key(of: "admin"))
+    let hasty = try ApplicationClient<Bank>(
+      genesis: folder.genesis(), peers: folder.peers, key: key, timeout: .milliseconds(100))
+    await #expect(throws: ClientFailure.unknown) { try await hasty.submit(.release(id: 1)) }
+    await #expect(throws: ClientFailure.unanswered(nil)) { try await hasty.read(Bank.supply) }
+    await #expect(throws: ClientFailure.unanswered(nil)) {
+      try await hasty.read(Bank.supply, provedAfter: 1)
+    }
+
+    let cancelled = Task {
+      withUnsafeCurrentTask { $0?.cancel() }
+      await #expect(throws: ClientFailure.notSent(.abandoned)) {
+        try await client.submit(.mint(to: key.publicKey, amount: 1))
+      }
+      await #expect(throws: CancellationError.self) { try await client.read(Bank.supply) }
+    }
+    await cancelled.value
+    let servers = try (0..<3).map(folder.server)
+    let running = servers.map { server in Task { try await server.run() } }
+    try await client.submit(.mint(to: key.publicKey, amount: 2))
+    #expect(try await client.read(Bank.supply) == 2)
+    for task in running { task.cancel() }
+    for task in running { try await task.value }
+    await #expect(throws: Diagnostic.self) { try await servers[0].node.read { $0[Bank.supply] } }
+  }
+}

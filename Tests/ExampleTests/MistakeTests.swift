@@ -1,0 +1,172 @@
+import Foundation
+import Testing
+import WitanTesting
+
+/// The bank with one planted mistake.
+private struct FlawedBank: Application {
+  /// The raw value is a part of the expected explanation.
+  enum Flaw: String, CaseIterable {
+    case setOrder = "rows of 'payees'; it depends on the order of a `Set`"
+    case selfTransfer = "conserved\" doesn't hold after the last step"
+    case refundedRepeatedly = "conserved\" doesn't hold after an alarm"
+    case refundedAfterRelease = "doesn't hold after an alarm"
+    case overflow = "overflow"
+    case anyoneMints = "broke the rule"
+    case anyoneReleases = "only the payer releases"
+    case forgottenAlarm = "escrows expire"
+    case restlessAlarm = "never rests"
+    case clock = "reads the clock"
+    case hashValue = "a second process"
+    case customersReadAll = "can read a row of 'balances'"
+    case strangersRead = "a stranger can read a row of 'escrows'"
+    case eventsForAll = "receives the event"
+    case sharedName = "give each table its own name"
+  }
+
+  struct Escrow: Codable {
+    let id: UInt64
+    let payer: PublicKey
+    let payee: PublicKey
+    let amount: UInt64
+    let expiry: Micros
+  }
+
+  static let escrows = Table<UInt64, Escrow>("escrows")
+  let flaw: Flaw?
+
+  func apply(_ command: Bank.Command, in tx: inout Transaction) throws(Bank.Denied) -> Bank.Reply {
+    let own = tx[Bank.balances[tx.sender], default: 0]
+    switch command {
+    case .mint(let payee, let amount):
+      guard tx.sender == admin.key || flaw == .anyoneMints else { throw .notAdministrator }
+      guard amount <= .max - tx[Bank.supply, default: 0] || flaw == .overflow else {
+        throw .invalidAmount
+      }
+      tx[Bank.supply, default: 0] += amount
+      tx[Bank.balances[payee], default: 0] += amount
+    case .transfer(let payee, let amount):
+      guard amount > 0, amount <= own else { throw .invalidAmount }
+      let before = tx[Bank.balances[payee], default: 0]
+      tx[Bank.balances[tx.sender]] = own - amount
+      tx[Bank.balances[payee]] =
+        (flaw == .selfTransfer ? before : tx[Bank.balances[payee], default: 0]) &+ amount
+      tx.emit(Bank.Event(cause: .transfer, from: tx.sender, to: payee, amount: amount))
+      record(payee, in: &tx)
+    case .escrow(let payee, let amount, let duration):
+      guard amount > 0, amount <= own, duration >= .hours(1), duration <= .days(365) else {
+        throw .invalidAmount
+      }
+      tx[Bank.balances[tx.sender]] = own - amount
+      tx[Bank.lastID, default: 0] += 1
+      let escrow = Escrow(
+        id: tx[Bank.lastID, default: 0], payer: tx.sender, payee: payee, amount: amount,
+        expiry: tx.now + duration)
+      tx[Self.escrows[escrow.id]] = escrow
+      if flaw != .forgottenAlarm { tx.wake(at: escrow.expiry, with: escrow) }
+      return .held(id: escrow.id)
+    case .release(let id):
+      guard let escrow = tx[Self.escrows[id]], escrow.payer == tx.sender || flaw == .anyoneReleases
+      else { throw .noSuchEscrow }
+      tx[Self.escrows[id]] = nil
+      tx[Bank.balances[escrow.payee], default: 0] += escrow.amount
+    }
+    return .done
+  }
+
+  private func record(_ payee: PublicKey, in tx: inout Transaction) {
+    // A set itself is stored in order.
+    let set = Row<Set<PublicKey>>("set")
+    tx[set, default: []].insert(payee)
+    switch flaw {
+    case .setOrder: tx[Row<[PublicKey]>("payees")] = Array(tx[set, default: []])
+    case .clock: tx[Row<Date>("last transfer")] = Date()
+    case .hashValue: tx[Row<Int>("reference")] = payee.hashValue
+    case .sharedName: tx[Table<PublicKey, String>("balances")[payee], default: ""] += "paid"
+    default: break
+    }
+  }
+
+  func wake(_ escrow: Escrow, in tx: inout Transaction) {
+    if flaw == .restlessAlarm { tx.wake(at: escrow.expiry, with: escrow) }
+    guard tx[Self.escrows[escrow.id]] != nil || flaw == .refundedAfterRelease else { return }
+    if flaw != .refundedRepeatedly { tx[Self.escrows[escrow.id]] = nil }
+    tx[Bank.balances[escrow.payer], default: 0] &+= escrow.amount
+  }
+
+  func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool {
+    rows.key(in: Bank.balances) == reader
+      || flaw == .customersReadAll && state[Bank.balances[reader]] != nil
+      || flaw == .strangersRead && rows.areWithin(Self.escrows.all)
+  }
+
+  func mayReceive(_ event: Bank.Event, by reader: PublicKey, in state: Snapshot) -> Bool {
+    event.to == reader || flaw == .eventsForAll
+  }
+
+  static let checks = Check<Self>.all(
+    .invariant("money is conserved") { bank in
+      let amounts = bank[Bank.balances.all].map(\.value) + bank[escrows.all].map(\.value.amount)
+      return amounts.reduce(0, &+) == bank[Bank.supply, default: 0]
+    },
+    .invariant("escrows expire") { bank in
+      bank[escrows.all].allSatisfy { $0.value.expiry > bank.now }
+    },
+    .rule("only the administrator mints") {
+      $0.sender == admin.key || $1[Bank.supply] == $2[Bank.supply]
+    },
+    .rule("only the payer releases") { step, before, _ in
+      if case .release(let id) = step.command {
+        before[escrows[id]]?.payer == step.sender
+      } else {
+        true
+      }
+    },
+    .readers(of: Bank.balances) { reader, row, _ in reader == row.key },
+    .receivers { reader, event, _ in reader == event.to })
+}
+
+@Suite(.serialized, .property { ($0.isSaving, $0.shrinkingTime) = (false, .seconds(300)) })
+private struct MistakeTests {
+  @Test(arguments: FlawedBank.Flaw.allCases)
+  func `each mistake is found, explained, and shrunk to four steps`(flaw: FlawedBank.Flaw)
+    async throws
+  {
+    let start = ContinuousClock.now
+    let report = try await examineAttack(
+      FlawedBank(flaw: flaw), clients: [admin, ada, bob], FlawedBank.checks)
+    let failed = try #require(report.failures.first, "\(report)")
+    #expect(failed.failure.message.contains(flaw.rawValue) && failed.drawn.count <= 4, "\(report)")
+    print("\(flaw): \(failed.drawn.count) steps after \(ContinuousClock.now - start)")
+  }
+
+  @Test func `an attack fails if a command never succeeds`() async throws {
+    let report = try await examineAttack(
+      Bank(administrator: admin.key), clients: [ada, bob], .mayNeverSucceed("release"))
+    #expect(
+      "\(report)".contains("wasn't tested: mint, transfer, escrow.")
+        && "\(report)".contains("mint      0 succeeded"))
+  }
+
+  @Test(.cases(8)) func `a closure chooses steps from the state`() async throws {
+    try await attack(FlawedBank(flaw: nil), clients: [admin, ada, bob], FlawedBank.checks) {
+      draw, bank in
+      guard draw.chance(0.3), let open = draw.pick(bank[FlawedBank.escrows.all]) else {
+        return try bank.randomStep(&draw)
+      }
+      return Step(by: open.value.payer, .release(id: open.key), after: draw.time(upTo: .days(700)))
+    }
+  }
+
+  @Test func `fixed steps repeat a failure`() async throws {
+    let steps: [Step<FlawedBank>] = [Step(by: ada, .mint(to: ada.key, amount: 1))]
+    try await attack(FlawedBank(flaw: nil), clients: [ada], FlawedBank.checks, steps: steps)
+    await withKnownIssue {
+      try await attack(
+        FlawedBank(flaw: .anyoneMints), clients: [ada], FlawedBank.checks, steps: steps)
+    }
+  }
+
+  @Test(.cases(8)) func `the key-value store passes`() async throws {
+    try await attack(KeyValueStore())
+  }
+}

@@ -1,0 +1,31 @@
+import Witan
+
+extension Format {
+  /// What a stranger can send to a typed application, as an operation or a query.
+  static let applications: [Format] = [
+    Format(
+      "Application",
+      examples: [
+        try CBOR.encode(KeyValueStore.Command.swap(key: [0, 7], value: [1])),
+        try CBOR.encode(
+          KeyValueStore.Command.reconfigure(members: Example.network.members.members)),
+        KeyValueStore.values[[7]].question, Reading.events(after: .start).question,
+        Reading.rows(range: KeyValueStore.values.all.range, limit: 2).operation,
+      ]
+    ) { (bytes) throws(Finding) in
+      guard !bytes.isEmpty, var store = try? Deployed(KeyValueStore()),
+        let write = try? CBOR.encode(KeyValueStore.Command.put(key: [7], value: [1]))
+      else { return false }
+      let request = Request(
+        client: PublicKey(), number: 1, expiry: 1,
+        operations: [Request.separateCalls, write, bytes], signature: Signature())
+      let reply = store.apply(request, in: Example.blocks[0].header)
+      let answer = store.answer(bytes, for: PublicKey()) ?? []
+      let results = (try? CallResult.all(in: reply + answer)) ?? []
+      try expect(results.count == 3, "results", "a call has no result")
+      let certified = try? store.certifiedAnswer(to: bytes, in: store.state)
+      try expect(certified ?? answer == answer, "proof", "a certified read has another answer")
+      return results.dropFirst().contains { $0 != .aborted(.malformed) }
+    }
+  ]
+}

@@ -1,0 +1,249 @@
+import Synchronization
+import Testing
+import WitanText
+
+/// Runs an attack as two properties: the application alone, which is fast, and then in clusters.
+///
+/// The choices of a case are the bytes of a scenario's text, if it has one, and those of each step. So
+/// steps can be shrunk as values, and a token stays valid when the test's closure changes.
+final class ApplicationAttacker<App: Application>: Sendable {
+  typealias Chooser = @Sendable (inout Draw, Sandbox<App>) throws -> Step<App>
+
+  private let make: @Sendable () -> App
+  private let clients: [TestClient]
+  private let checks: Checks<App>
+  private let location: SourceLocation
+  private let name = String("\(App.self)".prefix { $0.isLetter || $0.isNumber })
+  private let counts = Mutex<[String: (succeeded: Int, refused: Int)]>([:])
+  private let alarms = Atomic(0)
+  /// Once two runs have differed, each is repeated often enough for that to recur.
+  private let isThorough = Atomic(false)
+
+  private static var kinds: [String] { EnumCases<App.Command>()?.names ?? ["\(App.Command.self)"] }
+
+  init(
+    _ make: @escaping @Sendable () -> App, _ clients: [TestClient], _ list: [Check<App>],
+    at location: SourceLocation
+  ) throws(Diagnostic) {
+    (self.make, self.clients, self.location) = (make, clients, location)
+    checks = list.reduce(into: Checks()) { $1.add(&$0) }
+    guard !clients.isEmpty, Set(clients).count == clients.count else {
+      throw Diagnostic(
+        "the attack has no clients, or one of them twice", remedy: "give each its own name")
+    }
+    if let unknown = checks.excused.first(where: { !Self.kinds.contains($0) }) {
+      throw Diagnostic(
+        "\(unknown.quoted) isn't a command",
+        remedy: "give one of \(Self.kinds.joined(separator: ", "))")
+    }
+  }
+
+  // MARK: Properties
+
+  func search(_ choose: @escaping Chooser) async -> PropertyReport {
+    var options = PropertyOptions.current {
+      ($0.failures, $0.choices, $0.timeLimit) = (1, 1 << 22, .seconds(600))
+    }
+    options.simplify = { [self] in simplify($0, fails: $1) }
+    options.time = options.time.map { $0 / 2 }
+    isThorough.store(options.replay != nil, ordering: .relaxed)
+    var report = await property("alone", options) { [self] in
+      try check(&$0, choose, inCluster: false)
+    }
+    guard report.failures.isEmpty, options.replay == nil else { return report }
+    let (lines, idle) = coverage
+    // A process that serves cases of the second property has skipped the first.
+    if idle.isEmpty || report.cases == 0 {
+      options.cases = (options.cases + 3) / 4 + 1
+      report = await property("in a cluster", options) { [self] in
+        try check(&$0, choose, inCluster: true)
+      }
+    } else {
+      report.fail(
+        "never succeeded, and so wasn't tested: \(idle.joined(separator: ", ")). Add the client that may "
+          + "send it, choose its arguments in a closure, or pass `.mayNeverSucceed(\"\(idle[0])\")`"
+      )
+    }
+    report.distribution = lines
+    return report
+  }
+
+  func run(_ steps: [Step<App>]) async -> PropertyReport {
+    var options = PropertyOptions()
+    (options.replay, options.choices) = (Self.choices(of: nil, steps).token, 1 << 22)
+    isThorough.store(true, ordering: .relaxed)
+    return await property("with fixed steps", options) { [self] in
+      try check(&$0, nil, inCluster: false)
+    }
+  }
+
+  private func property(
+    _ stage: String, _ options: PropertyOptions,
+    _ body: @escaping @Sendable (inout Draw) async throws -> Void
+  ) async -> PropertyReport {
+    var report = await examine(options, name: "\(name) \(stage)", sourceLocation: location) {
+      [self] draw in
+      do { try await body(&draw) } catch let failure as Failure
+        where failure.identity == "determinism"
+      {
+        isThorough.store(true, ordering: .relaxed)
+        throw failure
+      }
+    }
+    report.name = nil
+    return report
+  }
+
+  private var coverage: (lines: [String], idle: [String]) {
+    let counts = counts.withLock { $0 }
+    let width = Self.kinds.map(\.count).max() ?? 0
+    var lines = Self.kinds.map { kind in
+      let (succeeded, refused) = counts[kind] ?? (0, 0)
+      return kind + String(repeating: " ", count: width - kind.count)
+        + "  \(succeeded) succeeded, \(refused) refused"
+    }
+    if App.Alarm.self != Never.self {
+      lines.append("\(alarms.load(ordering: .relaxed)) blocks for alarms")
+    }
+    return (
+      lines, Self.kinds.filter { counts[$0]?.succeeded ?? 0 == 0 && !checks.excused.contains($0) }
+    )
+  }
+
+  // MARK: Cases
+
+  private func check(_ draw: inout Draw, _ choose: Chooser?, inCluster: Bool) throws {
+    let text = draw.bytes(suggesting: inCluster ? draw.suggestion(drawScenario) : nil)
+    let length = draw.suggestion { $0.integer(in: 8...64) } ?? 0
+    var run = try CheckedRun(
+      make, clients, checks, draw, repetitions: isThorough.load(ordering: .relaxed) ? 16 : 1)
+    var (steps, count): ([Step<App>], Int) = ([], 0)
+    while let step = try nextStep(&draw, count < length ? choose : nil, in: run.state) {
+      let succeeded = try run.perform(step)
+      count += 1
+      if succeeded { steps.append(step) }
+      let kind = EnumCases<App.Command>()?.name(of: step.command) ?? Self.kinds[0]
+      counts.withLock {
+        if succeeded {
+          $0[kind, default: (0, 0)].succeeded += 1
+        } else {
+          $0[kind, default: (0, 0)].refused += 1
+        }
+      }
+    }
+    try run.checkReads()
+    let reached = run.state
+    try run.wait(.days(36_500))
+    if run.state.events.count > reached.events.count { try run.checkReads() }
+    alarms.add(run.alarms, ordering: .relaxed)
+    guard text.isEmpty || steps.isEmpty else {
+      return try check(steps, reaching: reached, in: String(decoding: text, as: UTF8.self), draw)
+    }
+    // A quarter of the long cases is enough for what is the same throughout a process.
+    guard !inCluster, length.isMultiple(of: 4),
+      !isThorough.load(ordering: .relaxed) || choose == nil
+    else {
+      return
+    }
+    draw.expectSameInOtherProcess(
+      run.digest.hex,
+      else: Failure(
+        check: "process",
+        "a second process gets other rows or replies; the application or the test's closure depends on "
+          + "`hashValue`, or on the order of a `Set` or `Dictionary`"))
+  }
+
+  private func nextStep(_ draw: inout Draw, _ choose: Chooser?, in state: Sandbox<App>) throws
+    -> Step<App>?
+  {
+    let chosen = choose.flatMap { choose in
+      draw.suggestion { seed in Result { try choose(&seed, state) } }
+    }
+    let bytes = try draw.bytes(suggesting: chosen.map { try CBOR.encode($0.get()) })
+    guard !bytes.isEmpty else { return nil }
+    guard let step = try? CBOR.decode(Step<App>.self, from: bytes) else {
+      // A saved case may be from an earlier version of the commands.
+      try assume(chosen != nil)
+      throw Failure(check: "coding", "a command can't be decoded from its own encoding")
+    }
+    return step
+  }
+
+  // MARK: Clusters
+
+  private func catalogue(_ workload: StepWorkload<App>? = nil) -> Catalogue {
+    let application = workload.map { SimulatedApplication(name, workload: $0) }
+    return Catalogue(
+      applications: [application ?? SimulatedApplication(name, ByteStore(), operations: [])],
+      adversaries: checks.adversaries)
+  }
+
+  private func drawScenario(_ seed: inout Draw) -> [UInt8] {
+    let profile = seed.pick([Profile.default, .byzantine, .crash]) ?? .default
+    var scenario = Scenario(drawing: &seed, profile: profile, in: catalogue())
+    scenario.clients = max(scenario.clients, clients.count)
+    scenario.certificationDelay = Parameters().certificationDelay
+    for condition in checks.conditions { condition.apply(to: &scenario, &seed) }
+    return scenario.description.utf8Bytes
+  }
+
+  private func check(
+    _ steps: [Step<App>], reaching state: Sandbox<App>, in text: String, _ draw: Draw
+  ) throws {
+    draw.show("scenario, whose clients repeat the steps that succeeded:\n" + text)
+    draw.begin(activity: "in a cluster")
+    let prefixes = try Set(state.entries.map { RowRange(prefix: $0.key).prefix })
+    let workload = StepWorkload(
+      application: try Accelerated(make(), through: state.now - Sandbox<App>.beginning),
+      clients: clients, steps: steps,
+      tables: prefixes.sorted { $0.lexicographicallyPrecedes($1) }.map(RowRange.init(prefix:)))
+    let trial = try Trial(of: Scenario(parsing: text, in: catalogue(workload))) {
+      [AgreedOrder(context: $0)]
+    }
+    // The application alone explains a violation better than the checkers.
+    var run = try CheckedRun(
+      make, clients, checks, draw, repetitions: trial.verdict == nil ? 0 : 16)
+    for block in (trial.checkers.first as? AgreedOrder)?.blocks ?? [] {
+      let header = workload.application.translated(block.header)
+      try run.wait(header.timestamp - run.state.now)
+      // Time has passed faster than the alarms could follow.
+      guard run.state.now == header.timestamp else { break }
+      for request in block.requests {
+        for command in request.commands.compactMap({ try? CBOR.decode(App.Command.self, from: $0) })
+        {
+          _ = try run.perform(Step(by: request.client, command))
+        }
+      }
+    }
+    if let violation = trial.verdict {
+      throw Failure(check: violation.kind.rawValue, violation.description)
+    }
+  }
+
+  // MARK: Shrinking
+
+  private static func choices(of scenario: Scenario?, _ steps: [Step<App>]) -> Choices {
+    let parts = [scenario?.description.utf8Bytes ?? []] + steps.map(\.bytes) + [[]]
+    return Choices(parts.flatMap { [UInt64($0.count)] + $0.map(UInt64.init) })
+  }
+
+  private func simplify(_ choices: Choices, fails: @escaping (Choices) -> Bool) {
+    var draw = Draw(replaying: choices, limit: .max)
+    let text = String(decoding: draw.bytes(suggesting: nil), as: UTF8.self)
+    var scenario = text.isEmpty ? nil : try? Scenario(parsing: text, in: catalogue())
+    var steps: [Step<App>] = []
+    while let step = try? CBOR.decode(Step<App>.self, from: draw.bytes(suggesting: nil)) {
+      steps.append(step)
+    }
+    if scenario != nil, fails(Self.choices(of: nil, steps)) { scenario = nil }
+    if let first = scenario {
+      var scenarios = ScenarioShrinker(first, kind: .state, budget: 300) { [steps] in
+        $0.replicas >= 4 && fails(Self.choices(of: $0, steps))
+      }
+      scenarios.shrink()
+      scenario = scenarios.best
+    }
+    var shrinker = StepShrinker(best: steps) { [scenario] in fails(Self.choices(of: scenario, $0)) }
+    shrinker.shrink()
+  }
+}

@@ -1,0 +1,66 @@
+/// A promise of an application, which an attack tries to break.
+public struct Check<App: Application>: Sendable {
+  let add: @Sendable (inout Checks<App>) -> Void
+
+  /// A condition that holds in the first state, after each command and alarm, and after each wait.
+  public static func invariant(_ name: String, _ holds: @escaping @Sendable (Sandbox<App>) -> Bool)
+    -> Self
+  {
+    Self { $0.invariants.append((name, holds)) }
+  }
+
+  /// A condition that holds for each command that succeeds, such as that its sender had the right.
+  public static func rule(
+    _ name: String,
+    _ holds: @escaping @Sendable (Step<App>, _ before: Sandbox<App>, _ after: Sandbox<App>) -> Bool
+  ) -> Self {
+    Self { $0.rules.append((name, holds)) }
+  }
+
+  /// Exactly the clients that can read a row of a table. Without this check, a stranger must not be able
+  /// to read a private one.
+  public static func readers<Key, Value>(
+    of table: Table<Key, Value>,
+    _ may:
+      @escaping @Sendable (_ reader: PublicKey, _ row: (key: Key, value: Value), Sandbox<App>) ->
+      Bool
+  ) -> Self {
+    Self { $0.readers[table.all.range.prefix] = { try may($0, table.all.decode($1, $2), $3) } }
+  }
+
+  /// Exactly the clients that receive an event.
+  public static func receivers(
+    _ may: @escaping @Sendable (_ reader: PublicKey, App.Event, Sandbox<App>) -> Bool
+  ) -> Self {
+    Self { $0.receivers = may }
+  }
+
+  /// Cases of the command that needn't succeed in this attack, by name.
+  public static func mayNeverSucceed(_ cases: String...) -> Self { Self { $0.excused += cases } }
+
+  /// Several checks as one, to share them between tests.
+  public static func all(_ checks: Self...) -> Self {
+    Self { for check in checks { check.add(&$0) } }
+  }
+
+  /// An adversary that takes the place of half of the built-in ones. The name is one word.
+  public static func adversary(_ name: String, _ adversary: some Adversary) -> Self {
+    Self { $0.adversaries.append(Adversaries.Behaviour(name, adversary)) }
+  }
+
+  /// A condition for each scenario.
+  public static func condition(_ condition: some NetworkCondition) -> Self {
+    Self { $0.conditions.append(condition) }
+  }
+}
+
+struct Checks<App: Application>: Sendable {
+  var invariants: [(name: String, holds: @Sendable (Sandbox<App>) -> Bool)] = []
+  var rules: [(name: String, holds: @Sendable (Step<App>, Sandbox<App>, Sandbox<App>) -> Bool)] = []
+  /// By the prefix of the table. The arguments are the reader, and the bytes of key and value.
+  var readers: [[UInt8]: @Sendable (PublicKey, [UInt8], [UInt8], Sandbox<App>) throws -> Bool] = [:]
+  var receivers: (@Sendable (PublicKey, App.Event, Sandbox<App>) -> Bool)?
+  var excused: [String] = []
+  var adversaries: [Adversaries.Behaviour] = []
+  var conditions: [any NetworkCondition] = []
+}

@@ -1,0 +1,161 @@
+import CInterception
+
+/// Runs an application alone, and checks each block.
+struct CheckedRun<App: Application> {
+  /// The results and changes of a block.
+  private struct Effect: Equatable {
+    let results: [CallResult]
+    let changes: [StateMap.Change]
+  }
+
+  let make: @Sendable () -> App
+  let checks: Checks<App>
+  let draw: Draw
+  private(set) var state: Sandbox<App>
+  /// The number of times that each block with changes is repeated.
+  let repetitions: Int
+  /// A digest of all effects.
+  private(set) var digest = Digest.zero
+  /// The number of blocks for alarms.
+  private(set) var alarms = 0
+
+  init(
+    _ make: @escaping @Sendable () -> App, _ clients: [TestClient], _ checks: Checks<App>,
+    _ draw: Draw, repetitions: Int
+  ) throws {
+    (self.make, self.checks, self.draw, self.repetitions) = (make, checks, draw, repetitions)
+    state = try Sandbox(make(), clients: clients)
+    digest = state.deployed.root
+    try checkInvariants("in the first state")
+  }
+
+  /// Returns whether the command succeeded.
+  mutating func perform(_ step: Step<App>) throws -> Bool {
+    draw.show(
+      "Step(by: \(text(step.sender).replacing(".key", with: "")), \(text(step.command))"
+        + (step.delay == 0 ? ")," : ", after: \(step.delay.literal)),"))
+    try wait(step.delay)
+    // Otherwise a rule would take the effects of overdue alarms for those of the command.
+    if state.deployed.deadline ?? Micros(.max) <= state.now { try wait(1) }
+    let before = state
+    draw.begin(activity: "in `apply` for the last step")
+    let result = try execute(state.block(of: [CBOR.encode(step.command)], by: step.sender))[0]
+    do { state.known.add(try result.get(or: App.Failure.self) as App.Reply) } catch is App.Failure {
+      return false
+    } catch { throw Failure(check: "aborted", "the last step was aborted: \(error)") }
+    state.known.add(step.command)
+    for event in state.events[before.events.count...] { state.known.add(event) }
+    for (name, holds) in checks.rules where !holds(step, before, state) {
+      throw Failure(
+        check: "rule \(name)", "the last step succeeded, and broke the rule \"\(name)\"")
+    }
+    return true
+  }
+
+  /// Ends early if alarms keep setting further ones.
+  mutating func wait(_ span: Micros) throws {
+    guard span > 0 else { return }
+    let end = state.now + span
+    var overdue = 0
+    for _ in 0..<48 {
+      guard let block = state.blockForAlarm(until: end) else {
+        state.now = end
+        return try checkInvariants("after a wait of \(span.literal)")
+      }
+      draw.begin(activity: "in `wake`")
+      try execute(block)
+      alarms += 1
+      if state.deployed.deadline ?? Micros(.max) <= state.now { overdue += 1 }
+    }
+    guard overdue > 40 else { return }
+    throw Failure(
+      check: "deadline",
+      "`wake` keeps setting an alarm that is already due, so that the network never rests")
+  }
+
+  @discardableResult
+  mutating func execute(_ block: ExecutedBlock) throws -> [CallResult] {
+    let before = state
+    let effect = try Self.effect(of: block, on: &state, clock: 0)
+    for bytes in effect.results.map(\.encoded)
+      + effect.changes.flatMap({ [$0.key, $0.value ?? []] })
+    {
+      digest = SHA256.hash(digest.bytes + bytes)
+    }
+    try checkRepeating(block, from: before, effect)
+    if !effect.changes.isEmpty {
+      try checkInvariants(block.requests.isEmpty ? "after an alarm" : "after the last step")
+    }
+    return effect.results
+  }
+
+  private func checkInvariants(_ moment: @autoclosure () -> String) throws {
+    draw.begin(activity: "in an invariant")
+    for (name, holds) in checks.invariants where !holds(state) {
+      throw Failure(
+        check: "invariant \(name)", "the invariant \"\(name)\" doesn't hold \(moment())")
+    }
+  }
+
+  // MARK: Determinism
+
+  private static func effect(of block: ExecutedBlock, on state: inout Sandbox<App>, clock: Int64)
+    throws -> Effect
+  {
+    // A step of the clock is about ten years, and changes every smaller unit.
+    witan_freeze_clocks(1_700_000_000_000_000_000 + clock * 334_609_999_123_456_789)
+    defer { witan_freeze_clocks(0) }
+    state.deployed.state.beginTransaction()
+    let results = try state.execute(block)
+    return Effect(results: results, changes: state.deployed.state.endTransaction(keeping: true))
+  }
+
+  /// Executes a block again as another replica would, which has restarted and has another clock.
+  private func checkRepeating(_ block: ExecutedBlock, from before: Sandbox<App>, _ effect: Effect)
+    throws
+  {
+    // The order of a set depends on its address.
+    var ballast: [UnsafeMutableRawPointer] = []
+    defer { for pointer in ballast { pointer.deallocate() } }
+    func again(clock: Int64) throws -> Effect {
+      for size in 5...40 { ballast.append(.allocate(byteCount: 16 * size, alignment: 8)) }
+      var other = before
+      other.deployed = Deployed(make(), state: before.deployed.state)
+      return try Self.effect(of: block, on: &other, clock: clock)
+    }
+    for _ in 0..<(effect.changes.isEmpty ? min(1, repetitions) : repetitions) {
+      let other = try again(clock: 1)
+      guard other != effect else { continue }
+      let row = (effect.changes + other.changes).last {
+        !effect.changes.contains($0) || !other.changes.contains($0)
+      }
+      let table = row.map { RowRange(prefix: $0.key).table }
+      let part = table.map { $0.isEmpty ? "events or alarms" : "rows of '\($0)'" } ?? "replies"
+      let cause =
+        try (0..<32).allSatisfy { _ in try again(clock: 0) == effect }
+        ? "it reads the clock: use `tx.now`"
+        : "it depends on the order of a `Set` or `Dictionary`, on a random number, or on data outside its tables"
+      throw Failure(check: "determinism", "two replicas get different \(part); \(cause)")
+    }
+  }
+
+  /// A value as Swift source, with the names of the clients.
+  func text(_ value: some Any) -> String {
+    let units: [Substring: UInt64] = ["us": 1, "ms": 1_000, "s": 1_000_000]
+    return state.clients.reduce(swiftLiteral(value)) { $0.replacing($1.key.hex, with: "\($1).key") }
+      .replacing(/\b(\d+)(us|ms|s)(?=[,)\]])/) {
+        (Micros(UInt64($0.1) ?? 0) * (units[$0.2] ?? 1)).literal
+      }
+  }
+}
+
+extension Micros {
+  fileprivate var literal: String {
+    let units: [(String, Micros)] = [
+      ("days", .days(1)), ("hours", .hours(1)), ("seconds", .seconds(1)),
+    ]
+    return units.first { self > 0 && rawValue.isMultiple(of: $1.rawValue) }.map {
+      ".\($0)(\(rawValue / $1.rawValue))"
+    } ?? "\(rawValue)"
+  }
+}

@@ -1,0 +1,101 @@
+/// An application with its state and a clock, without a network. It runs the code that a replica runs.
+///
+/// ```swift
+/// var bank = try Sandbox(Bank(administrator: admin.key))
+/// try bank.submit(.mint(to: ada.key, amount: 5), by: admin)
+/// try bank.wait(.days(30))
+/// #expect(bank[Bank.balances[ada.key]] == 5)
+/// ```
+public struct Sandbox<App: Application>: Sendable {
+  /// The clients of the attack.
+  public let clients: [TestClient]
+  /// The time of day. It begins in 2030.
+  public internal(set) var now: Micros = Self.beginning
+  /// All events so far.
+  public private(set) var events: [App.Event] = []
+
+  var deployed: Deployed<App>
+  private var height: SequenceNumber = 0
+  /// The parts of successful commands, their replies and events.
+  var known = KnownValues()
+
+  static var beginning: Micros { .seconds(1_900_000_000) }
+
+  public init(_ application: App, clients: [TestClient] = []) throws {
+    (deployed, self.clients) = (try Deployed(application), clients)
+  }
+
+  public subscript<Value>(row: Row<Value>) -> Value? { deployed.snapshot[row] }
+
+  public subscript<Value>(row: Row<Value>, default value: @autoclosure () -> Value) -> Value {
+    self[row] ?? value()
+  }
+
+  public subscript<Key, Value>(rows: Rows<Key, Value>) -> [(key: Key, value: Value)] {
+    Array(deployed.snapshot[rows])
+  }
+
+  /// Executes a command in a block of its own. Throws as a client would.
+  @discardableResult
+  public mutating func submit(_ command: App.Command, by client: TestClient) throws -> App.Reply {
+    try execute(block(of: [CBOR.encode(command)], by: client.key))[0].get(or: App.Failure.self)
+  }
+
+  /// Lets time pass in an idle network, which makes a block for each deadline.
+  public mutating func wait(_ span: Micros) throws {
+    let end = now + span
+    while let block = blockForAlarm(until: end) { try execute(block) }
+    now = end
+  }
+
+  /// Reads a row with a client's permissions.
+  public func read<Value>(_ row: Row<Value>, as client: TestClient) throws -> Value? {
+    try Row<Value>.value(in: deployed.answer(row.question, for: client.key) ?? [])
+  }
+
+  /// Asks a query in a client's name.
+  public func ask(_ query: App.Query, as client: TestClient) throws -> App.Answer {
+    try read(.query(bytes: CBOR.encode(query)), as: client.key)
+  }
+
+  // MARK: Blocks
+
+  func read<Value: Decodable>(_ reading: Reading, as reader: PublicKey) throws -> Value {
+    try CallResult(decoding: deployed.answer(reading.question, for: reader) ?? []).get(
+      or: App.Failure.self)
+  }
+
+  func block(of operations: [[UInt8]], by sender: PublicKey) -> ExecutedBlock {
+    let request = Request(
+      client: sender, number: height.rawValue, expiry: 0, operations: operations,
+      signature: Signature())
+    return ExecutedBlock(header: header(at: now), requests: [request])
+  }
+
+  /// An alarm that is overdue waits for the leader's next round.
+  func blockForAlarm(until end: Micros) -> ExecutedBlock? {
+    guard let deadline = deployed.deadline, deadline <= end, now < end else { return nil }
+    return ExecutedBlock(
+      header: header(at: deadline > now ? deadline : min(end, now + .milliseconds(50))),
+      requests: [])
+  }
+
+  private func header(at time: Micros) -> BlockHeader {
+    BlockHeader(
+      height: height.next, previous: .zero, proposer: 0, timestamp: time, epoch: 0, payload: .zero)
+  }
+
+  /// Throws if an alarm is aborted, which no client of a network would learn.
+  @discardableResult
+  mutating func execute(_ block: ExecutedBlock) throws -> [CallResult] {
+    (now, height) = (block.header.timestamp, block.header.height)
+    let woken = deployed.wake(before: block.requests, in: block.header)
+    if let error = woken.error { throw Failure(check: "alarm", "an alarm was lost: \(error)") }
+    events += woken.events
+    return try block.requests.flatMap { request in
+      let (reply, emitted) = deployed.execute(request, in: block.header)
+      events += emitted
+      return try CallResult.all(in: reply)
+    }
+  }
+}

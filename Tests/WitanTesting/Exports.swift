@@ -1,0 +1,4 @@
+@_exported import PropertyKit
+@_exported import Witan
+@_exported import WitanCrypto
+@_exported import WitanSimulation

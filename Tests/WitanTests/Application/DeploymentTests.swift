@@ -1,0 +1,186 @@
+import PropertyKit
+import Testing
+
+@testable import Witan
+
+/// Writes, emits and sets an alarm with each command.
+private struct Notes: Application {
+  struct Command: Codable {
+    var id: UInt64
+    var size = 0
+    var fails = false
+    var due: Micros = 9
+  }
+
+  struct Failure: Codable, Equatable, Error { let id: UInt64 }
+
+  static let open = Table<UInt64, [UInt8]>("open", .public)
+  static let secrets = Table<UInt64, String>("secrets")
+  var keptEvents: UInt64 = 10_000
+
+  func apply(_ command: Command, in tx: inout Transaction) throws(Failure) -> [UInt8] {
+    let filler = [UInt8](repeating: UInt8(command.id % 256), count: command.size)
+    tx[Self.secrets[command.id]] = "hidden"
+    if command.size > 0 { tx[Self.open[command.id]] = filler }
+    tx.emit(command.id)
+    tx.wake(at: command.due, with: command.id)
+    if command.fails { throw Failure(id: command.id) }
+    return filler
+  }
+
+  func wake(_ id: UInt64, in tx: inout Transaction) { tx.emit(id) }
+  func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool { true }
+  func mayReceive(_ id: UInt64, by reader: PublicKey, in state: Snapshot) -> Bool { true }
+
+  func answer(_ id: UInt64, for reader: PublicKey, in state: Snapshot) throws(Failure) -> PublicKey
+  {
+    if id > 0 { reader } else { throw Failure(id: id) }
+  }
+}
+
+extension Deployed<Notes> {
+  private func header(at time: Micros) -> BlockHeader {
+    BlockHeader(height: 1, previous: .zero, proposer: 0, timestamp: time, epoch: 0, payload: .zero)
+  }
+
+  @discardableResult
+  fileprivate mutating func run(_ operations: [[UInt8]]) -> [UInt8] {
+    apply(
+      Request(
+        client: PublicKey(), number: 1, expiry: 1, operations: operations, signature: Signature()),
+      in: header(at: 0))
+  }
+
+  @discardableResult
+  fileprivate mutating func run(_ commands: [Notes.Command]) throws -> [CallResult] {
+    try CallResult.all(in: run(commands.map { try CBOR.encode($0) }))
+  }
+
+  fileprivate mutating func wake(at time: Micros) -> [UInt64] {
+    wake(before: [], in: header(at: time)).events
+  }
+
+  fileprivate func read<Value: Decodable>(_ reading: Reading, as _: Value.Type) throws -> Value {
+    let bytes = answer(reading.question, for: PublicKey()) ?? []
+    #expect(bytes.count <= Bounds.replyBytes)
+    return try CallResult(decoding: bytes).get(or: Notes.Failure.self)
+  }
+
+  fileprivate func events(after cursor: EventCursor) throws -> [UInt64] {
+    let batch = try read(.events(after: cursor), as: EventBatch<UInt64>.self)
+    return try batch.events.map(\.event)
+      + (batch.cursor == batch.latest ? [] : events(after: batch.cursor))
+  }
+}
+
+struct DeploymentTests {
+  @Test func `queued calls run in order and once, unless they fail or weren't sent`() {
+    property { draw in
+      var (notes, queue) = (try Deployed(Notes()), CallQueue(Parameters()))
+      var (commands, open, unsent): ([Notes.Command], Set<UInt64>, Set<UInt64>) = ([], [], [])
+      var succeeded: [UInt64] = []
+      while commands.count < 12 || !open.isEmpty {
+        for _ in 0..<(commands.count < 12 ? draw.integer(in: 1...6) : 0) {
+          let id = UInt64(commands.count)
+          commands.append(
+            .init(id: id, size: draw.pick([1, 30_000, 65_000]) ?? 0, fails: draw.chance(0.2)))
+          queue.add([try CBOR.encode(commands[Int(id)])], tag: id)
+          open.insert(id)
+        }
+        var request = draw.chance(0.5) ? queue.nextRequest() : nil
+        if draw.chance(0.3), let id = draw.pick(open.sorted()) {
+          open.remove(id)
+          if !queue.cancel(id) { unsent.insert(id) }
+        }
+        request = request ?? queue.nextRequest()
+        let reply = request.map { notes.run($0) }
+        try expect(reply?.count ?? 0 <= Bounds.replyBytes)
+        for (id, results) in queue.finish(reply: reply) {
+          let command = commands[Int(id)]
+          let expected =
+            command.fails
+            ? CallResult(Notes.Failure(id: id), of: Notes.Failure.self)
+            : CallResult([UInt8](repeating: UInt8(id), count: command.size))
+          try expect(open.remove(id) != nil && results == [expected])
+          if !command.fails { succeeded.append(id) }
+        }
+      }
+      let ran = try notes.events(after: .start)
+      try expect(
+        ran == Set(ran).sorted() && Set(succeeded).isSubset(of: ran) && unsent.isDisjoint(with: ran)
+      )
+      try expect(!ran.contains { commands[Int($0)].fails })
+      try expect(notes.snapshot[Notes.secrets.all].map(\.key) == ran && notes.wake(at: 9) == ran)
+    }
+  }
+
+  @Test func `a transaction that fails leaves nothing`() throws {
+    var notes = try Deployed(Notes())
+    let root = notes.root
+    #expect(
+      try notes.run([.init(id: 1), .init(id: 2, size: 70_000)]) == [
+        .rolledBack, .aborted(.unwritable(table: "open")),
+      ])
+    #expect(
+      try notes.run([.init(id: 1, size: 40_000), .init(id: 2, size: 40_000)]) == [
+        .aborted(.tooLarge)
+      ])
+    #expect(
+      try CallResult.all(in: notes.run([CBOR.encode(Notes.Command(id: 1)), [7]])) == [
+        .rolledBack, .aborted(.malformed),
+      ])
+    #expect(notes.root == root && notes.deadline == nil)
+  }
+
+  @Test func `alarms fire once, by their time, and a bounded number in a block`() throws {
+    var notes = try Deployed(Notes())
+    try notes.run([.init(id: 0, due: 10)] + (1...1_100).map { .init(id: $0) })
+    #expect(notes.wake(at: 8) == [] && notes.deadline == 9)
+    #expect(notes.wake(at: 10) == Array(1...1_024) && notes.deadline == 9)
+    #expect(notes.wake(at: 10) == Array(1_025...1_100) + [0] && notes.deadline == nil)
+    #expect(try notes.events(after: .start) == Array(0...1_100) + Array(1...1_100) + [0])
+  }
+
+  @Test func `a cursor before or after the kept events is refused`() throws {
+    var notes = try Deployed(Notes(keptEvents: 3))
+    for id in [1, 3, 5] as [UInt64] { try notes.run([.init(id: id), .init(id: id + 1)]) }
+    let cursors = (0...7).map { EventCursor(number: $0, block: 1) }
+    #expect(throws: Aborted.eventsLost(oldest: cursors[2])) { try notes.events(after: cursors[1]) }
+    for index in 2...6 {
+      #expect(try notes.events(after: cursors[index]) == Array((1...6).dropFirst(index)))
+    }
+    #expect(throws: Aborted.unknownCursor) { try notes.events(after: cursors[7]) }
+  }
+
+  @Test func `no proof shows a private row, and no range leaves its table`() {
+    property { draw in
+      var notes = try Deployed(Notes())
+      try notes.run(
+        (0...draw.integer(in: 0...9)).map { .init(id: $0, size: draw.pick([0, 1, 900]) ?? 0) })
+      let (open, secrets) = (Notes.open.all.range, Notes.secrets.all.range)
+      for range in [
+        open, secrets, Notes.open[77].range, RowRange(start: open.start, end: secrets.end),
+        RowRange(prefix: [0x80]),
+      ] {
+        let reading = Reading.rows(range: range, limit: .max)
+        let (answer, proof) = try notes.state.proving {
+          try Deployed<Notes>.certifiedAnswer(to: reading.question, in: $0)
+        }
+        try expect((answer != nil) == range.areWithin(Notes.open.all))
+        try expect(
+          !proof.pages.contains {
+            $0.bytes.contains("hidden".utf8) || $0.bytes.contains("secrets".utf8)
+          })
+        try expect(
+          ((try? notes.read(reading, as: RowList.self)) != nil)
+            == (answer != nil || range == secrets))
+      }
+    }
+  }
+
+  @Test func `a query knows who asks, and can be refused`() throws {
+    let (notes, key) = (try Deployed(Notes()), SimulatedAuthority(seed: 0).signer(0).publicKey)
+    #expect(notes.answer(Reading.query(bytes: [1]).question, for: key) == CallResult(key).encoded)
+    #expect(throws: Notes.Failure(id: 0)) { try notes.read(.query(bytes: [0]), as: PublicKey.self) }
+  }
+}

@@ -1,0 +1,109 @@
+import Foundation
+import PropertyKit
+import Testing
+
+@testable import Witan
+
+struct CBORTests {
+  indirect enum Tree: Hashable, Codable {
+    case leaf
+    case numbers(Int8, Int, UInt64, Int128, Double)
+    case text(String?, [UInt8], Bool)
+    case set(Set<Tree>)
+    case map([Tree: Int], [String: Int?], [Int: Bool])
+
+    static func drawn(_ draw: inout Draw, depth: Int = 2) throws -> Tree {
+      let children = try (0..<(depth == 0 ? 0 : 4)).map { _ in try drawn(&draw, depth: depth - 1) }
+      let (text, number): (String, Int) = try (draw(.strings()), draw(.integers()))
+      return switch draw.integer(in: 0...4) {
+      case 0: .leaf
+      case 1:
+        try .numbers(
+          draw(.integers()), number, draw(.integers()), Int128(number) << 40, draw(.doubles()))
+      case 2: .text(text.isEmpty ? nil : text, try draw(.bytes()), draw.chance(0.5))
+      case 3: .set(Set(children))
+      default:
+        .map(
+          Dictionary(zip(children, 0...)) { $1 }, [text + "x": nil, "": number],
+          [9: true, 10: false, -1: true])
+      }
+    }
+  }
+
+  @Test func `the bytes are those of RFC 8949`() throws {
+    let vectors: [(any Encodable, String)] = [
+      (23, "17"), (24, "1818"), (1_000_000, "1a000f4240"), (UInt64.max, "1bffffffffffffffff"),
+      (-1_000, "3903e7"),
+      (1.1, "fb3ff199999999999a"), (-Double.nan, "fb7ff8000000000000"), (true, "f5"),
+      (Int?.none, "f6"), ("ü", "62c3bc"),
+      ([1, 2] as [UInt8], "420102"), ([[1], [2, 3]], "828101820203"),
+      (["aa": 1, "b": 2], "a261620262616101"),
+      (Set([3, 1, 2]), "83010203"), (Tree.leaf, "a1646c656166a0"), (Micros(5), "05"),
+    ]
+    for (value, hex) in vectors { #expect(try Hex.encode(CBOR.encode(value)) == hex) }
+  }
+
+  @Test func `values return, with the same bytes, and damaged ones don't trap`() {
+    property { draw in
+      let tree = try Tree.drawn(&draw)
+      var bytes = try CBOR.encode(tree)
+      let decoded: Tree = try CBOR.decode(from: bytes)
+      try expect(decoded == tree && CBOR.encode(decoded) == bytes)
+      try expect((try? CBOR.decode(Tree.self, from: bytes.dropLast())) == nil)
+      bytes[draw.integer(in: 0...bytes.count - 1)] = draw.integer(in: 0...255)
+      _ = try? CBOR.decode(Tree.self, from: bytes)
+    }
+  }
+
+  @Test func `types of Foundation and Witan work, also in JSON`() throws {
+    struct All: Equatable, Codable {
+      var id = UUID(), date = Date(timeIntervalSince1970: 5), data = Data([1, 200]),
+        price = Decimal(1.5)
+      var key = PublicKey(), time = Micros.days(1), range = 1..<5, span = Duration.seconds(3),
+        cursor = EventCursor.start
+    }
+    let all = All()
+    #expect(try CBOR.decode(from: CBOR.encode(all)) == all)
+    #expect(try JSONDecoder().decode(All.self, from: JSONEncoder().encode(all)) == all)
+  }
+
+  @Test func `hostile bytes cost little`() throws {
+    /// Tries twice at each level.
+    struct Either: Codable {
+      init(from decoder: any Decoder) throws {
+        _ = try (try? [Either](from: decoder)) ?? [Either](from: decoder)
+      }
+    }
+    let deep = [UInt8](repeating: 0x81, count: 1_000) + [0]
+    let inputs: [[UInt8]] = [
+      deep, deep.suffix(50), [0x9B] + [UInt8](repeating: 0xFF, count: 8), [0x98, 0], [0x9F, 0xFF],
+      [0x80, 0],
+    ]
+    for bytes in inputs {
+      #expect(throws: (any Error).self) { try CBOR.decode(Either.self, from: bytes) }
+    }
+    #expect(throws: Malformed.self) {
+      try CBOR.decode([String: Int].self, from: [0xA2, 0x60, 0, 0x60, 1])
+    }
+    // What can be written can be read.
+    var tree = Tree.leaf
+    while let bytes = try? CBOR.encode(tree) { tree = .set([try CBOR.decode(from: bytes)]) }
+  }
+
+  @Test func `keys sort like their values`() {
+    property { draw in
+      let keys = try (0..<2).map { _ in
+        Pair(
+          try draw(.arrays(of: .integers(in: UInt8(0)...2), count: 0...2)),
+          try draw(.integers()) as Int)
+      }
+      let bytes = keys.map { Table<Pair<[UInt8], Int>, Int>("t")[$0].key }
+      let (a, b) = (keys[0], keys[1])
+      try expectEqual(
+        bytes[0].lexicographicallyPrecedes(bytes[1]),
+        a.first == b.first ? a.second < b.second : a.first.lexicographicallyPrecedes(b.first))
+      var rest = bytes[0].dropFirst(2)
+      try expectEqual(rest.removeKey(), a)
+    }
+  }
+}
