@@ -1,6 +1,5 @@
 import Synchronization
 import Witan
-import WitanText
 
 /// A client of an `Application`. It trusts no single replica, and none can block it.
 ///
@@ -28,7 +27,7 @@ public final class ApplicationClient<App: Application>: Sendable {
     key: Ed25519.SecretKey, timeout: Micros = .seconds(60),
     options: ClientSession.Options = ClientSession.Options(),
     log: @escaping LogFunction = { _, _ in }
-  ) throws(Diagnostic) {
+  ) throws {
     let bytes = try ByteClient(
       genesis: genesis, from: checkpoint, peers: peers, key: key, options: options, log: log,
       proving: Deployed<App>.check)
@@ -38,7 +37,7 @@ public final class ApplicationClient<App: Application>: Sendable {
   /// A client with another key, and the connections and settings of an existing one. Up to
   /// ``ByteClient/sharingLimit`` clients can share them.
   public convenience init(key: Ed25519.SecretKey, sharing other: ApplicationClient)
-    throws(Diagnostic)
+    throws
   {
     self.init(try ByteClient(key: key, sharing: other.bytes), timeout: other.timeout)
   }

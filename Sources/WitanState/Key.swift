@@ -5,7 +5,7 @@ typealias Key = ArraySlice<UInt8>
 
 /// Negative if `a` comes before `b`, zero if they are equal.
 @inline(__always)
-func compare(_ a: UnsafeRawBufferPointer, _ b: UnsafeRawBufferPointer) -> Int {
+package func compare(_ a: UnsafeRawBufferPointer, _ b: UnsafeRawBufferPointer) -> Int {
   guard let left = a.baseAddress, let right = b.baseAddress else { return a.count - b.count }
   let order = memcmp(left, right, a.count < b.count ? a.count : b.count)
   return order == 0 ? a.count - b.count : Int(order)
@@ -31,7 +31,7 @@ func forkDepth(_ a: Key, _ b: Key) -> Int {
 }
 
 /// The first index in a range at which `isAfter` is true. It must be true for all later ones.
-@inline(__always)
+@inlinable @inline(__always)
 package func bisect(_ range: Range<Int>, isAfter: (Int) -> Bool) -> Int {
   var (low, high) = (range.lowerBound, range.upperBound)
   while low < high {

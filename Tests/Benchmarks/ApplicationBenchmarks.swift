@@ -75,9 +75,7 @@ enum ApplicationBenchmarks {
       }
       let keys = try (10..<26).map(key)
       for key in keys { try await admin.submit(.mint(to: key.publicKey, amount: 1 << 30)) }
-      let clients = try keys.map {
-        try ApplicationClient<Bank>(genesis: admin.bytes.genesis, peers: peers, key: $0)
-      }
+      let clients = try clients(of: admin.bytes.genesis, at: peers)
       return try await time(tasks: 16 * 256, seconds: 20) {
         try await clients[$0 % 16].submit(.transfer(to: account(.random(in: million)), amount: 1))
       }
@@ -90,9 +88,7 @@ enum ApplicationBenchmarks {
       return ByteStore.Operation.put(key: Array("load \(number)".utf8), value: value).bytes
     }
     return try withNodes(of: ByteStore()) { genesis, peers in
-      let clients = try (10..<26).map {
-        try ByteClient(genesis: genesis, peers: peers, key: key($0))
-      }
+      let clients = try clients(of: genesis, at: peers).map(\.bytes)
       for first in stride(from: 0, to: million.count, by: 250) {
         _ = try await clients[0].submit((first..<first + 250).map(put))
       }
@@ -100,6 +96,14 @@ enum ApplicationBenchmarks {
         _ = try await clients[$0].submit((0..<256).map { _ in put(.random(in: million)) })
       } / 256
     }
+  }
+
+  // Inlined, this crashes the optimiser of Swift 6.3.
+  @inline(never)
+  private static func clients(of genesis: Genesis, at peers: [ReplicaID: Address]) throws
+    -> [ApplicationClient<Bank>]
+  {
+    try (10..<26).map { try ApplicationClient(genesis: genesis, peers: peers, key: key($0)) }
   }
 
   /// The seconds for each call, if all tasks call again and again.

@@ -74,13 +74,9 @@ def text(data):
     return struct.pack("<I", len(data)) + data
 
 
-def cbor(item):
-    """Bytes, ASCII text, or a dictionary with its shorter keys first."""
-    kind, size = {bytes: 0x40, str: 0x60, dict: 0xA0}[type(item)], len(item)
-    head = bytes([kind + size] if size < 24 else [kind + 24, size] if size < 256 else [kind + 25, *divmod(size, 256)])
-    if isinstance(item, dict):
-        return head + b"".join(cbor(key) + cbor(value) for key, value in item.items())
-    return head + (item.encode() if isinstance(item, str) else item)
+def cbor(data):
+    size = len(data)
+    return bytes([0x40 + size] if size < 24 else [0x58, size] if size < 256 else [0x59, *divmod(size, 256)]) + data
 
 
 def sha256(*parts):
@@ -139,7 +135,7 @@ connections[0].sendall(text(json.dumps({"id": 1, "method": "status"}).encode()))
 latest = json.loads(receive(connections[0]))["result"]["executed"]
 
 seed, number = os.urandom(32), 1
-operation = cbor({"swap": {"key": key.encode(), "value": value.encode()}})
+operation = cbor(b"\1" + text(key.encode()) + b"\1" + text(value.encode()))
 public, _ = sign(seed, b"")
 content = public + struct.pack("<QQI", number, latest + 1_000, 1) + text(operation)
 request = b"\1\x20" + content + sign(seed, b"witan/1r" + chain + content)[1]

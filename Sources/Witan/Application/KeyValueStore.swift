@@ -1,6 +1,6 @@
 /// The application of `witan node`: values by key, which all clients can read and write.
 public struct KeyValueStore: Application {
-  public enum Command: Hashable, Codable, Sendable {
+  public enum Command: Hashable, Sendable {
     /// Sets a value, or deletes it. Reads nothing, and so never waits for the disk.
     case put(key: [UInt8], value: [UInt8]?)
     /// The same, with the previous value as its reply.
@@ -32,4 +32,32 @@ public struct KeyValueStore: Application {
   public func mayReceive(_ key: [UInt8], by reader: PublicKey, in state: Snapshot) -> Bool { true }
 
   public func nextMembers(in state: Snapshot) -> [Member]? { state[Self.members] }
+}
+
+/// Synthesised `Codable` would take longer than all the rest of a write.
+extension KeyValueStore.Command: CodableAsBytes {
+  public func encode(to writer: inout ByteWriter) {
+    switch self {
+    case .put(let key, let value), .swap(let key, let value):
+      if case .put = self { writer.write(UInt8(0)) } else { writer.write(UInt8(1)) }
+      writer.write(bytes: key)
+      writer.write(value != nil)
+      if let value { writer.write(bytes: value) }
+    case .reconfigure(let members):
+      writer.write(UInt8(2))
+      writer.write(members)
+    }
+  }
+
+  public init(from reader: inout ByteReader) throws(Malformed) {
+    switch try reader.readUInt8() {
+    case let tag where tag < 2:
+      let key = try reader.readBytes("key", limit: .max)
+      let value = try reader.readFlag("value") ? reader.readBytes("value", limit: .max) : nil
+      self = tag == 0 ? .put(key: key, value: value) : .swap(key: key, value: value)
+    case 2:
+      self = try .reconfigure(members: reader.readArray("members", limit: 4_096, minimumSize: 44))
+    case let tag: throw .unknownTag(tag, of: "command")
+    }
+  }
 }

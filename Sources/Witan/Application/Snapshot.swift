@@ -18,7 +18,10 @@ public struct Snapshot {
   func takeFault() -> Aborted? { box.fault.take() }
 
   public subscript<Value>(row: Row<Value>) -> Value? {
-    do { return try map.value(of: row.key).map { try CBOR.decode(from: $0) } } catch {
+    do {
+      guard let bytes = try map.value(of: row.key) else { return nil }
+      return try CBOR.decode(Value.self, from: bytes)
+    } catch {
       fail(.unreadable(table: row.range.table))
       return nil
     }

@@ -11,9 +11,7 @@ public enum CBOR {
   public static let depthLimit = 64
 
   public static func encode(_ value: some Encodable) throws -> [UInt8] {
-    var bytes: [UInt8] = []
-    try CBOREncoder.append(value, to: &bytes, depth: 0)
-    return bytes
+    try CBOREncoder.encode(value)
   }
 
   public static func decode<Value: Decodable>(
@@ -41,9 +39,7 @@ extension [UInt8] {
   }
 
   mutating func append(bigEndian number: UInt64, count: Int) {
-    Swift.withUnsafeBytes(of: number.bigEndian) {
-      append(contentsOf: UnsafeRawBufferPointer(rebasing: $0[(8 - count)...]))
-    }
+    for index in (0..<count).reversed() { append(UInt8(truncatingIfNeeded: number >> (8 * index))) }
   }
 
   mutating func append(byteString bytes: [UInt8]) {
@@ -57,13 +53,16 @@ package final class CBORInput {
   let bytes: [UInt8]
   /// The number of items that may still be read. A type that tries alternatives at each level could
   /// otherwise need exponential time.
-  private var budget: Int
+  @exclusivity(unchecked) private var budget: Int
+  /// The places of the keys of all maps so far. Each value begins where its key ends.
+  @exclusivity(unchecked) var names: [Range<Int>] = []
 
   package init(_ bytes: [UInt8]) {
     (self.bytes, budget) = (bytes, 1_024 + 2 * CBOR.depthLimit * bytes.count)
   }
 
   /// The beginning of an item. A length is at most the number of bytes that follow.
+  @inline(__always)
   package func head(at offset: Int) throws -> (kind: CBOR.Kind, argument: UInt64, end: Int) {
     budget -= 1
     guard budget >= 0 else { throw Malformed.invalid("a value that takes this long to decode") }
@@ -76,7 +75,7 @@ package final class CBORInput {
     if short >= 24 {
       let count = 1 << Int(short - 24)
       guard count <= bytes.count - end else { throw Malformed.truncated }
-      argument = bytes[end..<end + count].reduce(0) { $0 << 8 | UInt64($1) }
+      argument = (end..<end + count).reduce(0) { $0 << 8 | UInt64(bytes[$1]) }
       end += count
       guard kind == .simple || argument >= max(24, 1 << UInt64(4 * count)) else {
         throw Malformed.notCanonical("a number")

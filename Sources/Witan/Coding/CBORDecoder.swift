@@ -11,6 +11,7 @@ struct CBORDecoder: Decoder, SingleValueDecodingContainer {
 
   func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
     guard depth < CBOR.depthLimit else { throw Malformed.tooDeep }
+    if type == PublicKey.self { return try PublicKey.read(from: self) }
     if let type = type as? any CBORScalar.Type { return try type.read(from: self) }
     if let type = type as? any CodableAsBytes.Type { return try type.read(from: self) }
     return try Value(from: deeper)
@@ -52,40 +53,58 @@ struct CBORDecoder: Decoder, SingleValueDecodingContainer {
 
   func container<Key>(keyedBy type: Key.Type) throws -> KeyedDecodingContainer<Key> {
     var (count, offset) = try content(of: .map)
-    var names: [ArraySlice<UInt8>] = []
-    names.reserveCapacity(count)
-    while names.count < count {
-      let name = try item(at: offset).string(of: .text)
-      guard names.last.map({ Self.order($0, name) < 0 }) ?? true else {
-        throw Malformed.notCanonical("the order of keys")
-      }
-      names.append(name)
-      if names.count < count { offset = try input.end(ofItemAt: name.endIndex) }
+    let first = input.names.count
+    if first == 0 { input.names.reserveCapacity(8) }
+    for index in first..<first + count {
+      let (length, start) = try item(at: offset).content(of: .text)
+      input.names.append(start..<start + length)
+      let ascends =
+        index == first
+        || input.bytes.withUnsafeBytes {
+          order(index - 1, .init(rebasing: $0[input.names[index]])) < 0
+        }
+      guard ascends else { throw Malformed.notCanonical("the order of keys") }
+      if index + 1 < first + count { offset = try input.end(ofItemAt: start + length) }
     }
-    return KeyedDecodingContainer(Keyed(map: self, names: names))
+    return KeyedDecodingContainer(Keyed(map: self, names: first..<first + count))
   }
 
-  /// Shorter keys come first.
-  private static func order(_ a: ArraySlice<UInt8>, _ b: ArraySlice<UInt8>) -> Int {
-    a.count == b.count ? compare(a, b) : a.count - b.count
+  /// Compares one of the input's names with another. Shorter ones come first.
+  private func order(_ index: Int, _ other: UnsafeRawBufferPointer) -> Int {
+    let name = input.names[index]
+    guard name.count == other.count else { return name.count - other.count }
+    return input.bytes.withUnsafeBytes { compare(.init(rebasing: $0[name]), other) }
+  }
+
+  private func name(_ index: Int) -> String {
+    input.bytes.withUnsafeBufferPointer {
+      String(decoding: UnsafeBufferPointer(rebasing: $0[input.names[index]]), as: UTF8.self)
+    }
+  }
+
+  private func find(_ key: String, among names: Range<Int>) -> CBORDecoder? {
+    var key = key
+    return key.withUTF8 { name in
+      let index = bisect(names) { order($0, .init(name)) >= 0 }
+      guard names.contains(index), order(index, .init(name)) == 0 else { return nil }
+      return item(at: input.names[index].upperBound)
+    }
   }
 
   private struct Keyed<Key: CodingKey>: KeyedDecodingContainerProtocol {
     let map: CBORDecoder
-    /// Each value begins where its name ends.
-    let names: [ArraySlice<UInt8>]
+    /// Indexes of the input's names.
+    let names: Range<Int>
 
     var codingPath: [any CodingKey] { [] }
+
     var allKeys: [Key] {
-      names.compactMap { Key(stringValue: String(decoding: $0, as: UTF8.self)) }
+      // Each case of an enumeration has one key, and the general way takes several times as long.
+      if names.count == 1, let key = Key(stringValue: map.name(names.lowerBound)) { return [key] }
+      return names.compactMap { Key(stringValue: map.name($0)) }
     }
 
-    private func find(_ key: String) -> CBORDecoder? {
-      let name = ArraySlice(key.utf8)
-      let index = bisect(names.indices) { order(names[$0], name) >= 0 }
-      guard index < names.count, order(names[index], name) == 0 else { return nil }
-      return map.item(at: names[index].endIndex)
-    }
+    private func find(_ key: String) -> CBORDecoder? { map.find(key, among: names) }
 
     private func item(_ key: Key) throws -> CBORDecoder {
       if let item = find(key.stringValue) { return item }

@@ -1,85 +1,140 @@
-/// Collects the parts of one value, which a type may encode in any order.
-final class CBOREncoder: Encoder {
-  /// An element, or a key with its value.
-  private struct Part {
-    /// Its place in `bytes`. The key is empty in a list.
+/// The items of one value as a tree. A type may encode them in any order, so that they are put in
+/// theirs only at the end.
+private final class CBOROutput {
+  struct Item {
+    /// Its key and, for a scalar, its value in `bytes`. The key is empty in a list.
     let start: Int
     let keyEnd: Int
-    let end: Int
-    /// The value, if it is encoded through a container of its own.
-    var nested: CBOREncoder?
+    var end: Int
+    /// A list, a map, or `simple` for a single value; nil for a scalar.
+    var kind: CBOR.Kind?
+    /// The number of children that form an element of a set or dictionary; otherwise 0.
+    var group: UInt8 = 0
+    /// Its children, as a list that begins with the last one.
+    var count = 0
+    var last = 0
+    var previous = 0
   }
 
-  /// A list or a map, or nil for a single value.
-  private var kind: CBOR.Kind? = .map
-  private var bytes: [UInt8] = []
-  private var parts: [Part] = []
-  private let depth: Int
+  @exclusivity(unchecked) var bytes: [UInt8] = []
+  @exclusivity(unchecked) var items: [Item] = []
 
-  private init(depth: Int) { self.depth = depth }
-
-  static func append<Value: Encodable>(_ value: Value, to out: inout [UInt8], depth: Int) throws {
-    guard depth < CBOR.depthLimit else { throw Malformed.tooDeep }
-    if let type = Value.self as? any CBORScalar.Type { return type.append(value, to: &out) }
-    if let type = Value.self as? any CodableAsBytes.Type { return type.append(value, to: &out) }
-    let encoder = CBOREncoder(depth: depth + 1)
-    try value.encode(to: encoder)
-    encoder.finish(into: &out, of: encoder.kind == .list ? Value.self as? any Unordered.Type : nil)
+  init() {
+    bytes.reserveCapacity(200)
+    items.reserveCapacity(8)
+    items.append(Item(start: 0, keyEnd: 0, end: 0, kind: .map))
   }
 
-  private func finish(into out: inout [UInt8], of unordered: (any Unordered.Type)? = nil) {
-    let bytes = bytes
-    var (parts, count) = (parts, parts.count)
-    if let size = unordered?.partsPerElement {
-      parts = stride(from: 0, to: count, by: size).map {
-        Part(
-          start: parts[$0].start, keyEnd: parts[$0 + size - 1].end, end: parts[$0 + size - 1].end)
-      }
-    }
-    if kind == .map || unordered != nil, parts.count > 1 {
-      func key(_ part: Part) -> ArraySlice<UInt8> { bytes[part.start..<part.keyEnd] }
-      parts.sort { compare(key($0), key($1)) < 0 }
-      // The last value of a key counts.
-      for index in (1..<parts.count).reversed()
-      where kind == .map && compare(key(parts[index - 1]), key(parts[index])) == 0 {
-        parts.remove(at: index - 1)
-        count -= 1
-      }
-    }
-    if out.isEmpty { out.reserveCapacity(bytes.count + 96) }
-    if kind != nil || parts.isEmpty { out.append(kind ?? .map, UInt64(count)) }
-    for part in parts {
-      out.append(contentsOf: bytes[part.start..<part.end])
-      part.nested?.finish(into: &out)
-    }
-  }
-
-  private func add(_ key: String?, _ write: (inout [UInt8]) throws -> Void) rethrows {
-    if kind == nil { parts = [] }
-    if bytes.isEmpty { bytes.reserveCapacity(96) }
+  /// Adds an empty map, and returns its index.
+  func add(_ key: String?, to parent: Int) -> Int {
     let start = bytes.count
     key?.append(to: &bytes)
-    let keyEnd = bytes.count
-    try write(&bytes)
-    parts.append(Part(start: start, keyEnd: keyEnd, end: bytes.count))
+    items.append(
+      Item(
+        start: start, keyEnd: bytes.count, end: bytes.count, kind: .map,
+        previous: items[parent].last))
+    items[parent].count += 1
+    items[parent].last = items.count - 1
+    return items.count - 1
+  }
+
+  func compareKeys(_ a: Int, _ b: Int) -> Int {
+    bytes.withUnsafeBytes {
+      compare(
+        .init(rebasing: $0[items[a].start..<items[a].keyEnd]),
+        .init(rebasing: $0[items[b].start..<items[b].keyEnd]))
+    }
+  }
+
+  func write(_ index: Int, to out: inout [UInt8]) {
+    let item = items[index]
+    bytes.withUnsafeBufferPointer {
+      out.append(contentsOf: UnsafeBufferPointer(rebasing: $0[item.start..<item.end]))
+    }
+    guard let kind = item.kind else { return }
+    // A single value is written in the place of its container.
+    guard item.count > 1, kind != .simple else {
+      if kind != .simple || item.count == 0 {
+        out.append(kind == .list ? .list : .map, UInt64(item.count))
+      }
+      return item.count > 0 ? write(item.last, to: &out) : ()
+    }
+    var children = [Int](repeating: item.last, count: item.count)
+    for place in (1..<item.count).reversed() {
+      children[place - 1] = items[children[place]].previous
+    }
+    if kind == .map {
+      children.sort { compareKeys($0, $1) < 0 }
+      // The last value of a key counts.
+      for place in (1..<item.count).reversed()
+      where compareKeys(children[place - 1], children[place]) == 0 {
+        children.remove(at: place - 1)
+      }
+    }
+    out.append(kind, UInt64(children.count))
+    guard item.group > 0 else {
+      for child in children { write(child, to: &out) }
+      return
+    }
+    let elements = stride(from: 0, to: item.count, by: Int(item.group)).map { first in
+      children[first...].prefix(Int(item.group)).reduce(into: []) { write($1, to: &$0) }
+    }
+    for element in elements.sorted(by: { compare($0[...], $1[...]) < 0 }) { out += element }
+  }
+}
+
+/// Encodes one item.
+struct CBOREncoder: Encoder {
+  private let output: CBOROutput
+  private let index: Int
+  private let depth: Int
+
+  static func encode(_ value: some Encodable) throws -> [UInt8] {
+    var bytes: [UInt8] = []
+    bytes.reserveCapacity(24)
+    if bytes.append(scalar: value) { return bytes }
+    let output = CBOROutput()
+    try Self(output: output, index: 0, depth: 1).fill(with: value)
+    bytes.reserveCapacity(output.bytes.count + 2 * output.items.count)
+    output.write(0, to: &bytes)
+    return bytes
+  }
+
+  private func fill<Value: Encodable>(with value: Value) throws {
+    try value.encode(to: self)
+    guard output.items[index].kind == .list, let type = Value.self as? any Unordered.Type else {
+      return
+    }
+    output.items[index].group = type.partsPerElement
   }
 
   private func add(_ value: some Encodable, for key: String?) throws {
-    try add(key) { try Self.append(value, to: &$0, depth: depth) }
+    guard depth < CBOR.depthLimit else { throw Malformed.tooDeep }
+    let child = output.add(key, to: index)
+    guard output.bytes.append(scalar: value) else {
+      return try Self(output: output, index: child, depth: depth + 1).fill(with: value)
+    }
+    (output.items[child].kind, output.items[child].end) = (nil, output.bytes.count)
   }
 
   /// A second call for a key continues the first one's value.
   private func nested(for key: String?) -> CBOREncoder {
-    add(key) { _ in }
-    let name = bytes[parts[parts.count - 1].start...]
-    let first = key == nil ? nil : parts.first { compare(bytes[$0.start..<$0.keyEnd], name) == 0 }
-    let nested = first?.nested ?? CBOREncoder(depth: depth + 1)
-    parts[parts.count - 1].nested = nested
-    return nested
+    var child = output.add(key, to: index)
+    var earlier = key == nil ? 0 : output.items[child].previous
+    while earlier != 0, output.compareKeys(earlier, child) != 0 {
+      earlier = output.items[earlier].previous
+    }
+    if earlier != 0, output.items[earlier].kind != nil {
+      output.items[index].count -= 1
+      (output.items[index].last, child) = (output.items[child].previous, earlier)
+    }
+    return Self(output: output, index: child, depth: depth + 1)
   }
 
-  private func become(_ new: CBOR.Kind?) -> CBOREncoder {
-    if kind != new { (kind, parts) = (new, []) }
+  private func become(_ kind: CBOR.Kind) -> CBOREncoder {
+    if output.items[index].kind != kind {
+      (output.items[index].kind, output.items[index].count, output.items[index].last) = (kind, 0, 0)
+    }
     return self
   }
 
@@ -94,13 +149,15 @@ final class CBOREncoder: Encoder {
 
   func unkeyedContainer() -> any UnkeyedEncodingContainer { Unkeyed(encoder: become(.list)) }
 
-  func singleValueContainer() -> any SingleValueEncodingContainer { Unkeyed(encoder: become(nil)) }
+  func singleValueContainer() -> any SingleValueEncodingContainer {
+    Unkeyed(encoder: become(.simple))
+  }
 
   private struct Keyed<Key: CodingKey>: KeyedEncodingContainerProtocol {
     let encoder: CBOREncoder
     var codingPath: [any CodingKey] { [] }
 
-    func encodeNil(forKey key: Key) { encoder.add(key.stringValue) { $0.append(CBOR.null) } }
+    func encodeNil(forKey key: Key) throws { try encoder.add(Bool?.none, for: key.stringValue) }
 
     // The defaults for these two would throw.
     func encode(_ n: Int128, forKey key: Key) throws { try encoder.add(n, for: key.stringValue) }
@@ -127,9 +184,9 @@ final class CBOREncoder: Encoder {
   private struct Unkeyed: UnkeyedEncodingContainer, SingleValueEncodingContainer {
     let encoder: CBOREncoder
     var codingPath: [any CodingKey] { [] }
-    var count: Int { encoder.parts.count }
+    var count: Int { encoder.output.items[encoder.index].count }
 
-    func encodeNil() { encoder.add(nil) { $0.append(CBOR.null) } }
+    func encodeNil() throws { try encoder.add(Bool?.none, for: nil) }
     func encode(_ value: Int128) throws { try encoder.add(value, for: nil) }
     func encode(_ value: UInt128) throws { try encoder.add(value, for: nil) }
     func encode(_ value: some Encodable) throws { try encoder.add(value, for: nil) }
@@ -146,11 +203,11 @@ final class CBOREncoder: Encoder {
 }
 
 /// A collection that encodes itself in hash order.
-private protocol Unordered { static var partsPerElement: Int { get } }
+private protocol Unordered { static var partsPerElement: UInt8 { get } }
 
-extension Set: Unordered { fileprivate static var partsPerElement: Int { 1 } }
+extension Set: Unordered { fileprivate static var partsPerElement: UInt8 { 1 } }
 
-extension Dictionary: Unordered { fileprivate static var partsPerElement: Int { 2 } }
+extension Dictionary: Unordered { fileprivate static var partsPerElement: UInt8 { 2 } }
 
 extension Malformed {
   static var tooDeep: Self { .invalid("a value that is nested this deeply") }

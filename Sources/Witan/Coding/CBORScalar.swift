@@ -3,6 +3,9 @@ protocol CBORScalar {
   func append(to bytes: inout [UInt8])
   /// Nil if the item has another type, or is out of range.
   init?(item: CBORDecoder) throws
+  // As requirements, these are compiled for each type.
+  static func append<Value>(_ value: Value, to bytes: inout [UInt8])
+  static func read<Value>(from decoder: CBORDecoder) throws -> Value
 }
 
 extension CBORScalar {
@@ -14,6 +17,32 @@ extension CBORScalar {
   static func read<Value>(from decoder: CBORDecoder) throws -> Value {
     guard let value = try Self(item: decoder) else { throw decoder.mismatch(self) }
     return unsafeBitCast(value, to: Value.self)
+  }
+}
+
+extension [UInt8] {
+  /// Returns false if the value needs a container.
+  mutating func append<Value>(scalar value: Value) -> Bool {
+    if Value.self == PublicKey.self {
+      PublicKey.append(value, to: &self)
+    } else if let type = Value.self as? any CBORScalar.Type {
+      type.append(value, to: &self)
+    } else if let type = Value.self as? any CodableAsBytes.Type {
+      type.append(value, to: &self)
+    } else {
+      return false
+    }
+    return true
+  }
+}
+
+extension Optional: CBORScalar where Wrapped: CBORScalar {
+  func append(to bytes: inout [UInt8]) {
+    if let self { self.append(to: &bytes) } else { bytes.append(CBOR.null) }
+  }
+
+  init?(item: CBORDecoder) throws {
+    self = item.decodeNil() ? .none : .some(try Wrapped.read(from: item))
   }
 }
 
@@ -80,7 +109,8 @@ extension Bool: CBORScalar {
 extension String: CBORScalar {
   func append(to bytes: inout [UInt8]) {
     bytes.append(.text, UInt64(utf8.count))
-    bytes.append(contentsOf: utf8)
+    var text = self
+    text.withUTF8 { bytes.append(contentsOf: $0) }
   }
 
   init?(item: CBORDecoder) throws {
@@ -92,4 +122,13 @@ extension [UInt8]: CBORScalar {
   func append(to bytes: inout [UInt8]) { bytes.append(byteString: self) }
 
   init?(item: CBORDecoder) throws { self.init(try item.string(of: .bytes)) }
+}
+
+/// An empty map, as for any structure without fields.
+extension Done: CBORScalar {
+  func append(to bytes: inout [UInt8]) { bytes.append(.map, 0) }
+
+  init?(item: CBORDecoder) throws {
+    if try item.input.head(at: item.offset).kind != .map { return nil }
+  }
 }

@@ -16,6 +16,7 @@ extension CodableAsBytes {
   }
 
   /// `Value` is this type.
+  @inline(__always)
   static func append<Value>(_ value: Value, to bytes: inout [UInt8]) {
     var writer = ByteWriter()
     writer.write(unsafeBitCast(value, to: Self.self))
@@ -24,6 +25,7 @@ extension CodableAsBytes {
     writer.withBytes { bytes.append(contentsOf: $0) }
   }
 
+  @inline(__always)
   static func read<Value>(from decoder: CBORDecoder) throws -> Value {
     let value = try decoder.string(of: .bytes).withUnsafeBytes { try Self(decoding: $0) }
     return unsafeBitCast(value, to: Value.self)

@@ -33,7 +33,8 @@ extension Ledger {
     (block, transition) = ((leavesTransitions ? state : nil, 0, []), nil)
     if leavesTransitions { state.beginTransaction() }
     var (seen, found): ([AccountNonce: LedgerOperation], [Event]) = ([:], [])
-    for request in requests {
+    let counts = Dictionary(requests.map { ($0.client, $0.operations.count) }, uniquingKeysWith: +)
+    for request in requests where counts[request.client] != 1 {
       for operation in (try? Self.operations(of: request)) ?? [] {
         guard let nonce = operation.spends else { continue }
         let used = AccountNonce(account: request.client, nonce: nonce)

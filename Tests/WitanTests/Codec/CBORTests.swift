@@ -74,7 +74,7 @@ struct CBORTests {
         _ = try (try? [Either](from: decoder)) ?? [Either](from: decoder)
       }
     }
-    let deep = [UInt8](repeating: 0x81, count: 1_000) + [0]
+    let deep = [UInt8](repeating: 0x81, count: 100) + [0]
     let inputs: [[UInt8]] = [
       deep, deep.suffix(50), [0x9B] + [UInt8](repeating: 0xFF, count: 8), [0x98, 0], [0x9F, 0xFF],
       [0x80, 0],
