@@ -43,7 +43,8 @@ public final class ApplicationClient<App: Application>: Sendable {
   }
 
   package init(_ bytes: ByteClient, timeout: Micros) {
-    (self.bytes, self.timeout, requests) = (bytes, timeout, SharedRequests(of: bytes))
+    (self.bytes, self.timeout) = (bytes, timeout)
+    requests = SharedRequests(of: bytes, shares: App.sharesRequests)
   }
 
   // MARK: Commands
@@ -93,7 +94,8 @@ public final class ApplicationClient<App: Application>: Sendable {
     }
   }
 
-  /// The first rows of a range: up to `limit`, and as many as fit into 64 KiB. None is left out.
+  /// The first rows of a range: at least one if there is any, and otherwise up to `limit` and 64 KiB.
+  /// None is left out.
   public func read<Key, Value>(
     _ rows: Rows<Key, Value>, limit: Int = .max, provedAfter block: SequenceNumber? = nil
   ) async throws -> RowBatch<Key, Value> {
@@ -114,62 +116,57 @@ public final class ApplicationClient<App: Application>: Sendable {
     try await read(.query(bytes: CBOR.encode(query)), since: block).value
   }
 
-  package func read<Value: Decodable>(
-    _ reading: Reading, since: SequenceNumber?
-  ) async throws -> (value: Value, block: SequenceNumber) {
-    let deadline = SystemClock.uptime + timeout
-    let (result, block) =
-      if let since { try await readCertified(reading, since: since, until: deadline) } else {
-        try await readLatest(reading, until: deadline)
-      }
-    return (try result.get(or: App.Failure.self), block)
-  }
-
-  /// If the replicas are at different blocks, or many reads are in progress, the read joins the next
-  /// request.
-  private func readLatest(_ reading: Reading, until deadline: Micros) async throws -> (
-    CallResult, SequenceNumber
+  private func read<Value: Decodable>(_ reading: Reading, since: SequenceNumber?) async throws -> (
+    value: Value, block: SequenceNumber
   ) {
-    if let answer = try await attempt(reading, .fast(operation: nil), until: deadline) {
-      return answer
+    let deadline = SystemClock.uptime + timeout
+    var least = since
+    while SystemClock.uptime < deadline {
+      var found: Found?
+      if let least { found = try await readCertified(reading, since: least, until: deadline) }
+      // The first state has no certificate, and a quorum's answer is as good.
+      if found == nil, since ?? 0 == 0 {
+        found = try await attempt(reading, .fast(operation: nil), until: deadline)
+        if since != nil, found?.block != 0 { found = nil }
+      }
+      // The replicas are at different blocks, or many reads are in progress.
+      if found == nil, least == nil {
+        found = try await readInOrder(reading, until: deadline)
+        if !reading.isOfOneRow { least = found.take()?.block }
+      }
+      if let found { return (try found.result.get(or: App.Failure.self), found.block) }
+      try await Task.sleep(for: .milliseconds(40))
     }
-    do {
-      let (results, reply) = try await execute(
-        [reading.operation], within: deadline - SystemClock.uptime)
-      return (results.first ?? .aborted(.malformed), reply.sequence)
-    } catch ClientFailure.unknown, ClientFailure.notSent(.abandoned) {
-      try Task.checkCancellation()
-      throw ClientFailure.unanswered(nil)
-    }
+    throw ClientFailure.unanswered(nil)
   }
 
-  private func readCertified(
-    _ reading: Reading, since: SequenceNumber, until deadline: Micros
-  ) async throws -> (CallResult, SequenceNumber) {
+  private typealias Found = (result: CallResult, block: SequenceNumber)
+
+  /// A request can read only single rows. For other reads, its block is one from which on certified
+  /// states are recent enough.
+  private func readInOrder(_ reading: Reading, until deadline: Micros) async throws -> Found? {
+    let row =
+      reading.isOfOneRow ? reading : .rows(range: Row<Done>("none", .public).range, limit: 1)
+    // If the application declines the request, a later attempt may still find the replicas at one block.
+    let ended = try? await execute([row.operation], within: deadline - SystemClock.uptime)
+    return ended.flatMap { results, reply in results.first.map { ($0, reply.sequence) } }
+  }
+
+  private func readCertified(_ reading: Reading, since: SequenceNumber, until deadline: Micros)
+    async throws -> Found?
+  {
     let since = max(since, SequenceNumber(certified.load(ordering: .relaxed)))
     var mode = ClientSession.Read.attested(since: since)
     if case .rows(let range, _) = reading, range.isPublic { mode = .certified(since: since) }
-    while SystemClock.uptime < deadline {
-      if let (result, block) = try await attempt(reading, mode, until: deadline) {
-        _ = certified.max(block.rawValue, ordering: .relaxed)
-        return (result, block)
-      }
-      // The first state has no certificate, and a quorum's answer is as good.
-      if since == 0,
-        let answer = try await attempt(reading, .fast(operation: nil), until: deadline),
-        answer.1 == 0
-      {
-        return answer
-      }
-      try await Task.sleep(for: .milliseconds(50))
-    }
-    throw ClientFailure.unanswered(nil)
+    let found = try await attempt(reading, mode, until: deadline)
+    _ = certified.max(found?.block.rawValue ?? 0, ordering: .relaxed)
+    return found
   }
 
   /// Nil if another attempt may succeed.
   private func attempt(
     _ reading: Reading, _ mode: ClientSession.Read, until deadline: Micros
-  ) async throws -> (CallResult, SequenceNumber)? {
+  ) async throws -> Found? {
     let question = reading.question
     do {
       let reply = try await bytes.perform(within: deadline - SystemClock.uptime) {

@@ -50,7 +50,7 @@ public final class ByteClient: Sendable {
     try self.init(key: key, over: other.shared)
   }
 
-  /// The number of keys to which a node replies over one connection.
+  /// The number of clients whose calls a node has room for on one connection.
   public static let sharingLimit = 64
 
   private init(key: Ed25519.SecretKey, over shared: SharedLink) throws(Diagnostic) {

@@ -54,7 +54,7 @@ final class ClientEngine: @unchecked Sendable {
     switch effect {
     case .broadcast(let request): broadcast(.request(request))
     case .askAll(let query): broadcast(.query(query))
-    case .ask(let query, let replica): link.send(Call.query(query).encoded, to: replica, for: key)
+    case .ask(let query, let replica): send(.query(query), to: [replica])
     case .setTimer(let timer, let delay):
       if let old = timers[timer.purpose] { link.loop.cancel(old) }
       timers[timer.purpose] = link.loop.after(delay) { [weak self] in self?.handle(.timer(timer)) }
@@ -75,8 +75,12 @@ final class ClientEngine: @unchecked Sendable {
   }
 
   /// The link may know later members than the session. Their answers make it follow.
-  private func broadcast(_ call: Call) {
+  private func broadcast(_ call: Call) { send(call, to: link.members.members.map(\.id)) }
+
+  private func send(_ call: Call, to replicas: [ReplicaID]) {
     let frame = call.encoded
-    for member in link.members.members { link.send(frame, to: member.id, for: key) }
+    // There is one request at a time, but many reads.
+    let lane: UInt64 = if case .query(let query) = call { 1 + query.number % 64 } else { 0 }
+    for replica in replicas { link.send(frame, to: replica, for: key, lane: lane) }
   }
 }

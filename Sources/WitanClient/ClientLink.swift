@@ -14,9 +14,9 @@ final class ClientLink: @unchecked Sendable {
   private var light: LightClient?
   private let connections: Connections
   private let replicas: MemberConnections
-  /// For each replica without a connection, the latest frame of each client, and the latest
-  /// question.
-  private var unsent: [ReplicaID: [PublicKey?: [UInt8]]] = [:]
+  /// For each replica without a connection, the latest frame in each lane of each client, and the
+  /// latest question.
+  private var unsent: [ReplicaID: [PublicKey?: [UInt64: [UInt8]]]] = [:]
   private var inquiries: [UInt64: Inquiry] = [:]
   private var lastInquiry: UInt64 = 0
   /// The number of signatures that each replica may still have checked. A correct one needs about
@@ -49,7 +49,9 @@ final class ClientLink: @unchecked Sendable {
       case .frame(let frame, .replica(let id)): receive(frame, from: id)
       case .connected(let id):
         // Otherwise the calls would wait for their next retransmission.
-        for (key, frame) in unsent.removeValue(forKey: id) ?? [:] { send(frame, to: id, for: key) }
+        for (key, frames) in unsent.removeValue(forKey: id) ?? [:] {
+          for (lane, frame) in frames { send(frame, to: id, for: key, lane: lane) }
+        }
       case .unreachable(let id, let address, let reason):
         log(.notice, "can't reach \(id) at \(address): \(reason)")
       default: break
@@ -77,9 +79,11 @@ final class ClientLink: @unchecked Sendable {
     return light
   }
 
-  func send(_ frame: [UInt8], to replica: ReplicaID, for client: PublicKey?) {
+  func send(_ frame: [UInt8], to replica: ReplicaID, for client: PublicKey?, lane: UInt64 = 0) {
     if client != nil { credit[replica] = min(4_096, credit[replica, default: 0] + 4) }
-    if !replicas.send(frame, to: replica, .client) { unsent[replica, default: [:]][client] = frame }
+    if !replicas.send(frame, to: replica, .client) {
+      unsent[replica, default: [:]][client, default: [:]][lane] = frame
+    }
   }
 
   private func receive(_ frame: [UInt8], from replica: ReplicaID) {

@@ -16,9 +16,9 @@ final class SharedRequests: @unchecked Sendable {
   /// a request of its own, and delay the others.
   private var pause: (awaited: Int, timer: UInt64)?
 
-  init(of client: ByteClient) {
+  init(of client: ByteClient, shares: Bool) {
     (engine, loop) = (client.engine, client.shared.link.loop)
-    queue = CallQueue(client.genesis.parameters)
+    queue = CallQueue(client.genesis.parameters, shares: shares)
   }
 
   func begin(

@@ -22,8 +22,9 @@ public struct ServiceHooks<App: Replicated>: Sendable {
     let value: @Sendable (App) throws -> UInt64
 
     public init(
-      _ name: String, _ help: String, _ value: @escaping @Sendable (App) throws -> UInt64
-    ) { (self.name, self.help, self.value) = (name, help, value) }
+      _ name: String, _ help: String,
+      _ value: @escaping @Sendable (App) throws -> some BinaryInteger & SendableMetatype
+    ) { (self.name, self.help, self.value) = (name, help, { UInt64(clamping: try value($0)) }) }
   }
 
   /// A condition for `node_getAlerts`.

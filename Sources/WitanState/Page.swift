@@ -31,10 +31,22 @@ public final class Page: Equatable, Sendable {
     }
   }
 
+  /// The place of an entry, in few bytes: small entries would otherwise fill the cache with these.
   private struct Slot {
-    let key: Range<Int>
-    let payload: Range<Int>
+    private let bounds: (UInt16, UInt16, UInt16, UInt16)
     let isLink: Bool
+
+    /// The weight limits a page with entries to 25 KB.
+    init(key: Range<Int>, payload: Range<Int>, isLink: Bool) {
+      bounds = (
+        UInt16(key.startIndex), UInt16(key.endIndex), UInt16(payload.startIndex),
+        UInt16(payload.endIndex)
+      )
+      self.isLink = isLink
+    }
+
+    var key: Range<Int> { Int(bounds.0)..<Int(bounds.1) }
+    var payload: Range<Int> { Int(bounds.2)..<Int(bounds.3) }
   }
 
   /// The maximum weight of a page. A leaf then fits into one page of the operating system.
@@ -89,7 +101,7 @@ public final class Page: Equatable, Sendable {
   ) -> [UInt8]? {
     let height = Int(bytes[0])
     var (offset, previous) = (height == valueHeight ? bytes.count : 1, 0..<0)
-    slots.reserveCapacity(min(32, bytes.count / 32))
+    slots.reserveCapacity(height == valueHeight ? 0 : min(96, bytes.count / 32))
     // Room for the keys of a full page of any height.
     return withUnsafeTemporaryAllocation(byteCount: 96 * StateMap.keyLimit, alignment: 1) { keys in
       while offset < bytes.count {
@@ -127,7 +139,7 @@ public final class Page: Equatable, Sendable {
   static func weight(key: Int, payload: Int) -> Int { 4 + key + payload }
 
   /// The approximate memory of the page.
-  public var footprint: Int { 256 + bytes.count + keys.capacity + 40 * slots.capacity }
+  public var footprint: Int { 256 + bytes.count + keys.capacity + 10 * slots.capacity }
 
   var count: Int { slots.count }
 

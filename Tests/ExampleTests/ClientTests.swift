@@ -19,6 +19,8 @@ import WitanService
               await #expect(throws: Bank.Denied.noSuchEscrow) {
                 try await client.submit(.release(id: 0))
               }
+            case 1 where amount % 60 == 1:
+              #expect(try await client.read(Bank.balances.all).rows.count == 1)
             case 1: #expect(try await client.read(Bank.supply) == 1 << 40)
             default:
               return (

@@ -20,6 +20,10 @@ private struct FlawedBank: Application {
     case customersReadAll = "can read a row of 'balances'"
     case strangersRead = "a stranger can read a row of 'escrows'"
     case eventsForAll = "receives the event"
+    case earlyRefund = "an alarm broke the rule"
+    case negativeCount = "asked -"
+    case randomAnswer = "different answers"
+    case revealingAnswer = "`.answers` rejects"
     case sharedName = "give each table its own name"
   }
 
@@ -62,7 +66,9 @@ private struct FlawedBank: Application {
         id: tx[Bank.lastID, default: 0], payer: tx.sender, payee: payee, amount: amount,
         expiry: tx.now + duration)
       tx[Self.escrows[escrow.id]] = escrow
-      if flaw != .forgottenAlarm { tx.wake(at: escrow.expiry, with: escrow) }
+      if flaw != .forgottenAlarm {
+        tx.wake(at: flaw == .earlyRefund ? duration : escrow.expiry, with: escrow)
+      }
       return .held(id: escrow.id)
     case .release(let id):
       guard let escrow = tx[Self.escrows[id]], escrow.payer == tx.sender || flaw == .anyoneReleases
@@ -93,6 +99,17 @@ private struct FlawedBank: Application {
     tx[Bank.balances[escrow.payer], default: 0] &+= escrow.amount
   }
 
+  /// The payers of the reader's first escrows.
+  func answer(_ count: Int, for reader: PublicKey, in state: Snapshot) throws(Bank.Denied)
+    -> [PublicKey]
+  {
+    if flaw == .randomAnswer { return Array(repeating: reader, count: .random(in: 0...9)) }
+    return state[Self.escrows.all].map(\.value.payer).prefix(
+      flaw == .negativeCount ? count : max(0, count)
+    )
+    .filter { $0 == reader || flaw == .revealingAnswer }
+  }
+
   func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool {
     rows.key(in: Bank.balances) == reader
       || flaw == .customersReadAll && state[Bank.balances[reader]] != nil
@@ -121,6 +138,12 @@ private struct FlawedBank: Application {
         true
       }
     },
+    .alarmRule("escrows last") { before, after in
+      before[escrows.all].allSatisfy {
+        after[escrows[$0.key]] != nil || $0.value.expiry <= after.now
+      }
+    },
+    .answers { reader, _, payers, _ in payers.allSatisfy { $0 == reader } },
     .readers(of: Bank.balances) { reader, row, _ in reader == row.key },
     .receivers { reader, event, _ in reader == event.to })
 }
@@ -139,7 +162,7 @@ private struct MistakeTests {
     print("\(flaw): \(failed.drawn.count) steps after \(ContinuousClock.now - start)")
   }
 
-  @Test func `an attack fails if a command never succeeds`() async throws {
+  @Test(.cases(10)) func `an attack fails if a command never succeeds`() async throws {
     let report = try await examineAttack(
       Bank(administrator: admin.key), clients: [ada, bob], .mayNeverSucceed("release"))
     #expect(
@@ -147,10 +170,10 @@ private struct MistakeTests {
         && "\(report)".contains("mint      0 succeeded"))
   }
 
-  @Test(.cases(8)) func `a closure chooses steps from the state`() async throws {
+  @Test(.cases(16)) func `a closure chooses steps from the state`() async throws {
     try await attack(FlawedBank(flaw: nil), clients: [admin, ada, bob], FlawedBank.checks) {
       draw, bank in
-      guard draw.chance(0.3), let open = draw.pick(bank[FlawedBank.escrows.all]) else {
+      guard draw.chance(0.7), let open = draw.pick(bank[FlawedBank.escrows.all]) else {
         return try bank.randomStep(&draw)
       }
       return Step(by: open.value.payer, .release(id: open.key), after: draw.time(upTo: .days(700)))

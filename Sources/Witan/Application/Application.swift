@@ -52,6 +52,10 @@ public protocol Application: Sendable {
   /// The number of events that are kept at least: by default a million. It must be the same on all
   /// replicas.
   var keptEvents: UInt64 { get }
+
+  /// Whether several transactions may share a request: by default they may. Forbid it if refusing a command
+  /// is expensive, or if a ``Deployment`` admits and charges whole requests.
+  static var sharesRequests: Bool { get }
 }
 
 extension Application {
@@ -59,6 +63,7 @@ extension Application {
   public func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool { false }
   public func nextMembers(in state: Snapshot) -> [Member]? { nil }
   public var keptEvents: UInt64 { 1_000_000 }
+  public static var sharesRequests: Bool { true }
 }
 
 extension Application where Alarm == Never {

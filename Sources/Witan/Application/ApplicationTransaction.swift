@@ -61,7 +61,10 @@ public struct ApplicationTransaction<App: Application> {
   var keepsEvents = true
 
   private func encode(_ value: some Encodable) -> [UInt8] {
-    if case .success(let bytes) = CallResult(value) { return bytes }
+    // An ``EventBatch`` adds three levels.
+    if let bytes = try? CBOREncoder.encode(value, depth: 3), bytes.count <= Bounds.rowBytes {
+      return bytes
+    }
     state.fail(.tooLarge)
     return []
   }

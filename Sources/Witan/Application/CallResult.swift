@@ -74,7 +74,11 @@ package enum Reading: Codable, Sendable {
 
   package var question: [UInt8] { (try? CBOR.encode(self)) ?? [] }
 
-  /// The question as an operation of a request.
+  package var isOfOneRow: Bool {
+    if case .rows(let range, _) = self { range.end == range.start + [0] } else { false }
+  }
+
+  /// The question for one row as an operation of a request.
   package var operation: [UInt8] { Request.separateCalls + question }
 }
 

@@ -1,8 +1,7 @@
 /// An ``Application`` together with its state, as a host runs it.
 ///
 /// ``Deployed`` does this for any application. Adopt the protocol to also decide on whole requests and
-/// blocks, with the requirements of ``Replicated``, as the ledger does. A request that is declined
-/// there takes all its calls along.
+/// blocks, with the requirements of ``Replicated``, as the ledger does. See ``Application/sharesRequests``.
 public protocol Deployment: MapApplication {
   associatedtype App: Application
   var application: App { get }
@@ -108,7 +107,7 @@ extension Deployment {
     let events = lendState(
       to: request.client, in: header.height, at: header.timestamp, salt: request.digest
     ) { tx in
-      guard operations.first == Request.separateCalls else {
+      guard App.sharesRequests, operations.first == Request.separateCalls else {
         reply =
           tx.run(operations[...], of: application, room: Bounds.replyBytes)
           ?? CallResult.aborted(.tooLarge).encoded
@@ -166,6 +165,7 @@ extension Application {
       }
       return CallResult(batch, limit: .max)
     case .query(let bytes):
+      guard bytes.count <= Bounds.rowBytes else { throw Aborted.malformed }
       return CallResult(try answer(CBOR.decode(from: bytes), for: reader, in: state))
     }
   }
@@ -205,8 +205,8 @@ extension ApplicationTransaction {
       return CallResult(try application.apply(CBOR.decode(from: operation), in: &self))
     }
     let reading: Reading = try CBOR.decode(from: Array(operation.dropFirst()))
-    // Skipping events takes time without filling the reply.
-    if case .events = reading { throw Aborted.malformed }
+    // Other reads would let a stranger keep all replicas busy for the price of a few bytes.
+    guard reading.isOfOneRow else { throw Aborted.malformed }
     return try application.read(reading, for: sender, in: state)
   }
 }

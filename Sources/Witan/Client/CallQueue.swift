@@ -15,7 +15,9 @@ package struct CallQueue: Sendable {
   private var open: Set<UInt64> = []
   private let byteLimit: Int
 
-  package init(_ parameters: Parameters) { byteLimit = Int(parameters.requestByteLimit) }
+  package init(_ parameters: Parameters, shares: Bool = true) {
+    byteLimit = shares ? Int(parameters.requestByteLimit) : 0
+  }
 
   package var count: Int { open.count }
 

@@ -68,7 +68,7 @@ extension ClientSession {
     case .attested(let since):
       let pending = PendingRead(
         tag: tag, query: query(.attested(since: since), question),
-        kind: .fast(operation: nil, .sameState, ClaimTally(peers: members.count)))
+        kind: .fast(operation: nil, .sameState, ClaimTally(peers: members.count)), askedAt: now)
       effects.append(.askAll(pending.query))
       reads.append(pending)
       setReadTimer(at: reads.count - 1, into: &effects)
@@ -102,13 +102,15 @@ extension ClientSession {
       signer: signer, chain: light.verifier.chain)
   }
 
-  private mutating func setReadTimer(at index: Int, into effects: inout [Effect]) {
+  private mutating func setReadTimer(
+    at index: Int, after span: Micros? = nil, into effects: inout [Effect]
+  ) {
     let timer = Timer(purpose: .read(reads[index].query.number), generation: nextGeneration())
     reads[index].generation = timer.generation
     let rounds = reads[index].attempts / UInt64(max(1, members.count))
     // An attested answer may be long, and has no second round.
     let least = reads[index].isAttested ? options.timeout : 0
-    effects.append(.setTimer(timer, after: max(least, pacing.wait(after: rounds))))
+    effects.append(.setTimer(timer, after: span ?? max(least, pacing.wait(after: rounds))))
   }
 
   mutating func readTimerFired(at index: Int, into effects: inout [Effect]) {
@@ -207,6 +209,7 @@ extension ClientSession {
     into effects: inout [Effect]
   ) {
     let sequence = answer.statement.sequence
+    let hadQuorum = members.quorum.isReached(by: tally.heard)
     var (tally, claim) = (tally, AnswerClaim.result(answer.statement.digest, after: sequence))
     if case .refused(let refusal) = answer.body.outcome {
       (reads[index].refusal, claim) = (refusal, .refused)
@@ -217,6 +220,10 @@ extension ClientSession {
       finish(readAt: index, .answered(bytes, at: sequence), into: &effects)
     } else if members.quorum.isReached(by: power) || tally.heard == members.quorum.total {
       finish(readAt: index, .unanswered(reads[index].refusal), into: &effects)
+    } else if !hadQuorum, members.quorum.isReached(by: tally.heard) {
+      // The others may be silent: they get as long again.
+      setReadTimer(
+        at: index, after: max(options.minimumTimeout, now - reads[index].askedAt), into: &effects)
     }
   }
 

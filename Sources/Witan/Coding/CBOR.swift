@@ -51,7 +51,7 @@ extension [UInt8] {
 /// Bytes that are being decoded.
 package final class CBORInput {
   let bytes: [UInt8]
-  /// The number of items that may still be read. A type that tries alternatives at each level could
+  /// The number of items and bytes that may still be read. A type that tries alternatives at each level could
   /// otherwise need exponential time.
   @exclusivity(unchecked) private var budget: Int
   /// The places of the keys of all maps so far. Each value begins where its key ends.
@@ -61,11 +61,15 @@ package final class CBORInput {
     (self.bytes, budget) = (bytes, 1_024 + 2 * CBOR.depthLimit * bytes.count)
   }
 
+  func charge(_ work: Int) throws {
+    budget -= work
+    guard budget >= 0 else { throw Malformed.invalid("a value that takes this long to decode") }
+  }
+
   /// The beginning of an item. A length is at most the number of bytes that follow.
   @inline(__always)
   package func head(at offset: Int) throws -> (kind: CBOR.Kind, argument: UInt64, end: Int) {
-    budget -= 1
-    guard budget >= 0 else { throw Malformed.invalid("a value that takes this long to decode") }
+    try charge(1)
     guard offset < bytes.count else { throw Malformed.truncated }
     let first = bytes[offset]
     let (kind, short) = (CBOR.Kind(rawValue: first >> 5) ?? .tag, first & 31)

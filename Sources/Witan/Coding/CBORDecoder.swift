@@ -31,6 +31,7 @@ struct CBORDecoder: Decoder, SingleValueDecodingContainer {
 
   func string(of kind: CBOR.Kind) throws -> ArraySlice<UInt8> {
     let (count, start) = try content(of: kind)
+    try input.charge(count)
     return input.bytes[start..<start + count]
   }
 
@@ -58,6 +59,12 @@ struct CBORDecoder: Decoder, SingleValueDecodingContainer {
     for index in first..<first + count {
       let (length, start) = try item(at: offset).content(of: .text)
       input.names.append(start..<start + length)
+      try input.charge(length)
+      // Many invalid keys would be read as the same one.
+      guard
+        input.names[index].allSatisfy({ input.bytes[$0] < 0x80 })
+          || name(index).utf8.elementsEqual(input.bytes[input.names[index]])
+      else { throw Malformed.invalid("a key") }
       let ascends =
         index == first
         || input.bytes.withUnsafeBytes {

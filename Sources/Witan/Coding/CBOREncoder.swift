@@ -89,12 +89,12 @@ struct CBOREncoder: Encoder {
   private let index: Int
   private let depth: Int
 
-  static func encode(_ value: some Encodable) throws -> [UInt8] {
+  static func encode(_ value: some Encodable, depth: Int = 0) throws -> [UInt8] {
     var bytes: [UInt8] = []
     bytes.reserveCapacity(24)
     if bytes.append(scalar: value) { return bytes }
     let output = CBOROutput()
-    try Self(output: output, index: 0, depth: 1).fill(with: value)
+    try Self(output: output, index: 0, depth: depth + 1).fill(with: value)
     bytes.reserveCapacity(output.bytes.count + 2 * output.items.count)
     output.write(0, to: &bytes)
     return bytes

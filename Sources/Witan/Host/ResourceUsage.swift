@@ -46,7 +46,7 @@ extension Engine {
     }
     let sessionBound =
       UInt64(parameters.sessionLimit) + (2 * parameters.window + 1)
-      * UInt64(parameters.blockRequestLimit)
+      * UInt64(parameters.blockRequestLimit) * UInt64(1 + parameters.replyByteLimit / 4_096)
     return ResourceUsage(counts: [
       .init("waiting requests", mempool.count, atMost: UInt64(Mempool.countLimit)),
       .init("bytes of waiting requests", mempool.bytes, atMost: UInt64(Mempool.byteLimit)),

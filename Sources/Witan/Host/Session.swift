@@ -15,6 +15,11 @@ struct Session: Equatable, Sendable, Canonical {
   /// The table's floor when this session began: earlier requests may have run in an evicted one.
   let floor: SequenceNumber
 
+  /// The number of places that it takes in the table.
+  var weight: UInt64 {
+    if case .result(let bytes) = outcome { 1 + UInt64(bytes.count / 4_096) } else { 1 }
+  }
+
   init(
     _ request: Request, outcome: Outcome, at sequence: SequenceNumber, after previous: Session?,
     floor: SequenceNumber

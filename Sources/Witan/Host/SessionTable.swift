@@ -3,7 +3,7 @@ enum SystemKey: UInt8 {
   case parameters = 1
   /// The members of the next sequence.
   case members
-  /// The number of sessions, and the floor.
+  /// The weight of all sessions, and the floor.
   case sessionCount, floor
   /// Followed by a client's key: its session.
   case session
@@ -93,10 +93,10 @@ struct SessionTable: Sendable {
     let previous: Session? = state.record(key)
     if let previous {
       state.put(Self.key(ofUse: previous.sequence, by: client), nil)
-    } else {
-      count += 1
+      count -= min(count, previous.weight)
     }
     let session = Session(request, outcome: outcome, at: sequence, after: previous, floor: floor)
+    count += session.weight
     state.put(key, session.encoded)
     state.put(Self.key(ofUse: sequence, by: client), [])
   }
@@ -112,10 +112,11 @@ struct SessionTable: Sendable {
     while count > parameters.sessionLimit {
       guard let use = try? uses.nextKey() else { return oldest = end }
       let key = Self.key(ofSession: use.suffix(PublicKey.byteCount))
-      if let session: Session = state.record(key) { floor = max(floor, session.lastExpiry.next) }
+      let session: Session? = state.record(key)
+      if let session { floor = max(floor, session.lastExpiry.next) }
       state.put(key, nil)
       state.put(use, nil)
-      (count, oldest) = (count - 1, use)
+      (count, oldest) = (count - min(count, session?.weight ?? 1), use)
     }
   }
 

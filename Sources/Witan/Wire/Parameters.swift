@@ -18,7 +18,7 @@ public struct Parameters: Hashable, Sendable, Canonical {
   /// the default.
   public var replyByteLimit: UInt32 = 1 << 16
   /// The number of client sessions beyond which the one that was idle longest is evicted. Sessions
-  /// that were used within two windows stay.
+  /// that were used within two windows stay. Each 4 KiB of a result count as a further session.
   public var sessionLimit: UInt32 = 1 << 18
   /// The maximum number of sequences for which a request is valid.
   public var sessionHorizon: UInt64 = 1 << 16

@@ -107,6 +107,8 @@ extension Ledger {
     public static let records = Table<StateKey, Record>("r", .public)
     /// The last block with rewards, and their sum.
     private static let issued = Row<Pair<SequenceNumber, Amount>>("issued")
+    /// A refused operation pays nothing for the signatures that it had verified.
+    public static let sharesRequests = false
 
     let economy: Economy
     let network: Network?

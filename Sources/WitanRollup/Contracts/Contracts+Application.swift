@@ -17,6 +17,8 @@ public struct L1: Application {
   static let publications = Table<PublicKey, Publications>("publications", .public)
   static let rounds = Table<SlotNumber, SlotRound>("rounds", .public)
   static let proposals = Table<UInt64, Proposal>("proposals", .public)
+  /// A refused call pays nothing for the signatures and proofs that it had verified.
+  public static let sharesRequests = false
 
   let rules: RollupRules
   let network: Contracts.Network

@@ -3,7 +3,7 @@ import Witan
 /// Compares a replica with its journal. A lost lock or an early signature rarely causes a fork, and
 /// is therefore detected when it happens.
 ///
-/// * With each write, a replica that is restored from the journal must be bound like the running one.
+/// * A replica that is restored from the journal must be bound like the running one.
 /// * A binding signature of the replica must not leave its machine, alone or in a certificate,
 ///   before the record that it rests on is synced.
 struct JournalWatch: Sendable {
@@ -21,12 +21,26 @@ struct JournalWatch: Sendable {
   /// earlier votes, and the comparison with the running replica covers those.
   private var rewritten: (epoch: Epoch, view: View, stable: SequenceNumber) = (0, 0, 0)
   private var isRewriting = false
+  private var uncompared = 0
 
   /// A write begins. After a restart, the first one replaces the journal.
   mutating func begin(_ records: [Journal.Record], isWhole: Bool) {
     if isWhole { journal = Journal.Recovery() }
     for record in records { journal.absorb(record) }
     (writing, isRewriting) = (records, isWhole)
+  }
+
+  /// Whether to restore a replica for the present write. That costs as much as the journal has
+  /// sequences, so that a long journal skips some writes of votes. What those lose stays lost until a
+  /// view ends or a checkpoint is taken, and these are always compared.
+  mutating func beginComparison() -> Bool {
+    uncompared += 1
+    guard
+      isRewriting || uncompared > journal.sequenceCount / 4
+        || writing.contains(where: { $0.position == nil })
+    else { return false }
+    uncompared = 0
+    return true
   }
 
   /// The write is synced.
@@ -171,7 +185,8 @@ extension Cluster {
     _ records: [Journal.Record], isWhole: Bool, at index: Int, _ own: inout OwnStatements
   ) {
     machines[index].journalWatch?.begin(records, isWhole: isWhole)
-    if let journal = machines[index].journalWatch?.journal,
+    if machines[index].journalWatch?.beginComparison() == true,
+      let journal = machines[index].journalWatch?.journal,
       let loss = machines[index].host.loss(inRestartFrom: journal)
     {
       emit(.reports, index, .lapsed("in a restart it would forget \(loss)"))

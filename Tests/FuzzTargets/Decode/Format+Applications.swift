@@ -10,7 +10,8 @@ extension Format {
         try CBOR.encode(
           KeyValueStore.Command.reconfigure(members: Example.network.members.members)),
         KeyValueStore.values[[7]].question, Reading.events(after: .start).question,
-        Reading.rows(range: KeyValueStore.values.all.range, limit: 2).operation,
+        Reading.rows(range: KeyValueStore.values.all.range, limit: 2).question,
+        Reading.rows(range: KeyValueStore.values[[7]].range, limit: 1).operation,
       ]
     ) { (bytes) throws(Finding) in
       guard !bytes.isEmpty, var store = try? Deployed(KeyValueStore()),

@@ -6,19 +6,19 @@ import WitanCrypto
 @testable import WitanNode
 
 struct ClientConnectionsTests {
-  private let keys = (0..<200).map { SimulatedAuthority(seed: 1).signer($0).publicKey }
+  private let keys = (0..<300).map { SimulatedAuthority(seed: 1).signer($0).publicKey }
 
-  @Test func `replays can't take a reply away, and get one reply each`() {
+  @Test func `replays can't take a reply away, and get no other`() {
     var clients = ClientConnections()
     let request = ClientConnections.Call(key: keys[0], number: 5)
     for connection in UInt64(1)...100 {
       clients.open(connection)
       clients.add(request, from: connection)
     }
-    #expect(clients.takeReceivers(for: .init(key: keys[0], number: 0)) == [100])
+    #expect(clients.takeReceivers(for: .init(key: keys[0], number: 0)) == [])
     #expect(clients.takeReceivers(for: .init(key: keys[0], number: 5, isQuery: true)) == [])
     #expect(clients.takeReceivers(for: request) == Set(1...100))
-    #expect(clients.takeReceivers(for: request) == [100])
+    #expect(clients.takeReceivers(for: request) == [])
   }
 
   @Test func `answered calls don't displace one that waits`() {

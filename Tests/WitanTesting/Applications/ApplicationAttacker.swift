@@ -4,7 +4,7 @@ import WitanText
 
 /// Runs an attack as two properties: the application alone, which is fast, and then in clusters.
 ///
-/// The choices of a case are the bytes of a scenario's text, if it has one, and those of each step. So
+/// The choices of a case are a seed for queries, the bytes of a scenario's text, if it has one, and those of each step. So
 /// steps can be shrunk as values, and a token stays valid when the test's closure changes.
 final class ApplicationAttacker<App: Application>: Sendable {
   typealias Chooser = @Sendable (inout Draw, Sandbox<App>) throws -> Step<App>
@@ -70,7 +70,7 @@ final class ApplicationAttacker<App: Application>: Sendable {
 
   func run(_ steps: [Step<App>]) async -> PropertyReport {
     var options = PropertyOptions()
-    (options.replay, options.choices) = (Self.choices(of: nil, steps).token, 1 << 22)
+    (options.replay, options.choices) = (Self.choices(0, nil, steps).token, 1 << 22)
     isThorough.store(true, ordering: .relaxed)
     return await property("with fixed steps", options) { [self] in
       try check(&$0, nil, inCluster: false)
@@ -113,6 +113,7 @@ final class ApplicationAttacker<App: Application>: Sendable {
   // MARK: Cases
 
   private func check(_ draw: inout Draw, _ choose: Chooser?, inCluster: Bool) throws {
+    let seed = draw.next()
     let text = draw.bytes(suggesting: inCluster ? draw.suggestion(drawScenario) : nil)
     let length = draw.suggestion { $0.integer(in: 8...64) } ?? 0
     var run = try CheckedRun(
@@ -122,6 +123,9 @@ final class ApplicationAttacker<App: Application>: Sendable {
       let succeeded = try run.perform(step)
       count += 1
       if succeeded { steps.append(step) }
+      if succeeded, choose == nil || steps.count.isMultiple(of: 3) {
+        try run.checkReads(isFinal: false, seed: seed)
+      }
       let kind = EnumCases<App.Command>()?.name(of: step.command) ?? Self.kinds[0]
       counts.withLock {
         if succeeded {
@@ -131,10 +135,10 @@ final class ApplicationAttacker<App: Application>: Sendable {
         }
       }
     }
-    try run.checkReads()
+    try run.checkReads(isFinal: true, seed: seed)
     let reached = run.state
     try run.wait(.days(36_500))
-    if run.state.events.count > reached.events.count { try run.checkReads() }
+    if reached.deployed.deadline != nil { try run.checkReads(isFinal: true, seed: seed) }
     alarms.add(run.alarms, ordering: .relaxed)
     guard text.isEmpty || steps.isEmpty else {
       return try check(steps, reaching: reached, in: String(decoding: text, as: UTF8.self), draw)
@@ -222,28 +226,32 @@ final class ApplicationAttacker<App: Application>: Sendable {
 
   // MARK: Shrinking
 
-  private static func choices(of scenario: Scenario?, _ steps: [Step<App>]) -> Choices {
+  private static func choices(_ seed: UInt64, _ scenario: Scenario?, _ steps: [Step<App>])
+    -> Choices
+  {
     let parts = [scenario?.description.utf8Bytes ?? []] + steps.map(\.bytes) + [[]]
-    return Choices(parts.flatMap { [UInt64($0.count)] + $0.map(UInt64.init) })
+    return Choices(parts.reduce(into: [seed]) { $0 += [UInt64($1.count)] + $1.map { UInt64($0) } })
   }
 
   private func simplify(_ choices: Choices, fails: @escaping (Choices) -> Bool) {
     var draw = Draw(replaying: choices, limit: .max)
+    let seed = draw.next()
     let text = String(decoding: draw.bytes(suggesting: nil), as: UTF8.self)
     var scenario = text.isEmpty ? nil : try? Scenario(parsing: text, in: catalogue())
     var steps: [Step<App>] = []
     while let step = try? CBOR.decode(Step<App>.self, from: draw.bytes(suggesting: nil)) {
       steps.append(step)
     }
-    if scenario != nil, fails(Self.choices(of: nil, steps)) { scenario = nil }
+    if scenario != nil, fails(Self.choices(seed, nil, steps)) { scenario = nil }
     if let first = scenario {
       var scenarios = ScenarioShrinker(first, kind: .state, budget: 300) { [steps] in
-        $0.replicas >= 4 && fails(Self.choices(of: $0, steps))
+        $0.replicas >= 4 && fails(Self.choices(seed, $0, steps))
       }
       scenarios.shrink()
       scenario = scenarios.best
     }
-    var shrinker = StepShrinker(best: steps) { [scenario] in fails(Self.choices(of: scenario, $0)) }
+    var shrinker = StepShrinker(best: steps) { [scenario] in fails(Self.choices(seed, scenario, $0))
+    }
     shrinker.shrink()
   }
 }

@@ -17,6 +17,21 @@ public struct Check<App: Application>: Sendable {
     Self { $0.rules.append((name, holds)) }
   }
 
+  /// A condition that holds for each block of alarms, such as that none acts too early.
+  public static func alarmRule(
+    _ name: String,
+    _ holds: @escaping @Sendable (_ before: Sandbox<App>, _ after: Sandbox<App>) -> Bool
+  ) -> Self {
+    Self { $0.alarmRules.append((name, holds)) }
+  }
+
+  /// A condition for the answers to random queries, such as that they reveal nothing.
+  public static func answers(
+    _ holds: @escaping @Sendable (_ reader: PublicKey, App.Query, App.Answer, Sandbox<App>) -> Bool
+  ) -> Self {
+    Self { $0.answers.append(holds) }
+  }
+
   /// Exactly the clients that can read a row of a table. Without this check, a stranger must not be able
   /// to read a private one.
   public static func readers<Key, Value>(
@@ -60,6 +75,8 @@ struct Checks<App: Application>: Sendable {
   /// By the prefix of the table. The arguments are the reader, and the bytes of key and value.
   var readers: [[UInt8]: @Sendable (PublicKey, [UInt8], [UInt8], Sandbox<App>) throws -> Bool] = [:]
   var receivers: (@Sendable (PublicKey, App.Event, Sandbox<App>) -> Bool)?
+  var alarmRules: [(name: String, holds: @Sendable (Sandbox<App>, Sandbox<App>) -> Bool)] = []
+  var answers: [@Sendable (PublicKey, App.Query, App.Answer, Sandbox<App>) -> Bool] = []
   var excused: [String] = []
   var adversaries: [Adversaries.Behaviour] = []
   var conditions: [any NetworkCondition] = []

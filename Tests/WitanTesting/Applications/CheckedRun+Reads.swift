@@ -2,22 +2,44 @@
 extension CheckedRun {
   private typealias Entry = (key: [UInt8], value: [UInt8])
 
-  func checkReads() throws {
-    draw.begin(activity: "in `mayRead`, `mayReceive` or `answer`")
+  /// Between steps, only the permissions for rows and the answers are checked.
+  func checkReads(isFinal: Bool, seed: UInt64) throws {
+    draw.begin(activity: "in `mayRead` or `mayReceive`")
+    let readers = state.clients + [.stranger]
     let tables = Dictionary(grouping: try state.entries) { RowRange(prefix: $0.key).prefix }
     for (prefix, rows) in tables.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
-      try checkProof(of: RowRange(prefix: prefix))
-      for reader in state.clients + [.stranger] {
-        try checkPermissions(for: Array(rows.suffix(8)), of: RowRange(prefix: prefix), as: reader)
+      let table = RowRange(prefix: prefix)
+      if isFinal { try checkProof(of: table) }
+      for reader in checks.readers[prefix] != nil ? readers : table.isPublic ? [] : [.stranger] {
+        try checkPermissions(for: Array(rows.suffix(8)), of: table, as: reader)
       }
     }
-    var queries = Draw(seed: 0)
-    for reader in state.clients + [.stranger] {
-      try checkFeed(as: reader)
-      // Only traps and hangs count here.
-      for _ in 0..<4 where App.Query.self != Never.self {
-        _ = try? state.ask(state.random(App.Query.self, &queries), as: reader)
-      }
+    for reader in readers where isFinal { try checkFeed(as: reader) }
+    var queries = Draw(seed: seed)
+    for reader in readers + readers + readers where App.Query.self != Never.self {
+      if let query = try? state.random(App.Query.self, &queries) { try check(query, as: reader) }
+    }
+  }
+
+  private func check(_ query: App.Query, as reader: TestClient) throws {
+    var call: String { "\(reader) asked \(text(query))" }
+    draw.begin(activity: "when \(call)")
+    let question = try Reading.query(bytes: CBOR.encode(query)).question
+    let ballast = Ballast()
+    let answers = (0...repetitions).map { _ in
+      ballast.grow()
+      return state.deployed.answer(question, for: reader.key) ?? []
+    }
+    guard Set(answers).count == 1 else {
+      throw Failure(
+        check: "determinism",
+        "two replicas gave different answers when \(call); `answer` depends on the order of a `Set` or `Dictionary`, the clock or a random number"
+      )
+    }
+    guard case .success(let bytes) = try CallResult(decoding: answers[0]) else { return }
+    let answer = try CBOR.decode(App.Answer.self, from: bytes)
+    if checks.answers.contains(where: { !$0(reader.key, query, answer, state) }) {
+      throw Failure(check: "answers", "\(call), and `.answers` rejects \(text(answer))")
     }
   }
 
@@ -34,12 +56,8 @@ extension CheckedRun {
     for row in rows { try inRanges.formUnion(keys(from: row.key, below: table.end)) }
     for (key, value) in rows {
       let can = try keys(from: key, below: key + [0]) == [key]
-      let may =
-        try checks.readers[table.prefix]?(reader.key, key, value, state)
-        ?? (table.isPublic || reader != .stranger && (can || inRanges.contains(key)))
-      guard may ? !can && checks.readers[table.prefix] != nil : can || inRanges.contains(key) else {
-        continue
-      }
+      let may = try checks.readers[table.prefix]?(reader.key, key, value, state) ?? false
+      guard may ? !can : can || inRanges.contains(key) else { continue }
       let owner = state.clients.first { key.contains($0.key.bytes) }.map {
         " with the key of \($0)"
       }

@@ -63,7 +63,11 @@ struct CheckedRun<App: Application> {
         return try checkInvariants("after a wait of \(span.literal)")
       }
       draw.begin(activity: "in `wake`")
+      let before = state
       try execute(block)
+      for (name, holds) in checks.alarmRules where !holds(before, state) {
+        throw Failure(check: "rule \(name)", "an alarm broke the rule \"\(name)\"")
+      }
       alarms += 1
       if state.deployed.deadline ?? Micros(.max) <= state.now { overdue += 1 }
     }
@@ -114,11 +118,9 @@ struct CheckedRun<App: Application> {
   private func checkRepeating(_ block: ExecutedBlock, from before: Sandbox<App>, _ effect: Effect)
     throws
   {
-    // The order of a set depends on its address.
-    var ballast: [UnsafeMutableRawPointer] = []
-    defer { for pointer in ballast { pointer.deallocate() } }
+    let ballast = Ballast()
     func again(clock: Int64) throws -> Effect {
-      for size in 5...40 { ballast.append(.allocate(byteCount: 16 * size, alignment: 8)) }
+      ballast.grow()
       var other = before
       other.deployed = Deployed(make(), state: before.deployed.state)
       return try Self.effect(of: block, on: &other, clock: clock)
@@ -143,10 +145,22 @@ struct CheckedRun<App: Application> {
   func text(_ value: some Any) -> String {
     let units: [Substring: UInt64] = ["us": 1, "ms": 1_000, "s": 1_000_000]
     return state.clients.reduce(swiftLiteral(value)) { $0.replacing($1.key.hex, with: "\($1).key") }
+      .replacing(/[0-9A-F]{8}(?:-[0-9A-F]{4}){3}-[0-9A-F]{12}(?!")/) {
+        "UUID(uuidString: \"\($0.0)\")!"
+      }
       .replacing(/\b(\d+)(us|ms|s)(?=[,)\]])/) {
         (Micros(UInt64($0.1) ?? 0) * (units[$0.2] ?? 1)).literal
       }
   }
+}
+
+/// Memory that is held between two runs, because the order of a set depends on its address.
+final class Ballast {
+  private var pointers: [UnsafeMutableRawPointer] = []
+
+  func grow() { pointers += (5...40).map { .allocate(byteCount: 16 * $0, alignment: 8) } }
+
+  deinit { for pointer in pointers { pointer.deallocate() } }
 }
 
 extension Micros {

@@ -100,6 +100,9 @@ private struct RandomDecoder: Decoder, SingleValueDecodingContainer {
     case let type as any FixedWidthInteger.Type: return integer(type)
     case is PublicKey.Type: return source.draw.pick(source.keys)
     case is Bool.Type: return source.draw.chance(0.5)
+    case is String.Type where source.draw.chance(0.05):
+      return String(
+        repeating: source.draw.pick(["x", "漢"]) ?? "", count: source.draw.pick([64, 100, 300]) ?? 0)
     case is String.Type:
       return source.draw.pick(["", "a", "a", "b", "ab", "A", "é", "hello world"])
     case is Double.Type:

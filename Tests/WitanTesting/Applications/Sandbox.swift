@@ -53,6 +53,14 @@ public struct Sandbox<App: Application>: Sendable {
     try Row<Value>.value(in: deployed.answer(row.question, for: client.key) ?? [])
   }
 
+  /// Reads the first 64 KiB of a range with a client's permissions.
+  public func read<Key, Value>(_ rows: Rows<Key, Value>, as client: TestClient) throws -> [(
+    key: Key, value: Value
+  )] {
+    let list: RowList = try read(.rows(range: rows.range, limit: .max), as: client.key)
+    return try zip(list.keys, list.values).map { try rows.decode($0, $1) }
+  }
+
   /// Asks a query in a client's name.
   public func ask(_ query: App.Query, as client: TestClient) throws -> App.Answer {
     try read(.query(bytes: CBOR.encode(query)), as: client.key)

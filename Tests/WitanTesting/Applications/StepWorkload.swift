@@ -35,7 +35,7 @@ struct StepWorkload<App: Application>: Workload {
   private func operations(_ range: Range<Int>, of client: Int, in run: Run) -> [[UInt8]] {
     var own = steps.filter { $0.sender == run.cluster.key(of: client) }
     if own.isEmpty { own = steps }
-    return [Request.separateCalls]
+    return (App.sharesRequests ? [Request.separateCalls] : [])
       + range.compactMap { try? CBOR.encode(own[$0 % own.count].command) }
   }
 

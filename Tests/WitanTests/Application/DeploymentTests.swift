@@ -178,6 +178,33 @@ struct DeploymentTests {
     }
   }
 
+  @Test func `a request can read single rows, and nothing else`() throws {
+    var notes = try Deployed(Notes())
+    let readings: [Reading] = [
+      .rows(range: Notes.open[1].range, limit: 1), .rows(range: Notes.open.all.range, limit: 1),
+      .events(after: nil), .query(bytes: [1]),
+    ]
+    let results = try CallResult.all(
+      in: notes.run([Request.separateCalls] + readings.map(\.operation)))
+    #expect(results.map { $0 == .aborted(.malformed) } == [false, true, true, true])
+  }
+
+  @Test func `an event that is accepted can be delivered, however deep it is`() throws {
+    struct Deep: Application {
+      indirect enum Event: Codable, Sendable { case leaf, node(Event) }
+      func apply(_ command: Done, in tx: inout Transaction) -> Done { command }
+      func mayReceive(_ event: Event, by reader: PublicKey, in state: Snapshot) -> Bool { true }
+    }
+    var (deep, event) = (try Deployed(Deep()), Deep.Event.leaf)
+    while (try? deep.transact(by: PublicKey(), in: 1, at: 0) { $0.emit(event) }) != nil {
+      event = .node(event)
+    }
+    let answer = deep.answer(Reading.events(after: .start).question, for: PublicKey()) ?? []
+    #expect(
+      try (CallResult(decoding: answer).get(or: Never.self) as EventBatch<Deep.Event>).events.count
+        > 25)
+  }
+
   @Test func `a query knows who asks, and can be refused`() throws {
     let (notes, key) = (try Deployed(Notes()), SimulatedAuthority(seed: 0).signer(0).publicKey)
     #expect(notes.answer(Reading.query(bytes: [1]).question, for: key) == CallResult(key).encoded)

@@ -109,12 +109,17 @@ struct JournalAttackTests {
     let trusted = try TrustedCheckpoint(#require(cluster[0].stable), members: cluster[0].members)
     try cluster.restart(4, from: isControl ? nil : trusted)
     let query = Query(
-      number: 1, mode: .fast, content: [1], signer: cluster.client(0), chain: cluster.chain)
+      number: 1, mode: .fast, knownEpoch: 1, content: [1], signer: cluster.client(0),
+      chain: cluster.chain)
     let outcome = try cluster.ask(query, at: 4)?.body.outcome
     #expect(outcome == (isControl ? nil : .refused(.notServing)))
     cluster.delivers = { _ in true }
     cluster.elapse { $0[4].executed == 4 }
     #expect(try cluster.ask(query, at: 4)?.body.outcome == .result([1]))
+    // The former member has seen queries of its own epoch.
+    let old = Query(
+      number: 1, mode: .fast, content: [1], signer: cluster.client(0), chain: cluster.chain)
+    #expect(try cluster.ask(old, at: 4)?.body.outcome == .refused(.stale))
   }
 
   /// A request ran at 1, and its session is gone in the state that r3 fetches. Until that

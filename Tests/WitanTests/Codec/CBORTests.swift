@@ -85,6 +85,9 @@ struct CBORTests {
     #expect(throws: Malformed.self) {
       try CBOR.decode([String: Int].self, from: [0xA2, 0x60, 0, 0x60, 1])
     }
+    #expect(throws: Malformed.invalid("a key")) {
+      try CBOR.decode([String: Int].self, from: [0xA1, 0x61, 0xFF, 0])
+    }
     // What can be written can be read.
     var tree = Tree.leaf
     while let bytes = try? CBOR.encode(tree) { tree = .set([try CBOR.decode(from: bytes)]) }

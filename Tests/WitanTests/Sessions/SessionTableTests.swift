@@ -35,6 +35,17 @@ struct SessionTableTests {
     return judgement
   }
 
+  @Test("Long results take several places")
+  func weights() {
+    var (table, request) = (table(), network.request(5))
+    for _ in 0..<2 {
+      table.record(request, outcome: .result(Array(repeating: 0, count: 40_000)), at: 1)
+    }
+    #expect(table.count == 10)
+    table.evict(at: 9)
+    #expect(table.count == 0 && table.judge(request, at: 9) == .refused(.forgotten))
+  }
+
   // MARK: Repetition
 
   @Test("A request runs once, and its repetition returns the same reply")
