@@ -14,9 +14,9 @@ struct SaveSchedule: Sendable {
     return lastJob.began - now
   }
 
-  /// The time from which a checkpoint that isn't required keeps the worker busy for at most a fifth of
+  /// The time from which a checkpoint that isn't required keeps the worker busy for at most a tenth of
   /// the time.
-  var restedAt: Micros { lastJob.ended + (lastJob.ended - lastJob.began) * 4 }
+  var restedAt: Micros { lastJob.ended + (lastJob.ended - lastJob.began) * 9 }
 
   mutating func end(at now: Micros) { lastJob.ended = now }
 }

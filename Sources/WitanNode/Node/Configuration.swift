@@ -22,7 +22,7 @@ public struct NodeConfiguration: Sendable {
   /// The number of threads that check signatures. By default one for each processor.
   public var checkingThreads: Int?
   /// The memory for pages of the state that were read recently.
-  public var cacheBytes = 32 << 20
+  public var cacheBytes = 64 << 20
   /// The maximum number of clients with a connection.
   public var clientLimit = 4_096
   /// Receives messages for the operator.
