@@ -88,10 +88,13 @@ private struct RandomDecoder: Decoder, SingleValueDecodingContainer {
 
   private func special(_ type: Any.Type) throws -> Any? {
     func integer<Number: FixedWidthInteger>(_: Number.Type) -> Any {
-      source.draw.chance(0.1)
-        ? source.draw.pick([Number.max, .max - 1, .max / 2 + 1, .min, ~0]) ?? 0
-        : Number(
-          clamping: source.draw.pick([0, 1, 1, 1, 2, 2, 3, 5, 10, 100, 3_600, 1_000_000]) ?? 0)
+      guard source.draw.chance(0.1) else {
+        let usual: [Int] = [0, 1, 1, 1, 2, 2, 3, 5, 10, 100, 3_600, 1_000_000]
+        return Number(clamping: source.draw.pick(usual) ?? 0)
+      }
+      let half: Number = Number.max / 2
+      let extremes: [Number] = [.max, Number.max - 1, half + 1, .min, ~Number.zero]
+      return source.draw.pick(extremes) ?? Number.zero
     }
     func fixed<Bytes: FixedBytes>(_: Bytes.Type) -> Any? {
       Bytes(bytes: Array(repeating: source.draw.integer(in: 0...3), count: Bytes.byteCount))

@@ -40,14 +40,18 @@ struct StepShrinker<App: Application> {
   private mutating func removeWithRepair() -> Bool {
     for index in best.indices.reversed() where best.count <= 12 {
       let (rest, sender) = (without(index..<index + 1), best[index].sender)
-      var candidates = Set(rest[index...].flatMap { $0.numbers.map(\.value) }).sorted().map { old in
-        rest[..<index] + rest[index...].map { $0.replacing(old, by: old - 1) ?? $0 }
+      func repaired(_ change: (Step<App>) -> Step<App>?) -> [Step<App>] {
+        Array(rest[..<index]) + rest[index...].map { change($0) ?? $0 }
+      }
+      let numbers: [UInt64] = rest[index...].flatMap { $0.numbers.map(\.value) }
+      var candidates: [[Step<App>]] = []
+      for old in Set(numbers).sorted() {
+        candidates.append(repaired { $0.replacing(old, by: old - 1) })
       }
       for other in Set(best.map(\.sender)).sorted() where other != sender {
-        candidates.append(
-          rest[..<index] + rest[index...].map { $0.replacing(other, by: sender) ?? $0 })
+        candidates.append(repaired { $0.replacing(other, by: sender) })
       }
-      if candidates.contains(where: { accept(Array($0)) }) { return true }
+      if candidates.contains(where: { accept($0) }) { return true }
     }
     return false
   }
