@@ -132,6 +132,7 @@ let package = Package(
         "WitanNode",
         "WitanNodeProofs", "WitanProofs", "WitanRollupSimulation", "WitanSimulation", "WitanText",
       ], path: "Tests/Benchmarks"),
+    .executableTarget(name: "Year", dependencies: ["Witan", "WitanNode"], path: "Tests/Year"),
     .target(name: "Sweeps", path: "Tests/Sweeps"),
     .target(name: "Shrinking", dependencies: ["WitanDraw"], path: "Tests/Shrinking"),
     .target(
@@ -242,7 +243,7 @@ let package = Package(
         "WitanSimulation",
         "WitanText",
       ],
-      exclude: ["client.py", "Faults", "Fixtures", "Service"]),
+      exclude: ["client.py", "runbook.sh", "Faults", "Fixtures", "Service"]),
     .testTarget(
       name: "PropertyTests",
       dependencies: [

@@ -29,16 +29,15 @@ public final class ByteClient: Sendable {
       throw .noCheck
     }
   ) throws(Diagnostic) {
-    let link = try ClientLink(
-      to: checkpoint?.members ?? genesis.members, at: peers, chain: genesis.digest, log: log)
-    let shared = SharedLink(link, genesis) { signer in
+    let session = { @Sendable (signer: Signer) in
       let now = SystemClock.timeOfDay
       return ClientSession(
         genesis: genesis, from: checkpoint, signer: signer, timeOfDay: now,
         firstNumber: now.rawValue, scheme: .remembered(Self.verified), options: options,
         proving: check)
     }
-    try self.init(key: key, over: shared)
+    let link = try ClientLink(for: session(Signer(key)), at: peers, log: log)
+    try self.init(key: key, over: SharedLink(link, genesis, session: session))
   }
 
   /// A client with another key, and the connections, thread and settings of an existing one.
@@ -118,7 +117,10 @@ public final class ByteClient: Sendable {
   private func results(of question: NodeQuestion, within time: Micros) async -> [ReplicaID: JSON] {
     let link = shared.link
     return await withCheckedContinuation { continuation in
-      shared.submit { link.ask(question, within: time) { continuation.resume(returning: $0) } }
+      shared.submit { [engine] in
+        engine.catchUp()
+        link.ask(question, within: time) { continuation.resume(returning: $0) }
+      }
     }
   }
 
@@ -214,7 +216,7 @@ public struct ClientReply: Equatable, Sendable {
 
 /// The reason why a client has no result.
 public enum ClientFailure: Error, Hashable, Sendable, CustomStringConvertible {
-  /// Nothing was sent.
+  /// Nothing was sent, or the network doesn't permit the key.
   case notSent(ClientSession.Objection)
   /// The application refuses the request.
   case declined
@@ -230,6 +232,7 @@ public enum ClientFailure: Error, Hashable, Sendable, CustomStringConvertible {
 
   public var description: String {
     switch self {
+    case .notSent(.forbidden): "\(ClientSession.Objection.forbidden)"
     case .notSent(let objection): "nothing was sent: \(objection)"
     case .declined: "the application refuses the request; see its documentation"
     case .unknown: "it is unknown whether the request was executed; read the state to find out"

@@ -23,19 +23,26 @@ final class ClientEngine: @unchecked Sendable {
 
   func nextTag() -> UInt64 { lastTag.add(1, ordering: .relaxed).newValue }
 
+  var requestByteLimit: Int { Int(session.parameters.requestByteLimit) }
+
   func awaits(_ reply: Reply) -> Bool { session.awaits(reply) }
 
   func begin(
     _ input: ClientSession.Input, _ tag: UInt64,
     _ completion: @escaping (Result<ClientReply, ClientFailure>) -> Void
   ) {
-    link.engines[key] = self
     completions[tag] = completion
+    catchUp()
+    session.skipNumbers(below: SystemClock.timeOfDay.rawValue)
+    handle(input)
+  }
+
+  /// Takes over the members that the link knows.
+  func catchUp() {
+    link.engines[key] = self
     var effects: [ClientSession.Effect] = []
     session.catchUp(with: link.share(session.light), into: &effects)
     perform(effects)
-    session.skipNumbers(below: SystemClock.timeOfDay.rawValue)
-    handle(input)
   }
 
   func handle(_ input: ClientSession.Input) {

@@ -11,7 +11,7 @@ final class ClientLink: @unchecked Sendable {
   var engines: [PublicKey: ClientEngine] = [:]
   /// The latest members that any of the clients has verified.
   private(set) var members: Membership
-  private var light: LightClient?
+  private var light: LightClient
   private let connections: Connections
   private let replicas: MemberConnections
   /// For each replica without a connection, the latest frame in each lane of each client, and the
@@ -27,23 +27,27 @@ final class ClientLink: @unchecked Sendable {
   private struct Inquiry {
     var results: [ReplicaID: JSON] = [:]
     let end: ([ReplicaID: JSON]) -> Void
-    var silent: Set<ReplicaID>
+    var answered: Set<ReplicaID> = []
   }
 
   init(
-    to members: Membership, at peers: [ReplicaID: Address], chain: Digest,
+    for session: ClientSession, at peers: [ReplicaID: Address],
     log: @escaping LogFunction
   ) throws(Diagnostic) {
-    (self.members, self.log, loop) = (members, log, try EventLoop())
+    (members, light, self.log, loop) = (session.members, session.light, log, try EventLoop())
     connections = Connections(on: loop)
     replicas = MemberConnections(
-      of: nil, among: members.members, at: peers, try TLSContext(chain: chain, secret: nil),
+      of: nil, among: members.members, at: peers,
+      try TLSContext(chain: light.verifier.chain, secret: nil),
       connections, on: loop)
   }
 
   /// Keeps the connections open until the loop stops.
   func run() {
     loop.turnEnded = { [unowned self] in connections.flush() }
+    replicas.lineage = (
+      { [unowned self] in lineageQuery }, { [unowned self] in receive(lineage: $0) }
+    )
     replicas.start { [unowned self] event in
       switch event {
       case .frame(let frame, .replica(let id)): receive(frame, from: id)
@@ -71,9 +75,7 @@ final class ClientLink: @unchecked Sendable {
   /// would otherwise ask former members, or trust none any more.
   @discardableResult
   func share(_ verified: LightClient) -> LightClient {
-    var light = light ?? verified
     light.catchUp(with: verified)
-    self.light = light
     members = light.verifier.members(of: light.epoch) ?? members
     replicas.admit(members.members)
     return light
@@ -96,8 +98,30 @@ final class ClientLink: @unchecked Sendable {
       else { return }
       if takeCredit(of: replica) { engine.handle(.reply(reply)) }
     } else if let answer = try? Answer(decoding: frame), answer.signer == replica {
-      if takeCredit(of: replica) { engines[answer.body.client]?.handle(.answer(answer)) }
+      guard takeCredit(of: replica) else { return }
+      if let engine = engines[answer.body.client] {
+        engine.handle(.answer(answer))
+      } else {
+        receive(lineage: frame)
+      }
     }
+  }
+
+  /// It reveals no client's key, and is refused with the changes of members.
+  private var lineageQuery: [UInt8] {
+    guard let key = Ed25519.SecretKey.random() else { return [] }
+    let query = Query(
+      number: 0, mode: .certified(since: SequenceNumber(.max)), knownEpoch: light.epoch,
+      content: [],
+      signer: Signer(key), chain: light.verifier.chain)
+    return Call.query(query).encoded
+  }
+
+  private func receive(lineage frame: [UInt8]) {
+    light.timeOfDay = SystemClock.timeOfDay
+    try? light.follow(Answer(decoding: frame).body.lineage)
+    share(light)
+    for engine in engines.values { engine.catchUp() }
   }
 
   private func takeCredit(of replica: ReplicaID) -> Bool {
@@ -114,7 +138,7 @@ final class ClientLink: @unchecked Sendable {
   ) {
     lastInquiry += 1
     let number = lastInquiry
-    inquiries[number] = Inquiry(end: end, silent: Set(members.members.map(\.id)))
+    inquiries[number] = Inquiry(end: end)
     repeatInquiry(number, question)
     loop.after(time) { [weak self] in self?.endInquiry(number) }
   }
@@ -126,7 +150,7 @@ final class ClientLink: @unchecked Sendable {
   /// The replicas may not be connected yet, or still be executing the block.
   private func repeatInquiry(_ number: UInt64, _ question: NodeQuestion) {
     guard let inquiry = inquiries[number] else { return }
-    for replica in inquiry.silent.sorted() {
+    for replica in members.members.map(\.id) where !inquiry.answered.contains(replica) {
       send(question.frame(id: number), to: replica, for: nil)
     }
     loop.after(.milliseconds(250)) { [weak self] in self?.repeatInquiry(number, question) }
@@ -134,14 +158,20 @@ final class ClientLink: @unchecked Sendable {
 
   private func receive(answer frame: [UInt8], of replica: ReplicaID) {
     // Parsing a frame of many small values would delay all replies.
-    guard inquiries.values.contains(where: { $0.silent.contains(replica) }),
+    guard inquiries.values.contains(where: { !$0.answered.contains(replica) }),
       frame.count(where: { $0 == UInt8(ascii: ",") }) < members.count + 64,
       let json = try? JSON(parsing: String(decoding: frame, as: UTF8.self)),
       let number = json["id"]?.unsigned, let inquiry = inquiries[number],
-      inquiry.silent.contains(replica), let result = json["result"], result != .null
+      !inquiry.answered.contains(replica), let result = json["result"], result != .null
     else { return }
-    inquiries[number]?.silent.remove(replica)
-    inquiries[number]?.results[replica] = result
-    if inquiry.silent.count == 1 { endInquiry(number) }
+    let isFirst = inquiries[number]?.results.updateValue(result, forKey: replica) == nil
+    // Other members may have to be asked. This one answers again when the question is repeated.
+    if isFirst, result["epoch"]?.unsigned ?? 0 > light.epoch.rawValue {
+      return send(lineageQuery, to: replica, for: PublicKey())
+    }
+    inquiries[number]?.answered.insert(replica)
+    if members.members.allSatisfy({ $0.id == replica || inquiry.answered.contains($0.id) }) {
+      endInquiry(number)
+    }
   }
 }

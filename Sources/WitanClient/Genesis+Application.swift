@@ -7,13 +7,17 @@ extension Genesis {
   /// A network that starts now. Its members have equal voting power, and the IDs 0, 1, 2, ….
   ///
   /// Create it once, and give `encoded` to all nodes and clients. 3f + 1 members tolerate f faulty ones.
-  public init(
-    name: String, members keys: [PublicKey], running application: some Application,
+  /// It begins with the application's latest revision.
+  public init<App: Application>(
+    name: String, members keys: [PublicKey], running application: App,
+    administrators: [PublicKey] = [], clients: [PublicKey]? = nil,
     parameters: NetworkParameters = NetworkParameters()
   ) throws {
+    var parameters = parameters
+    parameters.revision = UInt32(clamping: App.revision)
     try self.init(
       name: name, members: keys.enumerated().map { Member(id: ReplicaID(UInt32($0)), key: $1) },
       parameters: parameters, applicationRoot: Deployed(application).root,
-      timestamp: SystemClock.timeOfDay)
+      timestamp: SystemClock.timeOfDay, administrators: administrators, clients: clients)
   }
 }

@@ -8,7 +8,8 @@ final class SharedRequests: @unchecked Sendable {
 
   private let engine: ClientEngine
   private let loop: EventLoop
-  private var queue: CallQueue
+  private var queue = CallQueue()
+  private let shares: Bool
   private var calls: [UInt64: (end: (End) -> Void, timer: UInt64)] = [:]
   /// The tag of the present request.
   private var request: UInt64 = 0
@@ -18,7 +19,7 @@ final class SharedRequests: @unchecked Sendable {
 
   init(of client: ByteClient, shares: Bool) {
     (engine, loop) = (client.engine, client.shared.link.loop)
-    queue = CallQueue(client.genesis.parameters, shares: shares)
+    self.shares = shares
   }
 
   func begin(
@@ -43,7 +44,9 @@ final class SharedRequests: @unchecked Sendable {
 
   private func send() {
     if let pause = pause.take() { loop.cancel(pause.timer) }
-    guard let operations = queue.nextRequest() else { return }
+    guard let operations = queue.nextRequest(byteLimit: shares ? engine.requestByteLimit : 0) else {
+      return
+    }
     request = engine.nextTag()
     engine.begin(.submit(tag: request, operations: operations), request) { [self] result in
       pause = (queue.count, loop.after(.milliseconds(1)) { [weak self] in self?.send() })

@@ -16,7 +16,8 @@ struct LedgerWorkload: Workload {
     var ledger = try Ledger(ledgerGenesis)
     let genesis = try Genesis(
       name: "simulation", members: ledgerGenesis.members, parameters: configuration.parameters,
-      applicationRoot: ledger.root, application: configuration.judging.rules?.encoded ?? [])
+      applicationRoot: ledger.root, application: configuration.judging.rules?.encoded ?? [],
+      administrators: configuration.administrators)
     ledger.network = Ledger.Network(genesis: genesis, scheme: scheme)
     ledger.leavesTransitions = configuration.leavesTransitions
     return (genesis, ledger.judging(configuration.judging))

@@ -39,8 +39,6 @@ package final class Service: HTTPHandler {
     package var routes: [Route] = []
     /// Answers calls of other methods; returns nil if it doesn't know them either.
     package var fallback: (@Sendable (JSONRPC.Call) throws -> JSON?)?
-    /// Whether users of this machine may call everything while there is no token.
-    package var trustsLoopback = false
 
     package init() {}
   }
@@ -48,7 +46,6 @@ package final class Service: HTTPHandler {
   private let configuration: ServiceConfiguration
   private let offer: Offer
   private let methods: [String: RPCMethod]
-  private let isLoopback: Bool
   private let rpc = JSONRPC()
   private let allowances = Mutex<[UInt64: Allowance]>([:])
 
@@ -64,7 +61,6 @@ package final class Service: HTTPHandler {
     offer.routes.append(Route("GET", "/openrpc.json", cost: .high) { _ in .json(document) })
     (self.offer, self.configuration) = (offer, configuration)
     methods = Dictionary(offer.methods.map { ($0.name, $0) }) { first, _ in first }
-    isLoopback = (try? configuration.address.resolved().isLoopback) ?? false
   }
 
   /// Serves until the server is released.
@@ -83,8 +79,8 @@ package final class Service: HTTPHandler {
 
   func admit(_ request: HTTPRequest) throws(HTTPResponse) -> Int {
     // A hostile page can make its own name resolve to this machine.
-    if isLoopback, let host = request.host, !Self.isLocal(host), !isListed(host: host) {
-      throw .text("unknown host; open the service by its address, or add --cors", status: 403)
+    if let host = request.host, !isKnown(host) {
+      throw .text("unknown host; open the service by its address, or add --http-hosts", status: 403)
     }
     if isForeign(request) {
       throw .text("pages of other sites can't call this service; see --cors", status: 403)
@@ -115,21 +111,17 @@ package final class Service: HTTPHandler {
     return origin != "http://\(request.host ?? "")" && !configuration.origins.contains(origin)
   }
 
-  private static func isLocal(_ host: String) -> Bool {
+  private func isKnown(_ host: String) -> Bool {
     guard let address = (try? Address(host)) ?? (try? Address("\(host):80")) else { return false }
-    return address.host == "localhost" || address.isNumeric
-  }
-
-  private func isListed(host: String) -> Bool {
-    configuration.origins.contains { $0.hasSuffix("://\(host)") }
+    return address.isNumeric
+      || (["localhost", configuration.address.host] + configuration.hosts).contains(address.host)
+      || configuration.origins.contains { $0.hasSuffix("://\(host)") }
   }
 
   /// The reason why the sender may not change state, or nil if it may.
   private func objection(to request: HTTPRequest) -> String? {
     guard let token = configuration.token else {
-      // A listed origin means a proxy, or the pages of others.
-      return offer.trustsLoopback && isLoopback && configuration.origins.isEmpty
-        ? nil : "this needs a token, and the service has none; start it with --token-file"
+      return "this needs a token, and the service has none; start it with --token-file"
     }
     // Comparing digests takes a time that reveals nothing about the token.
     let digests = [request.authorization ?? "", "Bearer \(token)"].map {

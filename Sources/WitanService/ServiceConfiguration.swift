@@ -9,9 +9,11 @@ public struct ServiceConfiguration: Sendable {
   public var token: String?
   /// The origins of other sites whose pages may call the service, like `https://example.org`.
   public var origins: [String] = []
+  /// Further names by which the service may be called, like `node1.example.org`. Addresses always work.
+  public var hosts: [String] = []
   /// The cost that one machine may cause per second. A call costs 1, 50 or 500.
   public var rate = 100_000
-  /// The maximum number of connections. One machine gets half of them.
+  /// The maximum number of connections. Beyond it, the machine with most loses its oldest.
   public var connections = 256
 
   public init(address: Address = Address(host: "127.0.0.1", port: 8600)) { self.address = address }

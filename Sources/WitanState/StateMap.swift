@@ -40,6 +40,8 @@ public struct StateMap: Sendable {
   var frozen: [(checkpoint: UInt64, changes: Changes)] = []
   var changes = Changes()
   package var reader: PageReader
+  /// A sum over all writes, in any order. It is no digest, and only helps to find where two runs differ.
+  @usableFromInline package private(set) var checksum: UInt64 = 0
 
   /// An empty map in memory.
   public init() { self.init(root: .zero, in: MemoryPages()) }
@@ -81,7 +83,23 @@ public struct StateMap: Sendable {
   public mutating func set(_ key: [UInt8], to value: [UInt8]?) throws(StateFault) {
     guard key.count <= Self.keyLimit else { throw .keyTooLong(key.count) }
     if let value, value.count > Self.valueLimit { throw .valueTooLong(value.count) }
+    checksum &+= Self.mix(value ?? [], into: Self.mix(key, into: 0))
     changes.set(Change(key, value))
+  }
+
+  @usableFromInline package static func mix(_ bytes: [UInt8], into seed: UInt64) -> UInt64 {
+    bytes.withUnsafeBytes { bytes in
+      var (sum, index) = (seed &+ UInt64(bytes.count), 0)
+      while index < bytes.count {
+        let isWord = index + 8 <= bytes.count
+        sum ^=
+          isWord
+          ? bytes.loadUnaligned(fromByteOffset: index, as: UInt64.self) : UInt64(bytes[index])
+        sum = (sum ^ sum &>> 29) &* 0x9E37_79B9_7F4A_7C15
+        index += isWord ? 8 : 1
+      }
+      return sum
+    }
   }
 
   /// Makes all changes, or none if one exceeds a limit.
@@ -171,6 +189,20 @@ public struct StateMap: Sendable {
     guard frozen.first?.checkpoint == checkpoint else { return }
     frozen.removeFirst()
     base = Root(digest: root)
+  }
+
+  /// Passes on all pages under a root. Throws if one is missing.
+  package static func visit(
+    _ root: Digest, in pages: any PageSource, _ body: (Page) throws -> Void
+  ) throws {
+    let reader = PageReader(pages)
+    func visit(_ node: Node?) throws {
+      guard let node else { return }
+      try body(node.page)
+      guard node.page.height != Page.valueHeight else { return }
+      for index in 0..<node.page.count { try visit(reader.child(index, of: node)) }
+    }
+    try visit(Root(digest: root).read(with: reader))
   }
 
   /// Passes on all pages that aren't in the source yet, children first, and returns the root.

@@ -150,7 +150,8 @@ enum ApplicationBenchmarks {
     _ body: @escaping @Sendable (Genesis, [ReplicaID: Address]) async throws -> Value
   ) throws -> Value {
     let members = try (0..<4).map { Member(id: ReplicaID(UInt32($0)), key: try key($0).publicKey) }
-    let genesis = try Genesis(name: "bench", members: members, applicationRoot: application.root)
+    let genesis = try Genesis(
+      name: "bench \(UUID())", members: members, applicationRoot: application.root)
     let addresses = (UInt16.random(in: 20_000...30_000)...).prefix(4).map {
       Address(host: "127.0.0.1", port: $0)
     }

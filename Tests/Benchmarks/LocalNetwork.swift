@@ -10,10 +10,10 @@ final class LocalNetwork {
   private var nodes: [Int: Process] = [:]
 
   /// Starts four nodes, and waits until they are connected.
-  init(epochLength: Int = 0) throws {
+  init() throws {
     try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
     let (cluster, table) = try launch(
-      "cluster --data . --port \(port) --epoch-length \(epochLength)")
+      "cluster --data . --port \(port)")
     // The table is printed when the folder is complete.
     try require(!table.fileHandleForReading.availableData.isEmpty, "the cluster didn't start")
     try run("client --cluster . submit a b")

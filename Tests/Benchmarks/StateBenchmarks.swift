@@ -51,8 +51,8 @@ enum StateBenchmarks {
 
   private static let bundles = "--clients 32 --bundle 256"
 
-  private static func filled(_ keys: Int, epochLength: Int = 0) throws -> LocalNetwork {
-    let network = try LocalNetwork(epochLength: epochLength)
+  private static func filled(_ keys: Int) throws -> LocalNetwork {
+    let network = try LocalNetwork()
     try network.load("--keys \(keys) --fill \(bundles)")
     return network
   }
@@ -112,7 +112,7 @@ enum StateBenchmarks {
   }
 
   private static let tenMillion = Result {
-    let large = try LocalNetwork(epochLength: 256)
+    let large = try LocalNetwork()
     var memory = 0.0
     for options in ["--fill", "--for 20s"] {
       let (client, _) = try large.launch(

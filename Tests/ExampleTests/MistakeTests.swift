@@ -190,7 +190,7 @@ private struct MistakeTests {
   }
 
   @Test(.cases(8)) func `the key-value store passes`() async throws {
-    try await attack(KeyValueStore(), .mayNeverSucceed("reconfigure")) { draw, store in
+    try await attack(KeyValueStore()) { draw, store in
       let (key, value) = try (store.random([UInt8].self, &draw), store.random([UInt8]?.self, &draw))
       return Step(
         by: ada, draw.chance(0.5) ? .put(key: key, value: value) : .swap(key: key, value: value))

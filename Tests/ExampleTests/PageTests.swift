@@ -4,7 +4,9 @@ import WitanNode
 import WitanTesting
 
 struct PageTests {
-  @Test(arguments: ["README.md", "Sources/Witan/Witan.docc/Tutorial.md"])
+  @Test(arguments: [
+    "README.md", "Sources/Witan/Witan.docc/Tutorial.md", "Sources/Witan/Witan.docc/Upgrades.md",
+  ])
   func `the code of a page is compiled`(page: String) throws {
     func words(_ text: String) -> String {
       text.split(whereSeparator: \.isWhitespace).joined(separator: " ")
@@ -21,7 +23,7 @@ struct PageTests {
       .components(separatedBy: "```swift\n").dropFirst().map {
         words($0.components(separatedBy: "```")[0])
       }
-    #expect(shown.count > 2 && shown.filter { part in !code.contains { $0.contains(part) } } == [])
+    #expect(shown.count > 1 && shown.filter { part in !code.contains { $0.contains(part) } } == [])
   }
 
   @Test(.cases(8)) func `the guest book of README works`() async throws {

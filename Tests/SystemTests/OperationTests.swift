@@ -29,24 +29,20 @@ extension ProcessTests {
 
     @Test("Members are added, get new keys and leave while clients are served")
     func members() async throws {
-      let cluster = try ProcessCluster(4, epochLength: 64)
+      let cluster = try ProcessCluster(4) { ($0.checkpointInterval, $0.window) = (8, 16) }
       let folder = cluster.folder.path
       func changeMembers(_ words: String...) throws {
         _ = try cluster.witan(["network", "--cluster", folder] + words)
       }
-      func waitForEpoch(_ epoch: UInt64) async throws {
-        while try await cluster.status(of: 3)?["epoch"]?.unsigned ?? 0 < epoch {
-          try await cluster.expectService()
-        }
-      }
+
       try await cluster.underLoad(clients: 1) {
         try cluster.addMember()
-        try await waitForEpoch(1)
+        try changeMembers("show", "--wait", "--timeout", "10m")
 
         // r1 gets another key: it restarts with it once the epoch has begun.
         _ = try cluster.witan(["keygen", "--out", "\(folder)/r1/key2"])
         try changeMembers("replace", "1", "\(folder)/r1/key2")
-        try await waitForEpoch(2)
+        try changeMembers("show", "--wait", "--timeout", "10m")
         cluster.stop(1)
         try cluster.start(1, ["--key", "\(folder)/r1/key2", "--replica", "1"])
 
@@ -54,13 +50,19 @@ extension ProcessTests {
         try changeMembers("remove", "0")
         try changeMembers("add", "5", "\(folder)/r1/key")
         try changeMembers("remove", "5")
-        try await waitForEpoch(3)
+        try changeMembers("show", "--wait", "--timeout", "10m")
         cluster.stop(0)
         // r3 restarts, and needs r4 and r1, whose keys aren't in the genesis.
         for index in [2, 3] { cluster.kill(index) }
         try cluster.start(3)
         try await cluster.expectService()
       }
+      // The only address is that of a member whose key the genesis lacks.
+      let remote = [
+        "client", "--genesis", "\(folder)/genesis", "--peers",
+        "1=\(cluster.folder.peers[1].address)",
+      ]
+      _ = try cluster.witan(remote + ["submit", "a", "b", "--timeout", "10m"])
       let status = try cluster.witan(["client", "--cluster", folder, "status"])
       #expect(status.contains("r4") && !status.contains("r0"))
     }
@@ -127,7 +129,7 @@ extension ProcessTests {
 
     @Test("A node that missed many blocks, and a new one, catch up while the others work", .sweep)
     func catchingUp() async throws {
-      let cluster = try ProcessCluster(4, epochLength: 64)
+      let cluster = try ProcessCluster(4) { ($0.checkpointInterval, $0.window) = (8, 16) }
       func executed(by id: ReplicaID) async throws -> UInt64 {
         try await cluster.status(of: id)?["executed"]?.unsigned ?? 0
       }
@@ -143,6 +145,7 @@ extension ProcessTests {
           while try await executed(by: id) <= goal { try await cluster.expectService(5) }
           if ProcessCluster.isLong { print("\(id) passed block \(goal) after \(.now - start)") }
         }
+        _ = try cluster.witan(["network", "--cluster", cluster.folder.path, "show", "--wait"])
         // Four of five are needed.
         cluster.kill(0)
         try await cluster.expectService()

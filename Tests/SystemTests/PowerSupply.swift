@@ -42,7 +42,9 @@ struct PowerSupply {
   /// Undoes some unsynced writes of a node that was killed.
   func fail(_ index: Int, _ draw: inout Draw) throws {
     let (data, recordSize) = (cluster.data(of: index), 8 + 512)
-    JournalMemory(of: data).forget()
+    JournalMemory(
+      of: Journal.Owner(genesis: cluster.folder.genesis.digest, replica: ReplicaID(UInt32(index)))
+        .record)?.forget()
     let loss = draw.pick([0.1, 0.5, 1]) ?? 1
     for name in try File.names(in: folder(of: index)) where name.hasPrefix("undo-") {
       let path = "\(folder(of: index))/\(name)"

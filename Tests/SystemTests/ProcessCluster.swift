@@ -43,13 +43,14 @@ final class ProcessCluster {
     let number = Self.clusters.add(1, ordering: .relaxed).newValue
     let port = UInt16(10_000 + (Int(getpid()) * 64 + number * 8) % 22_000)
     let new = try ClusterFolder(
-      below: "/tmp", replicas: count, port: port, epochLength: epochLength)
+      below: "/tmp", replicas: count, port: port)
     var parameters = new.genesis.parameters
+    parameters.epochLength = epochLength
     adjust(&parameters)
     let genesis = try Genesis(
       name: new.genesis.name, members: new.genesis.members.members,
       parameters: parameters, applicationRoot: new.genesis.applicationRoot,
-      timestamp: new.genesis.timestamp - age)
+      timestamp: new.genesis.timestamp - age, administrators: new.genesis.administrators)
     try TextFile.write(genesis.encoded, to: "\(new.path)/genesis")
     folder = try ClusterFolder(new.path)
     processes = Array(repeating: nil, count: count)
@@ -162,12 +163,7 @@ final class ProcessCluster {
 
   /// A node's status, or nil if it doesn't answer.
   func status(of id: ReplicaID) async throws -> JSON? {
-    let client = try client()
-    // Teaches the client the present members.
-    if folder.genesis.members.seat(of: id) == nil {
-      _ = try await client.submit(.put(key: [0], value: nil))
-    }
-    return await client.bytes.statuses(within: .seconds(2))[id]
+    try await client().bytes.statuses(within: .seconds(2))[id]
   }
 
   /// Makes r4 a member from the next epoch on, and starts it. It knows only the address of r2, and no
@@ -228,12 +224,12 @@ final class ProcessCluster {
 extension ClusterFolder {
   /// Creates a cluster in a new folder below `parent`.
   init(
-    below parent: String, replicas: Int, port: UInt16, epochLength: UInt64 = 0,
+    below parent: String, replicas: Int, port: UInt16,
     application: NodeApplication = .store
   ) throws {
     try self.init(
       creating: TextFile.makeFolder(below: parent), replicas: replicas, port: port,
-      epochLength: epochLength, application: application)
+      application: application)
   }
 
   func delete() { TextFile.deleteFolder(path) }

@@ -62,10 +62,7 @@ private struct StorageCheck {
 
   /// The power fails during and after the last call. Shorter cases cover the others.
   func run(_ calls: [StorageCall]) throws {
-    defer {
-      for path in [folder.path, folder.recoveryPath] { JournalMemory(of: path).forget() }
-      folder.remove()
-    }
+    defer { folder.remove() }
     var storage = try make(folder.path)
     _ = try storage.open()
     defer { storage.close() }
@@ -158,7 +155,6 @@ private struct StorageCheck {
       try data?.write(to: url)
         ?? FileManager.default.createDirectory(at: url, withIntermediateDirectories: false)
     }
-    JournalMemory(of: folder.recoveryPath).forget()
     return try make(folder.recoveryPath)
   }
 

@@ -68,18 +68,19 @@ struct ServiceTests {
     #expect(try call(service(), "change", token: Self.token) == "-32001")
   }
 
-  @Test func `a dashboard without a token trusts only its own machine`() throws {
-    #expect(try call(service { $1.trustsLoopback = true }, "change") == "true")
-    let open = service {
-      ($0.address, $1.trustsLoopback) = (Address(host: "0.0.0.0", port: 1), true)
-    }
-    #expect(try call(open, "change") == "-32001")
-  }
-
   @Test func `pages of other sites and rebound names are refused`() {
     let plain = service()
     #expect(status(plain) { $0.origin = "http://127.0.0.1:8600" } == 200)
     #expect(status(plain) { $0.host = "localhost:9" } == 200)
+    let open = service { configuration, _ in
+      (configuration.address, configuration.hosts) = (
+        Address(host: "0.0.0.0", port: 1), ["own.example"]
+      )
+    }
+    #expect(
+      ["own.example:1", "rebound.example:1"].map { host in status(open) { $0.host = host } } == [
+        200, 403,
+      ])
     #expect(status(plain) { $0.origin = "http://127.0.0.1:8601" } == 403)
     #expect(status(plain) { ($0.host, $0.origin) = ("evil.example", "http://evil.example") } == 403)
     #expect(status(plain) { ($0.site, $0.path) = ("cross-site", "/openrpc.json") } == 403)

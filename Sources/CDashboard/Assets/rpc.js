@@ -69,3 +69,10 @@ export const settings = () => known ??= call('lab_getSettings').catch(error => {
   known = null
   throw error
 })
+
+// The address that witan dashboard prints has the token. Links that are copied later don't.
+const given = new URLSearchParams(location.search).get('token')
+if (given) {
+  sessionStorage.token = given
+  history.replaceState(null, '', location.pathname + location.hash)
+}

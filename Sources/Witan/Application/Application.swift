@@ -46,8 +46,19 @@ public protocol Application: Sendable {
   /// Answers or refuses a query. It can read all tables, whatever `mayRead` says.
   func answer(_ query: Query, for reader: PublicKey, in state: Snapshot) throws(Failure) -> Answer
 
-  /// The members of the next epoch, or nil if they stay.
+  /// The members of the next epoch, or nil if they stay. Only a network with an
+  /// ``Parameters/epochLength`` asks for them.
   func nextMembers(in state: Snapshot) -> [Member]?
+
+  /// The latest revision of these rules: by default 1. Until the network has moved on to it, they must
+  /// behave like the ``ApplicationTransaction/revision`` in effect. See <doc:Upgrades>.
+  static var revision: Int { get }
+
+  /// Converts the data of a revision to the next one, when that takes effect.
+  func migrate(from revision: Int, in tx: inout Transaction)
+
+  /// The first revision that has a command: by default 1. Before, it is refused like any unknown one.
+  func firstRevision(of command: Command) -> Int
 
   /// The number of events that are kept at least: by default a million. It must be the same on all
   /// replicas.
@@ -63,6 +74,9 @@ extension Application {
   public func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool { false }
   public func nextMembers(in state: Snapshot) -> [Member]? { nil }
   public var keptEvents: UInt64 { 1_000_000 }
+  public static var revision: Int { 1 }
+  public func migrate(from revision: Int, in tx: inout Transaction) {}
+  public func firstRevision(of command: Command) -> Int { 1 }
   public static var sharesRequests: Bool { true }
 }
 
@@ -98,6 +112,8 @@ public enum Aborted: Error, Hashable, Codable, CustomStringConvertible {
   case unreadable(table: String)
   /// A reply, error, answer, event or alarm can't be encoded, or is too large.
   case tooLarge
+  /// The rows would exceed the network's ``Parameters/storageQuota``.
+  case overQuota
   /// Events after the cursor are no longer kept. Those after `oldest` are.
   case eventsLost(oldest: EventCursor)
   /// The cursor is ahead of the network's events.
@@ -115,6 +131,7 @@ public enum Aborted: Error, Hashable, Codable, CustomStringConvertible {
     case .unreadable(let table):
       "a row of '\(table)' has other types; give each table its own name, and make new fields optional"
     case .tooLarge: "a reply, error, answer, event or alarm \(limit)"
+    case .overQuota: "the network's storage quota is used up; delete rows, or raise it"
     case .eventsLost(let oldest):
       "the events up to \(oldest) are no longer kept; read the state, and continue from a later cursor"
     case .unknownCursor: "the network has no such event; use a cursor of this network"

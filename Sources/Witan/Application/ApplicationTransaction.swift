@@ -8,12 +8,17 @@ public struct ApplicationTransaction<App: Application> {
   public let block: SequenceNumber
   /// The tables, with the changes so far.
   public internal(set) var state: Snapshot
+  /// The revision of the application that is in effect.
+  public var revision: Int { state.revision }
 
   /// The events and alarms of all commands of the request so far.
   private(set) var events: [App.Event] = []
   private var encodedEvents: [[UInt8]] = []
   private var alarms: [PendingAlarm] = []
   private var hasPrivateChanges = false
+  /// The storage quota, once it was read. Only commands are refused for it.
+  private var quota: UInt64?
+  var isCommand = false
 
   init(_ map: consuming StateMap, sender: PublicKey, now: Micros, block: SequenceNumber) {
     (state, self.sender, self.now, self.block) = (Snapshot(map), sender, now, block)
@@ -27,11 +32,23 @@ public struct ApplicationTransaction<App: Application> {
         return state.fail(.keyTooLong(table: row.range.table))
       }
       if row.key[0] >= Access.private.rawValue { hasPrivateChanges = true }
-      guard let newValue else { return state.map.put(row.key, nil) }
+      guard let newValue else { return put(row.key, nil) }
       guard let bytes = try? CBOR.encode(newValue), row.key.count + bytes.count <= Bounds.rowBytes
       else { return state.fail(.unwritable(table: row.range.table)) }
-      state.map.put(row.key, bytes)
+      put(row.key, bytes)
     }
+  }
+
+  private mutating func put(_ key: [UInt8], _ value: [UInt8]?) {
+    if quota == nil { quota = state.map.record(ReservedKey.quota()) ?? 0 }
+    if let quota, quota > 0 {
+      func size(_ value: [UInt8]?) -> UInt64 { value.map { UInt64(key.count + $0.count) } ?? 0 }
+      let before: UInt64 = state.map.record(ReservedKey.size()) ?? 0
+      let after = before - min(before, size(try? state.map.value(of: key))) + size(value)
+      if isCommand, after > max(before, quota) { return state.fail(.overQuota) }
+      state.map.put(ReservedKey.size(), after.encoded)
+    }
+    state.map.put(key, value)
   }
 
   public subscript<Value>(row: Row<Value>, default value: @autoclosure () -> Value) -> Value {

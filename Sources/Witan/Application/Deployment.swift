@@ -12,9 +12,11 @@ public struct Deployed<App: Application>: Deployment {
   public let application: App
   public var state = StateMap()
 
-  /// Creates the first state. Throws if the application's `start` is aborted.
-  public init(_ application: App) throws {
+  /// Creates the first state of a network that begins with a revision. Throws if the application's `start`
+  /// is aborted.
+  public init(_ application: App, revision: Int = App.revision) throws {
     self.application = application
+    if revision > 1 { state.put(ReservedKey.revision(), UInt32(clamping: revision).encoded) }
     try start(application.start)
   }
 
@@ -57,6 +59,47 @@ extension Deployment {
     try body(&tx)
     tx.finish(salt: salt, keptEvents: kept)
     return tx.events
+  }
+
+  // MARK: Parameters
+
+  public var revision: Int { App.revision }
+
+  public mutating func adopt(_ parameters: Parameters, in header: BlockHeader) throws {
+    limitStorage(to: parameters.storageQuota)
+    // A corrected migration must wait until a quorum has it, and so for a further revision.
+    guard parameters.revision != state.record(ReservedKey.aborted()) else { return }
+    do { try migrate(to: Int(parameters.revision), in: header) } catch {
+      state.put(ReservedKey.aborted(), parameters.revision.encoded)
+      throw error
+    }
+  }
+
+  /// Migrates the data one revision after the other. If a step is aborted, its revision doesn't take effect.
+  @discardableResult
+  package mutating func migrate(to revision: Int, in header: BlockHeader) throws -> [App.Event] {
+    var events: [App.Event] = []
+    while case let old = snapshot.revision, old < revision {
+      events += try transact(by: PublicKey(), in: header.height, at: header.timestamp) {
+        [application] tx in
+        tx.state.map.put(ReservedKey.revision(), UInt32(old + 1).encoded)
+        application.migrate(from: old, in: &tx)
+      }
+    }
+    return events
+  }
+
+  /// The first quota takes a pass over all rows. Without one, writes needn't read anything.
+  private mutating func limitStorage(to quota: UInt64) {
+    let old: UInt64 = state.record(ReservedKey.quota()) ?? 0
+    guard quota != old else { return }
+    state.put(ReservedKey.quota(), quota == 0 ? nil : quota.encoded)
+    guard old == 0 else { return }
+    var (rows, size): (StateMap.Cursor, UInt64) = (state.entries(), 0)
+    while let (key, value) = try? rows.next() {
+      if !RowRange(start: key, end: key).table.isEmpty { size += UInt64(key.count + value.count) }
+    }
+    state.put(ReservedKey.size(), size.encoded)
   }
 
   // MARK: Blocks
@@ -107,6 +150,7 @@ extension Deployment {
     let events = lendState(
       to: request.client, in: header.height, at: header.timestamp, salt: request.digest
     ) { tx in
+      tx.isCommand = true
       guard App.sharesRequests, operations.first == Request.separateCalls else {
         reply =
           tx.run(operations[...], of: application, room: Bounds.replyBytes)
@@ -202,7 +246,10 @@ extension ApplicationTransaction {
 
   private mutating func run(_ operation: [UInt8], of application: App) throws -> CallResult {
     guard operation.first == Request.separateCalls[0] else {
-      return CallResult(try application.apply(CBOR.decode(from: operation), in: &self))
+      let command: App.Command = try CBOR.decode(from: operation)
+      let first = application.firstRevision(of: command)
+      guard first <= 1 || first <= revision else { throw Aborted.malformed }
+      return CallResult(try application.apply(command, in: &self))
     }
     let reading: Reading = try CBOR.decode(from: Array(operation.dropFirst()))
     // Other reads would let a stranger keep all replicas busy for the price of a few bytes.

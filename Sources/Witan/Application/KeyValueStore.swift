@@ -5,12 +5,9 @@ public struct KeyValueStore: Application {
     case put(key: [UInt8], value: [UInt8]?)
     /// The same, with the previous value as its reply.
     case swap(key: [UInt8], value: [UInt8]?)
-    /// Changes the members from the next epoch on.
-    case reconfigure(members: [Member])
   }
 
   public static let values = Table<[UInt8], [UInt8]>("v", .public)
-  public static let members = Row<[Member]>("members", .public)
   /// The maximum size of a key. Bytes 0 and 1 count twice.
   public static let keyLimit = StateMap.keyLimit - 3
 
@@ -23,15 +20,12 @@ public struct KeyValueStore: Application {
       if case .swap = command { previous = tx[Self.values[key]] }
       tx[Self.values[key]] = value
       tx.emit(key)
-    case .reconfigure(let members): tx[Self.members] = members
     }
     return previous
   }
 
   /// An event is the key of a write.
   public func mayReceive(_ key: [UInt8], by reader: PublicKey, in state: Snapshot) -> Bool { true }
-
-  public func nextMembers(in state: Snapshot) -> [Member]? { state[Self.members] }
 }
 
 /// Synthesised `Codable` would take longer than all the rest of a write.
@@ -43,9 +37,6 @@ extension KeyValueStore.Command: CodableAsBytes {
       writer.write(bytes: key)
       writer.write(value != nil)
       if let value { writer.write(bytes: value) }
-    case .reconfigure(let members):
-      writer.write(UInt8(2))
-      writer.write(members)
     }
   }
 
@@ -55,8 +46,6 @@ extension KeyValueStore.Command: CodableAsBytes {
       let key = try reader.readBytes("key", limit: .max)
       let value = try reader.readFlag("value") ? reader.readBytes("value", limit: .max) : nil
       self = tag == 0 ? .put(key: key, value: value) : .swap(key: key, value: value)
-    case 2:
-      self = try .reconfigure(members: reader.readArray("members", limit: 4_096, minimumSize: 44))
     case let tag: throw .unknownTag(tag, of: "command")
     }
   }

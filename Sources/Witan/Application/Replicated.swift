@@ -60,6 +60,15 @@ public protocol Replicated: Sendable {
   /// may end.
   var nextMembers: [Member]? { get }
 
+  /// The latest revision that this program has: by default 1. A network moves on to it by a ``NetworkChange``.
+  var revision: Int { get }
+
+  /// Called before the first block after a ``NetworkChange``, with members that may differ from `nextMembers`.
+  mutating func appoint(_ members: [Member])
+
+  /// Called after `appoint`, with the parameters, such as a later revision. An error is logged.
+  mutating func adopt(_ parameters: Parameters, in header: BlockHeader) throws
+
   /// Makes `state` contain the present state.
   func save(to state: inout StateMap)
 
@@ -103,6 +112,9 @@ extension Replicated {
   }
 
   public var nextMembers: [Member]? { nil }
+  public var revision: Int { 1 }
+  public mutating func appoint(_ members: [Member]) {}
+  public mutating func adopt(_ parameters: Parameters, in header: BlockHeader) {}
 
   /// The root of the present state, which a genesis names as its `applicationRoot`. Zero if the state
   /// is damaged.

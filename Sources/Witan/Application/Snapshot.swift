@@ -10,6 +10,9 @@ public struct Snapshot {
 
   package init(_ map: StateMap) { self.map = map }
 
+  /// The revision of the application that is in effect.
+  public var revision: Int { Int(map.record(ReservedKey.revision()) ?? UInt32(1)) }
+
   /// The first error of this snapshot and its copies.
   package var fault: Aborted? { box.fault }
 

@@ -5,6 +5,12 @@ enum ReservedKey: UInt8 {
   case alarm
   /// Followed by the number of the last event in the row.
   case events
+  /// The revision in effect, unless it is 1.
+  case revision
+  /// The storage quota and the size of all rows, while there is a quota.
+  case quota, size
+  /// The revision whose migration was aborted.
+  case aborted
 
   /// A public row that always exists. Without it, the proof that a public row is absent could be a
   /// page of private ones.

@@ -13,11 +13,8 @@ package struct CallQueue: Sendable {
   private var sent: [Call] = []
   /// The calls that have neither ended nor been cancelled.
   private var open: Set<UInt64> = []
-  private let byteLimit: Int
 
-  package init(_ parameters: Parameters, shares: Bool = true) {
-    byteLimit = shares ? Int(parameters.requestByteLimit) : 0
-  }
+  package init() {}
 
   package var count: Int { open.count }
 
@@ -36,8 +33,8 @@ package struct CallQueue: Sendable {
     return sent.contains { $0.tag == tag }
   }
 
-  /// The operations of the next request. Nil while there is one, or no call waits.
-  package mutating func nextRequest() -> [[UInt8]]? {
+  /// The operations of the next request, which calls share up to a size. Nil while there is one, or no call waits.
+  package mutating func nextRequest(byteLimit: Int) -> [[UInt8]]? {
     guard sent.isEmpty else { return nil }
     var size = Request.footprint(of: [Request.separateCalls])
     while let call = waiting.first {

@@ -141,6 +141,9 @@ extension ClientSession {
     case exhausted
     /// The session's latest news of the members is older than the trusting period.
     case expired
+    /// A quorum has refused it because of its key. A faulty member could still propose a request
+    /// if the key is permitted before it expires.
+    case forbidden
 
     public var description: String {
       switch self {
@@ -151,6 +154,7 @@ extension ClientSession {
       case .expired:
         "the latest trusted state is older than the trusting period; start another session"
           + " from a recent checkpoint of a trusted source"
+      case .forbidden: "the network doesn't permit this key; use another, or ask an administrator"
       case .exhausted: "all request numbers are used; continue with another key"
       }
     }

@@ -8,6 +8,7 @@ extension ClientSession {
     case nothing(Seat)
     /// The refusal of an attested read.
     case refused
+    case forbidden
   }
 
   /// A read in progress.
@@ -159,9 +160,8 @@ extension ClientSession {
   /// aren't enough: if A, B and A are written in turn, one answer from after the first write and
   /// one from after the third would count as seeing the third, and the next read could return B.
   ///
-  /// Answers from the last sequence of an epoch don't count: members that don't know yet that the
-  /// epoch has ended may answer correctly from an outdated state. Neither do answers from before a
-  /// state that the session has seen: new members may not have a state yet.
+  /// Answers from before a state that the session has seen don't count: new members may not have a
+  /// state yet.
   private mutating func count(
     _ answer: Answer, readAt index: Int, _ operation: [UInt8]?, _ agreement: Agreement,
     _ tally: ClaimTally<AnswerClaim>, into effects: inout [Effect]
@@ -198,6 +198,8 @@ extension ClientSession {
         confirmedAt = now
       }
       finish(readAt: index, .answered(bytes, at: statement.sequence), into: &effects)
+    } else if claim == .forbidden, members.quorum.isReached(by: power) {
+      finish(readAt: index, .notTaken(.forbidden), into: &effects)
     } else if !tally.canAgree(members.quorum) {
       order(readAt: index, into: &effects)
     }
@@ -229,16 +231,10 @@ extension ClientSession {
 
   private func claim(of answer: Answer, by seat: Seat, _ agreement: Agreement) -> AnswerClaim {
     let sequence = answer.statement.sequence
-    guard case .result = answer.body.outcome, !mayEndEpoch(at: sequence) else {
-      return .nothing(seat)
-    }
+    if answer.body.outcome == .refused(.forbidden) { return .forbidden }
+    guard case .result = answer.body.outcome else { return .nothing(seat) }
     return .result(
       answer.statement.digest, after: agreement == .sameState ? sequence : nil)
-  }
-
-  private func mayEndEpoch(at sequence: SequenceNumber) -> Bool {
-    parameters.epochLength > 0 && sequence > 0
-      && sequence.rawValue.isMultiple(of: parameters.epochLength)
   }
 
   /// Turns a fast read without agreement into a request, which no leader can delay for long (F47).

@@ -39,7 +39,8 @@ extension ClientSession {
   func objection(to operations: [[UInt8]]) -> Objection? {
     guard !operations.isEmpty, operations.allSatisfy({ !$0.isEmpty }) else { return .empty }
     let bytes = Request.footprint(of: operations)
-    guard operations.count <= Bounds.operations, bytes <= Int(parameters.requestByteLimit) else {
+    // The network's own limit applies when the request is signed: it may have changed.
+    guard operations.count <= Bounds.operations, bytes <= Bounds.blockBytes else {
       return .tooLarge
     }
     return number == .max ? .exhausted : nil
@@ -99,12 +100,13 @@ extension ClientSession {
     return bundle
   }
 
-  /// Signs a request that is valid for as long as possible, even at replicas that are a window
-  /// behind: the later it expires, the more sessions can be evicted before it is forgotten.
+  /// Signs a request that is valid for as long as possible.
   private mutating func sign(_ bundle: Bundle, into effects: inout [Effect]) {
-    let lifetime = parameters.sessionHorizon - min(parameters.window, parameters.sessionHorizon / 2)
+    guard Request.footprint(of: bundle.operations) <= parameters.requestByteLimit else {
+      return finish(bundle, .notTaken(.tooLarge), into: &effects)
+    }
     let request = Request(
-      number: number, expiry: executed.credible(members).advanced(by: lifetime),
+      number: number, expiry: executed.credible(members).advanced(by: parameters.requestLifetime),
       operations: bundle.operations, signer: signer, chain: light.verifier.chain)
     phase = .requesting(
       Outstanding(bundle: bundle, request: request, tally: ClaimTally(peers: members.count)))
@@ -117,7 +119,12 @@ extension ClientSession {
     switch phase {
     case .idle: return
     case .probing: effects.append(.broadcast(probe))
-    case .requesting(let outstanding): effects.append(.broadcast(outstanding.request))
+    case .requesting(let outstanding):
+      effects.append(.broadcast(outstanding.request))
+      // Replicas ignore it if a later epoch has a lower limit.
+      if repetitions > 1, outstanding.request.footprint > Governance.leastByteLimit {
+        followEpochs(asking: members[Seat(Int(repetitions) % members.count)].id, into: &effects)
+      }
     }
     if repetitions == 0 { sentAt = now }
     let timer = Timer(purpose: .request, generation: nextGeneration())
@@ -204,6 +211,8 @@ extension ClientSession {
       finish(outstanding.bundle, .superseded, into: &effects)
     case .refused(.declined) where isQuorum:
       finish(outstanding.bundle, .declined, into: &effects)
+    case .refused(.forbidden) where isQuorum:
+      finish(outstanding.bundle, .notTaken(.forbidden), into: &effects)
     case .refused(let refusal) where includesCorrect && refusal == .busy && !isCongested:
       isCongested = true
       effects.append(.congested(refusal))

@@ -48,7 +48,8 @@ public struct ClientSession: Sendable {
   }
 
   let signer: Signer
-  let parameters: Parameters
+  /// The parameters of the latest known epoch.
+  public var parameters: Parameters { light.verifier.parameters }
   let options: Options
   let checkProof: LightClient.ProofCheck
   /// The members by epoch, and the latest certified state that the session has seen.
@@ -116,7 +117,6 @@ public struct ClientSession: Sendable {
     self.signer = signer
     self.options = options
     self.checkProof = checkProof
-    parameters = genesis.parameters
     light = LightClient(
       genesis: genesis, from: checkpoint, timeOfDay: timeOfDay,
       trustingPeriod: options.trustingPeriod, scheme: scheme)
@@ -238,6 +238,12 @@ public struct ClientSession: Sendable {
     self.members = members
     effects.append(.enteredEpoch(light.epoch, members))
     executed = ExecutedClaims(peers: members.count, floor: executed.floor)
+    if case .requesting(let outstanding) = phase,
+      outstanding.request.footprint > parameters.requestByteLimit
+    {
+      // The limit was lowered, and replicas drop the request without a reply.
+      abandon(outstanding.bundle.tag, into: &effects)
+    }
     if case .requesting(var outstanding) = phase {
       outstanding.tally = ClaimTally(peers: members.count)
       phase = .requesting(outstanding)

@@ -12,7 +12,8 @@
 /// returned. Later their keys may be lost or sold, and could certify a different history for a
 /// client that doesn't know the following epochs. A state is therefore trusted only for the
 /// ``trustingPeriod``: a client that was offline for longer starts from a recent
-/// ``TrustedCheckpoint``. Networks whose members never change have no trusting period.
+/// ``TrustedCheckpoint``. Only networks whose application chooses the members, as by stake, have a
+/// trusting period: see ``Parameters/epochLength``.
 public struct LightClient: Sendable {
   /// Checks an answer to a query with the application's proof and a certified state. It isn't
   /// enough that the proven bytes are part of the state: they must be those that the query asks
@@ -44,6 +45,7 @@ public struct LightClient: Sendable {
     genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil, timeOfDay: Micros,
     trustingPeriod: Micros = Self.trustingPeriod, scheme: SignatureScheme = .ed25519
   ) {
+    let checkpoint = checkpoint ?? genesis.checkpoint
     verifier = Verifier(genesis: genesis, from: checkpoint, scheme: scheme)
     latest = checkpoint?.certificate
     trustedAt = checkpoint?.certificate.summary.timestamp ?? genesis.timestamp

@@ -1,5 +1,6 @@
 /// The reasons for a block without requests: a deadline of the application, and writes that no
-/// checkpoint covers. Each empty block is followed by a checkpoint, so that one is enough for both.
+/// checkpoint covers. Each empty block is followed by a checkpoint, so that one is enough for both. A
+/// change of the network and a rejoining member need a window of blocks.
 @usableFromInline
 struct EmptyBlocks: Sendable {
   @usableFromInline var deadline: Micros?
@@ -24,8 +25,13 @@ extension Engine {
   private mutating func needsBlock() -> Bool {
     let delay = replica.parameters.certificationDelay
     let uncertified = delay > 0 ? emptyBlocks.uncertified : nil
-    guard uncertified != nil || emptyBlocks.deadline != nil, replica.isServing, !replica.isBehind,
-      let next = replica.nextToPropose
+    let isChanging = sessions.governance.plannedEnd > 0 || sessions.governance.hasChanged
+    // Backups can't demand blocks for a rejoining member: it may be faulty, and ask only them.
+    let fillsWindow =
+      replica.proposer.demand.ready == 0
+      && (isChanging || replica.isLeader && replica.awaitsRejoining)
+    guard uncertified != nil || emptyBlocks.deadline != nil || fillsWindow, replica.isServing,
+      !replica.isBehind, let next = replica.nextToPropose
     else { return false }
     // Under load, the leader chooses: only it knows how long its saves take.
     if let uncertified, replica.isLeader, job == .none,
@@ -36,7 +42,8 @@ extension Engine {
     guard next == replica.executed.next else { return false }
     // Backups suspect a leader without that block. Their clocks may be a little ahead.
     let grace = replica.isLeader ? 0 : replica.parameters.minimumViewTimeout
-    return uncertified.map { now.uptime >= $0.last + delay + grace } == true
+    return fillsWindow && now.uptime >= replica.pacemaker.progressAt + grace
+      || uncertified.map { now.uptime >= $0.last + delay + grace } == true
       || emptyBlocks.deadline.map { now.timeOfDay >= $0 + grace } == true
   }
 }

@@ -6,6 +6,8 @@ struct UnsavedCheckpoint: Sendable {
   let members: Membership
   /// Whether `members` are those of a new epoch.
   let endsEpoch: Bool
+  let plannedEnd: SequenceNumber
+  let trace: [UInt64]
 }
 
 /// The stored state: checkpoints, transfers and damage. Everything that may take long is a job for
@@ -86,22 +88,20 @@ extension Engine {
   /// Completes the state of a checkpoint. Execution continues, and only the vote waits until it is
   /// saved.
   mutating func beginCheckpoint(
-    after header: BlockHeader, of application: StateMap, nextMembers: [Member]?
+    after execution: Execution, of application: StateMap, nextMembers: [Member]?
   ) {
-    let present = replica.members
-    var members = present
-    // Members that can't form an epoch are ignored, equally by all replicas (F41).
-    do throws(ImpossibleMembership) {
-      if let nextMembers { members = try present.successor(nextMembers) }
-    } catch { if hasReports { add(.act(.report(.impossibleMembers(header.height, error)))) } }
-    let endsEpoch = members.members != present.members
-    if endsEpoch { sessions.state.put(SystemKey.members.bytes, members.encoded) }
+    let (header, present) = (execution.header, sessions.governance.members.digest)
+    do { try sessions.reachEnd(after: execution, named: nextMembers) } catch {
+      if hasReports { add(.act(.report(.impossibleMembers(header.height, error)))) }
+    }
+    let members = sessions.governance.members
     sessions.flush()
     sessions.state.freeze(as: header.height.rawValue)
     unsaved.append(
       UnsavedCheckpoint(
-        header: header, maps: [application, sessions.state], members: endsEpoch ? members : present,
-        endsEpoch: endsEpoch))
+        header: header, maps: [application, sessions.state], members: members,
+        endsEpoch: members.digest != present, plannedEnd: sessions.governance.plannedEnd,
+        trace: exchange(&trace, with: [])))
     feed(.executed(header.height))
   }
 
@@ -113,11 +113,12 @@ extension Engine {
       sequence: sequence, lastBlock: header.digest, timestamp: header.timestamp,
       applicationRoot: roots[0], systemRoot: roots[1],
       epoch: checkpoint.endsEpoch ? replica.epoch.next : replica.epoch,
-      members: checkpoint.members.digest)
+      members: checkpoint.members.digest, plannedEnd: checkpoint.plannedEnd)
     saved = summary
     add(.rebase(summary))
     let next = checkpoint.endsEpoch ? checkpoint.members : nil
-    feed(.saved(CheckpointRecord(summary: summary, nextMembers: next)))
+    feed(.saved(CheckpointRecord(summary: summary, nextMembers: next, trace: checkpoint.trace)))
+    if summary.plannedEnd > 0 { assessNeedForBlock() }
   }
 
   // MARK: Transfers
@@ -132,8 +133,7 @@ extension Engine {
   mutating func recordInstalled(_ summary: CheckpointSummary, succeeded: Bool) {
     let reader = sessions.state.reader
     let failures = reader.failures
-    let table = SessionTable(
-      StateMap(root: summary.systemRoot, reader), parameters: replica.parameters)
+    let table = SessionTable(StateMap(root: summary.systemRoot, reader), of: replica.genesis)
     guard succeeded, reader.failures == failures else {
       feed(.installed(summary.sequence, succeeded: false))
       // The next transfer checks all pages, also those that the own state shares.
@@ -173,7 +173,7 @@ extension Engine {
   }
 
   private mutating func replaceState(by table: SessionTable, saved summary: CheckpointSummary?) {
-    (sessions, executing, unsaved, saved) = (table, nil, [], summary)
+    (sessions, executing, unsaved, saved, trace) = (table, nil, [], summary, [])
     if job != .none { job = .outdated }
     recordNewState(isCheckpoint: true)
     executedBefore = max(executedBefore, replica.executed)

@@ -26,7 +26,7 @@ package struct Engine: Sendable {
   /// The time at which the present append to the journal began.
   private var writeBegan: Micros?
   /// The time for which stake can be slashed: an audit may need the records that the journal drops.
-  var auditPeriod = LightClient.trustingPeriod
+  var auditPeriod = Journal.auditPeriod
 
   // Clients.
   var mempool = Mempool()
@@ -39,7 +39,11 @@ package struct Engine: Sendable {
   var executedBefore: SequenceNumber
 
   // Execution and states.
-  var executing: (plan: ExecutionPlan, execution: Execution)?
+  var executing: ExecutionPlan?
+  /// The checksums of the blocks since the last checkpoint.
+  var trace: [UInt64] = []
+  /// The request with which this replica reports that it is ready for a change.
+  var readiness: Request?
   /// The checkpoints that wait to be saved, oldest first.
   var unsaved: [UnsavedCheckpoint] = []
   /// The last saved or installed state.
@@ -125,7 +129,9 @@ package struct Engine: Sendable {
 
   private mutating func perform(_ effect: consuming Effect) {
     switch consume effect {
-    case .persist(let record): gate.add(record)
+    case .persist(let record):
+      gate.add(record)
+      if case .epoch = record, let lack = replica.lack { add(.act(.report(.outdated(lack)))) }
     case .send(let message, let receiver): add(.act(.send(message, to: receiver)))
     case .report(let report): add(.act(.report(report)))
     case .ask(let question):
@@ -147,12 +153,10 @@ package struct Engine: Sendable {
       fetching = (fetching?.pages ?? [], summary.roots)
     case .store(let pages): fetching = ((fetching?.pages ?? []) + pages, fetching?.target)
     case .install(let summary): add(.install(summary))
-    case .execute(let block, let isCheckpoint, let mayEndEpoch):
+    case .execute(let block):
       guard let plan = checked({ ExecutionPlan(block, &$0.sessions) }) else { return }
-      let execution = Execution(
-        block: block, requests: plan.running, isCheckpoint: isCheckpoint, mayEndEpoch: mayEndEpoch)
-      executing = (plan, execution)
-      ask(.execute(execution))
+      executing = plan
+      ask(.execute(plan.execution))
     }
   }
 
@@ -211,7 +215,10 @@ package struct Engine: Sendable {
 
   mutating func fire(_ timer: Timer) {
     if timer == .status || timer == .progress { assessLeader() }
-    if timer == .status { assessNeedForBlock() }
+    if timer == .status {
+      reportReadiness()
+      assessNeedForBlock()
+    }
     feed(.timer(timer))
   }
 
@@ -276,14 +283,18 @@ package struct Engine: Sendable {
 
   /// A block was executed: replies to its clients, and takes a checkpoint if one is due.
   private mutating func finish(_ result: ExecutionResult) {
-    guard let (plan, execution) = executing, execution.sequence == result.sequence,
+    guard let plan = executing, case let execution = plan.execution,
+      execution.sequence == result.sequence,
       execution.requests.count == result.results.count
     else { return }
     executing = nil
     recordNewState(isCheckpoint: execution.isCheckpoint)
     if hasReports { add(.act(.report(.executed(execution)))) }
-    guard checked({ $0.reply(to: plan, result.results) }) != nil else { return }
-    withdraw(remove(plan.block))
+    if let failure = result.failure { add(.act(.report(.failedMigration(failure)))) }
+    trace.append(result.checksum)
+    guard let replies = checked({ plan.finish(with: result, &$0.sessions) }) else { return }
+    reply(replies, at: execution.sequence)
+    withdraw(remove(execution.block))
     if execution.isCheckpoint {
       add(.freeze(execution))
     } else {

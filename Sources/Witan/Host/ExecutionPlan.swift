@@ -1,12 +1,25 @@
 /// A decided block for the application to execute.
 public struct Execution: Sendable {
-  let block: Block
-  /// The requests to run, in order. Repeated and invalid requests of the block are left out.
+  package let block: Block
+  /// The requests to run, in order. Repeated and invalid requests of the block are left out, and so are
+  /// those that change the network.
   public let requests: [Request]
   /// Whether a checkpoint is taken after the block.
   public let isCheckpoint: Bool
-  /// Whether the members may change after the block.
+  /// Whether the application may choose other members after the block.
   public let mayEndEpoch: Bool
+  /// Nil unless a ``NetworkChange`` or ``Succession`` has taken effect before this block.
+  @usableFromInline package var terms: Terms?
+
+  /// A class, so that executions stay small.
+  @usableFromInline package final class Terms: Sendable {
+    @usableFromInline package let parameters: Parameters
+    @usableFromInline package let members: [Member]
+
+    init(_ governance: Governance) {
+      (parameters, members) = (governance.parameters, governance.voters)
+    }
+  }
 
   /// Whether the block has no requests, not even repeated ones.
   public var isEmpty: Bool { block.requests.isEmpty }
@@ -16,14 +29,13 @@ public struct Execution: Sendable {
 
 /// A decision for each request of a block: run it, or refuse it.
 struct ExecutionPlan: Sendable {
-  let block: Block
+  let execution: Execution
   /// One for each request, or empty if all run, which is the common case.
   private let judgements: [SessionTable.Judgement]
 
   /// The decisions depend only on the executed order, so that all replicas agree (F12, F15).
   init(_ block: Block, _ sessions: inout SessionTable) {
     let (sequence, requests) = (block.header.height, block.requests)
-    self.block = block
     sessions.evict(at: sequence)
     var judgements: [SessionTable.Judgement] = []
     // The highest request number of each client that runs in this block. Not needed for a single
@@ -42,14 +54,50 @@ struct ExecutionPlan: Sendable {
       if !judgements.isEmpty { judgements[index] = judgement }
     }
     self.judgements = judgements
+    var running =
+      judgements.isEmpty ? requests : zip(requests, judgements).filter { $0.1 == .run }.map(\.0)
+    if running.contains(where: \.isDirective) { running.removeAll(where: \.isDirective) }
+    let (parameters, isNew) = (sessions.governance.parameters, sessions.governance.hasChanged)
+    execution = Execution(
+      block: block, requests: running, isCheckpoint: parameters.isCheckpoint(block),
+      mayEndEpoch: parameters.epochLength > 0
+        && sequence.rawValue.isMultiple(of: parameters.epochLength),
+      terms: isNew ? Execution.Terms(sessions.governance) : nil)
   }
 
-  func judgement(at index: Int) -> SessionTable.Judgement {
-    judgements.isEmpty ? .run : judgements[index]
-  }
-
-  var running: [Request] {
-    if judgements.isEmpty { return block.requests }
-    return zip(block.requests, judgements).filter { $0.1 == .run }.map(\.0)
+  /// Records the application's results in the sessions, executes directives, and returns the replies.
+  func finish(with result: ExecutionResult, _ sessions: inout SessionTable) -> [ReplyBody] {
+    let sequence = execution.sequence
+    if execution.terms != nil {
+      sessions.governance.hasChanged = false
+      if result.failure != nil {
+        sessions.governance.abortedRevision = execution.terms?.parameters.revision
+      }
+      sessions.saveGovernance()
+    }
+    var results = result.results.makeIterator()
+    var bodies: [ReplyBody] = []
+    for (index, request) in execution.block.requests.enumerated() {
+      let outcome: Outcome
+      switch judgements.isEmpty ? .run : judgements[index] {
+      case .run:
+        let bytes =
+          request.isDirective
+          ? sessions.follow(request, in: execution.header) : results.next() ?? []
+        let isFitting = bytes.count <= Int(sessions.governance.parameters.replyByteLimit)
+        outcome = isFitting ? .result(bytes) : .refused(.resultTooLong)
+        sessions.record(request, outcome: outcome, at: sequence)
+      // The client got its reply when the request ran, and gets it again when it repeats the
+      // request.
+      case .repeated: continue
+      case .refused(let refusal):
+        // The block contains the request twice, and it has just run: the client must not be told
+        // that it is stale.
+        if case .repeated = sessions.judge(request, at: sequence) { continue }
+        outcome = .refused(refusal)
+      }
+      bodies.append(ReplyBody(to: request, outcome: outcome))
+    }
+    return bodies
   }
 }

@@ -17,6 +17,8 @@ public struct Host<App: Replicated>: Sendable {
   @usableFromInline var hosted: HostedApplication<App>
   /// The checkpoint from which the replica started.
   let trusted: TrustedCheckpoint?
+  /// False if the application is a later revision, which can't create the network's first state.
+  private let hasFirstState: Bool
 
   /// The topics of the questions that the node receives as `.ask` actions. By default the host's
   /// application answers all questions immediately.
@@ -73,23 +75,26 @@ public struct Host<App: Replicated>: Sendable {
     {
       throw Failure.outdatedStart
     }
-    trusted = checkpoint
+    trusted = checkpoint ?? genesis.checkpoint
     let recovery = Journal.Recovery(records)
-    guard application.root == genesis.applicationRoot else { throw Failure.otherState }
+    hasFirstState = application.root == genesis.applicationRoot
+    guard hasFirstState || genesis.mayLackFirstState(application) else { throw Failure.otherState }
     let reader = PageReader(pages, isHosted: true)
     hosted = HostedApplication(application)
     hosted.update { $0.reader = reader }
     let foundation = recovery.foundation?.summary
     let sessions =
       foundation.map {
-        SessionTable(StateMap(root: $0.systemRoot, reader), parameters: genesis.parameters)
+        SessionTable(StateMap(root: $0.systemRoot, reader), of: genesis)
       }
       ?? SessionTable(of: genesis, reading: reader)
-    var isWhole = reader.failures == 0
+    var isWhole = reader.failures == 0 && (hasFirstState || trusted != nil)
     if let foundation { isWhole = hosted.install(foundation) && reader.failures == 0 }
     let replica = Replica(
       genesis: genesis, from: checkpoint, identity: identity, signer: signer, others: others,
-      scheme: scheme, recovering: recovery, isTrusted: isWhole, hasLostVotes: hasLostVotes)
+      scheme: scheme, recovering: recovery, isTrusted: isWhole, hasLostVotes: hasLostVotes,
+      revision: application.revision)
+    if let lack = replica.lack { throw lack }
     if recovery.hasVotes(after: replica.verifier.latestEpoch) { throw Failure.missingCheckpoint }
     // The certificate goes into view-changes, and its source may have damaged the signatures.
     if let checkpoint, !checkpoint.certificate.endsEpoch,
@@ -114,6 +119,9 @@ public struct Host<App: Replicated>: Sendable {
   /// The time at which the node must handle `.alarm`, or nil if no timer runs. Valid once
   /// ``next()`` has returned nil.
   public var alarm: Micros? { engine.alarm }
+  /// The members, parameters and pending changes in the latest executed state.
+  public var governance: Governance { engine.sessions.governance }
+
   public var waitingRequests: Int { engine.mempool.count }
   public func waitingRequests(of client: PublicKey) -> Int { engine.mempool.count(of: client) }
   package func oldestWaitingRequests(_ count: Int) -> [Request] { engine.mempool.oldest(count) }
@@ -242,7 +250,7 @@ public struct Host<App: Replicated>: Sendable {
       guard let (state, members) = hosted.freeze(mayEndEpoch: execution.mayEndEpoch) else {
         return engine.recordDamage()
       }
-      engine.beginCheckpoint(after: execution.header, of: state, nextMembers: members)
+      engine.beginCheckpoint(after: execution, of: state, nextMembers: members)
     case .rebase(let checkpoint):
       hosted.update { [reader = engine.sessions.state.reader] state in
         state.reader = reader
@@ -255,10 +263,20 @@ public struct Host<App: Replicated>: Sendable {
       guard engine.replica.transfer.isInstalling else { return }
       engine.recordInstalled(summary, succeeded: hosted.install(summary))
     case .rewind:
-      guard !engine.replica.isTrusted, engine.replica.stableSequence == 0 else { return }
+      guard hasFirstState, !engine.replica.isTrusted, engine.replica.stableSequence == 0 else {
+        return
+      }
       hosted.rewind()
       engine.rewind()
     case .act: break
     }
+  }
+}
+
+extension Genesis {
+  /// Whether an application may run although its first state isn't the network's. It then needs a stored
+  /// or fetched one.
+  package func mayLackFirstState(_ application: some Replicated) -> Bool {
+    predecessor != nil || application.revision != parameters.revision
   }
 }

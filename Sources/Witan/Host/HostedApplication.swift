@@ -34,7 +34,9 @@ package struct HostedApplication<App: Replicated>: Sendable {
   mutating func uncheckedResponse(to question: Question) -> Response? {
     switch question {
     case .offer(let request):
-      guard latest.isPaid(request), latest.admits(request) else { return .declined(request.digest) }
+      guard request.isDirective || latest.isPaid(request) && latest.admits(request) else {
+        return .declined(request.digest)
+      }
       queue.append(request, weight: latest.weigh(request))
       return .admitted(request.digest)
     case .returned(let requests):
@@ -43,7 +45,7 @@ package struct HostedApplication<App: Replicated>: Sendable {
     case .withdraw(let digests): queue.remove(digests)
     case .assemble(let count, let bytes): return .assembled(queue.next(count: count, bytes: bytes))
     case .validate(let block):
-      return .validated(block.digest, verdict(on: block))
+      return .validated(block.digest, verdict(on: block.withoutDirectives))
     case .execute(let execution):
       // The state may have been replaced after the question was asked.
       guard execution.sequence == executed.next else { return nil }
@@ -70,11 +72,20 @@ package struct HostedApplication<App: Replicated>: Sendable {
 
   @inlinable
   mutating func execute(_ execution: Execution) -> ExecutionResult {
+    var (before, failure): (UInt64, String?) = (0, nil)
+    latest.updateMap { before = $0.checksum }
+    if let terms = execution.terms {
+      latest.appoint(terms.members)
+      do { try latest.adopt(terms.parameters, in: execution.header) } catch { failure = "\(error)" }
+    }
     latest.begin(execution.requests, in: execution.header)
     let results = execution.requests.map { latest.apply($0, in: execution.header) }
     latest.end(execution.header)
     (executed, deadline) = (execution.sequence, latest.deadline)
-    return ExecutionResult(sequence: execution.sequence, results: results)
+    var result = ExecutionResult(sequence: execution.sequence, results: results)
+    (result.checksum, result.failure) = (results.reduce(0) { StateMap.mix($1, into: $0) }, failure)
+    latest.updateMap { result.checksum &+= $0.checksum &- before }
+    return result
   }
 
   /// Returns nil if the state can't be read.

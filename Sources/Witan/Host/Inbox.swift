@@ -206,7 +206,7 @@ public struct Inbox<Frame: Sendable>: Sendable {
   /// Changes the members. Waiting frames keep their order, and remaining members keep their counts.
   public mutating func beginEpoch(_ members: Membership) {
     let old = self
-    self = Inbox(members: members, parameters: parameters)
+    self = Inbox(members: members, parameters: members.parameters ?? parameters)
     clients = old.clients
     shares = old.shares
     clientTally = old.clientTally

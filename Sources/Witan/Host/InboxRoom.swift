@@ -44,8 +44,11 @@ public struct InboxRoom: Hashable, Sendable {
     // Non-members share one more lane.
     let lanes = members + 1
     replicaBytes = max(small, min(small + block, Self.ownRoomTogether / lanes))
-    clientFrameBytes =
-      max(Int(parameters.requestByteLimit) + 4 * Bounds.operations, Bounds.queryBytes) + 256
+    clientFrameBytes = Self.clientFrameBytes(forRequestsOf: Int(parameters.requestByteLimit))
     bytes = lanes * replicaBytes + overflowBytes + clientBytes
+  }
+
+  package static func clientFrameBytes(forRequestsOf bytes: Int) -> Int {
+    max(bytes + 4 * Bounds.operations, Bounds.queryBytes) + 256
   }
 }

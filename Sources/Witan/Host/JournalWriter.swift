@@ -4,7 +4,8 @@
 /// afterwards. The journal is rewritten when it has doubled in size, so that a checkpoint costs as
 /// much as has changed since the last one.
 struct JournalWriter: Sendable {
-  private let window: UInt64
+  /// The largest window so far.
+  private var window: UInt64
   private var pending: [Journal.Record] = []
   /// The approximate memory of the pending records.
   private(set) var pendingBytes = 0
@@ -62,6 +63,9 @@ struct JournalWriter: Sendable {
     if record.isForAudits { unarchived.append(record) }
     if unarchived.count > 1_024 + 4 * window { isArchiveDue = true }
     fold.absorb(record)
+    if case .epoch(let change) = record {
+      window = max(window, change.members.parameters?.window ?? 0)
+    }
     guard case .stable(let certificate) = record else { return }
     // While a replica fetches a state, its foundation stays behind. Only records within a window of
     // the certified checkpoint are needed.

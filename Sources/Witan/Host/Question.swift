@@ -58,6 +58,10 @@ public struct ExecutionResult: Sendable {
   public let sequence: SequenceNumber
   /// A result for each request that ran, in order.
   public let results: [[UInt8]]
+  /// A checksum of the block's writes and results.
+  @usableFromInline var checksum: UInt64 = 0
+  /// The reason why the application couldn't adopt new parameters.
+  @usableFromInline var failure: String?
 
   public init(sequence: SequenceNumber, results: [[UInt8]]) {
     self.sequence = sequence

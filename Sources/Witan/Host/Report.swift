@@ -40,6 +40,25 @@ public indirect enum Report: Sendable {
   /// This replica's own state differs from the certified one: its disk or its application is
   /// faulty. It fetches the certified state.
   case diverged(SequenceNumber, own: Digest, certified: Digest)
+  /// The members have different states, and no quorum has the same one.
+  case split(StateSplit)
+  /// The network has moved on to something that this program lacks. The replica neither votes nor
+  /// executes any more, and its node should end.
+  case outdated(Outdated)
+  /// The application's migration was aborted, so that its previous revision stays in effect.
+  case failedMigration(String)
+}
+
+/// The members that voted for different states at a checkpoint.
+public struct StateSplit: Hashable, Sendable, CustomStringConvertible {
+  public let sequence: SequenceNumber
+  /// The members with each state.
+  public let groups: [[ReplicaID]]
+
+  public var description: String {
+    let names = groups.prefix(16).map { $0.prefix(16).map(\.description).joined(separator: ",") }
+    return "the members' states differ after block \(sequence): \(names.joined(separator: " | "))"
+  }
 }
 
 /// The reason why a replica asks for another leader.

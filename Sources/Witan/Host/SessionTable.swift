@@ -1,8 +1,8 @@
 /// The keys of the engine's part of the state, by their first byte.
 enum SystemKey: UInt8 {
-  case parameters = 1
-  /// The members of the next sequence.
-  case members
+  case governance = 1
+  /// Followed by a client's key, without a value: a permitted client.
+  case client
   /// The weight of all sessions, and the floor.
   case sessionCount, floor
   /// Followed by a client's key: its session.
@@ -43,23 +43,26 @@ struct SessionTable: Sendable {
 
   /// The engine's part of the state.
   var state: StateMap
-  private let parameters: Parameters
+  var governance: Governance
+  private var parameters: Parameters { governance.parameters }
   private(set) var count: UInt64
   private var floor: SequenceNumber
   /// No session was used before this key. It saves skipping the same deleted keys for each block.
   private var oldest: [UInt8] = []
 
-  init(_ state: StateMap, parameters: Parameters) {
-    (self.state, self.parameters) = (state, parameters)
+  init(_ state: StateMap, of genesis: Genesis) {
+    self.state = state
+    governance =
+      (try? state.value(of: SystemKey.governance.bytes)).flatMap { try? CBOR.decode(from: $0) }
+      ?? Governance(of: genesis)
     count = state.record(SystemKey.sessionCount.bytes) ?? 0
     floor = state.record(SystemKey.floor.bytes) ?? 0
   }
 
   /// The table in the first state of a network.
   init(of genesis: Genesis, reading reader: PageReader) {
-    self.init(StateMap(root: .zero, reader), parameters: genesis.parameters)
-    state.put(SystemKey.parameters.bytes, genesis.parameters.encoded)
-    state.put(SystemKey.members.bytes, genesis.members.encoded)
+    self.init(StateMap(root: .zero, reader), of: genesis)
+    permit(genesis.clients ?? [], true)
   }
 
   private static func key(ofSession client: some Sequence<UInt8>) -> [UInt8] {
@@ -68,6 +71,11 @@ struct SessionTable: Sendable {
 
   private static func key(ofUse sequence: SequenceNumber, by client: [UInt8] = []) -> [UInt8] {
     SystemKey.use.bytes + sequence.rawValue.bigEndian.encoded + client
+  }
+
+  /// The lowest number with which a request of this client can run.
+  func nextNumber(of client: PublicKey) -> UInt64 {
+    (state.record(Self.key(ofSession: client.bytes)) as Session?).map { $0.number &+ 1 } ?? 1
   }
 
   /// Decides how a request would be treated if it were executed at this sequence.
@@ -83,6 +91,10 @@ struct SessionTable: Sendable {
     guard request.expiry >= sequence,
       request.expiry.distance(after: sequence) <= parameters.sessionHorizon
     else { return .refused(.expired) }
+    // The limit may have been lowered while the request waited.
+    guard request.footprint <= parameters.requestByteLimit else { return .refused(.tooLarge) }
+    guard request.isDirective ? governance.isInOffice(request.client) : permits(request.client)
+    else { return .refused(state.reader.failures == failures ? .forbidden : .notServing) }
     return .run
   }
 

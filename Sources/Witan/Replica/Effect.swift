@@ -18,7 +18,7 @@ enum Effect: Sendable {
   /// The application refused a block with only this request. Forget it: it may never be valid.
   case discard(Digest)
   /// Execute a decided block. The next one follows once this one's result is reported.
-  case execute(Block, isCheckpoint: Bool, mayEndEpoch: Bool)
+  case execute(Block)
   /// Read pages of the state for another replica.
   indirect case serve(ChunkTicket)
   /// Find the missing pages of this checkpoint's state. The present state stays in use.

@@ -62,7 +62,8 @@ public struct Rejoining: Equatable, Sendable, Canonical {
       reports = Array(repeating: nil, count: members.count)
       epoch = status.statement.epoch
     }
-    guard reports[seat.index] == nil else { return }
+    // Another member that rejoins has forgotten its position, too.
+    guard reports[seat.index] == nil, status.body.standing != .rejoining else { return }
     // A member that restarted during a state transfer may have executed more before.
     let sequence = max(status.statement.sequence, status.body.stable)
     reports[seat.index] = (sequence, status.statement.view)

@@ -14,7 +14,7 @@ extension Replica {
       let vote = sign(.checkpoint, view: 0, sequence: sequence, digest: summary.digest)
       // Executing a block again, after a restart or on a replaced state, may lead to another state.
       // A replica that signs two states is convicted. Therefore its first vote stands, and the
-      // others' certificate shows which state is right.
+      // others' certificate shows which state is right. If there is none, see `voteAgain`.
       let outcome = checkpoints.add(vote, seat: seat, members: members)
       if outcome == .counted || outcome == .duplicate {
         effects.append(.send(.checkpoint(vote), to: nil))
@@ -33,8 +33,10 @@ extension Replica {
     let statement = vote.statement
     if let fault = wrongEpoch(statement.epoch) { return fault }
     guard statement.sequence > window.low else { return .staleSequence }
-    guard statement.view == 0 else { return .improper("a checkpoint vote with a view") }
     let isBeyond = statement.sequence > window.high
+    guard statement.view == 0 || statement.view == view && !isBeyond else {
+      return statement.view < view ? .staleView : .futureView
+    }
     let outcome =
       isBeyond
       ? checkpoints.recordClaim(vote, seat: seat)
@@ -47,17 +49,41 @@ extension Replica {
   /// A checkpoint is stable when a quorum votes for the state that this replica has (F33).
   private mutating func stabilise(at sequence: SequenceNumber, into effects: inout Effects) {
     guard sequence > window.low, let image = checkpoints.image(at: sequence),
-      let digest = checkpoints.quorumDigest(at: sequence, members: members)
-    else { return }
+      let (digest, view, signatures) = checkpoints.quorum(
+        at: sequence, members: members, own: current.seat)
+    else {
+      if let split = checkpoints.findSplit(at: sequence, members: members, isOverdue: false) {
+        effects.report(.split(split))
+      }
+      return
+    }
     guard digest == image.summary.digest else {
       diverged(at: sequence, own: image.summary.digest, certified: digest, into: &effects)
       return
     }
-    guard let signatures = checkpoints.votes(for: digest, at: sequence) else { return }
     certified(
       CheckpointCertificate(
-        summary: image.summary, epoch: current.epoch, signatures: signatures), into: &effects)
+        summary: image.summary, epoch: current.epoch, view: view, signatures: signatures),
+      into: &effects)
     considerEndingTurn(into: &effects)
+  }
+
+  /// Votes again for the latest checkpoint on which the members disagree, so that corrected programs can
+  /// certify it. Called on entering a view, which happens once and is in the journal.
+  ///
+  /// A replica whose application is deterministic has the same state in each view. So two states can be
+  /// certified only if more than f members have a faulty one.
+  mutating func voteAgain(into effects: inout Effects) {
+    guard let summary = checkpoints.disputed, let seat = current.seat, execution.isTrusted else {
+      return
+    }
+    if let split = checkpoints.findSplit(at: summary.sequence, members: members, isOverdue: true) {
+      effects.report(.split(split))
+    }
+    let vote = sign(.checkpoint, view: view, sequence: summary.sequence, digest: summary.digest)
+    _ = checkpoints.add(vote, seat: seat, members: members)
+    effects.append(.send(.checkpoint(vote), to: nil))
+    stabilise(at: summary.sequence, into: &effects)
   }
 
   // MARK: Certificates
@@ -165,11 +191,6 @@ extension Replica {
 
   // MARK: Epochs
 
-  /// Whether the members may change after this sequence.
-  func mayEndEpoch(at sequence: SequenceNumber) -> Bool {
-    parameters.epochLength > 0 && sequence.rawValue.isMultiple(of: parameters.epochLength)
-  }
-
   /// Starts a new epoch on top of the certified state.
   private mutating func beginEpoch(
     after certificate: CheckpointCertificate, members: Membership?, into effects: inout Effects
@@ -192,7 +213,7 @@ extension Replica {
     resetPeers(in: epoch, members: members)
     (view, votedView, phase) = (0, 0, .active)
     openedBy = nil
-    window.clear()
+    window.beginEpoch(size: parameters.window)
     transfer.forgetPeers()
     pacemaker.beginEpoch(of: members)
     beginTerm(into: &effects)
@@ -210,5 +231,6 @@ extension Replica {
     checkpoints.beginEpoch(peers: count)
     early = EarlyMessages(peers: count, parameters: parameters)
     allowances = PeerAllowances(peers: count + 1)
+    standings = []
   }
 }

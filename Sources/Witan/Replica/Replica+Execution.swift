@@ -11,12 +11,11 @@ extension Replica {
     let next = execution.executed.next
     guard execution.inFlight == nil, execution.isTrusted, !transfer.isInstalling,
       execution.unsaved < 2,
-      next <= window.high, window.isDecided(next), let block = window[next].decidedBlock
+      next <= window.high, window.isDecided(next), let block = window[next].decidedBlock,
+      parameters.lack(ofRevision: revision) == nil
     else { return }
     execution.inFlight = block
-    let isCheckpoint = parameters.isCheckpoint(block)
-    effects.append(
-      .execute(block, isCheckpoint: isCheckpoint, mayEndEpoch: mayEndEpoch(at: next)))
+    effects.append(.execute(block))
   }
 
   mutating func executed(_ sequence: SequenceNumber, into effects: inout Effects) -> Rejection? {

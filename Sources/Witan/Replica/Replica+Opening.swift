@@ -243,6 +243,7 @@ extension Replica {
     proposeAgain(selection, signatures: opened.newView.body.proposals, into: &effects)
     advance(from: window.low.next, into: &effects)
     handleEarlyMessages(into: &effects)
+    if current.epoch == epoch, view == opened.newView.statement.view { voteAgain(into: &effects) }
   }
 
   mutating func beginTerm(into effects: inout Effects) {

@@ -34,9 +34,10 @@ extension Replica {
   /// The next sequence at which the epoch may end.
   private var nextEpochEnd: SequenceNumber? {
     let length = parameters.epochLength
-    guard length > 0 else { return nil }
-    return SequenceNumber((window.low.rawValue / length).multipliedClamped(by: length))
+    guard length > 0 else { return plannedEnd > 0 ? plannedEnd : nil }
+    let regular = SequenceNumber((window.low.rawValue / length).multipliedClamped(by: length))
       .advanced(by: length)
+    return plannedEnd > 0 ? min(regular, plannedEnd) : regular
   }
 
   /// Whether a sequence lies beyond a possible end of the epoch that isn't stable yet. Nothing is

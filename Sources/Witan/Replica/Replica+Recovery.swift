@@ -4,6 +4,12 @@ extension Replica {
   /// While the state of a trusted checkpoint is missing, the checkpoint takes its place. All votes
   /// since then still bind.
   mutating func restore(_ recovery: Journal.Recovery, from checkpoint: TrustedCheckpoint?) {
+    // Clients may need the changes that led to a trusted checkpoint.
+    var epoch = verifier.latestEpoch
+    for change in recovery.lineage.reversed() where change.certificate.summary.epoch == epoch {
+      lineage.insert(change, at: 0)
+      epoch = epoch.previous
+    }
     lineage += recovery.lineage.filter { verifier.learn($0) }
     if let image = recovery.foundation { restore(image) }
     stable = recovery.foundationCertificate
@@ -26,7 +32,9 @@ extension Replica {
   private mutating func begin(from checkpoint: TrustedCheckpoint) {
     let certificate = checkpoint.certificate
     stable = certificate
-    if certificate.endsEpoch {
+    if certificate.endsEpoch,
+      !lineage.contains(where: { $0.certificate.epoch == certificate.epoch })
+    {
       lineage.insert(EpochChange(certificate: certificate, members: checkpoint.members), at: 0)
     }
     resetPeers(in: certificate.summary.epoch, members: checkpoint.members)

@@ -149,9 +149,14 @@ struct SlotWindow: Sendable {
     }
   }
 
-  /// Resets all slots above the low watermark, where an epoch has ended.
-  mutating func clear() {
-    for raw in sequences { ring[index(of: SequenceNumber(raw))].reuse(for: SequenceNumber(raw)) }
+  /// Resets all slots above the low watermark, where an epoch has ended, and takes the next one's size.
+  mutating func beginEpoch(size: UInt64) {
+    let old = self
+    self = SlotWindow(low: low, size: size)
+    for raw in max(floor, old.floor).rawValue..<low.rawValue
+    where old.isDecided(SequenceNumber(raw + 1)) {
+      self[SequenceNumber(raw + 1)] = old[SequenceNumber(raw + 1)]
+    }
   }
 
   /// Removes the votes of the last view.

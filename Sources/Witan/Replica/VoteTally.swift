@@ -79,6 +79,16 @@ struct VoteTally: Sendable {
     return voters
   }
 
+  var isUnanimous: Bool { otherVotes.isEmpty }
+
+  func hasVote(besides digest: Digest) -> Bool { !isUnanimous || !isEmpty && common != digest }
+
+  /// The voters for each digest, by their first seat.
+  var groups: [SeatSet] {
+    var seen: Set<Digest> = []
+    return seats.map(digest(of:)).filter { seen.insert($0).inserted }.map(voters(for:))
+  }
+
   /// Sets the block whose votes are counted, including those that arrived before.
   mutating func count(_ digest: Digest, members: Membership) {
     subject = digest

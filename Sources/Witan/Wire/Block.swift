@@ -76,6 +76,14 @@ public struct Block: Equatable, Sendable, Canonical {
         epoch: epoch, payload: Self.payload(of: requests.lazy.map(\.digest))), requests: requests)
   }
 
+  /// The block with only the application's requests. It keeps its header, and can't be encoded.
+  @usableFromInline package var withoutDirectives: Block {
+    guard requests.contains(where: \.isDirective) else { return self }
+    return Block(Content(header: header, requests: requests.filter { !$0.isDirective }))
+  }
+
+  private init(_ content: Content) { self.content = content }
+
   @inlinable public var digest: Digest { content.header.digest }
 
   public static func == (a: Block, b: Block) -> Bool {

@@ -28,6 +28,10 @@ public enum Bounds {
   public static let lineage = 16
   /// The size of the application data in a genesis.
   public static let genesisBytes = 65_536
+  /// The number of administrators.
+  public static let administrators = 64
+  /// The number of clients in a genesis. Changes can permit any number of others.
+  public static let clients = 65_536
   /// The number of view-changes that a query can ask for.
   public static let wantedViewChanges = 64
   /// The size of a frame. The largest message is a view-change: 64 bytes for each member of a

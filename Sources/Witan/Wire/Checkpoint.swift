@@ -14,12 +14,14 @@ public struct CheckpointSummary: Hashable, Sendable, Canonical {
   public let epoch: Epoch
   /// The digest of that epoch's members.
   public let members: Digest
+  /// The later sequence at which a ``NetworkChange`` may end that epoch, or zero.
+  public let plannedEnd: SequenceNumber
   /// The digest of all fields above.
   public private(set) var digest = Digest.zero
 
   public init(
     sequence: SequenceNumber, lastBlock: Digest, timestamp: Micros, applicationRoot: Digest,
-    systemRoot: Digest, epoch: Epoch, members: Digest
+    systemRoot: Digest, epoch: Epoch, members: Digest, plannedEnd: SequenceNumber = 0
   ) {
     self.sequence = sequence
     self.lastBlock = lastBlock
@@ -28,6 +30,7 @@ public struct CheckpointSummary: Hashable, Sendable, Canonical {
     self.systemRoot = systemRoot
     self.epoch = epoch
     self.members = members
+    self.plannedEnd = plannedEnd
     digest = encodedDigest(after: "witan/1c")
   }
 
@@ -41,13 +44,14 @@ public struct CheckpointSummary: Hashable, Sendable, Canonical {
     writer.write(systemRoot)
     writer.write(epoch)
     writer.write(members)
+    writer.write(plannedEnd)
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
     try self.init(
       sequence: reader.read(), lastBlock: reader.read(), timestamp: reader.read(),
       applicationRoot: reader.read(), systemRoot: reader.read(), epoch: reader.read(),
-      members: reader.read())
+      members: reader.read(), plannedEnd: reader.read())
   }
 }
 
@@ -57,10 +61,13 @@ public struct CheckpointCertificate: Equatable, Sendable, Canonical {
   public let summary: CheckpointSummary
   /// The epoch whose members signed: the one that the sequence belongs to.
   public let epoch: Epoch
+  /// Zero, unless the first votes were split and the members voted again in this view.
+  public let view: View
   /// The signatures of the checkpoint messages.
   public let signatures: SignatureSet
 
-  public init(summary: CheckpointSummary, epoch: Epoch, signatures: SignatureSet) {
+  public init(summary: CheckpointSummary, epoch: Epoch, view: View = 0, signatures: SignatureSet) {
+    self.view = view
     self.summary = summary
     self.epoch = epoch
     self.signatures = signatures
@@ -70,7 +77,8 @@ public struct CheckpointCertificate: Equatable, Sendable, Canonical {
 
   /// The statement that the members signed.
   package var statement: Statement {
-    Statement(.checkpoint, epoch: epoch, sequence: summary.sequence, digest: summary.digest)
+    Statement(
+      .checkpoint, epoch: epoch, view: view, sequence: summary.sequence, digest: summary.digest)
   }
 
   /// Whether the members change after this checkpoint.
@@ -79,11 +87,13 @@ public struct CheckpointCertificate: Equatable, Sendable, Canonical {
   public func encode(to writer: inout ByteWriter) {
     writer.write(summary)
     writer.write(epoch)
+    writer.write(view)
     writer.write(signatures)
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
-    try self.init(summary: reader.read(), epoch: reader.read(), signatures: reader.read())
+    try self.init(
+      summary: reader.read(), epoch: reader.read(), view: reader.read(), signatures: reader.read())
     guard summary.epoch == epoch || (epoch.rawValue < .max && summary.epoch == epoch.next) else {
       throw .invalid("checkpoint's epoch")
     }

@@ -35,7 +35,8 @@ extension Verifier {
     genesis: Genesis, lineage: [EpochChange], upTo epoch: Epoch, scheme: SignatureScheme
   ) throws(EvidenceFault) {
     self.init(genesis: genesis, scheme: scheme)
-    for change in lineage where latestEpoch < epoch {
+    for change in lineage
+    where latestEpoch < min(epoch, change.certificate.summary.epoch) {
       guard fault(of: change) == nil else {
         throw .unknownEpoch(change.certificate.summary.epoch)
       }

@@ -14,13 +14,21 @@ public struct Genesis: Hashable, Sendable, Canonical {
   public let application: [UInt8]
   /// The minimum timestamp of the first block.
   public let timestamp: Micros
+  /// The keys of which a majority can make a ``NetworkChange``. A quorum of members always can.
+  public let administrators: [PublicKey]
+  /// The only clients that are served, or nil if all are.
+  public let clients: [PublicKey]?
+  /// The network that this one continues after a ``Succession``, and the state that it took over.
+  public private(set) var predecessor: Digest?
+  private var inherited: CheckpointSummary?
   /// The digest of all fields above, which identifies the network.
   public private(set) var digest = Digest.zero
 
   /// Throws if no network can start with these values.
   public init(
     name: String, members: [Member], parameters: Parameters = Parameters(),
-    applicationRoot: Digest = .zero, application: [UInt8] = [], timestamp: Micros = 0
+    applicationRoot: Digest = .zero, application: [UInt8] = [], timestamp: Micros = 0,
+    administrators: [PublicKey] = [], clients: [PublicKey]? = nil
   ) throws(ImpossibleGenesis) {
     let membership: Membership
     do { membership = try Membership(members) } catch { throw .membership(error) }
@@ -29,6 +37,10 @@ public struct Genesis: Hashable, Sendable, Canonical {
     guard application.count <= Bounds.genesisBytes else {
       throw .longApplicationData(application.count)
     }
+    guard administrators.count <= Bounds.administrators, clients?.count ?? 0 <= Bounds.clients,
+      Set(administrators).count == administrators.count
+    else { throw .keys }
+    (self.administrators, self.clients) = (administrators, clients)
     self.name = name
     self.members = membership
     self.parameters = parameters
@@ -36,6 +48,22 @@ public struct Genesis: Hashable, Sendable, Canonical {
     self.application = application
     self.timestamp = timestamp
     digest = encodedDigest
+  }
+
+  /// Continues a network from a state that names this genesis' members.
+  mutating func succeed(_ network: Digest, from state: CheckpointSummary) {
+    (predecessor, inherited) = (network, state)
+    digest = encodedDigest
+  }
+
+  /// The state with which a successor begins. It is trusted with the genesis, and has no signatures.
+  public var checkpoint: TrustedCheckpoint? {
+    inherited.flatMap { state in
+      let certificate = CheckpointCertificate(
+        summary: state, epoch: state.epoch.previous,
+        signatures: SignatureSet(seats: SeatSet(), signatures: []))
+      return try? TrustedCheckpoint(certificate, members: members)
+    }
   }
 
   public func encode(to writer: inout ByteWriter) {
@@ -46,6 +74,11 @@ public struct Genesis: Hashable, Sendable, Canonical {
     writer.write(applicationRoot)
     writer.write(bytes: application)
     writer.write(timestamp)
+    writer.write(administrators)
+    writer.write(clients != nil)
+    if let clients { writer.write(clients) }
+    writer.write(predecessor)
+    if let inherited { writer.write(inherited) }
   }
 
   /// Throws if no network can start with these values.
@@ -57,17 +90,30 @@ public struct Genesis: Hashable, Sendable, Canonical {
     }
     let members = try Membership(from: &reader)
     // The first members lead in the order of their IDs.
-    guard members.credits.min() == Membership.creditLimit else { throw .notCanonical("membership") }
+    guard members.credits.min() == Membership.creditLimit, members.parameters == nil else {
+      throw .notCanonical("membership")
+    }
     let parameters = try Parameters(from: &reader)
     let root: Digest = try reader.readFixed()
     let application = try reader.readBytes(
       "bytes of application data", limit: Bounds.genesisBytes)
     let timestamp = try Micros(from: &reader)
+    let administrators: [PublicKey] = try reader.readArray(
+      "administrators", limit: Bounds.administrators, minimumSize: 32)
+    let clients: [PublicKey]? =
+      try reader.readFlag("clients")
+      ? reader.readArray("clients", limit: Bounds.clients, minimumSize: 32) : nil
     do throws(ImpossibleGenesis) {
       try self.init(
         name: name, members: members.members, parameters: parameters, applicationRoot: root,
-        application: application, timestamp: timestamp)
+        application: application, timestamp: timestamp, administrators: administrators,
+        clients: clients)
     } catch { throw .impossible(error) }
+    guard let network: Digest = try reader.readOptional("predecessor") else { return }
+    succeed(network, from: try reader.read())
+    guard let state = checkpoint?.certificate.summary, state.epoch > 0, state.sequence > 0 else {
+      throw .invalid("genesis' state")
+    }
   }
 }
 
@@ -79,17 +125,22 @@ public enum ImpossibleGenesis: Error, Hashable, Sendable, CustomStringConvertibl
   case longName(Int)
   /// The application data exceeds `Bounds.genesisBytes`.
   case longApplicationData(Int)
+  /// There are too many administrators or clients, or an administrator is listed twice.
+  case keys
 
   /// The name of a parameter whose value isn't valid.
   public enum Rule: Hashable, Sendable {
     case checkpointInterval, window, epochLength, blockRequestLimit, blockByteLimit
     case requestByteLimit, replyByteLimit, sessionLimit, sessionHorizon, viewTimeout, batchDelay
+    case revision
   }
 
   public var description: String {
     switch self {
     case .membership(let fault): fault.description
     case .parameter(let rule): rule.description
+    case .keys:
+      "at most \(Bounds.administrators) different administrators and \(Bounds.clients) clients are allowed"
     case .longName(let count): "the name has \(count) bytes; at most 256 are allowed"
     case .longApplicationData(let count):
       "the application's data has \(count) bytes; at most \(Bounds.genesisBytes) are allowed"
@@ -112,6 +163,7 @@ extension ImpossibleGenesis.Rule: CustomStringConvertible {
     case .sessionHorizon: "sessionHorizon must be from window to 2^40 sequences"
     case .viewTimeout:
       "viewTimeout must be at least minimumViewTimeout (itself above 0) and at most maximumViewTimeout, and that at most a day"
+    case .revision: "revision and protocolVersion must be at least 1"
     case .batchDelay: "batchDelay must be at most minimumViewTimeout"
     }
   }

@@ -1,5 +1,8 @@
 /// The records that a replica needs after a restart to never contradict itself.
 public enum Journal {
+  /// The default time for which records for audits are kept: as long as a ledger can slash stake.
+  public static let auditPeriod: Micros = .days(21)
+
   /// An entry of the journal. Large values are indirect, so that effects and lists of records are
   /// small.
   public enum Record: Equatable, Sendable {
@@ -47,17 +50,22 @@ public struct CheckpointRecord: Equatable, Sendable {
   public let summary: CheckpointSummary
   /// The members of the next epoch, if they change after this checkpoint.
   public let nextMembers: Membership?
+  /// A checksum of the writes and results of each block since the previous checkpoint. Where two states
+  /// differ, these show since which block.
+  var trace: [UInt64] = []
 }
 
 extension CheckpointRecord: Canonical {
   public func encode(to writer: inout ByteWriter) {
     writer.write(summary)
     writer.write(nextMembers)
+    writer.write(trace)
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
     summary = try CheckpointSummary(from: &reader)
     nextMembers = try reader.readOptional("next members")
+    trace = try reader.readArray("checksums of blocks", limit: Bounds.slots, minimumSize: 8)
   }
 }
 

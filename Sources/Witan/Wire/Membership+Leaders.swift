@@ -63,16 +63,28 @@ extension Membership {
 
   /// The membership of the next epoch. New members start behind all others.
   public func successor(_ next: [Member]) throws(ImpossibleMembership) -> Membership {
+    try successor(Membership(next).members, parameters: parameters)
+  }
+
+  /// The same with learners, which have no credit, and with other parameters.
+  package func successor(_ next: [Member], parameters: Parameters?) throws(ImpossibleMembership)
+    -> Membership
+  {
     let first = leader(of: 0)
     let earned = zip(members, credits).enumerated().map { index, entry in
       let share = UInt128(entry.0.power.rawValue) * UInt128(Self.turn)
       return entry.1 + UInt64(share / UInt128(quorum.total.rawValue))
         + (index == first.index ? 0 : Self.turn)
     }
-    let kept = next.sorted { $0.id < $1.id }.map { seat(of: $0.id).map { earned[$0.index] } }
-    let last = max(1, earned.min() ?? 0) - 1
-    let highest = kept.map { $0 ?? last }.max() ?? 0
-    return try Membership(
-      next, credits: kept.map { Self.creditLimit - min(Self.creditLimit, highest - ($0 ?? last)) })
+    let last = max(1, zip(members, earned).filter { $0.0.power > 0 }.map(\.1).min() ?? 0) - 1
+    let kept = next.sorted { $0.id < $1.id }.map { member -> UInt64? in
+      guard member.power > 0 else { return nil }
+      return seat(of: member.id).flatMap { self[$0].power > 0 ? earned[$0.index] : nil } ?? last
+    }
+    let highest = kept.compactMap(\.self).max() ?? 0
+    let credits = kept.map {
+      $0.map { Self.creditLimit - min(Self.creditLimit, highest - $0) } ?? 0
+    }
+    return try Membership(next, credits: credits, parameters: parameters)
   }
 }

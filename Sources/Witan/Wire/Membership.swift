@@ -3,6 +3,7 @@ public struct Member: Hashable, Sendable, Canonical {
   public let id: ReplicaID
   /// The key that verifies its signatures in this epoch.
   public let key: PublicKey
+  /// Zero for a learner: a new member that follows the others until it has their state.
   public let power: VotingPower
 
   public init(id: ReplicaID, key: PublicKey, power: VotingPower = 1) {
@@ -24,7 +25,7 @@ public struct Member: Hashable, Sendable, Canonical {
   }
 }
 
-/// The members of an epoch, in the order of their IDs.
+/// The members of an epoch, in the order of their IDs, and the parameters that they work with.
 public struct Membership: Sendable, Canonical {
   /// The maximum number of members. It bounds all storage by seat.
   public static let memberLimit = 4_096
@@ -37,13 +38,28 @@ public struct Membership: Sendable, Canonical {
   /// The digest of all members and their credits.
   public private(set) var digest = Digest.zero
   let order: LeaderOrder
+  /// In a box, because memberships are copied with many messages.
+  private let changed: ChangedParameters?
+
+  private final class ChangedParameters: Sendable {
+    let value: Parameters
+
+    init(_ value: Parameters) { self.value = value }
+  }
+
+  /// Nil as long as those of the genesis apply.
+  public var parameters: Parameters? { changed?.value }
 
   /// The members of a first epoch, in any order. Throws if they can't form an epoch.
   public init(_ members: [Member]) throws(ImpossibleMembership) {
+    if let learner = members.first(where: { $0.power == 0 }) { throw .zeroPower(learner.id) }
     try self.init(members, credits: members.map { _ in Self.creditLimit })
   }
 
-  init(_ members: [Member], credits: [UInt64]) throws(ImpossibleMembership) {
+  init(_ members: [Member], credits: [UInt64], parameters: Parameters? = nil)
+    throws(ImpossibleMembership)
+  {
+    changed = parameters.map(ChangedParameters.init)
     let sorted = members.sorted { $0.id < $1.id }
     quorum = Quorum(total: try Self.totalPower(of: sorted))
     self.members = sorted
@@ -63,11 +79,11 @@ public struct Membership: Sendable, Canonical {
     for (index, member) in members.enumerated() {
       if index > 0, members[index - 1].id == member.id { throw .duplicateName(member.id) }
       guard keys.insert(member.key).inserted else { throw .duplicateKey(member.id) }
-      guard member.power > 0 else { throw .zeroPower(member.id) }
       let (sum, overflow) = total.addingReportingOverflow(member.power.rawValue)
       guard !overflow, sum <= VotingPower.totalLimit.rawValue else { throw .powerOverflow }
       total = sum
     }
+    guard total > 0 else { throw .zeroPower(members[0].id) }
     return VotingPower(total)
   }
 
@@ -113,6 +129,7 @@ public struct Membership: Sendable, Canonical {
   public func encode(to writer: inout ByteWriter) {
     writer.write(members)
     for credit in credits { writer.write(credit) }
+    writer.write(parameters)
   }
 
   /// Throws if the members aren't sorted or can't form an epoch.
@@ -121,7 +138,11 @@ public struct Membership: Sendable, Canonical {
       "members", limit: Self.memberLimit, minimumSize: Member.encodedSize)
     var credits: [UInt64] = []
     for _ in members { credits.append(try reader.readUInt64()) }
-    do { try self.init(members, credits: credits) } catch { throw .impossible(.membership(error)) }
+    let parameters: Parameters? = try reader.readOptional("parameters")
+    if let fault = parameters?.fault { throw .impossible(fault) }
+    do { try self.init(members, credits: credits, parameters: parameters) } catch {
+      throw .impossible(.membership(error))
+    }
     guard self.members == members, credits.max() == Self.creditLimit else {
       throw .notCanonical("membership")
     }

@@ -1,12 +1,13 @@
-/// Settings that all replicas of a network share, as part of the genesis.
+/// Settings that all replicas of a network share. The genesis has the first ones, and
+/// ``NetworkChange/set(_:)`` changes them.
 public struct Parameters: Hashable, Sendable, Canonical {
   /// A checkpoint follows each multiple of this, and each empty block.
   public var checkpointInterval: UInt64 = 64
   /// The number of sequences between the watermarks: at least two checkpoint intervals, so that one
   /// can become stable while the next is in progress.
   public var window: UInt64 = 128
-  /// The members can change only at multiples of this, which is a multiple of the checkpoint
-  /// interval. 0 means never.
+  /// The application chooses the members at multiples of this, which is a multiple of the checkpoint
+  /// interval. With 0 they change by a ``NetworkChange``.
   public var epochLength: UInt64 = 0
   /// The maximum number of requests in a block.
   public var blockRequestLimit: UInt32 = 256
@@ -32,8 +33,18 @@ public struct Parameters: Hashable, Sendable, Canonical {
   /// network never waits.
   public var batchDelay: Micros = .milliseconds(20)
   /// The time after a write at which the leader adds an empty block, so that the write can be read with
-  /// a proof, and its events are delivered. With 0, these wait for the checkpoint interval.
+  /// a proof, and its events are delivered. With 0, these wait for the checkpoint interval, and a
+  /// rejoining member waits for load.
   public var certificationDelay: Micros = .milliseconds(250)
+  /// The size of an ``Application``'s rows beyond which commands can't add to them. 0 means no limit.
+  public var storageQuota: UInt64 = 0
+  /// The revision of the application that is in effect.
+  public var revision: UInt32 = 1
+  /// The version of Witan's protocol that is in effect.
+  public var protocolVersion: UInt32 = 1
+
+  /// The latest version of the protocol that this library implements.
+  public static let latestProtocolVersion: UInt32 = 1
 
   /// The length of a leader's turn, unless the network is so slow that two time-outs are longer.
   public var turn: Micros { viewTimeout * 4 }
@@ -43,7 +54,17 @@ public struct Parameters: Hashable, Sendable, Canonical {
     Int(clamping: window.multipliedClamped(by: UInt64(blockByteLimit)))
   }
 
+  /// The number of sequences for which a new request can be valid, even at replicas that are a window
+  /// behind. The later it expires, the more sessions can be evicted before it is forgotten.
+  var requestLifetime: UInt64 { sessionHorizon - min(window, sessionHorizon / 2) }
+
   public init() {}
+
+  /// Raises the horizon, so that new requests don't expire below the floor of evicted sessions.
+  mutating func keepLifetime(of earlier: Parameters) {
+    guard requestLifetime < earlier.requestLifetime else { return }
+    sessionHorizon = SequenceNumber(earlier.requestLifetime).advanced(by: window).rawValue
+  }
 
   /// The defaults, but leaders propose each request at once, and nothing else. Blocks can then be counted.
   public static var withoutDelays: Parameters {
@@ -56,38 +77,20 @@ public struct Parameters: Hashable, Sendable, Canonical {
     block.header.height.rawValue.isMultiple(of: checkpointInterval) || block.requests.isEmpty
   }
 
+  /// What a program with this revision of the application lacks to follow these parameters, or nil.
+  func lack(ofRevision own: Int) -> Outdated? {
+    if revision > own { return .revision(Int(revision), own: own) }
+    return protocolVersion > Self.latestProtocolVersion ? .protocolVersion(protocolVersion) : nil
+  }
+
   public func encode(to writer: inout ByteWriter) {
-    writer.write(checkpointInterval)
-    writer.write(window)
-    writer.write(epochLength)
-    writer.write(blockRequestLimit)
-    writer.write(blockByteLimit)
-    writer.write(requestByteLimit)
-    writer.write(replyByteLimit)
-    writer.write(sessionLimit)
-    writer.write(sessionHorizon)
-    writer.write(viewTimeout)
-    writer.write(minimumViewTimeout)
-    writer.write(maximumViewTimeout)
-    writer.write(batchDelay)
-    writer.write(certificationDelay)
+    for field in Self.fields { writer.write(field.get(self)) }
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
-    checkpointInterval = try reader.readUInt64()
-    window = try reader.readUInt64()
-    epochLength = try reader.readUInt64()
-    blockRequestLimit = try reader.readUInt32()
-    blockByteLimit = try reader.readUInt32()
-    requestByteLimit = try reader.readUInt32()
-    replyByteLimit = try reader.readUInt32()
-    sessionLimit = try reader.readUInt32()
-    sessionHorizon = try reader.readUInt64()
-    viewTimeout = try Micros(from: &reader)
-    minimumViewTimeout = try Micros(from: &reader)
-    maximumViewTimeout = try Micros(from: &reader)
-    batchDelay = try Micros(from: &reader)
-    certificationDelay = try Micros(from: &reader)
+    for field in Self.fields where !field.set(&self, try reader.readUInt64()) {
+      throw .invalid("parameter")
+    }
   }
 
   /// The reason why these parameters aren't valid, or nil.
@@ -114,7 +117,73 @@ public struct Parameters: Hashable, Sendable, Canonical {
           && maximumViewTimeout <= .seconds(86_400), .viewTimeout
       ),
       (batchDelay <= minimumViewTimeout, .batchDelay),
+      (revision > 0 && protocolVersion > 0, .revision),
     ]
     return rules.first { !$0.0 }.map { .parameter($0.1) }
+  }
+}
+
+extension Parameters {
+  /// A parameter with its name in changes and options.
+  public struct Field: Sendable {
+    public enum Unit: Sendable { case count, bytes, microseconds }
+
+    public let name: String
+    public let unit: Unit
+    public let get: @Sendable (Parameters) -> UInt64
+    /// Returns false if the parameter's type can't hold the value.
+    public let set: @Sendable (inout Parameters, UInt64) -> Bool
+
+    fileprivate init<Value: FixedWidthInteger & UnsignedInteger & Sendable>(
+      _ name: String, _ path: WritableKeyPath<Parameters, Value> & Sendable, _ unit: Unit = .count
+    ) {
+      (self.name, self.unit) = (name, unit)
+      get = { UInt64($0[keyPath: path]) }
+      set = { parameters, value in
+        parameters[keyPath: path] = Value(clamping: value)
+        return value <= Value.max
+      }
+    }
+  }
+
+  /// All parameters, in the order of their encoding.
+  public static let fields = [
+    Field("checkpoint-interval", \.checkpointInterval), Field("window", \.window),
+    Field("epoch-length", \.epochLength), Field("block-request-limit", \.blockRequestLimit),
+    Field("block-byte-limit", \.blockByteLimit, .bytes),
+    Field("request-byte-limit", \.requestByteLimit, .bytes),
+    Field("reply-byte-limit", \.replyByteLimit, .bytes), Field("session-limit", \.sessionLimit),
+    Field("session-horizon", \.sessionHorizon),
+    Field("view-timeout", \.viewTimeout.count, .microseconds),
+    Field("minimum-view-timeout", \.minimumViewTimeout.count, .microseconds),
+    Field("maximum-view-timeout", \.maximumViewTimeout.count, .microseconds),
+    Field("batch-delay", \.batchDelay.count, .microseconds),
+    Field("certification-delay", \.certificationDelay.count, .microseconds),
+    Field("storage-quota", \.storageQuota, .bytes), Field("revision", \.revision),
+    Field("protocol-version", \.protocolVersion),
+  ]
+}
+
+extension Micros {
+  fileprivate var count: UInt64 {
+    get { rawValue }
+    set { self = Micros(newValue) }
+  }
+}
+
+/// The network has moved on to something that this program doesn't implement.
+public enum Outdated: Error, Hashable, Sendable, CustomStringConvertible {
+  case revision(Int, own: Int)
+  case protocolVersion(UInt32)
+
+  public var description: String {
+    let lack =
+      switch self {
+      case .revision(let needed, let own):
+        "revision \(needed) of the application, and this program has revision \(own)"
+      case .protocolVersion(let needed):
+        "version \(needed) of the protocol, and this program has version \(Parameters.latestProtocolVersion)"
+      }
+    return "the network runs \(lack); install a newer one, and start it with the same data"
   }
 }

@@ -20,6 +20,8 @@ public enum Refusal: UInt8, Error, CaseIterable, Sendable, CustomStringConvertib
   case notYetCertified = 9
   /// The application can't prove an answer to this query. Use another kind of read.
   case unprovable = 10
+  /// The network serves only listed clients, or the key may not change the network.
+  case forbidden = 11
 
   public var description: String {
     switch self {
@@ -32,6 +34,7 @@ public enum Refusal: UInt8, Error, CaseIterable, Sendable, CustomStringConvertib
     case .declined: "the application declined it"
     case .resultTooLong: "its result is too long"
     case .notYetCertified: "no certified state is recent enough"
+    case .forbidden: "the network doesn't permit this key"
     case .unprovable: "the application can't prove an answer to it"
     }
   }

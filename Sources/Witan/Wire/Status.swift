@@ -3,6 +3,16 @@
 public typealias Status = Sealed<StatusBody>
 
 public struct StatusBody: StatementBody {
+  /// The part that a replica takes in the network.
+  public enum Standing: UInt8, Sendable {
+    case voting
+    /// Its state is damaged, outdated or split.
+    case lackingState
+    /// It has lost its journal, and needs blocks and views to pass: see ``Rejoining``.
+    case rejoining
+  }
+
+  public let standing: Standing
   /// Whether it waits for this view to open.
   public let isChangingView: Bool
   /// Its last stable checkpoint.
@@ -16,8 +26,9 @@ public struct StatusBody: StatementBody {
 
   public init(
     isChangingView: Bool, stable: SequenceNumber, held: UInt64, firstSeat: UInt32 = 0,
-    probe: Probe = Probe(nonce: 0, sentAt: 0)
+    probe: Probe = Probe(nonce: 0, sentAt: 0), standing: Standing = .voting
   ) {
+    self.standing = standing
     self.isChangingView = isChangingView
     self.stable = stable
     self.held = held
@@ -44,6 +55,7 @@ public struct StatusBody: StatementBody {
     writer.write(probe.nonce)
     writer.write(probe.sentAt)
     writer.write(probe.isAnswer)
+    writer.write(standing.rawValue)
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
@@ -53,6 +65,9 @@ public struct StatusBody: StatementBody {
     firstSeat = try reader.readUInt32()
     probe = try Probe(
       nonce: reader.read(), sentAt: reader.read(), isAnswer: reader.readFlag("probe"))
+    let tag = try reader.readUInt8()
+    guard let standing = Standing(rawValue: tag) else { throw .unknownTag(tag, of: "standing") }
+    self.standing = standing
   }
 }
 

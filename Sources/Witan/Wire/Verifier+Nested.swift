@@ -1,5 +1,5 @@
 extension Verifier {
-  func check(_ request: Request) throws(Rejection) {
+  func check(_ request: Request, under parameters: Parameters) throws(Rejection) {
     // Decoding ensures this, but the request may have been created in memory.
     guard !request.operations.isEmpty, request.operations.allSatisfy({ !$0.isEmpty }) else {
       throw .malformed(.invalid("request without operations"))
@@ -14,7 +14,7 @@ extension Verifier {
   }
 
   /// Checks the size of a block and its requests' signatures.
-  func checkContent(_ block: Block) throws(Rejection) {
+  func checkContent(_ block: Block, under parameters: Parameters) throws(Rejection) {
     guard block.requests.count <= Int(parameters.blockRequestLimit) else {
       throw .overLimit("requests of a block")
     }
@@ -27,7 +27,7 @@ extension Verifier {
       guard block.requests.count == 1 || digests.insert(request.digest).inserted else {
         throw .improper("a block with one request twice")
       }
-      try check(request)
+      try check(request, under: parameters)
     }
   }
 
@@ -42,7 +42,7 @@ extension Verifier {
     guard header.height == statement.sequence else { throw .contradictory("the block's height") }
     guard header.proposer == proposal.signer else { throw .contradictory("the block's proposer") }
     guard header.epoch == statement.epoch else { throw .contradictory("the block's epoch") }
-    try checkContent(proposal.body)
+    try checkContent(proposal.body, under: parameters(of: members))
   }
 
   func check(_ decision: Decision) throws(Rejection) {
@@ -117,7 +117,9 @@ extension Verifier {
       throw .contradictory("the stable checkpoint's absence")
     }
     guard statement.sequence == height else { throw .contradictory("the sequence") }
-    guard viewChange.body.locks.count <= Int(parameters.window) else { throw .overLimit("locks") }
+    guard viewChange.body.locks.count <= Int(parameters(of: members).window) else {
+      throw .overLimit("locks")
+    }
     for lock in viewChange.body.locks {
       guard lock.epoch == statement.epoch, lock.view < statement.view else {
         throw .contradictory("a lock's view")
@@ -143,7 +145,7 @@ extension Verifier {
       throw .notLeader(newView.signer)
     }
     guard statement.view > 0 else { throw .badNewView("the first view needs none") }
-    guard newView.body.proposals.count <= Int(parameters.window) else {
+    guard newView.body.proposals.count <= Int(parameters(of: members).window) else {
       throw .overLimit("proposals")
     }
     var seats = SeatSet(capacity: members.count)

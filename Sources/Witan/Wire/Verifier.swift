@@ -25,7 +25,9 @@ public struct Verifier: Sendable {
   static let termLimit = 16
 
   let scheme: SignatureScheme
-  let parameters: Parameters
+  /// The parameters of the latest known epoch.
+  public private(set) var parameters: Parameters
+  private let firstParameters: Parameters
   /// The digest of the genesis, which all signatures cover.
   public let chain: Digest
   private(set) var terms: [Term]
@@ -39,9 +41,10 @@ public struct Verifier: Sendable {
     genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil, scheme: SignatureScheme
   ) {
     self.scheme = scheme
-    parameters = genesis.parameters
     chain = genesis.digest
-    terms = checkpoint?.terms ?? [Term(epoch: 0, members: genesis.members)]
+    terms = (checkpoint ?? genesis.checkpoint)?.terms ?? [Term(epoch: 0, members: genesis.members)]
+    firstParameters = genesis.parameters
+    parameters = terms.last?.members.parameters ?? firstParameters
     if case .simulated = scheme {
       verifiedVotes = nil
     } else {
@@ -59,6 +62,8 @@ public struct Verifier: Sendable {
     return terms.first { $0.epoch == epoch }?.members
   }
 
+  func parameters(of members: Membership) -> Parameters { members.parameters ?? firstParameters }
+
   /// Adds the epoch after the latest known one. The change must be verified. Returns false if it is
   /// for another epoch.
   @discardableResult
@@ -66,6 +71,7 @@ public struct Verifier: Sendable {
     let state = change.certificate.summary
     guard state.epoch == latestEpoch.next else { return false }
     terms[terms.count - 1].end = state
+    parameters = parameters(of: change.members)
     terms.append(
       Term(
         epoch: state.epoch, members: change.members, start: state.digest, before: state.sequence))
@@ -141,7 +147,7 @@ public struct Verifier: Sendable {
     if case .prepare(let vote) = message { return try verify(vote, as: .prepare, in: message) }
     if case .commit(let vote) = message { return try verify(vote, as: .commit, in: message) }
     guard let signed = message.signed else {
-      if case .request(let request) = message { try check(request) }
+      if case .request(let request) = message { try check(request, under: parameters) }
       return Verified(checked: message, seat: nil, by: Authority())
     }
     // Decoding ensures this, but the message may have been created in memory (F38).
@@ -218,7 +224,7 @@ public struct Verifier: Sendable {
     case .prepare, .commit, .checkpoint, .fetchBlock, .status, .fetchState, .chunk: break
     case .manifest, .request: break  // Checked by their own paths above.
     case .prePrepare(let proposal): try check(proposal, seat: seat, members: members)
-    case .block(let sealed): try checkContent(sealed.body)
+    case .block(let sealed): try checkContent(sealed.body, under: parameters(of: members))
     case .viewChange(let viewChange): try check(viewChange, members: members)
     case .newView(let newView): try check(newView, seat: seat, members: members)
     case .fetchViewChanges(let query):
@@ -231,7 +237,7 @@ public struct Verifier: Sendable {
   }
 
   public func verify(_ request: Request) throws(Rejection) -> Verified<Request> {
-    try check(request)
+    try check(request, under: parameters)
     return Verified(checked: request, seat: nil, by: Authority())
   }
 

@@ -95,15 +95,6 @@ package struct SocketAddress: Sendable {
 
   package var family: Int32 { Int32(storage.ss_family) }
 
-  /// Whether only this machine can reach the address.
-  package var isLoopback: Bool {
-    withUnsafeBytes(of: storage) { bytes in
-      family == AF_INET
-        ? bytes[4] == 127
-        : bytes[8..<24].elementsEqual([0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1])
-    }
-  }
-
   /// Opens a socket that accepts connections and never blocks. The system chooses the port if this
   /// one is 0.
   package func listen() throws(ConnectionFailure) -> (socket: Int32, port: UInt16) {

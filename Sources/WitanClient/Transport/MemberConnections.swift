@@ -32,6 +32,8 @@ package final class MemberConnections {
   private var dialers: [Route: Dialer] = [:]
   /// Limits the frames and TLS records on each route: many tiny ones would delay those of others.
   private var allowances: [Route: Allowance] = [:]
+  /// A client's only use of a fallback: it asks for the changes of members, which are certified.
+  var lineage: (question: () -> [UInt8], receive: ([UInt8]) -> Void)?
   /// Nil unless it runs.
   private var deliver: ((TransportEvent) -> Void)?
 
@@ -66,7 +68,8 @@ package final class MemberConnections {
   @discardableResult
   package func send(_ frame: [UInt8], to replica: ReplicaID, _ purpose: ConnectionPurpose) -> Bool {
     func ranked(_ rank: Rank) -> Connection? {
-      open[Route(replica: replica, purpose: purpose, rank: rank)]
+      rank == .regular || identity != nil
+        ? open[Route(replica: replica, purpose: purpose, rank: rank)] : nil
     }
     guard
       let connection = ranked(.regular) ?? ranked(.dialledFallback) ?? ranked(.acceptedFallback),
@@ -153,7 +156,9 @@ package final class MemberConnections {
   /// Dials the members that have an address and no connection.
   private func dial() {
     guard deliver != nil else { return }
-    for id in keys.members.map(\.id) where id != identity {
+    // A client's only addresses may be those of members that it doesn't know yet.
+    let guides = identity == nil && open.isEmpty ? Array(configured.keys) : []
+    for id in keys.members.map(\.id) + guides where id != identity {
       for route in purposes.map({ Route(replica: id, purpose: $0) })
       where open[route] == nil && dialers[route] == nil && !addresses(of: id).isEmpty {
         dialers[route] = dialer(for: route)
@@ -167,12 +172,8 @@ package final class MemberConnections {
       [unowned self] in
       addresses(of: id)
     } _: { [unowned self] () throws(ConnectionFailure) in
-      guard let key = keys.key(of: id) else {
-        throw ConnectionFailure("\(id) is no longer a member")
-      }
-      // A client has no fallbacks: its requests are for members only.
-      let role = Channel.Role.client(purpose, server: key) { [keys] in
-        purpose != .client && keys.owner(of: $0, dialled: id) != nil
+      let role = Channel.Role.client(purpose, server: keys.key(of: id) ?? PublicKey()) { [keys] in
+        purpose == .client || keys.owner(of: $0, dialled: id) != nil
       }
       return try Channel(context, role, queueLimit: purpose.queueLimit) {
         $0 == .client ? Self.answerBytes : Bounds.frameBytes
@@ -196,8 +197,8 @@ package final class MemberConnections {
   ) {
     guard connection.channel.isOpen, let purpose = connection.channel.purpose else { return }
     guard let key = connection.channel.peer,
-      let (id, standing) = keys.owner(of: key, dialled: dialled),
-      standing == .current || identity != nil
+      let (id, standing) = keys.owner(of: key, dialled: dialled)
+        ?? dialled.flatMap({ identity == nil ? ($0, .unknown) : nil })
     else {
       return connections.close(connection, ConnectionFailure("its key is no longer a member's"))
     }
@@ -206,6 +207,8 @@ package final class MemberConnections {
     switch event {
     case .opened where route.rank == .regular: opened(connection, on: route)
     case .opened: openedFallback(connection, on: route)
+    case .frame(let frame) where identity == nil && route.rank != .regular:
+      if connection.addressFrames.take(at: SystemClock.uptime) { lineage?.receive(frame) }
     case .frame(let frame):
       guard standing.allowsReceiving(Self.kind(of: frame)) else { return }
       if !receiveAddresses(frame, from: connection) { deliver?(.frame(frame, from: .replica(id))) }
@@ -256,6 +259,7 @@ package final class MemberConnections {
       connections.close(earlier, failure)
     }
     guard route.rank == .dialledFallback else { return }
+    if let lineage { connections.send(lineage.question(), over: connection) }
     loop.after(Self.fallbackTime) { [weak self] in
       guard let self, open[route] === connection else { return }
       connections.close(connection, failure)

@@ -34,13 +34,18 @@ enum DashboardCommand {
     ]
   ) { options, output in
     var signals = Signals()
-    let configuration = try options.service.configuration(at: options.service.http ?? usualAddress)
+    var configuration = try options.service.configuration(at: options.service.http ?? usualAddress)
+    // Other users of the machine can connect, too.
+    let own = configuration.token == nil ? try KeygenCommand.newKey().publicKey.hex.prefix(32) : nil
+    configuration.token = own.map(String.init) ?? configuration.token
     let lab = Lab()
     defer { lab.close() }
     let service = Service(try offer(of: lab, options), configuration)
     let server = try service.start()
-    output.line("The dashboard is at http://\(server.address); Ctrl-C stops it.")
-    output.record(["url": "http://\(server.address)"])
+    let url = "http://\(server.address)" + (own.map { "/?token=\($0)" } ?? "")
+    output.line("The dashboard is at \(url) until Ctrl-C stops it.")
+    output.record(["url": .string(url)])
+    output.flush()
     while signals.next() == SIGCHLD {}
     withExtendedLifetime(server) {}
     return .success
@@ -48,7 +53,6 @@ enum DashboardCommand {
 
   private static func offer(of lab: Lab, _ options: Options) throws -> Service.Offer {
     var offer = lab.offer
-    offer.trustsLoopback = true
     offer.routes.append(lab.upload)
     if let file = options.events {
       try lab.open(file, named: String(file.split(separator: "/").last ?? ""))

@@ -1,3 +1,4 @@
+import Glibc
 import Witan
 import WitanNode
 import WitanService
@@ -8,6 +9,7 @@ struct ServiceOptions: Sendable {
   var http: Address?
   var tokenFile: String?
   var origins: [String]?
+  var hosts: [String]?
   var rate: Int?
 
   static func parameters(default address: String) -> [Parameter<ServiceOptions>] {
@@ -23,6 +25,10 @@ struct ServiceOptions: Sendable {
         .list(of: .text("ORIGIN"), count: 1...64, example: "https://example.org"),
         "origins of other sites that may call the service (default: none)"),
       .option(
+        "http-hosts", \.hosts,
+        .list(of: .text("NAME"), count: 1...64, example: "node1.example.org"),
+        "names by which the service may be called, besides its addresses (default: none)"),
+      .option(
         "http-rate", \.rate, .integer(1...1_000_000_000),
         "cost per second and machine; a call costs 1 to 500 (default: \(ServiceConfiguration().rate))"
       ),
@@ -33,6 +39,7 @@ struct ServiceOptions: Sendable {
     var configuration = ServiceConfiguration(address: address)
     configuration.token = try tokenFile.map(Self.token)
     configuration.origins = origins ?? []
+    configuration.hosts = hosts ?? []
     configuration.rate = rate ?? configuration.rate
     return configuration
   }
@@ -42,7 +49,12 @@ struct ServiceOptions: Sendable {
     guard words.count == 1, words[0].count >= 16, words[0].allSatisfy(\.isASCII) else {
       throw Diagnostic(
         "it isn't a token of at least 16 characters",
-        remedy: "create one with: openssl rand -hex 32 > FILE", in: file)
+        remedy: "create one with: (umask 077; openssl rand -hex 32 > FILE)", in: file)
+    }
+    var status = stat()
+    guard stat(file, &status) == 0, status.st_mode & 0o077 == 0 else {
+      throw Diagnostic(
+        "other users can read or change it", remedy: "call chmod 600 on it", in: file)
     }
     return String(words[0])
   }

@@ -10,7 +10,7 @@ enum ClusterCommand {
     var data: String?
     var port: UInt16 = 7600
     var httpBase: UInt16?
-    var epochLength: UInt64 = 0
+    var settings: [Parameters.Setting] = []
     var application: NodeApplication?
   }
 
@@ -30,9 +30,7 @@ enum ClusterCommand {
         "port of the first node's JSON-RPC, metrics and dashboard (default: --port plus 1000)"),
       .option(
         "application", \.application, .oneOf(), "application that the nodes run (default: store)"),
-      .option(
-        "epoch-length", \.epochLength, .integer(0...(1 << 40)),
-        "number of blocks after which members can change, 0 for never"),
+      .repeatable("set", \.settings, .setting, "a parameter of a new network"),
     ],
     examples: [
       Example("witan cluster --data net", "runs four nodes until Ctrl-C"),
@@ -96,7 +94,7 @@ enum ClusterCommand {
     guard ClusterFolder.exists(path) else {
       return try ClusterFolder(
         creating: path, replicas: options.replicas ?? 4, port: options.port,
-        epochLength: options.epochLength, application: options.application ?? .store)
+        settings: options.settings, application: options.application ?? .store)
     }
     let folder = try ClusterFolder(path)
     if let wanted = options.application, try wanted != NodeApplication(of: folder.genesis) {

@@ -9,6 +9,7 @@ import WitanText
 /// genesis
 /// peers          0=127.0.0.1:7600,1=127.0.0.1:7601,…
 /// token          the bearer token for JSON-RPC
+/// admin.key      the administrator's key
 /// owner.key      the key with a ledger's tokens, or a rollup's slasher
 /// r0/key         the replica's key
 /// r0/config      the settings of its node
@@ -34,7 +35,7 @@ struct ClusterFolder: Sendable {
 
   /// Creates keys, a genesis and configurations.
   init(
-    creating path: String, replicas: Int, port: UInt16, epochLength: UInt64 = 0,
+    creating path: String, replicas: Int, port: UInt16, settings: [Parameters.Setting] = [],
     application: NodeApplication = .store
   ) throws {
     try TextFile.makeFolder(path)
@@ -65,7 +66,8 @@ struct ClusterFolder: Sendable {
     let owner = application == .store ? nil : try Self.makeKey("\(path)/owner.key")
     // Written last: it marks a complete folder.
     genesis = try GenesisCommand.make(
-      keys, name: "cluster", epochLength: epochLength, application: application, owner: owner)
+      keys, name: "cluster", settings: settings,
+      administrators: [Self.makeKey("\(path)/admin.key")], application: application, owner: owner)
     try TextFile.write(genesis.encoded, to: "\(path)/genesis")
   }
 

@@ -139,7 +139,8 @@ enum DoctorCommand {
     }
     guard let key, let peers = options.peers else { return findings }
     let client = try ByteClient(
-      genesis: genesis, peers: Dictionary(peers.map { ($0.replica, $0.address) }) { $1 }, key: key)
+      genesis: genesis, from: options.checkpoint.map { try TrustedCheckpoint(file: $0) },
+      peers: Dictionary(peers.map { ($0.replica, $0.address) }) { $1 }, key: key)
     let statuses = try ClientOptions().wait { await client.statuses(within: .seconds(2)) }
     return findings
       + peers.map { peer in

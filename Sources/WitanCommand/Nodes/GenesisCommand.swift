@@ -8,7 +8,9 @@ enum GenesisCommand {
   struct Options: Sendable {
     var keys: [String]?
     var name = "witan"
-    var epochLength: UInt64 = 0
+    var settings: [Parameters.Setting] = []
+    var administrators: [String]?
+    var clients: [String]?
     var application = NodeApplication.store
     var owner: String?
     var out: String?
@@ -25,12 +27,14 @@ enum GenesisCommand {
     options: Options(),
     parameters: [
       .option(
-        "keys", \.keys, .list(of: .text("KEY"), count: 1...4_096, example: "a.key,b.key"),
+        "keys", \.keys, .keys,
         "the members' key files or public keys; required"),
       .option("name", \.name, .text("NAME"), "name of the network"),
       .option(
-        "epoch-length", \.epochLength, .integer(0...(1 << 40)),
-        "number of blocks after which members can change, 0 for never"),
+        "administrators", \.administrators, .keys,
+        "keys of which a majority can change the network; a quorum of members always can"),
+      .option("clients", \.clients, .keys, "the only clients that are served (default: all)"),
+      .repeatable("set", \.settings, .setting, "a parameter; witan network set --help lists them"),
       .option("application", \.application, .oneOf(), "application that the nodes run"),
       .option(
         "owner", \.owner, .text("KEY"), "key file or public key; required for ledger and rollup"),
@@ -41,8 +45,8 @@ enum GenesisCommand {
         "witan network create --keys a.key,b.key,c.key,d.key --out genesis",
         "a network of four members"),
       Example(
-        "witan network create --keys a.key,b.key --epoch-length 256 --out genesis",
-        "a pair whose members can change later"),
+        "witan network create --keys a.key --administrators admin.key --out genesis",
+        "a single node, whose administrator can add others"),
     ]
   ) { options, output in
     guard let out = options.out, let keys = options.keys else {
@@ -57,8 +61,11 @@ enum GenesisCommand {
           "a store has no --owner", remedy: "leave it out, or give another --application")
     }
     let genesis = try make(
-      keys.map { try publicKey($0) }, name: options.name, epochLength: options.epochLength,
+      keys.map { try publicKey($0) }, name: options.name, settings: options.settings,
+      administrators: (options.administrators ?? []).map { try publicKey($0, "--administrators") },
+      clients: options.clients?.map { try publicKey($0, "--clients") },
       application: options.application, owner: options.owner.map { try publicKey($0, "--owner") })
+    try TextFile.create(out)
     try TextFile.write(genesis.encoded, to: out)
     output.show([
       Fact("network", .string(genesis.digest.hex), "network"),
@@ -72,23 +79,27 @@ enum GenesisCommand {
   }
 
   static func make(
-    _ keys: [PublicKey], name: String, epochLength: UInt64 = 0,
+    _ keys: [PublicKey], name: String, settings: [Parameters.Setting] = [],
+    administrators: [PublicKey] = [], clients: [PublicKey]? = nil,
     application: NodeApplication = .store, owner: PublicKey? = nil
   ) throws -> Genesis {
     var parameters = Parameters()
-    parameters.epochLength = epochLength
+    parameters.apply(settings)
     do {
       let members = keys.enumerated().map {
         Member(id: ReplicaID(UInt32($0)), key: $1, power: application.power)
       }
-      let founding = owner.map { NodeApplication.Founding(owner: $0) }
+      let founding = owner.map {
+        NodeApplication.Founding(owner: $0, isRollup: application == .rollup)
+      }
       return try Genesis(
         name: name, members: members, parameters: parameters,
         applicationRoot: application.root(members, founding), application: founding?.encoded ?? [],
-        timestamp: Micros(UInt64(time(nil)) * 1_000_000))
+        timestamp: Micros(UInt64(time(nil)) * 1_000_000), administrators: administrators,
+        clients: clients)
     } catch {
       throw Diagnostic(
-        "no network can start with this: \(error)", remedy: "check --keys and --epoch-length")
+        "no network can start with this: \(error)", remedy: "check the keys and --set")
     }
   }
 

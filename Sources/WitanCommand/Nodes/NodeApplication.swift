@@ -18,34 +18,33 @@ enum NodeApplication: String, CaseIterable, Sendable {
   struct Founding: Canonical {
     var rules = ProofRules()
     let owner: PublicKey
+    let isRollup: Bool
 
-    init(owner: PublicKey) { self.owner = owner }
+    init(owner: PublicKey, isRollup: Bool) { (self.owner, self.isRollup) = (owner, isRollup) }
 
     func encode(to writer: inout ByteWriter) {
       writer.write(rules)
       writer.write(owner)
+      writer.write(isRollup)
     }
 
     init(from reader: inout ByteReader) throws(Malformed) {
       (rules, owner) = (try ProofRules(from: &reader), try reader.readFixed())
+      isRollup = try reader.readFlag("application")
     }
   }
 
   /// The voting power of each first member.
   var power: VotingPower { self == .ledger ? VotingPower(Amount.tokens(10_000).units) : 1 }
 
-  /// Recognises the application by the root of its first state.
   init(of genesis: Genesis) throws(Diagnostic) {
     let founding = try? Founding(decoding: genesis.application)
-    let match = Self.allCases.first {
-      (try? $0.root(genesis.members.members, founding)) == genesis.applicationRoot
-    }
-    guard let match else {
+    self = founding.map { $0.isRollup ? .rollup : .ledger } ?? .store
+    guard founding != nil || (try? root([], nil)) == genesis.applicationRoot else {
       throw Diagnostic(
         "the genesis names an application that witan doesn't have",
         remedy: "run the program that created it")
     }
-    self = match
   }
 
   func root(_ members: [Member], _ founding: Founding?) throws -> Digest {
@@ -68,6 +67,13 @@ enum NodeApplication: String, CaseIterable, Sendable {
 
   static func ledger(of genesis: Genesis) throws -> Ledger {
     try ledger(genesis.members.members, Founding(decoding: genesis.application).owner)
+  }
+
+  /// A ledger that waits for the solver, and so can execute blocks without a node.
+  static func judgingLedger(of genesis: Genesis) throws -> Ledger {
+    var ledger = try ledger(of: genesis)
+    ledger.network = try Ledger.Network(genesis: genesis, adjudicator: pool(for: genesis))
+    return ledger
   }
 
   static func contracts(of genesis: Genesis) throws -> Contracts {

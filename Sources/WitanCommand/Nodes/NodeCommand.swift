@@ -18,6 +18,8 @@ enum NodeCommand {
     var replica: UInt32?
     var checkpoint: String?
     var log: LogLevel?
+    var archiveBytes: UInt64?
+    var auditDays: UInt64?
     var service = ServiceOptions()
   }
 
@@ -45,6 +47,10 @@ enum NodeCommand {
         "trust", \.checkpoint, .file,
         "a trusted checkpoint for a node that joins later; give the same one at each start"),
       .option(
+        "audit-days", \.auditDays, .integer(0...UInt64(100_000)),
+        "days for which records for audits are kept (default: 21)"),
+      .option("archive-size", \.archiveBytes, .size(), "their maximum size (default: 16GiB)"),
+      .option(
         "log", \.log, .oneOf(placeholder: "LEVEL"),
         "the least important messages to print (default: info)"),
     ] + ServiceOptions.parameters(default: "none").map { $0.lifted(into: \.service) }
@@ -54,7 +60,11 @@ enum NodeCommand {
     examples: [
       Example("witan node init --data data", "creates the data folder for a new key"),
       Example("witan node run --config r0/config", "runs a node"),
-    ], subcommands: [initialise, serve, DoctorCommand.command])
+    ],
+    subcommands: [
+      initialise, serve, DoctorCommand.command, RecoveryCommands.inspect, RecoveryCommands.backup,
+      RecoveryCommands.recover,
+    ])
 
   private static let config: Parameter<Call> = .option(
     "config", \.config, .file, "file with settings")
@@ -183,6 +193,10 @@ enum NodeCommand {
     configuration.identity = options.replica.map { ReplicaID($0) }
     configuration.advertisedAddress = options.advertise
     configuration.checkpoint = try options.checkpoint.map { try TrustedCheckpoint(file: $0) }
+    if let days = options.auditDays { configuration.auditPeriod = .days(days) }
+    if let bytes = options.archiveBytes {
+      configuration.storage = DataFolder(try need(options.data, "data"), archiveBytes: Int(bytes))
+    }
     let least = options.log ?? .info
     configuration.log = { level, text in
       if level >= least { Log.print(level, text) }

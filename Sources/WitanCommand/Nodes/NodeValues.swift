@@ -72,3 +72,60 @@ extension TrustedCheckpoint {
     }
   }
 }
+
+extension ValueKind where Value == [String] {
+  static var keys: ValueKind { .list(of: .text("KEY"), count: 1...4_096, example: "a.key,b.key") }
+}
+
+extension Parameters {
+  /// A value for one of the ``fields``.
+  struct Setting: Sendable {
+    let field: Field
+    let value: UInt64
+  }
+
+  mutating func apply(_ settings: [Setting]) {
+    for setting in settings { _ = setting.field.set(&self, setting.value) }
+  }
+}
+
+extension Parameters.Field {
+  func text(_ value: UInt64) -> String {
+    switch unit {
+    case .count: "\(value)"
+    case .bytes: ValueKind<UInt64>.size().format(value)
+    case .microseconds: "\(Micros(value))"
+    }
+  }
+}
+
+extension ValueKind where Value == Parameters.Setting {
+  /// `view-timeout=3s`
+  static var setting: ValueKind {
+    ValueKind(
+      placeholder: "NAME=VALUE",
+      parse: { (text) throws(Diagnostic) in
+        let (parts, names) = (
+          text.split(separator: "=").map(String.init), Parameters.fields.map(\.name)
+        )
+        guard parts.count == 2, let field = Parameters.fields.first(where: { $0.name == parts[0] })
+        else {
+          throw Diagnostic(
+            "is not a parameter with a value",
+            remedy: "give one like window=256; there are \(names.listed(by: "and"))")
+        }
+        let value: UInt64 =
+          switch field.unit {
+          case .count: try ValueKind<UInt64>.integer(0...(1 << 40)).parse(parts[1])
+          case .bytes: try ValueKind<UInt64>.size().parse(parts[1])
+          case .microseconds: try ValueKind<Micros>.duration().parse(parts[1]).rawValue
+          }
+        var trial = Parameters()
+        guard field.set(&trial, value) else {
+          throw Diagnostic("is too large", remedy: "give less than 2^32")
+        }
+        return Parameters.Setting(field: field, value: value)
+      },
+      format: { "\($0.field.name)=\($0.field.text($0.value))" })
+  }
+}

@@ -143,6 +143,7 @@ extension TraceEntry {
     case .machineResumed: return Self(event, "✓", "resumes", "", .good)
     case .machineDied:
       switch DownCause(rawValue: event.detail) {
+      case .refused: return Self(event, "✗", "stays down", "its program or disk doesn't fit", .bad)
       case .journalDamaged: return Self(event, "✗", "stays down", "its journal is damaged", .bad)
       case .notStarted: return nil
       case .killed, nil: return Self(event, "✗", "crashes", "", .bad)

@@ -167,6 +167,7 @@ public struct ReplicaRecorder: Sendable {
     case .enteredView(_, let view, let leader):
       record(.viewEntered, actor: actor, subject: NodeID(leader), value: view.rawValue)
     case .enteredEpoch(let epoch, let members): entered(epoch, members, by: actor)
+    case .split, .outdated, .failedMigration: break
     case .impossibleMembers(let sequence, _):
       record(.membersRefused, slot: sequence, actor: actor)
     case .evidence(let proof): proved(proof, by: actor)

@@ -59,6 +59,8 @@ public enum DownCause: UInt8, Sendable, CaseIterable {
   /// Its journal is damaged, so that it could contradict its earlier votes.
   case journalDamaged = 2
   case notStarted = 4
+  /// Its program is outdated, or its disk is another replica's.
+  case refused = 5
 }
 
 /// A fault of the scenario. The numbers are part of the file format.
@@ -79,6 +81,12 @@ public enum PlannedFaultKind: UInt8, Sendable, CaseIterable {
   case cutClients = 13
   case restartClients = 14
   case damage = 15
+  case set = 16
+  case wipe = 17
+  case misplace = 18
+  case bug = 19
+  case install = 20
+  case rollBack = 21
 }
 
 /// The result of a client's request or read. The numbers are part of the file format.

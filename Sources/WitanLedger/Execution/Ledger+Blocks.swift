@@ -45,19 +45,31 @@ extension Ledger {
       }
     }
     let installed = records(beginningEpochOf: header)
+    let members = appointed.take() ?? []
     events = found
     _ = try? transact(by: PublicKey(), in: header.height, at: header.timestamp) { tx in
       for event in found { tx.emit(event) }
       for (key, record) in installed { tx[key.row] = record }
+      // A change of the network may have added members, or replaced their keys.
+      for member in members {
+        var validator =
+          tx[StateKey.validator(member.id).row].validator
+          ?? Validator(id: member.id, key: member.key, owner: member.key)
+        validator.key = member.key
+        tx[StateKey.validator(member.id).row] = .validator(validator)
+        tx[StateKey.validatorKey(member.key).row] = .name(member.id)
+      }
     }
   }
 
+  public mutating func appoint(_ members: [Member]) { appointed = members }
+
   /// The changes in the first block of an epoch. Its members follow from the state that the last
-  /// checkpoint certified.
+  /// checkpoint certified, unless a change of the network began it.
   private func records(beginningEpochOf header: BlockHeader) -> [(StateKey, Record)] {
     guard let former = try? epochMembers(), header.epoch > former.epoch else { return [] }
     let next =
-      nextMembers.map { EpochMembers(epoch: header.epoch, members: $0) }
+      (appointed ?? nextMembers).map { EpochMembers(epoch: header.epoch, members: $0) }
       ?? EpochMembers(epoch: header.epoch, seats: former.seats)
     var records: [(StateKey, Record)] = [
       (.epochMembers, .epochMembers(next)), (.formerMembers, .epochMembers(former)),

@@ -69,6 +69,8 @@ public struct Ledger: Sendable {
   public internal(set) var events: [Event] = []
   /// Whether each block records a verifiable ``StateTransition``.
   public var leavesTransitions = false
+  /// The members of the epoch that the next block begins, if the ledger didn't choose them.
+  var appointed: [Member]?
   /// The transition of the last block, if they are recorded.
   public internal(set) var transition: StateTransition?
   /// The current block's first state if transitions are recorded, its attributions, including refused

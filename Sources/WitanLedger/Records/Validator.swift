@@ -28,7 +28,7 @@ public struct Validator: Equatable, Sendable, Canonical {
   /// Its name as a replica.
   public let id: ReplicaID
   /// The key that signs its votes and verdicts.
-  public let key: PublicKey
+  public internal(set) var key: PublicKey
   /// The account that staked, and that receives rewards and withdrawals.
   public let owner: PublicKey
   /// The slashable stake, which determines the voting power.

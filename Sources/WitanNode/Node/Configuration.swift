@@ -23,6 +23,8 @@ public struct NodeConfiguration: Sendable {
   public var checkingThreads: Int?
   /// The memory for pages of the state that were read recently.
   public var cacheBytes = 64 << 20
+  /// The time for which records for audits are kept: as long as stake can be slashed.
+  public var auditPeriod = Journal.auditPeriod
   /// The maximum number of clients with a connection.
   public var clientLimit = 4_096
   /// Receives messages for the operator.

@@ -8,7 +8,8 @@ extension Node where App: Deployment {
     _ application: Rules, _ configuration: NodeConfiguration
   ) throws
   where App == Deployed<Rules> {
-    try self.init(Deployed(application), configuration)
+    let revision = Int(configuration.genesis.parameters.revision)
+    try self.init(Deployed(application, revision: revision), configuration)
   }
 
   /// Reads this node's latest executed state, which may be behind that of others. All tables can be read.

@@ -21,7 +21,10 @@ public final class Node<App: Replicated>: Sendable {
   /// genesis.
   public init(_ application: App, _ configuration: NodeConfiguration) throws(Diagnostic) {
     let identity = try configuration.id
-    guard application.root == configuration.genesis.applicationRoot else {
+    guard
+      configuration.genesis.mayLackFirstState(application)
+        || application.root == configuration.genesis.applicationRoot
+    else {
       throw Diagnostic(
         "the application's first state isn't the one that the genesis names",
         remedy: "start it as the other members do")
@@ -58,12 +61,11 @@ public final class Node<App: Replicated>: Sendable {
       published.finish()
       inspections.close()
     }
-    let owner = JournalOwner(genesis: configuration.genesis.digest, replica: identity)
-    let records = try configuration.storage.open().map(owner.records)
+    let records = try openJournal()
     if records == nil {
       configuration.log(
         .critical,
-        "the journal is missing, damaged or too old: the replica follows the others, and doesn't vote until that is safe"
+        "the journal is missing, damaged or too old, and will be kept aside: the replica follows the others, and doesn't vote until that is safe"
       )
     }
     let worker = StateWorker(
@@ -72,7 +74,7 @@ public final class Node<App: Replicated>: Sendable {
     let host = try Host(
       genesis: configuration.genesis, from: configuration.checkpoint, identity: identity,
       signer: Signer(configuration.key), scheme: .remembered(verified),
-      journal: (records ?? []).map { try Journal.Record(decoding: $0) },
+      journal: records ?? [],
       hasLostVotes: records == nil,
       nonce: .random(in: 0 ... .max), pages: worker.pages, at: SystemClock.now,
       application: application)
@@ -86,6 +88,25 @@ public final class Node<App: Replicated>: Sendable {
       host, worker, configuration, transport: transport, mailbox: mailbox, published: published,
       inspections: inspections)
     try loop.run(replacingJournal: records?.isEmpty ?? true)
+  }
+
+  private func openJournal() throws -> [Journal.Record]? {
+    let owner = Journal.Owner(genesis: configuration.genesis.digest, replica: identity)
+    let stored = try configuration.storage.open()
+    if stored == [], JournalMemory(of: owner.record)?.ends.mayHaveVoted == true {
+      throw Diagnostic(
+        "the data folder is newly initialised, but \(identity) has run in this network before",
+        remedy:
+          "give its earlier folder, or an empty one if that is lost; to begin anew, create another genesis"
+      )
+    }
+    do { return try stored.map(owner.records) } catch {
+      throw error == .unknownFormat
+        ? Diagnostic.environment(
+          "\(error)", remedy: "run the version of Witan that wrote it, or a later one")
+        : Diagnostic(
+          "\(error)", remedy: "give \(identity) its own data, or an empty folder if that is lost")
+    }
   }
 
   // MARK: Observing

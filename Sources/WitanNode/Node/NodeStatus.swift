@@ -27,7 +27,9 @@ public struct NodeStatus: Sendable {
   /// Whether the state is damaged or outdated. The node has to fetch it before it can answer clients
   /// and vote for checkpoints.
   public internal(set) var lacksState = false
-  /// Whether the present members know the replica by its ID and key, and it isn't following.
+  /// Whether the members' states differ, and no quorum has the same one.
+  public internal(set) var isSplit = false
+  /// Whether the present members know the replica by its ID and key, and it is neither a learner nor following.
   public internal(set) var hasSeat = false
   public internal(set) var metrics = NodeMetrics()
 }
@@ -53,7 +55,9 @@ extension NodeStatus {
   package typealias Metric = (name: String, help: String, value: UInt64)
 
   /// Whether the replica takes its full part. Otherwise it counts as faulty.
-  public var votes: Bool { isRunning && hasSeat && !lacksState && !isDiskFull && !isDiskHanging }
+  public var votes: Bool {
+    isRunning && hasSeat && !lacksState && !isSplit && !isDiskFull && !isDiskHanging
+  }
 
   package var counters: [Metric] {
     [

@@ -53,11 +53,12 @@ final class ReplicaLoop<App: Replicated> {
     self.host = host
     (storage, self.worker, log) = (worker.store, ConditionLock(worker), configuration.log)
     (self.transport, self.mailbox, self.published) = (transport, mailbox, published)
-    owner = JournalOwner(genesis: configuration.genesis.digest, replica: host.replica.id).record
+    owner = Journal.Owner(genesis: configuration.genesis.digest, replica: host.replica.id).record
     (self.inspections, observer) = (inspections, configuration.observer)
     responder = configuration.responder? { mailbox.append(.wake) }
     handlers = configuration.questions
     self.host.delegated = .all
+    self.host.auditPeriod = configuration.auditPeriod
     checkerCount = max(1, configuration.checkingThreads ?? SystemThread.processors)
     (journal, answerers) = try (WorkerPool(threads: 1), WorkerPool(threads: 1))
     (states, readers) = try (WorkerPool(threads: 1), WorkerPool(threads: 1))
@@ -190,9 +191,11 @@ final class ReplicaLoop<App: Replicated> {
       status.leader = replica.currentLeader
       status.executed = replica.executed
       status.stable = replica.stableSequence
-      status.connected = connected
+      (status.connected, status.isSplit) = (connected, replica.split != nil)
       (status.isFollowing, status.lacksState) = (replica.hasLostVotes, replica.lacksState)
-      (status.hasSeat, status.isDiskHanging) = (replica.hasSeat, isDiskHanging)
+      (status.hasSeat, status.isDiskHanging) = (
+        replica.hasSeat && replica.currentMembers.power(of: [replica.id]) > 0, isDiskHanging
+      )
       status.waitingRequests = host.waitingRequests
       status.metrics = metrics
     }
@@ -212,6 +215,7 @@ final class ReplicaLoop<App: Replicated> {
     for epoch in [verifier.latestEpoch.previous, verifier.latestEpoch] where epoch > admitted {
       if let members = verifier.members(of: epoch) { transport.admit(members.members) }
     }
+    transport.limitRequests(to: Int(verifier.parameters.requestByteLimit))
     admitted = verifier.latestEpoch
   }
 
@@ -322,6 +326,7 @@ final class ReplicaLoop<App: Replicated> {
       metrics.executedRequests += UInt64(execution.requests.count)
     case .enteredView(_, let view, _) where view > 0: metrics.viewChanges += 1
     case .rejected: metrics.refusedFrames += 1
+    case .outdated(let lack): mailbox.append(.failed(lack))
     default: break
     }
     if let (level, text) = report.logMessage { log(level, text) }

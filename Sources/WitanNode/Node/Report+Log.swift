@@ -27,9 +27,20 @@ extension Report {
     case .transferEnded(let state): return (.notice, "has the state after block \(state.sequence)")
     case .damaged:
       return (
-        .critical, "the stored state is damaged: the node fetches what it lacks from its peers"
+        .critical,
+        "the stored state is damaged or missing: the node fetches what it lacks from its peers"
       )
     case .invalidChunk(let sender): return (.warning, "\(sender) sent an invalid part of a state")
+    case .split(let split):
+      return (
+        .critical,
+        "\(split); compare two data folders with witan node inspect, and correct the program"
+      )
+    case .outdated: return nil
+    case .failedMigration(let reason):
+      return (
+        .critical, "the migration was aborted, and the previous revision stays in effect: \(reason)"
+      )
     case .diverged(let sequence, _, _):
       return (
         .critical,

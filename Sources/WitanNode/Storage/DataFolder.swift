@@ -8,6 +8,7 @@ import WitanText
 /// ```
 /// lock              held by the process that uses the folder
 /// journal           the votes and blocks since the last checkpoints
+/// journal.distrusted-1   an earlier journal that was damaged or too old
 /// state             the pages of the state at the last checkpoints, with LMDB's `state-lock`
 /// archive-20473-1   records for audits, deleted after that day (counted from 1970)
 /// ```
@@ -21,24 +22,38 @@ public final class DataFolder: NodeStorage {
   }
 
   public let path: String
+  private let archiveBytes: Int
   private let state = Mutex(State())
   /// Apart from the journal, whose lock is held during a sync.
   private let pages = Mutex<PageFile?>(nil)
 
-  /// Opens nothing yet.
-  public init(_ path: String) { self.path = path }
+  /// Opens nothing yet. Beyond `archiveBytes`, the oldest records for audits are deleted early.
+  public init(_ path: String, archiveBytes: Int = 16 << 30) {
+    (self.path, self.archiveBytes) = (path, archiveBytes)
+  }
 
   /// Creates the folder with an empty journal, for a key that has never been used. A node without a
   /// journal assumes that it is lost.
   public static func create(_ path: String) throws {
-    guard mkdir(path, 0o700) == 0 || errno == EEXIST else { throw File.failure("create", path) }
-    guard access("\(path)/journal", F_OK) != 0 else {
+    try prepare(path)
+    guard try File.names(in: path).allSatisfy({ !$0.hasPrefix("journal") && $0 != "state" }) else {
       throw Diagnostic(
-        "\(path.quotedPath) already has a journal", remedy: "give each key its own folder")
+        "\(path.quotedPath) already has a journal or a state",
+        remedy: "give each key its own folder")
     }
-    try File.replace("\(path)/journal", in: path) { file in
-      // Also forgets a folder of this name that was deleted.
-      JournalMemory(of: path).remember([try RecordFile(file, with: []).chain])
+    try File.replace("\(path)/journal", in: path) { _ = try RecordFile($0, with: []) }
+  }
+
+  /// Creates the folder if it is missing. Throws if other users could change its files.
+  static func prepare(_ path: String) throws {
+    var status = stat()
+    guard mkdir(path, 0o700) == 0 || errno == EEXIST, stat(path, &status) == 0 else {
+      throw File.failure("create", path)
+    }
+    guard status.st_uid == geteuid(), status.st_mode & 0o022 == 0 else {
+      throw Diagnostic.environment(
+        "other users can write to \(path.quotedPath)",
+        remedy: "run the node as the folder's owner, and call chmod 700 on it")
     }
   }
 
@@ -47,15 +62,14 @@ public final class DataFolder: NodeStorage {
   // MARK: The journal
 
   public func open() throws -> [[UInt8]]? {
-    guard mkdir(path, 0o700) == 0 || errno == EEXIST else { throw File.failure("create", path) }
+    try Self.prepare(path)
     return try state.withLock { state in
       let lock = try File(file("lock"), O_RDWR | O_CREAT)
       guard flock(lock.descriptor, LOCK_EX | LOCK_NB) == 0 else {
         throw Diagnostic.environment(
           "another process uses \(path.quotedPath)", remedy: "stop it, or choose another folder")
       }
-      let memory = JournalMemory(of: path)
-      (state.lock, state.memory) = (lock, memory)
+      state.lock = lock
       try pages.withLock { $0 = try PageFile(file("state")) }
       guard access(file("journal"), F_OK) == 0 else { return nil }
       var records: [[UInt8]] = []
@@ -65,7 +79,8 @@ public final class DataFolder: NodeStorage {
           records += $0
           ends.insert($1)
         }
-        guard memory.isPart(of: ends) else { return nil }
+        state.memory = JournalMemory(of: records.first)
+        guard state.memory?.ends.admits(ends.contains) ?? true else { return nil }
         state.journal = journal
         return records
       } catch let error as Diagnostic where error.cause == .damage { return nil }
@@ -85,7 +100,7 @@ public final class DataFolder: NodeStorage {
     let size = try state.withLock { state -> Int? in
       guard let journal = state.journal else { return nil }
       try journal.append(records)
-      state.memory?.remember([journal.chain])
+      state.memory?.remember([journal.chain], after: records)
       return journal.size
     }
     return try size ?? replaceJournal(with: records)
@@ -93,17 +108,23 @@ public final class DataFolder: NodeStorage {
 
   public func replaceJournal(with records: some Sequence<[UInt8]> & Sendable) throws -> Int {
     try state.withLock { state in
-      let (old, memory) = (state.journal?.chain, state.memory)
+      if state.journal == nil {
+        // A journal that wasn't trusted may still have blocks that exist nowhere else.
+        try File.moveAside(file("journal"), as: "distrusted")
+      }
+      if state.memory == nil { state.memory = JournalMemory(of: records.first { _ in true }) }
+      if state.journal == nil { state.memory?.ends.recordLoss() }
+      let old = state.journal?.chain
       var journal: RecordFile?
       try File.replace(file("journal"), in: path) { file in
         let new = try RecordFile(file, with: records)
         // The process may end before or after the new file has its name.
-        memory?.remember([old, new.chain].compactMap(\.self))
+        state.memory?.remember([old, new.chain].compactMap(\.self), after: records, isWhole: true)
         journal = new
       }
       state.journal?.closeInBackground()
       state.journal = journal
-      memory?.remember([journal?.chain].compactMap(\.self))
+      state.memory?.remember([journal?.chain].compactMap(\.self))
       return journal?.size ?? 0
     }
   }
@@ -133,7 +154,12 @@ public final class DataFolder: NodeStorage {
       }
       let parts = try archiveParts()
       let today = SystemClock.timeOfDay.rawValue / Self.day.rawValue
-      for part in parts where part.day < today { unlink(part.path) }
+      var room = archiveBytes - Self.archivePartBytes
+      for part in parts.sorted(by: { $0.number > $1.number }) {
+        var status = stat()
+        if stat(part.path, &status) == 0 { room -= status.st_size }
+        if part.day < today || room < 0 { unlink(part.path) }
+      }
       let number = UInt64(parts.map(\.number).max() ?? 0) + 1
       var part: RecordFile?
       try File.replace(file("archive-\(day)-\(number)"), in: path) {

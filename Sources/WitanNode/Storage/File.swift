@@ -76,6 +76,12 @@ final class File {
     try syncFolder(folder)
   }
 
+  /// Renames a file, if it exists, to `PATH.REASON-1` or the next number that is free.
+  static func moveAside(_ path: String, as reason: String) throws {
+    let free = (1...).lazy.map { "\(path).\(reason)-\($0)" }.first { access($0, F_OK) != 0 } ?? path
+    guard rename(path, free) == 0 || errno == ENOENT else { throw failure("rename", path) }
+  }
+
   /// New names survive a power failure only after this.
   static func syncFolder(_ path: String) throws {
     let folder = try File(path, O_RDONLY | O_DIRECTORY)

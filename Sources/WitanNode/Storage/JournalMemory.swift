@@ -5,36 +5,50 @@ import Witan
 ///
 /// It reveals that an older copy of the journal has taken its place: the copy lacks this end. The
 /// replica would forget its latest votes.
-package struct JournalMemory: Sendable {
+///
+/// The file in `/dev/shm`, which is in main memory, is named after the network and the replica. Its name has a
+/// random end, and only files of this user count: other users can neither plant nor prevent one.
+struct JournalMemory: Sendable {
   private let path: String
+  var ends = Journal.Ends<Digest>()
 
-  /// Files in `/dev/shm` are in main memory. The folder must exist.
-  package init(of folder: String) {
-    let real = realpath(folder, nil)
-    defer { free(real) }
-    let name = real.map { String(cString: $0) } ?? folder
-    path = "/dev/shm/witan-\(SHA256.hash(Array(name.utf8)).hex.prefix(32))"
+  /// Nil unless the record names the journal's owner.
+  init?(of first: [UInt8]?) {
+    guard let first, first.starts(with: Journal.Owner.tag) else { return nil }
+    let prefix = "witan-\(SHA256.hash(first).hex.prefix(32))-"
+    let names = ((try? File.names(in: "/dev/shm")) ?? []).filter { $0.hasPrefix(prefix) }
+    let own = names.first { name in
+      var status = stat()
+      return lstat("/dev/shm/\(name)", &status) == 0 && status.st_uid == geteuid()
+        && status.st_mode == S_IFREG | 0o600 && status.st_nlink == 1
+    }
+    path = "/dev/shm/\(own ?? prefix + String(UInt64.random(in: 0 ... .max), radix: 16))"
+    if own == nil { _ = try? File(path, O_WRONLY | O_CREAT | O_EXCL) }
+    guard let bytes = try? File(path, O_RDONLY).contents(), bytes.count == 129 else { return }
+    let all = (0..<4).compactMap { Digest(bytes: Array(bytes[32 * $0..<32 * $0 + 32])) }
+    (ends.present, ends.missing) = (
+      all[..<2].filter { $0 != .zero }, bytes[128] == 0 ? nil : all[2...].filter { $0 != .zero }
+    )
   }
 
   /// Stores the ends that the journal may have now.
-  func remember(_ ends: [Digest]) {
-    let file = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0o600)
+  mutating func remember(
+    _ present: [Digest], after records: some Sequence<[UInt8]> = [], isWhole: Bool = false
+  ) {
+    ends.record(
+      present, after: records.lazy.compactMap { try? Journal.Record(decoding: $0) },
+      isWhole: isWhole)
+    let file = open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW)
     guard file >= 0 else { return }
     defer { close(file) }
     // A single call, which a killed process has either made or not.
-    let bytes = ends.flatMap(\.bytes) + [UInt8](repeating: 0, count: (2 - ends.count) * 32)
+    let bytes =
+      [ends.present, ends.missing ?? []].flatMap { ($0 + [.zero, .zero]).prefix(2) }.flatMap(
+        \.bytes) + [ends.missing == nil ? 0 : 1]
     _ = write(file, bytes, bytes.count)
   }
 
   /// Simulates a power failure.
-  package func forget() { unlink(path) }
+  func forget() { unlink(path) }
 
-  /// Whether one of these ends is remembered, or none at all.
-  func isPart(of ends: Set<Digest>) -> Bool {
-    guard let file = try? File(path, O_RDONLY), let bytes = try? file.contents(), bytes.count == 64
-    else { return true }
-    return [bytes[..<32], bytes[32...]].contains {
-      ends.contains(Digest(bytes: Array($0)) ?? .zero)
-    }
-  }
 }

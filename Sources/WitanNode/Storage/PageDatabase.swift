@@ -65,6 +65,13 @@ final class PageDatabase: PageStore, @unchecked Sendable {
     throw StateFault.storeLost
   }
 
+  /// Writes a snapshot, while other processes continue to write.
+  func copy(to target: File) throws {
+    let code = withExtendedLifetime(self) { mdb_env_copyfd2(handle, target.descriptor, 0) }
+    guard code == 0 else { throw File.failure("write", target.path, code > 0 ? code : EIO) }
+    try target.sync()
+  }
+
   func page(_ digest: Digest) -> Page? {
     var (value, size): (UnsafeMutableRawPointer?, Int) = (nil, 0)
     defer { withExtendedLifetime(self) { free(value) } }

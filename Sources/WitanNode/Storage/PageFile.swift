@@ -5,7 +5,7 @@ import WitanText
 
 /// Pages of states in an LMDB file.
 ///
-/// If the file is too damaged to be written, it is renamed to `PATH.damaged`, and an empty one takes
+/// If the file is too damaged to be written, it is renamed to `PATH.damaged-1`, and an empty one takes
 /// its place.
 ///
 /// LMDB never shrinks a file. If a third of it stays unused, a thread copies the pages to `PATH.new`,
@@ -79,9 +79,7 @@ public final class PageFile: PageStore {
 
   private func moveAside() throws {
     if let former = database.withLock({ $0.take() }) { damaged.withLock { $0.append(former) } }
-    guard rename(path, "\(path).damaged") == 0 || errno == ENOENT else {
-      throw File.failure("rename", path)
-    }
+    try File.moveAside(path, as: "damaged")
     unlink("\(path)-lock")
   }
 

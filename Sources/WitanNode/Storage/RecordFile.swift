@@ -62,11 +62,13 @@ final class RecordFile {
     guard bytes.count >= 2 * Self.sector, bytes.count.isMultiple(of: Self.sector) else {
       throw damage(at: 0)
     }
-    for number in 0..<2 {
-      guard let content = content(of: number, in: bytes), content.starts(with: Self.signature)
-      else {
-        throw damage(at: number)
-      }
+    guard let header = content(of: 0, in: bytes) ?? content(of: 1, in: bytes) else {
+      throw damage(at: 0)
+    }
+    guard header.starts(with: Self.signature) else {
+      throw Diagnostic.environment(
+        "\(file.path.quotedPath) has an unknown format",
+        remedy: "run the version of Witan that wrote it, or a later one")
     }
     size = 2 * Self.sector
     while let batch = try nextBatch(in: bytes) {
@@ -199,7 +201,10 @@ final class RecordFile {
     guard !isBlank(bytes[size...]) else { return }
     for number in size / Self.sector..<bytes.count / Self.sector {
       let start = number * Self.sector
-      guard content(of: number, in: bytes) != nil || isBlank(bytes[start..<start + Self.sector])
+      // A written sector has a checksum, so that one with a few flipped bits was blank.
+      guard
+        content(of: number, in: bytes) != nil
+          || bytes[start..<start + Self.sector].count(where: { $0 != 0 }) <= 2
       else { throw damage(at: number) }
     }
   }

@@ -8,7 +8,7 @@ extension TrustedCheckpoint {
   {
     var latest: CheckpointCertificate?
     var memberships: [Epoch: Membership] = [0: genesis.members]
-    if let start {
+    if let start = start ?? genesis.checkpoint {
       memberships[start.certificate.epoch] = start.formerMembers
       memberships[start.certificate.summary.epoch] = start.members
     }

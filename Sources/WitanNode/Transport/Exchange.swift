@@ -12,8 +12,9 @@ final class Exchange: @unchecked Sendable {
   private let context: TLSContext
   private let connections: Connections
   private let signer: Signer
-  private let clientFrameBytes: Int
-  private var clients: Set<UInt64> = []
+  var clientFrameBytes: Int
+  /// The connections of clients, each with the time at which it last sent a frame.
+  private var clients: [UInt64: (origin: UInt64, usedAt: Micros)] = [:]
   /// The latest clients that left. Their machines still pay for the answers to their questions.
   private var left: [(number: UInt64, origin: UInt64)] = []
   private var guests: GuestLimits
@@ -81,6 +82,9 @@ final class Exchange: @unchecked Sendable {
         }
         guard let connection = connections[number] else { continue }
         connections.send(frame.bytes, over: connection)
+        let debt = guests.charge(
+          sent: frame.bytes.count, to: connection.origin, at: SystemClock.uptime)
+        if debt > 0 { connections.pause(connection, for: debt) }
         limitBuffers(after: frame.bytes.count)
       }
     }
@@ -89,10 +93,13 @@ final class Exchange: @unchecked Sendable {
   private func accept(_ socket: Int32, _ peer: SocketAddress) {
     guests.reserved = members.machines
     let role = Channel.Role.server { [unowned self] in members.keys.owner(of: $0) != nil }
-    let limit = clientFrameBytes
+    // Open connections follow a change of the limit.
+    let limit = { [unowned self] (purpose: ConnectionPurpose) in
+      purpose == .client ? clientFrameBytes : Bounds.frameBytes
+    }
     guard guests.allowsHandshake(from: peer.origin, at: SystemClock.uptime),
       let channel = try? Channel(
-        context, role, queueLimit: 0, frameLimit: { $0 == .client ? limit : Bounds.frameBytes })
+        context, role, queueLimit: 0, frameLimit: limit)
     else {
       close(socket)
       return
@@ -126,11 +133,17 @@ final class Exchange: @unchecked Sendable {
   private func serve(_ connection: Connection, _ event: Connections.Event) {
     switch event {
     case .opened:
-      guard guests.add(connection.origin) else {
-        return connections.close(connection, ConnectionFailure("too many clients are connected"))
+      guests.add(connection.origin)
+      clients[connection.number] = (connection.origin, SystemClock.uptime)
+      guard let origin = guests.crowding(after: connection.origin) else { return }
+      let idlest = clients.lazy.filter { $0.value.origin == origin }.min {
+        ($0.value.usedAt, $0.key) < ($1.value.usedAt, $1.key)
       }
-      clients.insert(connection.number)
+      if let idlest = idlest.flatMap({ connections[$0.key] }) {
+        connections.close(idlest, ConnectionFailure("too many clients are connected"))
+      }
     case .frame(let frame):
+      clients[connection.number]?.usedAt = SystemClock.uptime
       guard !members.receiveAddresses(frame, from: connection),
         !NodeQuestion.isQuestion(frame)
           || guests.allowsQuestion(from: connection.origin, at: SystemClock.uptime)
@@ -145,7 +158,7 @@ final class Exchange: @unchecked Sendable {
       if debt > 0 { connections.pause(connection, for: debt) }
       limitBuffers(after: bytes)
     case .closed:
-      guard clients.remove(connection.number) != nil else { return }
+      guard clients.removeValue(forKey: connection.number) != nil else { return }
       guests.remove(connection.origin)
       left = left.suffix(255) + [(connection.number, connection.origin)]
       events.append(.clientLeft(connection.number))
@@ -157,7 +170,7 @@ final class Exchange: @unchecked Sendable {
     traffic += bytes
     guard traffic > GuestLimits.bufferedBytes / 8 else { return }
     traffic = 0
-    let open = clients.compactMap { connections[$0] }
+    let open = clients.keys.compactMap { connections[$0] }
     var total = 0
     for connection in open.sorted(by: { $0.channel.bufferedBytes < $1.channel.bufferedBytes }) {
       total += connection.channel.bufferedBytes

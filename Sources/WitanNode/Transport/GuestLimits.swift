@@ -11,6 +11,7 @@ struct GuestLimits {
     var handshakes = Allowance(burst: 256, perSecond: 64)
     var bytes = Allowance(burst: Double(4 << 20), perSecond: Double(64 << 20))
     var questions = Allowance(burst: 512, perSecond: 256)
+    var answers = Allowance(burst: Double(8 << 20), perSecond: Double(32 << 20))
   }
 
   /// The number of handshakes in progress, and of those that a member's machine can't lose.
@@ -88,13 +89,23 @@ struct GuestLimits {
     _ = origins[origin]?.questions.charge(NodeQuestion.surcharge(for: answer), at: now)
   }
 
-  /// Adds a connection, unless there are too many.
-  mutating func add(_ origin: UInt64) -> Bool {
-    guard count < connections, origins[origin, default: Origin()].connections < connectionsPerOrigin
-    else { return false }
+  /// Counts a reply or answer, so that a machine pays for the reads that it causes. Returns the time for
+  /// which its connection must not be read.
+  mutating func charge(sent bytes: Int, to origin: UInt64, at now: Micros) -> Micros {
+    bytes > 4_096 ? origins[origin]?.answers.charge(bytes, at: now) ?? 0 : 0
+  }
+
+  mutating func add(_ origin: UInt64) {
     count += 1
     origins[origin, default: Origin()].connections += 1
-    return true
+  }
+
+  /// The machine that has to give up a connection after this one has added one, if there are too many.
+  func crowding(after origin: UInt64) -> UInt64? {
+    let own = origins[origin]?.connections ?? 0
+    guard own <= connectionsPerOrigin else { return origin }
+    guard count > connections else { return nil }
+    return origins.max { $0.value.connections < $1.value.connections }?.key
   }
 
   mutating func remove(_ origin: UInt64) {

@@ -48,6 +48,11 @@ public final class TCPTransport: Transport {
     loop.submit { exchange.members.admit(members) }
   }
 
+  public func limitRequests(to bytes: Int) {
+    let exchange = exchange
+    loop.submit { exchange.clientFrameBytes = InboxRoom.clientFrameBytes(forRequestsOf: bytes) }
+  }
+
   public func stop() {
     loop.stop()
     thread.enter { thread in

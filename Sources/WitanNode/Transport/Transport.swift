@@ -12,8 +12,15 @@ public protocol Transport: Sendable {
   /// Changes the replicas from which connections are accepted: the members of an epoch.
   func admit(_ members: [Member])
 
+  /// Reports a change of the network's limit for requests. Does nothing by default.
+  func limitRequests(to bytes: Int)
+
   /// Closes all connections.
   func stop()
+}
+
+extension Transport {
+  public func limitRequests(to bytes: Int) {}
 }
 
 /// A frame with its receiver.

@@ -1,5 +1,6 @@
 import CMicroHTTPD
 import Glibc
+import Synchronization
 import Witan
 import WitanNode
 import WitanText
@@ -21,8 +22,26 @@ package final class HTTPServer {
 
   private final class Context {
     let handler: any HTTPHandler
+    private let limit: Int
+    /// The open connections, oldest first.
+    private let open = Mutex<[(socket: Int32, origin: UInt64)]>([])
 
-    init(_ handler: any HTTPHandler) { self.handler = handler }
+    init(_ handler: any HTTPHandler, limit: Int) { (self.handler, self.limit) = (handler, limit) }
+
+    /// If there are too many, ends the oldest connection of the machine that has most.
+    func add(_ socket: Int32, from origin: UInt64) {
+      open.withLock { open in
+        open.append((socket, origin))
+        guard open.count > limit else { return }
+        let counts = Dictionary(open.map { ($0.origin, 1) }, uniquingKeysWith: +)
+        let most = counts.values.max()
+        guard let index = open.firstIndex(where: { counts[$0.origin] == most }) else { return }
+        shutdown(open.remove(at: index).socket, Int32(SHUT_RDWR))
+      }
+    }
+
+    /// The library closes the socket only afterwards.
+    func remove(_ socket: Int32) { open.withLock { $0.removeAll { $0.socket == socket } } }
   }
 
   /// A request whose body is being read.
@@ -35,7 +54,6 @@ package final class HTTPServer {
 
   private static let idleSeconds: UInt32 = 15
 
-  /// A single machine gets half of the connections.
   init(at address: Address, connections: Int, _ handler: any HTTPHandler) throws(Diagnostic) {
     let listener: (socket: Int32, port: UInt16)
     do { listener = try address.resolved().listen() } catch {
@@ -44,15 +62,29 @@ package final class HTTPServer {
         remedy: "stop the program that uses the port, or choose another, like \(address.port &+ 1)")
     }
     self.address = Address(host: address.host, port: listener.port)
-    context = Context(handler)
+    context = Context(handler, limit: connections)
+    let pointer = Unmanaged.passUnretained(context).toOpaque()
+    let changed: MHD_NotifyConnectionCallback = { context, connection, _, event in
+      guard let context, let connection else { return }
+      let (server, socket) = (
+        Unmanaged<Context>.fromOpaque(context).takeUnretainedValue(), witan_socket(connection)
+      )
+      if event == .CONNECTION_NOTIFY_STARTED {
+        server.add(socket, from: HTTPServer.origin(of: connection))
+      } else {
+        server.remove(socket)
+      }
+    }
     let ended: MHD_RequestCompletedCallback = { _, _, state, _ in
       if let upload = state?.pointee { Unmanaged<Upload>.fromOpaque(upload).release() }
       state?.pointee = nil
     }
     let options: [any CVarArg] = [
       MHD_OPTION.LISTEN_SOCKET.rawValue, listener.socket,
-      MHD_OPTION.CONNECTION_LIMIT.rawValue, UInt32(clamping: connections),
-      MHD_OPTION.PER_IP_CONNECTION_LIMIT.rawValue, UInt32(clamping: (connections + 1) / 2),
+      // Evicted connections count until their threads have ended.
+      MHD_OPTION.CONNECTION_LIMIT.rawValue, UInt32(clamping: 2 * connections + 64),
+      MHD_OPTION.NOTIFY_CONNECTION.rawValue, unsafeBitCast(changed, to: OpaquePointer.self),
+      OpaquePointer(pointer),
       MHD_OPTION.CONNECTION_TIMEOUT.rawValue, Self.idleSeconds,
       MHD_OPTION.THREAD_STACK_SIZE.rawValue, 16 << 20,
       MHD_OPTION.NOTIFY_COMPLETED.rawValue, unsafeBitCast(ended, to: OpaquePointer.self), 0,
@@ -75,7 +107,6 @@ package final class HTTPServer {
         UnsafeRawBufferPointer(start: data, count: exchange(&size.pointee, with: 0)),
         of: Unmanaged<Upload>.fromOpaque(upload).takeUnretainedValue(), on: connection, handler)
     }
-    let pointer = Unmanaged.passUnretained(context).toOpaque()
     guard
       let daemon = withVaList(
         options, { MHD_start_daemon_va(flags, 0, nil, nil, handle, pointer, $0) })
@@ -87,6 +118,14 @@ package final class HTTPServer {
 
   /// Waits for the requests in progress, and closes all connections.
   deinit { withExtendedLifetime(context) { MHD_stop_daemon(daemon) } }
+
+  fileprivate static func origin(of connection: OpaquePointer) -> UInt64 {
+    guard let address = witan_client_address(connection) else { return 0 }
+    let size =
+      address.pointee.sa_family == AF_INET
+      ? MemoryLayout<sockaddr_in>.size : MemoryLayout<sockaddr_in6>.size
+    return SocketAddress(address, socklen_t(size)).origin
+  }
 
   private static func begin(
     _ request: HTTPRequest, on connection: OpaquePointer, _ handler: any HTTPHandler,
@@ -137,12 +176,7 @@ extension HTTPRequest {
     (host, origin, authorization) = (header("Host"), header("Origin"), header("Authorization"))
     site = header("Sec-Fetch-Site")
     length = header("Content-Length").map { Int($0) ?? .max } ?? 0
-    if let address = witan_client_address(connection) {
-      let size =
-        address.pointee.sa_family == AF_INET
-        ? MemoryLayout<sockaddr_in>.size : MemoryLayout<sockaddr_in6>.size
-      sender = SocketAddress(address, socklen_t(size)).origin
-    }
+    sender = HTTPServer.origin(of: connection)
     withUnsafeMutablePointer(to: &query) { query in
       let add: MHD_KeyValueIterator = { query, _, name, value in
         guard let query, let name, let value else { return .YES }

@@ -16,6 +16,10 @@ struct NodeHealth: Sendable {
   struct Inspection: Sendable {
     let members: Membership
     let evidence: [Evidence]
+    /// The other members that have recently reported that they vote.
+    var votingPeers: [ReplicaID] = []
+    var split: StateSplit?
+    var isMigrationAborted = false
     /// Those of the application.
     var alerts: [Alert] = []
     var gauges: [NodeStatus.Metric] = []
@@ -57,7 +61,9 @@ struct NodeHealth: Sendable {
     if !isResponsive { return "the replica doesn't run" }
     if status.isDiskFull { return "the disk is full" }
     if status.isFollowing { return "the replica lost its journal, and doesn't vote yet" }
-    return missingState ?? missingQuorum ?? stall
+    if status.isDiskHanging { return "the disk doesn't complete a write" }
+    if !status.hasSeat { return "the replica isn't a voting member, or has another key" }
+    return missingState ?? inspection.split?.description ?? missingQuorum ?? stall
   }
 
   var alerts: [Alert] {
@@ -66,8 +72,19 @@ struct NodeHealth: Sendable {
         name: "no_progress", rule: "Requests wait, and no block was executed for 10 seconds.",
         problem: stall),
       Alert(
-        name: "no_quorum", rule: "The connected members can't form a quorum.",
+        name: "no_quorum", rule: "The members that vote can't form a quorum.",
         problem: missingQuorum),
+      Alert(
+        name: "no_tolerance",
+        rule: "A member doesn't vote, and the next failure may stop the network.",
+        problem: toleratedFailures == 0 ? absence : nil),
+      Alert(
+        name: "split_state", rule: "The members' states differ, and no quorum has the same one.",
+        problem: inspection.split?.description),
+      Alert(
+        name: "aborted_migration", rule: "The latest revision didn't take effect.",
+        problem: inspection.isMigrationAborted
+          ? "its migration was aborted; the log has the reason" : nil),
       Alert(name: "no_state", rule: "The state is damaged or outdated.", problem: missingState),
       Alert(
         name: "new_evidence", rule: "A member was proven faulty within the last hour.",
@@ -87,16 +104,22 @@ struct NodeHealth: Sendable {
     return "requests wait, and no block was executed for \(Human.time(now - progressed))"
   }
 
-  private var missingQuorum: String? {
-    let members = inspection.members
-    let missing = members.members.filter {
-      $0.id != status.replica && !status.connected.contains($0.id)
-    }
-    let lost = missing.reduce(0) { $0 + $1.power.rawValue }
-    guard !members.quorum.isReached(by: VotingPower(members.quorum.total.rawValue - lost)) else {
-      return nil
-    }
-    return "no connection to \(missing.prefix(16).map { "\($0.id)" }.listed(by: "and"))"
+  private var voting: [ReplicaID] {
+    inspection.votingPeers.filter(status.connected.contains)
+      + [status.replica].compactMap { status.votes ? $0 : nil }
+  }
+
+  /// The number of further members that may fail, or nil without a quorum.
+  var toleratedFailures: Int? { inspection.members.toleratedFailures(among: voting) }
+
+  private var missingQuorum: String? { toleratedFailures == nil ? absence : nil }
+
+  private var absence: String? {
+    let voting = Set(voting)
+    let absent = inspection.members.members.filter { $0.power > 0 && !voting.contains($0.id) }
+    guard !absent.isEmpty else { return nil }
+    let names = absent.prefix(16).map { "\($0.id)" }.listed(by: "and")
+    return "\(Human.tolerance(toleratedFailures)); no votes of \(names)"
   }
 
   private var conviction: String? {
@@ -109,5 +132,12 @@ struct NodeHealth: Sendable {
     if status.isDiskFull { return "the disk is full" }
     guard let disk, disk.free < max(1 << 30, disk.total / 20) else { return nil }
     return "only \(Human.bytes(disk.free)) of \(Human.bytes(disk.total)) are free"
+  }
+}
+
+extension Human {
+  /// The headline of a network's health.
+  package static func tolerance(_ failures: Int?) -> String {
+    failures.map { "tolerates \($0) more failure\($0 == 1 ? "" : "s")" } ?? "has no quorum"
   }
 }

@@ -107,13 +107,15 @@ public final class NodeService<App: Replicated>: Sendable {
   private func check(at now: Micros) {
     let needsState = !hooks.alerts.isEmpty || !hooks.gauges.isEmpty
     let found = node.inspect { host in
-      (
-        host.replica.currentMembers, host.replica.gatheredEvidence,
-        needsState ? host.application : nil
-      )
+      let replica = host.replica
+      let inspection = NodeHealth.Inspection(
+        members: replica.currentMembers, evidence: replica.gatheredEvidence,
+        votingPeers: replica.votingPeers, split: replica.split,
+        isMigrationAborted: host.governance.isMigrationAborted)
+      return (inspection, needsState ? host.application : nil)
     }
-    let inspection = found.map { members, evidence, state in
-      var inspection = NodeHealth.Inspection(members: members, evidence: evidence)
+    let inspection = found.map { inspection, state in
+      var inspection = inspection
       guard let state else { return inspection }
       inspection.alerts = hooks.alerts.map {
         NodeHealth.Alert(name: $0.name, rule: $0.rule, problem: try? $0.problem(state))
@@ -140,7 +142,9 @@ public final class NodeService<App: Replicated>: Sendable {
         health.isResponsive ? .text("ok") : .text("the replica doesn't run", status: 503)
       },
       Service.Route("GET", "/readyz", cost: .low) { [self] _ in
-        health.obstacle.map { .text($0, status: 503) } ?? .text("ok")
+        let health = health
+        return health.obstacle.map { .text($0, status: 503) }
+          ?? .text(Human.tolerance(health.toleratedFailures))
       },
     ]
   }
@@ -159,6 +163,11 @@ public final class NodeService<App: Replicated>: Sendable {
     }
     page.gauge("witan_ready", "Whether /readyz succeeds.") {
       $0.sample(health.obstacle == nil ? 1 : 0)
+    }
+    page.gauge(
+      "witan_tolerated_failures", "Further members that may fail; absent without a quorum."
+    ) { family in
+      if let count = health.toleratedFailures { family.sample(UInt64(count)) }
     }
     if let disk = health.disk {
       page.gauge("witan_disk_free_bytes", "Free space for the data folder.") {
@@ -180,7 +189,8 @@ extension NodeService where App: Deployment {
     _ application: Rules, _ configuration: NodeConfiguration, _ http: ServiceConfiguration,
     hooks: ServiceHooks<App> = ServiceHooks(name: "\(Rules.self)")
   ) throws where App == Deployed<Rules> {
-    try self.init(Deployed(application), configuration, http, hooks: hooks)
+    let revision = Int(configuration.genesis.parameters.revision)
+    try self.init(Deployed(application, revision: revision), configuration, http, hooks: hooks)
   }
 
   /// Reads the node's latest state for a JSON-RPC method. All tables can be read.

@@ -100,7 +100,7 @@ public struct AdversaryContext: Sendable {
     lastBlock = replica.lastBlock
     viewTimeout = replica.viewTimeout
     chain = genesis.digest
-    parameters = genesis.parameters
+    parameters = replica.parameters
     self.examiner = examiner
     self.needsDeposit = needsDeposit
     self.draw = draw

@@ -8,6 +8,8 @@ public struct ReplicatedApplication: Replicated {
   private let hasAccounts: Bool
   /// The share of requests that are valid alone, but not with another such request.
   private let exclusive: Double
+  /// Programs with different bugs have different states, but the same replies.
+  var bug: Int?
 
   public init(_ machine: any Replicated, exclusive: Double = 0) {
     self.machine = machine
@@ -58,7 +60,10 @@ public struct ReplicatedApplication: Replicated {
     machine.begin(requests, in: header)
   }
 
-  public mutating func end(_ header: BlockHeader) { machine.end(header) }
+  public mutating func end(_ header: BlockHeader) {
+    machine.end(header)
+    if let bug { machine.updateMap { try? $0.set([0xFF, 0xFF, 0xFF], to: UInt64(bug).encoded) } }
+  }
 
   public mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] {
     machine.apply(request, in: header)
@@ -67,6 +72,11 @@ public struct ReplicatedApplication: Replicated {
   public func admits(_ request: Request) -> Bool { machine.admits(request) }
   public func isPaid(_ request: Request) -> Bool { machine.isPaid(request) }
   public var deadline: Micros? { machine.deadline }
+  public var revision: Int { machine.revision }
+  public mutating func appoint(_ members: [Member]) { machine.appoint(members) }
+  public mutating func adopt(_ parameters: Parameters, in header: BlockHeader) throws {
+    try machine.adopt(parameters, in: header)
+  }
   public var nextMembers: [Member]? { machine.nextMembers }
   public func save(to state: inout StateMap) { machine.save(to: &state) }
   public mutating func restore(from state: StateMap) throws { try machine.restore(from: state) }

@@ -18,6 +18,8 @@ public struct SimulatedStore: MapApplication {
   public let needsDeposit: Bool
   /// The time from a request to the deadline that it sets, unless there is one; 0 for none.
   var delay: Micros = 0
+  /// The second revision adds an entry when it takes effect.
+  public internal(set) var revision = 1
   private static let deadlineKey = Array("deadline".utf8)
 
   /// The store begins with a number of entries, of sizes that fill leaves and pages of their own.
@@ -43,6 +45,12 @@ public struct SimulatedStore: MapApplication {
 
   public var deadline: Micros? {
     delay == 0 ? nil : store[Self.deadlineKey].flatMap { try? Micros(decoding: $0) }
+  }
+
+  public mutating func adopt(_ parameters: Parameters, in header: BlockHeader) {
+    if revision > 1, parameters.revision > 1 {
+      store[Array("migrated".utf8)] = header.height.encoded
+    }
   }
 
   public mutating func begin(_ requests: [Request], in header: BlockHeader) {

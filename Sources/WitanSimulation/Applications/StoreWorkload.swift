@@ -10,8 +10,15 @@ struct StoreWorkload: Workload {
     scheme: SignatureScheme
   ) throws -> (Genesis, any Replicated) {
     var store = SimulatedStore(needsDeposit: needsDeposit, entries: configuration.entries)
+    store.revision = 2
     store.delay = configuration.parameters.certificationDelay * 3
     return (try configuration.genesis(of: store, members: members), store)
+  }
+
+  func predecessor(of application: any Replicated) -> (any Replicated)? {
+    var store = application as? SimulatedStore
+    store?.revision = 1
+    return store
   }
 
   func ask(_ client: Int, in run: inout Run) { run.askStore(client) }

@@ -8,6 +8,9 @@ package protocol Workload: Sendable {
     _ configuration: Cluster.Configuration, members: [Member], clients: [PublicKey],
     scheme: SignatureScheme
   ) throws -> (Genesis, any Replicated)
+  /// The earlier program that machines run until the application is installed, if there is one.
+  func predecessor(of application: any Replicated) -> (any Replicated)?
+
   /// Sends a client's next request or read, with the tag `run.asked`.
   func ask(_ client: Int, in run: inout Run)
   /// Operations that a cluster at rest must execute.
@@ -24,6 +27,7 @@ package protocol Workload: Sendable {
 }
 
 extension Workload {
+  package func predecessor(of application: any Replicated) -> (any Replicated)? { nil }
   package var hasClaims: Bool { false }
   package var isBuiltIn: Bool { true }
   package var clientKeys: [Ed25519.SecretKey] { [] }
@@ -37,7 +41,7 @@ extension Cluster.Configuration {
   package func genesis(of application: some Replicated, members: [Member]) throws -> Genesis {
     try Genesis(
       name: "simulation", members: members, parameters: parameters,
-      applicationRoot: application.root)
+      applicationRoot: application.root, administrators: administrators)
   }
 }
 

@@ -114,6 +114,15 @@ public enum Feature: String, CaseIterable, Sendable {
   /// Pages of stored states are damaged.
   case damage
 
+  /// The administrator changes parameters, and the members instead of the application.
+  case governance
+  /// Machines get the application's next revision, some of them late.
+  case upgrade
+  /// Operators lose, mix up and restore the disks of any members.
+  case mistake
+  /// The programs of any members have bugs, until they are corrected.
+  case bug
+
   /// The probability of the feature in the default profile.
   var usualShare: Double {
     switch self {
@@ -131,6 +140,8 @@ public enum Feature: String, CaseIterable, Sendable {
     case .gossip: 0.05
     // Each receiver decodes and verifies each frame.
     case .inbox: 0.05
+    // Each takes some windows of blocks.
+    case .governance, .upgrade, .mistake, .bug: 0.05
     // Each replica stores it.
     case .largeState: 0.12
     case .bandwidth, .death, .lateSynchrony: 0.15
@@ -146,7 +157,8 @@ public enum Feature: String, CaseIterable, Sendable {
     case .ledger, .deposits, .judgedClaims, .slowVerdicts, .shortMemory, .gossip, .strategy, .costs,
       .sustainedLoad, .trustedStart, .smallBlocks, .batchDelay, .emptyBlocks, .exclusiveRequests,
       .cutClients,
-      .restartClients, .manyCalls, .inbox, .largeState, .damage:
+      .restartClients, .manyCalls, .inbox, .largeState, .damage, .governance, .upgrade, .mistake,
+      .bug:
       true
     default: false
     }
@@ -232,7 +244,7 @@ extension Scenario {
 
 extension Fault {
   /// The feature that the fault belongs to.
-  fileprivate var feature: Feature? {
+  var feature: Feature? {
     switch effect {
     case .partition: .partition
     case .cut: .cut
@@ -249,6 +261,10 @@ extension Fault {
     case .damage: .damage
     case .cutClients: .cutClients
     case .restartClients: .restartClients
+    case .set("revision", _), .operate(.install, _): .upgrade
+    case .set: .governance
+    case .operate(.bug, _): .bug
+    case .operate: .mistake
     case .reconfigure: nil
     }
   }

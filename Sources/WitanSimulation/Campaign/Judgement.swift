@@ -18,6 +18,7 @@ extension Run {
       if outcome.isLive {
         run.sustainLoad(for: scenario.sustain)
         _ = run.settleMended(scenario, after: outcome.noProgressReason)
+        if run.violations.isEmpty { run.expectRemedies() }
         run.serveOnceMore()
       }
       violations = run.violations

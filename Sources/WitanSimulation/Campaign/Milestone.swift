@@ -2,9 +2,7 @@ import Witan
 
 /// A state that a run may reach. A campaign that never reaches one has a blind spot.
 ///
-/// All of them are reachable within the fault bound. That excludes a replica whose own state
-/// differs from the certified one: applications are deterministic and checksums reveal flipped
-/// bits, so no correct machine diverges. Transcripts test that case.
+/// All of them are reachable within the fault bound. States differ only where a scenario has a bug.
 public enum Milestone: String, CaseIterable, Sendable {
   /// A block was decided.
   case decided
@@ -72,6 +70,14 @@ public enum Milestone: String, CaseIterable, Sendable {
   case diskDamaged = "disk-damaged"
   /// A machine that had lost its journal votes again.
   case votesAgain = "votes-again"
+  /// The members' states differed, so that none had a quorum.
+  case split
+  /// A checkpoint was certified by the votes of a later view.
+  case votedAgain = "split-resolved"
+  /// A new member followed without voting power.
+  case learner
+  /// A machine stopped, because the network had moved on to a later revision.
+  case outdated
   /// A request expired before it could run.
   case requestExpired = "request-expired"
   /// An idle client's session was evicted.

@@ -51,7 +51,7 @@ public struct MilestoneWatch: Sendable {
       if positions[node].asked != nil { record(.crashInViewChange) }
       positions[node].isFetching = false
       positions[node].asked = nil
-    case .unfit: record(.diskDamaged)
+    case .unfit(.journalDamaged): record(.diskDamaged)
     case .denounced: record(.falseVote)
     case .started(let life) where life > 0: record(.restart)
     case .restored(let sequence, _):
@@ -99,10 +99,13 @@ public struct MilestoneWatch: Sendable {
     case .enteredView(_, let view, _):
       if view > 0 { record(.viewOpened) }
       positions[node].asked = nil
-    case .enteredEpoch(let epoch, let members): observe(epoch, members, at: node)
+    case .enteredEpoch(let epoch, let members):
+      observe(epoch, members, at: node)
+      if members.members.contains(where: { $0.power == 0 }) { record(.learner) }
     case .stable(let certificate):
       stable = max(stable, certificate.sequence)
       record(.checkpoint)
+      if certificate.view > 0 { record(.votedAgain) }
       if positions[node].asked != nil { record(.checkpointInViewChange) }
     case .transferBegan:
       if !positions[node].isFetching { positions[node].stableAtTransfer = stable }
@@ -114,12 +117,14 @@ public struct MilestoneWatch: Sendable {
       if passed >= 3 * parameters.checkpointInterval { record(.longTransfer) }
       positions[node].isFetching = false
       record(.stateTransfer)
+    case .split: record(.split)
+    case .outdated: record(.outdated)
     case .votesAgain: record(.votesAgain)
     case .evidence: record(.evidence)
     case .invalidChunk: record(.falseState)
     case .refusedBlock: record(.blockRefused)
     case .rejected(let rejection, _, _): if rejection.provesFault { record(.refusal) }
-    case .decided, .executed, .impossibleMembers, .diverged: break
+    case .decided, .executed, .impossibleMembers, .diverged, .failedMigration: break
     }
   }
 

@@ -15,6 +15,8 @@ public enum Profile: String, CaseIterable, Sendable {
   case overload
   /// Always with Byzantine replicas that follow random rules, and with costs.
   case strategies
+  /// Changes of the network, upgrades, bugs and operators' mistakes.
+  case operations
   /// More Byzantine replicas than the fault bound, so that the checkers must find violations.
   case canary
   /// Forks by members that weigh between f + 1 and 2f, which an audit must convict.
@@ -29,6 +31,7 @@ public enum Profile: String, CaseIterable, Sendable {
     case .default: "All kinds of faults."
     case .byzantine: "Byzantine replicas, up to the fault bound."
     case .strategies: "Byzantine replicas with random strategies, and work that takes time."
+    case .operations: "Changes, upgrades, bugs and operators' mistakes, on any members."
     case .forks: "Forks by up to twice the fault bound: audits must convict the guilty."
     case .partition: "Link failures: cuts, clogs, partitions, loss."
     case .crash: "Machine failures: crashes between any two actions, pauses, disks, clocks."
@@ -64,6 +67,14 @@ public enum Profile: String, CaseIterable, Sendable {
       case .manyReplicas, .weights, .smallWindow, .victims, .strategy, .costs: 0.5
       default: 0
       }
+    case .operations:
+      switch feature {
+      case .smallWindow: 1
+      case .governance, .upgrade, .mistake, .bug, .reconfiguration, .emptyBlocks: 0.5
+      case .shortViewTimeout: 0.8
+      case .realSignatures, .judgedClaims, .gossip, .shortMemory: 0
+      default: feature.usualShare / 2
+      }
     case .partition: feature.isOfLinks ? 0.5 : feature.usualShare / 2
     case .crash: feature.isOfMachines ? 0.5 : feature.usualShare / 2
     case .viewchange:
@@ -90,7 +101,9 @@ public enum Profile: String, CaseIterable, Sendable {
       case .manyReplicas, .weights, .manyClients, .smallWindow, .shortViewTimeout, .jitter:
         feature.usualShare
       // These would only help the Byzantine replicas to stay undetected.
-      case .slowVerdicts, .shortMemory, .gossip, .strategy, .sustainedLoad: 0
+      case .slowVerdicts, .shortMemory, .gossip, .strategy, .sustainedLoad, .governance, .upgrade,
+        .mistake, .bug:
+        0
       default: feature.usualShare / 8
       }
     }
@@ -112,7 +125,7 @@ public enum Profile: String, CaseIterable, Sendable {
       ]
     case .twins, .forks: [Twin.name]
     // Rules have floods of their own, and false neighbours need gossip.
-    case .strategies:
+    case .strategies, .operations:
       Adversaries.all.map(\.name).filter {
         ![Flooder.name, Repeater.name, FalseNeighbour.name].contains($0)
       }

@@ -40,6 +40,7 @@ extension Scenario {
     if draw.chance(profile.share(of: .emptyBlocks)) {
       draft.scenario.certificationDelay = .milliseconds(draw.pick([250, 50, 5]) ?? 250)
     }
+    draft.drawOperations(&draw)
     self = draft.scenario
   }
 }

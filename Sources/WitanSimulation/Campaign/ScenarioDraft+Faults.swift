@@ -81,7 +81,7 @@ extension ScenarioDraft {
     }
   }
 
-  private mutating func add(_ effect: Fault.Effect, from begins: Micros, until ends: Micros?) {
+  mutating func add(_ effect: Fault.Effect, from begins: Micros, until ends: Micros?) {
     scenario.faults.append(Fault(effect, from: begins, until: ends))
   }
 

@@ -286,7 +286,9 @@ extension Fault.Effect {
     case .damage(let nodes): return whole(change(nodes)) ? .damage(change(nodes)) : nil
     case .flip(let nodes): return whole(change(nodes)) ? .flip(change(nodes)) : nil
     case .cutClients(let nodes): return whole(change(nodes)) ? .cutClients(change(nodes)) : nil
-    case .restartClients, .reconfigure: return self
+    case .operate(let operation, let nodes):
+      return whole(change(nodes)) ? .operate(operation, change(nodes)) : nil
+    case .restartClients, .reconfigure, .set: return self
     }
   }
 

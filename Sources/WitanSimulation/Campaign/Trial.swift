@@ -56,6 +56,7 @@ public struct Trial: Sendable {
     if scenario.judge != .none, try run.workload.hasPaidClaim(in: run) {
       run.milestones?.record(.claimPaid)
     }
+    if demandsService, run.violations.isEmpty { run.expectRemedies() }
     // The final requests aren't part of the scenario.
     reached = run.milestones?.reached ?? Milestones()
     run.milestones = nil

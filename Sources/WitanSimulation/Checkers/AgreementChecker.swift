@@ -54,7 +54,8 @@ public struct AgreementChecker: Checker {
     case .report(.transferBegan(let sequence)):
       standings[observation.node].furthest = max(standings[observation.node].furthest, sequence)
     // A damaged state is replaced by the last certified one, which may be earlier.
-    case .started, .report(.damaged): standings[observation.node].isKnown = false
+    case .started, .report(.damaged), .report(.diverged):
+      standings[observation.node].isKnown = false
     case .restored(let sequence, _): restored(sequence, observation)
     default: break
     }

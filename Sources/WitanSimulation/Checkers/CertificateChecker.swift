@@ -53,7 +53,7 @@ public struct CertificateChecker: Checker {
     case .stable(let certificate): check(certificate, observation)
     case .enteredEpoch(let epoch, let members):
       if let before = verifier(for: epoch.previous)?.members(of: epoch.previous),
-        (try? before.successor(members.members)) != members
+        (try? before.successor(members.members, parameters: members.parameters)) != members
       {
         findings.add(
           .state, at: observation,

@@ -90,7 +90,9 @@ public enum NoProgressReason: Hashable, Sendable, CustomStringConvertible {
       } ? sum + member.power : sum
     }
     // Members that lost their journal count as faulty until they vote again.
-    let voters = connections.core.filter { !cluster.replica(at: $0).hasLostVotes }
+    let voters = connections.core.filter {
+      !cluster.replica(at: $0).hasLostVotes && cluster.machines[$0].program.bug == nil
+    }
     let voting = connections.members.power(of: voters.map(cluster.name(of:)))
     if lying > quorum.faultBound {
       self = .tooManyFaulty(lying, bound: quorum.faultBound)

@@ -166,7 +166,7 @@ public struct Oracle: Sendable {
     case .replied, .answered, .presented, .clientRestarted: state.observe(observation)
     case .executed(let execution): observe(execution, observation)
     case .validated: validity.observe(observation)
-    case .reached: state.observe(observation)
+    case .reached, .flawed: state.observe(observation)
     case .installed, .restored:
       agreement.observe(observation)
       state.observe(observation)
@@ -177,7 +177,9 @@ public struct Oracle: Sendable {
     case .called, .finished:
       linearisability.observe(observation)
       state.observe(observation)
-    case .unfit, .lapsed: durability.observe(observation)
+    case .unfit, .lapsed:
+      durability.observe(observation)
+      state.observe(observation)
     case .delivered, .lost, .died, .diskFull, .paused, .resumed, .planned, .requested, .fired,
       .stands, .accounted, .parted, .written:
       break
@@ -229,7 +231,9 @@ public struct Oracle: Sendable {
     case .evidence, .rejected, .invalidChunk: accountability.observe(observation)
     case .votesAgain, .transferEnded: durability.observe(observation)
     case .suspected: suspecting = observation.node
-    case .diverged: state.observe(observation)
+    case .diverged, .split:
+      agreement.observe(observation)
+      state.observe(observation)
     default: break
     }
   }

@@ -50,7 +50,7 @@ public struct ProgressBound: Sendable {
 
   /// Computes the bound for a cluster's present state.
   public init(for cluster: Cluster) {
-    let parameters = cluster.configuration.parameters
+    let parameters = cluster.parameters
     let connections = Connections(in: cluster)
     repetitions = cluster.network.qualities.map(Self.repetitions).max() ?? 1
     let delay = Self.delay(in: cluster)
@@ -126,7 +126,7 @@ public struct ProgressBound: Sendable {
     let sync = cluster.machines.map(\.disk.syncTime).max() ?? 0
     let validationTime =
       cluster.configuration.validationTime.map { Micros($0.sample(.max - .max >> 20)) } ?? 0
-    let parameters = cluster.configuration.parameters
+    let parameters = cluster.parameters
     let signatures =
       parameters.window * UInt64(cluster.machines.count) + UInt64(parameters.blockRequestLimit)
     let costs = cluster.costs

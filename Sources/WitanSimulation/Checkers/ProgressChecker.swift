@@ -62,6 +62,8 @@ struct ProgressChecker: Sendable {
   private(set) var due: Micros
   private let calm: Micros
   private var waits: [OpenWait] = []
+  /// Whether states may have split. Only a later view can certify them.
+  private var mayBeSplit = false
   private var turns: [Turn]
   /// The highest block that each machine has seen decided.
   private var decided: [SequenceNumber]
@@ -72,7 +74,7 @@ struct ProgressChecker: Sendable {
   /// Creates a checker that begins when the last fault has begun or ended.
   init(for cluster: Cluster, from calm: Micros) {
     (self.calm, due) = (calm, calm)
-    interval = cluster.configuration.parameters.minimumViewTimeout / 2 + 1
+    interval = cluster.parameters.minimumViewTimeout / 2 + 1
     turns = Array(repeating: Turn(), count: cluster.machineCount)
     decided = Array(repeating: 0, count: cluster.machineCount)
     rejoining = Array(repeating: nil, count: cluster.machineCount)
@@ -96,6 +98,7 @@ struct ProgressChecker: Sendable {
     switch observation.event {
     case .asked(let request) where clients.indices.contains(client):
       clients[client].request = request.number > 0 ? request.digest : nil
+    case .flawed: mayBeSplit = true
     case .finished: clients[client] = (nil, clients[client].calls + 1)
     case .report(.accepted(let sequence, _, _)):
       turns[node].accepted = max(turns[node].accepted, sequence)
@@ -127,7 +130,7 @@ struct ProgressChecker: Sendable {
       return nil
     }
     var pace = Pace()
-    var shortest = cluster.configuration.parameters.viewTimeout
+    var shortest = cluster.parameters.viewTimeout
     for node in voters.core {
       let (clock, viewTimeout) = (
         cluster.machines[node].clock, cluster.replica(at: node).viewTimeout
@@ -150,7 +153,7 @@ struct ProgressChecker: Sendable {
   private mutating func update(in cluster: Cluster, _ voters: Voters, _ pace: Pace) {
     let executed = voters.core.map { cluster.replica(at: $0).executed }
     let stable = voters.core.map { cluster.replica(at: $0).stableSequence }.max() ?? 0
-    let step = cluster.configuration.parameters.checkpointInterval
+    let step = cluster.parameters.checkpointInterval
     let reached = voters.nodes.map { cluster.replica(at: $0).executed.rawValue }.min() ?? 0
     var present: [Wait] = []
     for (client, state) in clients.enumerated() where cluster.unfinished(of: client) > 0 {
@@ -219,7 +222,9 @@ struct ProgressChecker: Sendable {
             (open.pace.viewTimeout + bound.exchange) * (2 * bound.repetitions * voters.laps)
           )
         }
-      guard cluster.now - open.since > allowed else { continue }
+      guard cluster.now - open.since > (mayBeSplit ? max(allowed, bound.total) : allowed) else {
+        continue
+      }
       return "\(what) has waited for \(cluster.now - open.since), allowed were \(allowed)"
     }
     return nil
@@ -256,7 +261,7 @@ struct ProgressChecker: Sendable {
   private mutating func endlessRejoining(
     in cluster: Cluster, _ voters: Voters, _ pace: Pace
   ) -> String? {
-    let parameters = cluster.configuration.parameters
+    let parameters = cluster.parameters
     for node in rejoining.indices {
       guard voters.core.contains(node), !voters.nodes.contains(node) else {
         rejoining[node] = nil
@@ -299,6 +304,7 @@ private struct Voters {
     (members, core) = (connections.members, connections.core)
     epoch = core.map { cluster.replica(at: $0).epoch }.max() ?? 0
     nodes = core.filter { !cluster.replica(at: $0).hasLostVotes }
+    guard core.allSatisfy({ cluster.machines[$0].program.bug == nil }) else { return nil }
     names = nodes.map(cluster.name(of:))
     let times = core.map { cluster.machines[$0].clock.timeOfDay(at: cluster.now) }
     guard members.quorum.isReached(by: power(of: nodes, in: cluster)),

@@ -95,7 +95,8 @@ package struct ReferenceVerifier: Sendable {
       // The checkpoint at the end of the previous epoch was certified by the previous members.
       if stable.epoch == epoch {
         let said = Statement(
-          .checkpoint, epoch: epoch, sequence: summary.sequence, digest: summary.digest)
+          .checkpoint, epoch: epoch, view: stable.view, sequence: summary.sequence,
+          digest: summary.digest)
         guard isCertified(said, by: stable.signatures) else {
           return "the checkpoint isn't certified"
         }
@@ -107,7 +108,8 @@ package struct ReferenceVerifier: Sendable {
       return "it names no checkpoint"
     }
     guard statement.sequence.rawValue == above else { return "it names another checkpoint" }
-    guard viewChange.body.locks.count <= Int(genesis.parameters.window) else {
+    guard viewChange.body.locks.count <= Int((members.parameters ?? genesis.parameters).window)
+    else {
       return "more locks than slots"
     }
     for (index, lock) in viewChange.body.locks.enumerated() {
@@ -191,7 +193,8 @@ package struct ReferenceVerifier: Sendable {
     guard isQuorum(seats) else { return "its view-changes aren't a quorum's" }
     let base = newView.body.viewChanges.map(\.statement.sequence).max() ?? 0
     guard statement.sequence == base else { return "it begins at another checkpoint" }
-    guard newView.body.proposals.count <= Int(genesis.parameters.window) else {
+    guard newView.body.proposals.count <= Int((members.parameters ?? genesis.parameters).window)
+    else {
       return "more proposals than slots"
     }
     return nil

@@ -11,7 +11,7 @@ struct SessionModel: Sendable {
     let floor: SequenceNumber
   }
 
-  private let parameters: Parameters
+  var parameters: Parameters
   private var sessions: [PublicKey: Session] = [:]
   private var floor: SequenceNumber = 0
 

@@ -44,6 +44,14 @@ public struct StateChecker: Checker {
   /// The last sequence number before each epoch but the first.
   private var epochStarts: [Epoch: SequenceNumber] = [:]
 
+  /// The parameters from each block on.
+  private var parameters: [(from: SequenceNumber, value: Parameters)]
+  /// Changes of the network and rejoining members need empty blocks.
+  private var directives: Set<Digest> = []
+  private var hadRejoining = false
+  /// Whether a program had a bug. States aren't compared from then on, but results still are.
+  private(set) var isFlawed = false
+
   /// The number of checkpoints kept to compare certified reads.
   static let statesKept = 64
   /// The number of results of each client kept to compare late replies.
@@ -54,6 +62,7 @@ public struct StateChecker: Checker {
     reference = context.application
     roots = [0: context.genesis.applicationRoot]
     states = [(0, reference)]
+    parameters = [(0, context.genesis.parameters)]
   }
 
   /// The state of a checkpoint, while it is kept.
@@ -62,9 +71,16 @@ public struct StateChecker: Checker {
   }
 
   public mutating func observe(_ observation: Observation) {
+    if case .unfit = observation.event { hadRejoining = true }
     guard context.isCorrect(observation.node) else { return observe(client: observation) }
     switch observation.event {
     case .executed(let execution):
+      if execution.sequence == frontier.next, let new = execution.terms?.parameters {
+        parameters.append((execution.sequence, new))
+      }
+      for request in execution.block.requests where request.isDirective {
+        directives.insert(request.digest)
+      }
       checkPlace(of: execution, observation)
       if execution.sequence == frontier.next { run(execution) }
     case .reached(let sequence, let root): compare(root, at: sequence, "reached", observation)
@@ -77,7 +93,10 @@ public struct StateChecker: Checker {
       if certificate.endsEpoch { epochStarts[summary.epoch] = summary.sequence }
       compare(summary.applicationRoot, at: summary.sequence, "certified", observation)
       compare(summary: summary.digest, at: summary.sequence, observation)
-    case .report(.diverged(let sequence, let own, let certified)):
+    case .flawed: isFlawed = true
+    case .report(.split(let split)) where !isFlawed && context.faulty.isEmpty:
+      findings.add(.state, at: observation, split.sequence, detail: split.description)
+    case .report(.diverged(let sequence, let own, let certified)) where !isFlawed:
       findings.add(
         .state, at: observation, sequence,
         detail: "its own state is \(own.short), but \(certified.short) is certified")
@@ -185,6 +204,10 @@ public struct StateChecker: Checker {
 
   private mutating func run(_ execution: Execution) {
     frontier = execution.sequence
+    if let terms = execution.terms {
+      reference.appoint(terms.members)
+      try? reference.adopt(terms.parameters, in: execution.header)
+    }
     reference.begin(execution.requests, in: execution.header)
     for request in execution.requests {
       let bytes = reference.apply(request, in: execution.header)
@@ -204,11 +227,13 @@ public struct StateChecker: Checker {
   }
 
   private mutating func checkPlace(of execution: Execution, _ observation: Observation) {
-    let parameters = context.genesis.parameters
+    let parameters =
+      parameters.last { $0.from <= execution.sequence }?.value ?? context.genesis.parameters
     let sequence = execution.sequence.rawValue
     let isDue = sequence.isMultiple(of: parameters.checkpointInterval) || execution.isEmpty
     let mayEnd = parameters.epochLength > 0 && sequence.isMultiple(of: parameters.epochLength)
-    if execution.isEmpty, execution.sequence == frontier.next, roots[frontier] != nil,
+    if execution.isEmpty, !hadRejoining, directives.isEmpty, execution.sequence == frontier.next,
+      roots[frontier] != nil,
       reference.deadline == nil, !context.isFaulty(execution.header.proposer)
     {
       findings.add(
@@ -236,7 +261,7 @@ public struct StateChecker: Checker {
         .state, at: observation, sequence,
         detail: "\(verb) a state that no correct machine ever had")
     }
-    if expected != root {
+    if expected != root, !isFlawed {
       findings.add(
         .state, at: observation, sequence,
         detail: "\(verb) state \(root.short), but the order leads to \(expected.short)")
@@ -248,7 +273,7 @@ public struct StateChecker: Checker {
   ) {
     let expected = summaries[sequence] ?? summary
     summaries[sequence] = expected
-    if expected != summary {
+    if expected != summary, !isFlawed {
       findings.add(
         .state, at: observation, sequence,
         detail: "signs checkpoint \(summary.short), others \(expected.short)")
@@ -276,7 +301,7 @@ public struct StateChecker: Checker {
     let isRight = kept.contains {
       $0.request == reply.body.request && $0.sequence == sequence && $0.bytes == bytes
     }
-    if !isRight {
+    if !isRight, !directives.contains(reply.body.request) {
       findings.add(
         .state, at: observation, sequence,
         detail: "sends a client a wrong result for its request \(number)")

@@ -82,7 +82,8 @@ public struct ValidityChecker: Checker {
     check(approval, observation)
     checkForm(of: approval.block, observation)
     for request in approval.block.requests { check(request, observation) }
-    let due = model.run(approval.block.requests, at: sequence)
+    if let parameters = execution.terms?.parameters { model.parameters = parameters }
+    let due = model.run(approval.block.requests, at: sequence).filter { !$0.isDirective }
     let isDue =
       due.count == execution.requests.count
       && zip(due, execution.requests).allSatisfy { $0.digest == $1.digest }
@@ -122,11 +123,13 @@ public struct ValidityChecker: Checker {
   }
 
   private mutating func checkForm(of block: Block, _ observation: Observation) {
-    let (header, parameters) = (block.header, context.genesis.parameters)
+    let (header, parameters) = (
+      block.header, memberships[block.header.epoch]?.parameters ?? context.genesis.parameters
+    )
     func complain(_ detail: String) {
       findings.add(.invalid, at: observation, header.height, detail: detail)
     }
-    if case .invalid(let reason) = judge(block) {
+    if case .invalid(let reason) = judge(block.withoutDirectives) {
       complain("the application rejects it: \(reason)")
     }
     let remade = Block(

@@ -57,6 +57,10 @@ extension Cluster {
     public var watch: Watch = [.reports, .clients]
     /// The machines that aren't started.
     public var asleep: NodeSet = []
+    /// Set by the cluster, for its genesis.
+    package var administrators: [PublicKey] = []
+    /// The genesis of a network that continues another.
+    var successor: Genesis?
 
     public init(replicas: Int = 4, seed: UInt64 = 0) {
       self.replicas = replicas

@@ -234,26 +234,35 @@ extension Machine {
   fileprivate mutating func restore(
     genesis: Genesis, trusting recent: TrustedCheckpoint?, scheme: SignatureScheme, at now: Micros
   ) -> Observation.Unfitness? {
-    var records: [Journal.Record] = []
-    var isDamaged = false
-    do throws(Disk.Damage) { records = try disk.records() } catch {
-      if case .malformed = error { return .journalUnreadable }
-      isDamaged = true
-      disk.erase()
+    var records: [Journal.Record]?
+    do {
+      records = try (try? disk.stored()).map(
+        Journal.Owner(genesis: genesis.digest, replica: id).records)
+      if !ends.admits({ $0 == disk.end }) { records = nil }
+      if records?.isEmpty ?? true { trusted = recent ?? trusted }
+      host = try Host(
+        genesis: genesis, from: trusted, identity: id, signer: signer, others: laterSigners,
+        scheme: scheme, journal: records ?? [], hasLostVotes: records == nil,
+        nonce: UInt64(life) + 1,
+        pages: disk.worker.pages, at: clock.moment(at: now), application: program)
+    } catch {
+      isOutdated = error is Outdated
+      return switch error {
+      case is Outdated: .outdatedProgram
+      case Journal.Owner.Failure.otherReplica: .foreignJournal
+      case Host<ReplicatedApplication>.Failure.outdatedStart: .outdatedStart
+      default: .journalUnreadable
+      }
     }
-    if records.isEmpty { trusted = recent ?? trusted }
-    let light = LightClient(genesis: genesis, from: trusted, timeOfDay: clock.timeOfDay(at: now))
-    if isDamaged, light.isExpired { return .outdatedStart }
-    let restored = try? Host(
-      genesis: genesis, from: trusted, identity: id, signer: signer, others: laterSigners,
-      scheme: scheme, journal: records, hasLostVotes: isDamaged, nonce: UInt64(life) + 1,
-      pages: disk.worker.pages, at: clock.moment(at: now), application: initialApplication)
-    guard let restored else { return .journalUnreadable }
-    host = restored
+    if records == nil {
+      disk.moveJournalAside()
+      ends.recordLoss()
+    }
+    isOutdated = false
     journalWatch?.begin([], isWhole: true)
     isObserved = true
     state = .running
     life &+= 1
-    return isDamaged ? .journalDamaged : nil
+    return records == nil ? .journalDamaged : nil
   }
 }

@@ -85,6 +85,10 @@ extension Cluster {
 
   private mutating func record(_ report: Report, at index: Int) {
     emit(.reports, index, .report(report))
+    if case .outdated = report {
+      machines[index].isOutdated = true
+      return die(index)
+    }
     if case .transferEnded(let summary) = report { emit(.seam, index, .installed(summary)) }
     if case .damaged = report, !machines[index].wasDamaged {
       emit(.reports, index, .lapsed("it lacks pages of its state, although its disk is intact"))
@@ -113,8 +117,13 @@ extension Cluster {
   }
 
   private mutating func finishWriting(at index: Int) {
+    if let (records, isWhole) = machines[index].disk.writing {
+      let end = machines[index].writes + 1
+      (machines[index].writes, machines[index].disk.end) = (end, end)
+      machines[index].ends.record([end], after: records, isWhole: isWhole)
+    }
     let size = machines[index].disk.finishWriting()
-    let window = genesis.parameters.window
+    let window = machines[index].host.engine.replica.parameters.window
     machines[index].journalWatch?.finish(window: window)
     let hadCheckpoint = machines[index].life == 0 || machines[index].host.stableCheckpoint != nil
     machines[index].host.handle(

@@ -97,6 +97,9 @@ extension Cluster {
       ])
     case .restartClients: for client in clients.indices { restart(client: client) }
     case .reconfigure(let seats): reconfigure(seats)
+    case .set(let name, let value): approve(.set([name: value]))
+    case .operate(let operation, let nodes):
+      for node in nodes { begin(operation, at: node, cause: cause) }
     }
   }
 
@@ -110,7 +113,9 @@ extension Cluster {
     case .slowDisk(let nodes, _):
       for node in nodes { setDisk(node, syncTime: configuration.usualSyncTime) }
     case .step(let nodes, let micros): for node in nodes { setClock(node, step: 0 &- micros) }
-    case .swizzle, .flip, .damage, .restartClients, .reconfigure: break
+    case .operate(let operation, let nodes):
+      for node in nodes { end(operation, at: node, cause: cause) }
+    case .swizzle, .flip, .damage, .restartClients, .reconfigure, .set: break
     }
   }
 
@@ -121,6 +126,10 @@ extension Cluster {
       return Member(
         id: machines[seat.machine].id, key: signer.publicKey, power: VotingPower(seat.weight))
     }
-    submit(.reconfigure(members))
+    if parameters.epochLength == 0 {
+      approve(.members(members))
+    } else {
+      submit(.reconfigure(members))
+    }
   }
 }

@@ -81,7 +81,10 @@ public struct Cluster: Sendable {
   var accounted: SequenceNumber = 0
   /// The last reported partition of the machines.
   var parts: [Int] = []
+  /// Sends the requests without a session, and is the administrator.
   private let bystander: Signer
+  /// Whether the administrator has approved a change.
+  var isGoverned = false
   private var nextNumber: UInt64 = 1
   let draw: Draw
 
@@ -109,7 +112,13 @@ public struct Cluster: Sendable {
       signers[index] =
         configuration.usesRealSignatures ? Signer(key) : authority.signer(for: key.publicKey)
     }
-    (genesis, application) = try Self.beginning(configuration, signers, scheme: scheme)
+    (genesis, application) = try Self.beginning(
+      configuration, signers, bystander.publicKey, scheme: scheme)
+    let former = configuration.application.workload.predecessor(of: application.machine)
+      .flatMap {
+        configuration.successor == nil
+          ? ReplicatedApplication($0, exclusive: configuration.exclusive) : nil
+      }
     let twins = Self.twins(configuration).filter { $0 < names }
     homes = (0..<names).map { [$0] }
     for (index, name) in twins.enumerated() { homes[name].append(names + index) }
@@ -120,7 +129,7 @@ public struct Cluster: Sendable {
     for (index, name) in (Array(0..<names) + twins).enumerated() {
       var machine = try Machine(
         id: ReplicaID(UInt32(name)), signer: signers[name], genesis: genesis, scheme: scheme,
-        application: application.replicated(judging: configuration.judging),
+        application: application.replicated(judging: configuration.judging), beginningWith: former,
         diskDraw: draw.split("machine", UInt64(index)))
       machine.disk.syncTime = configuration.usualSyncTime
       // Offset the twin's clock so that the two copies propose different blocks.
@@ -129,7 +138,8 @@ public struct Cluster: Sendable {
     }
     for (index, signer) in signers.dropFirst(names).enumerated() {
       let session = ClientSession(
-        genesis: genesis, signer: signer, timeOfDay: 0, scheme: scheme,
+        genesis: genesis, signer: signer, timeOfDay: 0,
+        firstNumber: configuration.successor == nil ? 1 : 1 << 62, scheme: scheme,
         proving: application.proofCheck)
       clients.append(ClientMachine(signer: signer, session: session))
       clientIndices[signer.publicKey] = index
@@ -145,8 +155,11 @@ public struct Cluster: Sendable {
 
   /// The genesis, and the application in its first state.
   private static func beginning(
-    _ configuration: Configuration, _ signers: [Signer], scheme: SignatureScheme
+    _ configuration: Configuration, _ signers: [Signer], _ administrator: PublicKey,
+    scheme: SignatureScheme
   ) throws -> (Genesis, ReplicatedApplication) {
+    var configuration = configuration
+    configuration.administrators = [administrator]
     let members = signers.prefix(configuration.replicas).enumerated().map { index, signer in
       Member(
         id: ReplicaID(UInt32(index)), key: signer.publicKey,
@@ -155,7 +168,10 @@ public struct Cluster: Sendable {
     let clients = signers.dropFirst(configuration.replicas + configuration.reserve)
     let (genesis, application) = try configuration.application.workload.beginning(
       configuration, members: members, clients: clients.map(\.publicKey), scheme: scheme)
-    return (genesis, ReplicatedApplication(application, exclusive: configuration.exclusive))
+    return (
+      configuration.successor ?? genesis,
+      ReplicatedApplication(application, exclusive: configuration.exclusive)
+    )
   }
 
   /// The offset of the second twins' clocks, in microseconds.
@@ -358,11 +374,16 @@ public struct Cluster: Sendable {
   /// Sends an operation to all replicas as a client without a session, and returns its number.
   @discardableResult
   public mutating func submit(_ operation: ByteStore.Operation) -> UInt64 {
+    submit(bytes: operation.bytes)
+  }
+
+  @discardableResult
+  mutating func submit(bytes operation: [UInt8]) -> UInt64 {
     let request = Request(
       number: nextNumber,
       expiry: SequenceNumber(configuration.parameters.sessionHorizon / 2)
         .advanced(by: machines[0].host.engine.replica.executed.rawValue),
-      operations: [operation.bytes], signer: bystander, chain: genesis.digest)
+      operations: [operation], signer: bystander, chain: genesis.digest)
     nextNumber += 1
     send(request, to: homes.indices.map { ReplicaID(UInt32($0)) }, after: typicalLatency)
     return request.number

@@ -105,7 +105,7 @@ public struct ClusterRecorder: Sendable {
     case .fired(let timer): replicas.record(.timerFired, actor: actor, detail: timer.rawValue)
     // The replica's reports cover blocks, pages contain events already, and lost state,
     // receipts, answers and waiting writes concern checkers only.
-    case .validated, .executed, .written, .lapsed, .presented, .answered, .diskFull,
+    case .validated, .executed, .written, .lapsed, .flawed, .presented, .answered, .diskFull,
       .clientRestarted:
       break
     case .reached(let sequence, let root):
@@ -132,6 +132,7 @@ public struct ClusterRecorder: Sendable {
     case .started(let life):
       replicas.record(.machineStarted, actor: actor, value: UInt64(life))
     case .died: died(.killed)
+    case .unfit(.outdatedProgram), .unfit(.foreignJournal): died(.refused)
     case .unfit(.journalDamaged), .unfit(.journalUnreadable), .unfit(.outdatedStart):
       died(.journalDamaged)
     case .paused: replicas.record(.machineHalted, actor: actor)
@@ -233,6 +234,12 @@ extension PlannedFaultKind {
       case .cutClients: .cutClients
       case .restartClients: .restartClients
       case .reconfigure: .reconfigure
+      case .set: .set
+      case .operate(.wipe, _): .wipe
+      case .operate(.misplace, _): .misplace
+      case .operate(.bug, _): .bug
+      case .operate(.install, _): .install
+      case .operate(.rollBack, _): .rollBack
       }
   }
 }

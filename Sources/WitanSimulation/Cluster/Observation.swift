@@ -15,7 +15,7 @@ public struct Observation: Sendable {
     /// The application validated a block.
     indirect case validated(Block, Verdict)
     /// The application executed a decided block.
-    case executed(Execution)
+    indirect case executed(Execution)
     /// The application reached a checkpoint.
     indirect case reached(SequenceNumber, root: Digest)
     /// The application installed a state from other members.
@@ -26,6 +26,8 @@ public struct Observation: Sendable {
     indirect case denounced(any Denunciation)
     /// A machine started; `life` counts its restarts.
     case started(life: UInt32)
+    /// A machine runs a program with a bug from now on.
+    case flawed
     /// A machine crashed.
     case died
     /// A write waits, because the machine's disk is full.
@@ -78,6 +80,10 @@ public struct Observation: Sendable {
     case journalUnreadable
     /// The journal is lost, and by the machine's clock its starting point is too old to be trusted.
     case outdatedStart
+    /// The network has moved on to a later revision.
+    case outdatedProgram
+    /// The journal is another replica's.
+    case foreignJournal
   }
 
   public let time: Micros

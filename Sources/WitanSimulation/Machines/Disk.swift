@@ -10,8 +10,6 @@ struct Disk: Sendable {
   enum Damage: Error, Equatable, Sendable {
     /// The checksum of a record is wrong.
     case checksum(record: Int)
-    /// A record with a valid checksum is malformed.
-    case malformed(record: Int)
     /// There is no journal.
     case missing
   }
@@ -27,14 +25,19 @@ struct Disk: Sendable {
     }
   }
 
+  var owner: Journal.Owner?
   private var journal: [Journal.Record] = []
+  /// The number of the last synced write.
+  var end: UInt64 = 0
+  /// The readable records of the journals that weren't trusted.
+  private var aside: [Journal.Record] = []
   /// Whether the journal was lost, and no write has created it again.
   private var isMissing = false
   /// The stored records, once a bit has flipped.
   private var lines: [Line]?
   /// The first part of a record whose write was interrupted.
   private var torn: Line?
-  private var writing: (records: [Journal.Record], isWhole: Bool)?
+  private(set) var writing: (records: [Journal.Record], isWhole: Bool)?
   /// The shipped worker, with the pages.
   private(set) var worker = StateWorker(MemoryPages())
   var job: StateJob?
@@ -45,6 +48,16 @@ struct Disk: Sendable {
   var isFull = false
   /// The ends of the writes that wait for space.
   var stalled: [ScheduledEvent] = []
+
+  init(_ journal: [Journal.Record] = [], _ pages: MemoryPages = MemoryPages()) {
+    (self.journal, worker) = (journal, StateWorker(pages))
+  }
+
+  static var missing: Disk {
+    var disk = Disk()
+    disk.isMissing = true
+    return disk
+  }
 
   /// Whether nothing was ever written.
   var isUnused: Bool { journal.isEmpty && writing == nil && !isMissing }
@@ -123,10 +136,8 @@ struct Disk: Sendable {
     return false
   }
 
-  /// Removes everything.
-  mutating func erase() {
-    (journal, lines, torn, worker) = ([], nil, nil, StateWorker(MemoryPages()))
-    isMissing = true
+  mutating func moveJournalAside() {
+    (aside, journal, lines, torn, isMissing) = (remains.records, [], nil, nil, true)
   }
 
   /// Flips a bit of the journal; returns false if it is empty.
@@ -154,20 +165,23 @@ struct Disk: Sendable {
 
   // MARK: Reading
 
-  /// The records of the journal. A torn record at the end is ignored.
-  func records() throws(Damage) -> [Journal.Record] {
+  /// The data that a recovery finds. A journal is read up to its damage.
+  var remains: Succession.Source {
+    let count = lines?.firstIndex { SHA256.hash($0.bytes) != $0.checksum } ?? journal.count
+    return Succession.Source(records: aside + journal.prefix(count), pages: worker.store)
+  }
+
+  /// The journal's owner and records. A torn record at the end is ignored.
+  func stored() throws(Damage) -> [[UInt8]] {
     guard !isMissing else { throw .missing }
-    var records: [Journal.Record] = []
+    var records = owner.map { [$0.record] } ?? []
     let whole = lines ?? journal.map { Line($0) }
     for (index, line) in (whole + (torn.map { [$0] } ?? [])).enumerated() {
       guard SHA256.hash(line.bytes) == line.checksum else {
         if index == whole.count { break }
         throw .checksum(record: index)
       }
-      guard let record = try? Journal.Record(decoding: line.bytes) else {
-        throw .malformed(record: index)
-      }
-      records.append(record)
+      records.append(line.bytes)
     }
     return records
   }

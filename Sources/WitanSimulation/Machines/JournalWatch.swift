@@ -96,7 +96,9 @@ struct JournalWatch: Sendable {
       return justified.contains(statement.with(kind: .prepare))
         || statement.sequence <= reproposed[.init(epoch: statement.epoch, view: statement.view)]
           ?? 0
-    case .checkpoint: return justified.contains(statement.with(kind: .checkpoint, epoch: 0))
+    case .checkpoint:
+      return justified.contains(
+        Statement(.checkpoint, epoch: 0, sequence: statement.sequence, digest: statement.digest))
     case .commit, .viewChange, .newView: return justified.contains(statement)
     default: return true
     }
@@ -104,8 +106,8 @@ struct JournalWatch: Sendable {
 }
 
 extension Statement {
-  fileprivate func with(kind: StatementKind, epoch: Epoch? = nil) -> Statement {
-    Statement(kind, epoch: epoch ?? self.epoch, view: view, sequence: sequence, digest: digest)
+  fileprivate func with(kind: StatementKind) -> Statement {
+    Statement(kind, epoch: epoch, view: view, sequence: sequence, digest: digest)
   }
 }
 

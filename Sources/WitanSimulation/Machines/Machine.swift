@@ -21,9 +21,17 @@ package struct Machine: Sendable {
   /// The checkpoint from which it started without a journal; every later start needs it, too.
   var trusted: TrustedCheckpoint?
   package var host: Host<ReplicatedApplication>
-  /// The application in its first state.
-  let initialApplication: ReplicatedApplication
+  /// The installed application and its latest revision, in their first state.
+  var program: ReplicatedApplication
+  let latestProgram: ReplicatedApplication
+  /// Whether it is down because of its program.
+  var isOutdated = false
   var disk = Disk()
+  /// The copies of its disk, by the fault that took them.
+  var copies: [Int: Disk] = [:]
+  /// The ends of its journal, which are the numbers of its writes.
+  var ends = Journal.Ends<UInt64>()
+  var writes: UInt64 = 0
   var clock = LocalClock()
   var processor = Processor()
   var state = State.running {
@@ -76,14 +84,16 @@ package struct Machine: Sendable {
 
   init(
     id: ReplicaID, signer: Signer, genesis: Genesis, scheme: SignatureScheme,
-    application: ReplicatedApplication, diskDraw: Draw
+    application: ReplicatedApplication, beginningWith former: ReplicatedApplication? = nil,
+    diskDraw: Draw
   ) throws {
     self.id = id
     self.signer = signer
     host = try Host(
       genesis: genesis, identity: id, signer: signer, scheme: scheme,
-      at: Moment(uptime: 0, timeOfDay: 0), application: application)
-    initialApplication = application
+      at: Moment(uptime: 0, timeOfDay: 0), application: former ?? application)
+    (program, latestProgram) = (former ?? application, application)
+    disk.owner = Journal.Owner(genesis: genesis.digest, replica: id)
     examiner = application.accounts?.claimExaminer
     falseVoteDetector = examiner?.voteWatch
     self.diskDraw = diskDraw.split("disk")

@@ -32,7 +32,7 @@ extension Run {
     isAsking = false
     if rest == .healed { mend() }
     processObservations(onDecision: onDecision, onObservations: onObservations)
-    let noProgressReason = NoProgressReason(for: cluster)
+    var noProgressReason = NoProgressReason(for: cluster)
     let bound = ProgressBound(for: cluster)
     let began = cluster.now
     let allowed = span ?? bound.total
@@ -43,6 +43,10 @@ extension Run {
     while true {
       let connections = Connections(in: cluster)
       isSettled = isAtRest(connections, goal)
+      // A change of the network may leave machines behind.
+      if cluster.isGoverned {
+        noProgressReason = noProgressReason ?? NoProgressReason(for: cluster)
+      }
       goal = furthest(in: connections)
       guard !isSettled, cluster.now < limit, noProgressReason == nil, !oracle.hasStalled else {
         break
@@ -72,6 +76,7 @@ extension Run {
     cluster.conditions.quality = LinkQuality(latency: cluster.conditions.quality.latency)
     for machine in cluster.machines.indices {
       cluster.resume(machine)
+      cluster.correctProgram(at: machine)
       _ = cluster.restart(machine)
       cluster.setDisk(machine, isFull: false)
     }

@@ -11,7 +11,16 @@ package struct FaultForm: Sendable {
   package let help: String
   let read: @Sendable (inout Words) throws(Diagnostic) -> Fault.Effect
 
-  package static let all: [FaultForm] = [
+  package static let all: [FaultForm] =
+    others
+    + Fault.Operation.allCases.map { operation in
+      FaultForm(name: operation.rawValue, usage: "1,2", help: operation.help) {
+        (words) throws(Diagnostic) in
+        .operate(operation, try words.nodes())
+      }
+    }
+
+  private static let others: [FaultForm] = [
     FaultForm(
       name: "partition", usage: "0,1 | 2,3",
       help: "no messages between the groups"
@@ -133,6 +142,22 @@ package struct FaultForm: Sendable {
       while !words.isAtEnd { seats.append(try words.seat()) }
       return .reconfigure(seats)
     },
+    FaultForm(
+      name: "set", usage: "revision 2",
+      help: "change a parameter of witan network set; times are microseconds"
+    ) {
+      (words) throws(Diagnostic) in
+      let name = try words.value("a parameter") { (text) throws(Diagnostic) in
+        if Parameters.fields.contains(where: { $0.name == text }) { return text }
+        throw Diagnostic(
+          "isn't one", remedy: "give \(Parameters.fields.map(\.name).listed(by: "or"))")
+      }
+      return .set(
+        name,
+        try words.value("a number") { (text) throws(Diagnostic) in
+          try UInt64(parsing: text, in: 0 ... .max)
+        })
+    },
   ]
 }
 
@@ -220,6 +245,8 @@ extension Fault.Effect: CustomStringConvertible {
     case .damage(let nodes): "damage \(nodes)"
     case .cutClients(let nodes): "cut-clients \(nodes)"
     case .restartClients: "restart-clients"
+    case .set(let name, let value): "set \(name) \(value)"
+    case .operate(let operation, let nodes): "\(operation.rawValue) \(nodes)"
     case .reconfigure(let seats):
       "reconfigure "
         + seats.map {

@@ -35,8 +35,12 @@ public struct Fault: Hashable, Sendable {
     case cutClients(NodeSet)
     /// Restarts all clients. They keep only their keys.
     case restartClients
-    /// Requests other members for the next epoch.
+    /// Requests other members: of the application if there are epochs, and otherwise as the administrator.
     case reconfigure([Seat])
+    /// The administrator changes a parameter, by its name in `Parameters.fields`.
+    case set(String, UInt64)
+    /// Restarts machines with another disk or program.
+    case operate(Operation, NodeSet)
 
     /// A requested member.
     public struct Seat: Hashable, Sendable {
@@ -50,6 +54,23 @@ public struct Fault: Hashable, Sendable {
         self.hasNewKey = hasNewKey
         self.machine = machine
         self.weight = weight
+      }
+    }
+  }
+
+  /// An operator's action on a machine.
+  public enum Operation: String, CaseIterable, Sendable {
+    case wipe, misplace, bug, install
+    case rollBack = "roll-back"
+
+    var help: String {
+      switch self {
+      case .wipe: "restart with an empty disk; the old one returns when the fault ends"
+      case .misplace: "try to start with the next replica's disk, until the fault ends"
+      case .bug:
+        "run a program that gives these replicas another state; correct it when the fault ends"
+      case .install: "restart with the application's next revision"
+      case .rollBack: "copy the disk, and restart with that copy when the fault ends"
       }
     }
   }
@@ -86,7 +107,7 @@ extension Fault.Effect {
   /// Whether it needs no duration.
   public var isMomentary: Bool {
     switch self {
-    case .step, .flip, .damage, .restartClients, .reconfigure: true
+    case .step, .flip, .damage, .restartClients, .reconfigure, .set, .operate(.install, _): true
     default: false
     }
   }
@@ -102,10 +123,10 @@ extension Fault.Effect {
       NodeSet(Array(from) + Array(to))
     case .swizzle(let nodes), .crash(let nodes, _), .pause(let nodes), .drift(let nodes, _),
       .step(let nodes, _), .fullDisk(let nodes), .slowDisk(let nodes, _), .flip(let nodes),
-      .damage(let nodes),
+      .damage(let nodes), .operate(_, let nodes),
       .cutClients(let nodes):
       nodes
-    case .restartClients: []
+    case .restartClients, .set: []
     case .reconfigure(let seats): NodeSet(seats.map(\.machine))
     }
   }

@@ -7,8 +7,7 @@ extension Format {
       "Application",
       examples: [
         try CBOR.encode(KeyValueStore.Command.swap(key: [0, 7], value: [1])),
-        try CBOR.encode(
-          KeyValueStore.Command.reconfigure(members: Example.network.members.members)),
+
         KeyValueStore.values[[7]].question, Reading.events(after: .start).question,
         Reading.rows(range: KeyValueStore.values.all.range, limit: 2).question,
         Reading.rows(range: KeyValueStore.values[[7]].range, limit: 1).operation,

@@ -60,6 +60,7 @@ extension CheckpointRecord {
     var writer = ByteWriter()
     writer.write(summary)
     writer.write(next)
+    writer.write([UInt64(7)])
     try self.init(decoding: writer.finish())
   }
 }

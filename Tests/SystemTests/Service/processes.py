@@ -51,13 +51,15 @@ class Server:
         self.url = f"http://127.0.0.1:{self.port}"
         self.process = subprocess.Popen(
             [WITAN, *map(str, arguments), "--http", str(self.port)], env=os.environ | variables,
-            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+            stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
         cleanup(self.stop)
+        self.token = self.process.stdout.readline().split("token=")[1][:32] if arguments[0] == "dashboard" else None
         wait_for(lambda: self.request("GET", "/").status == 200)
 
     def stop(self):
         self.process.terminate()
         assert self.process.wait(20) == 0
+        self.process.stdout.close()
 
     def request(self, method, path, body=None, **headers):
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=60)
@@ -73,7 +75,7 @@ class Server:
         return json.loads(self.request("POST", "/", json.dumps(call), **headers).text)
 
     def call(self, method, *parameters, token=None):
-        answer = self.answer(method, *parameters, token=token)
+        answer = self.answer(method, *parameters, token=token or self.token)
         assert "error" not in answer, answer
         return answer["result"]
 
@@ -99,6 +101,7 @@ class Network:
     def __init__(self, cleanup, application, name="test", replicas=4, options={}):
         self.folder = folder(cleanup)
         self.genesis, self.owner, self.token_file = (self.folder / file for file in ["genesis", "owner.key", "token"])
+        self.token_file.touch(0o600)
         self.token_file.write_text(self.token + "\n")
         keys = [self.folder / f"{index}.key" for index in range(replicas)]
         for key in [*keys, self.owner]:

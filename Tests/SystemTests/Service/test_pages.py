@@ -54,7 +54,8 @@ class Pages(unittest.TestCase):
         return self.page
 
     def dashboard(self, *options, page=""):
-        return self.open(Server(self.addCleanup, "dashboard", *options).url + "/" + page)
+        server = Server(self.addCleanup, "dashboard", *options)
+        return self.open(f"{server.url}/?token={server.token}{page}")
 
     def button(self, name):
         return self.page.get_by_role("button", name=name, exact=True)

@@ -189,6 +189,7 @@ class Slashing(unittest.TestCase):
 class Simulations(unittest.TestCase):
     def test_a_simulation_ends_with_its_service(self):
         server = Server(lambda stop: None, "dashboard", TMPDIR=folder(self.addCleanup))
+        self.assertEqual(server.answer("lab_getRuns")["error"]["code"], -32001)
         server.call("lab_startRun", "rollup", {"epochs": 100_000})
         wait_for(lambda: server.call("lab_getRuns")[0]["progress"])
         child = subprocess.check_output(["pgrep", "--parent", str(server.process.pid)], text=True).strip()

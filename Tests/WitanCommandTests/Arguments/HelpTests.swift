@@ -77,7 +77,7 @@ struct HelpTests {
     let needed = command.operands.filter {
       $0.role == .operand(.one) || $0.role == .operand(.some)
     }.map {
-      $0.candidates.words.first?.word ?? "1"
+      $0.candidates.words.first?.word ?? (command.path.last == "set" ? "window=8" : "1")
     }
     var path = ["witan"]
     _ = try Program.witan.resolve(Array(command.path.dropFirst()) + given + needed, &path)

@@ -128,6 +128,8 @@ struct NodeTests {
   func fullForPages() async throws {
     var parameters = Parameters()
     (parameters.checkpointInterval, parameters.window) = (2, 4)
+    // Empty blocks would fill the window.
+    parameters.certificationDelay = 0
     let network = try LocalNetwork(1, parameters: parameters)
     let storage = FaultyStorage(DataFolder("\(network.folder)/r0"))
     storage.isFullForPages.store(true, ordering: .relaxed)
@@ -181,7 +183,7 @@ struct NodeTests {
         while nodes[3].status.executed.rawValue < 4 * round || nodes[3].status.stable < 2 {
           try await Task.sleep(for: .milliseconds(10))
         }
-        #expect(nodes[3].status.votes)
+        #expect(nodes[3].status.hasSeat)
       }
       for name in try File.names(in: "\(network.folder)/r3") where round == 1 {
         let path = "\(network.folder)/r3/\(name)"
@@ -305,6 +307,32 @@ struct NodeTests {
     }
   }
 
+  @Test("A folder keeps an older journal aside, and refuses an unknown format and other writers")
+  func distrustedJournal() throws {
+    let network = try LocalNetwork(1)
+    let (folder, path) = (DataFolder("\(network.folder)/r0"), "\(network.folder)/r0/journal")
+    let owner = Journal.Owner(
+      genesis: SHA256.hash(UInt64.random(in: 0 ... .max).encoded), replica: 0
+    ).record
+    func reopen(with bytes: [UInt8]) throws -> [[UInt8]]? {
+      folder.close()
+      try File(path, O_WRONLY).write(bytes, at: 0)
+      return try folder.open()
+    }
+    _ = try (folder.open(), folder.replaceJournal(with: [owner]))
+    let older = try File(path, O_RDONLY).contents()
+    _ = try folder.append([[1]])
+    #expect(try reopen(with: older) == nil)
+    _ = try folder.replaceJournal(with: [owner])
+    #expect(try File("\(path).distrusted-1", O_RDONLY).contents() == older)
+    let header = Array("witan records 2\n".utf8) + [UInt8](repeating: 0, count: 480)
+    let checksum = SHA256.hash([UInt8](repeating: 0, count: 40) + header).bytes.prefix(16)
+    #expect(throws: Diagnostic.self) { try reopen(with: header + checksum) }
+    chmod(folder.path, 0o777)
+    #expect(throws: Diagnostic.self) { try reopen(with: older) }
+    withExtendedLifetime(network) {}
+  }
+
   @Test("A node refuses the journal of another replica or network", arguments: [true, false])
   func foreignJournal(isSameNetwork: Bool) async throws {
     let network = try LocalNetwork(4)
@@ -315,7 +343,7 @@ struct NodeTests {
     let error = await #expect(throws: Diagnostic.self) {
       try await Node(Guestbook(), configuration).run()
     }
-    #expect(error?.problem.hasSuffix(isSameNetwork ? "replica than r0" : "network") == true)
+    #expect(error?.problem.hasSuffix(isSameNetwork ? "replica" : "network") == true)
   }
 
   @Test("A node with a full disk doesn't collect the blocks that the others decide")

@@ -79,7 +79,7 @@ struct PageFileTests {
     let folder = String(cString: try #require(mkdtemp(&template)))
     let path = "\(folder)/state"
     defer {
-      for suffix in ["", "-lock", ".damaged"] { unlink(path + suffix) }
+      for suffix in ["", "-lock", ".damaged-1"] { unlink(path + suffix) }
       rmdir(folder)
     }
     var draw = Draw(seed: seed)
@@ -104,7 +104,7 @@ struct PageFileTests {
       do { try store.write(missing, deleting: []) } catch StateFault.storeLost {}
     }
     #expect(pages.allSatisfy { store.page($0.digest) == $0 }, "seed \(seed)")
-    return (isLost, access("\(path).damaged", F_OK) == 0)
+    return (isLost, access("\(path).damaged-1", F_OK) == 0)
   }
 
   private static func damage(_ file: File, _ draw: inout Draw) throws {

@@ -107,11 +107,16 @@ struct RecordFileTests {
       defer { unlink(sample.path) }
       let end = try #require(sample.bytes.lastIndex { $0 != 0 })
       var bytes = sample.bytes
-      bytes[draw.integer(in: 0...end)] ^= 1 << UInt8(draw.integer(in: 0...7))
+      // A header has a copy, and the unused end has no content.
+      for index in [draw.integer(in: 0...2 * Self.sector - 1), bytes.count - 1] {
+        bytes[index] ^= 1
+      }
+      _ = try sample.read(bytes)
+      bytes[draw.integer(in: 2 * Self.sector...end)] ^= 1 << UInt8(draw.integer(in: 0...7))
       #expect(throws: Diagnostic.self) { try sample.read(bytes) }
       // A sector that was synced before the last batch was written.
       bytes = sample.bytes
-      let start = draw.integer(in: 0...sample.lastBatch / Self.sector - 1) * Self.sector
+      let start = draw.integer(in: 2...sample.lastBatch / Self.sector - 1) * Self.sector
       for index in start..<start + Self.sector { bytes[index] = 0 }
       #expect(throws: Diagnostic.self) { try sample.read(bytes) }
     }

@@ -22,10 +22,25 @@ struct GuestLimitsTests {
     #expect(isAllowed && !displaced.contains(0))
   }
 
+  @Test(
+    "A newcomer costs the machine with most connections one, and large answers slow only their reader"
+  )
+  func eviction() {
+    var guests = GuestLimits(connections: 64)
+    for origin in [1] + Array(UInt64(1)...63) { guests.add(origin) }
+    #expect(guests.crowding(after: 63) == nil)
+    guests.add(99)
+    #expect(guests.crowding(after: 99) == 1)
+    #expect(
+      [(40 << 20, 1), (1 << 20, 2)].map { guests.charge(sent: $0, to: $1, at: 0) } == [
+        .seconds(1), 0,
+      ])
+  }
+
   @Test("A machine that sends too many bytes or frames has to wait, and others don't")
   func bytes() {
     var guests = GuestLimits(connections: 64)
-    for origin in UInt64(1)...3 { _ = guests.add(origin) }
+    for origin in UInt64(1)...3 { guests.add(origin) }
     #expect(guests.charge(bytes: 68 << 20, pieces: 0, to: 1, at: 0) == .seconds(1))
     #expect(guests.charge(bytes: 0, pieces: 68 << 10, to: 2, at: 0) == .seconds(1))
     #expect(guests.charge(bytes: 1 << 20, pieces: 1, to: 3, at: 0) == 0)
@@ -34,7 +49,7 @@ struct GuestLimitsTests {
   @Test("A machine that is far beyond its allowance loses connections until it has waited")
   func debt() {
     var guests = GuestLimits(connections: 64)
-    _ = guests.add(1)
+    guests.add(1)
     let debts = (0..<100).map { _ in guests.charge(bytes: 0, pieces: 16_384, to: 1, at: 0) }
     #expect(debts.count { $0 != nil } == 9)
     #expect(guests.charge(bytes: 0, pieces: 1, to: 1, at: .seconds(3)) == 0)
@@ -43,7 +58,7 @@ struct GuestLimitsTests {
   @Test("Each machine has its own allowance of questions, and long answers use more of it")
   func questions() {
     var guests = GuestLimits(connections: 64)
-    for origin in UInt64(1)...2 { _ = guests.add(origin) }
+    for origin in UInt64(1)...2 { guests.add(origin) }
     guests.charge(answer: Array(repeating: 0, count: 1 << 20), to: 2, at: 0)
     let allowed = [1, 2].map { origin in
       (0..<2_000).count { _ in guests.allowsQuestion(from: origin, at: 0) }

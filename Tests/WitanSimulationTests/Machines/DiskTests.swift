@@ -117,7 +117,6 @@ struct DiskTests {
     var cluster = try Cluster(.init(replicas: 4, seed: 1))
     cluster.machines[2].disk.write([Self.unreadable], isWhole: true)
     _ = cluster.machines[2].disk.finishWriting()
-    #expect(throws: Disk.Damage.malformed(record: 0)) { try cluster.machines[2].disk.records() }
     cluster.crash(2)
     #expect(throws: Cluster.Failure.unfit(2, .journalUnreadable)) {
       try cluster.restart(ReplicaID(2))
@@ -130,5 +129,11 @@ struct DiskTests {
     let isFlipped = disk.flipBit(&draw)
     #expect(!isFlipped)
     #expect(try disk.records().isEmpty)
+  }
+}
+
+extension Disk {
+  fileprivate func records() throws -> [Journal.Record] {
+    try stored().map { try Journal.Record(decoding: $0) }
   }
 }

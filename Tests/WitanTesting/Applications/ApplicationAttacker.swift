@@ -10,6 +10,7 @@ final class ApplicationAttacker<App: Application>: Sendable {
   typealias Chooser = @Sendable (inout Draw, Sandbox<App>) throws -> Step<App>
 
   private let make: @Sendable () -> App
+  private let former: (any Application)?
   private let clients: [TestClient]
   private let checks: Checks<App>
   private let location: SourceLocation
@@ -22,11 +23,18 @@ final class ApplicationAttacker<App: Application>: Sendable {
   private static var kinds: [String] { EnumCases<App.Command>()?.names ?? ["\(App.Command.self)"] }
 
   init(
-    _ make: @escaping @Sendable () -> App, _ clients: [TestClient], _ list: [Check<App>],
+    _ make: @escaping @Sendable () -> App, _ former: (any Application)?, _ clients: [TestClient],
+    _ list: [Check<App>],
     at location: SourceLocation
   ) throws(Diagnostic) {
     (self.make, self.clients, self.location) = (make, clients, location)
     checks = list.reduce(into: Checks()) { $1.add(&$0) }
+    self.former = former
+    if let former, type(of: former).revision >= App.revision {
+      throw Diagnostic(
+        "the earlier program has revision \(type(of: former).revision), and the new one \(App.revision)",
+        remedy: "raise `static let revision` of the new one")
+    }
     guard !clients.isEmpty, Set(clients).count == clients.count else {
       throw Diagnostic(
         "the attack has no clients, or one of them twice", remedy: "give each its own name")
@@ -117,12 +125,21 @@ final class ApplicationAttacker<App: Application>: Sendable {
     let text = draw.bytes(suggesting: inCluster ? draw.suggestion(drawScenario) : nil)
     let length = draw.suggestion { $0.integer(in: 8...64) } ?? 0
     var run = try CheckedRun(
-      make, clients, checks, draw, repetitions: isThorough.load(ordering: .relaxed) ? 16 : 1)
+      make, former, clients, checks, draw, repetitions: isThorough.load(ordering: .relaxed) ? 16 : 1
+    )
     var (steps, count): ([Step<App>], Int) = ([], 0)
-    while let step = try nextStep(&draw, count < length ? choose : nil, in: run.state) {
+    while let step = try nextStep(
+      &draw, count < length ? choose : nil, in: run.state,
+      isEarly: former != nil && count < length / 2)
+    {
+      if step.isEarly == nil { try run.upgrade(seed: seed) }
       let succeeded = try run.perform(step)
       count += 1
       if succeeded { steps.append(step) }
+      if let old = run.former {
+        try run.compareCommand(of: old, seed: seed)
+        continue
+      }
       if succeeded, choose == nil || steps.count.isMultiple(of: 3) {
         try run.checkReads(isFinal: false, seed: seed)
       }
@@ -135,6 +152,7 @@ final class ApplicationAttacker<App: Application>: Sendable {
         }
       }
     }
+    try run.upgrade(seed: seed)
     try run.checkReads(isFinal: true, seed: seed)
     let reached = run.state
     try run.wait(.days(36_500))
@@ -157,13 +175,14 @@ final class ApplicationAttacker<App: Application>: Sendable {
           + "`hashValue`, or on the order of a `Set` or `Dictionary`"))
   }
 
-  private func nextStep(_ draw: inout Draw, _ choose: Chooser?, in state: Sandbox<App>) throws
-    -> Step<App>?
-  {
+  private func nextStep(
+    _ draw: inout Draw, _ choose: Chooser?, in state: Sandbox<App>, isEarly: Bool
+  ) throws -> Step<App>? {
     let chosen = choose.flatMap { choose in
       draw.suggestion { seed in Result { try choose(&seed, state) } }
     }
-    let bytes = try draw.bytes(suggesting: chosen.map { try CBOR.encode($0.get()) })
+    let bytes = try draw.bytes(
+      suggesting: chosen.map { try CBOR.encode(isEarly ? $0.get().beforeUpgrade : $0.get()) })
     guard !bytes.isEmpty else { return nil }
     guard let step = try? CBOR.decode(Step<App>.self, from: bytes) else {
       // A saved case may be from an earlier version of the commands.
@@ -187,6 +206,12 @@ final class ApplicationAttacker<App: Application>: Sendable {
     var scenario = Scenario(drawing: &seed, profile: profile, in: catalogue())
     scenario.clients = max(scenario.clients, clients.count)
     scenario.certificationDelay = Parameters().certificationDelay
+    if former != nil {
+      // Clients continue until some blocks after the upgrade.
+      scenario.blocks += 8 + scenario.window
+      scenario.drawUpgrade(
+        to: App.revision, within: Micros(20 * scenario.quality.latency.sample(1 << 63)), &seed)
+    }
     for condition in checks.conditions { condition.apply(to: &scenario, &seed) }
     return scenario.description.utf8Bytes
   }
@@ -197,8 +222,15 @@ final class ApplicationAttacker<App: Application>: Sendable {
     draw.show("scenario, whose clients repeat the steps that succeeded:\n" + text)
     draw.begin(activity: "in a cluster")
     let prefixes = try Set(state.entries.map { RowRange(prefix: $0.key).prefix })
+    let first = try CheckedRun(make, former, clients, checks, draw, repetitions: 0).state.deployed
+      .state
+    let span = state.now - Sandbox<App>.beginning
+    func accelerated(_ old: some Application) -> any Replicated {
+      Accelerated(old, first, through: span)
+    }
     let workload = StepWorkload(
-      application: try Accelerated(make(), through: state.now - Sandbox<App>.beginning),
+      application: Accelerated(make(), first, through: span),
+      former: former.map { accelerated($0) },
       clients: clients, steps: steps,
       tables: prefixes.sorted { $0.lexicographicallyPrecedes($1) }.map(RowRange.init(prefix:)))
     let trial = try Trial(of: Scenario(parsing: text, in: catalogue(workload))) {
@@ -206,12 +238,13 @@ final class ApplicationAttacker<App: Application>: Sendable {
     }
     // The application alone explains a violation better than the checkers.
     var run = try CheckedRun(
-      make, clients, checks, draw, repetitions: trial.verdict == nil ? 0 : 16)
+      make, former, clients, checks, draw, repetitions: trial.verdict == nil ? 0 : 16)
     for block in (trial.checkers.first as? AgreedOrder)?.blocks ?? [] {
       let header = workload.application.translated(block.header)
       try run.wait(header.timestamp - run.state.now)
       // Time has passed faster than the alarms could follow.
       guard run.state.now == header.timestamp else { break }
+      if block.isUpgrade { try run.upgrade(seed: 0) }
       for request in block.requests {
         for command in request.commands.compactMap({ try? CBOR.decode(App.Command.self, from: $0) })
         {

@@ -13,39 +13,47 @@ import Testing
 ///
 /// - Parameters:
 ///   - application: The expression is evaluated for each run.
+///   - former: An earlier revision. Each run then begins with it, demands that both programs behave
+///     alike, and upgrades. The checks apply from then on.
 ///   - step: Chooses the next step in a state. By default that is ``Sandbox/randomStep(_:)``.
 public func attack<App: Application>(
   _ application: @autoclosure @escaping @Sendable () -> App,
+  upgradingFrom former: (any Application)? = nil,
   clients: [TestClient] = ["ada", "bob", "eve"], _ checks: Check<App>...,
   sourceLocation: SourceLocation = #_sourceLocation,
   step: @escaping @Sendable (inout Draw, Sandbox<App>) throws -> Step<App> = {
     try $1.randomStep(&$0)
   }
 ) async throws {
-  try await ApplicationAttacker(application, clients, checks, at: sourceLocation).search(step)
-    .record(at: sourceLocation)
+  try await ApplicationAttacker(application, former, clients, checks, at: sourceLocation).search(
+    step
+  )
+  .record(at: sourceLocation)
 }
 
 /// Runs fixed steps under all checks, without a cluster. The report of a failure lists its steps.
 public func attack<App: Application>(
   _ application: @autoclosure @escaping @Sendable () -> App,
+  upgradingFrom former: (any Application)? = nil,
   clients: [TestClient] = ["ada", "bob", "eve"], _ checks: Check<App>..., steps: [Step<App>],
   sourceLocation: SourceLocation = #_sourceLocation
 ) async throws {
-  try await ApplicationAttacker(application, clients, checks, at: sourceLocation).run(steps)
+  try await ApplicationAttacker(application, former, clients, checks, at: sourceLocation).run(steps)
     .record(at: sourceLocation)
 }
 
 /// Runs an attack, and returns a report instead of recording an issue.
 public func examineAttack<App: Application>(
   _ application: @autoclosure @escaping @Sendable () -> App,
+  upgradingFrom former: (any Application)? = nil,
   clients: [TestClient] = ["ada", "bob", "eve"], _ checks: Check<App>...,
   sourceLocation: SourceLocation = #_sourceLocation,
   step: @escaping @Sendable (inout Draw, Sandbox<App>) throws -> Step<App> = {
     try $1.randomStep(&$0)
   }
 ) async throws -> PropertyReport {
-  try await ApplicationAttacker(application, clients, checks, at: sourceLocation).search(step)
+  try await ApplicationAttacker(application, former, clients, checks, at: sourceLocation).search(
+    step)
 }
 
 /// A client whose key follows from its name. The key is no secret.
@@ -76,6 +84,8 @@ public struct Step<App: Application>: Codable, Sendable {
   public var command: App.Command
   /// The alarms within this time are handled first.
   public var delay: Micros
+  /// True if an attack with an upgrade runs it under the earlier revision.
+  var isEarly: Bool?
 
   public init(by client: TestClient, _ command: App.Command, after delay: Micros = 0) {
     self.init(by: client.key, command, after: delay)
@@ -84,5 +94,12 @@ public struct Step<App: Application>: Codable, Sendable {
   /// The key must be that of one of the attack's clients.
   public init(by sender: PublicKey, _ command: App.Command, after delay: Micros = 0) {
     (self.sender, self.command, self.delay) = (sender, command, delay)
+  }
+
+  /// The same step under the earlier revision. The upgrade follows the last of these at the beginning.
+  public var beforeUpgrade: Step {
+    var step = self
+    step.isEarly = true
+    return step
   }
 }

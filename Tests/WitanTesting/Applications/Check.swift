@@ -9,6 +9,14 @@ public struct Check<App: Application>: Sendable {
     Self { $0.invariants.append((name, holds)) }
   }
 
+  /// A condition that holds between the states before and after an upgrade.
+  public static func migration(
+    _ name: String,
+    _ holds: @escaping @Sendable (_ before: Sandbox<App>, _ after: Sandbox<App>) -> Bool
+  ) -> Self {
+    Self { $0.migrationRules.append((name, holds)) }
+  }
+
   /// A condition that holds for each command that succeeds, such as that its sender had the right.
   public static func rule(
     _ name: String,
@@ -77,6 +85,7 @@ struct Checks<App: Application>: Sendable {
   var receivers: (@Sendable (PublicKey, App.Event, Sandbox<App>) -> Bool)?
   var alarmRules: [(name: String, holds: @Sendable (Sandbox<App>, Sandbox<App>) -> Bool)] = []
   var answers: [@Sendable (PublicKey, App.Query, App.Answer, Sandbox<App>) -> Bool] = []
+  var migrationRules: [(name: String, holds: @Sendable (Sandbox<App>, Sandbox<App>) -> Bool)] = []
   var excused: [String] = []
   var adversaries: [Adversaries.Behaviour] = []
   var conditions: [any NetworkCondition] = []

@@ -1,17 +1,29 @@
 import CInterception
 
+/// The results and changes of a block.
+struct BlockEffect: Equatable {
+  let results: [CallResult]
+  let changes: [StateMap.Change]
+
+  /// The name of a part that differs.
+  func difference(from other: Self) -> String {
+    let row = (changes + other.changes).last {
+      !changes.contains($0) || !other.changes.contains($0)
+    }
+    let table = row.map { RowRange(prefix: $0.key).table }
+    return table.map { $0.isEmpty ? "events or alarms" : "rows of '\($0)'" } ?? "replies"
+  }
+}
+
 /// Runs an application alone, and checks each block.
 struct CheckedRun<App: Application> {
-  /// The results and changes of a block.
-  private struct Effect: Equatable {
-    let results: [CallResult]
-    let changes: [StateMap.Change]
-  }
 
   let make: @Sendable () -> App
   let checks: Checks<App>
   let draw: Draw
-  private(set) var state: Sandbox<App>
+  var state: Sandbox<App>
+  /// The earlier revision, until the upgrade.
+  var former: (any Application)?
   /// The number of times that each block with changes is repeated.
   let repetitions: Int
   /// A digest of all effects.
@@ -20,11 +32,17 @@ struct CheckedRun<App: Application> {
   private(set) var alarms = 0
 
   init(
-    _ make: @escaping @Sendable () -> App, _ clients: [TestClient], _ checks: Checks<App>,
+    _ make: @escaping @Sendable () -> App, _ former: (any Application)?, _ clients: [TestClient],
+    _ checks: Checks<App>,
     _ draw: Draw, repetitions: Int
   ) throws {
     (self.make, self.checks, self.draw, self.repetitions) = (make, checks, draw, repetitions)
-    state = try Sandbox(make(), clients: clients)
+    func installed(on old: some Application) throws -> Sandbox<App> {
+      Sandbox(make(), continuing: try Sandbox(old, clients: clients))
+    }
+    (state, self.former) = (
+      try former.map { try installed(on: $0) } ?? Sandbox(make(), clients: clients), former
+    )
     digest = state.deployed.root
     try checkInvariants("in the first state")
   }
@@ -33,19 +51,21 @@ struct CheckedRun<App: Application> {
   mutating func perform(_ step: Step<App>) throws -> Bool {
     draw.show(
       "Step(by: \(text(step.sender).replacing(".key", with: "")), \(text(step.command))"
-        + (step.delay == 0 ? ")," : ", after: \(step.delay.literal)),"))
+        + (step.delay == 0 ? ")" : ", after: \(step.delay.literal))")
+        + (former == nil ? "," : ".beforeUpgrade,"))
     try wait(step.delay)
     // Otherwise a rule would take the effects of overdue alarms for those of the command.
     if state.deployed.deadline ?? Micros(.max) <= state.now { try wait(1) }
     let before = state
     draw.begin(activity: "in `apply` for the last step")
     let result = try execute(state.block(of: [CBOR.encode(step.command)], by: step.sender))[0]
+    if former != nil, result == .aborted(.malformed) { return false }
     do { state.known.add(try result.get(or: App.Failure.self) as App.Reply) } catch is App.Failure {
       return false
     } catch { throw Failure(check: "aborted", "the last step was aborted: \(error)") }
     state.known.add(step.command)
     for event in state.events[before.events.count...] { state.known.add(event) }
-    for (name, holds) in checks.rules where !holds(step, before, state) {
+    for (name, holds) in checks.rules where former == nil && !holds(step, before, state) {
       throw Failure(
         check: "rule \(name)", "the last step succeeded, and broke the rule \"\(name)\"")
     }
@@ -65,7 +85,7 @@ struct CheckedRun<App: Application> {
       draw.begin(activity: "in `wake`")
       let before = state
       try execute(block)
-      for (name, holds) in checks.alarmRules where !holds(before, state) {
+      for (name, holds) in checks.alarmRules where former == nil && !holds(before, state) {
         throw Failure(check: "rule \(name)", "an alarm broke the rule \"\(name)\"")
       }
       alarms += 1
@@ -87,15 +107,19 @@ struct CheckedRun<App: Application> {
       digest = SHA256.hash(digest.bytes + bytes)
     }
     try checkRepeating(block, from: before, effect)
+    if let former {
+      try compare(
+        block, with: former, in: before, block.requests.isEmpty ? "an alarm" : "the last step")
+    }
     if !effect.changes.isEmpty {
       try checkInvariants(block.requests.isEmpty ? "after an alarm" : "after the last step")
     }
     return effect.results
   }
 
-  private func checkInvariants(_ moment: @autoclosure () -> String) throws {
+  func checkInvariants(_ moment: @autoclosure () -> String) throws {
     draw.begin(activity: "in an invariant")
-    for (name, holds) in checks.invariants where !holds(state) {
+    for (name, holds) in checks.invariants where former == nil && !holds(state) {
       throw Failure(
         check: "invariant \(name)", "the invariant \"\(name)\" doesn't hold \(moment())")
     }
@@ -103,23 +127,33 @@ struct CheckedRun<App: Application> {
 
   // MARK: Determinism
 
-  private static func effect(of block: ExecutedBlock, on state: inout Sandbox<App>, clock: Int64)
-    throws -> Effect
+  static func effect(of block: ExecutedBlock, on state: inout Sandbox<App>, clock: Int64) throws
+    -> BlockEffect
   {
+    var results: [CallResult] = []
+    let changes = try changes(of: &state, clock: clock) { results = try $0.execute(block) }
+    return BlockEffect(results: results, changes: changes)
+  }
+
+  static func changes(
+    of state: inout Sandbox<App>, clock: Int64, in body: (inout Sandbox<App>) throws -> Void
+  ) throws -> [StateMap.Change] {
     // A step of the clock is about ten years, and changes every smaller unit.
     witan_freeze_clocks(1_700_000_000_000_000_000 + clock * 334_609_999_123_456_789)
     defer { witan_freeze_clocks(0) }
     state.deployed.state.beginTransaction()
-    let results = try state.execute(block)
-    return Effect(results: results, changes: state.deployed.state.endTransaction(keeping: true))
+    try body(&state)
+    return state.deployed.state.endTransaction(keeping: true)
   }
 
   /// Executes a block again as another replica would, which has restarted and has another clock.
-  private func checkRepeating(_ block: ExecutedBlock, from before: Sandbox<App>, _ effect: Effect)
+  private func checkRepeating(
+    _ block: ExecutedBlock, from before: Sandbox<App>, _ effect: BlockEffect
+  )
     throws
   {
     let ballast = Ballast()
-    func again(clock: Int64) throws -> Effect {
+    func again(clock: Int64) throws -> BlockEffect {
       ballast.grow()
       var other = before
       other.deployed = Deployed(make(), state: before.deployed.state)
@@ -128,11 +162,7 @@ struct CheckedRun<App: Application> {
     for _ in 0..<(effect.changes.isEmpty ? min(1, repetitions) : repetitions) {
       let other = try again(clock: 1)
       guard other != effect else { continue }
-      let row = (effect.changes + other.changes).last {
-        !effect.changes.contains($0) || !other.changes.contains($0)
-      }
-      let table = row.map { RowRange(prefix: $0.key).table }
-      let part = table.map { $0.isEmpty ? "events or alarms" : "rows of '\($0)'" } ?? "replies"
+      let part = effect.difference(from: other)
       let cause =
         try (0..<32).allSatisfy { _ in try again(clock: 0) == effect }
         ? "it reads the clock: use `tx.now`"

@@ -25,6 +25,20 @@ public struct Sandbox<App: Application>: Sendable {
     (deployed, self.clients) = (try Deployed(application), clients)
   }
 
+  /// Installs another program on a state, whose revision stays in effect until ``upgrade()``.
+  public init(_ application: App, continuing other: Sandbox<some Application>) {
+    deployed = Deployed(application, state: other.deployed.state)
+    (clients, now, height, known) = (other.clients, other.now, other.height, other.known)
+    events = other.events.compactMap { try? CBOR.decode(from: CBOR.encode($0)) }
+  }
+
+  /// Moves on to the application's latest revision, which calls `migrate`.
+  public mutating func upgrade() throws {
+    do { events += try deployed.migrate(to: App.revision, in: header(at: now)) } catch {
+      throw Failure(check: "migration", "`migrate` was aborted: \(error)")
+    }
+  }
+
   public subscript<Value>(row: Row<Value>) -> Value? { deployed.snapshot[row] }
 
   public subscript<Value>(row: Row<Value>, default value: @autoclosure () -> Value) -> Value {

@@ -2,6 +2,7 @@
 struct StepWorkload<App: Application>: Workload {
   let isBuiltIn = false
   let application: Accelerated<App>
+  let former: (any Replicated)?
   let clients: [TestClient]
   let steps: [Step<App>]
   let tables: [RowRange]
@@ -12,8 +13,12 @@ struct StepWorkload<App: Application>: Workload {
     _ configuration: Cluster.Configuration, members: [Member], clients: [PublicKey],
     scheme: SignatureScheme
   ) throws -> (Genesis, any Replicated) {
-    (try configuration.genesis(of: application, members: members), application)
+    var configuration = configuration
+    configuration.parameters.revision = UInt32(clamping: former?.revision ?? App.revision)
+    return (try configuration.genesis(of: application, members: members), application)
   }
+
+  func predecessor(of application: any Replicated) -> (any Replicated)? { former }
 
   func ask(_ client: Int, in run: inout Run) {
     if run.decidedFinally > 3, run.draw.chance(0.2) {
@@ -56,8 +61,8 @@ struct Accelerated<App: Application>: Deployment {
   private let factor: UInt64
   private static var span: Micros { .seconds(2) }
 
-  init(_ application: App, through time: Micros) throws {
-    (self.application, state) = (application, try Deployed(application).state)
+  init(_ application: App, _ state: StateMap, through time: Micros) {
+    (self.application, self.state) = (application, state)
     factor = 1 + time.rawValue / Self.span.rawValue
   }
 
@@ -76,6 +81,10 @@ struct Accelerated<App: Application>: Deployment {
   }
 
   var nextMembers: [Member]? { nil }
+
+  mutating func adopt(_ parameters: Parameters, in header: BlockHeader) throws {
+    try migrate(to: Int(parameters.revision), in: translated(header))
+  }
 
   mutating func begin(_ requests: [Request], in header: BlockHeader) {
     wake(before: requests, in: translated(header))

@@ -2,6 +2,8 @@
 struct ExecutedBlock: Sendable {
   let header: BlockHeader
   var requests: [Request]
+  /// Whether a revision takes effect before it.
+  var isUpgrade = false
 
   var operations: [[UInt8]] { requests.flatMap(\.operations) }
 }
@@ -53,6 +55,9 @@ struct AgreedOrder: Checker {
     guard case .executed(let execution) = observation.event, context.isCorrect(observation.node),
       execution.sequence.rawValue == blocks.count + 1
     else { return }
-    blocks.append(ExecutedBlock(header: execution.header, requests: execution.requests))
+    blocks.append(
+      ExecutedBlock(
+        header: execution.header, requests: execution.requests,
+        isUpgrade: execution.terms != nil))
   }
 }

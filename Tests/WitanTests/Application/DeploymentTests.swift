@@ -76,7 +76,7 @@ extension Deployed<Notes> {
 struct DeploymentTests {
   @Test func `queued calls run in order and once, unless they fail or weren't sent`() {
     property { draw in
-      var (notes, queue) = (try Deployed(Notes()), CallQueue(Parameters()))
+      var (notes, queue) = (try Deployed(Notes()), CallQueue())
       var (commands, open, unsent): ([Notes.Command], Set<UInt64>, Set<UInt64>) = ([], [], [])
       var succeeded: [UInt64] = []
       while commands.count < 12 || !open.isEmpty {
@@ -87,12 +87,12 @@ struct DeploymentTests {
           queue.add([try CBOR.encode(commands[Int(id)])], tag: id)
           open.insert(id)
         }
-        var request = draw.chance(0.5) ? queue.nextRequest() : nil
+        var request = draw.chance(0.5) ? queue.nextRequest(byteLimit: 1 << 16) : nil
         if draw.chance(0.3), let id = draw.pick(open.sorted()) {
           open.remove(id)
           if !queue.cancel(id) { unsent.insert(id) }
         }
-        request = request ?? queue.nextRequest()
+        request = request ?? queue.nextRequest(byteLimit: 1 << 16)
         let reply = request.map { notes.run($0) }
         try expect(reply?.count ?? 0 <= Bounds.replyBytes)
         for (id, results) in queue.finish(reply: reply) {

@@ -84,17 +84,6 @@ struct ClientReadTests {
     }
   }
 
-  @Test("Fast answers from an epoch's last sequence don't count")
-  func boundary() throws {
-    var parameters = Parameters.withoutDelays
-    parameters.epochLength = 128
-    var client = ClientHarness(try Network(4, parameters: parameters))
-    client.handle(.read(tag: 1, question: [5], .fast(operation: [2])))
-    client.receive(.result([7]), to: client.query?.query, at: 128, from: [0, 1, 2, 3])
-    #expect(client.finished.isEmpty)
-    #expect(client.request != nil)
-  }
-
   @Test("A certified read accepts one replica's proved answer")
   func certified() throws {
     let network = try Network(4)

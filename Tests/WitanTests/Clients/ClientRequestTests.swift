@@ -303,7 +303,7 @@ struct ClientRequestTests {
   @Test("Empty and oversized submissions are refused")
   func objections() throws {
     var client = try ClientHarness()
-    let large = [UInt8](repeating: 1, count: 65_537)
+    let large = [UInt8](repeating: 1, count: Bounds.blockBytes + 1)
     for (operations, objection) in [
       ([], ClientSession.Objection.empty), ([[]], .empty), ([[1], []], .empty),
       ([large], .tooLarge), (Array(repeating: [1], count: 4_097), .tooLarge),

@@ -112,11 +112,9 @@ struct DurabilityFaults {
     cluster.answerWithheld()
     #expect(cluster[3].executed == 4)
     #expect(cluster.sent(.checkpoint, by: 3).allSatisfy { $0.statement == vote.statement })
-    // The others' votes decide which state is right.
-    for voter in 0...1 {
-      let vote = try #require(cluster.sent(.checkpoint, by: voter).first)
-      cluster.send(.checkpoint(vote), to: 3)
-    }
+    // The others' certificate decides which state is right.
+    cluster.delivers = { _ in true }
+    cluster.elapse { $0.hasDiverged(3) }
     #expect(cluster.hasDiverged(3))
   }
 

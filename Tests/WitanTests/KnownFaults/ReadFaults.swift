@@ -31,6 +31,15 @@ struct ReadFaults {
     #expect(cluster[3].view == 0, "no view change was needed")
   }
 
+  @Test("F48: a replica that hasn't seen the end of its epoch doesn't answer from the last state")
+  func f48EndOfAnEpoch() throws {
+    var cluster = try ManualCluster { $0.epochLength = 4 }
+    cluster.delivers = { $0.to != 3 || $0.kind != .checkpoint }
+    try cluster.reconfigure(to: cluster.reweighted([2, 2, 2, 2]), until: 4)
+    #expect(cluster[3].executed == 4 && cluster[3].epoch == 0)
+    #expect(try cluster.ask(cluster.query([1]), at: 3)?.body.outcome == .refused(.notServing))
+  }
+
   // Red if a query is answered from a proposed, prepared or decided block.
   @Test("F48: a fast read returns executed state only")
   func f48OnlyExecutedState() throws {

@@ -129,8 +129,9 @@ struct GenesisTests {
     ) { try Genesis(decoding: genesis) }
 
     var writer = ByteWriter()
-    writer.write([member(0), member(1, power: 0)])
-    writer.write(Digest.zero)
+    writer.write([member(1, power: 0)])
+    writer.write(Membership.creditLimit)
+    writer.write(false)
     #expect(throws: Malformed.impossible(.membership(.zeroPower(1)))) {
       try Membership(decoding: writer.bytes)
     }

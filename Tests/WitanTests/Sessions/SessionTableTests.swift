@@ -13,6 +13,7 @@ struct SessionTableTests {
   /// Sessions of the last four sequences are never evicted.
   private func parameters(sessions: UInt32 = 8, horizon: UInt64 = 128) -> Parameters {
     var parameters = Parameters()
+    parameters.checkpointInterval = 1
     (parameters.window, parameters.sessionLimit, parameters.sessionHorizon) = (2, sessions, horizon)
     return parameters
   }
@@ -187,5 +188,15 @@ struct SessionTableTests {
       other = SessionTable(other.state, parameters: parameters)
     }
     #expect(ran.count > 100 && forgotten > 20)
+  }
+}
+
+extension SessionTable {
+  fileprivate init(_ state: StateMap, parameters: Parameters) {
+    let member = Member(id: 0, key: SimulatedAuthority(seed: 1).signer(0).publicKey)
+    guard let genesis = try? Genesis(name: "a", members: [member], parameters: parameters) else {
+      preconditionFailure("the parameters are invalid")
+    }
+    self.init(state, of: genesis)
   }
 }

@@ -1,0 +1,262 @@
+/// The members and parameters of a network, the keys that may change them, and the change in progress.
+/// It is part of the replicated state.
+///
+/// ```
+/// step      lasts until                                          then
+/// --------  ---------------------------------------------------  -------------------------------------
+/// approval  most administrators, or a quorum of members, agree   the change is pending
+/// joining   an epoch has made new members learners               they fetch the state
+/// waiting   all learners are ready, and then a quorum of the     the end of the epoch is planned
+///           next members
+/// ending    the planned end, a window later                      the next epoch has the change
+/// ```
+///
+/// Nodes report by themselves that they are ready. So no change takes effect that the running nodes
+/// couldn't continue with. The end is a window ahead, so that a replica can't vote beyond it before it has
+/// a stable checkpoint that names it.
+public struct Governance: Hashable, Codable, Sendable {
+  /// The sum of the changes that haven't taken effect.
+  public struct Pending: Hashable, CanonicalAsCBOR {
+    /// Nil if they stay.
+    public var members: [Member]?
+    public var parameters: Parameters
+  }
+
+  private struct Vote: Hashable, Codable {
+    let key: PublicKey
+    let change: Digest
+    let time: Micros
+  }
+
+  private struct Refused: Error {
+    /// A late approval must not wait for the day on which it would undo something.
+    static let idle = Refused("it changes nothing")
+
+    let reason: String
+
+    init(_ reason: String) { self.reason = reason }
+  }
+
+  /// The query whose answer is this value in ``CBOR``, for a fast read.
+  public static var question: [UInt8] { Directive.prefix }
+  /// The number of changes that one key can approve at a time.
+  private static let votesPerKey = 4
+  static let leastByteLimit: UInt32 = 4_096
+  private static let voteLifetime = Micros.days(7)
+
+  public private(set) var members: Membership
+  public private(set) var parameters: Parameters
+  public private(set) var administrators: [PublicKey]
+  /// Whether only permitted clients are served.
+  public private(set) var isRestricted: Bool
+  public private(set) var pending: Pending?
+  /// The sequence at which the next step of the pending change takes effect, or zero.
+  public private(set) var plannedEnd: SequenceNumber = 0
+  private var ready: [PublicKey] = []
+  private var votes: [Vote] = []
+  /// Whether the application hasn't seen the last change yet.
+  package internal(set) var hasChanged: Bool
+  var abortedRevision: UInt32?
+  /// Whether the migration to the parameters' revision was aborted, so that earlier rules still apply.
+  public var isMigrationAborted: Bool { abortedRevision == parameters.revision }
+
+  init(of genesis: Genesis) {
+    (members, parameters) = (genesis.members, genesis.parameters)
+    (administrators, isRestricted) = (genesis.administrators, genesis.clients != nil)
+    hasChanged = parameters.storageQuota > 0
+  }
+
+  /// The members once all pending changes have taken effect.
+  public var nextMembers: [Member] { pending?.members ?? voters }
+
+  var voters: [Member] { members.members.filter { $0.power > 0 } }
+
+  /// The next members that have no voting power yet, as learners.
+  private var learners: [Member] {
+    nextMembers.filter { member in members.power(of: [member.id]) == 0 }.map {
+      Member(id: $0.id, key: $0.key, power: 0)
+    }
+  }
+
+  /// Whether a key may send directives.
+  func isInOffice(_ key: PublicKey) -> Bool {
+    administrators.contains(key) || (members.members + nextMembers).contains { $0.key == key }
+  }
+
+  // MARK: Steps
+
+  /// The members whose nodes the pending change waits for. A quorum is enough, but all learners are needed.
+  public var awaited: [Member] {
+    guard pending != nil, nextStep == nil else { return [] }
+    let late = learners.filter { !ready.contains($0.key) }
+    return late.isEmpty ? nextMembers.filter { !ready.contains($0.key) } : late
+  }
+
+  private var nextStep: (members: [Member], parameters: Parameters)? {
+    guard let pending else { return nil }
+    let (next, learners) = (nextMembers, learners)
+    guard learners.allSatisfy(members.members.contains) else {
+      return (voters + learners, parameters)
+    }
+    func power(_ members: [Member]) -> VotingPower { members.reduce(0) { $0 + $1.power } }
+    guard learners.allSatisfy({ ready.contains($0.key) }),
+      Quorum(total: power(next)).isReached(by: power(next.filter { ready.contains($0.key) }))
+    else { return nil }
+    return (next, pending.parameters)
+  }
+
+  /// A planned end never moves: replicas rely on it.
+  mutating func plan(at sequence: SequenceNumber) {
+    guard plannedEnd == 0, nextStep != nil else { return }
+    let interval = parameters.checkpointInterval
+    let latest = sequence.advanced(by: parameters.window + interval - 1)
+    plannedEnd = SequenceNumber(latest.rawValue / interval * interval)
+  }
+
+  /// Passes a sequence at which the epoch may end. `named` are the members that the application chose.
+  mutating func reachEnd(at sequence: SequenceNumber, named: [Member]?) throws(ImpossibleMembership)
+  {
+    var (next, changed) = (members.members, members.parameters)
+    if let step = nextStep {
+      if step.parameters != parameters { changed = step.parameters }
+      if step.members.allSatisfy({ $0.power > 0 }) { pending = nil }
+      (next, parameters, ready, hasChanged) = (step.members, step.parameters, [], true)
+    }
+    defer {
+      if next != members.members || changed != members.parameters {
+        members = (try? members.successor(next, parameters: changed)) ?? members
+      }
+      plannedEnd = 0
+      plan(at: sequence)
+    }
+    // Members that can't form an epoch are ignored, equally by all replicas (F41).
+    if let named { next = try Membership(named).members }
+  }
+
+  mutating func recordReady(_ key: PublicKey, for digest: Digest) {
+    if digest == pending?.encodedDigest, awaited.contains(where: { $0.key == key }) {
+      ready.append(key)
+    }
+  }
+
+  // MARK: Approvals
+
+  /// The key of each approval that waits for further ones.
+  public var approvers: [PublicKey] { votes.map(\.key) }
+
+  mutating func approve(_ change: NetworkChange, by key: PublicKey, at now: Micros) -> Approval {
+    let authorised = administrators + voters.map(\.key)
+    guard authorised.contains(key) else {
+      return .refused(reason: "the key is neither an administrator nor a member")
+    }
+    if change == .cancel, approvers.contains(key) {
+      votes.removeAll { $0.key == key }
+      if pending == nil { return .adopted }
+    }
+    var changed = self
+    do { try changed.apply(change) } catch { return .refused(reason: error.reason) }
+    let vote = Vote(key: key, change: SHA256.hash(change.operation), time: now)
+    votes.removeAll {
+      ($0.key, $0.change) == (key, vote.change) || !authorised.contains($0.key)
+        || now - $0.time > Self.voteLifetime
+    }
+    votes.append(vote)
+    let own = votes.indices.filter { votes[$0].key == key }
+    if own.count > Self.votesPerKey { votes.remove(at: own[0]) }
+    let keys = votes.filter { $0.change == vote.change }.map(\.key)
+    let power = members.power(of: voters.filter { keys.contains($0.key) }.map(\.id))
+    guard
+      2 * administrators.count(where: keys.contains) > administrators.count
+        || members.quorum.isReached(by: power)
+    else { return .counted }
+    changed.votes = votes.filter { $0.change != vote.change }
+    self = changed
+    return .adopted
+  }
+
+  /// The governance if a change is adopted now, or nil if it would be refused.
+  public func applying(_ change: NetworkChange) -> Governance? {
+    var changed = self
+    return (try? changed.apply(change)).map { changed }
+  }
+
+  private mutating func apply(_ change: NetworkChange) throws(Refused) {
+    var (next, settings) = (nextMembers, pending?.parameters ?? parameters)
+    func remove(_ id: ReplicaID) throws(Refused) {
+      guard next.contains(where: { $0.id == id }) else { throw Refused("\(id) isn't a member") }
+      next.removeAll { $0.id == id }
+    }
+    switch change {
+    case .add(let member): next.append(member)
+    case .remove(let id): try remove(id)
+    case .replace(let member):
+      try remove(member.id)
+      next.append(member)
+    case .members(let all): next = all
+    case .set(let values): settings = try setting(values, in: settings)
+    case .cancel: (next, settings) = (voters, parameters)
+    case .administrators(let keys):
+      guard keys.count <= Bounds.administrators, Set(keys).count == keys.count else {
+        throw Refused("\(ImpossibleGenesis.keys)")
+      }
+      guard keys != administrators else { throw .idle }
+      return administrators = keys
+    case .restrict(let isOn):
+      guard isOn != isRestricted else { throw .idle }
+      return isRestricted = isOn
+    // The session table keeps these keys.
+    case .permit, .revoke: return
+    }
+    let before = pending
+    do {
+      next = try Membership(next).members
+      pending = Pending(members: next == members.members ? nil : next, parameters: settings)
+      _ = try members.successor(voters + learners, parameters: nil)
+    } catch { throw Refused("\(error)") }
+    if pending?.members == nil, settings == parameters { pending = nil }
+    guard pending != before else { throw .idle }
+    guard pending?.members == nil || settings.epochLength == 0 && parameters.epochLength == 0 else {
+      throw Refused("the application chooses the members, because epoch-length isn't 0")
+    }
+    ready = []
+  }
+
+  private func setting(_ values: [String: UInt64], in base: Parameters) throws(Refused)
+    -> Parameters
+  {
+    var new = base
+    for (name, value) in values.sorted(by: { $0.key < $1.key }) {
+      guard Parameters.fields.first(where: { $0.name == name })?.set(&new, value) == true else {
+        throw Refused("there is no parameter \(name.prefix(40)) that can be \(value)")
+      }
+    }
+    if new.window > base.window { new.keepLifetime(of: base) }
+    if let fault = new.fault { throw Refused("\(fault)") }
+    // Evicted sessions rely on the horizon, and data on the revision.
+    guard new.revision >= parameters.revision, new.protocolVersion >= parameters.protocolVersion,
+      new.sessionHorizon >= parameters.sessionHorizon
+    else { throw Refused("revision, protocol-version and session-horizon can only grow") }
+    // Below these, a network might not agree on the change that corrects them.
+    guard new.requestByteLimit >= min(base.requestByteLimit, Self.leastByteLimit),
+      new.replyByteLimit >= min(base.replyByteLimit, Self.leastByteLimit),
+      new.maximumViewTimeout >= min(base.maximumViewTimeout, .seconds(10))
+    else {
+      throw Refused("requests and replies need at least 4 KiB, and maximum-view-timeout 10 s")
+    }
+    // Above these, that change would take hours.
+    guard new.window <= max(base.window, 4_096),
+      new.viewTimeout <= max(base.viewTimeout, .minutes(1)),
+      new.minimumViewTimeout <= max(base.minimumViewTimeout, .seconds(10))
+    else {
+      throw Refused("window may be 4096 at most, view-timeout 60s, and minimum-view-timeout 10s")
+    }
+    return new
+  }
+
+  /// Takes the members and parameters of a successor network, and drops what was in progress.
+  mutating func succeed(with genesis: Genesis) {
+    let aborted = abortedRevision
+    self = Governance(of: genesis)
+    (hasChanged, abortedRevision) = (true, aborted)
+  }
+}

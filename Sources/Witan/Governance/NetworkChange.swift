@@ -1,0 +1,80 @@
+/// A change of a running network, for any application. It is made once a majority of the
+/// administrators, or a quorum of the members, has approved it. See ``Governance``.
+public enum NetworkChange: Hashable, Codable, Sendable {
+  /// Adds a member. It has no voting power until it has fetched the state.
+  case add(Member)
+  case remove(ReplicaID)
+  /// Gives the member with this ID another key or voting power.
+  case replace(Member)
+  /// Adds, removes and replaces any number of members at once: these are the next ones.
+  case members([Member])
+  /// Sets parameters, by the names of ``Parameters/fields``.
+  case set([String: UInt64])
+  /// Withdraws the changes of members and parameters that haven't taken effect, and the key's own approvals.
+  case cancel
+  /// Replaces the administrators.
+  case administrators([PublicKey])
+  /// Whether only permitted clients, administrators and members are served.
+  case restrict(Bool)
+  case permit([PublicKey])
+  case revoke([PublicKey])
+
+  /// Moves on to a later revision of the application.
+  public static func upgrade(toRevision revision: Int) -> Self {
+    .set(["revision": UInt64(clamping: revision)])
+  }
+
+  /// The operation with which a key approves the change, as the only one of its request. The result is
+  /// an ``Approval`` in ``CBOR``.
+  public var operation: [UInt8] { Directive.approve(self).operation }
+}
+
+/// The result of approving a ``NetworkChange``.
+public enum Approval: Hashable, Codable, Sendable {
+  /// Further keys must approve the same change.
+  case counted
+  /// The change is made. One of members or parameters is pending until the nodes are ready for it.
+  case adopted
+  case refused(reason: String)
+}
+
+/// A request that the engine executes, and the application never sees.
+enum Directive: Codable {
+  case approve(NetworkChange)
+  /// The sender's node has the state, and a program that can run the pending change with this digest.
+  case ready(Digest)
+
+  /// The beginning of the operation. Alone, it is the query for the ``Governance``.
+  static let prefix = [0xFE] + Array("witan/1m".utf8)
+
+  var operation: [UInt8] { Self.prefix + ((try? CBOR.encode(self)) ?? []) }
+}
+
+extension Request {
+  @usableFromInline package var isDirective: Bool {
+    operations.count == 1 && operations[0].first == 0xFE
+      && operations[0].starts(with: Directive.prefix)
+  }
+}
+
+extension NetworkChange: CustomStringConvertible {
+  public var description: String {
+    func list(_ keys: [PublicKey]) -> String { keys.map(\.hex).joined(separator: " ") }
+    func text(_ member: Member) -> String {
+      "\(member.id) \(member.key.hex) with power \(member.power)"
+    }
+    return switch self {
+    case .add(let member): "add \(text(member))"
+    case .remove(let id): "remove \(id)"
+    case .replace(let member): "replace \(text(member))"
+    case .members(let all): "members \(all.map(text).joined(separator: ", "))"
+    case .set(let values):
+      "set \(values.sorted(by: <).map { "\($0)=\($1)" }.joined(separator: " "))"
+    case .cancel: "cancel"
+    case .administrators(let keys): "administrators \(list(keys))"
+    case .restrict(let isOn): "restrict \(isOn ? "on" : "off")"
+    case .permit(let keys): "permit \(list(keys))"
+    case .revoke(let keys): "revoke \(list(keys))"
+    }
+  }
+}

@@ -1,0 +1,53 @@
+/// Directives, and the list of permitted clients.
+extension SessionTable {
+  func permits(_ client: PublicKey) -> Bool {
+    !governance.isRestricted || governance.isInOffice(client)
+      || isListed(client)
+  }
+
+  private func isListed(_ client: PublicKey) -> Bool {
+    (try? state.value(of: SystemKey.client.bytes + client.bytes)) != nil
+  }
+
+  mutating func permit(_ clients: [PublicKey], _ isPermitted: Bool) {
+    for client in clients {
+      state.put(SystemKey.client.bytes + client.bytes, isPermitted ? [] : nil)
+    }
+  }
+
+  /// Executes a directive, and returns its result.
+  mutating func follow(_ request: Request, in header: BlockHeader) -> [UInt8] {
+    let bytes = Array(request.operations[0].dropFirst(Directive.prefix.count))
+    var approval = Approval.refused(reason: "the replicas can't decode it")
+    switch try? CBOR.decode(Directive.self, from: bytes) {
+    case .approve(.permit(let keys)) where keys.allSatisfy(isListed),
+      .approve(.revoke(let keys)) where !keys.contains(where: isListed):
+      approval = .refused(reason: "it changes nothing")
+    case .approve(let change):
+      approval = governance.approve(change, by: request.client, at: header.timestamp)
+      if approval == .adopted, case .permit(let keys) = change { permit(keys, true) }
+      if approval == .adopted, case .revoke(let keys) = change { permit(keys, false) }
+    case .ready(let digest):
+      governance.recordReady(request.client, for: digest)
+      approval = .counted
+    case nil: break
+    }
+    governance.plan(at: header.height)
+    saveGovernance()
+    return (try? CBOR.encode(approval)) ?? []
+  }
+
+  /// Ends the epoch if a change is due after this block. `named` are the members that the application
+  /// chose.
+  mutating func reachEnd(after execution: Execution, named: [Member]?) throws(ImpossibleMembership)
+  {
+    guard execution.mayEndEpoch || execution.sequence == governance.plannedEnd else { return }
+    let before = governance
+    defer { if governance != before { saveGovernance() } }
+    try governance.reachEnd(at: execution.sequence, named: named)
+  }
+
+  mutating func saveGovernance() {
+    state.put(SystemKey.governance.bytes, try? CBOR.encode(governance))
+  }
+}

@@ -1,0 +1,47 @@
+/// The first place at which the states of two replicas differ.
+public struct StateDifference: Equatable, Sendable {
+  /// The first checkpoint that both have with different states.
+  public let checkpoint: SequenceNumber
+  /// The first block with different writes or results, if both journals show it.
+  public let block: SequenceNumber?
+  /// The first key with different values. It is the engine's if the application's states are equal.
+  public let key: [UInt8]
+  public let isApplications: Bool
+  /// Its two values; nil where it is absent.
+  public let values: [[UInt8]?]
+
+  /// Nil if all checkpoints that both have are equal. Throws if a page is missing.
+  public init?(_ one: Succession.Source, _ other: Succession.Source) throws {
+    let (first, second) = (Journal.Recovery(one.records), Journal.Recovery(other.records))
+    func latest(_ journal: Journal.Recovery, _ sequence: SequenceNumber) -> CheckpointRecord? {
+      journal.images.last { $0.summary.sequence == sequence }
+    }
+    let pairs = first.images.map(\.summary.sequence).sorted().compactMap { sequence in
+      latest(first, sequence).flatMap { a in latest(second, sequence).map { (a, $0) } }
+    }
+    guard let (a, b) = pairs.first(where: { $0.0.summary != $0.1.summary }) else { return nil }
+    checkpoint = a.summary.sequence
+    let later = zip(a.trace.reversed(), b.trace.reversed()).map { $0 != $1 }.lastIndex(of: true)
+    block = later.map {
+      SequenceNumber(a.summary.sequence.rawValue - min(a.summary.sequence.rawValue, UInt64($0)))
+    }
+    isApplications = a.summary.applicationRoot != b.summary.applicationRoot
+    let part = isApplications ? 0 : 1
+    var left = StateMap(root: a.summary.roots[part], in: one.pages).entries()
+    var right = StateMap(root: b.summary.roots[part], in: other.pages).entries()
+    var rows = try [left.next(), right.next()]
+    var found: (key: [UInt8], values: [[UInt8]?])?
+    while let key = rows.compactMap({ $0?.key }).min(by: { $0.lexicographicallyPrecedes($1) }) {
+      let values = rows.map { $0?.key == key ? $0?.value : nil }
+      if values[0] != values[1] {
+        // A row says more than the counters and events that follow from it.
+        let isRow = !RowRange(start: key, end: key).table.isEmpty
+        if isRow || found == nil { found = (key, values) }
+        if isRow { break }
+      }
+      if values[0] != nil { rows[0] = try left.next() }
+      if values[1] != nil { rows[1] = try right.next() }
+    }
+    (key, values) = found ?? ([], [nil, nil])
+  }
+}

@@ -1,0 +1,45 @@
+/// The members that take their part, as far as their statuses show.
+extension Replica {
+  var standing: StatusBody.Standing {
+    rejoining != nil ? .rejoining : lacksState || split != nil ? .lackingState : .voting
+  }
+
+  mutating func record(_ standing: StatusBody.Standing, of seat: Seat) {
+    if standings.isEmpty { standings = Array(repeating: nil, count: members.count) }
+    standings[seat.index] = (standing, now)
+    guard standing == .rejoining, parameters.certificationDelay > 0 else { return }
+    rejoiningUntil = now + statusInterval * 2
+  }
+
+  /// Whether a member needs blocks and views to pass before it can vote again.
+  @inline(__always)
+  var awaitsRejoining: Bool { now < rejoiningUntil }
+
+  /// The longest time between two statuses of a member.
+  private var statusInterval: Micros {
+    let laps = (members.count + StatusBody.seatsAsked - 1) / StatusBody.seatsAsked
+    return max(pacemaker.retransmission * Self.idleRounds, pacemaker.repetition) * UInt64(laps)
+  }
+
+  /// The other members that have recently reported that they vote.
+  public var votingPeers: [ReplicaID] {
+    let silence = max(.seconds(5), statusInterval * 2)
+    return zip(members.members, standings).filter { _, last in
+      last.map { $0.standing == .voting && now - $0.at <= silence } ?? false
+    }.map(\.0.id)
+  }
+}
+
+extension Membership {
+  /// The number of these members that can fail, whichever they are, while the rest is a quorum. Nil if they
+  /// are no quorum.
+  public func toleratedFailures(among voting: some Sequence<ReplicaID>) -> Int? {
+    var powers = voting.map { power(of: [$0]) }.sorted()
+    var count: Int?
+    while quorum.isReached(by: powers.reduce(0, +)) {
+      count = (count ?? -1) + 1
+      powers.removeLast()
+    }
+    return count
+  }
+}

@@ -1,0 +1,109 @@
+import Glibc
+import Witan
+import WitanText
+
+/// Backups, and the data of a successor network.
+extension DataFolder {
+  /// The name of a backup's journal. A node that starts on a backup must not take it for its own.
+  private static let backupName = "journal.backup"
+
+  /// The blocks and pages in the folder or backup, as far as they can be read. Another process may run
+  /// the node. Journals that were moved aside count if `isComplete` is set.
+  public func remains(isComplete: Bool = true) throws -> Succession.Source {
+    let names = try File.names(in: path)
+    var records: [Journal.Record] = []
+    for name in names.reversed()
+    where name == "journal" || name == Self.backupName
+      || isComplete && name.hasPrefix("journal.distrusted")
+    {
+      records += try journal(name).records.compactMap { try? Journal.Record(decoding: $0) }
+    }
+    let states = names.filter { $0 == "state" }.compactMap {
+      try? PageFile("\(path)/\($0)", isReadOnly: true)
+    }
+    guard !records.isEmpty || !states.isEmpty else {
+      throw Diagnostic(
+        "it has neither a journal nor a state", remedy: "give a node's data folder, or a backup",
+        in: path)
+    }
+    return Succession.Source(records: records, pages: states.first ?? MemoryPages())
+  }
+
+  /// Whether a node runs on the folder.
+  package var isInUse: Bool {
+    guard let lock = try? File("\(path)/lock", O_RDONLY) else { return false }
+    return withExtendedLifetime(lock) { flock(lock.descriptor, LOCK_SH | LOCK_NB) != 0 }
+  }
+
+  /// The records up to the first damage, or a write in progress.
+  private func journal(_ name: String) throws -> (records: [[UInt8]], isWhole: Bool) {
+    var records: [[UInt8]] = []
+    do {
+      _ = try RecordFile(reading: File("\(path)/\(name)", O_RDONLY), isReadOnly: true) { batch, _ in
+        records += batch
+      }
+    } catch let error as Diagnostic where error.cause == .damage { return (records, false) }
+    return (records, true)
+  }
+
+  /// Copies the latest certified state and the blocks after it to a new folder, and returns the sequence of
+  /// that state. Another process may run the node.
+  public func backUp(to target: String) throws -> SequenceNumber {
+    try Self.prepareEmpty(target)
+    let copy = "\(target)/state"
+    // The node may collect the state between reading the journal and taking the snapshot.
+    for _ in 0..<8 {
+      let (records, isWhole) = try journal("journal")
+      let state = Journal.Recovery(records.compactMap { try? Journal.Record(decoding: $0) })
+        .foundation?.summary
+      guard isWhole, let state else { continue }
+      for name in [copy, "\(copy)-lock"] { unlink(name) }
+      try PageDatabase("\(path)/state", isReadOnly: true).copy(
+        to: File(copy, O_WRONLY | O_CREAT | O_EXCL))
+      let pages = try PageDatabase(copy, isReadOnly: true)
+      let roots = [state.applicationRoot, state.systemRoot]
+      guard roots.allSatisfy({ (try? StateMap.visit($0, in: pages) { _ in }) != nil }) else {
+        continue
+      }
+      try File.replace("\(target)/\(Self.backupName)", in: target) {
+        _ = try RecordFile($0, with: records)
+      }
+      return state.sequence
+    }
+    throw Diagnostic.environment(
+      "\(path.quotedPath) is damaged, or has no certified state",
+      remedy: "wait until the node has one, or back up another")
+  }
+
+  /// Fills this folder, which must be new, for any one member of a successor network, and returns that
+  /// network's genesis. The others begin with empty folders, and fetch the state.
+  public func recover(
+    _ succession: Succession, with application: some Replicated, members: [Member]? = nil,
+    adjusting adjust: (inout Parameters) -> Void = { _ in }
+  ) throws -> Genesis {
+    try Self.prepareEmpty(path)
+    let store = try PageDatabase("\(path)/state")
+    var (batch, bytes): ([Page], Int) = ([], 0)
+    let (genesis, journal) = try succession.perform(
+      with: application, members: members, at: SystemClock.timeOfDay, adjusting: adjust
+    ) { page in
+      batch.append(page)
+      bytes += page.bytes.count
+      guard bytes > 32 << 20 else { return }
+      try store.write(exchange(&batch, with: []), deleting: [])
+      bytes = 0
+    }
+    try store.write(batch, deleting: [])
+    try File.replace("\(path)/journal", in: path) {
+      _ = try RecordFile($0, with: journal.map(\.encoded))
+    }
+    return genesis
+  }
+
+  private static func prepareEmpty(_ path: String) throws {
+    try prepare(path)
+    guard try File.names(in: path).allSatisfy({ [".", "..", "lost+found"].contains($0) }) else {
+      throw Diagnostic("\(path.quotedPath) isn't empty", remedy: "give a new folder")
+    }
+  }
+}

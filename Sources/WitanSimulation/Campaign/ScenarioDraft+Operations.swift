@@ -1,0 +1,75 @@
+import Witan
+import WitanDraw
+
+extension ScenarioDraft {
+  /// Changes, upgrades, bugs and operators' mistakes. Unlike other faults, they ignore the fault bound.
+  mutating func drawOperations(_ draw: inout Draw) {
+    let isExpensive = scenario.cast.contains { [Flooder.name, Repeater.name].contains($0) }
+    guard !isCustom, scenario.checkpoint <= 8, scenario.replicas <= 13, scenario.topology == .full,
+      !isExpensive, !scenario.cast.contains(FormerMember.name),
+      !scenario.features.contains(.shortMemory)
+    else { return }
+    if draw.chance(profile.share(of: .governance)) { drawChanges(&draw) }
+    if draw.chance(profile.share(of: .upgrade)), !scenario.application.hasClaims {
+      scenario.drawUpgrade(to: 2, within: moment(&draw), &draw)
+    }
+    if draw.chance(profile.share(of: .mistake)) { drawMistakes(&draw) }
+    if draw.chance(profile.share(of: .bug)) { drawBugs(&draw) }
+    scenario.faults.sort { $0.begins < $1.begins }
+  }
+
+  private func anyMachines(_ draw: inout Draw) -> [Int] {
+    let all = 0..<scenario.replicas + scenario.reserve
+    return Array(draw.shuffled(all).prefix(draw.integer(in: 1...all.count)))
+  }
+
+  private mutating func drawChanges(_ draw: inout Draw) {
+    if !scenario.application.hasClaims, !scenario.cast.contains(EpochChurner.name) {
+      scenario.epoch = 0
+    }
+    for _ in 0..<draw.integer(in: 1...3) {
+      let change: Fault.Effect =
+        switch draw.integer(in: 0...4) {
+        case 0: .set("window", scenario.checkpoint * draw.integer(in: 2...5))
+        case 1: .set("checkpoint-interval", draw.integer(in: 1...8))
+        case 2: .set("block-request-limit", draw.integer(in: 1...8))
+        case 3: .set("batch-delay", draw.integer(in: 0...20_000))
+        default: .set("view-timeout", 200_000 * draw.integer(in: 1...5))
+        }
+      add(change, from: moment(&draw), until: nil)
+    }
+  }
+
+  private mutating func drawMistakes(_ draw: inout Draw) {
+    for _ in 0..<draw.integer(in: 1...2) {
+      let (operation, begins) = (
+        draw.pick([Fault.Operation.wipe, .wipe, .rollBack, .misplace]) ?? .wipe, moment(&draw)
+      )
+      let ends = operation == .wipe && draw.chance(0.5) ? nil : end(of: begins, &draw)
+      add(.operate(operation, NodeSet(anyMachines(&draw))), from: begins, until: ends)
+    }
+  }
+
+  /// One wrong state, or one for each machine.
+  private mutating func drawBugs(_ draw: inout Draw) {
+    let (machines, begins) = (anyMachines(&draw), moment(&draw))
+    for group in draw.chance(0.5) ? [machines] : machines.map({ [$0] }) {
+      add(.operate(.bug, NodeSet(group)), from: begins, until: end(of: begins, &draw))
+    }
+  }
+}
+
+extension Scenario {
+  /// Adds the change to a revision. Machines install it before, after, or only when the faults are healed.
+  package mutating func drawUpgrade(to revision: Int, within span: Micros, _ draw: inout Draw) {
+    func moment(_ draw: inout Draw) -> Micros {
+      .milliseconds(draw.integer(in: 0...span.rawValue / 1_000))
+    }
+    faults.append(Fault(.set("revision", UInt64(revision)), from: moment(&draw)))
+    for machine in 0..<machines where draw.chance(0.9) {
+      faults.append(
+        Fault(.operate(.install, [machine]), from: moment(&draw) * (draw.chance(0.2) ? 4 : 1)))
+    }
+    faults.sort { $0.begins < $1.begins }
+  }
+}

@@ -1,0 +1,91 @@
+import Witan
+
+/// Checks that changes take effect, and that the runbook's remedies work.
+extension Run {
+  mutating func expectRemedies() {
+    expectRecovery()
+    if violations.isEmpty { expectOperations() }
+  }
+
+  /// Demands that changes take effect and members rejoin, without requests, once all programs are up to date.
+  private mutating func expectOperations() {
+    if cluster.isGoverned { _ = settle(.healed) }
+    guard unfinishedOperation != nil else { return }
+    let bound = ProgressBound(for: cluster)
+    let limit = cluster.now + bound.total * 4
+    var pause = Micros.milliseconds(100)
+    while violations.isEmpty, let operation = unfinishedOperation {
+      guard cluster.now < limit else {
+        return oracle.recordStall("\(operation): \(diagnosis)", at: cluster.now)
+      }
+      pass(until: cluster.now + pause)
+      pause = pause * 9 / 8
+    }
+  }
+
+  private var unfinishedOperation: String? {
+    guard noProgressReason == nil else { return nil }
+    let (core, governance) = (Connections(in: cluster).core, cluster.governance)
+    if governance.plannedEnd > 0 { return "block \(governance.plannedEnd) doesn't end the epoch" }
+    let revision = governance.pending?.parameters.revision ?? 0
+    for node in core {
+      let id = cluster.name(of: node)
+      if cluster.replica(at: node).hasLostVotes {
+        if governance.parameters.certificationDelay > 0 {
+          return "\(id) doesn't rejoin an idle network"
+        }
+      } else if governance.awaited.contains(where: { $0.id == id }),
+        cluster.machines[node].program.revision >= revision
+      {
+        return "\(id) doesn't report that it is ready"
+      }
+    }
+    return nil
+  }
+
+  /// After operators' mistakes, demands that a successor network keeps each block that a correct machine
+  /// still has, and serves all clients. It starts from copies of the disks.
+  private mutating func expectRecovery() {
+    guard cluster.faults.contains(where: { [.mistake, .bug].contains($0.feature) }),
+      cluster.machines.allSatisfy({ $0.trusted == nil })
+    else { return }
+    do {
+      if let fault = try recoveryFault() {
+        oracle.recordStall("a recovery \(fault)", at: cluster.now)
+      }
+    } catch { oracle.recordStall("a recovery fails: \(error)", at: cluster.now) }
+  }
+
+  private func recoveryFault() throws -> String? {
+    let succession = try Succession(
+      of: cluster.genesis, sources: cluster.machines.map(\.disk.remains), scheme: cluster.scheme)
+    let intact = cluster.machines.indices.filter {
+      oracle.context.isCorrect($0) && cluster.machines[$0].isUp && !cluster.machines[$0].wasDamaged
+        && !cluster.replica(at: $0).lacksState && (try? cluster.machines[$0].disk.stored()) != nil
+    }
+    let surviving = intact.map { cluster.replica(at: $0).executed }.max() ?? 0
+    let agreed =
+      succession.blocks.first { $0.digest != oracle.agreement.block(at: $0.header.height) }?
+      .header.height.previous ?? succession.lastKept
+    guard agreed >= surviving else { return "keeps \(agreed) of \(surviving) surviving blocks" }
+    var successor = try Cluster(succeeding: cluster, by: succession)
+    if agreed == succession.lastKept, agreed == oracle.state.frontier, !oracle.state.isFlawed,
+      successor.stateRoots[0] != oracle.state.reference.root
+    {
+      return "changes the state"
+    }
+    let (first, members) = (successor.replica(at: 0).executed, 0..<cluster.genesis.members.count)
+    for client in successor.clients.indices {
+      successor.ask(client, .submit(tag: 0, operations: workload.write(0, by: client, in: self)))
+    }
+    while successor.now < .minutes(5) {
+      successor.run(for: .milliseconds(100))
+      if successor.clients.allSatisfy({ $0.session.unfinished == 0 }),
+        members.allSatisfy({ successor.replica(at: $0).executed > first })
+      {
+        return nil
+      }
+    }
+    return "doesn't resume the network: \(Diagnosis(of: successor))"
+  }
+}

@@ -1,0 +1,84 @@
+import Testing
+import WitanTesting
+
+struct Shop: Application {
+  enum Command: Codable { case price(item: UInt8, euros: UInt16), discount(item: UInt8) }
+  static let revision = 2
+  static let prices = Table<UInt8, Int>("prices", .public)
+
+  func firstRevision(of command: Command) -> Int { if case .discount = command { 2 } else { 1 } }
+
+  func migrate(from revision: Int, in tx: inout Transaction) {
+    for (item, euros) in tx[Self.prices.all] { tx[Self.prices[item]] = 100 * euros }
+  }
+
+  func apply(_ command: Command, in tx: inout Transaction) -> Done {
+    switch command {
+    case .price(let item, let euros):
+      tx[Self.prices[item]] = Int(euros) * (tx.revision < 2 ? 1 : 100)
+    case .discount(let item): tx[Self.prices[item]] = tx[Self.prices[item]].map { $0 / 2 }
+    }
+    return Done()
+  }
+}
+
+private struct FirstShop: Application {
+  enum Command: Codable { case price(item: UInt8, euros: UInt16) }
+
+  func apply(_ command: Command, in tx: inout Transaction) -> Done {
+    if case .price(let item, let euros) = command { tx[Shop.prices[item]] = Int(euros) }
+    return Done()
+  }
+}
+
+private struct FlawedShop: Application {
+  /// Each with a part of its report.
+  enum Flaw: String, CaseIterable {
+    case earlyRule = "they get different rows of 'prices'"
+    case earlyCommand = "doesn't know the command"
+    case noMigration = "doesn't hold after the upgrade"
+    case lostPrices = "broke the rule"
+    case fewerEvents = "`keptEvents`"
+    case otherType = "`migrate` was aborted"
+    case randomMigration = "different rows in `migrate`"
+  }
+
+  static let revision = 2
+  let flaw: Flaw
+  var keptEvents: UInt64 { flaw == .fewerEvents ? 5 : Shop().keptEvents }
+
+  func firstRevision(of command: Shop.Command) -> Int {
+    flaw == .earlyCommand ? 1 : Shop().firstRevision(of: command)
+  }
+
+  func migrate(from revision: Int, in tx: inout Transaction) {
+    for (item, euros) in tx[Shop.prices.all] where flaw != .noMigration {
+      tx[Shop.prices[item]] = 100 * (flaw == .randomMigration ? .random(in: 0...1_000_000) : euros)
+      if flaw == .lostPrices { tx[Shop.prices[item]] = nil }
+      if flaw == .otherType { _ = tx[Table<UInt8, String>("prices", .public)[item]] }
+    }
+  }
+
+  func apply(_ command: Shop.Command, in tx: inout Transaction) -> Done {
+    guard case .price(let item, let euros) = command else { return Done() }
+    tx[Shop.prices[item]] = Int(euros) * (tx.revision < 2 && flaw != .earlyRule ? 1 : 100)
+    return Done()
+  }
+}
+
+@Suite(.property { $0.isSaving = false })
+private struct UpgradeTests {
+  @Test(.cases(12)) func `a correct revision passes`() async throws {
+    try await attack(Shop(), upgradingFrom: FirstShop())
+  }
+
+  @Test(arguments: FlawedShop.Flaw.allCases)
+  func `each mistake of a revision is found in one step`(flaw: FlawedShop.Flaw) async throws {
+    let report = try await examineAttack(
+      FlawedShop(flaw: flaw), upgradingFrom: FirstShop(),
+      .migration("all stay") { $0[Shop.prices.all].count == $1[Shop.prices.all].count },
+      .invariant("cents") { $0[Shop.prices.all].allSatisfy { $0.value.isMultiple(of: 100) } })
+    let failed = try #require(report.failures.first, "\(report)")
+    #expect(failed.failure.message.contains(flaw.rawValue) && failed.drawn.count <= 1, "\(report)")
+  }
+}

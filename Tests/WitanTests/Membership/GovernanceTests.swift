@@ -1,0 +1,121 @@
+import Testing
+import WitanCrypto
+
+@testable import Witan
+
+/// Keys 0 to 3 are members, 10 to 12 administrators, and 20 a permitted client.
+private struct GovernanceTests {
+  private static let authority = SimulatedAuthority(seed: 1)
+  private static func key(_ index: UInt64) -> PublicKey { authority.signer(index).publicKey }
+  private static func member(_ index: UInt32) -> Member {
+    Member(id: ReplicaID(index), key: key(UInt64(index)))
+  }
+
+  private let header = BlockHeader(
+    height: 1, previous: .zero, proposer: 0, timestamp: 0, epoch: 0, payload: .zero)
+  private let genesis: Genesis
+  private var governance: Governance
+
+  init() throws {
+    genesis = try Genesis(
+      name: "a", members: (0..<4).map(Self.member), administrators: [10, 11, 12].map(Self.key),
+      clients: [Self.key(20)])
+    governance = Governance(of: genesis)
+  }
+
+  private mutating func approve(_ change: NetworkChange, by keys: [UInt64] = [10, 11]) -> Approval?
+  {
+    keys.map { governance.approve(change, by: Self.key($0), at: 0) }.last
+  }
+
+  /// The voting powers after an epoch in which these members were ready.
+  private mutating func powers(afterReady keys: UInt64...) throws -> [VotingPower] {
+    for key in keys {
+      governance.recordReady(Self.key(key), for: governance.pending?.encodedDigest ?? .zero)
+    }
+    try governance.reachEnd(at: 64, named: nil)
+    return governance.members.members.map(\.power)
+  }
+
+  @Test(
+    arguments: [
+      ([10, 11], true), ([0, 1, 2], true), ([10, 10], false), ([0, 1, 10], false),
+      ([20, 21, 22], false),
+    ] as [([UInt64], Bool)])
+  mutating func `a change needs most administrators or a quorum`(keys: [UInt64], isAdopted: Bool) {
+    let approval = approve(.remove(3), by: keys)
+    #expect((approval == .adopted) == isAdopted && (governance.pending != nil) == isAdopted)
+  }
+
+  @Test(arguments: [
+    NetworkChange.remove(9), .add(member(0)), .members([]), .set(["window": 1]),
+    .set(["colour": 1]), .set(["window": 8_192]),
+    .set(["session-horizon": 1_000]), .set(["request-byte-limit": 400]),
+    .set(["revision": 1 << 40]), .cancel, .restrict(true),
+  ])
+  mutating func `an impossible change is refused`(change: NetworkChange) {
+    let approval = approve(change)
+    #expect(approval != .adopted && governance == Governance(of: genesis))
+  }
+
+  @Test mutating func `an approval expires, and a larger window shortens no request's life`() {
+    let change = NetworkChange.set(["window": 256])
+    let results = [(10, 0), (11, .days(8)), (12, .days(9))].map {
+      governance.approve(change, by: Self.key($0), at: $1)
+    }
+    #expect(results == [.counted, .counted, .adopted])
+    #expect(governance.pending?.parameters.requestLifetime == genesis.parameters.requestLifetime)
+  }
+
+  // Otherwise voters would skip claims for which they can be denounced.
+  @Test func `a directive hides no other operation`() {
+    #expect(
+      !Request(
+        client: PublicKey(), number: 1, expiry: 1, operations: [Directive.prefix, [1]],
+        signature: Signature()
+      ).isDirective)
+  }
+
+  @Test mutating func `a new member counts once it and a quorum are ready`() throws {
+    _ = approve(.add(Self.member(4)))
+    let steps = try [
+      powers(), powers(afterReady: 0, 1, 2, 3), powers(afterReady: 4, 0, 1), powers(afterReady: 2),
+    ]
+    #expect(steps.map(\.last) == [0, 0, 0, 1] && governance.pending == nil)
+  }
+
+  @Test func `only listed keys are served, and only officers send directives`() {
+    var table = SessionTable(of: genesis, reading: PageReader(MemoryPages()))
+    func request(_ operation: [UInt8], by key: UInt64) -> Request {
+      Request(
+        number: 1, expiry: 9, operations: [operation], signer: Self.authority.signer(key),
+        chain: .zero)
+    }
+    func served(_ operation: [UInt8]) -> [UInt64] {
+      [0, 10, 20, 21].filter { table.judge(request(operation, by: $0), at: 1) == .run }
+    }
+    #expect(served([1]) == [0, 10, 20] && served(NetworkChange.cancel.operation) == [0, 10])
+    for change in [NetworkChange.permit([Self.key(21)]), .revoke([Self.key(20)])] {
+      for key: UInt64 in [10, 11] {
+        _ = table.follow(request(change.operation, by: key), in: header)
+      }
+    }
+    #expect(served([1]) == [0, 10, 21])
+  }
+
+  @Test func `a quota counts earlier rows, and deleting makes room`() throws {
+    var (store, parameters) = (try Deployed(KeyValueStore()), Parameters())
+    func put(_ key: UInt8, _ size: Int?) throws -> Bool {
+      let command = KeyValueStore.Command.put(
+        key: [key], value: size.map { Array(repeating: 7, count: $0) })
+      let request = Request(
+        client: PublicKey(), number: 1, expiry: 1, operations: [try CBOR.encode(command)],
+        signature: Signature())
+      return try CallResult.all(in: store.apply(request, in: header)) != [.aborted(.overQuota)]
+    }
+    _ = try put(5, 600)
+    parameters.storageQuota = 1_000
+    try store.adopt(parameters, in: header)
+    #expect(try [put(6, 600), put(6, 300), put(5, nil), put(7, 600)] == [false, true, true, true])
+  }
+}
