@@ -74,7 +74,12 @@ import WitanNode
     for id in 0..<4 as Range<UInt32> { try await replace(id, by: id + 4) }
     try await grow()
     try await upgrade()
-    try witan("node backup data4 backup")
+    // More epochs than one manifest holds.
+for delay in 10..<17 {
+try network("set batch-delay=\(delay)ms")
+try network("show --wait")
+}
+try witan("node backup data4 backup")
     for id in machines.keys.sorted() { try await replaceKey(of: id) }
     try await split()
     try await loseOneDisk()

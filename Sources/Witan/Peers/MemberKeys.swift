@@ -5,7 +5,7 @@
 ///
 /// - A key that the latest epoch has replaced is still accepted. It may be stolen, so its connection
 ///   ends as soon as its successor has one.
-/// - A node that dials a member accepts a key that it doesn't know, but only to ask for changes of
+/// - A node that dials a peer accepts a key that it doesn't know, but only to ask for changes of
 ///   members. Those are certified, so their sender needn't be trusted.
 public struct MemberKeys: Sendable {
   /// The relation of a key to a replica.
@@ -14,7 +14,7 @@ public struct MemberKeys: Sendable {
     case current
     /// The member's key in the epoch before.
     case replaced
-    /// Another key at the member's address. It may belong to a later epoch.
+    /// Another key at a dialled address. It may belong to a later epoch.
     case unknown
 
     /// Whether a message may be sent to the key. `kind` is nil for other frames.
@@ -52,7 +52,7 @@ public struct MemberKeys: Sendable {
     of key: PublicKey, dialled: ReplicaID? = nil
   ) -> (id: ReplicaID, standing: Standing)? {
     if let owner = owners[key] { return owner.id == dialled ?? owner.id ? owner : nil }
-    return members.first { $0.id == dialled }.map { ($0.id, .unknown) }
+    return dialled.map { ($0, .unknown) }
   }
 
   /// The current key of a replica.

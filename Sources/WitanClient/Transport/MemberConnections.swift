@@ -71,17 +71,28 @@ package final class MemberConnections {
       rank == .regular || identity != nil
         ? open[Route(replica: replica, purpose: purpose, rank: rank)] : nil
     }
-    guard
-      let connection = ranked(.regular) ?? ranked(.dialledFallback) ?? ranked(.acceptedFallback),
-      let key = connection.channel.peer,
-      keys.owner(of: key, dialled: replica)?.standing.allowsSending(Self.kind(of: frame)) == true
-    else { return false }
+    guard let connection = ranked(.regular) ?? ranked(.dialledFallback) ?? ranked(.acceptedFallback) else {
+return askGuide(frame, insteadOf: replica)
+}
+guard let key = connection.channel.peer,
+keys.owner(of: key, dialled: replica)?.standing.allowsSending(Self.kind(of: frame)) == true
+else { return false }
     let dropped = connections.send(frame, over: connection)
     if dropped > 0 { deliver?(.dropped(replica, frames: dropped)) }
     return true
   }
 
-  // MARK: Members
+  /// All members that a replica knows may have left. Its questions for their successors then go to another peer.
+private func askGuide(_ frame: [UInt8], insteadOf replica: ReplicaID) -> Bool {
+guard identity != nil, MemberKeys.Standing.unknown.allowsSending(Self.kind(of: frame)) else { return false }
+let hasLeft = !keys.members.contains { $0.id == replica }
+let guides = open.filter { $0.key.purpose == .votes && (hasLeft || $0.key.rank == .dialledFallback) }
+guard let guide = guides.randomElement()?.value else { return false }
+connections.send(frame, over: guide)
+return true
+}
+
+// MARK: Members
 
   /// The kind of the message in a frame. It follows the version.
   private static func kind(of frame: [UInt8]) -> StatementKind? {
@@ -100,9 +111,7 @@ package final class MemberConnections {
       }
     }
     keys = admitted
-    for route in dialers.keys where keys.key(of: route.replica) == nil {
-      dialers.removeValue(forKey: route)?.stop()
-    }
+    stopDiallingOthers()
     origins = origins.filter { keys.key(of: $0.key) != nil }
     // A replaced key may have run up a debt.
     allowances = [:]
@@ -113,7 +122,11 @@ package final class MemberConnections {
     dial()
   }
 
-  // MARK: Addresses
+  private func stopDiallingOthers() {
+for route in dialers.keys where keys.key(of: route.replica) == nil { dialers.removeValue(forKey: route)?.stop() }
+}
+
+// MARK: Addresses
 
   private func addresses(of replica: ReplicaID) -> [Address] {
     [configured[replica], keys.key(of: replica).flatMap { book[$0] }].compactMap(\.self)
@@ -156,8 +169,8 @@ package final class MemberConnections {
   /// Dials the members that have an address and no connection.
   private func dial() {
     guard deliver != nil else { return }
-    // A client's only addresses may be those of members that it doesn't know yet.
-    let guides = identity == nil && open.isEmpty ? Array(configured.keys) : []
+    // The only addresses may be those of members that this side doesn't know yet.
+    let guides = open.isEmpty ? Array(configured.keys) : []
     for id in keys.members.map(\.id) + guides where id != identity {
       for route in purposes.map({ Route(replica: id, purpose: $0) })
       where open[route] == nil && dialers[route] == nil && !addresses(of: id).isEmpty {
@@ -198,7 +211,7 @@ package final class MemberConnections {
     guard connection.channel.isOpen, let purpose = connection.channel.purpose else { return }
     guard let key = connection.channel.peer,
       let (id, standing) = keys.owner(of: key, dialled: dialled)
-        ?? dialled.flatMap({ identity == nil ? ($0, .unknown) : nil })
+        
     else {
       return connections.close(connection, ConnectionFailure("its key is no longer a member's"))
     }
@@ -247,7 +260,8 @@ package final class MemberConnections {
     if connection !== own { dialers.removeValue(forKey: route)?.stop() }
     guard route.purpose != .bulk else { return }
     if identity != nil || lacksAddresses { connections.send(book.question, over: connection) }
-    if earlier == nil { deliver?(.connected(route.replica)) }
+    if identity != nil { stopDiallingOthers() }
+if earlier == nil { deliver?(.connected(route.replica)) }
   }
 
   private func openedFallback(_ connection: Connection, on route: Route) {

@@ -81,7 +81,8 @@ public final class DataFolder: NodeStorage {
         }
         state.memory = JournalMemory(of: records.first)
         guard state.memory?.ends.admits(ends.contains) ?? true else { return nil }
-        state.journal = journal
+        state.memory?.ends.recordStart(ends.contains)
+state.journal = journal
         return records
       } catch let error as Diagnostic where error.cause == .damage { return nil }
     }

@@ -257,7 +257,9 @@ extension Machine {
     if records == nil {
       disk.moveJournalAside()
       ends.recordLoss()
-    }
+    } else {
+ends.recordStart { [end = disk.end] in $0 == end }
+}
     isOutdated = false
     journalWatch?.begin([], isWhole: true)
     isObserved = true

@@ -113,12 +113,12 @@ struct ManifestTests {
     }
   }
 
-  @Test("The sender must be a member of the named epoch")
+  @Test("The sender must be a member of the named epoch, unless it only brings new epochs")
   func sender() {
     #expect(rejection(of: manifest([], by: 4)) == .notMember(4))
-    #expect(rejection(of: manifest([changes[0]], epoch: 1, by: 0)) == .notMember(0))
+    #expect(rejection(of: manifest([changes[0]], epoch: 1, by: 0)) == nil)
     #expect(rejection(of: manifest([changes[0]], epoch: 1, by: 4)) == nil)
-    #expect(rejection(of: manifest([changes[0]], epoch: 2, by: 4)) == .unknownEpoch(2))
+    #expect(rejection(of: manifest([changes[0]], epoch: 0, by: 4)) == .notMember(4))
     #expect(rejection(of: manifest([], epoch: Epoch(.max), by: 1)) == .unknownEpoch(Epoch(.max)))
   }
 
