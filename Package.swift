@@ -92,8 +92,10 @@ let package = Package(
           name: "ServiceLifecycle", package: "swift-service-lifecycle",
           condition: .when(traits: ["ServiceLifecycle"])),
       ]),
+    .target(name: "CProofWorker"),
     .target(
-      name: "WitanNodeProofs", dependencies: ["Witan", "WitanCrypto", "WitanNode", "WitanProofs"]),
+      name: "WitanNodeProofs",
+      dependencies: ["CProofWorker", "Witan", "WitanCrypto", "WitanNode", "WitanProofs"]),
     .target(name: "CDashboard", exclude: ["Assets"]),
     .target(
       name: "WitanService",
@@ -132,7 +134,9 @@ let package = Package(
         "WitanNode",
         "WitanNodeProofs", "WitanProofs", "WitanRollupSimulation", "WitanSimulation", "WitanText",
       ], path: "Tests/Benchmarks"),
-    .executableTarget(name: "Year", dependencies: ["Witan", "WitanNode"], path: "Tests/Year"),
+    .executableTarget(
+      name: "Year", dependencies: ["Witan", "WitanNode", "WitanNodeProofs", "WitanProofs"],
+      path: "Tests/Year"),
     .target(name: "Sweeps", path: "Tests/Sweeps"),
     .target(name: "Shrinking", dependencies: ["WitanDraw"], path: "Tests/Shrinking"),
     .target(
@@ -162,7 +166,9 @@ let package = Package(
     .testTarget(name: "PropertyKitTests", dependencies: ["PropertyKit", "WitanDraw"]),
     .testTarget(name: "WitanTestingTests", dependencies: ["WitanNodeTesting", "WitanTesting"]),
     .testTarget(
-      name: "ExampleTests", dependencies: ["WitanService", "WitanTesting"], packageAccess: false),
+      name: "ExampleTests",
+      dependencies: ["WitanNodeProofs", "WitanProofs", "WitanService", "WitanTesting"],
+      packageAccess: false),
     .testTarget(name: "WitanCryptoTests", dependencies: ["WitanCrypto", "CSodium"]),
     .testTarget(
       name: "WitanStateTests",
@@ -243,7 +249,7 @@ let package = Package(
         "WitanSimulation",
         "WitanText",
       ],
-      exclude: ["client.py", "runbook.sh", "Faults", "Fixtures", "Service"]),
+      exclude: ["claims.py", "client.py", "runbook.sh", "Faults", "Fixtures", "Service"]),
     .testTarget(
       name: "PropertyTests",
       dependencies: [

@@ -71,11 +71,18 @@ public final class ApplicationClient<App: Application>: Sendable {
 
   private func execute(
     _ operations: [[UInt8]], within limit: Micros
-  ) async throws(ClientFailure) -> (results: ArraySlice<CallResult>, reply: ClientReply) {
-    try await bytes.call { [requests] in
-      requests.begin(operations, tag: $0, within: limit, end: $1)
-    } cancel: { [requests] in
-      requests.cancel($0)
+  ) async throws -> (results: ArraySlice<CallResult>, reply: ClientReply) {
+    do {
+      return try await bytes.call { [requests] in
+        requests.begin(operations, tag: $0, within: limit, end: $1)
+      } cancel: { [requests] in
+        requests.cancel($0)
+      }
+    } catch {
+      guard case .declined(let reason) = error, !reason.isEmpty,
+        !reason.hasPrefix(Judgement.provisional)
+      else { throw error }
+      throw Aborted.unproved(reason: reason)
     }
   }
 

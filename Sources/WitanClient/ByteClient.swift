@@ -205,7 +205,7 @@ public struct ClientReply: Equatable, Sendable {
     case .executed(let result, let sequence), .answered(let result, let sequence):
       (self.result, self.sequence, self.receipt) = (result, sequence, receipt)
     case .executedWithoutResult(let sequence): throw .resultTooLong(at: sequence)
-    case .declined: throw .declined
+    case .declined(let reason): throw .declined(reason: reason)
     case .superseded: throw .superseded
     case .unknown: throw .unknown
     case .unanswered(let refusal): throw .unanswered(refusal)
@@ -219,7 +219,7 @@ public enum ClientFailure: Error, Hashable, Sendable, CustomStringConvertible {
   /// Nothing was sent, or the network doesn't permit the key.
   case notSent(ClientSession.Objection)
   /// The application refuses the request.
-  case declined
+  case declined(reason: String)
   /// It is unknown whether the request was executed.
   case unknown
   /// Another client used the same key at the same time. The request may have been executed before, but
@@ -234,7 +234,8 @@ public enum ClientFailure: Error, Hashable, Sendable, CustomStringConvertible {
     switch self {
     case .notSent(.forbidden): "\(ClientSession.Objection.forbidden)"
     case .notSent(let objection): "nothing was sent: \(objection)"
-    case .declined: "the application refuses the request; see its documentation"
+    case .declined(""): "the application refuses the request; see its documentation"
+    case .declined(let reason): "the application refuses the request: \(reason)"
     case .unknown: "it is unknown whether the request was executed; read the state to find out"
     case .superseded: "another client uses the same key; give each client its own"
     case .resultTooLong(let sequence):

@@ -21,6 +21,7 @@
 @_exported import struct Witan.Rows
 @_exported import struct Witan.SequenceNumber
 @_exported import struct Witan.Snapshot
+@_exported import struct Witan.SolverVersion
 @_exported import struct Witan.Table
 @_exported import struct Witan.TrustedCheckpoint
 @_exported import enum WitanCrypto.Ed25519

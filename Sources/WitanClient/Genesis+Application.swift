@@ -15,6 +15,7 @@ extension Genesis {
   ) throws {
     var parameters = parameters
     parameters.revision = UInt32(clamping: App.revision)
+    if parameters.solver == .none { parameters.solver = try App.Obligation.solver }
     try self.init(
       name: name, members: keys.enumerated().map { Member(id: ReplicaID(UInt32($0)), key: $1) },
       parameters: parameters, applicationRoot: Deployed(application).root,

@@ -7,15 +7,15 @@ import WitanNodeProofs
 import WitanProofs
 
 extension NodeConfiguration {
-  /// Has the node judge a ledger's claims in a pool, and give clients its signed verdicts on them.
-  /// Returns the ledger to run, whose adjudicator is that pool.
-  public mutating func judgeClaims(of ledger: Ledger, in pool: ProofPool) throws -> Ledger {
-    let (pending, identity, signer) = (PendingRulings(pool), try id, Signer(key))
-    let network = try Ledger.Network(genesis: genesis, adjudicator: pending)
+  /// Has the node judge a ledger's claims in worker processes, and give clients its signed verdicts on them.
+  /// Returns the ledger to run.
+  public mutating func judgeClaims(of ledger: Ledger) throws -> Ledger {
+    let (pending, identity, signer) = try (PendingRulings(for: self), id, Signer(key))
+    let network = Ledger.Network(genesis: genesis, adjudicator: pending)
     let outcomes = Outcomes()
     responder = {
       LedgerResponder(
-        claims: ClaimResponder(pending, wake: $0), examiner: network.examiner, pool: pool,
+        claims: ClaimResponder(pending, wake: $0), examiner: network.examiner, pending: pending,
         outcomes: outcomes)
     }
     questions["verdict"] = { [chain = genesis.digest] bytes in
@@ -55,8 +55,11 @@ private final class Outcomes: Sendable {
 private struct LedgerResponder: NodeResponder {
   var claims: ClaimResponder
   let examiner: BlockExaminer?
-  let pool: ProofPool
+  let pending: PendingRulings
   let outcomes: Outcomes
+
+  var solvers: [SolverVersion]? { claims.solvers }
+  mutating func use(_ solver: SolverVersion) { claims.use(solver) }
 
   mutating func respond(to question: Question, _ application: Respond) -> Response? {
     let response = claims.respond(to: question, application)
@@ -70,9 +73,10 @@ private struct LedgerResponder: NodeResponder {
   /// the pool is idle, to earn its share.
   private func keepOutcomes(of execution: Execution) {
     let claims = ((try? examiner?.claims(of: execution.requests)) ?? []).map(\.claim)
+    let (pool, solver) = (pending.pool, pending.solver)
     for (claim, known) in zip(claims, pool.knownRulings(on: claims)) {
       let keep: @Sendable ([Ruling]) -> Void = { [outcomes] rulings in
-        guard let outcome = ClaimOutcome(rulings[0], on: claim) else { return }
+        guard let outcome = ClaimOutcome(rulings[0], on: claim, by: solver) else { return }
         outcomes.latest.withLock { $0.append(outcome) }
       }
       if let known { keep([known]) } else { pool.judge([claim], isOffer: true, then: keep) }

@@ -3,14 +3,6 @@ import WitanProofs
 import WitanSimulation
 
 extension ClaimJudge {
-  /// The proof rules in the genesis; nil without claims.
-  var rules: ProofRules? {
-    switch self {
-    case .none: nil
-    case .simulated: ProofRules(solver: SimulatedAdjudicator.name)
-    case .real: ProofRules()
-    }
-  }
 
   /// A new adjudicator with an empty cache; nil without claims.
   var adjudicator: CachingAdjudicator? {
@@ -26,10 +18,6 @@ extension ClaimJudge {
 /// difficulty from the claim's digest. It replaces Z3 where claims only need an outcome.
 public struct SimulatedAdjudicator: Adjudicator {
   public init() {}
-
-  public var solver: String { Self.name }
-
-  static let name = "simulated"
 
   public func rulings(on claims: [Claim]) -> [Ruling] { claims.map(ruling) }
 

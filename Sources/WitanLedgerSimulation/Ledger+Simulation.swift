@@ -46,12 +46,11 @@ extension Ledger: AccountingApplication {
 
   /// The same ledger with its own adjudicator, whose cache is empty.
   func judging(_ judge: ClaimJudge) -> Ledger {
-    guard let network, let adjudicator = judge.adjudicator,
-      let own = try? Network(
-        genesis: network.genesis, scheme: network.scheme, adjudicator: adjudicator)
+    guard let network, let adjudicator = judge.adjudicator
     else { return self }
     var ledger = self
-    ledger.network = own
+    ledger.network = Network(
+      genesis: network.genesis, scheme: network.scheme, adjudicator: adjudicator)
     return ledger
   }
 }

@@ -1,5 +1,6 @@
 import Witan
 import WitanLedger
+import WitanProofs
 import WitanSimulation
 
 /// The ledger with its clients.
@@ -14,9 +15,12 @@ struct LedgerWorkload: Workload {
       return PublicKey(bytes: name.bytes).map { ($0, .tokens(1)) }
     }
     var ledger = try Ledger(ledgerGenesis)
+    var parameters = configuration.parameters
+    // The same on every machine, so that runs don't depend on the installed one.
+    if configuration.judging != .none { parameters.solver = SolverVersion.supported[0] }
     let genesis = try Genesis(
-      name: "simulation", members: ledgerGenesis.members, parameters: configuration.parameters,
-      applicationRoot: ledger.root, application: configuration.judging.rules?.encoded ?? [],
+      name: "simulation", members: ledgerGenesis.members, parameters: parameters,
+      applicationRoot: ledger.root,
       administrators: configuration.administrators)
     ledger.network = Ledger.Network(genesis: genesis, scheme: scheme)
     ledger.leavesTransitions = configuration.leavesTransitions

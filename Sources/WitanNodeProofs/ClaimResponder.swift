@@ -32,6 +32,8 @@ public struct ClaimResponder: NodeResponder, Sendable {
   private var offered: [Digest: DelayedQuestion] = [:]
   /// The number of offers in the pool.
   private var busy = 0
+  /// The last reason why the workers gave no ruling.
+  private var problem: String?
 
   /// A question whose response needs further rulings.
   private struct DelayedQuestion: Sendable {
@@ -94,6 +96,14 @@ public struct ClaimResponder: NodeResponder, Sendable {
   /// The number of questions that wait for rulings.
   public var waiting: Int { delayed.count + offered.count }
 
+  public var solvers: [SolverVersion]? { Array(pending.libraries.keys) }
+
+  /// Forgets all questions: the host asks again under the new rules.
+  public mutating func use(_ solver: SolverVersion) {
+    (delayed, offered, offers, busy) = ([:], [:], ClientTurns(), 0)
+    pending.use(solver)
+  }
+
   /// The response to a question; nil if there is none, or none yet.
   public mutating func respond(to question: Question, _ application: Respond) -> Response? {
     switch question {
@@ -130,6 +140,10 @@ public struct ClaimResponder: NodeResponder, Sendable {
       guard !question.missing.isEmpty else { continue }
       for (claim, ruling) in zip(question.missing, rulings) { question.rulings[claim] = ruling }
       question.missing.removeFirst(rulings.count)
+      if case .rejected(.unavailable(let reason))? = rulings.first?.outcome, reason != problem {
+        problem = reason
+        pending.log(.error, "this node judges no claims: \(reason)")
+      }
       if let request = question.request, !question.missing.isEmpty {
         enqueue(question, for: request)
         continue

@@ -17,7 +17,9 @@ enum Confinement {
   static func limitProcessor(seconds: UInt) {
     var usage = rusage()
     getrusage(RUSAGE_SELF.rawValue, &usage)
-    let used = UInt(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) + 1
+    // Rounded up, since the limit counts whole seconds.
+    let carry = (usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1_000_000
+    let used = UInt(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec + carry) + 1
     var bound = rlimit()
     getrlimit(__rlimit_resource_t(RLIMIT_CPU.rawValue), &bound)
     bound.rlim_cur = min(used + seconds, bound.rlim_max)

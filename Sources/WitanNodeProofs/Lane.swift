@@ -31,8 +31,11 @@ final class Lane: Sendable {
   func serve(_ queue: JobQueue) {
     switch isolation {
     case .none: judge(queue)
-    case .processes(let executable, let arguments):
-      serve(queue, by: WorkerProcess.Launch(executable: executable, arguments: arguments))
+    case .processes(let executable, let arguments, let environment):
+      serve(
+        queue,
+        by: WorkerProcess.Launch(
+          executable: executable, arguments: arguments, environment: environment))
     }
   }
 
@@ -78,6 +81,8 @@ final class Lane: Sendable {
       if worker == nil, !employ(&worker, launch) { break }
       switch worker?.ask(question) {
       case .measuredRuling(let measuredRuling)?:
+        // The next worker may find the right library.
+        if case .rejected(.unavailable) = measuredRuling.ruling.outcome { dismiss(&worker) }
         guard measuredRuling.ruling.outcome == .rejected(.outOfMemory) else {
           return measuredRuling
         }

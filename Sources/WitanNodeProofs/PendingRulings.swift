@@ -7,7 +7,10 @@ import WitanProofs
 /// An adjudicator that never waits. It returns the rulings that a pool already knows, and collects
 /// the claims without one, so that they can be judged before the question is asked again.
 public final class PendingRulings: Adjudicator {
-  public let pool: ProofPool
+  /// The library of each version that can be used; nil for the one that this process has loaded.
+  let libraries: [SolverVersion: String?]
+  let log: LogFunction
+  private let present: Mutex<(solver: SolverVersion, pool: ProofPool)>
   private let session = Mutex(Session())
 
   /// The question that is being answered.
@@ -24,9 +27,46 @@ public final class PendingRulings: Adjudicator {
 
   private static let unknown = Ruling(.rejected(.unavailable("the claim isn't judged yet")))
 
-  public init(_ pool: ProofPool) { self.pool = pool }
+  init(
+    _ pool: ProofPool, libraries: [SolverVersion: String?] = [:],
+    log: @escaping LogFunction = { _, _ in }
+  ) {
+    (self.libraries, self.log) = (libraries, log)
+    present = Mutex((.none, pool))
+  }
 
-  public var solver: String { pool.solver }
+  /// Has workers judge with the network's solver. Throws if a library of the configuration isn't what it says.
+  public convenience init(for configuration: NodeConfiguration) throws(Diagnostic) {
+    var libraries: [SolverVersion: String?] =
+      SolverVersion.supported.contains(.linked) ? [.linked: nil] : [:]
+    for (solver, library) in configuration.solvers {
+      if let fault = ProofPool(.workers(solver, library: library), lanes: 1).findFault() {
+        throw Diagnostic(
+          "a trial claim fails: \(fault)", remedy: "give the libz3.so of Z3 \(solver)", in: library)
+      }
+      libraries[solver] = library
+    }
+    self.init(ProofPool(.workers(SolverVersion.none)), libraries: libraries, log: configuration.log)
+  }
+
+  /// The workers and rulings of the present solver.
+  public var pool: ProofPool { present.withLock { $0.pool } }
+  public var solver: SolverVersion { present.withLock { $0.solver } }
+
+  func use(_ solver: SolverVersion) {
+    if solver == .none {
+      log(
+        .warning,
+        "the network names no solver; claims need witan network set solver=\(SolverVersion.linked)")
+    } else if libraries[solver] == nil {
+      log(
+        .error,
+        "the network judges claims with Z3 \(solver); add its library to this node's solvers, and restart it"
+      )
+    }
+    let next = (solver, ProofPool(.workers(solver, library: libraries[solver, default: nil])))
+    present.withLock { $0 = next }
+  }
 
   /// The known rulings, in order. Claims without one are rejected as unavailable, which isn't
   /// evidence against anyone.
@@ -55,11 +95,18 @@ public final class PendingRulings: Adjudicator {
     session.withLock {
       $0 = Session(thread: pthread_self(), rulings: rulings, isOffer: isOffer)
     }
-    let answer = body()
+    let answer = Claim.$adjudicator.withValue(self, operation: body)
     let missing = session.withLock { session in
       defer { session = Session() }
       return session.missing
     }
     return (answer, missing)
+  }
+}
+
+extension Claim: JudgedByWorkers {
+  package static func addWorkers(to configuration: inout NodeConfiguration) throws(Diagnostic) {
+    let pending = try PendingRulings(for: configuration)
+    configuration.responder = { ClaimResponder(pending, wake: $0) }
   }
 }

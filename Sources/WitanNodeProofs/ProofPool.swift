@@ -1,3 +1,4 @@
+import CProofWorker
 import Glibc
 import Synchronization
 import Witan
@@ -15,11 +16,22 @@ import WitanProofs
 public final class ProofPool: Adjudicator {
   /// The place where claims are judged.
   public enum Isolation: Sendable {
-    /// Worker processes. The executable must call ``ProofWorker/serve()`` when it gets these
-    /// arguments.
-    case processes(executable: String, arguments: [String])
+    /// Worker processes of any program that speaks their protocol.
+    case processes(executable: String, arguments: [String], environment: [String] = [])
     /// Threads in this process. Only for trusted claims, since a claim may crash the solver.
     case none
+
+    /// Worker processes of this executable, by default with its own Z3 library. With a version, they give no
+    /// ruling unless the library proves to be that one.
+    public static func workers(_ solver: SolverVersion? = nil, library: String? = nil) -> Self {
+      let library = library ?? witan_solver_library().map { String(cString: $0) }
+      let variables = [
+        solver.map { "\(ProofWorker.solverVariable)=\($0)" }, library.map { "LD_PRELOAD=\($0)" },
+      ]
+      return .processes(
+        executable: "/proc/self/exe", arguments: [WITAN_WORKER_ARGUMENT],
+        environment: variables.compactMap(\.self))
+    }
   }
 
   private let lanes: [Lane]
@@ -36,7 +48,7 @@ public final class ProofPool: Adjudicator {
   static let claimsPerWorker = 10_000
 
   /// A pool with one lane for each core by default.
-  public init(_ isolation: Isolation, lanes: Int? = nil, cached: Int = 65_536) {
+  public init(_ isolation: Isolation = .workers(), lanes: Int? = nil, cached: Int = 65_536) {
     let count = lanes ?? sysconf(Int32(_SC_NPROCESSORS_ONLN))
     self.lanes = (0..<max(1, count)).map { _ in Lane(isolation) }
     memory = RulingCache(limit: cached)
@@ -48,6 +60,13 @@ public final class ProofPool: Adjudicator {
     for lane in lanes { lane.close() }
     // The last callback may release the pool on one of these threads.
     for thread in threads.withLock({ $0 }) { thread.join() }
+  }
+
+  /// The reason why a trivial claim isn't proved, or nil. Blocks until it is judged.
+  public func findFault() -> String? {
+    (try? Claim("trial", script: Array("(assert false)".utf8))).flatMap {
+      rulings(on: [$0])[0].outcome.reason
+    }
   }
 
   /// The number of claims that are judged at the same time.
@@ -156,7 +175,7 @@ public final class ProofPool: Adjudicator {
 
 extension MeasuredRuling {
   /// Whether the claim was judged within the time limit of offers. Unknown for cached results.
-  fileprivate func wasQuick(for claim: Claim) -> Bool {
+  package func wasQuick(for claim: Claim) -> Bool {
     let limit = ProofWorker.Limit.processorSeconds(for: claim, isOffer: true)
     return wall > 0 && wall <= .seconds(UInt64(limit))
   }

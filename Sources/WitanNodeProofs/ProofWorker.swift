@@ -3,9 +3,16 @@ import Witan
 import WitanNode
 import WitanProofs
 
+/// Called before `main` in a worker process.
+@_cdecl("witan_serve_claims")
+@usableFromInline func serveClaims() { ProofWorker.serve() }
+
 /// A process that judges untrusted claims: it reads claims from a socket and writes rulings to it,
 /// and can do nothing else.
-public enum ProofWorker {
+enum ProofWorker {
+  /// The variable of the environment with the version that a node's worker must have.
+  static let solverVariable = "WITAN_WORKER_SOLVER"
+
   /// Limits for each claim, regardless of its budget.
   enum Limit {
     /// Memory for the solver.
@@ -26,7 +33,7 @@ public enum ProofWorker {
   }
 
   /// Serves the socket on standard input until it is closed.
-  public static func serve() -> Never {
+  static func serve() -> Never {
     let socket = takeOverSocket()
     // Each solver context begins by filling two tables of 8 MiB. If their memory were returned to
     // the kernel, mapping and zeroing it again would take several times as long.
@@ -37,11 +44,12 @@ public enum ProofWorker {
     if let trial = try? Claim("trial", script: Array("(assert false)".utf8)) {
       _ = Judge().ruling(on: trial)
     }
+    let mismatch = prepareForNode()
     // The size of the main thread's stack depends on `ulimit -s`, and rulings must not.
     let isConfined = ConditionLock(false)
     let thread = try? SystemThread(stackBytes: Limit.stackBytes) {
       isConfined.wait { $0 ? () : nil }
-      answer(on: socket)
+      answer(on: socket, unless: mismatch)
     }
     Confinement.apply(addressBytes: Limit.addressBytes)
     isConfined.enter { $0 = true }
@@ -49,7 +57,16 @@ public enum ProofWorker {
     exit(1)
   }
 
-  private static func answer(on socket: Int32) -> Never {
+  /// A node's worker leaves the processor to the node, and proves its version. Returns the reason if it can't.
+  private static func prepareForNode() -> String? {
+    guard let needed = getenv(solverVariable).map({ SolverVersion(String(cString: $0)) ?? .none })
+    else { return nil }
+    do { try needed.verify() } catch { return error.description }
+    _ = nice(5)
+    return nil
+  }
+
+  private static func answer(on socket: Int32, unless mismatch: String?) -> Never {
     // A filter of system calls applies to one thread.
     Confinement.apply(addressBytes: Limit.addressBytes)
     var judge = PreparedJudge()
@@ -60,7 +77,9 @@ public enum ProofWorker {
       case .answer(let question):
         Confinement.limitProcessor(
           seconds: Limit.processorSeconds(for: question.claim, isOffer: question.isOffer))
-        let measuredRuling = question.answer(by: &judge)
+        let measuredRuling =
+          mismatch.map { MeasuredRuling(Ruling(.rejected(.unavailable($0)))) }
+          ?? question.answer(by: &judge)
         guard (try? WorkerFrame.send(measuredRuling, to: socket)) != nil else { exit(0) }
         // The solver's state is undefined after it ran out of memory.
         if measuredRuling.ruling.outcome == .rejected(.outOfMemory) { exit(0) }

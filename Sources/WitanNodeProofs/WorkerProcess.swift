@@ -8,6 +8,7 @@ struct WorkerProcess: ~Copyable {
   struct Launch: Sendable {
     let executable: String
     let arguments: [String]
+    let environment: [String]
   }
 
   let id: pid_t
@@ -26,8 +27,7 @@ struct WorkerProcess: ~Copyable {
     posix_spawn_file_actions_init(&actions)
     defer { posix_spawn_file_actions_destroy(&actions) }
     posix_spawn_file_actions_adddup2(&actions, ends[1], STDIN_FILENO)
-    // Its own process group, so that only this process handles terminal interrupts. The environment
-    // is empty.
+    // Its own process group, so that only this process handles terminal interrupts.
     var attributes = posix_spawnattr_t()
     posix_spawnattr_init(&attributes)
     defer { posix_spawnattr_destroy(&attributes) }
@@ -45,7 +45,8 @@ struct WorkerProcess: ~Copyable {
     }
     words.append(nil)
     defer { for word in words { free(word) } }
-    var environment: [UnsafeMutablePointer<CChar>?] = [nil]
+    var environment: [UnsafeMutablePointer<CChar>?] = launch.environment.map { strdup($0) } + [nil]
+    defer { for variable in environment { free(variable) } }
     var id: pid_t = 0
     guard posix_spawn(&id, launch.executable, &actions, &attributes, &words, &environment) == 0
     else {

@@ -117,7 +117,6 @@ extension RollupRun {
 /// Accepts every claim. The contracts compute the expected statement before they call the
 /// adjudicator, so no false claim gets this far.
 struct LenientAdjudicator: Adjudicator {
-  var solver: String { "none" }
 
   func rulings(on claims: [Claim]) -> [Ruling] { claims.map { _ in Ruling(.proved) } }
 }

@@ -1,11 +1,9 @@
 import Foundation
-import WitanNodeProofs
 import WitanText
 
 /// `witan-bench [NAME…] [--json] [--list] [--page]`
 @main
 enum EntryPoint {
-  static let workerArguments = ["judge-worker"]
 
   private static let all =
     ProofBenchmarks.all + LedgerBenchmarks.all + SimulationBenchmarks.all + RollupBenchmarks.all
@@ -27,7 +25,7 @@ enum EntryPoint {
 
   static func main() {
     let arguments = Array(CommandLine.arguments.dropFirst())
-    if arguments == workerArguments { ProofWorker.serve() }
+
     guard !arguments.contains("--help") else { return print(help) }
     let names = arguments.filter { !["--json", "--list", "--page"].contains($0) }
     for name in names where !all.contains(where: { $0.matches(name) }) {

@@ -20,7 +20,7 @@ enum ProofBenchmarks {
   /// Measured on the wall clock, because other processes do the work.
   private static func seconds(lanes: Int, claims count: Int) throws -> Double {
     let pool = ProofPool(
-      .processes(executable: "/proc/self/exe", arguments: EntryPoint.workerArguments),
+
       lanes: lanes, cached: 1)
     // Starts the workers.
     _ = pool.rulings(on: try smallClaims(lanes * 8, from: 1_000_000))

@@ -19,6 +19,11 @@ import WitanService
               await #expect(throws: Bank.Denied.noSuchEscrow) {
                 try await client.submit(.release(id: 0))
               }
+            case 1 where amount % 300 == 7:
+              try await client.submit(.permit(payee: key, rule: "spent + amount < 9", example: 1))
+              await #expect(throws: Aborted.self) {
+                try await client.submit(.permit(payee: key, rule: "amount > 0", example: 1))
+              }
             case 1 where amount % 60 == 1:
               #expect(try await client.read(Bank.balances.all).rows.count == 1)
             case 1: #expect(try await client.read(Bank.supply) == 1 << 40)

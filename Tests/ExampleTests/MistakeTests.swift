@@ -27,6 +27,13 @@ private struct FlawedBank: Application {
     case sharedName = "give each table its own name"
   }
 
+  enum Command: Codable {
+    case mint(to: PublicKey, amount: UInt64)
+    case transfer(to: PublicKey, amount: UInt64)
+    case escrow(to: PublicKey, amount: UInt64, for: Micros)
+    case release(id: UInt64)
+  }
+
   struct Escrow: Codable {
     let id: UInt64
     let payer: PublicKey
@@ -38,7 +45,7 @@ private struct FlawedBank: Application {
   static let escrows = Table<UInt64, Escrow>("escrows")
   let flaw: Flaw?
 
-  func apply(_ command: Bank.Command, in tx: inout Transaction) throws(Bank.Denied) -> Bank.Reply {
+  func apply(_ command: Command, in tx: inout Transaction) throws(Bank.Denied) -> Bank.Reply {
     let own = tx[Bank.balances[tx.sender], default: 0]
     switch command {
     case .mint(let payee, let amount):
@@ -164,7 +171,8 @@ private struct MistakeTests {
 
   @Test(.cases(10)) func `an attack fails if a command never succeeds`() async throws {
     let report = try await examineAttack(
-      Bank(administrator: admin.key), clients: [ada, bob], .mayNeverSucceed("release"))
+      Bank(administrator: admin.key), clients: [ada, bob],
+      .mayNeverSucceed("release", "permit", "charge"))
     #expect(
       "\(report)".contains("wasn't tested: mint, transfer, escrow.")
         && "\(report)".contains("mint      0 succeeded"))

@@ -166,7 +166,7 @@ def read_cbor(reader):
 
 
 def read_parameters(reader):
-    values = reader.fields("17Q")
+    values = reader.fields("19Q")
     return Record(window=values[1], horizon=values[8])
 
 
@@ -338,6 +338,7 @@ class Session:
         reply = read_statement(reader, 14)
         require(reader.bytes(72) == request[2:42] + sha256(request[2:]), "a reply to another request")
         reply.refusal, reply.result = read_outcome(reader)
+        reply.reason = reader.text() if reply.refusal == DECLINED else b""
         body, (index, count), path = reader.since(125), reader.fields("II"), Reader(b"".join(reader.list(Reader.digest)))
         require(index < count, "invalid index")
         node, width = sha256(b"\0", struct.pack("<I", index), body), count

@@ -40,6 +40,14 @@ struct RingSignatureTests {
     #expect(RingSignature([1], by: Self.secrets[5], in: ring, scope: scope) == nil)
   }
 
+  @Test func `a scope can't pass for a key of the ring`() throws {
+    let key = Self.secrets[5].publicKey
+    let scope = try #require(Digest(bytes: key.bytes))
+    let short = try sign(key.bytes + [1], by: 0, scope: scope)
+    let long = try #require(RingSignature([1], by: Self.secrets[0], in: ring + [key], scope: scope))
+    #expect(!short.responses.contains(where: long.responses.contains))
+  }
+
   @Test("A changed message, ring, scope, tag or response is rejected")
   func changes() throws {
     let good = try sign(by: 2)

@@ -25,6 +25,8 @@ public protocol Application: Sendable {
   /// A question that needs more than reading rows.
   associatedtype Query: Codable & Sendable = Never
   associatedtype Answer: Codable & Sendable = Never
+  /// `Claim`, if commands need proofs.
+  associatedtype Obligation: Provable = Never
 
   typealias Transaction = ApplicationTransaction<Self>
 
@@ -33,6 +35,10 @@ public protocol Application: Sendable {
 
   /// Executes a command. A throw rolls back its rows, events and alarms, and reaches the client.
   func apply(_ command: Command, in tx: inout Transaction) throws(Failure) -> Reply
+
+  /// What the replicas must prove before a command runs. Otherwise, or after a throw, the client gets
+  /// ``Aborted/unproved(reason:)``. The claims of a command must be the same in all revisions.
+  func claims(for command: Command) throws -> [Obligation]
 
   /// Handles an alarm that is due, in the name of the sender that set it.
   func wake(_ alarm: Alarm, in tx: inout Transaction)
@@ -80,6 +86,10 @@ extension Application {
   public static var sharesRequests: Bool { true }
 }
 
+extension Application where Obligation == Never {
+  public func claims(for command: Command) -> [Never] { [] }
+}
+
 extension Application where Alarm == Never {
   public func wake(_ alarm: Alarm, in tx: inout Transaction) {}
 }
@@ -103,6 +113,8 @@ public struct Done: Hashable, Codable, Sendable {
 public enum Aborted: Error, Hashable, Codable, CustomStringConvertible {
   /// The replicas can't decode the command or query.
   case malformed
+  /// A claim of the command isn't proved. The reason contains the counterexample, if there is one.
+  case unproved(reason: String)
   /// `mayRead` refused the rows.
   case forbidden
   case keyTooLong(table: String)
@@ -123,6 +135,7 @@ public enum Aborted: Error, Hashable, Codable, CustomStringConvertible {
     let limit = "can't be encoded, or exceeds \(Bounds.rowBytes) bytes"
     return switch self {
     case .malformed: "the replicas can't decode it; use the application and version that they run"
+    case .unproved(let reason): reason
     case .forbidden:
       "this key may not read these rows; allow it in mayRead, or make the table public"
     case .keyTooLong(let table):

@@ -19,6 +19,7 @@ public struct ApplicationTransaction<App: Application> {
   /// The storage quota, once it was read. Only commands are refused for it.
   private var quota: UInt64?
   var isCommand = false
+  var isShared = false
 
   init(_ map: consuming StateMap, sender: PublicKey, now: Micros, block: SequenceNumber) {
     (state, self.sender, self.now, self.block) = (Snapshot(map), sender, now, block)

@@ -61,6 +61,22 @@ extension Deployment {
     return tx.events
   }
 
+  // MARK: Claims
+
+  /// Shared requests have none: a command with claims never runs in one.
+  public func judge(_ request: Request, under parameters: Parameters) -> Judgement {
+    guard App.Obligation.self != Never.self, !App.isShared(request) else { return .noClaims }
+    // Earlier programs don't know the commands of a later revision, and must come to the same result.
+    let commands = request.operations.compactMap { try? CBOR.decode(App.Command.self, from: $0) }
+      .filter {
+        application.firstRevision(of: $0) <= max(Int(parameters.revision), snapshot.revision)
+      }
+    do {
+      let claims = try commands.flatMap(application.claims)
+      return claims.isEmpty ? .noClaims : App.Obligation.judge(claims, under: parameters)
+    } catch { return .refused(reason: "\(error)") }
+  }
+
   // MARK: Parameters
 
   public var revision: Int { App.revision }
@@ -90,7 +106,7 @@ extension Deployment {
   }
 
   /// The first quota takes a pass over all rows. Without one, writes needn't read anything.
-  private mutating func limitStorage(to quota: UInt64) {
+  package mutating func limitStorage(to quota: UInt64) {
     let old: UInt64 = state.record(ReservedKey.quota()) ?? 0
     guard quota != old else { return }
     state.put(ReservedKey.quota(), quota == 0 ? nil : quota.encoded)
@@ -141,7 +157,7 @@ extension Deployment {
 
   /// Executes a request, and returns its ``CallResult``s and events.
   ///
-  /// Separate calls run in order until the reply is full. The client sends the rest again.
+  /// Separate calls run in order until the reply is full, or one has claims. The client sends the rest again.
   public mutating func execute(
     _ request: Request, in header: BlockHeader
   ) -> (reply: [UInt8], events: [App.Event]) {
@@ -151,7 +167,8 @@ extension Deployment {
       to: request.client, in: header.height, at: header.timestamp, salt: request.digest
     ) { tx in
       tx.isCommand = true
-      guard App.sharesRequests, operations.first == Request.separateCalls else {
+      tx.isShared = App.isShared(request)
+      guard tx.isShared else {
         reply =
           tx.run(operations[...], of: application, room: Bounds.replyBytes)
           ?? CallResult.aborted(.tooLarge).encoded
@@ -195,6 +212,10 @@ extension Deployment {
 }
 
 extension Application {
+  fileprivate static func isShared(_ request: Request) -> Bool {
+    sharesRequests && request.operations.first == Request.separateCalls
+  }
+
   fileprivate func read(_ reading: Reading, for reader: PublicKey, in state: Snapshot) throws
     -> CallResult
   {
@@ -215,11 +236,11 @@ extension Application {
   }
 }
 
-private struct ReplyIsFull: Error {}
+private struct NeedsAnotherRequest: Error {}
 
 extension ApplicationTransaction {
   /// Runs operations as one transaction, and returns their results. Changes nothing, and returns nil,
-  /// if those need more room.
+  /// if they need another request.
   fileprivate mutating func run(_ operations: ArraySlice<[UInt8]>, of application: App, room: Int)
     -> [UInt8]?
   {
@@ -232,11 +253,13 @@ extension ApplicationTransaction {
           if case .aborted(let error) = result { throw error }
           results.write(result)
           count += 1
-          guard results.count <= room else { throw ReplyIsFull() }
+          guard results.count <= room else { throw NeedsAnotherRequest() }
         }
       }
     } catch {
-      guard results.count <= room else { return nil }
+      if results.count > room || App.Obligation.self != Never.self && error is NeedsAnotherRequest {
+        return nil
+      }
       results.reset()
       for _ in 0..<count { results.write(CallResult.rolledBack) }
       results.write(CallResult(error, of: App.Failure.self))
@@ -249,6 +272,9 @@ extension ApplicationTransaction {
       let command: App.Command = try CBOR.decode(from: operation)
       let first = application.firstRevision(of: command)
       guard first <= 1 || first <= revision else { throw Aborted.malformed }
+      if isShared, (try? application.claims(for: command))?.isEmpty != true {
+        throw NeedsAnotherRequest()
+      }
       return CallResult(try application.apply(command, in: &self))
     }
     let reading: Reading = try CBOR.decode(from: Array(operation.dropFirst()))

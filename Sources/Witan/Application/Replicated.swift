@@ -27,6 +27,11 @@ public protocol Replicated: Sendable {
   /// others would suspect each of them.
   func admits(_ request: Request) -> Bool
 
+  /// Checks the claims of an admitted request, on arrival and before a vote. The result must depend only on
+  /// the request and the parameters of the epoch. A request with claims is proposed only when a quorum has
+  /// proved them, so that no vote waits for a solver.
+  func judge(_ request: Request, under parameters: Parameters) -> Judgement
+
   /// Whether the client has paid for the work that its request causes. Called before `admits` when
   /// a request arrives, but never for a block, so the result may depend on the state. Once it is
   /// true for a request, it must be true in all later states: a leader that refused a request which
@@ -88,6 +93,8 @@ extension Replicated {
   public mutating func end(_ header: BlockHeader) {}
 
   public func admits(_ request: Request) -> Bool { true }
+
+  public func judge(_ request: Request, under parameters: Parameters) -> Judgement { .noClaims }
 
   public func isPaid(_ request: Request) -> Bool { true }
 

@@ -4,8 +4,9 @@
 package struct CallQueue: Sendable {
   private struct Call: Sendable {
     let tag: UInt64
-    /// Several operations form a transaction, which needs a request of its own.
     let operations: [[UInt8]]
+    /// A transaction of several operations, or a command with claims, needs a request of its own.
+    var isAlone: Bool
   }
 
   /// Cancelled calls stay here until it is their turn.
@@ -22,7 +23,7 @@ package struct CallQueue: Sendable {
   package var isAbandoned: Bool { !sent.isEmpty && !sent.contains { open.contains($0.tag) } }
 
   package mutating func add(_ operations: [[UInt8]], tag: UInt64) {
-    waiting.append(Call(tag: tag, operations: operations))
+    waiting.append(Call(tag: tag, operations: operations, isAlone: operations.count != 1))
     open.insert(tag)
   }
 
@@ -41,7 +42,7 @@ package struct CallQueue: Sendable {
       if open.contains(call.tag) {
         size += Request.footprint(of: call.operations) - Request.footprint(of: [])
         if let first = sent.first {
-          guard first.operations.count == 1, call.operations.count == 1, size <= byteLimit,
+          guard !first.isAlone, !call.isAlone, size <= byteLimit,
             sent.count + 1 < Bounds.operations
           else { break }
         }
@@ -54,13 +55,14 @@ package struct CallQueue: Sendable {
   }
 
   /// Ends the request, and returns its open calls with their results: none if it has no valid reply.
-  /// Calls for which the reply had no room weren't executed, and are sent again.
+  /// Calls beyond the end of the reply weren't executed, and are sent again: alone, if it is the first.
   package mutating func finish(reply: [UInt8]?) -> [(tag: UInt64, results: ArraySlice<CallResult>)]
   {
     defer { sent = [] }
     let results = reply.flatMap { try? CallResult.all(in: $0) } ?? []
     var ended = sent.map { (tag: $0.tag, results: results[...]) }
-    if sent.count > 1, !results.isEmpty {
+    if sent.count > 1, !results.isEmpty || reply == [] {
+      sent[0].isAlone = results.isEmpty
       ended = zip(sent, results.indices).map { ($0.tag, results[$1...$1]) }
       if ended.count < sent.count { waiting = sent[ended.count...] + waiting }
     }

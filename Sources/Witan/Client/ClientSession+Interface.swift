@@ -110,9 +110,9 @@ extension ClientSession {
     /// The bundle was executed once, at this sequence, but its result exceeds the network's limit
     /// for replies.
     case executedWithoutResult(at: SequenceNumber)
-    /// The applications of a quorum declined the bundle. A faulty leader may still have it executed
-    /// until it expires.
-    case declined
+    /// The applications of a quorum declined the bundle. If that depended on their state or machines, it
+    /// may still be executed until it expires.
+    case declined(reason: String)
     /// Another session with the same key used a higher number: the bundle won't be executed any
     /// more.
     case superseded

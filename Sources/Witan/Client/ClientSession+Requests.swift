@@ -136,7 +136,11 @@ extension ClientSession {
 
   /// Whether the reply is to the current request. Others are ignored without a signature check.
   package func awaits(_ reply: Reply) -> Bool {
-    awaited.map { reply.body == ReplyBody(to: $0, outcome: reply.body.outcome) } ?? false
+    awaited.map {
+      (reply.body.client, reply.body.number, reply.body.request) == (
+        $0.client, $0.number, $0.digest
+      )
+    } ?? false
   }
 
   mutating func receive(_ reply: Reply, into effects: inout [Effect]) {
@@ -187,7 +191,7 @@ extension ClientSession {
     }
     let power = outstanding.tally.record(claim, of: seat, members: members)
     phase = .requesting(outstanding)
-    if case .ran = claim { confirmations[seat] = reply }
+    confirmations[seat] = reply
     let isQuorum = members.quorum.isReached(by: power)
     let includesCorrect = members.quorum.includesCorrect(power)
     switch claim {
@@ -210,7 +214,7 @@ extension ClientSession {
     case .refused(.stale) where includesCorrect:
       finish(outstanding.bundle, .superseded, into: &effects)
     case .refused(.declined) where isQuorum:
-      finish(outstanding.bundle, .declined, into: &effects)
+      finish(outstanding.bundle, .declined(reason: credibleReason), into: &effects)
     case .refused(.forbidden) where isQuorum:
       finish(outstanding.bundle, .notTaken(.forbidden), into: &effects)
     case .refused(let refusal) where includesCorrect && refusal == .busy && !isCongested:
@@ -218,6 +222,16 @@ extension ClientSession {
       effects.append(.congested(refusal))
     default: return
     }
+  }
+
+  /// A reason for declining that a correct member has given, if there is one.
+  private var credibleReason: String {
+    let replies = (0..<members.count).compactMap { confirmations[Seat($0)] }
+    return replies.map(\.body.reason).first { reason in
+      !reason.isEmpty
+        && members.quorum.includesCorrect(
+          members.power(of: replies.filter { $0.body.reason == reason }.map(\.signer)))
+    } ?? ""
   }
 
   /// The content of a reply, or nil if it says nothing about the request.

@@ -38,6 +38,13 @@ package struct Engine: Sendable {
   /// replaced. Clients may have received answers up to there.
   var executedBefore: SequenceNumber
 
+  // Claims.
+  var solvers: [SolverVersion]?
+  /// The parameters under which the waiting requests were offered.
+  var offerParameters: Parameters
+  /// The latest requests that each member has proved before they arrived here.
+  var earlyProofs: [ReplicaID: [Digest]] = [:]
+
   // Execution and states.
   var executing: ExecutionPlan?
   /// The checksums of the blocks since the last checkpoint.
@@ -70,6 +77,7 @@ package struct Engine: Sendable {
   ) {
     self.replica = replica
     self.sessions = sessions
+    offerParameters = replica.parameters
     self.now = now
     // The records of the last run may not have reached the disk.
     gate = Gate(
@@ -100,6 +108,10 @@ package struct Engine: Sendable {
   mutating func next() -> Step? {
     if job == .none, fetching != nil || !unsaved.isEmpty { beginJob() }
     if let step = gate.next() { return step }
+    if mempool.isCrowded {
+      shedOffers()
+      if let step = gate.next() { return step }
+    }
     if gate.hasWork,
       let write = gate.nextWrite(
         reaching: replica.progress, archivingUntil: now.timeOfDay + auditPeriod)
@@ -138,6 +150,7 @@ package struct Engine: Sendable {
       if case .assemble(let count, let bytes) = question { room = (count, bytes) }
       ask(question)
     case .beganView:
+      if offerParameters != replica.parameters { offerAgain() }
       let requests = mempool.beginView()
       if !requests.isEmpty { ask(.returned(requests)) }
     case .proposed(let block):
@@ -204,6 +217,8 @@ package struct Engine: Sendable {
   private mutating func receive(_ message: Verified<Message>) {
     if case .request(let request) = message.value {
       receive(request, isForwarded: true)
+    } else if case .proved(let signed) = message.value {
+      receive(proved: signed)
     } else if !gate.isFull, !isStoreBehind {
       feed(.message(message))
     }
@@ -217,6 +232,7 @@ package struct Engine: Sendable {
     if timer == .status || timer == .progress { assessLeader() }
     if timer == .status {
       reportReadiness()
+      repeatProofs()
       assessNeedForBlock()
     }
     feed(.timer(timer))
@@ -263,7 +279,8 @@ package struct Engine: Sendable {
       mempool.admit(digest, at: now.uptime)
       // The request may have been proposed or executed in the meantime.
       if mempool[digest] == nil || mempool.isProposed(digest) { withdraw([digest]) }
-    case .declined(let digest): decline(digest)
+    case .proved(let digest): announceProof(of: digest)
+    case .declined(let digest, let reason): decline(digest, reason: reason)
     case .assembled(let digests):
       let requests = proposable(digests)
       // The application chose only requests that can't run any more: ask again.

@@ -166,6 +166,13 @@ public struct Host<App: Replicated>: Sendable {
     set { engine.auditPeriod = newValue }
   }
 
+  /// The solvers that this node can judge claims with; nil if it needs none. It isn't ready for a change
+  /// to another one.
+  public var solvers: [SolverVersion]? {
+    get { engine.solvers }
+    set { engine.solvers = newValue }
+  }
+
   /// Adds another key of this replica, for the epoch in which the members know it by that key.
   public mutating func add(_ signer: Signer) { engine.replica.add(signer) }
 
@@ -201,7 +208,8 @@ public struct Host<App: Replicated>: Sendable {
   /// The application's response to a delegated question, or nil if the question needs none.
   @inlinable
   public mutating func respond(to question: Question) -> Response? {
-    hosted.respond(to: question)
+    hosted.parameters = engine.replica.parameters
+    return hosted.respond(to: question)
   }
 
   /// Returns a function that answers a delegated query on any thread, so that slow ones don't delay

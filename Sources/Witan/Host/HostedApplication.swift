@@ -8,6 +8,8 @@ package struct HostedApplication<App: Replicated>: Sendable {
   private var saved = StateMap()
   private let first: App
   @usableFromInline var deadline: Micros?
+  /// Those of the replica's epoch, under which claims are judged.
+  @usableFromInline package var parameters = Parameters()
 
   /// The application is in its first state.
   package init(_ application: App) {
@@ -37,8 +39,13 @@ package struct HostedApplication<App: Replicated>: Sendable {
       guard request.isDirective || latest.isPaid(request) && latest.admits(request) else {
         return .declined(request.digest)
       }
-      queue.append(request, weight: latest.weigh(request))
-      return .admitted(request.digest)
+      switch request.isDirective ? .noClaims : latest.judge(request, under: parameters) {
+      case .proved: return .proved(request.digest)
+      case .refused(let reason): return .declined(request.digest, reason: reason)
+      case .noClaims:
+        queue.append(request, weight: latest.weigh(request))
+        return .admitted(request.digest)
+      }
     case .returned(let requests):
       queue.remove(requests.map(\.digest))
       for request in requests { queue.append(request, weight: latest.weigh(request)) }
@@ -66,6 +73,11 @@ package struct HostedApplication<App: Replicated>: Sendable {
     guard verdict == .valid else { return verdict }
     guard block.requests.allSatisfy({ latest.admits($0) }) else {
       return .invalid(InvalidBlock(code: 2, "it contains a request that the application refuses"))
+    }
+    for request in block.requests {
+      if case .refused = latest.judge(request, under: parameters) {
+        return .invalid(InvalidBlock(code: 3, "it contains a claim that isn't proved"))
+      }
     }
     return .valid
   }

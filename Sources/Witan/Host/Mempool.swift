@@ -22,6 +22,10 @@ struct Mempool: Sendable {
     /// Whether a block of the current view contains it.
     var isProposed = false
     var forwardedAt: Micros?
+    /// The members that have proved its claims.
+    var provers: [ReplicaID] = []
+    /// The time at which this replica repeats that it has proved them.
+    var proofDue: Micros?
 
     var isReady: Bool { validationTime != nil && !isProposed }
   }
@@ -38,6 +42,7 @@ struct Mempool: Sendable {
 
   var count: Int { indexes.count }
   var bytes: Int { shares.bytes }
+  var hasAdmitted: Bool { count > validating.count }
 
   func count(of client: PublicKey) -> Int { shares.count(of: client) }
 
@@ -59,11 +64,15 @@ struct Mempool: Sendable {
     return true
   }
 
-  /// Removes the latest request if it isn't admitted yet and such requests take half of the room.
-  /// Call this before `add`: requests that take long to admit leave half of the room to others.
+  /// Whether requests that take long to admit have more than half of the room.
+  var isCrowded: Bool {
+    validating.count > Self.countLimit / 2 || validating.bytes > Self.byteLimit / 2
+  }
+
+  /// Removes the latest of those requests, if they are too many.
   mutating func makeRoom() -> Request? {
-    guard validating.count > Self.countLimit / 2 || validating.bytes > Self.byteLimit / 2,
-      let last = entries.last, let last, last.validationTime == nil
+    guard isCrowded,
+      case let last?? = entries.last(where: { $0 != nil && $0?.validationTime == nil })
     else { return nil }
     remove(last.request.digest)
     return last.request
@@ -108,6 +117,43 @@ struct Mempool: Sendable {
     head = 0
     for (index, entry) in entries.enumerated() {
       if let entry { indexes[entry.request.digest] = index }
+    }
+  }
+
+  // MARK: Claims
+
+  func provers(of digest: Digest) -> [ReplicaID] {
+    indexes[digest].flatMap { entries[$0]?.provers } ?? []
+  }
+
+  mutating func recordProof(of digest: Digest, by member: ReplicaID, repeatingAt due: Micros? = nil)
+  {
+    guard let index = indexes[digest], !provers(of: digest).contains(member) else { return }
+    entries[index]?.provers.append(member)
+    if let due { entries[index]?.proofDue = due }
+  }
+
+  /// The requests without a proposal whose proofs have been due for longest, within the limits of forwarding.
+  ///
+  /// The others may have lost a request that they had proved. So their proofs are forgotten once they count.
+  mutating func dueProofs(at now: Micros, again: Micros, among members: Int) -> [Request] {
+    let due = entries.indices.dropFirst(head).compactMap { index -> (time: Micros, index: Int)? in
+      guard let time = entries[index]?.proofDue, time <= now, entries[index]?.isProposed == false
+      else { return nil }
+      return (time, index)
+    }
+    var size = 0
+    return due.sorted(by: <).prefix(1 + Self.forwardedAtOnce.count / members).compactMap {
+      _, index in
+      guard size <= Self.forwardedAtOnce.bytes / members, let entry = entries[index] else {
+        return nil
+      }
+      size += entry.request.footprint
+      // A request on which machines disagree stays until it expires.
+      let isStuck = !entry.isReady && now - entry.since > .minutes(1)
+      entries[index]?.proofDue = now + max(again, isStuck ? .seconds(5) : 0)
+      if entry.isReady { entries[index]?.provers = [] }
+      return entry.request
     }
   }
 

@@ -42,8 +42,10 @@ public enum Question: Sendable {
 public enum Response: Sendable {
   /// The request may be proposed.
   case admitted(Digest)
+  /// The request's claims are proved. It is `.returned` to the queue when a quorum has proved them.
+  case proved(Digest)
   /// The request must not be proposed.
-  case declined(Digest)
+  case declined(Digest, reason: String = "")
   /// The requests of the next block, in order.
   case assembled([Digest])
   case validated(Digest, Verdict)

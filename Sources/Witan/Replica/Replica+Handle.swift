@@ -99,7 +99,7 @@ extension Replica {
       return receive(manifest.body, from: manifest.signer, into: &effects)
     case .chunk(let chunk): return receive(chunk, into: &effects)
     case .evidence(let evidence): return receive(evidence.body, into: &effects)
-    case .prepare, .commit, .request: return .unsolicited
+    case .prepare, .commit, .proved, .request: return .unsolicited
     }
   }
 

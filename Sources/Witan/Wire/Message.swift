@@ -31,6 +31,8 @@ public indirect enum Message: Equatable, Sendable {
   case chunk(Sealed<StateChunk>)
   /// Proof that a member is faulty.
   case evidence(Sealed<Evidence>)
+  /// The sender has proved the claims of a request.
+  case proved(SignedStatement)
   /// A client's request, forwarded by a replica.
   case request(Request)
 
@@ -63,6 +65,7 @@ public indirect enum Message: Equatable, Sendable {
     case .manifest: .manifest
     case .chunk: .chunk
     case .evidence: .evidence
+    case .proved: .proved
     case .request: nil
     }
   }
@@ -71,7 +74,7 @@ public indirect enum Message: Equatable, Sendable {
   public var signed: SignedStatement? {
     switch self {
     case .prepare(let signed), .commit(let signed), .checkpoint(let signed),
-      .fetchBlock(let signed):
+      .fetchBlock(let signed), .proved(let signed):
       signed
     case .prePrepare(let sealed), .block(let sealed): sealed.signed
     case .viewChange(let sealed): sealed.signed
@@ -94,7 +97,7 @@ extension Message: Canonical {
     writer.write(kind?.rawValue ?? Self.requestTag)
     switch self {
     case .prepare(let signed), .commit(let signed), .checkpoint(let signed),
-      .fetchBlock(let signed):
+      .fetchBlock(let signed), .proved(let signed):
       signed.encodeBody(to: &writer)
     case .prePrepare(let sealed), .block(let sealed): sealed.encodeBody(to: &writer)
     case .viewChange(let sealed): sealed.encodeBody(to: &writer)
@@ -137,6 +140,7 @@ extension Message: Canonical {
     case .manifest: self = .manifest(try Sealed(kind, from: &reader))
     case .chunk: self = .chunk(try Sealed(kind, from: &reader))
     case .evidence: self = .evidence(try Sealed(kind, from: &reader))
+    case .proved: self = .proved(try SignedStatement(kind, from: &reader))
     case .reply, .answer: throw .unknownTag(tag, of: "message")
     }
   }

@@ -42,6 +42,11 @@ public struct Parameters: Hashable, Sendable, Canonical {
   public var revision: UInt32 = 1
   /// The version of Witan's protocol that is in effect.
   public var protocolVersion: UInt32 = 1
+  /// The solver that judges claims. Other versions may rule differently.
+  public var solver = SolverVersion.none
+  /// The maximum budget of a claim, in the solver's own steps. An ``Application``'s request shares it
+  /// between its claims.
+  public var claimBudget: UInt32 = 10_000_000
 
   /// The latest version of the protocol that this library implements.
   public static let latestProtocolVersion: UInt32 = 1
@@ -126,7 +131,7 @@ public struct Parameters: Hashable, Sendable, Canonical {
 extension Parameters {
   /// A parameter with its name in changes and options.
   public struct Field: Sendable {
-    public enum Unit: Sendable { case count, bytes, microseconds }
+    public enum Unit: Sendable { case count, bytes, microseconds, version }
 
     public let name: String
     public let unit: Unit
@@ -160,7 +165,8 @@ extension Parameters {
     Field("batch-delay", \.batchDelay.count, .microseconds),
     Field("certification-delay", \.certificationDelay.count, .microseconds),
     Field("storage-quota", \.storageQuota, .bytes), Field("revision", \.revision),
-    Field("protocol-version", \.protocolVersion),
+    Field("protocol-version", \.protocolVersion), Field("solver", \.solver.rawValue, .version),
+    Field("claim-budget", \.claimBudget),
   ]
 }
 

@@ -151,6 +151,17 @@ public struct ReplyBody: Canonical, Hashable {
   /// The digest of the request: a client can sign several with one number.
   public let request: Digest
   public var outcome: Outcome
+  /// Why the application declined the request, in printable ASCII. Replicas may differ in it.
+  public private(set) var reason = ""
+
+  private static let reasonLimit = 1_024
+  private static let printable: ClosedRange<UInt8> = 0x20...0x7E
+
+  public init(declining request: Request, reason: String) {
+    self.init(to: request, outcome: .refused(.declined))
+    let bytes = reason.utf8.prefix(Self.reasonLimit).map { Self.printable.contains($0) ? $0 : 0x20 }
+    self.reason = String(decoding: bytes, as: UTF8.self)
+  }
 
   public init(to request: Request, outcome: Outcome) {
     (client, number) = (request.client, request.number)
@@ -168,11 +179,16 @@ public struct ReplyBody: Canonical, Hashable {
     writer.write(number)
     writer.write(request)
     writer.write(outcome)
+    if outcome == .refused(.declined) { writer.write(bytes: Array(reason.utf8)) }
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
     (client, number) = try (reader.read(), reader.read())
     (request, outcome) = try (reader.read(), reader.read())
+    guard outcome == .refused(.declined) else { return }
+    let bytes = try reader.readBytes("bytes of a reason", limit: Self.reasonLimit)
+    guard bytes.allSatisfy(Self.printable.contains) else { throw .invalid("reason") }
+    reason = String(decoding: bytes, as: UTF8.self)
   }
 }
 

@@ -34,6 +34,8 @@ public enum StatementKind: UInt8, CaseIterable, Sendable {
   case fetchViewChanges = 16
   /// Sends proof that a member is faulty.
   case evidence = 17
+  /// The sender has proved the claims of the request with this digest.
+  case proved = 18
 }
 
 /// The signed part of a message: its kind, view and sequence, and a digest of the rest.

@@ -221,7 +221,7 @@ public struct Verifier: Sendable {
     of message: Message, seat: Seat, members: Membership
   ) throws(Rejection) {
     switch message {
-    case .prepare, .commit, .checkpoint, .fetchBlock, .status, .fetchState, .chunk: break
+    case .prepare, .commit, .checkpoint, .fetchBlock, .proved, .status, .fetchState, .chunk: break
     case .manifest, .request: break  // Checked by their own paths above.
     case .prePrepare(let proposal): try check(proposal, seat: seat, members: members)
     case .block(let sealed): try checkContent(sealed.body, under: parameters(of: members))

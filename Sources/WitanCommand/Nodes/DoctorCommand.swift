@@ -56,16 +56,13 @@ enum DoctorCommand {
   // MARK: The machine
 
   private static func solver() -> Finding {
-    let subject = "claims"
-    guard let claim = try? Claim("doctor", script: Array("(assert false)".utf8)) else {
-      return Finding(subject: subject, text: "no claim can be made", remedy: "reinstall Witan")
+    guard let fault = ProofPool(.workers(.linked), lanes: 1).findFault() else {
+      return Finding(
+        subject: "claims", text: "Z3 \(SolverVersion.linked) checks them in a process of its own")
     }
-    let ruling = ProofPool.ownWorkers(1).rulings(on: [claim])[0]
-    return ruling.isProved
-      ? Finding(subject: subject, text: "Z3 checks them in a process of its own")
-      : Finding(
-        subject: subject, text: "Z3 doesn't work: \(ruling.outcome)",
-        remedy: "install the package libz3-4, and allow processes 4 GiB of address space")
+    return Finding(
+      subject: "claims", text: "Z3 doesn't work: \(fault)",
+      remedy: "install the package libz3-4, and allow processes 4 GiB of address space")
   }
 
   private static func descriptors() -> Finding {

@@ -1,6 +1,7 @@
 import Glibc
 import Witan
 import WitanNode
+import WitanProofs
 import WitanText
 
 /// `witan network create`
@@ -89,6 +90,7 @@ enum GenesisCommand {
       let members = keys.enumerated().map {
         Member(id: ReplicaID(UInt32($0)), key: $1, power: application.power)
       }
+      if application != .store, parameters.solver == .none { parameters.solver = try Claim.solver }
       let founding = owner.map {
         NodeApplication.Founding(owner: $0, isRollup: application == .rollup)
       }

@@ -16,20 +16,20 @@ enum NodeApplication: String, CaseIterable, Sendable {
 
   /// The application data in the genesis of a ledger or a rollup.
   struct Founding: Canonical {
-    var rules = ProofRules()
+
     let owner: PublicKey
     let isRollup: Bool
 
     init(owner: PublicKey, isRollup: Bool) { (self.owner, self.isRollup) = (owner, isRollup) }
 
     func encode(to writer: inout ByteWriter) {
-      writer.write(rules)
+
       writer.write(owner)
       writer.write(isRollup)
     }
 
     init(from reader: inout ByteReader) throws(Malformed) {
-      (rules, owner) = (try ProofRules(from: &reader), try reader.readFixed())
+      owner = try reader.readFixed()
       isRollup = try reader.readFlag("application")
     }
   }
@@ -56,30 +56,30 @@ enum NodeApplication: String, CaseIterable, Sendable {
       : try Self.ledger(members, owner).root
   }
 
-  /// Worker processes with the solver that the genesis names.
-  static func pool(for genesis: Genesis) throws -> ProofPool {
-    let pool = ProofPool.ownWorkers()
-    do throws(ProofRulesFault) { _ = try ProofRules(of: genesis, judgedBy: pool) } catch {
-      throw Diagnostic.environment("\(error)", remedy: "install the network's version of Z3")
-    }
-    return pool
-  }
-
   static func ledger(of genesis: Genesis) throws -> Ledger {
     try ledger(genesis.members.members, Founding(decoding: genesis.application).owner)
   }
 
-  /// A ledger that waits for the solver, and so can execute blocks without a node.
+  /// A ledger that can execute blocks without a node.
   static func judgingLedger(of genesis: Genesis) throws -> Ledger {
     var ledger = try ledger(of: genesis)
-    ledger.network = try Ledger.Network(genesis: genesis, adjudicator: pool(for: genesis))
+    ledger.network = Ledger.Network(genesis: genesis, adjudicator: ProofPool())
     return ledger
   }
 
-  static func contracts(of genesis: Genesis) throws -> Contracts {
-    try contracts(
+  /// The contracts keep the solver of their genesis.
+  static func contracts(of genesis: Genesis, solvers: [SolverVersion: String] = [:]) throws
+    -> Contracts
+  {
+    let solver = genesis.parameters.solver
+    let pool = ProofPool(.workers(solver, library: solvers[solver]))
+    if let fault = pool.findFault() {
+      throw Diagnostic.environment(
+        "a trial claim fails: \(fault)", remedy: "give Z3 \(solver) with --solvers")
+    }
+    return try contracts(
       genesis.members.members, Founding(decoding: genesis.application).owner,
-      .init(chain: genesis.digest, scheme: .ed25519, adjudicator: pool(for: genesis)))
+      .init(chain: genesis.digest, scheme: .ed25519, adjudicator: pool))
   }
 
   private static func ledger(_ members: [Member], _ owner: PublicKey) throws -> Ledger {

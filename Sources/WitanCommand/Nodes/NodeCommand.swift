@@ -20,6 +20,7 @@ enum NodeCommand {
     var log: LogLevel?
     var archiveBytes: UInt64?
     var auditDays: UInt64?
+    var solvers: [SolverLibrary]?
     var service = ServiceOptions()
   }
 
@@ -50,6 +51,9 @@ enum NodeCommand {
         "audit-days", \.auditDays, .integer(0...UInt64(100_000)),
         "days for which records for audits are kept (default: 21)"),
       .option("archive-size", \.archiveBytes, .size(), "their maximum size (default: 16GiB)"),
+      .option(
+        "solvers", \.solvers, .list(of: .solver, count: 1...8, example: "4.13.3=/opt/libz3.so"),
+        "Z3 libraries besides the installed one"),
       .option(
         "log", \.log, .oneOf(placeholder: "LEVEL"),
         "the least important messages to print (default: info)"),
@@ -142,11 +146,10 @@ enum NodeCommand {
       }
     case .ledger:
       let ledger = try configuration.judgeClaims(
-        of: NodeApplication.ledger(of: running.genesis),
-        in: NodeApplication.pool(for: running.genesis))
+        of: NodeApplication.ledger(of: running.genesis))
       try signals.run { [configuration] in try await run(ledger, configuration, http, .ledger) }
     case .rollup:
-      let contracts = try NodeApplication.contracts(of: running.genesis)
+      let contracts = try NodeApplication.contracts(of: running.genesis, solvers: running.solvers)
       try signals.run { try await run(contracts, running, http, .rollup) }
     }
     return .success
@@ -192,6 +195,7 @@ enum NodeCommand {
       peers: Dictionary(peers) { _, last in last })
     configuration.identity = options.replica.map { ReplicaID($0) }
     configuration.advertisedAddress = options.advertise
+    for solver in options.solvers ?? [] { configuration.solvers[solver.version] = solver.path }
     configuration.checkpoint = try options.checkpoint.map { try TrustedCheckpoint(file: $0) }
     if let days = options.auditDays { configuration.auditPeriod = .days(days) }
     if let bytes = options.archiveBytes {

@@ -1,5 +1,7 @@
 import Witan
+import WitanLedger
 import WitanNode
+import WitanProofs
 import WitanText
 
 /// `witan client verify` and `audit`: checks files with nothing but the genesis.
@@ -7,17 +9,30 @@ struct OfflineCheck {
   private struct Options: Sendable {
     var paths: [String] = []
     var archives: [String]?
+    var claim: String?
   }
 
   static let verify: Command = .client(
     "verify", "check receipts, with nothing but the genesis", options: Options(),
-    parameters: [.operands(\.paths, .file, atLeastOne: true, "files from submit --receipt")],
+    parameters: [
+      .operands(\.paths, .file, atLeastOne: true, "files from submit --receipt or ledger prove"),
+      .option("claim", \.claim, .file, "SMT-LIB file whose statements the receipts must prove"),
+    ],
     network: ClientOptions.offline,
     examples: [
       Example("witan client --genesis genesis verify a.receipt", "exits with 1 if it is invalid"),
       Example("witan client --cluster net verify *.receipt", "checks several"),
+      Example(
+        "witan client --genesis genesis verify a.smt2.receipt --claim a.smt2",
+        "checks that a ledger has proved it"),
     ]
-  ) { try OfflineCheck($0, $1, $2).verifyReceipts() }
+  ) { own, options, output in
+    // Other applications execute the same bytes without judging them.
+    if own.claim != nil, try NodeApplication(of: options.genesisAlone()) != .ledger {
+      throw Diagnostic("--claim: this network isn't a ledger", remedy: "give the genesis of one")
+    }
+    return try OfflineCheck(own, options, output).verifyReceipts(proving: own.claim)
+  }
 
   static let audit: Command = .client(
     "audit", "check certified blocks, and name who caused a fork", options: Options(),
@@ -49,7 +64,7 @@ struct OfflineCheck {
       from: options.checkpoint.map { try TrustedCheckpoint(file: $0) }, timeOfDay: 0)
   }
 
-  func verifyReceipts() throws -> ExitCode {
+  func verifyReceipts(proving claim: String?) throws -> ExitCode {
     let (valid, _) = try check("receipt", from: "--receipt") { (receipt: Receipt, client) in
       try client.verify(receipt)
     } facts: { receipt in
@@ -62,7 +77,31 @@ struct OfflineCheck {
         Fact("result", .optional(result) { .string($0) }, "result", result ?? "too long"),
       ]
     }
-    return valid.count == paths.count ? .success : .bad
+    let isProved = try claim.map { try report(claimsOf: $0, in: valid) } ?? true
+    return valid.count == paths.count && isProved ? .success : .bad
+  }
+
+  /// A quorum has judged each claim of a request that a ledger executed, whatever the result.
+  private func report(claimsOf path: String, in receipts: [Receipt]) throws -> Bool {
+    let theorems = receipts.flatMap(\.request.operations).compactMap { operation -> Digest? in
+      guard case .prove(let signed)? = try? LedgerOperation(decoding: operation) else { return nil }
+      return signed.claim.theorem
+    }
+    let claims = try GivenClaim.readValid(path, budget: Claim.defaultBudget).map {
+      (given: $0, isProved: theorems.contains($0.file.claim.theorem))
+    }
+    output.line()
+    output.show(
+      claims.map { given, isProved in
+        [
+          Fact("claim", .string(given.name), "claim"),
+          Fact(
+            "expected", .string(given.file.claim.expectation == .unsatisfiable ? "unsat" : "sat"),
+            "statement"),
+          Fact("proved", .bool(isProved), "proved", nil, isProved ? .good : .bad),
+        ]
+      })
+    return claims.allSatisfy(\.isProved)
   }
 
   func auditBlocks() throws -> ExitCode {

@@ -1,4 +1,3 @@
-import WitanNodeProofs
 import WitanProofs
 import WitanText
 
@@ -8,21 +7,33 @@ struct GivenClaim: Sendable {
   let name: String
   let file: ClaimFile
 
-  /// Reads a claim; `-` is standard input. `expected` overrides the expectation in the file.
+  /// Reads the claims of a file; `-` is standard input. `expected` overrides the expectation in the file.
   static func read(
     _ path: String, budget: UInt32, _ expected: Expected? = nil
-  ) throws -> GivenClaim {
+  ) throws -> [GivenClaim] {
     let name = path == "-" ? "standard input" : path
     // Larger than any valid claim, so that the scanner reports the size.
     let bytes = try TextFile.readBytes(path == "-" ? "/dev/stdin" : path, limit: 1 << 24)
-    let title = String(name.split(separator: "/").last?.prefix(Claim.titleBytes / 4) ?? "claim")
+
     do throws(ClaimFile.Fault) {
-      let file = try ClaimFile(bytes, title: title, budget: budget)
-      return GivenClaim(name: name, file: try file.expecting(expected))
+      let parts = try ClaimFile.parts(of: bytes)
+      return try parts.indices.map { (index) throws(ClaimFile.Fault) in
+        let number = parts.count > 1 ? "#\(index + 1)" : ""
+        // A renamed file is the same claim.
+        let file = try ClaimFile(parts[index], title: "claim", budget: budget)
+        return GivenClaim(name: name + number, file: try file.expecting(expected))
+      }
     } catch {
       // An invalid script is an invalid claim, not a usage error.
       if case .script = error { throw Unreadable(name: name, fault: "\(error)") }
       throw Diagnostic("\(error)", remedy: "see witan help judge", in: name)
+    }
+  }
+
+  /// Like `read`, but an invalid script is a usage error.
+  static func readValid(_ path: String, budget: UInt32) throws -> [GivenClaim] {
+    do { return try read(path, budget: budget) } catch let error as Unreadable {
+      throw Diagnostic(error.fault, remedy: "correct the claim", in: error.name)
     }
   }
 
@@ -65,14 +76,6 @@ struct GivenClaim: Sendable {
 enum Expected: String, CaseIterable, Sendable {
   case unsat
   case sat
-}
-
-extension ProofPool {
-  /// Workers that are processes of this executable.
-  static func ownWorkers(_ jobs: Int? = nil) -> ProofPool {
-    ProofPool(
-      .processes(executable: "/proc/self/exe", arguments: EntryPoint.workerArguments), lanes: jobs)
-  }
 }
 
 extension ClaimFile {

@@ -19,7 +19,8 @@ enum JudgeCommand {
     discussion: [
       "A claim is a file in SMT-LIB 2. It is proved if its assertions are unsatisfiable or, if it "
         + "asserts sat, satisfiable. Each claim is checked in a separate process. Exits with 1 unless "
-        + "all are proved."
+        + "all are proved.",
+      "A file with push, pop or several check-sat has a claim for each question: FILE#1, FILE#2, and so on.",
     ],
     options: Options(),
     parameters: [
@@ -39,17 +40,18 @@ enum JudgeCommand {
     run: run)
 
   private static func run(_ options: Options, _ output: Output) throws -> ExitCode {
-    let adjudicator = ProofPool.ownWorkers(options.jobs)
+    let adjudicator = ProofPool(lanes: options.jobs)
     var results: [(name: String, measuredRuling: MeasuredRuling?)] = []
     var claims: [(index: Int, claim: Claim)] = []
     for path in options.files {
       do {
-        let given = try GivenClaim.read(path, budget: options.budget, options.expected)
-        switch try given.completed(by: adjudicator) {
-        case .claim(let claim):
-          claims.append((results.count, claim))
-          results.append((given.name, nil))
-        case .ruling(let ruling): results.append((given.name, MeasuredRuling(ruling)))
+        for given in try GivenClaim.read(path, budget: options.budget, options.expected) {
+          switch try given.completed(by: adjudicator) {
+          case .claim(let claim):
+            claims.append((results.count, claim))
+            results.append((given.name, nil))
+          case .ruling(let ruling): results.append((given.name, MeasuredRuling(ruling)))
+          }
         }
       } catch let error as GivenClaim.Unreadable {
         results.append((error.name, MeasuredRuling(Ruling(.rejected(.script(error.fault))))))

@@ -60,7 +60,7 @@ extension Message {
       case .chunk(let sealed): "\(sealed.body.pages.count) pages of the state"
       case .evidence(let sealed): "against \(sealed.body.culprit)"
       case .request(let request): "number \(request.number), forwarded"
-      case .prepare, .commit, .checkpoint, .fetchBlock, .fetchViewChanges: ""
+      case .prepare, .commit, .checkpoint, .fetchBlock, .proved, .fetchViewChanges: ""
       }
     var digest = signed?.statement.digest.hex
     if case .request(let request) = self { digest = request.digest.hex }

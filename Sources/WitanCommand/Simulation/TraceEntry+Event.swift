@@ -55,6 +55,7 @@ extension TraceEntry {
     case .decision, .fetchState, .chunk: sequence = event.sequence ?? 0
     case .viewChange, .newView, .fetchViewChanges: view = inView
     case .status: (view, sequence) = (inView, event.sequence ?? 0)
+    case .proved: digest = event.value.digits
     case .manifest, .evidence, .reply, .answer: break
     case nil:
       digest = event.value.digits

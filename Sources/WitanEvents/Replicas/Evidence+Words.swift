@@ -20,6 +20,7 @@ extension StatementKind {
     case .reply: "reply"
     case .answer: "answer"
     case .fetchViewChanges: "fetch-views"
+    case .proved: "proved"
     }
   }
 }

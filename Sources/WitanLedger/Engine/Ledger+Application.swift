@@ -5,21 +5,43 @@ import WitanProofs
 extension Ledger: Deployment {
   /// Whether all operations of a request are valid ledger operations. A request may contain one
   /// attribution, because verifying a ring of 100 keys takes as long as hundreds of signatures.
-  /// Claims must be proved, and denounced votes must have been for invalid blocks; both are judged
-  /// here, on arrival and before a vote. The voter's signature is verified on execution, because
-  /// validators' keys are part of a state that a lagging replica may not have yet.
   public func admits(_ request: Request) -> Bool {
-    guard let operations = try? request.commands.map({ try LedgerOperation(decoding: $0) }),
-      operations.count(where: \.isAttribution) <= 1
-    else { return false }
-    let claims = operations.compactMap(\.claim)
-    let votes = operations.compactMap(\.denounced)
-    guard !claims.isEmpty || !votes.isEmpty else { return true }
-    guard let examiner = network?.examiner, examiner.jointFault(in: [request]) == nil else {
-      return false
+    // Only the canonical encoding, by whose first bytes later checks recognise claims.
+    let operations = try? request.commands.map { try LedgerOperation(decoding: $0) }
+    return operations.map { $0.count(where: \.isAttribution) <= 1 } ?? false
+  }
+
+  /// Claims must be proved, and denounced votes must have been for invalid blocks. The voter's signature is
+  /// verified on execution, because validators' keys are part of a state that a lagging replica may not have yet.
+  public func judge(_ request: Request, under parameters: Parameters) -> Judgement {
+    let operations = request.commands.filter(LedgerOperation.needsSolver)
+      .compactMap { try? LedgerOperation(decoding: $0) }
+    guard !operations.isEmpty else { return .noClaims }
+    guard var examiner = network?.examiner else {
+      return .refused(reason: "this ledger judges no claims")
     }
-    return examiner.examine(claims).verdict == .valid
-      && votes.allSatisfy { (try? $0.verifyBlock(examiner)) != nil }
+    examiner.rules.claimBudget = parameters.claimBudget
+    if let fault = examiner.jointFault(in: [request])
+      ?? examiner.examine(operations.compactMap(\.claim)).fault
+    {
+      return .refused(reason: "\(fault)")
+    }
+    let isGuilty = operations.compactMap(\.denounced).allSatisfy {
+      (try? $0.verifyBlock(examiner)) != nil
+    }
+    return isGuilty ? .proved : .refused(reason: "the denounced vote isn't for an invalid block")
+  }
+
+  /// Records the block since which the proof rules are unchanged: earlier votes were right or wrong by other ones.
+  public mutating func adopt(_ parameters: Parameters, in header: BlockHeader) throws {
+    limitStorage(to: parameters.storageQuota)
+    guard let first = network?.genesis.parameters,
+      try (first.solver, first.claimBudget) != (parameters.solver, parameters.claimBudget)
+        || record(.rulesChange) != nil
+    else { return }
+    try transact(by: PublicKey(), in: header.height, at: header.timestamp) {
+      $0[StateKey.rulesChange.row] = .mark(header.height)
+    }
   }
 
   /// Checks the rules for a block as a whole: no conflicting claims, and no more than the block's

@@ -51,12 +51,14 @@ extension Draft {
   }
 
   /// Pays back a claim's deposit without its cost, and returns whether the claim earns a reward. A
-  /// network without proof rules records no claims: its validators choose what they sign.
+  /// network without a solver records no claims: its validators choose what they sign.
   private mutating func closeDeposit(
     for outcome: ClaimOutcome, in context: Context
   ) throws(LedgerRefusal) -> Bool {
     guard case .proof(let proved)? = try record(.proof(outcome.claim)) else {
-      guard context.network?.genesis.application.isEmpty == true else { throw .unproved }
+      guard context.network?.genesis.parameters.solver == SolverVersion.none else {
+        throw .unproved
+      }
       return true
     }
     let cost = context.economy.fees.cost(ofDifficulty: outcome.difficulty, deposit: proved.deposit)
@@ -95,7 +97,9 @@ extension Draft {
     let outcome = settled.outcome
     let shares = RewardShares.split(settled.reward, by: members.seats.map(\.power.rawValue))
     for verdict in verdicts {
-      guard let seat = members.index(of: verdict.signer), settled.count(seat: seat) else {
+      guard verdict.outcome.solver == outcome.solver, let seat = members.index(of: verdict.signer),
+        settled.count(seat: seat)
+      else {
         continue
       }
       var validator = try validator(verdict.signer)

@@ -31,12 +31,15 @@ extension Draft {
     }
   }
 
-  /// Slashes a validator that voted for an invalid block in any epoch. The block was judged before
+  /// Slashes a validator that voted for an invalid block under the present rules. The block was judged before
   /// the vote on the denunciation.
   mutating func denounce(
     _ vote: FalseVote, _ progress: inout BlockProgress, in context: Context
   ) throws(LedgerRefusal) {
     let network = try context.requireNetwork()
+    if case .mark(let since)? = try record(.rulesChange), vote.block.header.height < since {
+      throw .noOffence
+    }
     let key = try validator(vote.culprit).key
     do throws(FalseVote.Fault) {
       try vote.verifyVote(key: key, chain: network.genesis.digest, scheme: network.scheme)
@@ -52,7 +55,9 @@ extension LedgerOperation {
   /// The vote of a `denounce` operation.
   var denounced: FalseVote? { if case .denounce(let vote) = self { vote } else { nil } }
 
-  /// The claim in an encoded operation; nil for other kinds of operation.
+  static func needsSolver(_ bytes: [UInt8]) -> Bool { carriesClaim(bytes) || matches(bytes, "denounce") }
+
+/// The claim in an encoded operation; nil for other kinds of operation.
   static func claim(in bytes: [UInt8]) throws(Malformed) -> SignedClaim? {
     guard carriesClaim(bytes) else { return nil }
     return try LedgerOperation(decoding: bytes).claim

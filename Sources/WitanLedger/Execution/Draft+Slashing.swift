@@ -103,7 +103,8 @@ extension Draft {
     guard case .claim(let settled)? = try record(.claim(verdict.outcome.claim)) else {
       throw .unknownClaim
     }
-    guard settled.outcome != verdict.outcome else { throw .noOffence }
+    guard settled.outcome.solver == verdict.outcome.solver, settled.outcome != verdict.outcome
+    else { throw .noOffence }
     let validator = try validator(verdict.signer)
     guard verdict.isSigned(by: validator.key, in: network) else { throw .badSignature }
     try report(Offence(verdict), by: .refute(verdict), &progress, in: context)

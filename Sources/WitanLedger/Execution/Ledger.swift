@@ -28,15 +28,16 @@ public struct Ledger: Sendable {
       examiner = nil
     }
 
-    /// A network whose replicas judge claims by the rules in the genesis. Throws if the adjudicator
-    /// uses another solver version than the network.
+    /// A network whose replicas judge claims. Its parameters must name a solver.
     public init(
-      genesis: Genesis, scheme: SignatureScheme = .ed25519, adjudicator: some Adjudicator
-    ) throws(ProofRulesFault) {
+      genesis: Genesis, scheme: SignatureScheme = .ed25519, adjudicator: some Adjudicator,
+      blockBudget: UInt64 = ProofRules().blockBudget
+    ) {
       self.genesis = genesis
       self.scheme = scheme
       examiner = BlockExaminer(
-        rules: try ProofRules(of: genesis, judgedBy: adjudicator), chain: genesis.digest,
+        rules: ProofRules(claimBudget: genesis.parameters.claimBudget, blockBudget: blockBudget),
+        chain: genesis.digest,
         scheme: scheme,
         adjudicator: adjudicator,
         reading: LedgerOperation.claim(in:))

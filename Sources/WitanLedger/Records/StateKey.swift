@@ -30,6 +30,8 @@ public enum StateKey: Hashable, Sendable {
   case bounty(Digest)
   /// The members before the current ones.
   case formerMembers
+  /// The last block at which the solver or the budget of claims may have changed.
+  case rulesChange
 }
 
 extension StateKey: CodableAsBytes {
@@ -59,6 +61,7 @@ extension StateKey: CodableAsBytes {
     case .theorem(let digest): writer.write(tag: 15, digest)
     case .bounty(let digest): writer.write(tag: 16, digest)
     case .formerMembers: writer.write(UInt8(17))
+    case .rulesChange: writer.write(UInt8(18))
     }
   }
 
@@ -83,6 +86,7 @@ extension StateKey: CodableAsBytes {
     case 15: self = .theorem(try reader.readFixed())
     case 16: self = .bounty(try reader.readFixed())
     case 17: self = .formerMembers
+    case 18: self = .rulesChange
     case let tag: throw .unknownTag(tag, of: "state key")
     }
   }

@@ -1,42 +1,47 @@
 import Witan
 import WitanProofs
 
-/// The result of checking a claim. It depends only on the claim, so all correct validators find the
-/// same.
+/// The result of checking a claim. It depends only on the claim and the solver, so all correct
+/// validators find the same.
 public struct ClaimOutcome: Hashable, Sendable, Canonical {
   public let claim: Digest
   /// Whether the claim holds.
   public let isProved: Bool
   /// The solver's resource count.
   public let difficulty: UInt64
+  /// Outcomes of different solvers never contradict each other.
+  public let solver: SolverVersion
 
   /// The maximum difficulty of a claim, which keeps the sum of a block from overflowing.
   public static let difficultyLimit: UInt64 = 1 << 40
 
   /// Creates an outcome. The difficulty is clamped, and zero for a claim that isn't proved.
-  public init(claim: Digest, isProved: Bool, difficulty: UInt64) {
-    self.claim = claim
+  public init(claim: Digest, isProved: Bool, difficulty: UInt64, solver: SolverVersion = .none) {
+    (self.claim, self.solver) = (claim, solver)
     self.isProved = isProved
     self.difficulty = isProved ? min(difficulty, Self.difficultyLimit) : 0
   }
 
   /// The outcome that a validator signs; nil if other machines may rule differently, because a
   /// signature could then cost stake.
-  public init?(_ ruling: Ruling, on claim: Claim) {
+  public init?(_ ruling: Ruling, on claim: Claim, by solver: SolverVersion = .none) {
     guard ruling.isReproducible else { return nil }
-    self.init(claim: claim.digest, isProved: ruling.isProved, difficulty: ruling.difficulty)
+    self.init(
+      claim: claim.digest, isProved: ruling.isProved, difficulty: ruling.difficulty, solver: solver)
   }
 
   public func encode(to writer: inout ByteWriter) {
     writer.write(claim)
     writer.write(isProved)
     writer.write(difficulty)
+    writer.write(solver.rawValue)
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
     claim = try reader.readFixed()
     isProved = try reader.readFlag("outcome of a claim")
     difficulty = try reader.readUInt64()
+    solver = SolverVersion(rawValue: try reader.readUInt32())
     guard difficulty <= Self.difficultyLimit, isProved || difficulty == 0 else {
       throw .invalid("difficulty of a claim")
     }
@@ -79,7 +84,7 @@ public struct SignedOutcome: Hashable, Sendable, CodableAsBytes {
     return Array("witan/1o".utf8) + chain.bytes + writer.bytes
   }
 
-  public static let encodedSize = 41 + 4 + 64
+  public static let encodedSize = 45 + 4 + 64
 
   public func encode(to writer: inout ByteWriter) {
     writer.write(outcome)

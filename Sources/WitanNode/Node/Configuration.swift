@@ -29,6 +29,9 @@ public struct NodeConfiguration: Sendable {
   public var clientLimit = 4_096
   /// Receives messages for the operator.
   public var log: LogFunction = { _, _ in }
+  /// The absolute path of the Z3 library for each version that the network uses or will use, besides the one
+  /// that this program has loaded.
+  public var solvers: [SolverVersion: String] = [:]
   /// Creates a ``NodeResponder``, if the application can't answer all questions at once. The responder
   /// calls `wake`, on any thread, when it has delayed responses.
   public var responder: (@Sendable (_ wake: @escaping @Sendable () -> Void) -> any NodeResponder)?

@@ -29,6 +29,8 @@ public final class Node<App: Replicated>: Sendable {
         "the application's first state isn't the one that the genesis names",
         remedy: "start it as the other members do")
     }
+    var configuration = configuration
+    try (application as? any Deployment)?.addWorkers(to: &configuration)
     (self.application, self.configuration, self.identity) = (application, configuration, identity)
   }
 

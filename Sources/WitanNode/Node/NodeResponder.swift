@@ -13,4 +13,35 @@ public protocol NodeResponder {
 
   /// The delayed responses that have become available. Called after each `wake`.
   mutating func resume(_ application: Respond) -> [Response]
+
+  /// The solvers with which it can judge claims; by default nil, for none that matters.
+  var solvers: [SolverVersion]? { get }
+
+  /// Names the network's solver, before the first question and after each change.
+  mutating func use(_ solver: SolverVersion)
+}
+
+extension NodeResponder {
+  public var solvers: [SolverVersion]? { nil }
+  public mutating func use(_ solver: SolverVersion) {}
+}
+
+/// Claims that worker processes judge. `WitanNodeProofs` adds the conformance, so that other nodes need no Z3.
+package protocol JudgedByWorkers {
+  static func addWorkers(to configuration: inout NodeConfiguration) throws(Diagnostic)
+}
+
+extension Deployment {
+  /// A node never runs a solver on hostile claims in its own process.
+  func addWorkers(to configuration: inout NodeConfiguration) throws(Diagnostic) {
+    guard App.Obligation.self != Never.self else { return }
+    guard let claim = App.Obligation.self as? any JudgedByWorkers.Type,
+      configuration.responder == nil
+    else {
+      throw Diagnostic(
+        "the application has claims, and the node can't judge them",
+        remedy: "depend on the product WitanNodeProofs, and set no responder")
+    }
+    try claim.addWorkers(to: &configuration)
+  }
 }

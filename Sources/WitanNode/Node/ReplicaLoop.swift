@@ -14,6 +14,7 @@ final class ReplicaLoop<App: Replicated> {
   private let inspections: Inspections<App>
   private let observer: (any NodeObserver)?
   private var responder: (any NodeResponder)?
+  private var solver: SolverVersion?
   private let handlers: [String: @Sendable ([UInt8]) -> [UInt8]?]
   /// Writes to the journal and the archive, in order.
   private let journal: WorkerPool
@@ -58,6 +59,7 @@ final class ReplicaLoop<App: Replicated> {
     responder = configuration.responder? { mailbox.append(.wake) }
     handlers = configuration.questions
     self.host.delegated = .all
+    self.host.solvers = responder?.solvers
     self.host.auditPeriod = configuration.auditPeriod
     checkerCount = max(1, configuration.checkingThreads ?? SystemThread.processors)
     (journal, answerers) = try (WorkerPool(threads: 1), WorkerPool(threads: 1))
@@ -277,6 +279,10 @@ final class ReplicaLoop<App: Replicated> {
       return answerers.submit { [mailbox] in
         if let response = answer() { mailbox.append(.host(.response(response))) }
       }
+    }
+    if case let needed = host.replica.parameters.solver, solver != needed {
+      solver = needed
+      responder?.use(needed)
     }
     let response =
       responder == nil

@@ -46,6 +46,11 @@ public struct ClaimFile: Hashable, Sendable {
     public var line: Int? { if case .script(let refusal) = self { refusal.line } else { nil } }
   }
 
+  /// The texts of a file's claims: one for each `check-sat`, after `push` and `pop`.
+  public static func parts(of bytes: [UInt8]) throws(Fault) -> [[UInt8]] {
+    do { return try Script.checks(in: bytes) } catch { throw .script(error) }
+  }
+
   /// Reads a file; `title` and `budget` are defaults for files without them.
   public init(
     _ bytes: [UInt8], title: String, budget: UInt32 = Claim.defaultBudget

@@ -15,8 +15,8 @@ struct ClaimHeader {
   private static let lists: Set<String> = ["party", "spends", "countersignature"]
 
   init(_ bytes: [UInt8]) throws(ScriptRefusal) {
-    let tokens = try ScriptLexer.tokens(of: bytes)
-    let reader = ScriptReader(bytes, tokens: tokens)
+    let reader = try ScriptReader(bytes)
+    let tokens = reader.tokens
     var entries: [(key: String, value: String)] = []
     var end = 0
     var known: Set<String> = []

@@ -6,7 +6,7 @@ public struct BlockExaminer: Sendable {
   /// Extracts the claim from an operation; nil if it has none.
   public typealias ClaimReader = @Sendable (_ operation: [UInt8]) throws(Malformed) -> SignedClaim?
 
-  public let rules: ProofRules
+  public var rules: ProofRules
   /// The digest of the network's genesis.
   public let chain: Digest
   public let scheme: SignatureScheme

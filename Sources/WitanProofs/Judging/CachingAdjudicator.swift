@@ -5,10 +5,8 @@ public struct CachingAdjudicator: Adjudicator {
 
   public init(_ adjudicator: any Adjudicator, limit: Int = 65_536) {
     self.adjudicator = adjudicator
-    memory = RulingCache(limit: limit, solver: adjudicator.solver)
+    memory = RulingCache(limit: limit)
   }
-
-  public var solver: String { adjudicator.solver }
 
   public func rulings(on claims: [Claim]) -> [Ruling] {
     memory.rulings(on: claims) { adjudicator.rulings(on: $0) }

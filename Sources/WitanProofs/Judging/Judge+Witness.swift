@@ -3,30 +3,9 @@ import Witan
 
 extension Script {
   /// Replaces the script's declarations with the definitions of a witness.
-  func substituting(_ witness: Script) throws(WitnessFault) -> String {
-    var definitions: [String: (command: Script.Command, signature: Script.Declaration)] = [:]
-    for command in witness.commands {
-      if case .definition(let declaration) = command.kind {
-        definitions[declaration.name] = (command, declaration)
-      }
-    }
-    for declaration in declarations {
-      guard let (_, signature) = definitions[declaration.name] else {
-        throw .missing(declaration.name)
-      }
-      guard signature.parameters == declaration.parameters, signature.result == declaration.result
-      else { throw .otherSort(declaration.name) }
-    }
-    guard definitions.count == declarations.count else { throw .undeclared }
-    // Sorts come first because functions depend on them; the script's own definitions may use both.
-    let sorts = commands.filter { $0.kind == .sort || $0.kind == .setLogic }
-    let rest = commands.filter {
-      switch $0.kind {
-      case .definition, .assertion: true
-      case .setLogic, .sort, .declaration: false
-      }
-    }
-    return (sorts + witness.commands + rest).map(\.text).joined(separator: "\n")
+  func substituting(_ witness: [UInt8]) throws(ScriptRefusal) -> Script {
+    var reader = try ScriptReader(witness)
+    return try reader.witness(of: self)
   }
 }
 
@@ -40,39 +19,23 @@ extension Model {
       if let value = values[declaration.name] {
         interpretation = value
       } else {
-        guard declaration.parameters.isEmpty else {
-          throw .failed("it gives no value for \(declaration.name)")
-        }
-        // The model leaves this constant open, so any value will do.
-        let sorts = script.commands.filter { $0.kind == .sort }.map(\.text)
-        let name = "(declare-fun \(declaration.spelling) () \(declaration.result))"
+        // The model leaves it open, so any value will do.
+        let (sorts, sort) = (
+          script.commands.filter { $0.kind == .sort }.map(\.text), declaration.result.text
+        )
         let value = try value(
-          of: declaration.spelling, sort: declaration.result, declarations: sorts + [name])
-        interpretation = Interpretation(parameters: [], body: value)
+          of: "open", sort: sort, declarations: sorts + ["(declare-const open \(sort))"])
+        interpretation = Interpretation(
+          parameters: declaration.parameters.indices.map { "x!\($0)" }, body: value)
       }
       let parameters = zip(interpretation.parameters, declaration.parameters).map {
-        "(\($0) \($1))"
+        "(\($0) \($1.text))"
       }
       lines.append(
-        "(define-fun \(declaration.spelling) (\(parameters.joined(separator: " "))) "
-          + "\(declaration.result) \(interpretation.body))")
+        "(define-fun \(declaration.name) (\(parameters.joined(separator: " "))) "
+          + "\(declaration.result.text) \(interpretation.body))")
     }
-    return Array(lines.joined(separator: "\n").utf8)
-  }
-}
-
-/// The reason why a witness is rejected.
-enum WitnessFault: Error, Hashable, Sendable, CustomStringConvertible {
-  case missing(String)
-  case otherSort(String)
-  case undeclared
-
-  var description: String {
-    switch self {
-    case .missing(let name): "it gives no value for \(name)"
-    case .otherSort(let name): "its \(name) has another sort than declared"
-    case .undeclared: "it defines functions that aren't declared"
-    }
+    return Array(script.spelling(lines.joined(separator: "\n")).utf8)
   }
 }
 
@@ -82,9 +45,9 @@ extension Judge {
   func satisfaction(
     of script: Script, by witness: [UInt8], _ claim: Claim, in spare: inout SolverContext?
   ) throws(SolverFault) -> Ruling {
-    let text: String
+    let closed: Script
     do {
-      text = try script.substituting(Script(witness: witness))
+      closed = try script.substituting(witness)
     } catch {
       return Ruling(.rejected(.witness(Ruling.clipped("\(error)"))))
     }
@@ -97,7 +60,7 @@ extension Judge {
     Z3_params_set_uint(context.raw, parameters, context.symbol("rlimit"), claim.budget)
     var outcome = Ruling.Outcome.proved
     var index = 0
-    try context.forEachAssertion(of: text) { (assertion) throws(SolverFault) in
+    try context.forEachAssertion(of: closed.solverText) { (assertion) throws(SolverFault) in
       index += 1
       guard outcome == .proved else { return }
       let value = Z3_simplify_ex(context.raw, assertion, parameters)
@@ -114,6 +77,6 @@ extension Judge {
       default: outcome = .undecided(.incomplete)
       }
     }
-    return Ruling(outcome, resources: counter.resources, size: claim.tokenCount)
+    return Ruling(outcome, resources: counter.resources, size: closed.tokenCount)
   }
 }

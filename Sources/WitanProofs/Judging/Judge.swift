@@ -3,15 +3,8 @@ import Witan
 
 /// A source of rulings on claims: in this process, in worker processes, or cached.
 public protocol Adjudicator: Sendable {
-  /// The solver's version. Other versions may rule differently.
-  var solver: String { get }
 
   func rulings(on claims: [Claim]) -> [Ruling]
-}
-
-extension Adjudicator {
-  /// The linked version of Z3.
-  public var solver: String { SolverContext.version }
 }
 
 /// Judges claims one after another in the calling process.
@@ -55,7 +48,6 @@ public struct Judge: Adjudicator {
       return Ruling(.rejected(.script(Ruling.clipped(error.description))))
     }
     do throws(SolverFault) {
-      try checkSorts(in: script)
       switch claim.expectation {
       case .unsatisfiable:
         return try contradiction(in: script, of: claim, context.takeOrMake(), inspect: inspect)
@@ -69,16 +61,6 @@ public struct Judge: Adjudicator {
     }
   }
 
-  /// Detects sort errors that Z3 would miss, such as reals in place of integers. Uses a separate
-  /// context, because a context's history affects its results.
-  private func checkSorts(in script: Script) throws(SolverFault) {
-    do throws(SolverFault) {
-      if let text = script.declaredText {
-        try SolverContext().forEachAssertion(of: text) { (_) throws(SolverFault) in }
-      }
-    } catch { throw script.placing(error) }
-  }
-
   private func contradiction(
     in script: Script, of claim: Claim, _ context: SolverContext,
     inspect: (borrowing Solver) -> Void
@@ -90,20 +72,31 @@ public struct Judge: Adjudicator {
     // Z3 simplifies assertions as they are added; its own limit applies only to the search.
     let budget = UInt64(claim.budget)
     let answer = try solver.resources < budget ? solver.check() : .overBudget
+    let resources = solver.resources
     let outcome: Ruling.Outcome
     switch answer {
-    case _ where solver.resources > budget: outcome = .undecided(.overBudget)
+    case _ where resources > budget: outcome = .undecided(.overBudget)
     case .unsat: outcome = .proved
-    case .sat: outcome = .refuted(try counterexample(from: solver))
+    case .sat: outcome = try refutation(of: script, by: solver)
     case .overBudget: outcome = .undecided(.overBudget)
     case .unknown: outcome = .undecided(.incomplete)
     }
-    return Ruling(outcome, resources: solver.resources, size: claim.tokenCount)
+    return Ruling(outcome, resources: resources, size: script.tokenCount)
   }
 
-  private func counterexample(from solver: borrowing Solver) throws(SolverFault) -> String {
-    let values = try solver.model().constants.map { "\($0.name) = \($0.value)" }
-    return Ruling.clipped(values.isEmpty ? "it doesn't hold" : values.joined(separator: ", "))
+  /// Z3 sometimes returns an assignment that breaks an assertion.
+  private func refutation(of script: Script, by solver: borrowing Solver) throws(SolverFault)
+    -> Ruling.Outcome
+  {
+    let model = try solver.model()
+    let values = model.constants.compactMap { name, value in
+      script.spellings[name].map { "\($0) = \(script.spelling(value))" }
+    }.sorted()
+    guard !model.breaks(Z3_solver_get_assertions(solver.context.raw, solver.raw)) else {
+      return .undecided(.incomplete)
+    }
+    return .refuted(
+      Ruling.clipped(values.isEmpty ? "it doesn't hold" : values.joined(separator: ", ")))
   }
 
   /// Searches for an assignment that satisfies a script, to be used as a claim's witness; nil if

@@ -1,7 +1,7 @@
 import Synchronization
 import Witan
 
-/// A bounded, thread-safe cache of rulings. Keys include the solver's version.
+/// A bounded, thread-safe cache of rulings.
 ///
 /// By default only reproducible rulings are cached, so that claims which failed because of the
 /// machine are tried again.
@@ -15,12 +15,11 @@ public final class RulingCache: Sendable {
 
   private let contents = Mutex(Contents())
   private let limit: Int
-  private let solver: String
 
   /// Creates a cache for at most `limit` rulings; the oldest are dropped first.
-  public init(limit: Int = 65_536, solver: String = SolverContext.version) {
+  public init(limit: Int = 65_536) {
     self.limit = max(1, limit)
-    self.solver = solver
+
   }
 
   /// Returns a ruling for each claim; `judge` is called once with all claims that aren't cached.
@@ -38,7 +37,7 @@ public final class RulingCache: Sendable {
 
   /// The cached rulings; nil for unknown claims.
   public func known(_ claims: [Claim]) -> [Ruling?] {
-    let keys = claims.map(key)
+    let keys = claims.map(\.digest)
     return contents.withLock { contents in keys.map { contents.rulings[$0] } }
   }
 
@@ -47,7 +46,7 @@ public final class RulingCache: Sendable {
     _ rulings: [Ruling], on claims: [Claim], where isKept: (Ruling) -> Bool = \.isReproducible
   ) {
     for (ruling, claim) in zip(rulings, claims) where isKept(ruling) {
-      let key = key(of: claim)
+      let key = claim.digest
       contents.withLock { contents in
         guard contents.rulings.updateValue(ruling, forKey: key) == nil else { return }
         if contents.ring.count < limit {
@@ -61,10 +60,4 @@ public final class RulingCache: Sendable {
     }
   }
 
-  private func key(of claim: Claim) -> Digest {
-    var writer = ByteWriter()
-    writer.write(bytes: Array(solver.utf8))
-    writer.write(claim)
-    return SHA256.hash(writer.bytes)
-  }
 }

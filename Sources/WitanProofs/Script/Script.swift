@@ -1,23 +1,15 @@
 /// An accepted script: declarations, definitions and assertions, but no commands that control the
 /// solver.
 ///
-/// All text for the solver passes through this type. The solver reads a new text, written from the
-/// parsed tokens (`solverText`), so differences between the two parsers can't be exploited.
-public struct Script: Hashable, Sendable {
+/// All text for the solver passes through this type. The solver reads a new text, with generated names,
+/// checked sorts and explicit conversions, so that its own names, conversions and extensions never matter.
+public struct Script: Sendable {
   /// The script's own `:status`.
   public enum Status: String, Hashable, Sendable {
     case sat
     case unsat
     case unknown
   }
-
-  public let logic: String?
-  /// The script's own `:status`, if it has one.
-  public let status: Status?
-  /// All `set-info` attributes in order.
-  public let information: [Attribute]
-  /// The commands for the solver.
-  let commands: [Command]
 
   /// A `set-info` attribute.
   public struct Attribute: Hashable, Sendable {
@@ -27,68 +19,95 @@ public struct Script: Hashable, Sendable {
     public let value: String
   }
 
-  struct Command: Hashable, Sendable {
-    enum Kind: Hashable, Sendable {
-      case setLogic
-      /// A sort or datatype. Functions depend on sorts, but sorts don't depend on functions.
-      case sort
-      case declaration(Declaration)
-      case definition(Declaration)
-      case assertion
-    }
+  /// A line of the solver's text.
+  struct Command: Sendable {
+    enum Kind: Sendable { case sort, declaration, definition, assertion }
 
     let kind: Kind
-    /// The command with single spaces between tokens.
     let text: String
+    /// The line in the script.
     let line: Int
   }
 
-  /// The signature of a function or constant.
-  struct Declaration: Hashable, Sendable {
-    /// The name without bars.
+  /// A function or constant.
+  struct Function: Sendable {
+    /// Its generated name.
     let name: String
-    /// The name as written.
-    let spelling: String
-    let parameters: [String]
-    let result: String
+    var parameters: [ScriptSort] = []
+    let result: ScriptSort
+    /// The size of its definition, with those that it uses.
+    var size = 0
+    /// Whether it belongs to a datatype.
+    var isOfDatatype = false
+    /// Nil unless it is a constructor.
+    var selectors: [String]?
   }
 
-  /// Whether the script has both quantifiers and arrays, judging by its words.
-  var quantifiesOverArrays: Bool { has("forall", "exists") && has("Array") }
-
-  /// Whether the script contains any of these words, even as part of a token.
-  func has(_ words: String...) -> Bool {
-    commands.contains { command in words.contains { command.text.contains($0) } }
+  /// A sort with the parameters `p0`, `p1` and so on.
+  struct SortPattern: Sendable {
+    let arity: Int
+    let sort: ScriptSort
   }
+
+  /// Compared as bytes, as solvers do.
+  typealias Name = [UInt8]
+
+  /// The script's own `:status`, if it has one.
+  public internal(set) var status: Status?
+  /// All `set-info` attributes in order.
+  public internal(set) var information: [Attribute] = []
+  var commands: [Command] = []
+  var sorts: [Name: SortPattern] = [:]
+  var functions: [Name: Function] = [:]
+  /// The number of each datatype's constructors.
+  var constructorCounts: [String: Int] = [:]
+  /// The declared functions, which a witness must define.
+  var declarations: [Function] = []
+  /// The names as written, by their generated ones.
+  var spellings: [String: String] = [:]
+  /// The heads of the sorts of all terms.
+  var usedSorts: Set<String> = []
+  var hasQuantifiers = false
+
+  init() {}
 
   /// Parses a script, and throws if it isn't accepted.
   public init(_ bytes: [UInt8]) throws(ScriptRefusal) {
-    var reader = ScriptReader(bytes, tokens: try ScriptLexer.tokens(of: bytes))
-    self = try reader.script(of: .claim)
+    var reader = try ScriptReader(bytes)
+    self = try reader.claim()
   }
 
   public init(_ text: String) throws(ScriptRefusal) { try self.init(Array(text.utf8)) }
 
-  /// Parses a witness, which consists of function definitions only.
-  init(witness bytes: [UInt8]) throws(ScriptRefusal) {
-    var reader = ScriptReader(bytes, tokens: try ScriptLexer.tokens(of: bytes))
-    self = try reader.script(of: .witness)
-  }
-
-  init(logic: String?, status: Status?, information: [Attribute], commands: [Command]) {
-    self.logic = logic
-    self.status = status
-    self.information = information
-    self.commands = commands
-  }
-
   /// The text for the solver.
   package var solverText: String { commands.map(\.text).joined(separator: "\n") }
 
-  /// The declared functions, which a witness must define.
-  var declarations: [Declaration] {
-    commands.compactMap {
-      if case .declaration(let declaration) = $0.kind { declaration } else { nil }
+  /// The number of parentheses and words in that text.
+  var tokenCount: Int { commands.reduce(0) { $0 + 1 + $1.text.utf8.count(where: \.isSeparator) } }
+
+  /// A text of the solver, with the script's own names.
+  func spelling(_ text: String) -> String {
+    var (result, word) = ("", "")
+    for character in text + " " {
+      if character.isLetter || character.isNumber {
+        word.append(character)
+      } else {
+        result += (spellings[word] ?? word) + String(character)
+        word = ""
+      }
     }
+    return String(result.dropLast())
   }
+
+  /// An error of the solver, with the script's own line and names.
+  func placing(_ fault: SolverFault) -> SolverFault {
+    guard case .illFormed(let message, let line) = fault else { return fault }
+    let location = line.flatMap { commands.indices.contains($0 - 1) ? commands[$0 - 1].line : nil }
+    return .illFormed(spelling(message), line: location)
+  }
+}
+
+extension UInt8 {
+  /// Generated text has one of these between any two tokens.
+  fileprivate var isSeparator: Bool { self == 0x20 || self == 0x28 || self == 0x29 }
 }

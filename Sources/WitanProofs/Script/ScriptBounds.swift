@@ -8,6 +8,8 @@ public enum ScriptBounds {
   public static let commands = 8_192
   /// The length of a symbol or keyword in bytes.
   public static let symbolBytes = 256
+  /// The length of a sort without abbreviations.
+  public static let sortBytes = 512
   /// The length of a number in digits.
   public static let digits = 1_024
   /// An index, as in `(_ extract 7 0)`.

@@ -1,71 +1,165 @@
-/// Commands that introduce sorts.
+/// Sorts, and the commands that introduce them.
 extension ScriptReader {
-  mutating func sortCommand(_ command: String) throws(ScriptRefusal) -> Script.Command.Kind {
+  mutating func sort() throws(ScriptRefusal) -> ScriptSort {
+    if take(opening: "_") {
+      let token = try symbol()
+      guard word(token) == "BitVec" else { throw unknown(token) }
+      let sort = try bits(numeral(atMost: ScriptBounds.width, .width))
+      try close()
+      return sort
+    }
+    let isApplied = take(.open) != nil
+    let token = try symbol(.sort)
+    guard
+      let pattern = sortParameters[name(token)].map({ .init(arity: 0, sort: $0) }) ?? script.sorts[
+        name(token)] ?? Self.predefined[word(token)]
+    else { throw unknown(token) }
+    let arguments =
+      isApplied ? try rest { (reader) throws(ScriptRefusal) in try reader.sort() } : []
+    // Z3 ignores the arguments of a datatype within its own declaration.
+    guard arguments.count == pattern.arity,
+      !unfinished.contains(pattern.sort.head)
+        || arguments == ScriptSort.parameters(sortParameters.count)
+    else { throw refusal(.arguments(shown(token)), at: token) }
+    // Z3 finds false cycles through arrays, and takes empty datatypes within others for inhabited.
+    if arguments.contains(where: { unfinished.contains($0.head) }) {
+      throw refusal(
+        .misread(
+          "a datatype with \(shown(token)) of itself", remedy: "declare a list of it along with it"),
+        at: token)
+    }
+    let values = zip(ScriptSort.parameters(pattern.arity).map(\.head), arguments)
+    return try instance(of: pattern.sort, Dictionary(uniqueKeysWithValues: values))
+  }
+
+  private static let predefined: [String: Script.SortPattern] = [
+    "Bool": .init(arity: 0, sort: .bool), "Int": .init(arity: 0, sort: .int),
+    "Real": .init(arity: 0, sort: .real),
+    "Array": .init(arity: 2, sort: ScriptSort("Array", ScriptSort.parameters(2))),
+  ]
+
+  func bits(_ width: Int) throws(ScriptRefusal) -> ScriptSort {
+    guard width > 0 else { throw refusal(.arguments("BitVec")) }
+    guard width <= ScriptBounds.width else {
+      throw refusal(.tooMany(.width, limit: ScriptBounds.width))
+    }
+    return ScriptSort(width: width)
+  }
+
+  mutating func instance(of sort: ScriptSort, _ values: [String: ScriptSort]) throws(ScriptRefusal)
+    -> ScriptSort
+  {
+    guard let result = values.isEmpty ? sort : sort.substituting(values) else {
+      throw refusal(.tooMany(.sortBytes, limit: ScriptBounds.sortBytes))
+    }
+    try grow(by: result.weight / 4)
+    return result
+  }
+
+  // MARK: Commands
+
+  mutating func sortCommand(_ command: String) throws(ScriptRefusal) {
+    defer { (sortParameters, unfinished) = ([:], []) }
     switch command {
     case "declare-sort":
-      _ = try newName()
-      try numeral(atMost: 64, .index)
+      let sort = try addSort(newName(), arity: hasMore ? numeral(atMost: 64) : 0)
+      emit(.sort, "(declare-sort \(sort.head) \(sort.arguments.count))")
     case "define-sort":
       let token = try newName()
-      try nameList()
-      // Sort definitions are expanded too.
-      let before = expansion
-      _ = try sort()
-      sizes[name(token)] = expansion - before
+      try readSortParameters()
+      _ = try addSort(token, arity: sortParameters.count, abbreviating: sort())
     case "declare-datatype":
-      _ = try newName()
-      try dataType()
+      let token = try newName()
+      let start = position
+      if take(opening: "par") { try readSortParameters() }
+      position = start
+      try datatypes([addSort(token, arity: sortParameters.count)], areNamed: false)
     default:
-      try open()
-      var count = 0
-      while current?.kind != .close {
-        try open()
-        _ = try newName()
-        try numeral(atMost: 64, .index)
-        try close()
-        count += 1
+      var sorts = try groups { (reader) throws(ScriptRefusal) in
+        try reader.addSort(reader.newName(), arity: reader.numeral(atMost: 64))
       }
-      try close()
-      try open()
-      for _ in 0..<count { try dataType() }
-      try close()
+      // Before SMT-LIB 2.6, each name preceded its constructors.
+      let (areNamed, start) = (sorts.isEmpty, position)
+      if areNamed {
+        sorts = try groups { (reader) throws(ScriptRefusal) in
+          let token = try reader.newName()
+          try reader.skipRest()
+          return try reader.addSort(token, arity: 0)
+        }
+        position = start
+      }
+      try group { (reader) throws(ScriptRefusal) in try reader.datatypes(sorts, areNamed: areNamed)
+      }
     }
-    return .sort
   }
 
-  /// The parameters of a sort. They must be new names, because Z3 would read a known one as the
-  /// existing sort.
-  private mutating func nameList() throws(ScriptRefusal) {
-    let list = position
-    try open()
-    while let token = current, token.kind != .close {
-      guard !names.contains(name(token)) else { throw refusal(.declaredTwice(shown(token))) }
-      try boundName(in: list)
+  private mutating func addSort(
+    _ token: ScriptToken, arity: Int, abbreviating other: ScriptSort? = nil
+  ) throws(ScriptRefusal) -> ScriptSort {
+    let sort =
+      other
+      ?? ScriptSort(
+        "s\(script.spellings.count - script.functions.count)", ScriptSort.parameters(arity))
+    guard script.sorts.updateValue(.init(arity: arity, sort: sort), forKey: name(token)) == nil
+    else {
+      throw refusal(.declaredTwice(shown(token)), at: token)
     }
-    try close()
+    if other == nil { script.spellings[sort.head] = text(token) }
+    return sort
   }
 
-  /// `((nil) (cons (head Int) (tail List)))`, optionally within `(par (T) …)`.
-  private mutating func dataType() throws(ScriptRefusal) {
-    try open()
-    let isParametric = current.map { $0.kind == .symbol && text($0) == "par" } ?? false
-    if isParametric {
-      position += 1
-      try nameList()
-      try open()
+  private mutating func readSortParameters() throws(ScriptRefusal) {
+    let names = try list { (reader) throws(ScriptRefusal) in try reader.newName() }
+    guard names.count <= 64 else { throw refusal(.tooMany(.index, limit: 64)) }
+    for (token, sort) in zip(names, ScriptSort.parameters(names.count))
+    where sortParameters.updateValue(sort, forKey: name(token)) != nil {
+      throw refusal(.declaredTwice(shown(token)), at: token)
     }
-    while current?.kind != .close {
-      try open()
-      _ = try newName()
-      while current?.kind != .close {
-        try open()
-        _ = try newName()
-        _ = try sort()
-        try close()
+  }
+
+  /// For each sort `((nil) (cons (head Int) (tail List)))`, optionally within `(par (T) …)`.
+  private mutating func datatypes(_ sorts: [ScriptSort], areNamed: Bool) throws(ScriptRefusal) {
+    unfinished = Set(sorts.map(\.head))
+    var bodies: [String] = []
+    for sort in sorts {
+      sortParameters = [:]
+      let isParametric = take(opening: "par")
+      if isParametric { try readSortParameters() }
+      guard sortParameters.count == sort.arguments.count else {
+        throw refusal(.arguments(script.spelling(sort.head)))
       }
-      try close()
+      try open()
+      if areNamed { _ = try symbol() }
+      let constructors = try rest { (reader) throws(ScriptRefusal) in
+        try reader.constructor(of: sort)
+      }
+      if isParametric { try close() }
+      script.constructorCounts[sort.head] = constructors.count
+      let body = "(\(constructors.joined(separator: " ")))"
+      bodies.append(sort.arguments.isEmpty ? body : "(par (\(sort.arguments.text)) \(body))")
     }
-    try close()
-    if isParametric { try close() }
+    let heads = sorts.map { "(\($0.head) \($0.arguments.count))" }
+    emit(
+      .sort,
+      "(declare-datatypes (\(heads.joined(separator: " "))) (\(bodies.joined(separator: " "))))")
+  }
+
+  private mutating func constructor(of sort: ScriptSort) throws(ScriptRefusal) -> String {
+    let isList = take(.open) != nil
+    let token = try newName()
+    var fields: [Script.Function] = []
+    while isList, take(.close) == nil {
+      let (token, result) = try group { (reader) throws(ScriptRefusal) in
+        try (reader.newName(), reader.sort())
+      }
+      fields.append(
+        try add(token) { .init(name: $0, parameters: [sort], result: result, isOfDatatype: true) })
+    }
+    let constructor = try add(token) {
+      .init(
+        name: $0, parameters: fields.map(\.result), result: sort, isOfDatatype: true,
+        selectors: fields.map(\.name))
+    }
+    return "(\(constructor.name)\(fields.isEmpty ? "" : " ")\(fields.text))"
   }
 }

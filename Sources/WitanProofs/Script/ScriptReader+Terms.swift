@@ -1,228 +1,224 @@
-/// Parsing of terms and sorts, without recursion, so that nested input can't exhaust the stack.
+/// Terms. Each is appended to the output.
 extension ScriptReader {
-  typealias Due = ScriptRefusal.Expectation
-
-  /// The content allowed within a pair of parentheses.
-  private enum Frame: Equatable {
-    /// Any number of terms or sorts.
-    case any(Due)
-    /// At least this many terms.
-    case several(Int)
-    /// Exactly one. Z3 would silently ignore all but the last, and accept none at all.
-    case one(Due)
-    /// Nothing but the closing parenthesis.
-    case end
-    /// After `(let`, `(forall` or `(exists`: the bindings, each to a term or a sort, then a term.
-    case binder(Due)
-    /// A list of bindings, each in parentheses with its name first. The list is identified by its
-    /// position.
-    case bindings(Due, list: Int)
-    /// After `(as`: a name, then its sort.
-    case qualified
-    /// After `(match`: a term, then the cases.
-    case match
-    /// The list of cases.
-    case matched
-    /// Within the list of cases: each in parentheses with its pattern first.
-    case cases
-    /// After `(!`: a term, then attributes.
-    case annotation
-    /// After `(_ extract` and similar: the indices.
-    case indices
-
-    /// The state after the next token or group.
-    var next: Frame {
-      switch self {
-      case .several(let count): count > 1 ? .several(count - 1) : .any(.term)
-      case .binder: .one(.term)
-      case .qualified: .one(.sort)
-      case .match: .matched
-      case .one, .matched, .end: .end
-      case .any, .bindings, .cases, .annotation, .indices: self
-      }
-    }
-
-    /// Whether a closing parenthesis may follow.
-    var isComplete: Bool {
-      switch self {
-      case .several, .one, .binder, .qualified, .match, .matched: false
-      case .any, .end, .bindings, .cases, .annotation, .indices: true
-      }
-    }
-
-    /// The kind of the next token or group.
-    var due: Due {
-      switch self {
-      case .any(let due), .one(let due): due
-      case .indices: .value
-      case .several, .end, .binder, .bindings, .qualified, .match, .matched, .cases, .annotation:
-        .term
-      }
-    }
+  struct Parsed {
+    let sort: ScriptSort
+    /// Its first token, and its pieces in the output.
+    let token: ScriptToken
+    let place: ClosedRange<Int>
   }
 
-  /// Parses a term and returns its size after expanding definitions.
-  @discardableResult
-  mutating func term() throws(ScriptRefusal) -> Int {
-    try expression(.term)
+  mutating func term() throws(ScriptRefusal) -> Parsed {
+    guard let token = current else { throw expected(.term) }
+    let start = output.count
+    let special = try token.kind == .open ? binder() : literal(token)
+    let sort = if let special { special } else { try application() }
+    try grow(by: 1)
+    script.usedSorts.insert(sort.head)
+    return Parsed(sort: sort, token: token, place: start...output.count - 1)
   }
 
-  /// Parses a sort and returns its normalised text.
-  mutating func sort() throws(ScriptRefusal) -> String {
-    let start = position
-    guard current?.kind == .open || current?.isSymbol == true else { throw expected(.sort) }
-    try expression(.sort)
-    return text(start..<position)
-  }
-
-  @discardableResult
-  mutating func expression(_ due: Due) throws(ScriptRefusal) -> Int {
-    var frames: [Frame] = []
-    var size = 0
-    repeat {
-      guard let token = current else {
-        throw frames.isEmpty ? expected(due) : expected(.closing)
-      }
-      let frame = frames.last ?? .one(due)
-      if !frames.isEmpty, token.kind != .close { frames[frames.count - 1] = frame.next }
-      switch token.kind {
-      case .close:
-        guard frame.isComplete else { throw expected(frame.due) }
-        frames.removeLast()
-        position += 1
-      case _ where frame == .end: throw expected(.closing)
-      case .open: try enter(frame, &frames)
-      case .keyword: try annotate(token, in: frame)
-      case .symbol, .quotedSymbol: size += try symbol(token, in: frame)
-      case .numeral, .decimal, .hexadecimal, .binary, .string: try literal(token, in: frame)
-      }
-      size += 1
-      guard size <= ScriptBounds.expansion else {
-        throw refusal(.tooMany(.expansion, limit: ScriptBounds.expansion))
-      }
-    } while !frames.isEmpty
-    try grow(by: size)
-    return size
-  }
-
-  /// Enters a pair of parentheses and consumes its keyword, if it has one.
-  private mutating func enter(_ frame: Frame, _ frames: inout [Frame]) throws(ScriptRefusal) {
-    guard frames.count < ScriptBounds.depth else {
-      throw refusal(.tooMany(.depth, limit: ScriptBounds.depth))
+  /// The remaining terms of a list, each after a space.
+  mutating func operands() throws(ScriptRefusal) -> [Parsed] {
+    var terms: [Parsed] = []
+    while hasMore {
+      output.append(" ")
+      terms.append(try term())
     }
-    position += 1
-    switch frame {
-    case .binder(let due):
-      frames.append(.bindings(due, list: position))
-      return
-    case .matched:
-      frames.append(.cases)
-      return
-    case .bindings(let due, let list):
-      try boundName(in: list)
-      frames.append(.one(due))
-      return
-    case .cases:
-      try pattern()
-      frames.append(.one(.term))
-      return
-    case .indices: throw expected(.value)
-    case .any, .several, .one, .end, .qualified, .match, .annotation: break
-    }
-    if let head = current, head.isSymbol, Vocabulary.comparisons.contains(name(head)) {
-      frames.append(.several(3))
-      return
-    }
-    guard let head = current, head.kind == .symbol else {
-      frames.append(.any(frame.due))
-      return
-    }
-    switch text(head) {
-    case "let": frames.append(.binder(.term))
-    case "forall", "exists": frames.append(.binder(.sort))
-    case "!": frames.append(.annotation)
-    case "_":
-      position += 1
-      try indexedName()
-      frames.append(.indices)
-      return
-    case "match": frames.append(.match)
-    case "as": frames.append(.qualified)
-    default:
-      frames.append(.any(frame.due))
-      return
-    }
-    position += 1
-  }
-
-  /// `(cons first rest)` or a single name. Names other than constructors are bound in this case.
-  private mutating func pattern() throws(ScriptRefusal) {
-    guard current?.kind == .open else { return try boundName() }
-    let list = position
-    try open()
-    while current?.kind != .close { try boundName(in: list) }
     try close()
+    output.append(")")
+    return terms
   }
 
-  private mutating func annotate(_ token: ScriptToken, in frame: Frame) throws(ScriptRefusal) {
-    guard frame == .annotation else { throw refusal(.expected(.term, found: shown(token))) }
-    let keyword = text(token)
-    // A name defined in a witness would also change the meaning of the script.
-    guard Vocabulary.annotations.contains(keyword), purpose == .claim || keyword != ":named" else {
-      throw refusal(.attribute(shown(token)))
+  /// An integer can stand for a real, but never a real for an integer: Z3 would round it.
+  mutating func convert(_ term: Parsed, to sort: ScriptSort) throws(ScriptRefusal) {
+    guard term.sort != sort else { return }
+    guard term.sort == .int, sort == .real else {
+      throw refusal(
+        .mismatch(script.spelling(sort.text), found: script.spelling(term.sort.text)),
+        at: term.token)
+    }
+    guard term.token.kind != .numeral else { return output[term.place.lowerBound] += ".0" }
+    output[term.place.lowerBound] = "(to_real " + output[term.place.lowerBound]
+    output[term.place.upperBound] += ")"
+  }
+
+  /// Converts one or more terms to their common sort.
+  mutating func unify(_ terms: [Parsed]) throws(ScriptRefusal) -> ScriptSort {
+    let sort = terms[0].sort == .int && terms.contains { $0.sort == .real } ? .real : terms[0].sort
+    for term in terms { try convert(term, to: sort) }
+    return sort
+  }
+
+  private mutating func literal(_ token: ScriptToken) throws(ScriptRefusal) -> ScriptSort? {
+    let sort: ScriptSort
+    switch token.kind {
+    case .numeral: sort = .int
+    case .decimal: sort = .real
+    case .binary, .hexadecimal:
+      sort = try bits((token.end - token.start - 2) * (token.kind == .binary ? 1 : 4))
+    case .string: throw unknown(token)
+    case .close, .keyword: throw expected(.term)
+    case .open, .symbol, .quotedSymbol: return nil
     }
     position += 1
-    switch keyword {
-    case ":named": _ = try newName()
-    case ":weight": try numeral(atMost: ScriptBounds.index, .index)
-    case ":qid", ":skolemid": try boundName()
-    default: break
-    }
+    output.append(text(token))
+    return sort
   }
 
-  /// Returns the additional size after expanding the symbol's definition.
-  private mutating func symbol(
-    _ token: ScriptToken, in frame: Frame
-  ) throws(ScriptRefusal) -> Int {
-    let name = name(token)
-    switch frame {
-    case .binder, .bindings, .matched, .cases: throw expected(.opening)
-    // The number of operands couldn't be checked for a qualified comparison.
-    case .qualified where Vocabulary.comparisons.contains(name):
-      throw refusal(.form(shown(token)))
-    // A constructor, as in `(_ is cons)`.
-    case .indices: break
-    case .any, .several, .one, .end, .qualified, .match, .annotation:
-      guard !Vocabulary.reserved.contains(name) else { throw refusal(.form(shown(token))) }
-    }
-    try checkTrust(in: name, as: frame.due)
-    position += 1
-    return sizes[name] ?? 0
-  }
+  // MARK: Bound variables
 
-  /// The name after `_`, and its first index if that is a bit width.
-  private mutating func indexedName() throws(ScriptRefusal) {
-    guard let token = current, token.isSymbol else { throw expected(.name) }
-    let name = name(token)
-    try checkTrust(in: name, as: .value)
-    guard Vocabulary.isIndexed(name) else { throw refusal(.form(shown(token))) }
-    position += 1
-    if Vocabulary.isWord(name) { try numeral(atMost: ScriptBounds.width, .width) }
-  }
-
-  /// Throws if the name belongs to a theory that isn't accepted.
-  private func checkTrust(in name: String, as due: Due) throws(ScriptRefusal) {
-    guard let remedy = Vocabulary.remedy(for: name, as: due) else { return }
-    throw refusal(.misread(shown(current), remedy: remedy))
-  }
-
-  private mutating func literal(_ token: ScriptToken, in frame: Frame) throws(ScriptRefusal) {
-    guard frame.due != .sort else { throw expected(.sort) }
-    if token.kind == .string { try checkTrust(in: "String", as: .sort) }
-    if frame == .indices {
-      try numeral(atMost: ScriptBounds.index, .index)
+  private mutating func binder() throws(ScriptRefusal) -> ScriptSort? {
+    let sort: ScriptSort
+    if take(opening: "let") {
+      sort = try bindings()
+    } else if take(opening: "forall") || take(opening: "exists") {
+      sort = try quantifier(text(tokens[position - 1]))
+    } else if take(opening: "match") {
+      sort = try match()
+    } else if take(opening: "!") {
+      sort = try annotation()
     } else {
-      position += 1
+      return nil
     }
+    try close()
+    return sort
+  }
+
+  mutating func newLocal(_ sort: ScriptSort) -> Script.Function {
+    localCount += 1
+    return Script.Function(name: "v\(localCount)", result: sort)
+  }
+
+  mutating func term(binding names: [ScriptToken], to variables: [Script.Function])
+    throws(ScriptRefusal) -> Parsed
+  {
+    var seen: Set<Script.Name> = []
+    for (token, variable) in zip(names, variables) {
+      guard seen.insert(name(token)).inserted else {
+        throw refusal(.declaredTwice(shown(token)), at: token)
+      }
+      locals[name(token), default: []].append(variable)
+    }
+    defer { for token in names { locals[name(token)]?.removeLast() } }
+    return try term()
+  }
+
+  /// Writes `(NAME TERM)` for a new variable.
+  private mutating func boundTerm() throws(ScriptRefusal) -> Script.Function {
+    let start = output.count
+    output.append("")
+    let variable = try newLocal(term().sort)
+    output[start] = "(\(variable.name) "
+    output.append(")")
+    return variable
+  }
+
+  private mutating func bindings() throws(ScriptRefusal) -> ScriptSort {
+    var (names, variables): ([ScriptToken], [Script.Function]) = ([], [])
+    try open()
+    repeat {
+      output.append(names.isEmpty ? "(let (" : " ")
+      try open()
+      names.append(try newName())
+      variables.append(try boundTerm())
+      try close()
+    } while take(.close) == nil
+    output.append(") ")
+    defer { output.append(")") }
+    return try term(binding: names, to: variables).sort
+  }
+
+  private mutating func quantifier(_ word: String) throws(ScriptRefusal) -> ScriptSort {
+    let variables = try variables()
+    guard !variables.isEmpty else { throw refusal(.arguments(word)) }
+    let bound = variables.map { newLocal($0.sort) }
+    output.append("(\(word) (\(bound.text)) ")
+    try convert(term(binding: variables.map(\.token), to: bound), to: .bool)
+    output.append(")")
+    script.hasQuantifiers = true
+    return .bool
+  }
+
+  /// Writes tests and selectors, which is how SMT-LIB defines it.
+  private mutating func match() throws(ScriptRefusal) -> ScriptSort {
+    output.append("(let (")
+    let subject = try boundTerm()
+    output.append(")")
+    var (results, tests): ([Parsed], Set<String>) = ([], [])
+    try open()
+    repeat {
+      try open()
+      let (test, names, parts) = try pattern(of: subject)
+      let (start, bound) = (output.count, parts.map { newLocal($0.result) })
+      let values = zip(bound, parts).map { "(\($0.name) \($1.name))" }.joined(separator: " ")
+      output += [" ", bound.isEmpty ? "" : "(let (\(values)) "]
+      results.append(try term(binding: names, to: bound))
+      output.append(bound.isEmpty ? "" : ")")
+      try close()
+      tests.insert(test)
+      if hasMore { output[start] = " (ite \(test) " }
+    } while take(.close) == nil
+    guard tests.contains("true") || tests.count == script.constructorCounts[subject.result.head]
+    else { throw refusal(.missingCase) }
+    output.append(String(repeating: ")", count: results.count))
+    return try unify(results)
+  }
+
+  /// The condition of a case, its variables, and their values.
+  private mutating func pattern(of subject: Script.Function) throws(ScriptRefusal) -> (
+    String, [ScriptToken], [Script.Function]
+  ) {
+    let isList = take(.open) != nil
+    let token = try newName()
+    let names = isList ? try rest { (reader) throws(ScriptRefusal) in try reader.newName() } : []
+    guard let constructor = script.functions[name(token)], let selectors = constructor.selectors
+    else {
+      if isList { throw unknown(token) }
+      return ("true", [token], [subject])
+    }
+    guard constructor.result.head == subject.result.head, names.count == selectors.count else {
+      throw refusal(.arguments(shown(token)), at: token)
+    }
+    var (values, parts): ([String: ScriptSort], [Script.Function]) = ([:], [])
+    constructor.result.bind(to: subject.result, in: &values)
+    for (selector, sort) in zip(selectors, constructor.parameters) {
+      parts.append(
+        .init(name: "(\(selector) \(subject.name))", result: try instance(of: sort, values)))
+    }
+    return ("(is-\(constructor.name) \(subject.name))", names, parts)
+  }
+
+  // MARK: Attributes
+
+  /// Keeps the attributes that guide quantifiers, and names that are used.
+  private mutating func annotation() throws(ScriptRefusal) -> ScriptSort {
+    let (start, before) = (output.count, expansion)
+    output.append("")
+    let term = try term()
+    while let keyword = take(.keyword) {
+      switch text(keyword) {
+      case ":pattern":
+        try open()
+        output.append(" :pattern (")
+        if let first = try operands().first { output[first.place.lowerBound - 1] = "" }
+      case ":no-pattern":
+        output.append(" :no-pattern ")
+        _ = try self.term()
+      case ":weight": output.append(" :weight \(try numeral())")
+      case ":named" where !isWitness:
+        let (token, size) = (try newName(), expansion - before)
+        if occurrences.isEmpty {
+          for token in tokens where token.isSymbol { occurrences[name(token), default: 0] += 1 }
+        }
+        guard occurrences[name(token)] != 1 else { continue }
+        output.append(
+          " :named \(try add(token) { .init(name: $0, result: term.sort, size: size) }.name)")
+      default: if hasMore, current?.kind != .keyword { try skip() }
+      }
+    }
+    guard output.count > term.place.upperBound + 1 else { return term.sort }
+    output[start] = "(! "
+    output.append(")")
+    return term.sort
   }
 }

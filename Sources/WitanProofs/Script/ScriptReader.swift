@@ -1,251 +1,215 @@
-/// A parser that accepts a restricted subset of SMT-LIB. It checks the syntax and names of all
-/// commands; the solver checks the sorts.
+/// A parser for a subset of SMT-LIB 2.6. It resolves all names, checks all sorts, and writes the text for the
+/// solver. The lexer has bounded the depth of its recursion.
 struct ScriptReader {
-  enum Purpose: Sendable {
-    /// A claim: any accepted command, and at least one assertion.
-    case claim
-    /// A witness: function definitions only.
-    case witness
-  }
-
-  /// A bound name with the list in which it occurs.
-  struct Binding: Hashable {
-    let name: String
-    /// The position of the list.
-    let list: Int
-  }
+  typealias Variable = (token: ScriptToken, sort: ScriptSort)
 
   let bytes: [UInt8]
   let tokens: [ScriptToken]
   var position = 0
-  /// All global names. Overloading isn't accepted.
-  var names: Set<String> = []
-  var bound: Set<Binding> = []
-  /// The size of each definition after expansion.
-  var sizes: [String: Int] = [:]
+  var script = Script()
+  /// The pieces of the present command's terms.
+  var output: [String] = []
+  /// The bound variables by name, innermost last.
+  var locals: [Script.Name: [Script.Function]] = [:]
+  var localCount = 0
+  var sortParameters: [Script.Name: ScriptSort] = [:]
+  /// The datatypes that are being declared.
+  var unfinished: Set<String> = []
+  /// The size of the script so far, if definitions were written out.
   var expansion = 0
-  private(set) var purpose = Purpose.claim
-  private var logic: String?
-  private var status: Script.Status?
-  private var information: [Script.Attribute] = []
-  private var commands: [Script.Command] = []
+  /// The number of times that each name occurs; empty until it is needed.
+  var occurrences: [Script.Name: Int] = [:]
+  private(set) var isWitness = false
   private var isEnded = false
-  private var isAsserted = false
-  private var line = 1
-  private var counted = 0
+  private var (line, counted) = (1, 0)
 
-  init(_ bytes: [UInt8], tokens: [ScriptToken]) {
-    self.bytes = bytes
-    self.tokens = tokens
+  init(_ bytes: [UInt8]) throws(ScriptRefusal) {
+    (self.bytes, tokens) = (bytes, try ScriptLexer.tokens(of: bytes))
   }
 
-  mutating func script(of purpose: Purpose) throws(ScriptRefusal) -> Script {
-    self.purpose = purpose
-    var count = 0
-    while position < tokens.count {
-      count += 1
-      guard count <= ScriptBounds.commands else {
-        throw refusal(.tooMany(.commands, limit: ScriptBounds.commands))
-      }
-      try command()
+  mutating func claim() throws(ScriptRefusal) -> Script {
+    for _ in 0..<ScriptBounds.commands where current != nil {
+      try command(commandName())
+      try close()
     }
-    guard isAsserted || purpose == .witness else { throw refusal(.nothingAsserted) }
-    return Script(logic: logic, status: status, information: information, commands: commands)
+    guard current == nil else { throw refusal(.tooMany(.commands, limit: ScriptBounds.commands)) }
+    guard script.commands.contains(where: { $0.kind == .assertion }) else {
+      throw refusal(.nothingAsserted)
+    }
+    return script
   }
 
-  private mutating func command() throws(ScriptRefusal) {
-    let start = position
-    guard current?.kind == .open else { throw expected(.command) }
-    position += 1
-    guard let word = current, word.kind == .symbol else { throw expected(.commandName) }
-    let name = text(word)
-    try checkPlace(of: name)
-    position += 1
-    var kind: Script.Command.Kind?
-    var written: [Written] = []
-    switch name {
-    case "set-logic": kind = try setLogic()
+  /// Reads definitions for the functions that a script declares, and returns the script with these in their
+  /// place. They can use its sorts and each other.
+  mutating func witness(of claim: Script) throws(ScriptRefusal) -> Script {
+    (script, isWitness) = (claim, true)
+    script.commands.removeAll { $0.kind != .sort }
+    script.functions = claim.functions.filter(\.value.isOfDatatype)
+    var missing = Set(claim.declarations.map(\.name))
+    while current != nil {
+      let word = try commandName()
+      guard text(word) == "define-fun" else { throw refusal(.command(shown(word)), at: word) }
+      let (token, variables, result) = try signature()
+      guard var function = claim.functions[name(token)], missing.remove(function.name) != nil,
+        function.parameters == variables.map(\.sort), function.result == result
+      else { throw refusal(.undeclared(shown(token)), at: token) }
+      let body = try body(over: variables, of: result)
+      function.size = body.size
+      script.functions[name(token)] = function
+      emit(
+        .definition,
+        "(define-fun \(function.name) (\(body.variables.text)) \(result.text) \(body.text))")
+      try close()
+    }
+    if let name = missing.min() { throw refusal(.undefined(claim.spelling(name))) }
+    script.commands += claim.commands.filter { $0.kind == .definition || $0.kind == .assertion }
+    return script
+  }
+
+  mutating func commandName() throws(ScriptRefusal) -> ScriptToken {
+    guard let start = current?.start, take(.open) != nil else { throw expected(.command) }
+    line += bytes[counted..<start].count { $0 == UInt8(ascii: "\n") }
+    counted = start
+    guard let word = take(.symbol) else { throw expected(.commandName) }
+    return word
+  }
+
+  mutating func emit(_ kind: Script.Command.Kind, _ text: String) {
+    script.commands.append(Script.Command(kind: kind, text: text, line: line))
+  }
+
+  private mutating func command(_ word: ScriptToken) throws(ScriptRefusal) {
+    let command = text(word)
+    defer { isEnded = isEnded || command == "exit" || command.hasPrefix("check-sat") }
+    switch command {
+    case _ where Vocabulary.queries.contains(command), "set-logic": try skipRest()
     case "set-info": try setInfo()
+    case "set-option":
+      guard let option = take(.keyword) else { throw expected(.keyword) }
+      if Vocabulary.isRefused(option: text(option)) {
+        throw refusal(.attribute(shown(option)), at: option)
+      }
+      try skipRest()
+    // A solver's answer wouldn't include it.
+    case _ where isEnded: throw refusal(.misplaced(shown(word)), at: word)
     case "declare-sort", "define-sort", "declare-datatype", "declare-datatypes":
-      kind = try sortCommand(name)
-    case "declare-const": kind = .declaration(try constant())
-    case "declare-fun": kind = .declaration(try function())
-    case "define-fun": kind = .definition(try definition())
-    case "define-fun-rec": written = try axioms(of: [try signature()])
-    case "define-funs-rec": written = try recursiveDefinitions()
-    case "assert":
-      try term()
-      isAsserted = true
-      kind = .assertion
-    // Standard endings of a script. The judge does this anyway.
-    case "check-sat", "exit": isEnded = true
-    default:
-      position -= 1
-      throw refusal(.command(shown(word)))
+      try sortCommand(command)
+    case "declare-const": _ = try declare(newName(), [], sort())
+    case "declare-fun":
+      _ = try declare(
+        newName(), list { (reader) throws(ScriptRefusal) in try reader.sort() }, sort())
+    case "define-const": try define((newName(), [], sort()))
+    case "define-fun": try define(signature())
+    case "define-fun-rec": try defineRecursively([signature()])
+    case "define-funs-rec":
+      let signatures = try groups { (reader) throws(ScriptRefusal) in try reader.signature() }
+      try open()
+      try defineRecursively(signatures)
+      try close()
+    case "assert": try assertion()
+    case "check-sat":
+      if !script.commands.contains(where: { $0.kind == .assertion }) {
+        emit(.assertion, "(assert true)")
+      }
+    case "check-sat-assuming":
+      _ = try list { (reader) throws(ScriptRefusal) in try reader.assertion() }
+    default: throw refusal(.command(shown(word)), at: word)
     }
-    try close()
-    if let kind { written = [(kind, text(start..<position))] }
-    // Commands are in order, so newlines are counted once.
-    let index = tokens[start].start
-    line += bytes[counted..<index].count { $0 == UInt8(ascii: "\n") }
-    counted = index
-    commands += written.map { Script.Command(kind: $0.kind, text: $0.text, line: line) }
-  }
-
-  private func checkPlace(of name: String) throws(ScriptRefusal) {
-    switch (name, purpose) {
-    case ("define-fun", .witness): break
-    case (_, .witness): throw refusal(.command(String(name.prefix(40))))
-    // Nothing may follow `check-sat`, because some solvers would ignore later assertions.
-    case ("exit", _): break
-    case _ where isEnded && Vocabulary.commands.contains(name): throw refusal(.misplaced(name))
-    case ("set-logic", _) where logic != nil || !commands.isEmpty:
-      throw refusal(.misplaced(name))
-    default: break
-    }
-  }
-
-  // MARK: Attributes
-
-  private mutating func setLogic() throws(ScriptRefusal) -> Script.Command.Kind {
-    guard let word = current, word.kind == .symbol else { throw expected(.name) }
-    let name = text(word)
-    guard Vocabulary.logics.contains(name) else { throw refusal(.logic(shown(word))) }
-    logic = name
-    position += 1
-    return .setLogic
   }
 
   private mutating func setInfo() throws(ScriptRefusal) {
-    guard let word = current, word.kind == .keyword else { throw expected(.keyword) }
-    let keyword = text(word)
-    guard Vocabulary.information.contains(keyword) else {
-      throw refusal(.attribute(shown(word)))
+    guard let keyword = take(.keyword) else { throw expected(.keyword) }
+    // It would be ignored after the header.
+    if text(keyword).hasPrefix(ClaimFile.keywordPrefix) {
+      throw refusal(.misplaced(shown(keyword)), at: keyword)
     }
-    position += 1
     let start = position
-    if keyword == ":status" {
-      guard let word = current, let said = Script.Status(rawValue: text(word)) else {
-        throw expected(.value)
-      }
-      guard status == nil else { throw refusal(.misplaced(keyword)) }
-      status = said
-      position += 1
-    } else {
-      guard current?.kind != .close else { throw expected(.value) }
-      try attributeValue()
-    }
-    information.append(Script.Attribute(keyword: keyword, value: text(start..<position)))
+    try skipRest()
+    let value = tokens[start..<position].map(text).joined(separator: " ")
+    if text(keyword) == ":status", !isEnded { script.status = Script.Status(rawValue: value) }
+    script.information.append(Script.Attribute(keyword: text(keyword), value: value))
   }
 
-  /// A literal, a symbol, or a nested list of these.
-  private mutating func attributeValue() throws(ScriptRefusal) {
-    var depth = 0
-    repeat {
-      guard let token = current else { throw expected(.closing) }
-      if token.kind == .open { depth += 1 }
-      if token.kind == .close { depth -= 1 }
-      guard depth <= ScriptBounds.depth else {
-        throw refusal(.tooMany(.depth, limit: ScriptBounds.depth))
-      }
-      position += 1
-    } while depth > 0
+  private mutating func assertion() throws(ScriptRefusal) {
+    emit(.assertion, "(assert \(try body(over: [], of: .bool).text))")
   }
 
   // MARK: Functions
 
-  private mutating func constant() throws(ScriptRefusal) -> Script.Declaration {
-    let name = try newName()
-    return Script.Declaration(
-      name: self.name(name), spelling: text(name), parameters: [], result: try sort())
-  }
-
-  private mutating func function() throws(ScriptRefusal) -> Script.Declaration {
-    let name = try newName()
-    try open()
-    var parameters: [String] = []
-    while current?.kind != .close { parameters.append(try sort()) }
-    try close()
-    return Script.Declaration(
-      name: self.name(name), spelling: text(name), parameters: parameters, result: try sort())
-  }
-
-  /// Definitions are expanded at each use.
-  private mutating func definition() throws(ScriptRefusal) -> Script.Declaration {
-    let name = try newName()
-    let parameters = try self.parameters().map(\.sort)
-    let result = try sort()
-    sizes[self.name(name)] = try term()
-    return Script.Declaration(
-      name: self.name(name), spelling: text(name), parameters: parameters, result: result)
-  }
-
-  private mutating func parameters() throws(ScriptRefusal) -> [(name: String, sort: String)] {
-    let list = position
-    try open()
-    var parameters: [(name: String, sort: String)] = []
-    while current?.kind != .close {
-      try open()
-      let start = position
-      try boundName(in: list)
-      parameters.append((text(start..<position), try sort()))
-      try close()
-    }
-    try close()
-    return parameters
-  }
-
-  // MARK: Recursive functions
-
-  private typealias Written = (kind: Script.Command.Kind, text: String)
-  private typealias Signature = (function: Script.Declaration, variables: [String])
-
-  /// All signatures, followed by all bodies.
-  private mutating func recursiveDefinitions() throws(ScriptRefusal) -> [Written] {
-    try open()
-    var signatures: [Signature] = []
-    while current?.kind != .close {
-      try open()
-      signatures.append(try signature())
-      try close()
-    }
-    try close()
-    try open()
-    let written = try axioms(of: signatures)
-    try close()
-    return written
-  }
+  private typealias Signature = (token: ScriptToken, variables: [Variable], result: ScriptSort)
 
   private mutating func signature() throws(ScriptRefusal) -> Signature {
-    let name = try newName()
-    let parameters = try parameters()
-    let function = Script.Declaration(
-      name: self.name(name), spelling: text(name), parameters: parameters.map(\.sort),
-      result: try sort())
-    return (function, parameters.map(\.name))
+    try (newName(), variables(), sort())
   }
 
-  /// Parses the bodies, and returns declarations and equations, which is how SMT-LIB defines
-  /// recursion. Z3's own recursive functions ignore the budget.
-  private mutating func axioms(of signatures: [Signature]) throws(ScriptRefusal) -> [Written] {
-    var written: [Written] = signatures.map { function, _ in
-      let sorts = function.parameters.joined(separator: " ")
-      return (
-        .declaration(function), "(declare-fun \(function.spelling) (\(sorts)) \(function.result))"
-      )
-    }
-    for (function, variables) in signatures {
-      let start = position
-      try term()
-      let body = text(start..<position)
-      let call = "(\(function.spelling) \(variables.joined(separator: " ")))"
-      let bound = zip(variables, function.parameters).map { "(\($0) \($1))" }.joined(separator: " ")
-      let axiom =
-        variables.isEmpty
-        ? "(= \(function.spelling) \(body))"
-        : "(forall (\(bound)) (! (= \(call) \(body)) :pattern (\(call))))"
-      written.append((.assertion, "(assert \(axiom))"))
-    }
-    return written
+  mutating func variables() throws(ScriptRefusal) -> [Variable] {
+    try groups { (reader) throws(ScriptRefusal) in try (reader.newName(), reader.sort()) }
   }
+
+  /// Gives a function its generated name. Overloading isn't accepted.
+  mutating func add(_ token: ScriptToken, _ make: (String) -> Script.Function) throws(ScriptRefusal)
+    -> Script.Function
+  {
+    let function = make("f\(script.functions.count)")
+    guard script.functions.updateValue(function, forKey: name(token)) == nil else {
+      throw refusal(.declaredTwice(shown(token)), at: token)
+    }
+    script.spellings[function.name] = text(token)
+    return function
+  }
+
+  private mutating func declare(
+    _ token: ScriptToken, _ parameters: [ScriptSort], _ result: ScriptSort
+  ) throws(ScriptRefusal) -> String {
+    let function = try add(token) { .init(name: $0, parameters: parameters, result: result) }
+    script.declarations.append(function)
+    let head =
+      parameters.isEmpty ? "const \(function.name)" : "fun \(function.name) (\(parameters.text))"
+    emit(.declaration, "(declare-\(head) \(result.text))")
+    return function.name
+  }
+
+  private mutating func body(over variables: [Variable], of sort: ScriptSort) throws(ScriptRefusal)
+    -> (variables: [Script.Function], text: String, size: Int)
+  {
+    (output, localCount) = ([], 0)
+    let (before, bound) = (expansion, variables.map { newLocal($0.sort) })
+    try convert(term(binding: variables.map(\.token), to: bound), to: sort)
+    return (bound, output.joined(), expansion - before)
+  }
+
+  private mutating func define(_ signature: Signature) throws(ScriptRefusal) {
+    let (token, variables, result) = signature
+    let body = try body(over: variables, of: result)
+    let function = try add(token) {
+      .init(name: $0, parameters: variables.map(\.sort), result: result, size: body.size)
+    }
+    emit(
+      .definition,
+      "(define-fun \(function.name) (\(body.variables.text)) \(result.text) \(body.text))")
+  }
+
+  /// Writes declarations and equations, which is how SMT-LIB defines recursion. Z3's own recursive functions
+  /// ignore the budget.
+  private mutating func defineRecursively(_ signatures: [Signature]) throws(ScriptRefusal) {
+    var names: [String] = []
+    for (token, variables, result) in signatures {
+      names.append(try declare(token, variables.map(\.sort), result))
+    }
+    for (name, signature) in zip(names, signatures) {
+      let (bound, body, _) = try body(over: signature.variables, of: signature.result)
+      let call = "(\(name) \(bound.map(\.name).joined(separator: " ")))"
+      let axiom =
+        bound.isEmpty
+        ? "(= \(name) \(body))"
+        : "(forall (\(bound.text)) (! (= \(call) \(body)) :pattern (\(call))))"
+      emit(.assertion, "(assert \(axiom))")
+      script.hasQuantifiers = script.hasQuantifiers || !bound.isEmpty
+    }
+  }
+}
+
+extension [Script.Function] {
+  /// Variables with their sorts.
+  var text: String { map { "(\($0.name) \($0.result.text))" }.joined(separator: " ") }
 }

@@ -28,10 +28,18 @@ public struct ScriptRefusal: Error, Hashable, Sendable {
     case command(String)
     /// The attribute isn't accepted.
     case attribute(String)
-    /// The logic is unknown.
-    case logic(String)
-    /// The form isn't accepted in terms.
-    case form(String)
+    /// The name is neither declared nor part of an accepted theory.
+    case unknown(String)
+    /// A function or sort has too many, too few or unsuitable arguments.
+    case arguments(String)
+    /// A term has another sort than its place needs.
+    case mismatch(String, found: String)
+    /// The arguments don't determine a constructor's sort.
+    case ambiguous(String)
+    case missingCase
+    /// A witness defines a function that the script doesn't declare in this way, or lacks one.
+    case undeclared(String)
+    case undefined(String)
     /// The name belongs to a theory that isn't accepted; the remedy is an alternative.
     case misread(String, remedy: String)
     /// The name is reserved by the language, a theory or a solver.
@@ -49,6 +57,8 @@ public struct ScriptRefusal: Error, Hashable, Sendable {
     case tokens
     case depth = "nested parentheses"
     case commands
+    case checks = "check-sat commands"
+    case sortBytes = "bytes in a sort"
     case symbolBytes = "bytes in a symbol"
     case digits = "digits in a number"
     case index = "units in an index"
@@ -94,12 +104,15 @@ extension ScriptRefusal.Reason: CustomStringConvertible {
     case .signedNumber: "SMT-LIB has no negative numbers; write (- 5) for -5"
     case .unopened: "this closing parenthesis has no counterpart"
     case .expected(let due, let found): "expected \(due.rawValue), found \(found)"
-    case .command(let name) where Vocabulary.needless.contains(name):
-      "the command \(name) isn't admitted; leave it out"
     case .command(let name): "the command \(name) isn't admitted"
     case .attribute(let name): "the attribute \(name) isn't admitted"
-    case .logic(let name): "the logic \(name) isn't known; write ALL"
-    case .form(let name): "\(name) isn't admitted in terms"
+    case .unknown(let name): "\(name) is neither declared nor part of an accepted theory"
+    case .arguments(let name): "\(name) can't have these arguments"
+    case .mismatch(let needed, let found): "expected a term of sort \(needed), found \(found)"
+    case .ambiguous(let name): "the sort of \(name) is open; write (as \(name) SORT)"
+    case .missingCase: "this match lacks a constructor"
+    case .undeclared(let name): "\(name) isn't declared with these sorts, or has a value already"
+    case .undefined(let name): "it gives no value for \(name)"
     case .misread(let name, let remedy): "Z3 isn't reliable for \(name); \(remedy)"
     case .reservedName(let name): "\(name) is reserved; choose another name"
     case .declaredTwice(let name): "\(name) is already declared"

@@ -31,7 +31,13 @@ struct ScriptLexer {
     var lexer = ScriptLexer(bytes)
     var tokens: [ScriptToken] = []
     tokens.reserveCapacity(bytes.count / 4)
+    var depth = 0
     while let token = try lexer.next() {
+      depth = max(0, depth + (token.kind == .open ? 1 : token.kind == .close ? -1 : 0))
+      // The parenthesis of the command doesn't count.
+      guard depth <= ScriptBounds.depth + 1 else {
+        throw ScriptRefusal(.tooMany(.depth, limit: ScriptBounds.depth), at: token.start, in: bytes)
+      }
       guard tokens.count < ScriptBounds.tokens else {
         throw ScriptRefusal(
           .tooMany(.tokens, limit: ScriptBounds.tokens), at: token.start, in: bytes)
@@ -107,9 +113,6 @@ struct ScriptLexer {
     offset += 1
     while offset < bytes.count {
       if bytes[offset] == UInt8(ascii: "|") {
-        guard offset - start - 1 <= ScriptBounds.symbolBytes else {
-          throw refusal(.tooMany(.symbolBytes, limit: ScriptBounds.symbolBytes), at: start)
-        }
         return take(.quotedSymbol, from: start, through: offset)
       }
       // The standard forbids a backslash in quoted symbols, and solvers treat it differently.
@@ -175,7 +178,7 @@ struct ScriptLexer {
     let first = offset
     while offset < bytes.count, bytes[offset].isSymbolByte { offset += 1 }
     guard offset > first else { throw refusal(.character(bytes[start]), at: start) }
-    guard offset - first <= ScriptBounds.symbolBytes else {
+    guard offset - first <= ScriptBounds.digits else {
       throw refusal(.tooMany(.symbolBytes, limit: ScriptBounds.symbolBytes), at: start)
     }
     // `-5` is a symbol in the standard, but a number in Z3.

@@ -39,6 +39,18 @@ public struct Model: ~Copyable {
     return answer
   }
 
+  /// Whether an assertion evaluates to false. Those with quantifiers often have no value.
+  func breaks(_ assertions: Z3_ast_vector?) -> Bool {
+    Z3_ast_vector_inc_ref(context.raw, assertions)
+    defer { Z3_ast_vector_dec_ref(context.raw, assertions) }
+    return (0..<Z3_ast_vector_size(context.raw, assertions)).contains { index in
+      var value: Z3_ast?
+      return Z3_model_eval(
+        context.raw, raw, Z3_ast_vector_get(context.raw, assertions, index), true, &value)
+        && Z3_get_bool_value(context.raw, value) == Z3_L_FALSE
+    }
+  }
+
   /// The values of all constants, sorted by name.
   public var constants: [(name: String, value: String)] {
     let count = Z3_model_get_num_consts(context.raw, raw)
@@ -83,8 +95,11 @@ public struct Model: ~Copyable {
   private func interpretation(of function: Z3_func_interp) -> Interpretation {
     Z3_func_interp_inc_ref(context.raw, function)
     defer { Z3_func_interp_dec_ref(context.raw, function) }
-    let parameters = (0..<Z3_func_interp_get_arity(context.raw, function)).map { "x\($0)" }
+    let parameters = (0..<Z3_func_interp_get_arity(context.raw, function)).map { "x!\($0)" }
     var body = text(Z3_func_interp_get_else(context.raw, function))
+    for (index, parameter) in parameters.enumerated() {
+      body.replace("(:var \(index))", with: parameter)
+    }
     for index in (0..<Z3_func_interp_get_num_entries(context.raw, function)).reversed() {
       let entry = Z3_func_interp_get_entry(context.raw, function, index)
       Z3_func_entry_inc_ref(context.raw, entry)

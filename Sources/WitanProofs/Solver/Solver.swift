@@ -46,6 +46,9 @@ public struct Solver: ~Copyable {
     for name in strategy.pitfalls + ["ctrl_c"] {
       Z3_params_set_bool(context.raw, parameters, context.symbol(name), false)
     }
+    if strategy == .bits {
+      Z3_params_set_bool(context.raw, parameters, context.symbol("blast_distinct"), true)
+    }
     Z3_solver_set_params(context.raw, solver, parameters)
     try context.check()
   }

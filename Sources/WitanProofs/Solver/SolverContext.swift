@@ -20,9 +20,6 @@ public final class SolverContext {
     // Set explicitly, because proofs would change the solver's behaviour.
     Z3_set_param_value(configuration, "proof", "false")
     Z3_set_param_value(configuration, "auto_config", "true")
-    // Without this, Z3 rounds a real where an integer is expected, and proves the claim for the
-    // rounded value.
-    Z3_set_param_value(configuration, "smtlib2_compliant", "true")
     guard let raw = Z3_mk_context_rc(configuration) else { throw .outOfMemory }
     self.raw = raw
     // Errors are checked after each call; a C callback couldn't throw.

@@ -14,13 +14,15 @@ public enum SolverStrategy: Hashable, Sendable {
   /// Bit-blasting for pure bit-vector problems.
   case bits
 
-  public init(logic: String?) {
-    self = logic == "QF_BV" ? .bits : .general
-  }
-
   init(for script: Script) {
-    self.init(logic: script.logic)
-    if self == .general, script.quantifiesOverArrays { self = .patterns }
+    if script.hasQuantifiers {
+      self = script.commands.contains { $0.text.contains("Array") } ? .patterns : .general
+    } else {
+      let isPure =
+        script.usedSorts == ["Bool", "BitVec"]
+        && script.declarations.allSatisfy(\.parameters.isEmpty)
+      self = isPure ? .bits : .general
+    }
   }
 
   /// The tactics that reduce bit vectors to SAT.

@@ -25,7 +25,7 @@ public struct Contracts: Sendable {
       adjudicator: any Adjudicator = CachingAdjudicator(Judge())
     ) {
       examiner = BlockExaminer(
-        rules: ProofRules(solver: adjudicator.solver), chain: chain, scheme: scheme,
+        rules: ProofRules(), chain: chain, scheme: scheme,
         adjudicator: adjudicator)
     }
 

@@ -15,6 +15,7 @@ extension AdversaryContext {
     case .prepare: sign(statement).map(Message.prepare)
     case .commit: sign(statement).map(Message.commit)
     case .checkpoint: sign(statement).map(Message.checkpoint)
+    case .proved: sign(statement).map(Message.proved)
     case .fetchBlock: sign(statement).map(Message.fetchBlock)
     case .prePrepare(let sealed): reseal(sealed).map(Message.prePrepare)
     case .block(let sealed): reseal(sealed).map(Message.block)
@@ -34,7 +35,7 @@ extension AdversaryContext {
   /// The same message about another block or state, signed anew; nil for a message with a body.
   func restate(_ message: Message, about digest: Digest) -> Message? {
     switch message {
-    case .prepare, .commit, .checkpoint, .fetchBlock:
+    case .prepare, .commit, .checkpoint, .fetchBlock, .proved:
       restate(message) { $0.with(digest: digest) }
     default: nil
     }

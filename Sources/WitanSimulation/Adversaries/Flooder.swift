@@ -113,6 +113,7 @@ struct Flooder: Adversary {
     case .prepare: return vote(view: context.view.next).map(Message.prepare)
     case .commit: return vote(view: context.view.advanced(by: step)).map(Message.commit)
     case .checkpoint: return vote(view: 0).map(Message.checkpoint)
+    case .proved: return vote(view: 0).map(Message.proved)
     case .fetchBlock: return vote(view: 0).map(Message.fetchBlock)
     case .evidence:
       let votes = [digest, digest.madeUp].compactMap { digest in

@@ -154,7 +154,7 @@ extension Message {
     case .prePrepare, .prepare, .commit: (statement.view, statement.sequence)
     case .checkpoint, .decision, .block, .fetchBlock: (nil, statement.sequence)
     case .viewChange, .newView, .fetchViewChanges: (statement.view, nil)
-    case .status, .fetchState, .manifest, .chunk, .evidence, .reply, .answer: (nil, nil)
+    case .status, .fetchState, .manifest, .chunk, .evidence, .proved, .reply, .answer: (nil, nil)
     }
   }
 }

@@ -70,6 +70,9 @@ public struct ReplicatedApplication: Replicated {
   }
 
   public func admits(_ request: Request) -> Bool { machine.admits(request) }
+  public func judge(_ request: Request, under parameters: Parameters) -> Judgement {
+    machine.judge(request, under: parameters)
+  }
   public func isPaid(_ request: Request) -> Bool { machine.isPaid(request) }
   public var deadline: Micros? { machine.deadline }
   public var revision: Int { machine.revision }

@@ -277,7 +277,7 @@ extension Cluster {
   /// others.
   private static func size(of message: Message, isWeighed: Bool) -> Int {
     switch message {
-    case .prepare, .commit, .checkpoint, .fetchBlock: voteSize
+    case .prepare, .commit, .checkpoint, .fetchBlock, .proved: voteSize
     default: isWeighed ? message.encoded.count : 0
     }
   }

@@ -7,7 +7,11 @@ let package = Package(
   dependencies: [.package(name: "Witan", path: "../../..", traits: ["Optimised"])],
   targets: [
     .executableTarget(
-      name: "Bank", dependencies: [.product(name: "WitanService", package: "Witan")]),
+      name: "Bank",
+      dependencies: [
+        .product(name: "WitanNodeProofs", package: "Witan"),
+        .product(name: "WitanService", package: "Witan"),
+      ]),
     .testTarget(
       name: "BankTests", dependencies: ["Bank", .product(name: "WitanTesting", package: "Witan")]),
   ]

@@ -13,7 +13,7 @@ extension Format {
           previous: Example.network.chain, timestamp: 1, claims: [try Example.claim],
           proposer: Example.network.client(0), chain: Example.network.chain)
       ]),
-    Format(ProofRules.self, examples: [ProofRules(solver: "4.8.12.0")]),
+
     Format(FalseVote.self, examples: [Example.falseVote]),
     Format(BlockExcerpt.self, examples: [Example.falseVote.block]),
     Format(

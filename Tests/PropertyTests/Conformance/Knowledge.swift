@@ -63,7 +63,8 @@ struct Knowledge {
     case .manifest(let manifest):
       for change in manifest.body.lineage { learn(change.certificate) }
       if let certificate = manifest.body.certificate { learn(certificate) }
-    case .prepare, .commit, .checkpoint, .status, .fetchBlock, .fetchViewChanges, .fetchState,
+    case .prepare, .commit, .checkpoint, .status, .fetchBlock, .proved, .fetchViewChanges,
+      .fetchState,
       .chunk, .evidence, .request:
       break
     }

@@ -117,6 +117,21 @@ struct OffenceTests {
     }
   }
 
+  @Test(.cases(10)) func `a verdict of another solver is no offence`() {
+    property { draw in
+      var fixture = try LedgerFixture(drawing: &draw)
+      let settled = ClaimOutcome(claim: fixture.newClaim(), isProved: true, difficulty: 5)
+      _ = try fixture.ask(
+        LedgerFixture.person(0),
+        .settle(VerdictCertificate(fixture.verdicts(settled, by: Array(0..<fixture.seats)))))
+      let other = ClaimOutcome(
+        claim: settled.claim, isProved: true, difficulty: 6, solver: SolverVersion(rawValue: 1))
+      try expectEqual(
+        fixture.ask(LedgerFixture.person(0), .refute(fixture.verdict(0, other))),
+        .refused(.noOffence, operation: 0))
+    }
+  }
+
   @Test(.cases(100)) func `P30 unsigned or badly signed words change nothing`() {
     property { draw in
       var fixture = try LedgerFixture(drawing: &draw)

@@ -115,8 +115,10 @@ struct ProofTests {
           try application.claim("\(word) \(draw.integer(in: 1...99)) \(number)")
         ])
         switch application.host.respond(to: .offer(request)) {
-        case .admitted(request.digest)?: waiting.insert(request.digest)
-        case .declined(request.digest)?: break
+        case .proved(request.digest)?:
+          waiting.insert(request.digest)
+          _ = application.host.respond(to: .returned([request]))
+        case .declined(request.digest, _)?: break
         default: try expect(false)
         }
         try expectEqual(waiting.contains(request.digest), word == "proved")
@@ -158,7 +160,7 @@ struct ProofTests {
       let isSigned = chosen == 4
       let request = application.request([claim])
       let isAdmitted =
-        if case .admitted? = application.host.respond(to: .offer(request)) {
+        if case .proved? = application.host.respond(to: .offer(request)) {
           true
         } else {
           false
@@ -179,7 +181,7 @@ struct ProofTests {
           try application.claim("proved \(difficulty) \(number + 1_000)")
         ])
         worth[request.digest] = difficulty
-        _ = application.host.respond(to: .offer(request))
+        _ = application.host.respond(to: .returned([request]))
       }
       guard
         case .assembled(let order)? = application.host.respond(

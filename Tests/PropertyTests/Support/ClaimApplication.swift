@@ -46,17 +46,20 @@ struct ClaimApplication {
       let key = authority.signer(UInt64(index)).publicKey
       return .init(id: ReplicaID(UInt32(index)), key: key, owner: key, stake: .tokens(10_000))
     }
-    let rules = ProofRules(claimBudget: 1_000, blockBudget: 20_000)
+    var parameters = Parameters()
+    (parameters.solver, parameters.claimBudget) = (.linked, 1_000)
     var ledger = try Ledger(ledgerGenesis)
     genesis = try Genesis(
-      name: "courthouse", members: ledgerGenesis.members, applicationRoot: ledger.root,
-      application: rules.encoded)
-    let network = try Ledger.Network(
-      genesis: genesis, scheme: .simulated(authority), adjudicator: adjudicator)
+      name: "courthouse", members: ledgerGenesis.members, parameters: parameters,
+      applicationRoot: ledger.root)
+    let network = Ledger.Network(
+      genesis: genesis, scheme: .simulated(authority), adjudicator: adjudicator, blockBudget: 20_000
+    )
     ledger.network = network
     guard let examiner = network.examiner else { throw LedgerRefusal.noNetwork }
     self.examiner = examiner
     host = HostedApplication(ledger)
+    host.parameters = genesis.parameters
   }
 
   /// A claim with the outcome in its title.
@@ -109,6 +112,7 @@ struct ClaimApplication {
     let requests = [request(operations)]
     let receipts = try ledger.execute(requests, in: block(requests, height: 9).header)
     host = HostedApplication(ledger)
+    host.parameters = genesis.parameters
     return receipts
   }
 }

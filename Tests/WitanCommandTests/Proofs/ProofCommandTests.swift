@@ -50,7 +50,7 @@ struct ProofCommandTests {
     #expect(lines[1].contains(#""verdict":"refuted","reason":"x = 3","difficulty":0"#))
     #expect(
       lines[2].contains(
-        #""reason":"line 2, column 2: the command set-option isn't admitted; leave it out""#))
+        #""reason":"line 2, column 13: the attribute :regular-output-channel isn't admitted""#))
     #expect(!FileManager.default.fileExists(atPath: "\(folder.path("out"))"))
     #expect(run.errors == "")
   }
@@ -76,7 +76,7 @@ struct ProofCommandTests {
     let name = "|a\u{9B}31m|"
     let path = try file("name.smt2", "(declare-const \(name) Int)(assert (> \(name) 3))")
     let told = try witan(["judge", path]).output
-    #expect(told.contains(#"a\u{9b}31m = 4"#))
+    #expect(told.contains(#"a\u{9b}31m| = 4"#))
     #expect(!told.unicodeScalars.contains("\u{9B}"))
   }
 
@@ -93,11 +93,11 @@ struct ProofCommandTests {
       [
         "(set-option :regular-output-channel \"witan-was-here\")(assert false)",
         "(set-option :diagnostic-output-channel \"witan-was-here\")(assert false)",
-        "(set-option :print-success true)(assert false)", "(include \"/etc/passwd\")",
-        "(echo \"hello\")(assert false)", "(reset)(assert false)", "(exit)", "(assert \"",
+        "(set-option :rlimit 0)(assert false)", "(include \"/etc/passwd\")",
+        "(reset)(assert false)", "(exit)", "(assert \"",
         "(assert |", "(assert " + String(repeating: "(not ", count: 9_000),
         "(assert (= 1 " + String(repeating: "9", count: 20_000) + "))",
-        "(get-model)(assert false)", "(display x)", "", "(assert false", ")",
+        "(display x)", "", "(assert false", ")",
         String(repeating: "; a long comment\n", count: 40_000),
       ].map { Array($0.utf8) } + [[0xFF, 0xFE], [0x28, 0x00], Array("(assert false)\u{0}".utf8)]
     for (index, bytes) in attacks.enumerated() {

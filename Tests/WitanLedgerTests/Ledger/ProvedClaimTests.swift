@@ -55,15 +55,15 @@ struct ProvedClaimTests {
   func admits() throws {
     var bank = try bank()
     let good = try LedgerOperation.prove(claim(bank, "a"))
-    #expect(bank.ledger.admits(bank.request(1, [good])))
+    #expect(bank.ledger.accepts(bank.request(1, [good])))
     let refuted = try LedgerOperation.prove(claim(bank, "a", "(assert true)"))
-    #expect(!bank.ledger.admits(bank.request(1, [good, refuted])))
+    #expect(!bank.ledger.accepts(bank.request(1, [good, refuted])))
     let hostile = try LedgerOperation.prove(claim(bank, "a", "(reset)(assert false)"))
-    #expect(!bank.ledger.admits(bank.request(1, [hostile])))
+    #expect(!bank.ledger.accepts(bank.request(1, [hostile])))
     var blind = bank.ledger
     blind.network = bank.ledger.network.map { .init(genesis: $0.genesis, scheme: $0.scheme) }
-    #expect(!blind.admits(bank.request(1, [good])))
-    #expect(blind.admits(bank.request(1, [try bank.transfer(1, 2, 5)])))
+    #expect(!blind.accepts(bank.request(1, [good])))
+    #expect(blind.accepts(bank.request(1, [try bank.transfer(1, 2, 5)])))
   }
 
   @Test("Claims with the same spend can't be in one block")
@@ -75,7 +75,7 @@ struct ProvedClaimTests {
       return bank.request(title == "a" ? 1 : 2, [operation])
     }
     for request in requests {
-      #expect(bank.ledger.admits(request))
+      #expect(bank.ledger.accepts(request))
       #expect(bank.ledger.validate(block([request])) == .valid)
     }
     guard case .invalid(let reason) = bank.ledger.validate(block(requests)) else {
@@ -91,7 +91,7 @@ struct ProvedClaimTests {
     let proof = try LedgerOperation.prove(claim(bank, "a"))
     var host = HostedApplication(bank.ledger)
     for client in 1...2 {
-      _ = host.respond(to: .offer(bank.request(client, [proof])))
+      _ = host.respond(to: .returned([bank.request(client, [proof])]))
     }
     let response = host.respond(to: .assemble(count: 9, bytes: 9_999))
     guard case .assembled(let digests)? = response else {
@@ -107,13 +107,21 @@ struct ProvedClaimTests {
     let (holds, fails) = (try claim(bank, "c"), try claim(bank, "c", "(assert true)"))
     let guilty = denunciation(bank, of: 2, for: [fails])
     #expect(try LedgerOperation(decoding: guilty.encoded) == guilty)
-    #expect(bank.ledger.admits(bank.request(1, [guilty])))
+    #expect(bank.ledger.accepts(bank.request(1, [guilty])))
     #expect(try bank.ask(1, guilty) == .done)
     #expect(try bank.stake(2) == .tokens(9_500))
     #expect(bank.ledger.events == [.slashed(2, .falseVote, .tokens(500))])
     #expect(try bank.ask(1, guilty) == .refused(.punished, operation: 0))
     let innocent = denunciation(bank, of: 3, for: [holds])
-    #expect(!bank.ledger.admits(bank.request(1, [innocent])))
+    #expect(!bank.ledger.accepts(bank.request(1, [innocent])))
+    // A further field, which execution would ignore.
+    var padded = innocent.encoded + [0x63, 0x78, 0x78, 0x78, 0]
+    padded[10] += 1
+    #expect(try CBOR.decode(LedgerOperation.self, from: padded) == innocent)
+    #expect(
+      !bank.ledger.accepts(
+        Request(
+          client: PublicKey(), number: 1, expiry: 1, operations: [padded], signature: Signature())))
     let commit = denunciation(bank, of: 3, for: [fails], kind: .commit)
     #expect(try bank.ask(1, commit) == .refused(.noOffence, operation: 0))
     let forged = denunciation(bank, of: 3, for: [fails], signer: 2)
@@ -127,13 +135,13 @@ struct ProvedClaimTests {
     let lie = try claim(bank, "c", "(assert true)")
     for epoch in [Epoch(1), 17, 1_000] {
       let guilty = denunciation(bank, of: 2, for: [lie], in: epoch)
-      #expect(bank.ledger.admits(bank.request(1, [guilty])))
+      #expect(bank.ledger.accepts(bank.request(1, [guilty])))
       #expect(try bank.ask(1, guilty) == .done)
     }
     #expect(try bank.stake(2) == Amount(8_573_750_000))
     // A lagging replica may not know the newest validators, but must admit the same requests.
     let unknown = denunciation(bank, of: 9, for: [lie])
-    #expect(bank.ledger.admits(bank.request(1, [unknown])))
+    #expect(bank.ledger.accepts(bank.request(1, [unknown])))
     #expect(try bank.ask(1, unknown) == .refused(.unknownValidator, operation: 0))
   }
 
@@ -149,14 +157,16 @@ struct ProvedClaimTests {
     let requests = [bank.request(1, [charges[0]]), bank.request(2, [charges[1]])]
     var host = HostedApplication(bank.ledger)
     for request in requests {
-      guard case .admitted? = host.respond(to: .offer(request)) else {
+      guard case .proved? = host.respond(to: .offer(request)),
+        host.respond(to: .returned([request])) == nil
+      else {
         Issue.record("the request isn't admitted")
         return
       }
       #expect(bank.ledger.validate(block([request])) == .valid)
     }
     #expect(bank.ledger.validate(block(requests)) != .valid)
-    #expect(!bank.ledger.admits(bank.request(1, charges)))
+    #expect(!bank.ledger.accepts(bank.request(1, charges)))
     // A correct leader proposes them in different blocks.
     for _ in requests {
       guard
@@ -187,19 +197,22 @@ struct ProvedClaimTests {
     }
   }
 
-  @Test("An adjudicator with another solver version than the network is rejected")
-  func otherSolver() throws {
-    struct Other: Adjudicator {
-      var solver: String { "4.8.11.0" }
-      func rulings(on claims: [Claim]) -> [Ruling] { [] }
-    }
-    let genesis = try #require(try bank().ledger.network).genesis
-    #expect(throws: ProofRulesFault.self) {
-      try Ledger.Network(genesis: genesis, adjudicator: Other())
-    }
-    let silent = try #require(try Bank().ledger.network).genesis
-    #expect(throws: ProofRulesFault.self) {
-      try Ledger.Network(genesis: silent, adjudicator: Judge())
-    }
+  @Test(arguments: [false, true])
+  func `a vote isn't judged by the rules of a later solver`(changes: Bool) throws {
+    var bank = try bank()
+    var parameters = try #require(bank.ledger.network).genesis.parameters
+    if changes { parameters.solver.rawValue += 1 }
+    try bank.ledger.adopt(
+      parameters,
+      in: BlockHeader(
+        height: 1_000, previous: .zero, proposer: 0, timestamp: 0, epoch: 1, payload: .zero))
+    let report = denunciation(bank, of: 2, for: [try claim(bank, "c", "(assert true)")])
+    #expect(try bank.ask(1, report) == (changes ? .refused(.noOffence, operation: 0) : .done))
+  }
+}
+
+extension Ledger {
+  fileprivate func accepts(_ request: Request) -> Bool {
+    admits(request) && [.noClaims, .proved].contains(judge(request, under: Parameters()))
   }
 }

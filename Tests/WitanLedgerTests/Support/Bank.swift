@@ -52,10 +52,12 @@ struct Bank {
   func judging(by adjudicator: some Adjudicator = Judge()) throws -> Bank {
     var bank = self
     let network = try #require(ledger.network)
+    var parameters = Parameters()
+    parameters.solver = .linked
     let genesis = try Genesis(
-      name: "bank", members: network.genesis.members.members, applicationRoot: ledger.root,
-      application: ProofRules().encoded)
-    bank.ledger.network = try Ledger.Network(
+      name: "bank", members: network.genesis.members.members, parameters: parameters,
+      applicationRoot: ledger.root)
+    bank.ledger.network = Ledger.Network(
       genesis: genesis, scheme: network.scheme, adjudicator: adjudicator)
     return bank
   }

@@ -25,13 +25,12 @@ import WitanProofs
     }
     first = try Ledger(ledgerGenesis)
     genesis = try Genesis(
-      name: "aside", members: ledgerGenesis.members, applicationRoot: first.root,
-      application: ProofRules().encoded)
+      name: "aside", members: ledgerGenesis.members, applicationRoot: first.root)
   }
 
   private func ledger(_ adjudicator: some Adjudicator) throws -> Ledger {
     var ledger = first
-    ledger.network = try Ledger.Network(
+    ledger.network = Ledger.Network(
       genesis: genesis, scheme: .simulated(authority), adjudicator: adjudicator)
     return ledger
   }
@@ -44,11 +43,11 @@ import WitanProofs
     var waiting: Int { claims.waiting }
 
     mutating func respond(to question: Question) -> Response? {
-      claims.respond(to: question) { ledger.respond(to: $0) }
+      claims.respond(to: question) { ledger.respondAsQuorum(to: $0) }
     }
 
     mutating func resume() -> [Response] {
-      claims.resume { ledger.respond(to: $0) }
+      claims.resume { ledger.respondAsQuorum(to: $0) }
     }
 
     /// Waits for all rulings and returns the responses.
@@ -136,7 +135,7 @@ import WitanProofs
     asked.append(.validate(block(Array(requests[0...2]))))
     for question in asked {
       var here = HostedApplication(try ledger(Judge()))
-      let expected = here.respond(to: question)
+      let expected = here.respondAsQuorum(to: question)
       var host = try self.host()
       var responses = host.respond(to: question).map { [$0] } ?? []
       responses += host.finish()
@@ -198,9 +197,9 @@ import WitanProofs
       if let answer = host.respond(to: question) { answers.append(answer) }
       answers += host.finish()
     }
-    guard answers.count == 3, case .declined(asked.digest) = answers[0],
+    guard answers.count == 3, case .declined(asked.digest, _) = answers[0],
       case .validated(proposed.digest, .valid) = answers[1],
-      case .declined(again.digest) = answers[2]
+      case .declined(again.digest, _) = answers[2]
     else {
       Issue.record("\(answers)")
       return
@@ -224,7 +223,7 @@ import WitanProofs
     // One is being judged, two are waiting.
     _ = host.respond(to: .withdraw([requests[0].digest, requests[2].digest]))
     let admitted = host.finish().compactMap { response in
-      if case .admitted(let digest) = response { digest } else { nil }
+      if case .proved(let digest) = response { digest } else { nil }
     }
     #expect(admitted == [requests[1].digest])
     #expect(host.assembled() == [requests[1].digest])
@@ -269,7 +268,7 @@ import WitanProofs
     let other = request(1, [try operation(99, Self.holds, by: 21)], by: 21)
     for request in [flood, other] { _ = host.respond(to: .offer(request)) }
     let admitted = host.finish().compactMap { response in
-      if case .admitted(let digest) = response { digest } else { nil }
+      if case .proved(let digest) = response { digest } else { nil }
     }
     #expect(admitted == [other.digest, flood.digest])
   }
@@ -283,5 +282,16 @@ extension ConditionLock<Int> {
       count -= 1
       return ()
     }
+  }
+}
+
+extension HostedApplication {
+  /// Queues a proved request at once, as if the other members had proved it before.
+  fileprivate mutating func respondAsQuorum(to question: Question) -> Response? {
+    let response = respond(to: question)
+    if case .proved? = response, case .offer(let request) = question {
+      _ = respond(to: .returned([request]))
+    }
+    return response
   }
 }

@@ -15,7 +15,7 @@ struct TheoremTests {
     let plain = try claim("(declare-const x Int)(assert (< x x))")
     let other = try Claim("b", script: Array(script.utf8), budget: 7)
     #expect(other.theorem == plain.theorem)
-    #expect(other.tokenCount == 13)
+    #expect(other.tokenCount == plain.tokenCount)
   }
 
   @Test func `T6 comments add no difficulty`() throws {
@@ -30,6 +30,10 @@ struct TheoremTests {
     .map { try claim("(declare-const x Int)(declare-const y Int)(assert \($0))") }
     claims += try ["((a) (b)))(assert (is-a a))", "((b) (a)))(assert (is-a b))"].map {
       try claim("(declare-datatype T " + $0)
+    }
+    // Swift takes the Kelvin sign for a K.
+    claims += try ["K", "|\u{212A}|"].map {
+      try claim("(declare-const K Int)(define-fun f ((\($0) Int)) Bool (>= K 0))(assert (f 1))")
     }
     claims.append(try Claim("a", script: claims[0].script, expectation: .satisfiable(witness: [])))
     #expect(Set(claims.map(\.theorem)).count == claims.count)

@@ -96,22 +96,11 @@ struct BlockExaminerTests {
     #expect(rubbish.verdict != .valid)
   }
 
-  @Test func `rules for another solver version are rejected`()
-    throws
-  {
-    func genesis(_ application: [UInt8]) throws -> Genesis {
-      try Genesis(
-        name: "proofs", members: [Member(id: 0, key: authority.signer(0).publicKey, power: 1)],
-        application: application)
+  @Test func `only the linked solver passes as itself`() throws {
+    #expect(try Claim.solver == .linked)
+    for other in SolverVersion.supported + [.none] where other != .linked {
+      #expect(throws: SolverVersion.Mismatch.self) { try other.verify() }
     }
-    let rules = ProofRules(claimBudget: 7, blockBudget: 70)
-    #expect(try ProofRules(of: genesis(rules.encoded)) == rules)
-    let other = ProofRules(solver: "4.8.11.0", claimBudget: 7, blockBudget: 70)
-    #expect(throws: ProofRulesFault.otherSolver(network: "4.8.11.0", here: SolverContext.version)) {
-      try ProofRules(of: genesis(other.encoded))
-    }
-    #expect(try genesis(rules.encoded).digest != genesis(other.encoded).digest)
-    #expect(throws: ProofRulesFault.self) { try ProofRules(of: genesis([])) }
   }
 
   @Test func `a cache keeps reproducible rulings and drops the oldest`()

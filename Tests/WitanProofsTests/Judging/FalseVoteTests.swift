@@ -16,10 +16,9 @@ struct FalseVoteTests {
       name: "proofs",
       members: (0..<4).map {
         Member(id: ReplicaID(UInt32($0)), key: authority.signer(UInt64($0)).publicKey)
-      },
-      application: ProofRules().encoded)
+      })
     examiner = BlockExaminer(
-      rules: try ProofRules(of: genesis), chain: genesis.digest, scheme: .simulated(authority),
+      rules: ProofRules(), chain: genesis.digest, scheme: .simulated(authority),
       adjudicator: Judge())
   }
 

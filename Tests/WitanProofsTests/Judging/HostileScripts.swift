@@ -9,7 +9,7 @@ struct HostileScripts {
       soup
 
     /// Whether the script certainly contains the attack, and therefore must not be proved.
-    var isCertain: Bool { self != .mutation && self != .soup && self != .hiddenCommand }
+    var isCertain: Bool { ![.mutation, .soup, .hiddenCommand, .echo].contains(self) }
   }
 
   private var draw: Draw
@@ -84,7 +84,7 @@ struct HostileScripts {
       return draw.one(of: ["(reset)", "(reset-assertions)", "(push 1)", "(pop 1)"]) + honest
     case .unknownCommand:
       let command = draw.one(of: [
-        "eval", "simplify", "dump", "get-info", "get-value", "declare-rel", "minimize", "query",
+        "dump", "check-sat-using", "apply", "declare-rel", "minimize", "query",
       ])
       return "(\(command) \(draw.one(of: ["x", ":version", "(x)", "1"])))" + honest
     case .deepNesting:
@@ -104,7 +104,7 @@ struct HostileScripts {
     case .unbalancedBar: return honest.split(separator: "(check")[0] + "(assert |x) (assert false)"
     case .redefinition:
       let name = draw.one(of: [
-        "and", "not", "=", "+", "true", "|or|", "select", "bvadd", "ite", "|<|",
+        "and", "not", "=", "+", "true", "|or|", "ite", "|<|",
       ])
       return "(define-fun \(name) ((a Bool) (b Bool)) Bool false)" + "(assert (and true true))"
         + honest

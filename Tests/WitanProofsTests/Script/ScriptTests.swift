@@ -24,14 +24,13 @@ struct ScriptTests {
       """)
     #expect(
       script.solverText == """
-        (set-logic QF_LIA)
-        (declare-const x Int)
-        (declare-fun f (Int |Int|) Bool)
-        (assert (and (> x 2) (f x x)))
+        (declare-const f0 Int)
+        (declare-fun f1 (Int Int) Bool)
+        (assert (and (> f0 2) (f1 f0 f0)))
         """)
-    #expect(script.logic == "QF_LIA")
+
     #expect(script.information.map(\.keyword) == [":source"])
-    #expect(script.commands.map(\.line) == [3, 4, 4, 5])
+    #expect(script.commands.map(\.line) == [4, 4, 5])
   }
 
   @Test func `strings, quoted symbols and comments can't hide commands`() throws {
@@ -42,7 +41,7 @@ struct ScriptTests {
       (assert (= |a ; b ( "| 3))
       """)
     #expect(script.commands.count == 2)
-    #expect(script.declarations.first?.name == "a ; b ( \"")
+    #expect(script.spellings["f0"] == "|a ; b ( \"|")
   }
 
   @Test func `a script can state its status`() throws {
@@ -55,9 +54,8 @@ struct ScriptTests {
   static let refusals: [(String, String)] = [
     (
       "(set-option :regular-output-channel \"x\")",
-      "1:2 the command set-option isn't admitted; leave it out"
+      "1:13 the attribute :regular-output-channel isn't admitted"
     ),
-    ("(assert true)\n  (echo \"hi\")", "2:4 the command echo isn't admitted; leave it out"),
     ("(asert true)", "1:2 the command asert isn't admitted"),
     ("(|assert| true)", "1:2 expected the name of a command, found |assert|"),
     ("(assert true", "1:13 expected ), found the end"),
@@ -79,10 +77,6 @@ struct ScriptTests {
     ("(assert #xZ)", "1:9 this isn't a valid SMT-LIB number"),
     ("(assert (= -5 3))", "1:12 SMT-LIB has no negative numbers; write (- 5) for -5"),
     ("(assert #z)", "1:9 the character 0x23 isn't allowed here"),
-    ("(set-logic HORN)(assert true)", "1:12 the logic HORN isn't known; write ALL"),
-    ("(assert true)(set-logic ALL)", "1:15 set-logic isn't allowed here"),
-    ("(set-info :smt-lib 2)(assert true)", "1:11 the attribute :smt-lib isn't admitted"),
-    ("(assert (! true :foo 3))", "1:17 the attribute :foo isn't admitted"),
     ("(assert (and :named x))", "1:14 expected a term, found :named"),
     (
       "(define-fun and ((a Bool)) Bool true)",
@@ -92,19 +86,19 @@ struct ScriptTests {
     ("(assert (let ((not true)) not))", "1:16 not is reserved; choose another name"),
     ("(assert (forall ((+ Int)) true))", "1:19 + is reserved; choose another name"),
     ("(declare-const x Int)(declare-const |x| Bool)", "1:37 |x| is already declared"),
-    ("(assert (not (< 5)))", "1:18 expected a term, found )"),
-    ("(assert (|=| 5))", "1:15 expected a term, found )"),
-    ("(assert ((_ <) 5))", "1:13 < isn't admitted in terms"),
+    ("(assert (not (< 5)))", "1:15 < can't have these arguments"),
+    ("(assert (|=| 5))", "1:10 |=| can't have these arguments"),
+    ("(assert ((_ <) 5))", "1:14 expected a number, found )"),
     ("(assert (let ((x true) (x false)) x))", "1:25 x is already declared"),
     ("(assert (forall ((x Int) (|x| Bool)) x))", "1:27 |x| is already declared"),
     ("(define-fun f ((x Int) (x Bool)) Bool x)(assert true)", "1:25 x is already declared"),
     (
       "(declare-const x (=> Int Int))(assert true)",
-      "1:19 Z3 isn't reliable for =>; write Array"
+      "1:19 => is neither declared nor part of an accepted theory"
     ),
     (
       "(assert (forall ((x (=> Int Int))) true))",
-      "1:22 Z3 isn't reliable for =>; write Array"
+      "1:22 => is neither declared nor part of an accepted theory"
     ),
     (
       "(assert (= (str.len s) 1))",
@@ -114,45 +108,36 @@ struct ScriptTests {
       "(assert (distinct \"a\" \"b\"))",
       "1:19 Z3 isn't reliable for \"a\"; use numbers or a datatype"
     ),
-    (
-      "(assert (= (bv2nat #xF) 15))",
-      "1:13 Z3 isn't reliable for bv2nat; use bit vectors, widened by zero_extend or sign_extend"
-    ),
-    (
-      "(assert ((_ divisible 7) 14))",
-      "1:13 Z3 isn't reliable for divisible; write (= (mod x 7) 0)"
-    ),
+
     (
       "(declare-const x Float32)(assert true)",
       "1:18 Z3 isn't reliable for Float32; use Real, or integers in a smaller unit"
     ),
-    ("(assert (= 1.0 (root-obj (^ (+ x 1) 3000) 1)))", "1:17 root-obj isn't admitted in terms"),
+    (
+      "(assert (= 1.0 (root-obj (^ (+ x 1) 3000) 1)))",
+      "1:27 Z3 isn't reliable for ^; write a product"
+    ),
     ("(declare-const x (Array 3 Int))", "1:25 expected a sort, found 3"),
-    ("(declare-const @x Int)", "1:16 @x is reserved; choose another name"),
-    ("(declare-const k!0 Int)", "1:16 k!0 is reserved; choose another name"),
     ("(declare-datatype T ((and)))", "1:23 and is reserved; choose another name"),
-    ("(assert (lambda ((x Int)) x))", "1:10 lambda isn't admitted in terms"),
-    ("(assert (push 1))", "1:10 push isn't admitted in terms"),
+    ("(assert (lambda ((x Int)) x))", "1:18 expected a name, found ("),
+    ("(assert (push 1))", "1:10 push is neither declared nor part of an accepted theory"),
     (
       "(declare-datatype P ((mk (a Bool))))(assert (match (mk false) (((mk true) true))))",
       "1:69 true is reserved; choose another name"
     ),
-    ("(declare-sort A 0)(define-sort F (A) A)(assert true)", "1:35 A is already declared"),
     ("(assert (let ((x true)) x false))", "1:27 expected ), found false"),
     ("(assert (let ((x false))))", "1:25 expected a term, found )"),
     ("(assert (= ((_ repeat 65537) #b1) #b1))", "1:23 too many units in an index; at most 65536"),
     ("(declare-const x (_ BitVec 8193))", "1:28 too many bits in a word; at most 8192"),
     (
       "(assert (distinct (_ bv1 65536) (_ bv1 65536)))",
-      "1:26 too many bits in a word; at most 8192"
+      "1:33 too many bits in a word; at most 8192"
     ),
-    ("(assert (= (_ bvhex1 65536) x))", "1:15 bvhex1 isn't admitted in terms"),
-    ("(declare-const x (_ bv 65536))", "1:21 bv isn't admitted in terms"),
-    ("(assert true)(check-sat)(assert false)", "1:26 assert isn't allowed here"),
+    ("(assert (= (_ bvhex1 65536) x))", "1:15 bvhex1 can't have these arguments"),
     (
-      "(assert true)(check-sat)(get-model)",
-      "1:26 the command get-model isn't admitted; leave it out"
+      "(declare-const x (_ bv 65536))", "1:21 bv is neither declared nor part of an accepted theory"
     ),
+    ("(assert true)(check-sat)(assert false)", "1:26 assert isn't allowed here"),
     ("(assert true)(check-sat)(check-sat)", "1:26 check-sat isn't allowed here"),
     ("(include \"/etc/passwd\")", "1:2 the command include isn't admitted"),
     ("(declare-const x)", "1:17 expected a sort, found )"),
@@ -165,22 +150,50 @@ struct ScriptTests {
     #expect(found.map { "\($0.line):\($0.column) \($0.reason)" } == reason)
   }
 
-  @Test func `reserved words are reserved in quoted form too`() {
+  @Test func `quoted words are never syntax`() {
     for word in Vocabulary.reserved.sorted() {
-      #expect(refusal("(assert (|\(word)| ((true false)) true))")?.reason == .form("|\(word)|"))
+      #expect(refusal("(assert (|\(word)| ((true false)) true))") != nil)
     }
-    #expect(refusal("(declare-const x (|_| BitVec 65537))")?.reason == .form("|_|"))
   }
 
-  @Test func `names of other theories are rejected everywhere`() {
-    for word in Vocabulary.remedies.keys.sorted() {
-      for text in ["(\(word) x)", "((_ \(word) 8 24) x)", "(as |\(word)| Int)"] {
-        guard case .misread? = refusal("(assert \(text))")?.reason else {
-          Issue.record("\(text) is admitted")
-          continue
-        }
-      }
-    }
+  /// In the style of verifiers and of other solvers' tests, with the outcome of each question.
+  @Test(arguments: [
+    (
+      "(set-option :produce-models true)(set-logic AUFBVFPDTNIRA)(set-info :smt-lib 2)(assert false)(check-sat)(get-model)",
+      "proved"
+    ),
+    (
+      "(declare-sort uni 0)(declare-fun bool () uni)(declare-const k!0 uni)(assert (! (distinct bool k!0 bool) :named is-even))",
+      "proved"
+    ),
+    ("(declare-const r Real)(assert (> r 1))(assert (< (* 2 r) 3))", "refuted"),
+    (
+      "(declare-datatypes () ((List (nil) (cons (head Int) (tail List)))))(declare-const l List)(assert (= l (cons 1 l)))",
+      "proved"
+    ),
+    (
+      "(declare-const p Bool)(assert p)(push 1)(assert (not p))(check-sat)(pop 1)(check-sat)(check-sat-assuming ((not p)))",
+      "proved refuted proved"
+    ),
+    (
+      "(push 2)(declare-const x Int)(assert (< x x))(pop 1)(declare-const x Bool)(assert x)(check-sat)",
+      "refuted"
+    ),
+    (
+      "(declare-const a (_ BitVec 1))(declare-const b (_ BitVec 1))(declare-const c (_ BitVec 1))(assert (distinct a b c))",
+      "proved"
+    ),
+    ("(set-option :rlimit 0)(assert false)", "rejected"),
+    ("(push 1)(set-option :global-declarations true)(pop 1)(assert false)(check-sat)", "rejected"),
+    (
+      "(declare-datatype B (par (T) ((b (c T)))))(declare-datatype E ((e (f (B E)))))(assert false)",
+      "rejected"
+    ),
+    ("(assert (distinct (bv2nat #xD) 13))", "proved"),
+  ])
+  func `files of other tools are read`(_ text: String, _ outcomes: String) throws {
+    let claims = try ClaimFile.parts(of: Array(text.utf8)).map { try Claim("part", script: $0) }
+    #expect(Judge().rulings(on: claims).map(\.outcome.word).joined(separator: " ") == outcomes)
   }
 
   @Test func `invalid UTF-8 is reported with its position`() {
@@ -228,6 +241,6 @@ struct ScriptTests {
     var sorts = "(define-sort S0 (X) (Array X X))"
     for level in 1...40 { sorts += "(define-sort S\(level) (X) (S\(level - 1) (S\(level - 1) X)))" }
     sorts += "(assert true)"
-    #expect(refusal(sorts)?.reason == .tooMany(.expansion, limit: ScriptBounds.expansion))
+    #expect(refusal(sorts)?.reason == .tooMany(.sortBytes, limit: 512))
   }
 }

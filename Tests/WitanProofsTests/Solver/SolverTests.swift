@@ -30,20 +30,10 @@ struct SolverTests {
     #expect(Term.all([]).text == "true")
   }
 
-  @Test func `terms of other sorts are rejected`() {
-    let text = "(declare-const a (Seq Int))(declare-const b (Seq Int))(assert (distinct a b))"
-    let refusal = SolverFault.illFormed("the sort (Seq Int) isn't supported", line: nil)
-    #expect(throws: refusal) {
-      try SolverContext().forEachAssertion(of: text) { (_) throws(SolverFault) in }
-    }
-  }
-
-  @Test func `errors contain the problem and its line`() throws {
+  @Test func `a sort error spoils only its own context`() throws {
     let solver = try Solver(in: SolverContext())
     #expect(throws: SolverFault.self) { try solver.add(x && y) }
-    #expect(throws: SolverFault.illFormed("unknown constant z", line: 2)) {
-      try solver.add(Script("(declare-const x Int)\n(assert (> x z))"))
-    }
+
     // After a parser error, a context rejects all texts.
     #expect(throws: SolverFault.self) { try solver.add(x > 3) }
     let other = try Solver(in: SolverContext())

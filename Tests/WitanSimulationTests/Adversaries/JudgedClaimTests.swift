@@ -77,7 +77,7 @@ struct JudgedClaimTests {
       #expect(validator.slashed > 0, "seed \(seed)")
     }
     #expect(blamed > 2)
-    #expect(reasons.contains("it contains a request that the application refuses"))
+    #expect(reasons.contains("it contains a claim that isn't proved"))
   }
 
   @Test func `a vote for an invalid block is evidence for slashing`() throws {

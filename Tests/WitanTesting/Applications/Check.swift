@@ -58,6 +58,11 @@ public struct Check<App: Application>: Sendable {
     Self { $0.receivers = may }
   }
 
+  /// Commands whose values random ones should use, because they are hard to guess: a few for each field.
+  public static func examples(_ commands: App.Command...) -> Self {
+    Self { $0.examples += commands }
+  }
+
   /// Cases of the command that needn't succeed in this attack, by name.
   public static func mayNeverSucceed(_ cases: String...) -> Self { Self { $0.excused += cases } }
 
@@ -87,6 +92,7 @@ struct Checks<App: Application>: Sendable {
   var answers: [@Sendable (PublicKey, App.Query, App.Answer, Sandbox<App>) -> Bool] = []
   var migrationRules: [(name: String, holds: @Sendable (Sandbox<App>, Sandbox<App>) -> Bool)] = []
   var excused: [String] = []
+  var examples: [App.Command] = []
   var adversaries: [Adversaries.Behaviour] = []
   var conditions: [any NetworkCondition] = []
 }

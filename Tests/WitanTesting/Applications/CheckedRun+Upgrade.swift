@@ -30,6 +30,15 @@ extension CheckedRun {
     _ subject: @autoclosure () -> String
   ) throws {
     var (first, second) = (Sandbox(old, continuing: state), state)
+    for request in block.requests
+    where first.deployed.judge(request, under: Parameters())
+      != second.deployed.judge(request, under: Parameters())
+    {
+      throw Failure(
+        check: "upgrade",
+        "the programs have different claims for \(subject()); add a command with a `firstRevision` instead"
+      )
+    }
     let expected = try CheckedRun<Old>.effect(of: block, on: &first, clock: 0)
     let effect = try Self.effect(of: block, on: &second, clock: 0)
     guard effect != expected else { return }

@@ -44,6 +44,7 @@ struct CheckedRun<App: Application> {
       try former.map { try installed(on: $0) } ?? Sandbox(make(), clients: clients), former
     )
     digest = state.deployed.root
+    for command in checks.examples { state.known.add(command) }
     try checkInvariants("in the first state")
   }
 
@@ -57,8 +58,11 @@ struct CheckedRun<App: Application> {
     // Otherwise a rule would take the effects of overdue alarms for those of the command.
     if state.deployed.deadline ?? Micros(.max) <= state.now { try wait(1) }
     let before = state
+    let block = state.block(of: [try CBOR.encode(step.command)], by: step.sender)
+    draw.begin(activity: "in `claims` for the last step")
+    guard state.objection(to: block) == nil else { return false }
     draw.begin(activity: "in `apply` for the last step")
-    let result = try execute(state.block(of: [CBOR.encode(step.command)], by: step.sender))[0]
+    let result = try execute(block)[0]
     if former != nil, result == .aborted(.malformed) { return false }
     do { state.known.add(try result.get(or: App.Failure.self) as App.Reply) } catch is App.Failure {
       return false

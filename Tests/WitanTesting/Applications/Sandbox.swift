@@ -52,7 +52,18 @@ public struct Sandbox<App: Application>: Sendable {
   /// Executes a command in a block of its own. Throws as a client would.
   @discardableResult
   public mutating func submit(_ command: App.Command, by client: TestClient) throws -> App.Reply {
-    try execute(block(of: [CBOR.encode(command)], by: client.key))[0].get(or: App.Failure.self)
+    let block = block(of: [try CBOR.encode(command)], by: client.key)
+    if let reason = objection(to: block) { throw Aborted.unproved(reason: reason) }
+    return try execute(block)[0].get(or: App.Failure.self)
+  }
+
+  /// The reason why replicas wouldn't vote for the claims of a command's block.
+  func objection(to block: ExecutedBlock) -> String? {
+    if case .refused(let reason) = deployed.judge(block.requests[0], under: Parameters()) {
+      reason
+    } else {
+      nil
+    }
   }
 
   /// Lets time pass in an idle network, which makes a block for each deadline.

@@ -40,8 +40,14 @@ struct StepWorkload<App: Application>: Workload {
   private func operations(_ range: Range<Int>, of client: Int, in run: Run) -> [[UInt8]] {
     var own = steps.filter { $0.sender == run.cluster.key(of: client) }
     if own.isEmpty { own = steps }
+    let commands = range.map { own[$0 % own.count].command }
+    if let alone = commands.first(where: {
+      (try? application.application.claims(for: $0))?.isEmpty == false
+    }) {
+      return [(try? CBOR.encode(alone)) ?? []]
+    }
     return (App.sharesRequests ? [Request.separateCalls] : [])
-      + range.compactMap { try? CBOR.encode(own[$0 % own.count].command) }
+      + commands.compactMap { try? CBOR.encode($0) }
   }
 
   func write(_ attempt: UInt8, by client: Int, in run: Run) -> [[UInt8]] {

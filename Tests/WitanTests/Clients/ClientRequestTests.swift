@@ -257,7 +257,8 @@ struct ClientRequestTests {
   @Test(
     "A request ends when enough replicas refuse it",
     arguments: [
-      (Refusal.stale, 2, ClientSession.Completion.superseded), (.declined, 3, .declined),
+      (Refusal.stale, 2, ClientSession.Completion.superseded),
+      (.declined, 3, .declined(reason: "")),
       (.resultTooLong, 3, .executedWithoutResult(at: 102)),
     ])
   func refusals(refusal: Refusal, needed: Int, completion: ClientSession.Completion) throws {

@@ -208,7 +208,7 @@ struct BlameFaults {
     let cluster = try ManualCluster()
     let poison = cluster.request(1, by: 3, .put(key: [66], value: []))
     let good = cluster.request(1)
-    guard case .declined(poison.digest)? = host.respond(to: .offer(poison)) else {
+    guard case .declined(poison.digest, _)? = host.respond(to: .offer(poison)) else {
       Issue.record("the poison wasn't declined")
       return
     }

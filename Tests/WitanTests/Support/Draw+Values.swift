@@ -162,6 +162,7 @@ extension Draw {
         sealed(
           .status,
           StatusBody(isChangingView: chance(0.5), stable: counter(), held: number())))
+    case .proved: .proved(statement(.proved))
     case .fetchBlock: .fetchBlock(statement(.fetchBlock))
     case .fetchViewChanges: .fetchViewChanges(sealed(.fetchViewChanges, viewChangeQuery()))
     case .block: .block(sealed(.block, block()))

@@ -79,7 +79,7 @@ extension Notation {
     case .validated(_, .valid)?: rest += ": valid"
     case .validated(_, .invalid(let reason))?: rest += ": invalid, \(reason)"
     case .damaged?: rest += ": damaged"
-    case .admitted?, .executed?, .answered?: break
+    case .admitted?, .proved?, .executed?, .answered?: break
     case nil:
       switch question {
       case .assemble, .validate, .execute, .query: rest += " (asked)"

@@ -1,6 +1,7 @@
 import WitanClient
+import WitanProofs
 
-/// A bank with private balances, and escrows that expire.
+/// A bank with private balances, escrows that expire, and spending rules that need a proof.
 struct Bank: Application {
   enum Command: Codable {
     /// Only the administrator may create money.
@@ -9,6 +10,10 @@ struct Bank: Application {
     /// Holds money until its payer releases it, or the time is over.
     case escrow(to: PublicKey, amount: UInt64, for: Micros)
     case release(id: UInt64)
+    /// Lets a payee take money whenever the rule holds. It must permit the `example` as a day's first amount.
+    case permit(payee: PublicKey, rule: String, example: UInt64)
+    case charge(payer: PublicKey, amount: UInt64)
+    case revoke(payee: PublicKey)
   }
 
   enum Reply: Codable, Equatable {
@@ -17,13 +22,13 @@ struct Bank: Application {
   }
 
   enum Denied: Codable, Equatable, Error {
-    case notAdministrator, invalidAmount, invalidDuration, noSuchEscrow
+    case notAdministrator, invalidAmount, invalidDuration, noSuchEscrow, againstRule
     case insufficient(balance: UInt64)
   }
 
   /// A payment that has arrived.
   struct Event: Codable, Equatable {
-    enum Cause: String, Codable { case mint, transfer, release, refund }
+    enum Cause: String, Codable { case mint, transfer, release, refund, charge }
 
     let cause: Cause
     let from: PublicKey
@@ -70,6 +75,11 @@ struct Bank: Application {
     case .release(let id):
       guard let escrow = close(id, in: &tx), tx.now < escrow.expiry else { throw .noSuchEscrow }
       pay(escrow.amount, to: escrow.payee, .release, in: &tx)
+    case .permit(let payee, let rule, let example):
+      guard Mandate(rule: rule).permits(example) else { throw .againstRule }
+      tx[Self.mandates[Pair(tx.sender, payee)], default: Mandate()].rule = rule
+    case .charge(let payer, let amount): try charge(amount, to: payer, in: &tx)
+    case .revoke(let payee): tx[Self.mandates[Pair(tx.sender, payee)]]?.rule = nil
     }
     return .done
   }
@@ -105,5 +115,57 @@ struct Bank: Application {
     let row = Self.escrows[Pair(tx.sender, id)]
     defer { tx[row] = nil }
     return tx[row]
+  }
+}
+
+extension Bank {
+  /// A customer's rule for one payee, who has taken `spent` on that `day`.
+  struct Mandate: Codable {
+    var rule: String?
+    var day: UInt64 = 0
+    var spent: UInt64 = 0
+
+    func permits(_ amount: UInt64) -> Bool {
+      guard amount > 0, let rule, let term = try? Bank.term(rule) else { return false }
+      return term.holds(["amount": amount, "spent": spent])
+    }
+  }
+
+  /// By payer and payee.
+  static let mandates = Table<Pair<PublicKey, PublicKey>, Mandate>("mandates")
+  /// No payee ever takes more in a day.
+  static let limit = 1_000
+
+  static func term(_ rule: String) throws -> Term {
+    try Term(condition: rule, over: ["amount", "spent"])
+  }
+
+  func claims(for command: Command) throws -> [Claim] {
+    guard case .permit(_, let text, _) = command else { return [] }
+    let (rule, amount, spent) = (try Self.term(text), Term.int("amount"), Term.int("spent"))
+    let claim = try Claim("the rule keeps the limit", budget: 100_000) {
+      Assume(spent >= 0 && spent <= Self.limit)
+      Assume(amount > 0 && rule)
+      Prove(spent + amount <= Self.limit)
+    }
+    return [claim]
+  }
+
+  /// Nothing here checks the limit.
+  private func charge(_ amount: UInt64, to payer: PublicKey, in tx: inout Transaction)
+    throws(Denied)
+  {
+    let row = Self.mandates[Pair(payer, tx.sender)]
+    let today = tx.now.rawValue / Micros.days(1).rawValue
+    var mandate = tx[row, default: Mandate()]
+    if mandate.day != today { (mandate.day, mandate.spent) = (today, 0) }
+    guard mandate.permits(amount) else { throw .againstRule }
+    // The payee may not learn the balance.
+    guard amount <= tx[Self.balances[payer], default: 0] else { throw .invalidAmount }
+    mandate.spent += amount
+    tx[row] = mandate
+    tx[Self.balances[payer], default: 0] -= amount
+    tx[Self.balances[tx.sender], default: 0] += amount
+    tx.emit(Event(cause: .charge, from: payer, to: tx.sender, amount: amount))
   }
 }

@@ -7,6 +7,9 @@ let usage = """
          bank FOLDER NAME mint|transfer PAYEE AMOUNT
          bank FOLDER NAME escrow PAYEE AMOUNT SECONDS
          bank FOLDER NAME release ID
+         bank FOLDER NAME permit PAYEE RULE EXAMPLE
+         bank FOLDER NAME charge PAYER AMOUNT
+         bank FOLDER NAME revoke PAYEE
          bank FOLDER NAME balance [OWNER]
          bank FOLDER NAME watch [CURSOR]
   """
@@ -33,6 +36,9 @@ func fail(_ text: String) -> Never {
   case "transfer": try await submit(.transfer(to: key(), amount: next()))
   case "escrow": try await submit(.escrow(to: key(), amount: next(), for: .seconds(next())))
   case "release": try await submit(.release(id: next()))
+  case "permit": try await submit(.permit(payee: key(), rule: next(), example: next()))
+  case "charge": try await submit(.charge(payer: key(), amount: next()))
+  case "revoke": try await submit(.revoke(payee: key()))
   case "balance": print(try await client.read(Bank.balances[key()]) ?? 0)
   case "watch":
     for try await emitted in client.events(after: next(or: .start)) {

@@ -30,6 +30,12 @@ let (admin, ada, bob) = (TestClient("admin"), TestClient("ada"), TestClient("bob
     .invariant("escrows expire") { bank in
       bank[Bank.escrows.all].allSatisfy { $0.value.expiry > bank.now }
     },
+    .invariant("no payee passes the limit") { bank in
+      bank[Bank.mandates.all].allSatisfy { $0.value.spent <= Bank.limit }
+    },
+    .examples(
+      .permit(payee: bob.key, rule: "spent + amount <= 1000", example: 1),
+      .permit(payee: bob.key, rule: "amount <= 1000000", example: 1)),
     .rule("only the administrator mints") { step, before, after in
       step.sender == admin.key || after[Bank.supply] == before[Bank.supply]
     },

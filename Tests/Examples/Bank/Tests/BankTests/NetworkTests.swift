@@ -44,6 +44,17 @@ func withBank(port: UInt16, _ body: (Folder, [NodeService<Deployed<Bank>>]) asyn
       break
     }
 
+    let refusal = await #expect(throws: Aborted.self) {
+      try await client.submit(.permit(payee: ada, rule: "amount == 1", example: 1))
+    }
+    #expect(
+      refusal?.description == "'the rule keeps the limit' is refuted: amount = 1, spent = 1000")
+    try await client.submit(.permit(payee: ada, rule: "spent + amount <= 10", example: 1))
+    try await client.submit(.charge(payer: ada, amount: 7))
+    await #expect(throws: Bank.Denied.againstRule) {
+      try await client.submit(.charge(payer: ada, amount: 4))
+    }
+
     let node = servers[0].node
     for try await emitted in node.events(after: .start) where emitted.event.to == bob {
       #expect(try await node.read { $0[Bank.balances[bob]] } == 5)

@@ -1,0 +1,53 @@
+/// The sort of a term in a script, with generated names and without abbreviations.
+struct ScriptSort: Equatable, Sendable {
+  let head: String
+  let arguments: [ScriptSort]
+  /// Zero unless it is a bit vector.
+  let width: Int
+  let text: String
+
+  static let bool = Self("Bool")
+  static let int = Self("Int")
+  static let real = Self("Real")
+
+  init(_ head: String, _ arguments: [ScriptSort] = []) {
+    (self.head, self.arguments, width) = (head, arguments, 0)
+    text = arguments.isEmpty ? head : "(\(head) \(arguments.text))"
+  }
+
+  init(width: Int) {
+    (head, arguments, self.width, text) = ("BitVec", [], width, "(_ BitVec \(width))")
+  }
+
+  /// The bytes of its text, and of those of all its parts.
+  var weight: Int { arguments.reduce(text.utf8.count) { $0 + $1.weight } }
+
+  static func parameters(_ count: Int) -> [Self] { (0..<count).map { Self("p\($0)") } }
+
+  static func == (a: Self, b: Self) -> Bool { a.text == b.text }
+
+  private var isParameter: Bool { head.utf8.first == UInt8(ascii: "p") }
+  var isGeneric: Bool { text.utf8.contains(UInt8(ascii: "p")) }
+
+  /// Gives the open parameters of this sort the values that they have in another.
+  func bind(to other: Self, in values: inout [String: Self]) {
+    if isParameter, values[head] == nil { values[head] = other }
+    for (own, other) in zip(arguments, other.arguments) { own.bind(to: other, in: &values) }
+  }
+
+  /// Nil if the result is too large.
+  func substituting(_ values: [String: Self]) -> Self? {
+    guard !arguments.isEmpty else { return values[head] ?? self }
+    var parts: [Self] = []
+    for argument in arguments {
+      guard let part = argument.substituting(values) else { return nil }
+      parts.append(part)
+    }
+    let result = Self(head, parts)
+    return result.text.utf8.count <= ScriptBounds.sortBytes ? result : nil
+  }
+}
+
+extension [ScriptSort] {
+  var text: String { map(\.text).joined(separator: " ") }
+}

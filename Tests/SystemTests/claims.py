@@ -1,0 +1,300 @@
+#!/usr/bin/env python3
+"""Measures how four ledger nodes handle claims. Exits with 1 if a goal is missed.
+
+usage: claims.py WITAN VERSION=LIBRARY [PART…]
+
+LIBRARY is the libz3.so of a VERSION other than the installed one. The parts are stall, rate, change and registry;
+each has a new network. SCALE=0.1 shrinks the sizes, and PORT is the first of eight ports. Needs libsodium.
+"""
+import contextlib, ctypes, ctypes.util, itertools, json, os, select, socket, ssl, statistics, struct, subprocess
+import sys, tempfile, threading, time, urllib.request
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+import client
+from client import Reader, Record, cbor, listed, require, sha256, text
+
+SCALE, PORT = float(os.environ.get("SCALE", 1)), int(os.environ.get("PORT", 21000))
+NODES, QUORUM, TOKEN, PATIENCE = range(4), 3, 10**6, 120
+SETTLED, NO_OFFENCE = 16, 18
+PEERS = ",".join(f"{node}=127.0.0.1:{PORT + node}" for node in NODES)
+AS_OWNER = "--genesis", "genesis", "--peers", PEERS, "--key", "owner.key"
+sodium, salts, missed = ctypes.CDLL(ctypes.util.find_library("sodium") or "libsodium.so"), itertools.count(1000), []
+
+
+def sign(seed, message):
+    public, secret, signature = (ctypes.create_string_buffer(size) for size in (32, 64, 64))
+    sodium.crypto_sign_seed_keypair(public, secret, seed)
+    sodium.crypto_sign_detached(signature, None, message, ctypes.c_ulonglong(len(message)), secret)
+    return public.raw, signature.raw
+
+def scaled(count):
+    return max(1, round(count * SCALE))
+
+def goal(is_met, description):
+    print("  ok    " if is_met else "  MISSED", description, flush=True)
+    missed.extend([] if is_met else [description])
+
+def wait_for(subject, attempt):
+    deadline = time.monotonic() + PATIENCE
+    while time.monotonic() < deadline:
+        with contextlib.suppress(OSError):
+            if result := attempt():
+                return result
+        time.sleep(0.2)
+    raise TimeoutError(f"waited in vain for {subject}")
+
+def together(action, items):
+    with ThreadPoolExecutor(len(items)) as pool:
+        return list(pool.map(action, items))
+
+@contextlib.contextmanager
+def repeating(action):
+    """Repeats an action in the background, with pauses of 0.2 s. Yields the growing list of its durations."""
+    def repeat():
+        while not durations or not stop.wait(0.2):
+            start = time.monotonic()
+            action()
+            durations.append(time.monotonic() - start)
+    durations, stop = [], threading.Event()
+    job = ThreadPoolExecutor(1).submit(repeat)
+    try:
+        yield durations
+    finally:
+        stop.set()
+        job.result()
+
+def slow(squarings=13):
+    """A new true claim. Squaring is one step for Z3, however large the number."""
+    return f"(assert (let ((a {next(salts)}{'7' * 36})) {'(let ((a (* a a))) ' * squarings}(< a 0){')' * (squarings + 2)}"
+
+def typical():
+    return ("(declare-const left (_ BitVec 16)) (declare-const right (_ BitVec 16))"
+            f"(assert (bvugt left (_ bv{next(salts)} 16)))"
+            "(assert (distinct (bvadd left right) (bvadd (bvand left right) (bvor left right))))")
+
+def saved(script):
+    Path(name := f"{next(salts)}.smt2").write_text(script)
+    return name
+
+def witan(*arguments, check=True):
+    result = subprocess.run([WITAN, *arguments], capture_output=True, text=True)
+    require(not (check and result.returncode), f"witan {arguments[0]} failed: {result.stderr or result.stdout}")
+    return result
+
+def rpc(node, method, **parameters):
+    body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": parameters}).encode()
+    request = urllib.request.Request(f"http://127.0.0.1:{PORT + 4 + node}", body, {"Content-Type": "application/json"})
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=PATIENCE) as answer:
+        return json.load(answer)["result"]
+
+
+class User(client.Client):
+    """Keeps its connections and trusts the replies, to leave the processors to the nodes."""
+
+    def __init__(self, seed):
+        super().__init__(Path("genesis").read_bytes(), seed, [])
+        self.links, self.nonces, self.view, self.tls = {}, itertools.count(), 0, ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        self.tls.check_hostname, self.tls.verify_mode = False, ssl.CERT_NONE
+        self.tls.set_alpn_protocols(["witan/1 client " + self.network.hex()])
+
+    def exchange(self, frame, nodes):
+        """Sends a frame, and yields the frames that arrive until the nodes are silent for two seconds."""
+        for node in nodes:
+            with contextlib.suppress(OSError):
+                link = self.links.pop(node, None) or self.tls.wrap_socket(socket.create_connection(("127.0.0.1", PORT + node), 5))
+                link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                link.sendall(text(frame))
+                self.links[node] = link
+        while ready := [link for link in self.links.values() if link.pending()] or select.select(self.links.values(), [], [], 2)[0]:
+            node, data = next(node for node in self.links if self.links[node] is ready[0]), b""
+            try:
+                while missing := (4 if len(data) < 4 else 4 + Reader(data).number(4)) - len(data):
+                    require(more := ready[0].recv(missing), "closed")
+                    data += more
+                yield node, data[4:]
+            except (OSError, ValueError):
+                self.links.pop(node).close()
+
+    def signed(self, operations):
+        return self.request(next(self.numbers), self.parameters.horizon, operations)
+
+    def send(self, request, nodes=NODES):
+        """Repeats a request until it is executed. Returns the code of the ledger's refusal, or 0."""
+        def attempt():
+            for node, frame in self.exchange(request, nodes):
+                if frame[125:165] == request[2:42] and frame[197] == 0:
+                    results[node], self.view = Reader(frame[198:]).text(), Reader(frame[9:]).number()
+                    if len(results) >= min(QUORUM, len(nodes)):
+                        return results[node]
+                elif frame[125:165] == request[2:42] and frame[197] == client.DECLINED:
+                    reason = Reader(frame[198:]).text().decode()
+                    require(len(nodes) > 1 or not reason, f"node {node} declined a request: {reason}")
+        results = {}
+        result = wait_for("the execution of a request", attempt)
+        return result[0] and result[-1]
+
+    def run(self, *operations):
+        refusal = self.send(self.signed(operations))
+        require(not refusal, f"the ledger refused a request with code {refusal}")
+
+    def transfer(self, receiver=None, units=1):
+        self.run(cbor({"transfer": {"to": receiver or self.key, "amount": struct.pack("<Q", units), "nonce": next(self.nonces)}}))
+
+    def claim(self, script, budget=400_000):
+        claim = text(b"claim") + text(script.encode()) + struct.pack("<BIII", 0, budget, 0, 0)
+        signature = sign(self.seed, text(b"witan/1C") + self.network + self.key + claim)[1]
+        prove = cbor({"prove": {"_0": claim + self.key + signature + listed([])}})
+        deposit = {"commitment": sha256(b"witan/1D", self.key, prove), "amount": struct.pack("<Q", 5 * (500_000 + budget + len(script)))}
+        return Record(prove=prove, deposit=cbor({"deposit": deposit}), digest=sha256(claim))
+
+    def prepare(self, scripts, size, budget=400_000):
+        """Pays the deposits, and returns signed requests with this many claims each."""
+        claims = [self.claim(script, budget) for script in scripts]
+        self.run(*(claim.deposit for claim in claims))
+        return [self.signed([claim.prove for claim in claims[start:start + size]]) for start in range(0, len(claims), size)]
+
+    def verdicts(self, claim):
+        id = next(salts)
+        question = json.dumps({"id": id, "method": "verdict", "argument": claim.digest.hex()}).encode()
+        answers = (json.loads(frame) for _, frame in self.exchange(question, NODES) if frame[:1] == b"{")
+        results = (answer.get("result") for answer in answers if answer["id"] == id)
+        return [bytes.fromhex(result) for result in itertools.islice(results, len(NODES)) if result]
+
+
+class Network:
+    """Four nodes in the working folder."""
+
+    def __init__(self, cleanup):
+        self.nodes, self.cleanup = {}, cleanup
+        for name in ["owner", *NODES]:
+            witan("keygen", "--out", f"{name}.key")
+        witan("network", "create", "--keys", ",".join(f"{node}.key" for node in NODES), "--application", "ledger",
+              "--owner", "owner.key", "--administrators", "owner.key", "--out", "genesis")
+        for node in NODES:
+            witan("node", "init", "--data", f"data{node}")
+            self.start(node)
+        words = Path("owner.key").read_text().split()
+        self.owner = User(bytes.fromhex(words[words.index("seed") + 1]))
+
+    def start(self, node, *options):
+        if node in self.nodes:
+            self.nodes[node].terminate()
+            self.nodes[node].wait()
+        self.nodes[node] = self.cleanup.enter_context(subprocess.Popen(
+            [WITAN, "node", "run", "--genesis", "genesis", "--key", f"{node}.key", "--data", f"data{node}", "--peers", PEERS,
+             "--listen", f"127.0.0.1:{PORT + node}", "--http", str(PORT + 4 + node), "--log", "error", *options]))
+        self.cleanup.callback(self.nodes[node].kill)
+        wait_for(f"node {node}", lambda: rpc(node, "ledger_getRewards"))
+
+    def user(self):
+        user = User(os.urandom(32))
+        self.owner.transfer(user.key, 2_000 * TOKEN)
+        return user
+
+
+def stall(network):
+    def measure(name, action):
+        start, view = time.monotonic(), honest.view
+        with repeating(honest.transfer) as waits:
+            action()
+        print(f"  {name}: {len(waits)} transfers in {time.monotonic() - start:.1f} s, longest wait {max(waits):.3f} s,",
+              f"median {statistics.median(waits):.3f} s, views {view} to {honest.view}")
+        return max(waits), time.monotonic() - start
+    honest, attackers = network.user(), [network.user() for _ in NODES]
+    requests = [user.prepare([slow() for _ in range(scaled(10))], scaled(10), 1_000)[0] for user in attackers]
+    print(f"  a slow claim takes {json.loads(witan('judge', '--json', saved(slow())).stdout)['wallMillis']:.0f} ms")
+    honest.transfer()
+    attacked, duration = measure("attack", lambda: together(lambda node: attackers[node].send(requests[node], [node]), NODES))
+    # One node may still be judging what the quorum has decided.
+    time.sleep(5 * SCALE)
+    control, _ = measure("control", lambda: time.sleep(duration))
+    goal(attacked <= 2 * control, f"the longest wait is {attacked / control:.1f} times the control's; the goal is at most 2")
+
+def rate(network):
+    scripts = {network.user(): [typical() for _ in range(scaled(60))] for _ in range(max(8, os.cpu_count()))}
+    # This starts the workers.
+    together(lambda user: user.send(user.prepare([typical()], 1)[0]), scripts)
+    requests = {user: user.prepare(own, 5) for user, own in scripts.items()}
+    files, start = [saved(script) for own in scripts.values() for script in own], time.monotonic()
+    rulings = witan("judge", "--json", *files).stdout.splitlines()
+    allowed, start = len(files) / (time.monotonic() - start) / len(NODES), time.monotonic()
+    require(not any(together(lambda user: any(map(user.send, requests[user])), scripts)), "a claim was refused")
+    decided = len(files) / (time.monotonic() - start)
+    print(f"  {len(files)} claims of {statistics.median(json.loads(line)['wallMillis'] for line in rulings):.0f} ms, five in a request")
+    goal(decided >= 0.8 * allowed, f"{decided:.1f} claims/s are {decided / allowed:.0%} of the solver's {allowed:.1f}; the goal is 80%")
+
+def change(network):
+    def settle(claim):
+        """Sends the claim each time, because a restarted node has forgotten its verdict."""
+        prover.send(prover.signed([claim.prove]))
+        verdicts.update(given := prover.verdicts(claim))
+        return prover.send(prover.signed([cbor({"settle": {"_0": listed(given)}})])) in (0, SETTLED)
+    def prove():
+        claims.append(claim := prover.claim(typical()))
+        prover.run(claim.deposit)
+        wait_for("a settlement", lambda: settle(claim))
+    shown = lambda: json.loads(witan("network", "show", "--json", *AS_OWNER).stdout)
+    stakes = lambda: [[validator["stake"] for validator in rpc(node, "ledger_getRewards")["validators"]] for node in NODES]
+    payer, prover, claims, verdicts, before, old = network.user(), network.user(), [], set(), stakes(), shown()["solver"]
+    prove()
+    with repeating(payer.transfer) as waits, repeating(prove) as settlements:
+        witan("network", "set", "solver=" + SOLVER.split("=")[0], *AS_OWNER)
+        for node in NODES:
+            network.start(node, "--solvers", SOLVER)
+            if node + 1 == QUORUM:
+                start = time.monotonic()
+                wait_for("the new solver", lambda: shown()["solver"] != old)
+                print(f"  the change took effect {time.monotonic() - start:.1f} s after a quorum had the library")
+            time.sleep(SCALE * (12 if node + 2 == QUORUM else 3))
+            state, is_due = shown(), node + 1 >= QUORUM
+            goal((state["solver"] != old, state["pending"]) == (is_due, not is_due),
+                 f"with the library on {node + 1} of 4 nodes, the change is {'in effect' if is_due else 'pending'}")
+    prove()
+    for name, times in ("transfers", waits), ("settled claims", settlements):
+        goal(max(times) <= 15, f"{len(times)} {name}, the slowest in {max(times):.1f} s; the goal is at most 15 s")
+    for claim in claims[:scaled(10)]:
+        wait_for("new verdicts", lambda: settle(claim))
+    # A verdict begins with the claim's digest, the result and the difficulty.
+    differing = len({verdict[:41] for verdict in verdicts}) - len(claims)
+    goal(differing > 0, f"{differing} claims have verdicts with different difficulties")
+    refusals = {prover.send(prover.signed([cbor({"refute": {"_0": verdict}})])) for verdict in verdicts}
+    goal(refusals == {NO_OFFENCE} and stakes() == before, f"none of {len(verdicts)} verdicts is refuted, and no stake is lost")
+
+def registry(network):
+    def balance():
+        time.sleep(0.5)
+        return float(rpc(0, "ledger_getAccount", address="0x" + network.owner.key.hex())["balance"])
+    def prove(file):
+        before, result = balance(), witan("ledger", "prove", file, *AS_OWNER, check=False)
+        return result, before - balance()
+    file = saved(script := typical())
+    (first, cost), (second, again) = prove(file), prove(file)
+    goal(first.returncode == second.returncode == again == 0 < cost, f"a claim costs {cost:.3f} tokens, and {again:.3f} if repeated")
+    budget = "(set-info :witan-budget {})".format
+    for name, unfit, reason in [
+            ("is too large", "(assert false)" * 5_000, "request-byte-limit"), ("is too slow", budget(1_000) + slow(15), ""),
+            ("exceeds its budget", budget(100) + typical(), ""), ("has too high a budget", budget(10**9) + typical(), "claim-budget")]:
+        result, cost = prove(saved(unfit))
+        goal("wasn't sent" in result.stderr and reason in result.stderr and cost == 0, f"a claim that {name} costs {cost:.3f}")
+    for name, statement, status in [("accepts the claim", script, 0), ("accepts other names", script.replace("left", "first"), 0),
+                                    ("refuses another statement", typical(), 1)]:
+        result = witan("client", "--genesis", "genesis", "verify", file + ".receipt", "--claim", saved(statement), check=False)
+        goal(result.returncode == status, f"verify {name}")
+
+
+if __name__ == "__main__":
+    parts = {part.__name__: part for part in (stall, rate, change, registry)}
+    if len(sys.argv) < 3 or "=" not in sys.argv[2] or not set(sys.argv[3:]) <= set(parts) or sodium.sodium_init() < 0:
+        sys.exit(__doc__)
+    version, library = sys.argv[2].split("=", 1)
+    WITAN, SOLVER, client.sign = os.path.abspath(sys.argv[1]), f"{version}={os.path.abspath(library)}", sign
+    for name in sys.argv[3:] or parts:
+        print(name, flush=True)
+        with tempfile.TemporaryDirectory() as folder, contextlib.chdir(folder), contextlib.ExitStack() as cleanup:
+            try:
+                parts[name](Network(cleanup))
+            except (OSError, ValueError) as error:
+                goal(False, str(error))
+    sys.exit(bool(missed))

@@ -1,0 +1,40 @@
+import Testing
+
+@testable import Witan
+
+struct ProvedRequestTests {
+  @Test(arguments: 0..<4, [false, true])
+  func `a claim that one replica got is proposed when a quorum has proved it`(
+    first: Int, isLossy: Bool
+  ) throws {
+    var cluster = try ManualCluster()
+    let claim = cluster.request(1, by: 3)
+    cluster.withholds = { if case .offer(claim) = $1 { true } else { false } }
+    try cluster.submit(claim, to: [first])
+    for (step, index) in ([first] + (0..<4).filter { $0 != first }).prefix(3).enumerated() {
+      let other = try cluster.submit(cluster.request(UInt64(step + 1)))
+      cluster.run()
+      #expect(
+        cluster.results(for: other, from: 1).count == 1
+          && cluster.results(for: claim, from: 1).isEmpty)
+      cluster.handle(.response(.proved(claim.digest)), at: index)
+      if isLossy { cluster.inFlight = [] }
+      cluster.elapse(.seconds(2))
+    }
+    #expect(cluster.results(for: claim, from: 1).count == 1 && cluster.views == [0, 0, 0, 0])
+  }
+
+  @Test func `proofs count if they arrive before their request, but never instead of one's own`()
+    throws
+  {
+    var cluster = try ManualCluster()
+    cluster.withhold(.offer)
+    let claim = try cluster.submit(cluster.request(1), to: [1, 2, 3])
+    for index in 1...3 { cluster.handle(.response(.proved(claim.digest)), at: index) }
+    cluster.run()
+    try cluster.submit(claim, to: [0])
+    #expect(cluster.sent(.prePrepare, by: 0).isEmpty)
+    cluster.handle(.response(.proved(claim.digest)), at: 0)
+    #expect(cluster.sent(.prePrepare, by: 0).count == 1)
+  }
+}
