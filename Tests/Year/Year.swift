@@ -75,11 +75,11 @@ import WitanNode
     try await grow()
     try await upgrade()
     // More epochs than one manifest holds.
-for delay in 10..<17 {
-try network("set batch-delay=\(delay)ms")
-try network("show --wait")
-}
-try witan("node backup data4 backup")
+    for delay in 10..<17 {
+      try network("set batch-delay=\(delay)ms")
+      try network("show --wait")
+    }
+    try witan("node backup data4 backup")
     for id in machines.keys.sorted() { try await replaceKey(of: id) }
     try await split()
     try await loseOneDisk()

@@ -63,13 +63,17 @@ extension NetworkChange: CustomStringConvertible {
     func text(_ member: Member) -> String {
       "\(member.id) \(member.key.hex) with power \(member.power)"
     }
+    func setting(_ name: String, _ value: UInt64) -> String {
+      name == "solver"
+        ? "solver=\(SolverVersion(rawValue: UInt32(clamping: value)))" : "\(name)=\(value)"
+    }
     return switch self {
     case .add(let member): "add \(text(member))"
     case .remove(let id): "remove \(id)"
     case .replace(let member): "replace \(text(member))"
     case .members(let all): "members \(all.map(text).joined(separator: ", "))"
     case .set(let values):
-      "set \(values.sorted(by: <).map { "\($0)=\($1)" }.joined(separator: " "))"
+      "set \(values.sorted(by: <).map(setting).joined(separator: " "))"
     case .cancel: "cancel"
     case .administrators(let keys): "administrators \(list(keys))"
     case .restrict(let isOn): "restrict \(isOn ? "on" : "off")"

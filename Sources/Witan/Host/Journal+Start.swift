@@ -67,12 +67,12 @@ extension Journal {
     package mutating func recordLoss() { missing = missing ?? present }
 
     /// The replica continues with an admitted journal. If that is the one that was missing, its next write
-/// makes all copies of it older ones.
-package mutating func recordStart(_ hasPassed: (End) -> Bool) {
-if !present.contains(where: hasPassed) { present = [] }
-}
+    /// makes all copies of it older ones.
+    package mutating func recordStart(_ hasPassed: (End) -> Bool) {
+      if !present.contains(where: hasPassed) { present = [] }
+    }
 
-/// Records were appended, or have replaced the journal.
+    /// Records were appended, or have replaced the journal.
     package mutating func record(_ ends: [End], after records: some Sequence<Record>, isWhole: Bool)
     {
       defer { present = ends }

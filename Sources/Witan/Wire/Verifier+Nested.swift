@@ -75,10 +75,10 @@ extension Verifier {
       throw isSenderKnown ? .badCertificate(error) : .unknownEpoch(epoch)
     }
     // The sender of a long lineage may have had no seat where this part of it ends. The part proves itself.
-if manifest.body.certificate == nil, !isSenderKnown, updated.latestEpoch > latestEpoch {
-return (try? updated.seat(of: manifest.signed).1) ?? Seat(0)
-}
-let seat = try updated.seat(of: manifest.signed).1
+    if manifest.body.certificate == nil, !isSenderKnown, updated.latestEpoch > latestEpoch {
+      return (try? updated.seat(of: manifest.signed).1) ?? Seat(0)
+    }
+    let seat = try updated.seat(of: manifest.signed).1
     if let certificate = manifest.body.certificate, let fault = updated.fault(of: certificate) {
       throw .badCertificate(fault)
     }

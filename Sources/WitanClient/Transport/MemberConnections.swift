@@ -71,28 +71,33 @@ package final class MemberConnections {
       rank == .regular || identity != nil
         ? open[Route(replica: replica, purpose: purpose, rank: rank)] : nil
     }
-    guard let connection = ranked(.regular) ?? ranked(.dialledFallback) ?? ranked(.acceptedFallback) else {
-return askGuide(frame, insteadOf: replica)
-}
-guard let key = connection.channel.peer,
-keys.owner(of: key, dialled: replica)?.standing.allowsSending(Self.kind(of: frame)) == true
-else { return false }
+    guard let connection = ranked(.regular) ?? ranked(.dialledFallback) ?? ranked(.acceptedFallback)
+    else {
+      return askGuide(frame, insteadOf: replica)
+    }
+    guard let key = connection.channel.peer,
+      keys.owner(of: key, dialled: replica)?.standing.allowsSending(Self.kind(of: frame)) == true
+    else { return false }
     let dropped = connections.send(frame, over: connection)
     if dropped > 0 { deliver?(.dropped(replica, frames: dropped)) }
     return true
   }
 
   /// All members that a replica knows may have left. Its questions for their successors then go to another peer.
-private func askGuide(_ frame: [UInt8], insteadOf replica: ReplicaID) -> Bool {
-guard identity != nil, MemberKeys.Standing.unknown.allowsSending(Self.kind(of: frame)) else { return false }
-let hasLeft = !keys.members.contains { $0.id == replica }
-let guides = open.filter { $0.key.purpose == .votes && (hasLeft || $0.key.rank == .dialledFallback) }
-guard let guide = guides.randomElement()?.value else { return false }
-connections.send(frame, over: guide)
-return true
-}
+  private func askGuide(_ frame: [UInt8], insteadOf replica: ReplicaID) -> Bool {
+    guard identity != nil, MemberKeys.Standing.unknown.allowsSending(Self.kind(of: frame)) else {
+      return false
+    }
+    let hasLeft = !keys.members.contains { $0.id == replica }
+    let guides = open.filter {
+      $0.key.purpose == .votes && (hasLeft || $0.key.rank == .dialledFallback)
+    }
+    guard let guide = guides.randomElement()?.value else { return false }
+    connections.send(frame, over: guide)
+    return true
+  }
 
-// MARK: Members
+  // MARK: Members
 
   /// The kind of the message in a frame. It follows the version.
   private static func kind(of frame: [UInt8]) -> StatementKind? {
@@ -123,10 +128,12 @@ return true
   }
 
   private func stopDiallingOthers() {
-for route in dialers.keys where keys.key(of: route.replica) == nil { dialers.removeValue(forKey: route)?.stop() }
-}
+    for route in dialers.keys where keys.key(of: route.replica) == nil {
+      dialers.removeValue(forKey: route)?.stop()
+    }
+  }
 
-// MARK: Addresses
+  // MARK: Addresses
 
   private func addresses(of replica: ReplicaID) -> [Address] {
     [configured[replica], keys.key(of: replica).flatMap { book[$0] }].compactMap(\.self)
@@ -211,7 +218,6 @@ for route in dialers.keys where keys.key(of: route.replica) == nil { dialers.rem
     guard connection.channel.isOpen, let purpose = connection.channel.purpose else { return }
     guard let key = connection.channel.peer,
       let (id, standing) = keys.owner(of: key, dialled: dialled)
-        
     else {
       return connections.close(connection, ConnectionFailure("its key is no longer a member's"))
     }
@@ -261,7 +267,7 @@ for route in dialers.keys where keys.key(of: route.replica) == nil { dialers.rem
     guard route.purpose != .bulk else { return }
     if identity != nil || lacksAddresses { connections.send(book.question, over: connection) }
     if identity != nil { stopDiallingOthers() }
-if earlier == nil { deliver?(.connected(route.replica)) }
+    if earlier == nil { deliver?(.connected(route.replica)) }
   }
 
   private func openedFallback(_ connection: Connection, on route: Route) {

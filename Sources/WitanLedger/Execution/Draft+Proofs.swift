@@ -55,9 +55,11 @@ extension LedgerOperation {
   /// The vote of a `denounce` operation.
   var denounced: FalseVote? { if case .denounce(let vote) = self { vote } else { nil } }
 
-  static func needsSolver(_ bytes: [UInt8]) -> Bool { carriesClaim(bytes) || matches(bytes, "denounce") }
+  static func needsSolver(_ bytes: [UInt8]) -> Bool {
+    carriesClaim(bytes) || matches(bytes, "denounce")
+  }
 
-/// The claim in an encoded operation; nil for other kinds of operation.
+  /// The claim in an encoded operation; nil for other kinds of operation.
   static func claim(in bytes: [UInt8]) throws(Malformed) -> SignedClaim? {
     guard carriesClaim(bytes) else { return nil }
     return try LedgerOperation(decoding: bytes).claim

@@ -82,7 +82,7 @@ public final class DataFolder: NodeStorage {
         state.memory = JournalMemory(of: records.first)
         guard state.memory?.ends.admits(ends.contains) ?? true else { return nil }
         state.memory?.ends.recordStart(ends.contains)
-state.journal = journal
+        state.journal = journal
         return records
       } catch let error as Diagnostic where error.cause == .damage { return nil }
     }

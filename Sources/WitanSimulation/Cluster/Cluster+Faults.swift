@@ -258,8 +258,8 @@ extension Machine {
       disk.moveJournalAside()
       ends.recordLoss()
     } else {
-ends.recordStart { [end = disk.end] in $0 == end }
-}
+      ends.recordStart { [end = disk.end] in $0 == end }
+    }
     isOutdated = false
     journalWatch?.begin([], isWhole: true)
     isObserved = true

@@ -58,12 +58,15 @@ extension Run {
 
   private func recoveryFault() throws -> String? {
     // A Byzantine member may have kept the certificate of a state that corrected programs have replaced. The
-// remedy for such a conflict is to leave it out.
-let honest = cluster.machines.indices.filter { !cluster.faulty.contains($0) }.map { cluster.machines[$0] }
-func plan(from machines: [Machine]) throws -> Succession {
-try Succession(of: cluster.genesis, sources: machines.map(\.disk.remains), scheme: cluster.scheme)
-}
-let succession = try (try? plan(from: Array(cluster.machines))) ?? plan(from: honest)
+    // remedy for such a conflict is to leave it out.
+    let honest = cluster.machines.indices.filter { !cluster.faulty.contains($0) }.map {
+      cluster.machines[$0]
+    }
+    func plan(from machines: [Machine]) throws -> Succession {
+      try Succession(
+        of: cluster.genesis, sources: machines.map(\.disk.remains), scheme: cluster.scheme)
+    }
+    let succession = try (try? plan(from: Array(cluster.machines))) ?? plan(from: honest)
     let intact = cluster.machines.indices.filter {
       oracle.context.isCorrect($0) && cluster.machines[$0].isUp && !cluster.machines[$0].wasDamaged
         && !cluster.replica(at: $0).lacksState && (try? cluster.machines[$0].disk.stored()) != nil

@@ -62,6 +62,7 @@ struct BlameFaults {
         for claim in claims {
           _ = try? full.nodes[index].host.engine.mempool.add(claim, at: full.now)
         }
+        full.perform(at: index)
       }
       var cluster = full
       try cluster.submit(cluster.request(1), to: [1])
