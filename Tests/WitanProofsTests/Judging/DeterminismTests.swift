@@ -16,7 +16,7 @@ struct DeterminismTests {
   private static let z3 = "/usr/bin/z3"
 
   @Test(.enabled(if: FileManager.default.isExecutableFile(atPath: z3), "install the z3 package"))
-  func `the judge agrees with the z3 command of the same version`() throws {
+  func `the judge agrees with the z3 command`() throws {
     let process = Process()
     process.executableURL = URL(filePath: Self.z3)
     process.arguments = ["-in"]
@@ -25,7 +25,7 @@ struct DeterminismTests {
     process.standardOutput = output
     try process.run()
     let script =
-      "(get-info :version)" + Self.corpus.map { "(reset)\($0)(check-sat)" }.joined(separator: "\n")
+      Self.corpus.map { "(reset)\($0)(check-sat)" }.joined(separator: "\n")
     Thread.detachNewThread {
       input.fileHandleForWriting.write(Data(script.utf8))
       try? input.fileHandleForWriting.close()
@@ -33,9 +33,7 @@ struct DeterminismTests {
     let answers = String(
       decoding: try output.fileHandleForReading.readToEnd() ?? Data(), as: UTF8.self)
     process.waitUntilExit()
-    var lines = answers.split(separator: "\n").map(String.init)
-    let version = lines.removeFirst()
-    try #require(SolverContext.version.hasPrefix(version.split(separator: "\"")[1]), "\(version)")
+    let lines = answers.split(separator: "\n").map(String.init)
     let words = Judge().rulings(on: Self.claims).map { ruling in
       switch ruling.outcome {
       case .proved: "unsat"

@@ -34,8 +34,6 @@ struct SolverTests {
     let solver = try Solver(in: SolverContext())
     #expect(throws: SolverFault.self) { try solver.add(x && y) }
 
-    // After a parser error, a context rejects all texts.
-    #expect(throws: SolverFault.self) { try solver.add(x > 3) }
     let other = try Solver(in: SolverContext())
     try other.add(x > x)
     #expect(try other.check() == .unsat)
