@@ -14,7 +14,7 @@ final class SharedRequests: @unchecked Sendable {
   /// The tag of the present request.
   private var request: UInt64 = 0
   /// After a reply its callers often call again. Without waiting a moment for them, the first would get
-  /// a request of its own, and delay the others.
+  /// a request of its own, and delay the others. A busy machine needs longer for both the request and its callers.
   private var pause: (awaited: Int, timer: UInt64)?
 
   init(of client: ByteClient, shares: Bool) {
@@ -48,8 +48,10 @@ final class SharedRequests: @unchecked Sendable {
       return
     }
     request = engine.nextTag()
+    let began = SystemClock.uptime
     engine.begin(.submit(tag: request, operations: operations), request) { [self] result in
-      pause = (queue.count, loop.after(.milliseconds(1)) { [weak self] in self?.send() })
+      let span = max(.milliseconds(1), min((SystemClock.uptime - began) / 4, .milliseconds(100)))
+      pause = (queue.count, loop.after(span) { [weak self] in self?.send() })
       for (tag, results) in queue.finish(reply: try? result.get().result) {
         end(tag, result.map { (results, $0) })
       }

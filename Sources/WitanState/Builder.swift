@@ -63,11 +63,12 @@ struct Builder {
       // It isn't in the store yet, and may have to be joined with a neighbour.
       let resident = Resident(leaf, children: node.resident?.children ?? [])
       return try add(
-        link: Item(key: leaf.key(at: 0), payload: leaf.link[...], isLink: true, resident: resident))
+        link: Item(key: leaf.firstKey, payload: leaf.link[...], isLink: true, resident: resident))
     }
     var next = changes.startIndex
+    let keys = page.keys()
     for index in 0..<page.count {
-      let item = Self.item(index, of: node)
+      let item = Self.item(index, keys[index], of: node)
       guard page.height > 0 else {
         var order = 1
         while next < changes.endIndex, order != 0 {
@@ -83,7 +84,7 @@ struct Builder {
       // remain subtrees of the trie, and needn't be read.
       var end = changes.endIndex
       if index + 1 < page.count, next < end {
-        let following = page.key(at: index + 1)
+        let following = keys[index + 1]
         end = bisect(next..<end) {
           let key = changes[$0].key[...]
           return compare(key, following) >= 0
@@ -100,9 +101,9 @@ struct Builder {
     for change in changes[next...] { try add(change) }
   }
 
-  private static func item(_ index: Int, of node: Node) -> Item {
+  private static func item(_ index: Int, _ key: Key, of node: Node) -> Item {
     Item(
-      key: node.page.key(at: index), payload: node.page.payload(at: index),
+      key: key, payload: node.page.payload(at: index),
       isLink: node.page.isLink(at: index), resident: node.resident?.child(index))
   }
 
@@ -162,7 +163,7 @@ struct Builder {
     guard groups[index].isClosed else { return }
     let link = Page.Link(items[start].payload)
     let node = try reader.read(link.digest, resident: items[start].resident, height: link.height)
-    var entries = (0..<node.page.count).map { Self.item($0, of: node) }
+    var entries = node.page.keys().enumerated().map { Self.item($0, $1, of: node) }
     for index in entries.indices {
       entries[index].depth =
         index == 0 ? items[start].depth : forkDepth(entries[index - 1].key, entries[index].key)

@@ -35,7 +35,9 @@ struct Changes: Sendable {
       guard head.0 == high, head.1 == low else {
         return head.0 == high ? head.1 > low : head.0 > high
       }
-      let order = compare(entries[index].change.key[...], sought.change.key[...])
+      let order = entries[index].change.key.withUnsafeBytes { key in
+        sought.change.key.withUnsafeBytes { compare(key, $0) }
+      }
       if order == 0 { isEqual = true }
       return order > 0
     }

@@ -31,22 +31,24 @@ public final class Page: Equatable, Sendable {
     }
   }
 
-  /// The place of an entry, in few bytes: small entries would otherwise fill the cache with these.
-  private struct Slot {
-    private let bounds: (UInt16, UInt16, UInt16, UInt16)
+  /// The parts of an entry, as ranges of its page's bytes.
+  private struct Entry {
+    let shared: Int
+    let rest: Range<Int>
+    let end: Int
     let isLink: Bool
 
-    /// The weight limits a page with entries to 25 KB.
-    init(key: Range<Int>, payload: Range<Int>, isLink: Bool) {
-      bounds = (
-        UInt16(key.startIndex), UInt16(key.endIndex), UInt16(payload.startIndex),
-        UInt16(payload.endIndex)
-      )
-      self.isLink = isLink
+    /// Needs four bytes.
+    @inline(__always)
+    init(at start: Int, in bytes: UnsafeRawBufferPointer) {
+      let header = Int(bytes.loadUnaligned(fromByteOffset: start, as: UInt32.self).littleEndian)
+      (shared, isLink) = (header & 0xFF, header >> 16 == linkMark)
+      rest = Range(uncheckedBounds: (start + 4, start + 4 + (header >> 8 & 0xFF)))
+      end = rest.upperBound + (isLink ? Link.size : header >> 16)
     }
 
-    var key: Range<Int> { Int(bounds.0)..<Int(bounds.1) }
-    var payload: Range<Int> { Int(bounds.2)..<Int(bounds.3) }
+    var keyLength: Int { shared + rest.upperBound - rest.lowerBound }
+    var payload: Range<Int> { rest.upperBound..<end }
   }
 
   /// The maximum weight of a page. A leaf then fits into one page of the operating system.
@@ -65,18 +67,16 @@ public final class Page: Equatable, Sendable {
   public let digest: Digest
   let height: Int
   private let weight: Int
-  private let slots: [Slot]
-  /// All keys in full, one after the other.
-  private let keys: [UInt8]
+  private let hasLinks: Bool
+  /// The offset of each entry. The weight limits a page with entries to 25 KB.
+  private let starts: [UInt16]
 
   /// Returns nil if the bytes aren't a page.
   public init?(_ bytes: [UInt8]) {
     guard bytes.count > 1, bytes.count <= Self.byteLimit else { return nil }
     height = Int(bytes[0])
-    var (slots, weight): ([Slot], Int) = ([], 0)
-    let keys = bytes.withUnsafeBytes { Self.parse($0, into: &slots, &weight) }
-    guard let keys else { return nil }
-    (self.bytes, self.slots, self.keys, self.weight) = (bytes, slots, keys, weight)
+    guard let layout = bytes.withUnsafeBytes(Self.parse) else { return nil }
+    (self.bytes, (starts, weight, hasLinks)) = (bytes, layout)
     digest = SHA256.hash(bytes)
   }
 
@@ -85,51 +85,47 @@ public final class Page: Equatable, Sendable {
   init?(_ leaf: Page, overwriting changes: ArraySlice<StateMap.Change>) {
     var bytes = leaf.bytes
     for change in changes {
-      let index = leaf.index(atOrBefore: change.key[...])
-      guard index >= 0, !leaf.isLink(at: index), compare(leaf.key(at: index), change.key[...]) == 0,
-        let value = change.value, value.count == leaf.slots[index].payload.count
+      guard case (let index, true) = leaf.find(change.key[...]), case let entry = leaf.entry(index),
+        !entry.isLink, let value = change.value, value.count == entry.payload.count
       else { return nil }
-      bytes.replaceSubrange(leaf.slots[index].payload, with: value)
+      bytes.replaceSubrange(entry.payload, with: value)
     }
-    (self.bytes, height, weight, slots, keys) = (bytes, 0, leaf.weight, leaf.slots, leaf.keys)
+    (self.bytes, height, weight, starts, hasLinks) = (
+      bytes, 0, leaf.weight, leaf.starts, leaf.hasLinks
+    )
     digest = SHA256.hash(bytes)
   }
 
-  /// Returns the keys, or nil if the entries aren't valid.
+  /// Nil if the entries aren't valid.
   private static func parse(
-    _ bytes: UnsafeRawBufferPointer, into slots: inout [Slot], _ weight: inout Int
-  ) -> [UInt8]? {
+    _ bytes: UnsafeRawBufferPointer
+  ) -> (starts: [UInt16], weight: Int, hasLinks: Bool)? {
     let height = Int(bytes[0])
-    var (offset, previous) = (height == valueHeight ? bytes.count : 1, 0..<0)
-    slots.reserveCapacity(height == valueHeight ? 0 : min(96, bytes.count / 32))
-    // Room for the keys of a full page of any height.
-    return withUnsafeTemporaryAllocation(byteCount: 96 * StateMap.keyLimit, alignment: 1) { keys in
+    guard height != valueHeight else { return ([], 0, false) }
+    var (starts, weight, hasLinks, offset, length) = ([UInt16](), 0, false, 1, 0)
+    starts.reserveCapacity(min(96, bytes.count / 32))
+    return withUnsafeTemporaryAllocation(byteCount: StateMap.keyLimit, alignment: 1) { key in
       while offset < bytes.count {
         guard offset + 4 <= bytes.count else { return nil }
-        let (shared, rest) = (Int(bytes[offset]), Int(bytes[offset + 1]))
-        let size = Int(bytes[offset + 2]) | Int(bytes[offset + 3]) << 8
-        let (isLink, start) = (size == linkMark, offset + 4 + rest)
-        let end = start + (isLink ? Link.size : size)
-        weight += height == 0 ? Self.weight(key: shared + rest, payload: end - start) : childWeight
-        guard end <= bytes.count, weight <= capacity, shared <= previous.count,
-          shared + rest <= StateMap.keyLimit
+        let entry = Entry(at: offset, in: bytes)
+        let (shared, rest) = (entry.shared, entry.rest)
+        weight += height == 0 ? shared + entry.end - offset : childWeight
+        guard entry.end <= bytes.count, weight <= capacity, shared <= length,
+          entry.keyLength <= StateMap.keyLimit
         else { return nil }
         // Heights decrease along every path, and only leaves have values.
-        let below = isLink ? Int(bytes[start + 32]) : valueHeight
+        let below = entry.isLink ? Int(bytes[rest.upperBound + 32]) : valueHeight
         guard height == 0 ? below == valueHeight : below < height else { return nil }
         // The first new byte decides the order.
-        let ascends =
-          rest > 0
-          && (shared == previous.count || keys[previous.lowerBound + shared] < bytes[offset + 4])
-        guard slots.isEmpty || ascends, let base = keys.baseAddress, let source = bytes.baseAddress
+        let ascends = !rest.isEmpty && (shared == length || key[shared] < bytes[rest.lowerBound])
+        guard offset == 1 || ascends, let base = key.baseAddress, let source = bytes.baseAddress
         else { return nil }
-        let first = previous.upperBound
-        (base + first).copyMemory(from: base + previous.lowerBound, byteCount: shared)
-        (base + first + shared).copyMemory(from: source + offset + 4, byteCount: rest)
-        (previous, offset) = (first..<first + shared + rest, end)
-        slots.append(Slot(key: previous, payload: start..<end, isLink: isLink))
+        (base + shared).copyMemory(
+          from: source + rest.lowerBound, byteCount: entry.keyLength - shared)
+        starts.append(UInt16(offset))
+        (offset, length, hasLinks) = (entry.end, entry.keyLength, hasLinks || entry.isLink)
       }
-      return [UInt8](UnsafeRawBufferPointer(rebasing: keys[..<previous.upperBound]))
+      return (starts, weight, hasLinks)
     }
   }
 
@@ -139,34 +135,76 @@ public final class Page: Equatable, Sendable {
   static func weight(key: Int, payload: Int) -> Int { 4 + key + payload }
 
   /// The approximate memory of the page.
-  public var footprint: Int { 256 + bytes.count + keys.capacity + 10 * slots.capacity }
+  public var footprint: Int { 256 + bytes.count + 2 * starts.capacity }
 
-  var count: Int { slots.count }
+  var count: Int { starts.count }
 
   /// The encoded link to this page.
   var link: [UInt8] {
-    let hasLinks: UInt8 = slots.contains { $0.isLink } ? 1 : 0
-    return digest.bytes + [UInt8(height), UInt8(weight & 0xFF), UInt8(weight >> 8), hasLinks]
+    digest.bytes + [UInt8(height), UInt8(weight & 0xFF), UInt8(weight >> 8), hasLinks ? 1 : 0]
   }
 
-  /// In a leaf, the key of an entry. Above, as much of the child's first key as distinguishes the
-  /// child from its neighbours.
-  func key(at index: Int) -> Key { keys[slots[index].key] }
+  private func entry(_ index: Int) -> Entry {
+    bytes.withUnsafeBytes { Entry(at: Int(starts[index]), in: $0) }
+  }
 
-  func payload(at index: Int) -> ArraySlice<UInt8> { bytes[slots[index].payload] }
+  /// In a leaf, the keys of the entries. Above, as much of each child's first key as distinguishes the
+  /// child from its neighbours. They aren't stored, since they may need more memory than the page.
+  func keys() -> [Key] {
+    let entries = bytes.withUnsafeBytes { bytes in starts.map { Entry(at: Int($0), in: bytes) } }
+    let size = entries.reduce(0) { $0 + $1.keyLength }
+    let all = [UInt8](unsafeUninitializedCapacity: size) { all, count in
+      bytes.withUnsafeBufferPointer { bytes in
+        guard let base = all.baseAddress, let source = bytes.baseAddress else { return }
+        var previous = 0
+        for entry in entries {
+          (base + count).initialize(from: base + previous, count: entry.shared)
+          (base + count + entry.shared).initialize(
+            from: source + entry.rest.lowerBound, count: entry.rest.count)
+          (previous, count) = (count, count + entry.keyLength)
+        }
+      }
+    }
+    var end = 0
+    return entries.map { entry in
+      end += entry.keyLength
+      return all[end - entry.keyLength..<end]
+    }
+  }
 
-  func isLink(at index: Int) -> Bool { slots[index].isLink }
+  var firstKey: Key { bytes[entry(0).rest] }
+
+  func payload(at index: Int) -> ArraySlice<UInt8> { bytes[entry(index).payload] }
+
+  func isLink(at index: Int) -> Bool { entry(index).isLink }
 
   /// Nil if the entry contains its value.
-  func link(at index: Int) -> Link? { slots[index].isLink ? Link(payload(at: index)) : nil }
+  func link(at index: Int) -> Link? { isLink(at: index) ? Link(payload(at: index)) : nil }
 
-  var links: [Link] { (0..<count).compactMap(link(at:)) }
+  var links: [Link] { hasLinks ? (0..<count).compactMap(link(at:)) : [] }
 
-  /// The index of the last key that isn't after `key`, or -1.
-  func index(atOrBefore key: Key) -> Int {
+  /// The index of the last key that isn't after `key`, or -1, and whether it is that key.
+  ///
+  /// `key` has `matched` bytes in common with the previous entry. An entry that shares more with that one
+  /// is before `key`, too, and one that shares less is after it.
+  func find(_ key: Key) -> (index: Int, isEqual: Bool) {
     key.withUnsafeBytes { key in
-      keys.withUnsafeBytes { keys in
-        bisect(0..<slots.count) { compare(.init(rebasing: keys[slots[$0].key]), key) > 0 } - 1
+      bytes.withUnsafeBytes { bytes in
+        var (index, matched) = (-1, 0)
+        while index + 1 < starts.count {
+          let entry = Entry(at: Int(starts[index + 1]), in: bytes)
+          if entry.shared < matched { break }
+          if entry.shared == matched {
+            let (base, end) = (entry.rest.lowerBound - matched, min(key.count, entry.keyLength))
+            while matched < end, bytes[base + matched] == key[matched] { matched += 1 }
+            if matched == key.count {
+              return matched == entry.keyLength ? (index + 1, true) : (index, false)
+            }
+            if matched < end, bytes[base + matched] > key[matched] { break }
+          }
+          index += 1
+        }
+        return (index, false)
       }
     }
   }

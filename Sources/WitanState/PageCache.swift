@@ -13,9 +13,10 @@ final class PageCache: Sendable {
   }
 
   /// When the newer half is full, it replaces the older one. Pages that are read move to the newer.
+  /// The keys are the first eight bytes of the digests.
   private struct Halves {
-    var newer: [Digest: Page] = [:]
-    var older: [Digest: Page] = [:]
+    var newer: [UInt64: Page] = [:]
+    var older: [UInt64: Page] = [:]
     var bytes = 0
   }
 
@@ -25,14 +26,16 @@ final class PageCache: Sendable {
   init(bytes: Int) { limit = bytes / 2 }
 
   private func page(_ digest: Digest, from store: any PageSource) -> Page? {
+    let key = digest.withBytes { $0.loadUnaligned(as: UInt64.self) }
     let (newer, older) = halves.withLock { halves in
-      halves.newer[digest].map { ($0, nil) } ?? (nil, halves.older[digest]) as (Page?, Page?)
+      halves.newer[key].map { ($0, nil) } ?? (nil, halves.older[key]) as (Page?, Page?)
     }
-    if let newer { return newer }
-    guard let page = older ?? store.page(digest), page.digest == digest else { return nil }
+    if newer?.digest == digest { return newer }
+    guard let page = older?.digest == digest ? older : store.page(digest), page.digest == digest
+    else { return nil }
     halves.withLock { halves in
       if halves.bytes > limit { halves = Halves(older: halves.newer) }
-      halves.newer[digest] = page
+      halves.newer[key] = page
       halves.bytes += page.footprint
     }
     return page

@@ -6,7 +6,7 @@ extension StateMap {
     fileprivate let start: [UInt8]
     fileprivate let end: [UInt8]?
     /// The pages above the next hashed entry, each with the index to continue at.
-    private var path: [(node: Node, index: Int)] = []
+    private var path: [(node: Node, keys: [Key], index: Int)] = []
     private var last: [UInt8]?
     /// The last key of the previous leaf.
     private var passed: Key?
@@ -18,7 +18,7 @@ extension StateMap {
     public mutating func next() throws(StateFault) -> (key: [UInt8], value: [UInt8])? {
       guard let key = try nextKey() else { return nil }
       if let value = map.change(of: key)?.value { return (key, value) }
-      guard let (leaf, index) = path.last else { return nil }
+      guard let (leaf, _, index) = path.last else { return nil }
       return (key, try map.reader.value(index, of: leaf))
     }
 
@@ -43,24 +43,25 @@ extension StateMap {
     private func isBeforeEnd(_ key: Key) -> Bool { end.map { compare(key, $0[...]) < 0 } ?? true }
 
     private mutating func enter(_ node: Node) throws(StateFault) {
+      let keys = node.page.keys()
       if node.page.height == 0 {
         // A forged tree could otherwise lead to the same leaves without end.
-        guard passed.map({ compare($0, node.page.key(at: 0)) < 0 }) ?? true else {
+        guard passed.map({ compare($0, keys[0]) < 0 }) ?? true else {
           throw .missing(node.page.digest)
         }
-        passed = node.page.key(at: node.page.count - 1)
+        passed = keys.last
       }
-      path.append((node, max(0, node.page.index(atOrBefore: start[...]))))
+      path.append((node, keys, max(0, node.page.find(start[...]).index)))
     }
 
     /// Moves to the first hashed entry in the range that wasn't visited.
     private mutating func nextHashedKey() throws(StateFault) -> Key? {
-      while let (node, index) = path.last {
+      while let (node, keys, index) = path.last {
         guard index < node.page.count else {
           path.removeLast()
           continue
         }
-        let key = node.page.key(at: index)
+        let key = keys[index]
         guard isBeforeEnd(key) else { return nil }
         if node.page.height == 0 {
           if compare(key, (last ?? start)[...]) >= (last == nil ? 0 : 1) { return key }

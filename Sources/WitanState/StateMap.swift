@@ -57,11 +57,10 @@ public struct StateMap: Sendable {
     if let change = change(of: key) { return change.value }
     var next = try base.read(with: reader)
     while let node = next {
-      let index = node.page.index(atOrBefore: key[...])
+      let (index, isEqual) = node.page.find(key[...])
       guard index >= 0 else { return nil }
       guard node.page.height > 0 else {
-        return compare(node.page.key(at: index), key[...]) == 0
-          ? try reader.value(index, of: node) : nil
+        return isEqual ? try reader.value(index, of: node) : nil
       }
       next = try reader.child(index, of: node)
     }

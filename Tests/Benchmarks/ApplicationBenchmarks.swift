@@ -68,15 +68,13 @@ enum ApplicationBenchmarks {
   }
 
   private static func transfers() throws -> Double {
-    try withBank { admin, peers in
-      for first in stride(from: 0, to: million.count, by: 500) {
-        try await admin.submit(
-          atomically: (first..<first + 500).map { .mint(to: account($0), amount: 1 << 20) })
-      }
+    try withBank(accounts: million) { admin, peers in
       let keys = try (10..<26).map(key)
       for key in keys { try await admin.submit(.mint(to: key.publicKey, amount: 1 << 30)) }
       let clients = try clients(of: admin.bytes.genesis, at: peers)
-      return try await time(tasks: 16 * 256, seconds: 20) {
+      return try await time(
+        tasks: 16 * 256, seconds: 40, then: { try await awaitSaved(admin.bytes) }
+      ) {
         try await clients[$0 % 16].submit(.transfer(to: account(.random(in: million)), amount: 1))
       }
     }
@@ -87,12 +85,13 @@ enum ApplicationBenchmarks {
       let value = UInt64.random(in: 0 ... .max).encoded + [UInt8](repeating: 0, count: 120)
       return ByteStore.Operation.put(key: Array("load \(number)".utf8), value: value).bytes
     }
-    return try withNodes(of: ByteStore()) { genesis, peers in
+    var store = ByteStore()
+    for number in million { store[Array("load \(number)".utf8)] = .init(repeating: 1, count: 128) }
+    try store.state.commit()
+    return try withNodes(of: store) { genesis, peers in
       let clients = try clients(of: genesis, at: peers).map(\.bytes)
-      for first in stride(from: 0, to: million.count, by: 250) {
-        _ = try await clients[0].submit((first..<first + 250).map(put))
-      }
-      return try await time(tasks: 16, seconds: 20) {
+
+      return try await time(tasks: 16, seconds: 40, then: { try await awaitSaved(clients[0]) }) {
         _ = try await clients[$0].submit((0..<256).map { _ in put(.random(in: million)) })
       } / 256
     }
@@ -108,7 +107,8 @@ enum ApplicationBenchmarks {
 
   /// The seconds for each call, if all tasks call again and again.
   private static func time(
-    tasks: Int, seconds: UInt64, _ call: @escaping @Sendable (Int) async throws -> Void
+    tasks: Int, seconds: UInt64, then finish: () async throws -> Void = {},
+    _ call: @escaping @Sendable (Int) async throws -> Void
   ) async throws -> Double {
     let start = SystemClock.uptime
     let count = try await withThrowingTaskGroup(of: Int.self) { group in
@@ -124,7 +124,17 @@ enum ApplicationBenchmarks {
       }
       return try await group.reduce(0, +)
     }
+    try await finish()
     return Double((SystemClock.uptime - start).rawValue) / 1e6 / Double(count)
+  }
+
+  /// Replies don't wait for checkpoints, which are a large part of the work.
+  private static func awaitSaved(_ client: ByteClient) async throws {
+    while await client.statuses(within: .seconds(2)).values.count(where: {
+      $0["stable"] == $0["executed"]
+    }) < 4 {
+      try await Task.sleep(for: .milliseconds(100))
+    }
   }
 
   private static func longest(_ wait: (Int) async throws -> Micros) async throws -> Double {
@@ -135,10 +145,16 @@ enum ApplicationBenchmarks {
 
   /// `body` gets the administrator, who has money.
   private static func withBank<Value: Sendable>(
+    accounts: Range<Int> = 0..<0,
     _ body:
       @escaping @Sendable (ApplicationClient<Bank>, [ReplicaID: Address]) async throws -> Value
   ) throws -> Value {
-    try withNodes(of: Deployed(Bank(administrator: key(9).publicKey))) { genesis, peers in
+    var bank = try Deployed(Bank(administrator: key(9).publicKey))
+    try bank.start { tx in
+      for number in accounts { tx[Bank.balances[account(number)]] = 1 << 20 }
+      tx[Bank.supply] = UInt64(accounts.count) << 20
+    }
+    return try withNodes(of: bank) { genesis, peers in
       let client = try ApplicationClient<Bank>(genesis: genesis, peers: peers, key: key(9))
       try await client.submit(.mint(to: key(9).publicKey, amount: 1 << 40))
       return try await body(client, peers)
@@ -149,6 +165,8 @@ enum ApplicationBenchmarks {
     of application: some Replicated,
     _ body: @escaping @Sendable (Genesis, [ReplicaID: Address]) async throws -> Value
   ) throws -> Value {
+    // As in `witan node run`.
+    FreedMemory.keep()
     let members = try (0..<4).map { Member(id: ReplicaID(UInt32($0)), key: try key($0).publicKey) }
     let genesis = try Genesis(
       name: "bench \(UUID())", members: members, applicationRoot: application.root)
@@ -161,17 +179,23 @@ enum ApplicationBenchmarks {
       let nodes = try (0..<4).map { index in
         let path = "\(folder.path)/\(index)"
         try DataFolder.create(path)
-        let node = try Node(
+        return try Node(
           application,
           .init(
             genesis: genesis, key: key(index), folder: path, listeningAt: addresses[index],
             peers: peers))
-        return Task { try await node.run() }
       }
+      let runs = nodes.map { node in Task { try await node.run() } }
       Task {
-        let result = await Task { try await body(genesis, peers) }.result
-        for node in nodes { node.cancel() }
-        for node in nodes { _ = await node.result }
+        let result = await Task {
+          // The first state is in memory until a checkpoint has saved it.
+          let client = try clients(of: genesis, at: peers)[0].bytes
+          _ = try await client.submit([[0]])
+          try await awaitSaved(client)
+          return try await body(genesis, peers)
+        }.result
+        for run in runs { run.cancel() }
+        for run in runs { _ = await run.result }
         outcome.enter { $0 = result }
       }
       return try outcome.wait { $0 }.get()

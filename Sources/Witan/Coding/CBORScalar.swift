@@ -23,7 +23,9 @@ extension CBORScalar {
 extension [UInt8] {
   /// Returns false if the value needs a container.
   mutating func append<Value>(scalar value: Value) -> Bool {
-    if Value.self == PublicKey.self {
+    if Value.self == UInt64.self {
+      UInt64.append(value, to: &self)
+    } else if Value.self == PublicKey.self {
       PublicKey.append(value, to: &self)
     } else if let type = Value.self as? any CBORScalar.Type {
       type.append(value, to: &self)

@@ -36,6 +36,7 @@ extension [UInt8] {
     func open<Ordered: OrderedKey>(_ type: Ordered.Type) {
       unsafeBitCast(key, to: type).append(toKey: &self)
     }
+    if Key.self == PublicKey.self { return open(PublicKey.self) }
     if let type = Key.self as? any OrderedKey.Type { return open(type) }
     self += (try? CBOR.encode(key)) ?? Self(repeating: 0, count: StateMap.keyLimit)
   }
