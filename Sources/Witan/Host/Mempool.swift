@@ -105,6 +105,7 @@ struct Mempool: Sendable {
     if entry.validationTime == nil { validating = (validating.count - 1, validating.bytes - size) }
     if entry.isReady { ready -= 1 }
     entries[index] = nil
+    while entries.count > head, case .some(nil) = entries.last { entries.removeLast() }
     if index == head || entries.count > 2 * count + 1_024 { compact() }
     return true
   }

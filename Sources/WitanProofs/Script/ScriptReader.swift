@@ -28,7 +28,8 @@ struct ScriptReader {
   }
 
   mutating func claim() throws(ScriptRefusal) -> Script {
-    for _ in 0..<ScriptBounds.commands where current != nil {
+    for _ in 0..<ScriptBounds.commands {
+      guard current != nil else { break }
       try command(commandName())
       try close()
     }
