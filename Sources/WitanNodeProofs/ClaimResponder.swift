@@ -32,8 +32,13 @@ public struct ClaimResponder: NodeResponder, Sendable {
   private var offered: [Digest: DelayedQuestion] = [:]
   /// The number of offers in the pool.
   private var busy = 0
-  /// The last reason why the workers gave no ruling.
-  private var problem: String?
+  public private(set) var problem: String? {
+    didSet {
+      if let problem, problem != oldValue {
+        pending.log(.error, "this node judges no claims: \(problem)")
+      }
+    }
+  }
 
   /// A question whose response needs further rulings.
   private struct DelayedQuestion: Sendable {
@@ -102,6 +107,10 @@ public struct ClaimResponder: NodeResponder, Sendable {
   public mutating func use(_ solver: SolverVersion) {
     (delayed, offered, offers, busy) = ([:], [:], ClientTurns(), 0)
     pending.use(solver)
+    problem =
+      solver == .none || pending.libraries[solver] != nil
+      ? nil
+      : "the network uses Z3 \(solver); add its library to this node's solvers, and restart it"
   }
 
   /// The response to a question; nil if there is none, or none yet.
@@ -140,9 +149,10 @@ public struct ClaimResponder: NodeResponder, Sendable {
       guard !question.missing.isEmpty else { continue }
       for (claim, ruling) in zip(question.missing, rulings) { question.rulings[claim] = ruling }
       question.missing.removeFirst(rulings.count)
-      if case .rejected(.unavailable(let reason))? = rulings.first?.outcome, reason != problem {
-        problem = reason
-        pending.log(.error, "this node judges no claims: \(reason)")
+      if case .rejected(.unavailable(let reason))? = rulings.first?.outcome {
+        problem = problem ?? reason
+      } else {
+        problem = nil
       }
       if let request = question.request, !question.missing.isEmpty {
         enqueue(question, for: request)

@@ -58,11 +58,6 @@ public final class PendingRulings: Adjudicator {
       log(
         .warning,
         "the network names no solver; claims need witan network set solver=\(SolverVersion.linked)")
-    } else if libraries[solver] == nil {
-      log(
-        .error,
-        "the network judges claims with Z3 \(solver); add its library to this node's solvers, and restart it"
-      )
     }
     let next = (solver, ProofPool(.workers(solver, library: libraries[solver, default: nil])))
     present.withLock { $0 = next }

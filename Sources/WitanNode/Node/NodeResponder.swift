@@ -17,12 +17,16 @@ public protocol NodeResponder {
   /// The solvers with which it can judge claims; by default nil, for none that matters.
   var solvers: [SolverVersion]? { get }
 
+  /// The reason why it can't judge claims at present; by default nil.
+  var problem: String? { get }
+
   /// Names the network's solver, before the first question and after each change.
   mutating func use(_ solver: SolverVersion)
 }
 
 extension NodeResponder {
   public var solvers: [SolverVersion]? { nil }
+  public var problem: String? { nil }
   public mutating func use(_ solver: SolverVersion) {}
 }
 

@@ -10,6 +10,7 @@ extension NodeStatus {
       "executed": .unsigned(executed.rawValue), "stable": .unsigned(stable.rawValue),
       "connected": .array(connected.sorted().map { .count($0.rawValue) }),
       "waitingRequests": .count(waitingRequests), "votes": .bool(votes),
+      "solverProblem": .optional(solverProblem, JSON.string),
       "executedRequests": .unsigned(metrics.executedRequests),
       "fetchedBytes": .unsigned(metrics.fetchedBytes),
       "viewChanges": .unsigned(metrics.viewChanges),

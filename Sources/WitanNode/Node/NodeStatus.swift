@@ -31,6 +31,8 @@ public struct NodeStatus: Sendable {
   public internal(set) var isSplit = false
   /// Whether the present members know the replica by its ID and key, and it is neither a learner nor following.
   public internal(set) var hasSeat = false
+  /// The reason why the node can't judge claims. It then votes only for blocks without any.
+  public internal(set) var solverProblem: String?
   public internal(set) var metrics = NodeMetrics()
 }
 

@@ -185,6 +185,7 @@ final class ReplicaLoop<App: Replicated> {
     } while checkFrames()
     admitMembers()
     watchDisk()
+    followSolver()
     let replica = host.replica
     published.update { status in
       status.replica = replica.id
@@ -198,7 +199,7 @@ final class ReplicaLoop<App: Replicated> {
       (status.hasSeat, status.isDiskHanging) = (
         replica.hasSeat && replica.currentMembers.power(of: [replica.id]) > 0, isDiskHanging
       )
-      status.waitingRequests = host.waitingRequests
+      (status.waitingRequests, status.solverProblem) = (host.waitingRequests, responder?.problem)
       status.metrics = metrics
     }
   }
@@ -280,10 +281,7 @@ final class ReplicaLoop<App: Replicated> {
         if let response = answer() { mailbox.append(.host(.response(response))) }
       }
     }
-    if case let needed = host.replica.parameters.solver, solver != needed {
-      solver = needed
-      responder?.use(needed)
-    }
+    followSolver()
     let response =
       responder == nil
       ? host.respond(to: question)
@@ -293,6 +291,12 @@ final class ReplicaLoop<App: Replicated> {
       observer?.executed(execution, with: result.results, on: host)
     }
     host.handle(.response(response), at: SystemClock.now)
+  }
+
+  private func followSolver() {
+    guard case let needed = host.replica.parameters.solver, solver != needed else { return }
+    solver = needed
+    responder?.use(needed)
   }
 
   private func write(_ work: @escaping @Sendable () throws -> HostEvent) {

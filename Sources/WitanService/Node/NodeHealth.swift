@@ -86,6 +86,7 @@ struct NodeHealth: Sendable {
         problem: inspection.isMigrationAborted
           ? "its migration was aborted; the log has the reason" : nil),
       Alert(name: "no_state", rule: "The state is damaged or outdated.", problem: missingState),
+      Alert(name: "no_solver", rule: "The node can't judge claims.", problem: status.solverProblem),
       Alert(
         name: "new_evidence", rule: "A member was proven faulty within the last hour.",
         problem: conviction),

@@ -21,7 +21,7 @@ extension NodeService {
       "replica": .optional(.count), "epoch": .count, "view": .count, "leader": .optional(.count),
       "executed": .count, "stable": .count, "connected": [.count], "waitingRequests": .count,
       "votes": .flag, "executedRequests": .count, "fetchedBytes": .count, "viewChanges": .count,
-      "journalWrites": .count,
+      "solverProblem": .optional(.text), "journalWrites": .count,
       "journalMillis": .number,
     ]
     return RPCMethod(
