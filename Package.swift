@@ -167,7 +167,7 @@ let package = Package(
     .testTarget(name: "WitanTestingTests", dependencies: ["WitanNodeTesting", "WitanTesting"]),
     .testTarget(
       name: "ExampleTests",
-      dependencies: ["WitanNodeProofs", "WitanProofs", "WitanService", "WitanTesting"],
+      dependencies: ["Sweeps", "WitanNodeProofs", "WitanProofs", "WitanService", "WitanTesting"],
       packageAccess: false),
     .testTarget(name: "WitanCryptoTests", dependencies: ["WitanCrypto", "CSodium"]),
     .testTarget(

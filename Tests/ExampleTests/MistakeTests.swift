@@ -1,4 +1,5 @@
 import Foundation
+import Sweeps
 import Testing
 import WitanTesting
 
@@ -157,7 +158,7 @@ private struct FlawedBank: Application {
 
 @Suite(.serialized, .property { ($0.isSaving, $0.shrinkingTime) = (false, .seconds(300)) })
 private struct MistakeTests {
-  @Test(arguments: FlawedBank.Flaw.allCases)
+  @Test(arguments: FlawedBank.Flaw.allCases.reversed().sweep(every: 4))
   func `each mistake is found, explained, and shrunk to four steps`(flaw: FlawedBank.Flaw)
     async throws
   {

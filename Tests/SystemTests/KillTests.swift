@@ -71,7 +71,7 @@ extension ProcessTests {
 
     // Red if the node votes at once, or can't start.
     @Test(
-      "A node whose disk fails joins again by itself", arguments: DiskFault.allCases.sweep(every: 2)
+      "A node whose disk fails joins again by itself", arguments: DiskFault.allCases.sweep(every: 4)
     )
     func diskFault(fault: DiskFault) async throws {
       let cluster = try ProcessCluster(4)

@@ -13,7 +13,7 @@ extension ProcessTests {
   @Suite("Operating a network", .timeLimit(.minutes(20)))
   struct OperationTests {
     // Red if a stopped node's clients or neighbours wait for it.
-    @Test("A suspended node delays the others for a moment, and continues later")
+    @Test("A suspended node delays the others for a moment, and continues later", .sweep)
     func suspended() async throws {
       let cluster = try ProcessCluster(4)
       try await cluster.expectService()
@@ -181,6 +181,7 @@ extension ProcessTests {
 
     @Test(
       "A stranger's garbage and half-open connections stop nothing, and take bounded memory",
+      .sweep,
       .enabled(if: ProcessCluster.hasPython, "there is no Python"))
     func stranger() async throws {
       let cluster = try ProcessCluster(4)

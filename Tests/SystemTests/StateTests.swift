@@ -1,4 +1,5 @@
 import Glibc
+import Sweeps
 import Testing
 import Witan
 import WitanDraw
@@ -34,7 +35,7 @@ extension ProcessTests {
 
     // Red if the node stops voting as if its journal were lost, or keeps a damaged page.
     @Test(
-      "A node whose state is deleted or overwritten keeps its journal, and repairs itself",
+      "A node whose state is deleted or overwritten keeps its journal, and repairs itself", .sweep,
       arguments: [true, false])
     func repair(isDeleted: Bool) async throws {
       let cluster = try Self.cluster()
@@ -67,7 +68,9 @@ extension ProcessTests {
     }
 
     // Red if a node votes for a checkpoint or installs a state before its pages are synced.
-    @Test("Kills and power failures during checkpoints and transfers lose no acknowledged write")
+    @Test(
+      "Kills and power failures during checkpoints and transfers lose no acknowledged write", .sweep
+    )
     func interruptions() async throws {
       let cluster = try Self.cluster()
       let power = try PowerSupply(for: cluster)

@@ -7,7 +7,7 @@ import Witan
 public enum ClaimJudge: String, CaseIterable, Hashable, Sendable {
   /// Claims aren't used.
   case none
-  /// By the status that a claim's script declares.
+  /// By the status that a claim's script declares. In the store, half of the requests count as proved.
   case simulated
   /// By Z3.
   case real

@@ -18,6 +18,8 @@ public struct SimulatedStore: MapApplication {
   public let needsDeposit: Bool
   /// The time from a request to the deadline that it sets, unless there is one; 0 for none.
   var delay: Micros = 0
+  /// Whether half of the requests count as having true claims, so that they wait for a quorum's proofs.
+  var hasClaims = false
   /// The second revision adds an entry when it takes effect.
   public internal(set) var revision = 1
   private static let deadlineKey = Array("deadline".utf8)
@@ -74,6 +76,10 @@ public struct SimulatedStore: MapApplication {
 
   public func admits(_ request: Request) -> Bool {
     isPossible(request) && isCovered(request) && store.admits(request)
+  }
+
+  public func judge(_ request: Request, under parameters: Parameters) -> Judgement {
+    hasClaims && request.digest.bytes[1] < 128 ? .proved : .noClaims
   }
 
   public func validate(_ block: Block) -> Verdict {

@@ -10,7 +10,7 @@ struct StoreWorkload: Workload {
     scheme: SignatureScheme
   ) throws -> (Genesis, any Replicated) {
     var store = SimulatedStore(needsDeposit: needsDeposit, entries: configuration.entries)
-    store.revision = 2
+    (store.revision, store.hasClaims) = (2, configuration.judging == .simulated)
     store.delay = configuration.parameters.certificationDelay * 3
     return (try configuration.genesis(of: store, members: members), store)
   }

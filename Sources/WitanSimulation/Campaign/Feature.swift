@@ -79,6 +79,8 @@ public enum Feature: String, CaseIterable, Sendable {
   case deposits
   /// The ledger receives claims, and each replica checks them before it votes.
   case judgedClaims = "judged-claims"
+  /// Requests to the store that wait for the proofs of a quorum.
+  case provedRequests = "proved-requests"
   /// Applications need time to validate requests and blocks.
   case slowVerdicts = "slow-verdicts"
   /// Requests expire soon, and all clients but one pause until their sessions are evicted.
@@ -134,6 +136,7 @@ public enum Feature: String, CaseIterable, Sendable {
     case .realSignatures: 0.02
     // Every replica checks each claim.
     case .judgedClaims: 0.02
+    case .provedRequests: 0.15
     // Such runs last longer.
     case .shortMemory: 0.1
     // Each message arrives several times.
@@ -154,7 +157,8 @@ public enum Feature: String, CaseIterable, Sendable {
   /// Whether it is drawn after all others, which therefore don't depend on it.
   var isDrawnLast: Bool {
     switch self {
-    case .ledger, .deposits, .judgedClaims, .slowVerdicts, .shortMemory, .gossip, .strategy, .costs,
+    case .ledger, .deposits, .judgedClaims, .provedRequests, .slowVerdicts, .shortMemory, .gossip,
+      .strategy, .costs,
       .sustainedLoad, .trustedStart, .smallBlocks, .batchDelay, .emptyBlocks, .exclusiveRequests,
       .cutClients,
       .restartClients, .manyCalls, .inbox, .largeState, .damage, .governance, .upgrade, .mistake,
@@ -222,7 +226,8 @@ extension Scenario {
     case .victims: return adversaries.contains { $0.victims != nil }
     case .ledger: return application.hasClaims
     case .deposits: return application == .deposits
-    case .judgedClaims: return judge != .none
+    case .judgedClaims: return judge != .none && application.hasClaims
+    case .provedRequests: return judge != .none && !application.hasClaims
     case .slowVerdicts: return validationTime != nil
     case .shortMemory: return horizon < plain.horizon
     case .gossip: return topology == .gossip

@@ -72,7 +72,7 @@ public enum Profile: String, CaseIterable, Sendable {
       case .smallWindow: 1
       case .governance, .upgrade, .mistake, .bug, .reconfiguration, .emptyBlocks: 0.5
       case .shortViewTimeout: 0.8
-      case .realSignatures, .judgedClaims, .gossip, .shortMemory: 0
+      case .realSignatures, .gossip, .shortMemory: 0
       default: feature.usualShare / 2
       }
     case .partition: feature.isOfLinks ? 0.5 : feature.usualShare / 2

@@ -41,6 +41,11 @@ extension Scenario {
       draft.scenario.certificationDelay = .milliseconds(draw.pick([250, 50, 5]) ?? 250)
     }
     draft.drawOperations(&draw)
+    if draw.chance(profile.share(of: .provedRequests)), !draft.isCustom,
+      !draft.scenario.application.hasClaims
+    {
+      draft.scenario.judge = .simulated
+    }
     self = draft.scenario
   }
 }

@@ -29,11 +29,12 @@ extension ScenarioDraft {
     }
     for _ in 0..<draw.integer(in: 1...3) {
       let change: Fault.Effect =
-        switch draw.integer(in: 0...4) {
+        switch draw.integer(in: 0...5) {
         case 0: .set("window", scenario.checkpoint * draw.integer(in: 2...5))
         case 1: .set("checkpoint-interval", draw.integer(in: 1...8))
         case 2: .set("block-request-limit", draw.integer(in: 1...8))
         case 3: .set("batch-delay", draw.integer(in: 0...20_000))
+        case 4: .set("solver", 4_013_003)
         default: .set("view-timeout", 200_000 * draw.integer(in: 1...5))
         }
       add(change, from: moment(&draw), until: nil)

@@ -13,7 +13,7 @@ extension Scenario {
         ["weights"], "there \(verb) \(count) for \(replicas) replicas", remedy: "give one for each")
     }
     if let flaw = gossipFlaw { return flaw }
-    if judge != .none, !application.hasClaims {
+    if judge == .real || judge == .simulated && !application.isBuiltIn, !application.hasClaims {
       return Diagnostic(
         ["judge", "application"], "the \(application.name) application has no claims",
         remedy: "set application ledger, or judge none")

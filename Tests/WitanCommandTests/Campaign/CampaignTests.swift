@@ -27,7 +27,7 @@ struct CampaignTests {
       json.members.filter { $0.key != "wallSeconds" && $0.key != "scenariosPerSecond" })
   }
 
-  @Test func `shards, interruptions and threads don't change the result`() throws {
+  @Test(.sweep) func `shards, interruptions and threads don't change the result`() throws {
     let alone = campaign("--count 3 --jobs 1 --json")
     let whole = try timeless(alone.output)
     #expect(alone.code == .success && whole["scenarios"]?.unsigned == 3)
@@ -185,7 +185,7 @@ struct ShrinkCommandTests {
     #expect(refused.code == .usage && refused.errors.contains(" of 30 blocks in time"))
   }
 
-  @Test func `one twin does no harm, and two of four replicas fork`() throws {
+  @Test(.sweep) func `one twin does no harm, and two of four replicas fork`() throws {
     let one = Session(line: "campaign twins --rounds 2 --count 3 --json")
     #expect(one.code == .success)
     let json = try JSON(parsing: one.output)

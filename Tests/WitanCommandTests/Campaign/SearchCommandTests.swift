@@ -28,7 +28,9 @@ struct SearchCommandTests {
     #expect(Session("replay", folder.path("search-liveness-4-1.scenario")).code == .success)
   }
 
-  @Test func `a search begins with the given attack, if that is within the fault bound`() throws {
+  @Test(.sweep) func `a search begins with the given attack, if that is within the fault bound`()
+    throws
+  {
     func search(from rule: String, count: Int = 1) throws -> Session {
       let file = try folder.write(
         "blocks 2\nview-timeout 300ms\nadversary \(rule)\n", to: "a.scenario")

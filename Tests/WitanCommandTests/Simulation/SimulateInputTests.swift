@@ -1,4 +1,5 @@
 import Foundation
+import Sweeps
 import Testing
 
 @testable import WitanCommand
@@ -98,7 +99,7 @@ struct SimulateInputTests {
     #expect(run.output.split(separator: "\n").map(String.init) == ["witan", "simulate"] + words)
   }
 
-  @Test func `a saved scenario has the same digest`() throws {
+  @Test(.sweep) func `a saved scenario has the same digest`() throws {
     let file = try ScenarioFile()
     let options =
       "--replicas 5 --faulty 1 --adversary double-voter --loss 0.1 --seed 4 --blocks 8"

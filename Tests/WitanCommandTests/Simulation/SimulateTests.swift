@@ -30,7 +30,7 @@ struct SimulateTests {
     #expect(finality.p50 ?? 0 <= finality.p99 ?? 0 && finality.p99 ?? 0 <= finality.max ?? 0)
   }
 
-  @Test func `the output depends only on the seed and options`() {
+  @Test(.sweep) func `the output depends only on the seed and options`() {
     func lines(_ seed: Int) -> [Substring] {
       let options = "--latency uniform:5ms..60ms --loss 0.05 --crash 1@200ms..1s --blocks 6"
       return Session(line: "simulate \(options) --seed \(seed)").output.split(separator: "\n")
@@ -165,7 +165,7 @@ struct SimulateTests {
 
   // MARK: Text
 
-  @Test func `a table lists faulty replicas and their convictions`() throws {
+  @Test(.sweep) func `a table lists faulty replicas and their convictions`() throws {
     let text = Session(line: "simulate --judge simulated --adversary equivocating-leader").output
     let table = try #require(text.split(separator: "\n\n").last { $0.hasPrefix("faulty") })
     let row = try #require(table.split(separator: "\n").dropFirst().first)

@@ -15,7 +15,9 @@ struct DeterminismTests {
 
   private static let z3 = "/usr/bin/z3"
 
-  @Test(.enabled(if: FileManager.default.isExecutableFile(atPath: z3), "install the z3 package"))
+  @Test(
+    .sweep, .enabled(if: FileManager.default.isExecutableFile(atPath: z3), "install the z3 package")
+  )
   func `the judge agrees with the z3 command`() throws {
     let process = Process()
     process.executableURL = URL(filePath: Self.z3)

@@ -22,7 +22,7 @@ struct DrawingTests {
   }
 
   /// Inputs that are never drawn hide faults (F53), so their shares are measured.
-  @Test func `every feature and adversary is drawn often enough`() {
+  @Test(.sweep) func `every feature and adversary is drawn often enough`() {
     let drawn = Self.sample
     func share(_ matches: (Scenario) -> Bool) -> Double {
       Double(drawn.count(where: matches)) / Double(drawn.count)

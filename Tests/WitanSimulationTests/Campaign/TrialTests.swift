@@ -19,36 +19,38 @@ struct TrialTests {
     #expect(trial.reached.all == [.decided, .settled])
   }
 
-  @Test(arguments: [
-    ("batch 1\nclients 4", [Milestone.pipelined]),
-    ("0us..5s crash 0", [.viewOpened, .leaderIdle, .crash, .restart]),
-    ("150ms..9s crash 0\n400ms..9s cut 2,3 -> 1", [.viewChangesInARow]),
-    ("checkpoint 4\nwindow 8\n300ms..5s crash 3", [.checkpoint, .stateTransfer]),
-    ("checkpoint 4\nwindow 8\n900ms..2s crash 2", [.restartFromState]),
-    (
-      "checkpoint 4\nwindow 8\nepoch 8\nreserve 1\n100ms reconfigure 0 1 2 3 4",
-      [.epoch, .membersChanged]
-    ),
-    ("adversary equivocating-leader on 0", [.evidence]),
-    ("adversary invalid-blocks on 0", [.blockRefused]),
-    ("application ledger\njudge simulated\nclaims 1\nblocks 10", [.claimPaid]),
-    (
-      "application ledger\njudge simulated\nclaims 1\nblocks 8\nreplicas 7\nview-timeout 300ms\nseed 2\n"
-        + "adversary invalid-blocks on 0\nadversary wrong-verdicts on 1 in coalition 1",
-      [.falseVote, .blockRefused]
-    ),
-    ("100ms..1s full-disk 1", [.diskFull]),
-    ("300ms flip 1\n301ms..400ms crash 1", [.diskDamaged]),
-    // Two blocks are pending, and the request in the second is valid only in the first.
-    ("clients 2\nbatch 1\ncheckpoint 1\nwindow 2\nhorizon 2", [.requestExpired]),
-    // A client that pauses that long needs a new session.
-    ("clients 2\ncheckpoint 2\nwindow 4\nhorizon 16\nsessions 1\nblocks 40", [.sessionEvicted]),
-    ("checkpoint 2\nwindow 4\n900ms damage 2", [.stateDamaged, .stateTransfer]),
-    (
-      "entries 200\ncheckpoint 1\nwindow 2\nblocks 30\n0us..1s crash 3\n1s..3s slow-disk 3 200ms",
-      [.longTransfer]
-    ),
-  ])
+  @Test(
+    .sweep,
+    arguments: [
+      ("batch 1\nclients 4", [Milestone.pipelined]),
+      ("0us..5s crash 0", [.viewOpened, .leaderIdle, .crash, .restart]),
+      ("150ms..9s crash 0\n400ms..9s cut 2,3 -> 1", [.viewChangesInARow]),
+      ("checkpoint 4\nwindow 8\n300ms..5s crash 3", [.checkpoint, .stateTransfer]),
+      ("checkpoint 4\nwindow 8\n900ms..2s crash 2", [.restartFromState]),
+      (
+        "checkpoint 4\nwindow 8\nepoch 8\nreserve 1\n100ms reconfigure 0 1 2 3 4",
+        [.epoch, .membersChanged]
+      ),
+      ("adversary equivocating-leader on 0", [.evidence]),
+      ("adversary invalid-blocks on 0", [.blockRefused]),
+      ("application ledger\njudge simulated\nclaims 1\nblocks 10", [.claimPaid]),
+      (
+        "application ledger\njudge simulated\nclaims 1\nblocks 8\nreplicas 7\nview-timeout 300ms\nseed 2\n"
+          + "adversary invalid-blocks on 0\nadversary wrong-verdicts on 1 in coalition 1",
+        [.falseVote, .blockRefused]
+      ),
+      ("100ms..1s full-disk 1", [.diskFull]),
+      ("300ms flip 1\n301ms..400ms crash 1", [.diskDamaged]),
+      // Two blocks are pending, and the request in the second is valid only in the first.
+      ("clients 2\nbatch 1\ncheckpoint 1\nwindow 2\nhorizon 2", [.requestExpired]),
+      // A client that pauses that long needs a new session.
+      ("clients 2\ncheckpoint 2\nwindow 4\nhorizon 16\nsessions 1\nblocks 40", [.sessionEvicted]),
+      ("checkpoint 2\nwindow 4\n900ms damage 2", [.stateDamaged, .stateTransfer]),
+      (
+        "entries 200\ncheckpoint 1\nwindow 2\nblocks 30\n0us..1s crash 3\n1s..3s slow-disk 3 200ms",
+        [.longTransfer]
+      ),
+    ])
   func `milestones are detected`(text: String, milestones: [Milestone]) throws {
     let trial = try trial(text)
     #expect(trial.verdict == nil)
@@ -102,7 +104,7 @@ struct TrialTests {
     #expect(refusing == [.liveness])
   }
 
-  @Test func `trials are deterministic`() throws {
+  @Test(.sweep) func `trials are deterministic`() throws {
     var draw = Draw(seed: 12)
     let scenario = Scenario(drawing: &draw)
     let (first, second) = (try Trial(of: scenario), try Trial(of: scenario))
@@ -125,7 +127,8 @@ struct TrialTests {
   }
 
   /// Shrunk scenarios from campaigns. Each failed once.
-  @Test(arguments: FoundScenario.all.sweep(every: 8)) func `scenarios that failed once still pass`(
+  @Test(.sweep, arguments: FoundScenario.all.sweep(every: 8))
+  func `scenarios that failed once still pass`(
     _ found: FoundScenario
   )
     throws

@@ -24,7 +24,7 @@ struct ToleranceTests {
     }()
   }
 
-  @Test(arguments: Case.some.sweep(every: 12))
+  @Test(.sweep, arguments: Case.some.sweep(every: 12))
   func `adversaries within the fault bound are tolerated`(item: Case)
     throws
   {

@@ -24,6 +24,15 @@ struct ProvedRequestTests {
     #expect(cluster.results(for: claim, from: 1).count == 1 && cluster.views == [0, 0, 0, 0])
   }
 
+  @Test func `a proof doesn't count twice`() throws {
+    var cluster = try ManualCluster()
+    cluster.withhold(.offer)
+    let claim = try cluster.submit(cluster.request(1))
+    for index in [0, 1, 1] { cluster.handle(.response(.proved(claim.digest)), at: index) }
+    cluster.elapse(.seconds(2))
+    #expect(cluster.haveExecuted(0) && cluster.views == [0, 0, 0, 0])
+  }
+
   @Test func `proofs count if they arrive before their request, but never instead of one's own`()
     throws
   {

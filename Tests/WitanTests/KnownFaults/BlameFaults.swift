@@ -66,7 +66,7 @@ struct BlameFaults {
       }
       var cluster = full
       try cluster.submit(cluster.request(1), to: [1])
-      cluster.elapse(.seconds(10))
+      cluster.elapse(.seconds(3))
       #expect(cluster.suspicions.isEmpty && cluster[1].executed == 1, "\(receivers)")
     }
   }
