@@ -79,6 +79,10 @@ class Server:
         assert "error" not in answer, answer
         return answer["result"]
 
+    def settled(self):
+        """Waits for the empty block that certifies the last write, and returns its number."""
+        return wait_for(lambda: (status := self.call("node_getStatus"))["stable"] == status["executed"] and status["stable"])
+
     def firing(self):
         return {alert["name"] for alert in self.call("node_getAlerts") if alert["firing"]} - {"low_disk_space"}
 

@@ -211,7 +211,7 @@ class Pages(unittest.TestCase):
         expect(page.get_by_role("heading", level=1)).to_have_text(f"{HOSTILE}: r1")
         for claim in CLAIMS[:2]:
             network.prove(claim)
-        expect(self.tile("last block")).to_have_text("6")
+        expect(self.tile("last block")).to_have_text(str(network.nodes[1].settled()))
         expect(self.tile("median commit latency")).to_contain_text("s")
         expect(self.rows("Rewards").filter(has_text="0.00").first).to_be_visible()
         expect(self.rows("Evidence").first).to_contain_text("r3")
