@@ -207,10 +207,7 @@ extension ScriptReader {
       case ":weight": output.append(" :weight \(try numeral())")
       case ":named" where !isWitness:
         let (token, size) = (try newName(), expansion - before)
-        if occurrences.isEmpty {
-          for token in tokens where token.isSymbol { occurrences[name(token), default: 0] += 1 }
-        }
-        guard occurrences[name(token)] != 1 else { continue }
+        guard count(of: name(token)) != 1 else { continue }
         output.append(
           " :named \(try add(token) { .init(name: $0, result: term.sort, size: size) }.name)")
       default: if hasMore, current?.kind != .keyword { try skip() }

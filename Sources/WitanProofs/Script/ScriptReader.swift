@@ -18,7 +18,7 @@ struct ScriptReader {
   /// The size of the script so far, if definitions were written out.
   var expansion = 0
   /// The number of times that each name occurs; empty until it is needed.
-  var occurrences: [Script.Name: Int] = [:]
+  private var occurrences: [Script.Name: Int] = [:]
   private(set) var isWitness = false
   private var isEnded = false
   private var (line, counted) = (1, 0)
@@ -191,12 +191,15 @@ struct ScriptReader {
   }
 
   /// Writes declarations and equations, which is how SMT-LIB defines recursion. Z3's own recursive functions
-  /// ignore the budget.
+  /// ignore the budget. Unused functions get no equations, as in other solvers: one that doesn't terminate
+  /// could prove anything.
   private mutating func defineRecursively(_ signatures: [Signature]) throws(ScriptRefusal) {
     var names: [String] = []
     for (token, variables, result) in signatures {
       names.append(try declare(token, variables.map(\.sort), result))
     }
+    var axioms: [String] = []
+    let (start, own) = (position, Set(signatures.map { name($0.token) }))
     for (name, signature) in zip(names, signatures) {
       let (bound, body, _) = try body(over: signature.variables, of: signature.result)
       let call = "(\(name) \(bound.map(\.name).joined(separator: " ")))"
@@ -204,9 +207,21 @@ struct ScriptReader {
         bound.isEmpty
         ? "(= \(name) \(body))"
         : "(forall (\(bound.text)) (! (= \(call) \(body)) :pattern (\(call))))"
-      emit(.assertion, "(assert \(axiom))")
-      script.hasQuantifiers = script.hasQuantifiers || !bound.isEmpty
+      axioms.append(axiom)
     }
+    let calls = tokens[start..<position].count { $0.isSymbol && own.contains(name($0)) }
+    let uses = signatures.map { count(of: name($0.token)) - 1 }.reduce(0, +)
+    guard uses > calls else { return }
+    for axiom in axioms { emit(.assertion, "(assert \(axiom))") }
+    if signatures.contains(where: { !$0.variables.isEmpty }) { script.hasQuantifiers = true }
+  }
+
+  /// The number of times that a name occurs in the script.
+  mutating func count(of sought: Script.Name) -> Int {
+    if occurrences.isEmpty {
+      for token in tokens where token.isSymbol { occurrences[name(token), default: 0] += 1 }
+    }
+    return occurrences[sought] ?? 0
   }
 }
 

@@ -224,6 +224,11 @@ struct JudgeTests {
     #expect(try ruling(script, budget: 10_000).isProved)
   }
 
+  @Test func `an unused recursive definition proves nothing`() throws {
+    let script = "(define-fun-rec f () Int (+ f 1))(declare-const x Int)(assert (> x 0))"
+    #expect(try ruling(script).outcome.word == "refuted")
+  }
+
   @Test func `a witness must satisfy recursive definitions`() throws {
     let script = "(define-fun-rec f () Int (+ f 1))(declare-const x Int)(assert (>= (* x f) 0))"
     guard case .rejected = try ruling(script, witness: "(define-fun x () Int 0)").outcome else {
