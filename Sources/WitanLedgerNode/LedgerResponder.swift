@@ -59,6 +59,7 @@ private struct LedgerResponder: NodeResponder {
   let outcomes: Outcomes
 
   var solvers: [SolverVersion]? { claims.solvers }
+  var problem: String? { claims.problem }
   mutating func use(_ solver: SolverVersion) { claims.use(solver) }
 
   mutating func respond(to question: Question, _ application: Respond) -> Response? {

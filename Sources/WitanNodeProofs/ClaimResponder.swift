@@ -34,9 +34,9 @@ public struct ClaimResponder: NodeResponder, Sendable {
   private var busy = 0
   public private(set) var problem: String? {
     didSet {
-      if let problem, problem != oldValue {
-        pending.log(.error, "this node judges no claims: \(problem)")
-      }
+      guard problem != oldValue else { return }
+      guard let problem else { return pending.log(.notice, "this node judges claims again") }
+      pending.log(.error, "this node judges no claims: \(problem)")
     }
   }
 

@@ -64,9 +64,7 @@ public final class ProofPool: Adjudicator {
 
   /// The reason why a trivial claim isn't proved, or nil. Blocks until it is judged.
   public func findFault() -> String? {
-    (try? Claim("trial", script: Array("(assert false)".utf8))).flatMap {
-      rulings(on: [$0])[0].outcome.reason
-    }
+    ProofWorker.trial.flatMap { rulings(on: [$0])[0].outcome.reason }
   }
 
   /// The number of claims that are judged at the same time.

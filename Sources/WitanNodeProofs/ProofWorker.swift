@@ -13,6 +13,9 @@ enum ProofWorker {
   /// The variable of the environment with the version that a node's worker must have.
   static let solverVariable = "WITAN_WORKER_SOLVER"
 
+  /// A claim that every working solver proves.
+  static let trial = try? Claim("trial", script: Array("(assert false)".utf8))
+
   /// Limits for each claim, regardless of its budget.
   enum Limit {
     /// Memory for the solver.
@@ -41,9 +44,7 @@ enum ProofWorker {
     FreedMemory.useOneArena()
     SolverContext.limitMemory(megabytes: Limit.solverMegabytes)
     // Load and initialise everything before the restrictions apply.
-    if let trial = try? Claim("trial", script: Array("(assert false)".utf8)) {
-      _ = Judge().ruling(on: trial)
-    }
+    if let trial { _ = Judge().ruling(on: trial) }
     let mismatch = prepareForNode()
     // The size of the main thread's stack depends on `ulimit -s`, and rulings must not.
     let isConfined = ConditionLock(false)

@@ -251,6 +251,9 @@ def change(network):
             state, is_due = shown(), node + 1 >= QUORUM
             goal((state["solver"] != old, state["pending"]) == (is_due, not is_due),
                  f"with the library on {node + 1} of 4 nodes, the change is {'in effect' if is_due else 'pending'}")
+            unable = [other for other in NODES if "no_solver" in (alert["name"] for alert in rpc(other, "node_getAlerts") if alert["firing"])]
+            goal(unable == [3] * (node == 2) and ("r3 judges no claims" in witan("client", *AS_OWNER, "status").stdout) == bool(unable),
+                 f"the nodes that report the lack of a solver are {unable}")
     prove()
     for name, times in ("transfers", waits), ("settled claims", settlements):
         goal(max(times) <= 15, f"{len(times)} {name}, the slowest in {max(times):.1f} s; the goal is at most 15 s")

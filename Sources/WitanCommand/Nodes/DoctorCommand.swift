@@ -141,6 +141,11 @@ enum DoctorCommand {
     let statuses = try ClientOptions().wait { await client.statuses(within: .seconds(2)) }
     return findings
       + peers.map { peer in
+        if let problem = statuses[peer.replica]?["solverProblem"]?.string {
+          return Finding(
+            subject: "\(peer.replica)", text: "it judges no claims: \(problem.harmless)",
+            remedy: "correct its --solvers, and restart it")
+        }
         let block = statuses[peer.replica]?["executed"]?.text
         return Finding(
           subject: "\(peer.replica)",

@@ -72,7 +72,9 @@ enum GenesisCommand {
       Fact("network", .string(genesis.digest.hex), "network"),
       Fact("members", .count(genesis.members.count), "members"),
       Fact(
-        "faultyTolerated", .unsigned(genesis.members.quorum.faultBound.rawValue), "tolerated faults"
+        "faultyTolerated",
+        .count(genesis.members.toleratedFailures(among: genesis.members.members.map(\.id)) ?? 0),
+        "tolerated faults"
       ),
       Fact("file", .string(out), "file"),
     ])

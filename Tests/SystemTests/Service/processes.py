@@ -126,4 +126,4 @@ class Network:
         return witan("client", *self.known, *words)
 
     def prove(self, claim):
-        return witan("ledger", *self.known, "--key", self.owner, "prove", claim)
+        return witan("ledger", *self.known, "--key", self.owner, "prove", shutil.copy(claim, self.folder))

@@ -168,7 +168,14 @@ struct ProofPoolTests {
     }
     let timedOut = try ruling("kill -XCPU $$")
     #expect(timedOut == .rejected(.timedOut))
-    #expect(try ruling("kill -SEGV $$") == .rejected(.crashed(signal: SIGSEGV)))
+    let starts = FileManager.default.temporaryDirectory.appending(path: "\(UUID())").path
+    defer { unlink(starts) }
+    let twice = """
+      echo >>\(starts); [ $(wc -l <\(starts)) -gt 2 ] || kill -SEGV $$
+      exec \(try #require(Built.witan)) judge-worker
+      """
+    #expect(try ruling(twice) == .rejected(.crashed(signal: SIGSEGV)))
+    #expect(try ruling("kill -SEGV $$")?.reason?.contains("may be damaged") == true)
     #expect(try ruling("kill -KILL $$") == .rejected(.crashed(signal: SIGKILL)))
   }
 

@@ -33,12 +33,15 @@ struct ProvedRequestTests {
     #expect(cluster.haveExecuted(0) && cluster.views == [0, 0, 0, 0])
   }
 
-  @Test func `proofs count if they arrive before their request, but never instead of one's own`()
+  @Test(arguments: [[1, 2, 3], [0, 1, 2, 3]])
+  func `proofs count if they arrive before their request, but never instead of one's own`(
+    receivers: [Int]
+  )
     throws
   {
     var cluster = try ManualCluster()
     cluster.withhold(.offer)
-    let claim = try cluster.submit(cluster.request(1), to: [1, 2, 3])
+    let claim = try cluster.submit(cluster.request(1), to: receivers)
     for index in 1...3 { cluster.handle(.response(.proved(claim.digest)), at: index) }
     cluster.run()
     try cluster.submit(claim, to: [0])
