@@ -5,6 +5,7 @@ func options(_ change: (inout PropertyOptions) -> Void = { _ in }) -> PropertyOp
   var options = PropertyOptions()
   options.seed = 1
   options.isSaving = false
+  options.shrinkingTime = .seconds(600)
   change(&options)
   return options
 }

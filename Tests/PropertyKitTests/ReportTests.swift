@@ -32,9 +32,7 @@ struct ReportTests {
   @Test func `an endless loop is reported and shrunk without isolation`() {
     let isOver = Atomic(false)
     defer { isOver.store(true, ordering: .relaxed) }
-    let report = examine(
-      options { ($0.hanging, $0.shrinkingTime) = (.milliseconds(100), .seconds(600)) }
-    ) { draw in
+    let report = examine(options { $0.hanging = .milliseconds(100) }) { draw in
       let x = try draw("x", .integers(in: 0...1000))
       while x > 1, !isOver.load(ordering: .relaxed) {}
     }

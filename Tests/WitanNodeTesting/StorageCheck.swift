@@ -17,7 +17,7 @@ public func checkStorage(
   sourceLocation: SourceLocation = #_sourceLocation,
   _ make: @escaping @Sendable (_ folder: String) throws -> any NodeStorage
 ) async {
-  let options = PropertyOptions.current { ($0.failures, $0.timeLimit) = (1, .seconds(600)) }
+  let options = PropertyOptions.current { $0.failures = 1 }
   let report = await examine(options, name: "storage", sourceLocation: sourceLocation) {
     draw async throws in
     let calls = try draw("calls", .arrays(of: StorageCall.all, count: 0...6))

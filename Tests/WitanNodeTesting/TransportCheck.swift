@@ -23,7 +23,7 @@ public func checkTransport(
   _ make: @escaping @Sendable (TransportSetup) throws -> any Transport
 ) async {
   let options = PropertyOptions.current {
-    ($0.cases, $0.failures, $0.threads, $0.timeLimit) = (20, 1, 1, .seconds(600))
+    ($0.cases, $0.failures, $0.threads) = (20, 1, 1)
   }
   let report = await examine(options, name: "transport", sourceLocation: sourceLocation) {
     draw async throws in

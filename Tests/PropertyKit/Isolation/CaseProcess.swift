@@ -57,13 +57,19 @@ final class CaseProcess {
         continue
       }
       // The process reports a case that hangs itself, with its choices, if it still can.
+      let deadline = ContinuousClock.now + .milliseconds(milliseconds)
       if let response = output.line(from: &buffer, timeLimit: milliseconds) {
-        return (try? JSONDecoder().decode(CaseResult.self, from: Data(response)))
-          ?? lost(source, "its response can't be decoded")
+        let result = try? JSONDecoder().decode(CaseResult.self, from: Data(response))
+        if result?.failure?.kind == .hang { stop() }
+        return result ?? lost(source, "its response can't be decoded")
       }
-      if process?.isRunning == true, !hasEnded() {
-        stop()
-        return .lost(source, Failure(hangingFor: timeLimit))
+      // On a busy machine, a process may end long after it has closed its output.
+      while process?.isRunning == true {
+        guard .now < deadline else {
+          stop()
+          return .lost(source, Failure(hangingFor: timeLimit))
+        }
+        usleep(2000)
       }
       let (status, reason) = (process?.terminationStatus ?? 0, process?.terminationReason)
       stop()
@@ -71,15 +77,6 @@ final class CaseProcess {
       if reason == .uncaughtSignal { return .lost(source, Failure(signal: status)) }
     }
     return lost(source, "it ends without a response")
-  }
-
-  /// Waits for the process to end after it has closed its output.
-  private func hasEnded() -> Bool {
-    for _ in 0..<50 {
-      guard process?.isRunning == true else { return true }
-      usleep(2000)
-    }
-    return false
   }
 
   private func lost(_ source: CaseSource, _ why: String) -> CaseResult {

@@ -56,7 +56,8 @@ final class CaseThreadPool: @unchecked Sendable {
       while !ended.readByte(timeLimit: 50) {
         guard let hanging = watchdog.hanging(among: present) else { continue }
         work.withLock { $0.waiting = [] }
-        for thread in present { thread.abandon() }
+        // A server exits instead, for which each of its threads needs a processor.
+        for thread in present where CaseServer.wanted == nil { thread.abandon() }
         return hanging
       }
     }

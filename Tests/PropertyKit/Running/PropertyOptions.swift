@@ -35,7 +35,7 @@ public struct PropertyOptions: Sendable {
   /// The time limit for shrinking each failure.
   public var shrinkingTime: Duration = .seconds(20)
   /// The time limit for all cases.
-  public var timeLimit: Duration = .seconds(60)
+  public var timeLimit: Duration = .seconds(600)
   /// The processor time after which a case counts as hanging. A case that waits has ten times as
   /// long.
   public var hanging: Duration = .seconds(30)

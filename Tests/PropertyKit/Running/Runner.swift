@@ -146,7 +146,7 @@ struct Runner {
     }
     // After a failure, look for others: in as many cases as the first one took, or in a few.
     if let firstFailure, index >= max(2 * firstFailure, min(options.cases, 200)) { return false }
-    if let time = options.time { return elapsed < time }
+    if let time = options.time { return index == 0 || elapsed < time }
     if tally.cases >= wanted { return false }
     if elapsed > options.timeLimit {
       if findings.isEmpty, tally.cases < options.cases {

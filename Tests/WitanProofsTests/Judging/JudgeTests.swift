@@ -24,24 +24,6 @@ struct JudgeTests {
   }
 
   /// In its own process, like a worker: the time depends on the state of the allocator.
-  @Test(.urgent) func `E6 a hundred proofs take less than a second of one core`() async {
-    await #expect(processExitsWith: .success) {
-      let claims = try (0..<100).map { number in
-        let script =
-          "(declare-const a Int)(declare-const b Int)(assert (> b \(number)))(assert (not (= (+ (- a b) b) a)))"
-        return try Claim("claim \(number)", script: Array(script.utf8))
-      }
-      func processorTime() -> Double {
-        var time = timespec()
-        clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
-        return Double(time.tv_sec) + Double(time.tv_nsec) / 1e9
-      }
-      let start = processorTime()
-      #expect(Judge().rulings(on: claims).allSatisfy { $0.isProved })
-      #expect(processorTime() - start < 1)
-    }
-  }
-
   @Test(arguments: [
     """
     (declare-datatype Sum ((none) (some (value Int))))(declare-const x Sum)

@@ -50,7 +50,7 @@ final class ApplicationAttacker<App: Application>: Sendable {
 
   func search(_ choose: @escaping Chooser) async -> PropertyReport {
     var options = PropertyOptions.current {
-      ($0.failures, $0.choices, $0.timeLimit) = (1, 1 << 22, .seconds(600))
+      ($0.failures, $0.choices) = (1, 1 << 22)
     }
     options.simplify = { [self] in simplify($0, fails: $1) }
     options.time = options.time.map { $0 / 2 }

@@ -44,7 +44,7 @@ struct Attacker<App: Replicated>: Sendable {
   {
     let lists = Generator<[[UInt8]]>.arrays(of: Generator("operation", operation), count: 0...16)
     var options = PropertyOptions.current {
-      ($0.failures, $0.choices, $0.timeLimit) = (1, 1 << 20, .seconds(600))
+      ($0.failures, $0.choices) = (1, 1 << 20)
     }
     var alone = options
     // Cases on other threads would disturb the search for side effects.

@@ -13,10 +13,10 @@ struct HeapGrowth {
 
   /// Begins to measure; nil if `malloc` can't be configured.
   init?() {
-    // malloc.h isn't part of the module: M_MMAP_MAX is -4, M_TOP_PAD is -2.
+    // malloc.h isn't part of the module: M_MMAP_MAX is -4, M_TOP_PAD is -2, M_ARENA_MAX is -8.
     typealias Option = @convention(c) (CInt, CInt) -> CInt
     guard let option = Self.function("mallopt", Option.self), option(-4, 0) == 1,
-      option(-2, 0) == 1, let heap = Self.heap, let process = Self.process
+      option(-2, 0) == 1, option(-8, 1) == 1, let heap = Self.heap, let process = Self.process
     else { return nil }
     heapAtFirst = heap
     processAtFirst = process
