@@ -72,16 +72,21 @@ extension Replica {
   }
 }
 
+// These are `mutating` only so that the compiler doesn't copy the host.
 extension Host {
   /// Something that binds this replica and that it would lose in a restart from this journal, or
   /// nil. The journal must include the write that ``next()`` has just returned.
-  package func loss(inRestartFrom journal: Journal.Recovery) -> String? {
+  package mutating func loss(inRestartFrom journal: Journal.Recovery) -> String? {
     engine.replica.loss(inRestartFrom: journal, trusted)
+  }
+
+  package mutating func durableCertificate(at sequence: SequenceNumber) -> CommitCertificate? {
+    decision(at: sequence)?.certificate
   }
 }
 
 extension Replica {
-  fileprivate func loss(
+  fileprivate mutating func loss(
     inRestartFrom journal: Journal.Recovery, _ checkpoint: TrustedCheckpoint?
   ) -> String? {
     let restored = Replica(
@@ -95,8 +100,8 @@ extension Replica {
     }
     for raw in window.sequences {
       let sequence = SequenceNumber(raw)
+      guard window[sequence].isVotedFor || window[sequence].lockDigest != nil else { continue }
       let slot = window[sequence]
-      guard slot.isVotedFor || slot.lockDigest != nil else { continue }
       if let loss = slot.loss(in: restored.window[sequence]) { return "\(loss) at \(sequence)" }
       if slot.lock?.view ?? 0 > restored.view { return "the view of a decision" }
     }
@@ -106,10 +111,10 @@ extension Replica {
     {
       return "its view-change for view \(left.statement.view)"
     }
-    let kept = restored.checkpoints.votes(of: seat)
+    let (kept, low) = (restored.checkpoints.votes(of: seat), window.low)
     return checkpoints.votes(of: seat).first { own in
       // After a state transfer, votes below the window may remain until the next checkpoint.
-      own.sequence > window.low
+      own.sequence > low
         && !kept.contains { $0.sequence == own.sequence && $0.vote.digest == own.vote.digest }
     }.map { "its vote for the checkpoint at \($0.sequence)" }
   }

@@ -121,14 +121,13 @@ struct SlotWindow: Sendable {
   private mutating func makeRoom(for sequence: SequenceNumber) {
     guard keeps(sequence) else { return }
     var old = self
-    ring = Array(
-      repeating: Slot(), count: 1 + Self.room(for: sequence.rawValue - floor.rawValue))
-    var kept = floor.next
-    while kept <= old.end {
-      swap(&ring[index(of: kept)], &old.ring[old.index(of: kept)])
-      kept = kept.next
+    let room = Self.room(for: sequence.rawValue - floor.rawValue)
+    ring = (0...room).map { _ in Slot() }
+    for raw in floor.rawValue..<end.rawValue {
+      let next = SequenceNumber(raw + 1)
+      ring[index(of: next)].sequence = next
+      if next <= old.end { swap(&ring[index(of: next)], &old.ring[old.index(of: next)]) }
     }
-    renew(after: old.end)
   }
 
   var blocks: [Block] { ring.flatMap(\.blocks) }

@@ -271,8 +271,10 @@ struct ProgressChecker: Sendable {
       let since = rejoining[node]?.since ?? cluster.now
       guard let limit = rejoining[node]?.limit else {
         rejoining[node] = Rejoining(since: since)
+        // No bound is shorter, and computing it is expensive.
         let hasAnswers =
-          cluster.now - since > Self.repair(pace, voters, ProgressBound(for: cluster))
+          cluster.now - since > pace.viewTimeout * 16
+          && cluster.now - since > Self.repair(pace, voters, ProgressBound(for: cluster))
         guard hasAnswers else { continue }
         let stable = replica.executed.advanced(by: 3 * parameters.window)
         let view = replica.view.advanced(by: 2 * UInt64(voters.members.count))

@@ -90,18 +90,21 @@ struct RegisterHistory: Sendable {
     {
       return settle(ended, answer, after: values[Int(only.value) - 1])
     }
+    // No value has the word 0.
+    let expected = answer.map { Word((values.firstIndex(of: $0) ?? -1) + 1) }
     var reached: Set<Configuration> = []
     var seen = configurations
     var open = Array(configurations)  // any order: only the resulting set matters
     while var configuration = open.popLast() {
       let answered = configuration.done[ended.seat]
       if answered != 0 {
-        guard answer == nil || answer == values[Int(answered) - 1] else { continue }
+        guard expected == nil || expected == answered else { continue }
         configuration.done[ended.seat] = 0
         reached.insert(configuration)
         continue
       }
       for operation in pending where configuration.done[operation.seat] == 0 {
+        if operation.seat == ended.seat, let expected, expected != configuration.value { continue }
         var next = configuration
         next.done[operation.seat] = configuration.value
         next.value = operation.written ?? configuration.value

@@ -176,7 +176,8 @@ extension Cluster {
   /// Passes a packet to a replica, if it passes verification.
   mutating func open(_ position: UInt32, at index: Int) {
     let usesInbox = configuration.delivery == .inbox && machines[index].isHonest
-    if !packets.isJudged(position, by: machines[index].host.engine.replica.verifier.horizon) {
+    let horizon = machines[index].host.engine.replica.verifier.horizon
+    if !packets.isJudged(position, by: horizon) {
       form(machines[index].host.engine.replica.verifier, opinionOn: position)
     }
     if let message = packets.message(at: position) {
@@ -261,7 +262,7 @@ extension Cluster {
   }
 
   /// The replica at the other end of the connection.
-  private func sender(of index: UInt32) -> ReplicaID { machines[packets[index].sender].id }
+  private mutating func sender(of index: UInt32) -> ReplicaID { machines[packets[index].sender].id }
 
   private mutating func emitRejection(_ rejection: Rejection, _ position: UInt32, at index: Int) {
     var signed: SignedStatement?

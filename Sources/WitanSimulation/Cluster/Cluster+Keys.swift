@@ -49,7 +49,7 @@ extension Cluster {
   {
     var keys = connectionKeys.take() ?? ConnectionKeys()
     defer { connectionKeys = keys }
-    let (id, verifier) = (machines[index].id, machines[index].host.verifier)
+    let (id, verifier) = (machines[index].id, machines[index].host.engine.replica.verifier)
     let epoch = verifier.latestEpoch
     var rule = keys.rules[epoch] ?? MemberKeys([])
     if rule.members.isEmpty {

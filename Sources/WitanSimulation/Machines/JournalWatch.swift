@@ -16,7 +16,7 @@ struct JournalWatch: Sendable {
   /// The last sequence that the new-view of each view proposes again.
   private var reproposed: [Run.EpochView: SequenceNumber] = [:]
   /// Statements about sequences up to here are no longer kept or checked.
-  private var floor: SequenceNumber = 0
+  private(set) var floor: SequenceNumber = 0
   /// The view and the stable checkpoint of the last synced rewrite. It replaces the records of
   /// earlier votes, and the comparison with the running replica covers those.
   private var rewritten: (epoch: Epoch, view: View, stable: SequenceNumber) = (0, 0, 0)
@@ -114,12 +114,19 @@ extension Statement {
 /// The statements that one replica has signed among everything that leaves its machine.
 private struct OwnStatements {
   let id: ReplicaID
-  let verifier: Verifier
   private(set) var all: [Statement] = []
+  /// The statements of certificates, which it may have signed.
+  private(set) var certified: [(statement: Statement, votes: SignatureSet)] = []
 
   private mutating func add(_ statement: Statement, signedBy votes: SignatureSet) {
-    guard let seat = verifier.members(of: statement.epoch)?.seat(of: id) else { return }
-    if votes.seats.contains(seat) { all.append(statement) }
+    certified.append((statement, votes))
+  }
+
+  mutating func findVotes(with verifier: Verifier) {
+    for (statement, votes) in certified {
+      guard let seat = verifier.members(of: statement.epoch)?.seat(of: id) else { continue }
+      if votes.seats.contains(seat) { all.append(statement) }
+    }
   }
 
   mutating func add(_ signed: SignedStatement) {
@@ -169,14 +176,16 @@ private struct OwnStatements {
 extension Cluster {
   /// Checks an action of a machine's host, if it is watched from its first write on.
   mutating func watchJournal(_ action: borrowing HostAction, at index: Int) {
-    guard machines[index].isHonest, machines[index].journalWatch != nil else { return }
-    var own = OwnStatements(id: machines[index].id, verifier: machines[index].host.verifier)
+    // Comparing the watch itself with nil would copy it.
+    guard machines[index].isHonest, machines[index].journalWatch?.floor != nil else { return }
+    var own = OwnStatements(id: machines[index].id)
     own.add(action)
     switch copy action {
     case .write(let records): watchWrite(records, isWhole: false, at: index, &own)
     case .rewrite(let records): watchWrite(records, isWhole: true, at: index, &own)
     default: break
     }
+    if !own.certified.isEmpty { own.findVotes(with: machines[index].host.engine.replica.verifier) }
     for statement in own.all where machines[index].journalWatch?.justifies(statement) == false {
       let what = "\(statement.kind) for \(statement.sequence) in view \(statement.view)"
       emit(.reports, index, .lapsed("its \(what) can leave the machine before it is durable"))
@@ -197,7 +206,7 @@ extension Cluster {
     for record in records {
       switch record {
       case .decided(let proof):
-        own.add(machines[index].host.decision(at: proof.sequence)?.certificate)
+        own.add(machines[index].host.durableCertificate(at: proof.sequence))
       case .stable(let proof):
         own.add(machines[index].host.stableCheckpoint)
         own.add(machines[index].host.change(to: proof.summary.epoch)?.certificate)

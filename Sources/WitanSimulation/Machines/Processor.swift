@@ -11,7 +11,8 @@ struct Processor: Sendable {
   var busyUntil: Micros = 0
   /// The queues that aren't empty, the next one first.
   private var queues: [(sender: Int, packets: ArraySlice<UInt32>)] = []
-  private var verified: Set<Signature> = []
+  /// The sums of the words of verified signatures, which are cheaper to look up.
+  private var verified: Set<UInt64> = []
 
   /// The number of signatures that a node remembers.
   private static let memory = 1 << 16
@@ -42,7 +43,8 @@ struct Processor: Sendable {
     if verified.count > Self.memory { verified.removeAll(keepingCapacity: true) }
     var (signatures, bytes): (UInt64, Int) = (0, 0)
     func check(_ signature: Signature) {
-      if verified.insert(signature).inserted { signatures += 1 }
+      let sum = unsafeBitCast(signature, to: SIMD8<UInt64>.self).wrappedSum()
+      if verified.insert(sum).inserted { signatures += 1 }
     }
     switch content {
     case .message(let message):

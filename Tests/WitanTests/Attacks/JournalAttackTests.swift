@@ -25,7 +25,8 @@ struct JournalAttackTests {
     }
     cluster.elapse { $0[1].executed == 2 }
     let locks = cluster[3].locks
-    #expect(cluster.nodes[3].host.loss(inRestartFrom: cluster.nodes[3].disk) == nil)
+    var host = cluster.nodes[3].host
+    #expect(host.loss(inRestartFrom: cluster.nodes[3].disk) == nil)
     try cluster.restart(3)
     #expect(locks.count == 2 && cluster[3].locks == locks)
     // Its next view-change shows them, so that it can't hide its commit.
