@@ -126,8 +126,9 @@ struct TrialTests {
     #expect(trial.verdict?.kind == .invariant && !trial.reached.contains(.settled))
   }
 
-  /// Shrunk scenarios from campaigns. Each failed once.
-  @Test(.sweep, arguments: FoundScenario.all.sweep(every: 8))
+  /// Shrunk scenarios from campaigns. Each failed once. `.ci/run` replays all of them.
+  @Test(
+    arguments: FoundScenario.all.filter { isSweeping || $0.name == "state-from-unknown-members" })
   func `scenarios that failed once still pass`(
     _ found: FoundScenario
   )

@@ -135,6 +135,17 @@ struct ClientReadTests {
     }
   }
 
+  @Test func `F45: a member that was silent isn't asked first again`() throws {
+    var client = try ClientHarness()
+    client.handle(.read(tag: 0, question: [5], .certified(since: 0)))
+    let silent = try #require(client.query?.to)
+    client.fire()
+    for tag in UInt64(1)...4 {
+      client.handle(.read(tag: tag, question: [5], .certified(since: 0)))
+      #expect(try #require(client.query?.to) != silent)
+    }
+  }
+
   @Test("A read that all replicas refuse ends after three rounds")
   func refused() throws {
     let network = try Network(4)

@@ -20,7 +20,10 @@ struct TurnTests {
     "Every turn ends, even if the same member leads next",
     arguments: [[1, 1, 1, 1], [20, 1, 1, 1], [1]] as [[VotingPower]])
   func everyTurnEnds(powers: [VotingPower]) throws {
-    var cluster = try ManualCluster(powers: powers)
+    // Without checkpoints, at which a leader would leave by itself.
+    var cluster = try ManualCluster(powers: powers) {
+      ($0.checkpointInterval, $0.window) = (64, 128)
+    }
     // Three turns of eight seconds.
     for number in UInt64(1)...50 {
       try cluster.submit(cluster.request(number))
@@ -102,6 +105,7 @@ struct TurnTests {
     cluster.clockOffset = .seconds(days * 86_400)
     try cluster.execute(1)
     cluster.clockOffset = 0
+    cluster.delivers = { $0.message.kind != .viewChange }
     try cluster.execute(2...6)
     #expect(cluster.haveExecuted(6) && cluster.suspicions.isEmpty)
     // A later time than the parent's is still refused.
