@@ -18,6 +18,8 @@ let package = Package(
     .library(name: "WitanRollupNode", targets: ["WitanRollupNode"]),
     .library(name: "WitanSimulation", targets: ["WitanSimulation", "WitanDraw"]),
     .library(name: "WitanLedgerSimulation", targets: ["WitanLedgerSimulation"]),
+    .library(name: "WitanRollupSimulation", targets: ["WitanRollupSimulation"]),
+    .library(name: "WitanLedgerTesting", targets: ["WitanLedgerTesting"]),
     .library(name: "PropertyKit", targets: ["PropertyKit"]),
     .library(name: "WitanTesting", targets: ["WitanTesting"]),
     .library(name: "WitanNodeTesting", targets: ["WitanNodeTesting"]),
@@ -55,7 +57,10 @@ let package = Package(
     .target(name: "WitanProofs", dependencies: ["CZ3", "Witan", "WitanCrypto"]),
     .target(name: "WitanLedger", dependencies: ["Witan", "WitanCrypto", "WitanProofs"]),
     .target(
-      name: "WitanRollup", dependencies: ["Witan", "WitanCrypto", "WitanLedger", "WitanProofs"]),
+      name: "WitanRollup",
+      dependencies: [
+        "Witan", "WitanCrypto", "WitanDraw", "WitanLedger", "WitanNetwork", "WitanProofs",
+      ]),
     .target(name: "WitanNetwork", dependencies: ["Witan", "WitanCrypto", "WitanDraw"]),
     .target(name: "WitanEvents", dependencies: ["Witan", "WitanCrypto", "WitanText"]),
     .target(
@@ -114,7 +119,10 @@ let package = Package(
       packageAccess: false),
     .target(
       name: "WitanRollupNode",
-      dependencies: ["Witan", "WitanNode", "WitanRollup", "WitanService", "WitanText"],
+      dependencies: [
+        "Witan", "WitanEvents", "WitanLedger", "WitanNode", "WitanNodeProofs", "WitanProofs",
+        "WitanRollup", "WitanService", "WitanText",
+      ],
       packageAccess: false),
     .executableTarget(
       name: "WitanCommand",
@@ -148,6 +156,12 @@ let package = Package(
         "CInterception", "PropertyKit", "Witan", "WitanDraw", "WitanEvents", "WitanNetwork",
         "WitanSimulation", "WitanText",
       ], path: "Tests/WitanTesting"),
+    .target(
+      name: "WitanLedgerTesting",
+      dependencies: [
+        "PropertyKit", "Witan", "WitanDraw", "WitanLedger", "WitanLedgerSimulation", "WitanNetwork",
+        "WitanProofs", "WitanSimulation",
+      ], path: "Tests/WitanLedgerTesting"),
     .target(
       name: "WitanNodeTesting",
       dependencies: ["CInterception", "PropertyKit", "Witan", "WitanNode"],
@@ -249,12 +263,14 @@ let package = Package(
         "WitanSimulation",
         "WitanText",
       ],
-      exclude: ["claims.py", "client.py", "runbook.sh", "Faults", "Fixtures", "Service"]),
+      exclude: [
+        "applications.py", "claims.py", "client.py", "runbook.sh", "Faults", "Fixtures", "Service",
+      ]),
     .testTarget(
       name: "PropertyTests",
       dependencies: [
         "PropertyKit", "WitanSimulation", "Witan", "WitanCrypto", "WitanDraw", "WitanEvents",
-        "WitanLedger", "WitanLedgerSimulation", "WitanProofs",
+        "WitanLedger", "WitanLedgerTesting", "WitanLedgerSimulation", "WitanProofs",
       ]),
     .testTarget(
       name: "FuzzTargetsTests",

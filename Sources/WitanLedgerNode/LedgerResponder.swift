@@ -1,27 +1,21 @@
 import Synchronization
 import Witan
-import WitanEvents
 import WitanLedger
 import WitanNode
 import WitanNodeProofs
 import WitanProofs
 
 extension NodeConfiguration {
-  /// Has the node judge a ledger's claims in worker processes, and give clients its signed verdicts on them.
+  /// Has the node judge a ledger's claims in worker processes, submit its verdicts, and report offences.
   /// Returns the ledger to run.
   public mutating func judgeClaims(of ledger: Ledger) throws -> Ledger {
     let (pending, identity, signer) = try (PendingRulings(for: self), id, Signer(key))
-    let network = Ledger.Network(genesis: genesis, adjudicator: pending)
-    let outcomes = Outcomes()
+    let network = Ledger.Network(
+      genesis: genesis, scheme: .remembered(VerificationCache()), adjudicator: pending)
     responder = {
       LedgerResponder(
-        claims: ClaimResponder(pending, wake: $0), examiner: network.examiner, pending: pending,
-        outcomes: outcomes)
-    }
-    questions["verdict"] = { [chain = genesis.digest] bytes in
-      let claim = Digest(bytes: bytes)
-      return outcomes.latest.withLock { $0.last { $0.claim == claim } }
-        .map { SignedOutcome($0, by: identity, with: signer, chain: chain).encoded }
+        claims: ClaimResponder(pending, wake: $0), network: network, pending: pending,
+        identity: identity, signer: signer)
     }
     var judged = ledger
     judged.network = network
@@ -29,56 +23,86 @@ extension NodeConfiguration {
   }
 }
 
-extension ByteClient {
-  /// The verdicts of a ledger's validators on a claim that a recent block has proved, as far as they
-  /// arrive within this time. `LedgerOperation.settle` submits them.
-  public func verdicts(on claim: Digest, within time: Micros = .seconds(2)) async -> [SignedOutcome]
-  {
-    let answers = await ask("verdict", claim.bytes, within: time)
-    // A single invalid verdict would spoil the whole certificate.
-    return members.members.compactMap { member in
-      guard let verdict = answers[member.id].flatMap({ try? SignedOutcome(decoding: $0) }),
-        verdict.signer == member.id, verdict.outcome.claim == claim,
-        verdict.isSigned(by: member.key, chain: genesis.digest, scheme: .ed25519)
-      else { return nil }
-      return verdict
-    }
-  }
-}
-
-/// The outcomes of the latest executed claims.
-private final class Outcomes: Sendable {
-  let latest = Mutex(History<ClaimOutcome>(limit: 4_096))
-}
-
-/// Judges claims before a vote, and keeps the outcomes of executed ones.
+/// Judges claims before a vote, and passes verdicts and evidence to a `LedgerAgent`.
 private struct LedgerResponder: NodeResponder {
+  /// Outcomes from the pool's threads.
+  final class Outcomes: Sendable {
+    let new = Mutex<[ClaimOutcome]>([])
+  }
+
   var claims: ClaimResponder
-  let examiner: BlockExaminer?
+  let network: Ledger.Network
   let pending: PendingRulings
-  let outcomes: Outcomes
+  let identity: ReplicaID
+  let signer: Signer
+  let outcomes = Outcomes()
+  var agent = LedgerAgent()
+  var detector = FalseVoteDetector()
+  var falseVotes: [FalseVote] = []
+  /// The latest blocks that the replica had to vote on.
+  var blocks: [Block] = []
 
   var solvers: [SolverVersion]? { claims.solvers }
   var problem: String? { claims.problem }
+
   mutating func use(_ solver: SolverVersion) { claims.use(solver) }
 
   mutating func respond(to question: Question, _ application: Respond) -> Response? {
-    let response = claims.respond(to: question, application)
-    if case .execute(let execution) = question { keepOutcomes(of: execution) }
+    if case .validate(let block) = question { blocks = blocks.suffix(7) + [block] }
+    return claims.respond(to: question, application).map { watch($0) }
+  }
+
+  mutating func resume(_ application: Respond) -> [Response] {
+    claims.resume(application).map { watch($0) }
+  }
+
+  private mutating func watch(_ response: Response) -> Response {
+    if case .validated(let digest, .invalid) = response, let examiner = network.examiner,
+      let block = blocks.last(where: { $0.digest == digest })
+    {
+      falseVotes += detector.refuse(block, examiner)
+    }
     return response
   }
 
-  mutating func resume(_ application: Respond) -> [Response] { claims.resume(application) }
+  mutating func observe(_ activity: NodeActivity, at now: Micros) {
+    switch activity {
+    case .received(let statement):
+      if let vote = detector.record(statement) { falseVotes.append(vote) }
+    case .found(let evidence): agent.add(.convict(evidence), at: now)
+    case .executed(let execution, let ledger):
+      judgeClaims(of: execution)
+      for case .outvoted(let verdict) in (ledger as? Ledger)?.events ?? [] {
+        agent.add(.refute(verdict), at: now)
+      }
+    }
+  }
+
+  mutating func nextRequest(to application: some Replicated, at now: Micros) -> [[UInt8]] {
+    guard let ledger = application as? Ledger else { return [] }
+    for outcome in outcomes.new.withLock({ exchange(&$0, with: []) }) {
+      let verdict = SignedOutcome(
+        outcome, by: identity, with: signer, chain: network.genesis.digest)
+      agent.add(.settle(VerdictCertificate([verdict])), at: now)
+    }
+    // Validators take turns, because only the first gets its deposit back.
+    let turn = now + .seconds(5) * UInt64(identity.rawValue % 16)
+    var offences: Set<Offence> = []
+    for vote in exchange(&falseVotes, with: []) where offences.insert(Offence(vote)).inserted {
+      agent.add(.denounce(vote), at: turn)
+    }
+    return agent.nextRequest(by: signer.publicKey, to: ledger, at: now).map(\.encoded)
+  }
 
   /// A replica that was slower than the quorum hasn't judged the claims of a block. It does so when
   /// the pool is idle, to earn its share.
-  private func keepOutcomes(of execution: Execution) {
-    let claims = ((try? examiner?.claims(of: execution.requests)) ?? []).map(\.claim)
+  private func judgeClaims(of execution: Execution) {
+    let claims = ((try? network.examiner?.claims(of: execution.requests)) ?? []).map(\.claim)
     let (pool, solver) = (pending.pool, pending.solver)
     for (claim, known) in zip(claims, pool.knownRulings(on: claims)) {
       let keep: @Sendable ([Ruling]) -> Void = { [outcomes] rulings in
         guard let outcome = ClaimOutcome(rulings[0], on: claim, by: solver) else { return }
-        outcomes.latest.withLock { $0.append(outcome) }
+        outcomes.new.withLock { $0.append(outcome) }
       }
       if let known { keep([known]) } else { pool.judge([claim], isOffer: true, then: keep) }
     }

@@ -34,7 +34,7 @@ extension ServiceHooks<Ledger> {
     for event in ledger.events {
       switch event {
       case .confirmed(let id, let claim): record(.verdictGiven, id, claim.mark, 1)
-      case .outvoted(let id, let claim): record(.verdictGiven, id, claim.mark)
+      case .outvoted(let verdict): record(.verdictGiven, verdict.signer, verdict.outcome.claim.mark)
       case .earned(let id, let amount): record(.rewardPaid, id, amount.units)
       case .slashed(let id, let offence, let amount):
         record(.slashed, id, amount.units, offence.rawValue)

@@ -30,7 +30,7 @@ extension Ledger: AccountingApplication {
   private static func entry(of event: Event) -> BlockAccount.Entry? {
     switch event {
     case .confirmed(let id, let claim): (.verdictGiven, id, claim.mark, 1)
-    case .outvoted(let id, let claim): (.verdictGiven, id, claim.mark, 0)
+    case .outvoted(let verdict): (.verdictGiven, verdict.signer, verdict.outcome.claim.mark, 0)
     case .earned(let id, let amount): (.rewardPaid, id, amount.units, 0)
     case .slashed(let id, let offence, let amount): (.slashed, id, amount.units, offence.rawValue)
     // These follow from other events, or concern no replica.

@@ -32,9 +32,9 @@ extension Run {
     oracle.accountability.falseVotes.compactMap { $0 as? FalseVote }
   }
 
-  /// Proved claims to settle.
-  private var unsettled: [Claim] {
-    get { workloadState as? [Claim] ?? [] }
+  /// Claims without verdicts, and one agent for all machines, whose requests the clients send.
+  private var duties: (unsettled: [Claim], agent: LedgerAgent) {
+    get { workloadState as? ([Claim], LedgerAgent) ?? ([], LedgerAgent(batchDelay: 0)) }
     set { workloadState = newValue }
   }
 
@@ -62,11 +62,19 @@ extension Run {
   }
 
   private mutating func operations(_ ledger: Ledger, of own: PublicKey) -> [LedgerOperation] {
-    if !charges.isEmpty, let charge = LedgerCharge(charges.removeFirst()) {
-      let isNews = (try? ledger.record(.offence(charge.offence.digest))) == .some(nil)
-      if isNews { return [charge.operation] }
+    for charge in exchange(&charges, with: []) {
+      if case .evidence(let proof) = charge { duties.agent.add(.convict(proof), at: cluster.now) }
+      if case .falseVote(let proof as FalseVote) = charge {
+        duties.agent.add(.denounce(proof), at: cluster.now)
+      }
     }
-    if draw.chance(0.5), let settle = settlements(ledger) { return settle }
+    if draw.chance(0.5) {
+      for _ in 0..<(cluster.configuration.judging == .none ? 1 : max(1, load.operations)) {
+        giveVerdicts(ledger)
+      }
+    }
+    let due = duties.agent.nextRequest(by: own, to: ledger, at: cluster.now)
+    if !due.isEmpty { return due }
     if cluster.configuration.judging != .none, draw.chance(0.75) { return proofs(by: own) }
     let nonce = (try? ledger.account(of: own).nonce) ?? 0
     let clients = cluster.clients.map(\.signer.publicKey)
@@ -84,7 +92,7 @@ extension Run {
     return (0..<UInt64(max(1, load.operations))).compactMap { index in
       let number = asked << 10 | index
       let claim = SampleClaims.claim(number, by: author, chain: cluster.genesis.digest)
-      if let claim, unsettled.count < 1_024 { unsettled.append(claim.claim) }
+      if let claim, duties.unsettled.count < 1_024 { duties.unsettled.append(claim.claim) }
       return claim.map(LedgerOperation.prove)
     }
   }
@@ -97,30 +105,20 @@ extension Run {
         claim: SHA256.hash(Array("claim \(asked)".utf8)), isProved: true,
         difficulty: draw.integer(in: 1...2_000_000))
     }
-    let index = unsettled.firstIndex { (try? ledger.record(.proof($0.digest))) != .some(nil) }
+    let index = duties.unsettled.firstIndex {
+      (try? ledger.record(.proof($0.digest))) != .some(nil)
+    }
     guard let index else { return nil }
-    let claim = unsettled.remove(at: index)
+    let claim = duties.unsettled.remove(at: index)
     let ruling = examiner.adjudicator.rulings(on: [claim])[0]
     return ClaimOutcome(ruling, on: claim)
   }
 
-  /// Operations that settle claims, as many as fit into a request.
-  private mutating func settlements(_ ledger: Ledger) -> [LedgerOperation]? {
-    guard cluster.configuration.judging != .none else { return settlement(ledger) }
-    let room = 256 / max(1, cluster.machines.count)
-    var operations: [LedgerOperation] = []
-    for _ in 0..<max(1, min(load.operations, room)) {
-      guard let settle = settlement(ledger) else { break }
-      operations += settle
-    }
-    return operations.isEmpty ? nil : operations
-  }
-
-  /// A claim with the verdicts of the validators in random order. `silent` ones give none;
-  /// `wrong-verdicts` ones sometimes give false ones, which are refuted at once.
-  private mutating func settlement(_ ledger: Ledger) -> [LedgerOperation]? {
+  /// The validators' verdicts on a claim, in random order. `silent` ones give none;
+  /// `wrong-verdicts` ones sometimes give false ones, which are refuted.
+  private mutating func giveVerdicts(_ ledger: Ledger) {
     guard let epochMembers = try? ledger.epochMembers(), let outcome = finding(ledger) else {
-      return nil
+      return
     }
     let denial = ClaimOutcome(claim: outcome.claim, isProved: false, difficulty: 0)
     var verdicts: [SignedOutcome] = []
@@ -142,44 +140,17 @@ extension Run {
       verdicts.append(verdict)
       if isFalse { refutations.append(.refute(verdict)) }
     }
-    guard !verdicts.isEmpty else { return nil }
-    return [.settle(VerdictCertificate(verdicts))] + refutations
+    // A made-up claim has no record at which verdicts could wait, and large networks would take too long.
+    let isJoint = cluster.configuration.judging == .none || verdicts.count > 16
+    let parts = isJoint ? [verdicts] : verdicts.map { [$0] }
+    for operation in parts.map({ .settle(VerdictCertificate($0)) }) + refutations {
+      duties.agent.add(operation, at: cluster.now)
+    }
   }
 
   private func isCast(_ machine: Int, as role: String) -> Bool {
     cluster.configuration.adversaryRoles.contains {
       $0.adversary == role && $0.machines.contains(machine)
-    }
-  }
-}
-
-/// Evidence for the ledger.
-private enum LedgerCharge {
-  /// Evidence of equivocation.
-  case evidence(Evidence)
-  /// A vote for a block with false claims.
-  case falseVote(FalseVote)
-
-  init?(_ charge: Charge) {
-    switch charge {
-    case .evidence(let proof): self = .evidence(proof)
-    case .falseVote(let proof as FalseVote): self = .falseVote(proof)
-    case .falseVote: return nil
-    }
-  }
-
-  var offence: Offence {
-    switch self {
-    case .evidence(let proof): Offence(proof)
-    case .falseVote(let proof): Offence(proof)
-    }
-  }
-
-  /// The operation that submits it.
-  var operation: LedgerOperation {
-    switch self {
-    case .evidence(let proof): .convict(proof)
-    case .falseVote(let proof): .denounce(proof)
     }
   }
 }

@@ -102,7 +102,7 @@ final class Lane: Sendable {
     // The claim isn't to blame if workers die on any other, too.
     if case .crashed = last, own == Self.attempts, let claim = ProofWorker.trial,
       employ(&worker, launch),
-      case .lost? = worker?.ask(.init(claim: claim, wantsStatistics: false, isOffer: true))
+      case .lost? = worker?.ask(.init(claim: claim, isOffer: true))
     {
       dismiss(&worker)
       last = .unavailable("workers crash at once; Z3's library may be damaged")

@@ -111,11 +111,11 @@ public final class ProofPool: Adjudicator {
     }
   }
 
-  /// Judges claims without the cache, and returns the rulings with their duration and optionally
-  /// the solver's statistics. Blocks until all are judged.
-  public func measuredRulings(on claims: [Claim], statistics: Bool = false) -> [MeasuredRuling] {
+  /// Judges claims without the cache, and returns the rulings with their duration.
+  /// Blocks until all are judged.
+  public func measuredRulings(on claims: [Claim]) -> [MeasuredRuling] {
     let outcome = ConditionLock<[MeasuredRuling]?>(nil)
-    hear(claims, statistics: statistics) { measuredRulings in outcome.enter { $0 = measuredRulings }
+    hear(claims) { measuredRulings in outcome.enter { $0 = measuredRulings }
     }
     return outcome.wait { $0 }
   }
@@ -124,7 +124,7 @@ public final class ProofPool: Adjudicator {
   var workers: [pid_t] { lanes.compactMap(\.worker) }
 
   private func hear(
-    _ claims: [Claim], statistics: Bool = false, isOffer: Bool = false,
+    _ claims: [Claim], isOffer: Bool = false,
     settled: @escaping @Sendable (Claim) -> MeasuredRuling? = { _ in nil },
     then completion: @escaping @Sendable ([MeasuredRuling]) -> Void
   ) {
@@ -135,7 +135,7 @@ public final class ProofPool: Adjudicator {
     queue.append(
       claims.enumerated().map { index, claim in
         JobQueue.Job(
-          question: WorkerQuestion(claim: claim, wantsStatistics: statistics, isOffer: isOffer),
+          question: WorkerQuestion(claim: claim, isOffer: isOffer),
           settled: { settled(claim) }
         ) {
           if let all = collected.add($0, at: index) { completion(all) }

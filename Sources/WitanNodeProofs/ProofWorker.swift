@@ -37,6 +37,8 @@ enum ProofWorker {
 
   /// Serves the socket on standard input until it is closed.
   static func serve() -> Never {
+    // The node's own work comes first.
+    if getenv(solverVariable) != nil { _ = nice(10) }
     let socket = takeOverSocket()
     // Each solver context begins by filling two tables of 8 MiB. If their memory were returned to
     // the kernel, mapping and zeroing it again would take several times as long.
@@ -58,12 +60,11 @@ enum ProofWorker {
     exit(1)
   }
 
-  /// A node's worker leaves the processor to the node, and proves its version. Returns the reason if it can't.
+  /// A node's worker proves its version. Returns the reason if it can't.
   private static func prepareForNode() -> String? {
     guard let needed = getenv(solverVariable).map({ SolverVersion(String(cString: $0)) ?? .none })
     else { return nil }
     do { try needed.verify() } catch { return error.description }
-    _ = nice(5)
     return nil
   }
 

@@ -6,33 +6,27 @@ import WitanProofs
 /// A claim for a worker.
 struct WorkerQuestion: Canonical, Sendable {
   let claim: Claim
-  let wantsStatistics: Bool
   /// Whether the claim belongs to an offer, so that no vote depends on it.
   let isOffer: Bool
 
-  init(claim: Claim, wantsStatistics: Bool, isOffer: Bool) {
+  init(claim: Claim, isOffer: Bool) {
     self.claim = claim
-    self.wantsStatistics = wantsStatistics
     self.isOffer = isOffer
   }
 
   func encode(to writer: inout ByteWriter) {
-    writer.write(wantsStatistics)
     writer.write(isOffer)
     writer.write(claim)
   }
 
   init(from reader: inout ByteReader) throws(Malformed) {
-    wantsStatistics = try reader.readFlag("statistics flag")
     isOffer = try reader.readFlag("offer flag")
     claim = try Claim(from: &reader)
   }
 
   func answer(by judge: inout PreparedJudge) -> MeasuredRuling {
     let start = SystemClock.uptime
-    let measuredRuling = judge.measuredRuling(on: claim, statistics: wantsStatistics)
-    let wall = SystemClock.uptime - start
-    return MeasuredRuling(measuredRuling.ruling, statistics: measuredRuling.statistics, wall: wall)
+    return MeasuredRuling(judge.ruling(on: claim), wall: SystemClock.uptime - start)
   }
 }
 

@@ -51,14 +51,8 @@ extension NodeService<Contracts> {
         PublicKey(bytes: $0.bytes ?? [])
       }
       return .list(keys) { key in
-        .optional(contracts.stake(of: key)) { stake in
-          let state: JSON =
-            switch stake.state {
-            case .queued: "queued"
-            case .active: "active"
-            case .leaving: "leaving"
-            }
-          return ["stake": "\(stake.amount)", "state": state]
+        .optional(contracts.stake(of: key)) {
+          ["stake": "\($0.amount)", "state": .string($0.state.name)]
         }
       }
     }

@@ -53,9 +53,13 @@ struct Mesh: Sendable {
   private(set) var rows: Rows
   private(set) var lazy: Rows
   /// The lowest latency.
-  let shortest: UInt32
+  private(set) var shortest: UInt32
   /// The number of online nodes.
   private(set) var present: Int
+  private let sizes: Scenario.Mesh
+  private let isPrivate: [Bool]
+  private let delay: @Sendable (Int, Int32) -> UInt32
+  private var draw: Draw
 
   init(
     count: Int, sizes: Scenario.Mesh, isPrivate: [Bool], latency: Distribution, floor: UInt64,
@@ -77,7 +81,7 @@ struct Mesh: Sendable {
       }
     }
     let pairs = Dice(draw.split("latency"))
-    let delay = { (a: Int, b: Int32) -> UInt32 in
+    let delay = { @Sendable (a: Int, b: Int32) -> UInt32 in
       let (low, high) = (min(a, Int(b)), max(a, Int(b)))
       let word = pairs.narrowed(to: UInt64(low)).word(UInt64(high))
       return UInt32(clamping: max(floor, latency.sample(word), 1))
@@ -85,6 +89,7 @@ struct Mesh: Sendable {
     rows = Rows(lists, delay: delay)
     lazy = Rows(lazyLists, delay: delay)
     shortest = (rows.links + lazy.links).map(\.delay).min() ?? .max
+    (self.sizes, self.isPrivate, self.delay, self.draw) = (sizes, isPrivate, delay, draw)
   }
 
   private static func dial(
@@ -110,19 +115,39 @@ struct Mesh: Sendable {
     return lists
   }
 
-  /// The links within each group of a partition.
-  func within(_ groups: [UInt64]) -> Mesh {
-    var mesh = self
-    mesh.rows = rows.filtered { groups[$0] == groups[$1] }
-    mesh.lazy = lazy.filtered { groups[$0] == groups[$1] }
-    return mesh
+  /// Has each node with fewer than D_low working links graft others until it has D, and returns the new links.
+  /// Links to absent nodes stay, and work again when those return.
+  mutating func repair(among isOnline: [Bool], sides: [UInt64]) -> [(node: Int, link: Link)] {
+    let working = among(isOnline, sides: sides).rows
+    var counts = isOnline.indices.map { working[$0].count }
+    let online = isOnline.indices.filter { isOnline[$0] }
+    guard online.contains(where: { counts[$0] < sizes.low }) else { return [] }
+    var (lists, added) = (isOnline.indices.map { rows[$0].map(\.end) }, [(node: Int, link: Link)]())
+    for node in online where counts[node] < sizes.low {
+      for other in draw.shuffled(online)
+      where counts[node] < sizes.degree && counts[other] < sizes.high && other != node {
+        guard !isPrivate[node] || !isPrivate[other], sides.isEmpty || sides[node] == sides[other],
+          !lists[node].contains(Int32(other))
+        else { continue }
+        for (from, to) in [(node, other), (other, node)] {
+          lists[from].append(Int32(to))
+          counts[from] += 1
+        }
+        added.append((node, Link(end: Int32(other), delay: delay(node, Int32(other)))))
+      }
+    }
+    rows = Rows(lists, delay: delay)
+    shortest = added.reduce(shortest) { min($0, $1.link.delay) }
+    return added
   }
 
-  /// The links between online nodes.
-  func among(_ isOnline: [Bool]) -> Mesh {
+  /// The links between online nodes on the same side of all partitions.
+  func among(_ isOnline: [Bool], sides: [UInt64] = []) -> Mesh {
+    func works(_ a: Int, _ b: Int) -> Bool {
+      isOnline[a] && isOnline[b] && (sides.isEmpty || sides[a] == sides[b])
+    }
     var mesh = self
-    mesh.rows = rows.filtered { isOnline[$0] && isOnline[$1] }
-    mesh.lazy = lazy.filtered { isOnline[$0] && isOnline[$1] }
+    (mesh.rows, mesh.lazy) = (rows.filtered(works), lazy.filtered(works))
     mesh.present = isOnline.count { $0 }
     return mesh
   }

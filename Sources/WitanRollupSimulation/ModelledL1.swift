@@ -3,7 +3,7 @@ import WitanDraw
 import WitanRollup
 
 /// A model of L1 with a fixed block interval, pending transactions and reorganisations.
-struct ModelledL1: RollupL1 {
+struct ModelledL1: Sendable {
   private(set) var chain: L1Chain
   private let interval: Micros
   private let inclusion: Micros
@@ -37,10 +37,7 @@ struct ModelledL1: RollupL1 {
   /// A block is known when it is made.
   var knownSince: Micros { chain.head.time }
 
-  var completeUntil: Micros { nextTime }
-
-  var isPrompt: Bool { false }
-
+  /// Submitted rollup blocks that may be processed by a time.
   func underway(by time: Micros) -> [RollupHeader] {
     waiting.filter { $0.notBefore <= time }.compactMap(\.header)
   }
@@ -83,9 +80,6 @@ struct ModelledL1: RollupL1 {
     nextTime = nextTime + interval
     return observations
   }
-
-  /// Results are known only with the next block.
-  func settle() -> [L1Result] { [] }
 
   private mutating func append(
     at time: Micros, _ transactions: [L1Transaction], takenBack: Int

@@ -17,7 +17,6 @@ struct RollupAccounts: Sendable {
   init(_ scenario: RollupScenario) {
     let authority = SimulatedAuthority(seed: scenario.seed)
     scheme = .simulated(authority)
-    // The first keys belong to L1's replicas.
     owner = authority.signer(1 << 40)
     provers = (0..<scenario.provers).map { authority.signer(1 << 41 + UInt64($0)) }
     guard scenario.selection == .fernet else {
@@ -45,14 +44,12 @@ struct RollupAccounts: Sendable {
     rules.committeeSize = scenario.committee
     // The time for execution limits the size of simulated blocks.
     rules.transactionLimit = .max
-    var least = rules.minimumStake
+    // Stakes leave room for some penalties.
+    let least = Amount(rules.minimumStake.units / 3 * 5)
     if scenario.selection == .fernet {
       rules.proposerSelection = .fernet(uncles: scenario.uncles)
       rules.revealSlots = max(rules.revealSlots, UInt64(scenario.uncles) + 1)
     }
-    // RollupAccounts that can be slashed for a slot or an epoch need two thirds more than the
-    // minimum stake.
-    if scenario.selection == .fernet || scenario.bonds { least = Amount(least.units / 3 * 5) }
     if scenario.bonds {
       var bonds = RollupRules.Bonds()
       bonds.isRace = scenario.race

@@ -23,7 +23,7 @@ extension RollupMetrics {
       .init(
         Figure("simultaneousProofs", "transactions proved at once", "transactions"),
         Double(simultaneousProofs)),
-      rate("sequencerTPS", "sequencer simulation", executed.transactions, executed.time),
+      millis("proofWaitMillis", "in a prover's queue", proofWait),
       rate("pendingTPS", "pending chain", result.pendingTransactions, slots),
       rate("provenTPS", "proven chain", result.provenTransactions, max(slots, result.lastProven)),
       rate("syncTPS", "a new node syncing", result.pendingTransactions, result.syncTime),

@@ -38,8 +38,8 @@ public struct RollupMetrics: Sendable {
   public var catchUp = Spans()
   /// The largest number of transactions in proving at a time.
   public var simultaneousProofs = 0
-  /// Transactions executed by proposers, and the time for it.
-  public var executed: (transactions: UInt64, time: Micros) = (0, 0)
+  /// The time for which a block waits in a prover's queue.
+  public var proofWait = Spans()
   /// Transactions sent by users.
   public var submittedTransactions: UInt64 = 0
   /// The number of transactions in the largest block that was full.

@@ -35,7 +35,12 @@ extension RollupRun {
     metrics.available.most = max(metrics.available.most, there)
     let isDivided = divide(at: start)
     guard scenario.p2p else { return }
-    if isDivided || !changes.isEmpty { ways = paths.among(population.isOnline) }
+    if isDivided || !changes.isEmpty || slot == 0 {
+      for (node, link) in mesh.repair(among: population.isOnline, sides: sides) {
+        record(.meshLink, at: start, actor: node, subject: Int(link.end), value: UInt64(link.delay))
+      }
+      ways = mesh.among(population.isOnline, sides: sides)
+    }
     let parts = ways.parts(population.isOnline)
     if parts.count != partsBefore {
       record(
@@ -88,7 +93,6 @@ extension RollupRun {
       }
     }
     guard sides != before else { return false }
-    paths = sides.isEmpty ? mesh : mesh.within(sides)
     for node in keys.indices {
       let (old, new) = (before.isEmpty ? 0 : before[node], sides.isEmpty ? 0 : sides[node])
       if old != new { record(.sideTaken, at: start, subject: node, value: new, slot: slot) }

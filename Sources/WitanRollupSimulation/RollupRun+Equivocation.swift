@@ -15,7 +15,7 @@ extension RollupRun {
     other.header.stateRoot = SHA256.hash(one.header.stateRoot.bytes)
     metrics.equivocations += 1
     let blocks = [one, other]
-    let neighbours = Array(paths.rows[proposer])
+    let neighbours = Array(ways.rows[proposer])
     let deliveries = [0, 1].map { half in
       let block = blocks[half]
       let some = neighbours.indices.filter { $0 % 2 == half }.map { neighbours[$0] }
@@ -23,7 +23,7 @@ extension RollupRun {
         .blockProposed, at: block.time, actor: proposer, value: UInt64(block.header.transactions),
         detail: 2, slot: slot)
       spread(
-        from: proposer, to: some.filter { population.isOnline[Int($0.end)] }, tenths: 10)
+        from: proposer, to: some, tenths: 10)
       recordLosses(at: block.time, slot, of: 0)
       return propagation.deliveries
     }

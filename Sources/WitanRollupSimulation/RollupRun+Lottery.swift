@@ -22,11 +22,11 @@ extension RollupRun {
     record(.roundFailed, at: time, subject: node, detail: phase.rawValue, slot: slot)
   }
 
-  /// If L1 reports entries only with its next block, validators enter at the start of the slot
+  /// L1 reports entries only with its next block, so validators enter at the start of the slot
   /// before. For the first slot of an epoch they wait for L1's last block before it, since the
   /// committee and the scores depend on it.
   mutating func enterAhead(_ slot: SlotNumber) throws {
-    guard scenario.selection == .fernet, !l1.isPrompt, slot > 0 else { return }
+    guard scenario.selection == .fernet, slot > 0 else { return }
     let isFirst = table.position(of: slot) == 0
     let ahead = isFirst ? min(scenario.l1Interval, scenario.slot) : scenario.slot
     let time = table.start(of: slot) - ahead

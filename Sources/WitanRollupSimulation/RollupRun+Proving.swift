@@ -10,15 +10,16 @@ struct ProverPool: Sendable {
     let epoch: Epoch
     let coordinator: Int
     let prover: Int
-    var client: ProverClient
     var blocks: Set<BlockNumber> = []
     var isFinalised = false
   }
 
   struct Work: Sendable {
-    let endsAt: Micros
+    let span: Range<Micros>
     let epoch: Epoch
-    let job: ProverClient.Job
+    let block: BlockNumber
+    let prover: Int
+    let lanes: Int
   }
 
   /// The provers' accounts on L1, which pay bonds.
@@ -58,15 +59,25 @@ struct ProverPool: Sendable {
       sentAt: time)
   }
 
-  /// The time for batches of transactions, one after another, and for the root proof.
-  mutating func duration(of job: ProverClient.Job) -> Micros {
-    let batches = (UInt64(job.transactions) + UInt64(capacity) - 1) / UInt64(capacity)
-    return Micros(draw.sample(span)) * (batches + 1)
+  /// Queues a block behind the prover's earlier ones. It takes a lane for each transaction, or all lanes
+  /// several times, and then as long again for the root proof.
+  mutating func enqueue(_ header: RollupHeader, in session: Session, at now: Micros) -> Work {
+    let (count, own) = (Int(header.transactions), work.filter { $0.prover == session.prover })
+    let (lanes, first) = (min(capacity, max(1, count)), max(now, own.last?.span.lowerBound ?? 0))
+    let times = [first] + own.map(\.span.upperBound).filter { $0 > first }.sorted()
+    let start = times.first { running(by: session.prover, at: $0) + lanes <= capacity } ?? first
+    let end = start + Micros(draw.sample(span)) * UInt64((count + lanes - 1) / lanes + 1)
+    work.append(
+      Work(
+        span: start..<end, epoch: session.epoch, block: header.number, prover: session.prover,
+        lanes: lanes))
+    return work[work.count - 1]
   }
 
-  func running(by prover: Int) -> Int {
-    sessions.filter { $0.prover == prover }.flatMap(\.client.running).reduce(0) {
-      $0 + min(capacity, Int($1.transactions))
+  /// The number of lanes in use, by default of all provers.
+  func running(by prover: Int? = nil, at time: Micros) -> Int {
+    work.reduce(0) {
+      $0 + ($1.prover == prover ?? $1.prover && $1.span.contains(time) ? $1.lanes : 0)
     }
   }
 }
@@ -80,8 +91,7 @@ extension RollupRun {
       return
     }
     let last = table.lastSlot(of: epoch)
-    let proposers = ShuffleSelection().proposers(of: last, in: committeeSeats, entries: [])
-    guard let coordinator = proposers.first.flatMap(node) else { return }
+    guard let coordinator = committeeSeats.proposer(of: last).flatMap(node) else { return }
     openSession(epoch, coordinator, at: time)
   }
 
@@ -108,10 +118,7 @@ extension RollupRun {
   }
 
   private mutating func openSession(_ epoch: Epoch, _ coordinator: Int, with prover: Int) {
-    var client = ProverClient(capacity: Int(clamping: scenario.slotsPerEpoch))
-    guard client.handle(.startEpoch(epoch)).isEmpty else { return }
-    proving.sessions.append(
-      .init(epoch: epoch, coordinator: coordinator, prover: prover, client: client))
+    proving.sessions.append(.init(epoch: epoch, coordinator: coordinator, prover: prover))
   }
 
   /// Sends pending blocks to the provers, and closes finished epochs.
@@ -130,12 +137,9 @@ extension RollupRun {
     for index in proving.sessions.indices where !proving.sessions[index].isFinalised {
       let epoch = proving.sessions[index].epoch
       let isOver = epoch < present
-      guard head.pending > head.proven else {
-        if isOver { close(index, at: now) }
-        continue
-      }
-      for number in head.proven.next.rawValue...head.pending.rawValue {
-        let number = BlockNumber(number)
+      proving.sessions[index].isFinalised = isOver
+      for number in head.proven.rawValue..<head.pending.rawValue {
+        let number = BlockNumber(number).next
         guard let block = contracts.block(number) else { continue }
         let own = table.epoch(of: block.header.slot)
         // Unproven blocks of earlier epochs are included, unless another prover works on them.
@@ -143,57 +147,38 @@ extension RollupRun {
         guard own == epoch || (isOver && own < epoch && !isTaken),
           proving.sessions[index].blocks.insert(number).inserted
         else { continue }
-        let job = ProverClient.Job(block: number, transactions: block.header.transactions)
-        let effects = proving.sessions[index].client.handle(.addTx(job))
-        carryOut(effects, of: index, at: now)
-      }
-      if isOver { close(index, at: now) }
-    }
-    proving.sessions.removeAll { $0.isFinalised && $0.client.running.isEmpty }
-  }
-
-  private mutating func close(_ index: Int, at now: Micros) {
-    proving.sessions[index].isFinalised = true
-    let effects = proving.sessions[index].client.handle(.finalizeEpoch)
-    carryOut(effects, of: index, at: now)
-  }
-
-  private mutating func carryOut(
-    _ effects: [ProverClient.Effect], of index: Int, at now: Micros
-  ) {
-    let session = proving.sessions[index]
-    for effect in effects {
-      switch effect {
-      case .prove(let job):
-        let running = proving.running(by: session.prover)
-        metrics.simultaneousProofs = max(metrics.simultaneousProofs, running)
+        let session = proving.sessions[index]
+        let start = proving.enqueue(block.header, in: session, at: now).span.lowerBound
+        metrics.proofWait.add(start - now)
+        metrics.simultaneousProofs = max(metrics.simultaneousProofs, proving.running(at: start))
         record(
-          .proofStarted, at: now, actor: session.prover, subject: session.coordinator,
-          value: job.block.rawValue, hops: running)
-        let end = now + proving.duration(of: job)
-        proving.work.append(.init(endsAt: end, epoch: session.epoch, job: job))
-      case .epochProved: submitProof(of: session, at: now)
-      case .refused: break
+          .proofStarted, at: start, actor: session.prover, subject: session.coordinator,
+          value: number.rawValue,
+          hops: proving.running(by: session.prover, at: start))
       }
     }
+    closeSessions(at: now)
+  }
+
+  /// A proof covers all earlier blocks, and so waits for the work on them.
+  private mutating func closeSessions(at now: Micros) {
+    let open = proving.work.map(\.epoch).min() ?? Epoch(.max)
+    let done = proving.sessions.filter { $0.isFinalised && $0.epoch < open }
+    proving.sessions.removeAll { $0.isFinalised && $0.epoch < open }
+    if let last = done.max(by: { $0.epoch < $1.epoch }) { submitProof(of: last, at: now) }
   }
 
   /// Completes proofs up to a time.
   mutating func finishProofs(upTo time: Micros) {
-    while let next = proving.work.indices.min(by: {
-      proving.work[$0].endsAt < proving.work[$1].endsAt
-    }), proving.work[next].endsAt <= time {
+    while let end = proving.work.map(\.span.upperBound).min(), end <= time,
+      let next = proving.work.firstIndex(where: { $0.span.upperBound == end })
+    {
       let work = proving.work.remove(at: next)
-      guard let index = proving.sessions.firstIndex(where: { $0.epoch == work.epoch }) else {
-        continue
-      }
-      let session = proving.sessions[index]
-      let effects = proving.sessions[index].client.handle(.proved(work.job))
       record(
-        .proofFinished, at: work.endsAt, actor: session.prover, subject: session.coordinator,
-        value: work.job.block.rawValue, hops: proving.running(by: session.prover))
-      carryOut(effects, of: index, at: work.endsAt)
-      proving.sessions.removeAll { $0.isFinalised && $0.client.running.isEmpty }
+        .proofFinished, at: end, actor: work.prover,
+        subject: proving.sessions.first { $0.epoch == work.epoch }?.coordinator,
+        value: work.block.rawValue, hops: proving.running(by: work.prover, at: end))
+      closeSessions(at: end)
     }
   }
 

@@ -10,12 +10,7 @@ extension RollupRun {
   mutating func runSlot(_ slot: SlotNumber) throws -> Bool {
     let start = table.start(of: slot)
     // Wait for L1's result of the slot before.
-    var known = max(start, l1.knownSince)
-    if scenario.selection == .fernet, l1.isPrompt {
-      enterLottery(slot, at: known)
-      for observation in try l1.settle() { record(observation) }
-      known = max(known, l1.knownSince)
-    }
+    let known = max(start, l1.knownSince)
     guard let (proposer, rank) = leader(of: slot, at: known) else {
       metrics.missedSlots += 1
       return false
@@ -106,7 +101,7 @@ extension RollupRun {
   private func scheduled(_ slot: SlotNumber) -> [PublicKey] {
     let known = l1.contracts.proposers(of: slot)
     guard known.isEmpty, scenario.selection == .shuffle, let committeeSeats else { return known }
-    return ShuffleSelection().proposers(of: slot, in: committeeSeats, entries: [])
+    return committeeSeats.proposer(of: slot).map { [$0] } ?? []
   }
 
   private func proposes(_ node: Int, in slot: SlotNumber) -> Bool {
@@ -179,8 +174,6 @@ extension RollupRun {
     if pool.isFed {
       record(.blockPrepared, at: time, actor: proposer, value: work.rawValue, slot: slot)
       metrics.prepare.add(work)
-      metrics.executed.transactions += UInt64(count)
-      metrics.executed.time = metrics.executed.time + work
     }
     var writer = ByteWriter()
     writer.write(slot)

@@ -25,16 +25,14 @@ public struct RollupRun: Sendable {
   let chainID: Digest
   private let nodes: [PublicKey: Int]
   var population: Population
-  let mesh: Mesh
-  /// The mesh without the links that partitions cut.
-  var paths: Mesh
-  /// The links of `paths` between online validators.
+  var mesh: Mesh
+  /// The links between online validators on the same side of all partitions.
   var ways: Mesh
   /// A bit for each partition and validator; empty without partitions.
   var sides: [UInt64] = []
   var propagation: Propagation
   var losses: RareEvents
-  var l1: any RollupL1
+  var l1: ModelledL1
   var sorter = EventSorter()
   var pool: TransactionPool
   var proving: ProverPool
@@ -85,12 +83,11 @@ public struct RollupRun: Sendable {
     population = Population(scenario, draw: draw)
     var sizes = scenario.mesh
     // Without gossip all nodes are neighbours.
-    if !scenario.p2p { (sizes.degree, sizes.high, sizes.lazy) = (0, 0, 0) }
+    if !scenario.p2p { (sizes.degree, sizes.low, sizes.high, sizes.lazy) = (0, 0, 0, 0) }
     mesh = Mesh(
       count: scenario.validators, sizes: sizes, isPrivate: population.isPrivate,
       latency: scenario.latency, floor: scenario.latencyFloor.rawValue, draw: draw)
-    paths = mesh
-    ways = mesh.among(population.isOnline)
+    ways = mesh
     knownBlocks = Array(repeating: 0, count: scenario.validators)
     syncedAt = Array(repeating: 0, count: scenario.validators)
     propagation = Propagation(count: scenario.validators)
@@ -102,11 +99,7 @@ public struct RollupRun: Sendable {
     chainID = SHA256.hash(Array("witan/1R".utf8) + keys.prefix(4).flatMap(\.bytes))
     owner = people.owner
     let contracts = try people.contracts(scenario, table, chainID)
-    switch scenario.l1 {
-    case .modelled: l1 = ModelledL1(contracts, scenario, draw: draw)
-    case .replicated:
-      l1 = try ReplicatedL1(contracts, scenario, keeper: owner)
-    }
+    l1 = ModelledL1(contracts, scenario, draw: draw)
     pool = TransactionPool(scenario, draw: draw)
     proving = ProverPool(scenario, people, draw: draw)
     record(.simulationStart, at: 0, value: UInt64(scenario.validators))
@@ -155,9 +148,10 @@ public struct RollupRun: Sendable {
     if table.firstSlot(of: epoch) == slot { beginEpoch(epoch) }
     record(.slotStart, at: start, value: scenario.slot.rawValue, slot: slot)
     churn(at: start)
+    attestToTip(at: start)
     sendTransactions(upTo: start, for: slot)
     // Later steps record only later events.
-    release(before: min(start, l1.completeUntil), into: sink)
+    release(before: min(start, l1.nextTime), into: sink)
     let isProposed = try runSlot(slot)
     record(.slotEnd, at: table.end(of: slot), detail: isProposed ? 1 : 0, slot: slot)
     if table.lastSlot(of: epoch) == slot {
@@ -183,7 +177,7 @@ public struct RollupRun: Sendable {
   /// Continues L1 without new slots until every pending block is final or can't become final, and
   /// all rounds have ended.
   public mutating func settle(into sink: (ArraySlice<Event>) -> Void) throws {
-    let margin = UInt64(scenario.l1 == .modelled ? scenario.l1Finality : 1) + 8
+    let margin = UInt64(scenario.l1Finality) + 8
     let end = table.start(of: slot)
     let last = end + scenario.l1Interval * margin
     var quiet: UInt64 = 0
@@ -228,7 +222,6 @@ public struct RollupRun: Sendable {
         .committeeMember, at: start, subject: node, value: UInt64(seat),
         detail: population.profiles[node].rawValue, slot: slot)
     }
-    declarePresence(epoch, at: start)
     contributeToSeed(at: start)
     slashConvicts(at: start)
     if scenario.proving != .off { startEpoch(epoch, at: start) }
@@ -251,18 +244,22 @@ public struct RollupRun: Sendable {
     }
   }
 
-  /// Online validators declare presence when blocks stop, or after being left out of a draw.
-  private mutating func declarePresence(_ epoch: Epoch, at time: Micros) {
-    let head = l1.contracts.head
-    guard head.quietSince < epoch || head.seenSince > 0 else { return }
+  /// Validators attest to the tip on L1 when blocks stop, or after being left out of a draw. They do so as
+  /// reliably as they attest to blocks.
+  private mutating func attestToTip(at time: Micros) {
+    let (contracts, head) = (l1.contracts, l1.contracts.head)
+    guard head.nextSlot.next < slot || head.seenSince > 0 else { return }
     for node in keys.indices where population.isOnline[node] {
-      if head.quietSince >= epoch {
-        guard let stake = l1.contracts.stake(of: keys[node]), stake.lastSeen < head.seenSince else {
-          continue
-        }
-      }
-      record(.presenceDeclared, at: time, actor: node, value: epoch.rawValue, slot: slot)
-      submit([.declarePresence], by: node, for: slot, at: time, notBefore: time)
+      let word = dice.attesting.narrowed(to: slot.rawValue).word(UInt64(node))
+      guard word < UInt64(share: scenario.attesting[population.profiles[node]]),
+        let stake = contracts.stake(of: keys[node]),
+        contracts.rules.needsPresence(of: stake, at: head, in: slot)
+      else { continue }
+      record(
+        .presenceDeclared, at: time, actor: node, value: table.epoch(of: slot).rawValue, slot: slot)
+      submit(
+        [.attestTip(slot, head.pending, archive: head.archive)], by: node, for: slot, at: time,
+        notBefore: time)
     }
   }
 

@@ -24,7 +24,7 @@ extension RollupScenario {
         ["mesh"], "D_low \(mesh.low), D \(mesh.degree) and D_high \(mesh.high) are out of order",
         remedy: "give D_low ≤ D ≤ D_high, and D_low at least 1")
     }
-    return sizeFlaw ?? timeFlaw ?? faultFlaw ?? l1Flaw
+    return sizeFlaw ?? timeFlaw ?? faultFlaw
   }
 
   /// Each attestation reaches each validator, and the events of a slot are sorted in memory.
@@ -80,24 +80,5 @@ extension RollupScenario {
         remedy: "give an end that is later than the beginning")
     }
     return nil
-  }
-
-  private var l1Flaw: Diagnostic? {
-    switch l1 {
-    case .modelled where l1Offline > 0:
-      Diagnostic(
-        ["l1-offline", "l1"], "a modelled L1 has no replicas",
-        remedy: "give --l1 replicated")
-    case .replicated where l1Offline > ReplicatedL1.replicas:
-      Diagnostic(
-        ["l1-offline"], "\(l1Offline) of L1's \(ReplicatedL1.replicas) replicas can't be offline",
-        remedy: "give \(ReplicatedL1.replicas) at most")
-    case .replicated where l1Reorganisation > 0 || l1Missed > 0:
-      Diagnostic(
-        ["l1-reorganisation", "l1-missed"],
-        "a replicated L1 has no reorganisations and no missed transactions",
-        remedy: "give --l1 modelled")
-    case .modelled, .replicated: nil
-    }
   }
 }

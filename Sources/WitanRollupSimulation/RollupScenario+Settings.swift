@@ -76,15 +76,12 @@ extension RollupScenario {
   ]
 
   private static let l1Settings: [Setting<RollupScenario>] = [
-    Setting("l1", \.l1, .oneOf(), "a model of L1, or four replicas of Witan"),
     Setting(
       "l1-interval", \.l1Interval, .duration(.milliseconds(100)...Micros.seconds(3_600)),
       "time between L1 blocks"),
     Setting(
       "l1-inclusion", \.l1Inclusion, .duration(0...Micros.seconds(3_600)),
       "time before an L1 block at which its last transactions were sent"),
-    Setting(
-      "l1-offline", \.l1Offline, .integer(0...4), "replicas of a replicated L1 that are offline"),
     Setting("l1-finality", \.l1Finality, .integer(1...1_000), "L1 blocks that make one final"),
     Setting(
       "l1-missed", \.l1Missed, .probability, "probability that a transaction misses an L1 block"),

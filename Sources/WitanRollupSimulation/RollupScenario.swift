@@ -33,13 +33,6 @@ public struct RollupScenario: Equatable, Sendable {
     case fernet
   }
 
-  public enum L1: String, CaseIterable, Sendable {
-    /// A model with a fixed block interval.
-    case modelled
-    /// A PBFT cluster of four replicas.
-    case replicated
-  }
-
   /// The proofs of finished epochs.
   public enum Proving: String, CaseIterable, Sendable {
     /// Z3 judges the claims of each proof.
@@ -119,13 +112,10 @@ public struct RollupScenario: Equatable, Sendable {
   /// Probability that a message over a link is lost.
   public var loss = 0.001
 
-  public var l1 = L1.modelled
   /// The interval of L1's blocks.
   public var l1Interval: Micros = .seconds(12)
   /// The least time from sending a transaction to its L1 block.
   public var l1Inclusion: Micros = .seconds(1)
-  /// The number of offline replicas of a replicated L1.
-  public var l1Offline = 0
   /// The number of L1 blocks after which a block is final.
   public var l1Finality = 64
   /// Probability that a transaction misses the next L1 block.

@@ -17,4 +17,13 @@ public struct ServiceConfiguration: Sendable {
   public var connections = 256
 
   public init(address: Address = Address(host: "127.0.0.1", port: 8600)) { self.address = address }
+
+  /// Serves JSON-RPC methods without a node, until the task is cancelled.
+  public func serve(_ methods: [RPCMethod]) async throws {
+    var offer = Service.Offer()
+    offer.methods = methods
+    let server = try Service(offer, self).start()
+    defer { withExtendedLifetime(server) {} }
+    while (try? await Task.sleep(for: .seconds(3_600))) != nil {}
+  }
 }

@@ -134,7 +134,6 @@ struct RollupRunTests {
         $0.l1Reorganisation = 0.4
       },
       try FinishedRun {
-        $0.l1 = .replicated
         $0.slot = .seconds(5)
         $0.epochs = 2
       },
@@ -220,16 +219,47 @@ struct RollupRunTests {
     }
   }
 
-  @Test func `C15 blocks resume with one validator left`() throws {
+  @Test(arguments: isSweeping ? Array(1...100) : [1, 2, 10])
+  func `C15 blocks resume without a slasher, however many of a hundred validators are left`(
+    online: Int
+  ) throws {
     let done = try FinishedRun {
-      $0.offlineSequencers = 11
-      $0.epochs = 12
+      ($0.validators, $0.committee, $0.offlineSequencers) = (100, 48, 100 - online)
+      ($0.epochs, $0.tps, $0.proving, $0.nat.honest) = (isSweeping ? 30 : 8, 0, .off, 0)
     }
-    let slots = done.events(.pendingBlock).map(\.slot)
-    let present = done.events(.presenceDeclared).map(\.actor)
-    #expect(Set(present).count == 1)
-    // After four epochs only online validators are drawn.
-    #expect(slots.filter { $0 >= 24 }.count >= 20)
+    // Around two thirds, every other committee has a quorum, and the absent stay in the draw.
+    let slots = Int(done.run.progress) - 16
+    #expect(done.events(.pendingBlock).count { $0.slot >= 16 } >= slots / (online < 50 ? 2 : 5))
+  }
+
+  @Test func `C15 blocks resume if the present validators can't reach each other`() throws {
+    #expect(
+      try FinishedRun {
+        ($0.offlineSequencers, $0.nat.honest, $0.mesh.lazy, $0.epochs) = (10, 1, 0, 8)
+      }.run.result.tips.pending > 0)
+  }
+
+  @Test func `C15 validators that rarely attest don't count as present`() throws {
+    let done = try FinishedRun {
+      ($0.validators, $0.committee, $0.offlineSequencers, $0.shares) = (
+        25, 25, 5, .init(0.4, 0.4, 0.2)
+      )
+      ($0.epochs, $0.tps, $0.proving) = (10, 0, .off)
+    }
+    #expect(done.run.result.tips.pending >= 20)
+  }
+
+  @Test func `D62 provers never exceed their capacity, and more of them prove more`() throws {
+    let times = try [1, 4].map { provers in
+      let run = try FinishedRun {
+        ($0.provers, $0.proverCapacity, $0.tps, $0.proof) = (provers, 1, 1, .fixed(8_000_000))
+      }.run
+      #expect(run.metrics.simultaneousProofs <= provers && run.result.provenTransactions > 100)
+      #expect(
+        run.result.lastProven >= .seconds(8 * run.result.provenTransactions / UInt64(provers)))
+      return run.result.lastProven
+    }
+    #expect(times[1] < times[0])
   }
 
   @Test func `L1 refuses a block with withheld effects`() throws {
@@ -292,18 +322,6 @@ struct RollupRunTests {
           $0.equivocating = 1; $0.p2p = false
         },
         "equivocation needs gossip"
-      ),
-      ({ $0.l1Offline = 1 }, "a modelled L1 has no replicas"),
-      (
-        {
-          $0.l1 = .replicated; $0.l1Offline = 5
-        }, "5 of L1's 4 replicas can't be offline"
-      ),
-      (
-        {
-          $0.l1 = .replicated; $0.l1Reorganisation = 0.1
-        },
-        "a replicated L1 has no reorganisations and no missed transactions"
       ),
       (
         { $0.partitions = [.init(from: 5, until: 5, share: 0.5)] },

@@ -31,9 +31,9 @@ struct RollupFaultTests {
     let slashed = done.events(.slashed)
     #expect(Set(slashed.map(\.subject)) == culprits)
     // A tenth of the stake each time.
-    #expect(slashed.allSatisfy { $0.value > 8_000_000 && $0.value <= 10_000_000 })
+    #expect(slashed.allSatisfy { $0.value > 13_000_000 && $0.value < 17_000_000 })
     #expect(done.run.result.slashed == slashed.reduce(0) { $0 + $1.value })
-    // With too little stake a validator isn't drawn from the second epoch after on.
+    // A slashed validator isn't drawn from the second epoch after on.
     for event in slashed {
       let epoch = event.time.rawValue / Micros.seconds(48).rawValue
       let later = done.events(.committeeMember).filter {
@@ -52,7 +52,10 @@ struct RollupFaultTests {
         $0.offlineSequencers = 2
         $0.loss = 0.05
       }
-      #expect(done.events(.slashed).isEmpty && done.events(.equivocationSeen).isEmpty)
+      // Absent validators don't contribute to seeds.
+      #expect(
+        done.events(.slashed).allSatisfy { done.run.population.isAbsent[Int($0.subject.rawValue)] })
+      #expect(done.events(.equivocationSeen).isEmpty)
     }
   }
 

@@ -147,7 +147,7 @@ struct PropagationTests {
   @Test func `messages don't cross a partition`() {
     let whole = mesh(100, latency: .normal(mean: 50_000, deviation: 20_000), seed: 7)
     let sides = (0..<100).map { UInt64($0 % 3 == 0 ? 1 : 0) }
-    let cut = whole.within(sides)
+    let cut = whole.among(sides.map { _ in true }, sides: sides)
     var propagation = Propagation(count: 100)
     var losses = RareEvents(probability: 0.1, draw: Draw(seed: 5))
     let isOnline = Array(repeating: true, count: 100)

@@ -79,56 +79,6 @@ struct NodeServiceTests {
     #expect(throws: Diagnostic.self) { try client.call("node_getStatus") }
   }
 
-  /// The members that r0 lists after three blocks, each certified by r0, r1 and r2.
-  private func inactivity(
-    connected: Set<ReplicaID> = [], proposers: [ReplicaID] = [1, 1, 1],
-    _ change: (inout NodeRecorder.Batch) -> Void = { _ in }
-  ) throws -> [Inactivity.Entry] {
-    let genesis = try Genesis(name: "four", members: members)
-    var (duties, batch, seats) = (MemberDuties(of: 0, in: genesis), NodeRecorder.Batch(), SeatSet())
-    for id: ReplicaID in [0, 1, 2] { seats.insert(try #require(genesis.members.seat(of: id))) }
-    for height: SequenceNumber in [1, 2, 3] {
-      let block = Block(
-        height: height, previous: .zero, proposer: proposers[Int(height.rawValue) - 1],
-        timestamp: 0, epoch: 0, requests: [])
-      let certificate = CommitCertificate(
-        epoch: 0, view: 0, sequence: height, digest: block.digest,
-        commits: SignatureSet(seats: seats, signatures: []))
-      batch.events.append(Event(.proposalAccepted, at: 0, slot: Event.slot(height)))
-      batch.blocks.append(
-        ExecutedBlock(
-          decision: Decision(certificate: certificate, block: block), members: genesis.members,
-          requests: [],
-          results: [], time: 0))
-    }
-    change(&batch)
-    duties.add(batch)
-    duties.advance(to: .seconds(10), connected: connected)
-    return duties.watch.report().validators
-  }
-
-  @Test func `a member is listed for the blocks since its last vote`() throws {
-    func vote(_ slot: UInt32) -> Event {
-      Event(
-        .messageReceived, at: 0, slot: slot, subject: NodeID(3),
-        detail: StatementKind.commit.rawValue)
-    }
-    let absent = try inactivity { $0.events.append(vote(1)) }
-    #expect(absent.map(\.address) == ["0x" + keys[3].publicKey.hex])
-    #expect(absent.first?.why.map(\.slot) == [2, 3])
-    // A slow member is in no certificate.
-    #expect(try inactivity { $0.events += [1, 2, 3].map(vote) }.isEmpty)
-    // A node that only caught up has heard no votes.
-    #expect(try inactivity { $0.events = [] }.isEmpty)
-    #expect(try inactivity { $0.silences = [(3, 1)] }.first?.missedProposalsStreak == 1)
-  }
-
-  @Test func `one leader can't get a connected member listed by withholding its proposals`() throws
-  {
-    #expect(try inactivity(connected: [3]).isEmpty)
-    #expect(try inactivity(connected: [3], proposers: [1, 2, 2]).first?.why.map(\.slot) == [2, 3])
-  }
-
   @Test func `low accuracy and a nearly full disk raise alerts`() throws {
     let genesis = try Genesis(name: "one", members: [members[0]])
     let status = try Node(

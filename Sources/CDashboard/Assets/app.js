@@ -9,6 +9,7 @@ async function firstPage() {
   // Requested now, so that the answer is there when the page needs it.
   settings().catch(() => {})
   if (!await call('node_getStatus').then(() => false, isUnknownMethod)) return 'watch'
+  if (!await call('rollup_getStatus').then(() => false, isUnknownMethod)) return 'watch'
   return (await call('lab_getRuns').catch(() => [])).some(run => run.model == 'file') ? 'explore' : 'simulate'
 }
 

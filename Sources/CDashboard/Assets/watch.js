@@ -41,9 +41,21 @@ function figures(status, samples, peers) {
   ].map(([meaning, value]) => ({ meaning, value })))
 }
 
+/** The page of a rollup's validator. */
+async function watchRollup(root) {
+  const [summary, inactive, problem] = [h('div'), slashable(), problems()]
+  fill(root, h('div.page.stack', {}, h('h1', {}, 'Rollup'), problem, summary, inactive))
+  for (; root.isConnected; await pause(1000)) await problem.guard(async () => {
+    const [status, duties] = await calls(['rollup_getStatus'], ['node_getSlashable'])
+    fill(summary, tiles(['slot', 'pending', 'proven', 'finalised', 'peers'].map(meaning => ({ meaning, value: number(status[meaning]) }))))
+    inactive.show(duties)
+  })
+}
+
 export default async function (root) {
   const isMissing = await call('node_getStatus').then(() => false, isUnknownMethod)
   if (isMissing) {
+    if (!await call('rollup_getStatus').then(() => false, isUnknownMethod)) return watchRollup(root)
     return fill(root, empty('Watch a live cluster', 'Each node serves this page. Start four of them, and open the address of any:',
       h('pre', {}, 'witan cluster --data net'), 'Or watch a node from here:', h('pre', {}, 'witan dashboard --rpc http://127.0.0.1:8600')))
   }
@@ -55,9 +67,8 @@ export default async function (root) {
   const evidence = table('Evidence', ['validator', 'fault', 'proof'], [], { none: 'No member has been proven faulty.' })
   const blocks = table('Latest blocks', ['block', 'proposer', 'requests', 'signed by', 'digest'], [], { ...plain, none: 'No block since this node started.' })
   const mempool = table('Oldest waiting requests', ['digest', 'client', 'operations', 'bytes'], [], { ...plain, none: 'The mempool is empty.' })
-  const inactive = slashable()
   fill(root, h('div.page.stack', {}, head, problem, warnings, summary, plots,
-    h('div.halves', {}, h('div.stack', {}, members, rewards, evidence, mempool), h('div.stack', {}, rules, blocks)), inactive))
+    h('div.halves', {}, h('div.stack', {}, members, rewards, evidence, mempool), h('div.stack', {}, rules, blocks))))
 
   async function refresh(turn) {
     const [status, peers, validators, { samples }, alerts, headers, waiting] = await calls(
@@ -82,9 +93,8 @@ export default async function (root) {
     blocks.update(headers.map(block => [block.height, name(block.proposer), block.transactions, block.signers.map(name).join(' '), digest(block.digest)]))
     mempool.update(waiting.transactions.map(request => [digest(request.digest), digest(request.client), request.operations, request.bytes]))
     if (turn % 2) return
-    const [proofs, duties, ledger] = await calls(['node_getEvidence'], ['node_getSlashable'], ...status.application == 'ledger' ? [['ledger_getRewards']] : [])
+    const [proofs, ledger] = await calls(['node_getEvidence'], ...status.application == 'ledger' ? [['ledger_getRewards']] : [])
     evidence.update(proofs.map(proof => [name(proof.replica), proof.fault, digest(proof.proof)]))
-    inactive.show(duties)
     rewards.update(ledger?.validators.map(validator =>
       [name(validator.replica), tokens(validator.stake), tokens(validator.earned), tokens(validator.slashed), share(validator.accuracy)]) ?? [])
   }

@@ -11,8 +11,11 @@ extension Engine {
     for member in replica.members.members where earlyProofs[member.id]?.contains(digest) == true {
       mempool.recordProof(of: digest, by: member.id)
     }
-    mempool.recordProof(
-      of: digest, by: replica.id, repeatingAt: now.uptime + replica.pacemaker.retransmission)
+    // Others probably take about as long, and repetitions would only slow them down.
+    let pause = max(
+      replica.pacemaker.retransmission,
+      min(mempool.age(of: digest, at: now.uptime), replica.viewTimeout * 2))
+    mempool.recordProof(of: digest, by: replica.id, repeatingAt: now.uptime + pause)
     sendProof(of: digest)
   }
 

@@ -127,6 +127,10 @@ struct Mempool: Sendable {
     indexes[digest].flatMap { entries[$0]?.provers } ?? []
   }
 
+  func age(of digest: Digest, at now: Micros) -> Micros {
+    now - (indexes[digest].flatMap { entries[$0]?.since } ?? now)
+  }
+
   mutating func recordProof(of digest: Digest, by member: ReplicaID, repeatingAt due: Micros? = nil)
   {
     guard let index = indexes[digest], !provers(of: digest).contains(member) else { return }

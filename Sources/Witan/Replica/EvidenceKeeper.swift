@@ -6,7 +6,8 @@ struct EvidenceKeeper: Sendable {
     var isOmission: Bool
   }
 
-  private var charges: Set<Charge> = []
+  /// The index of each piece.
+  private var charges: [Charge: Int] = [:]
   private var culprits: Set<PublicKey> = []
   private(set) var evidence: [Evidence] = []
 
@@ -15,12 +16,18 @@ struct EvidenceKeeper: Sendable {
   func convicts(_ key: PublicKey) -> Bool { !culprits.isEmpty && culprits.contains(key) }
 
   /// Stores evidence. Returns false if there already is some of the same kind against this key.
+  /// That of a later epoch replaces it, so that a member that continues can be slashed again.
   mutating func keep(_ proof: Evidence, against culprit: PublicKey) -> Bool {
     var charge = Charge(
       culprit: culprit, kind: proof.statement.statement.kind, isOmission: true)
     if case .conflict = proof { charge.isOmission = false }
     if case .omission = proof { charge.kind = .viewChange }
-    guard charges.insert(charge).inserted else { return false }
+    if let index = charges[charge] {
+      guard proof.epoch > evidence[index].epoch else { return false }
+      evidence[index] = proof
+      return true
+    }
+    charges[charge] = evidence.count
     culprits.insert(culprit)
     evidence.append(proof)
     return true

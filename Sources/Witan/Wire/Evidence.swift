@@ -28,7 +28,7 @@ public indirect enum Evidence: Equatable, Sendable {
     }
   }
 
-  var epoch: Epoch { statement.statement.epoch }
+  public var epoch: Epoch { statement.statement.epoch }
 
   public var culprit: ReplicaID { statement.signer }
 }

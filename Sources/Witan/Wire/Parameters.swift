@@ -61,7 +61,7 @@ public struct Parameters: Hashable, Sendable, Canonical {
 
   /// The number of sequences for which a new request can be valid, even at replicas that are a window
   /// behind. The later it expires, the more sessions can be evicted before it is forgotten.
-  var requestLifetime: UInt64 { sessionHorizon - min(window, sessionHorizon / 2) }
+  package var requestLifetime: UInt64 { sessionHorizon - min(window, sessionHorizon / 2) }
 
   public init() {}
 

@@ -2,10 +2,10 @@ import Glibc
 import Witan
 
 /// The clocks of this machine.
-package enum SystemClock {
+public enum SystemClock {
   /// Never goes back.
   package static var uptime: Micros { time(CLOCK_MONOTONIC) }
-  package static var timeOfDay: Micros { time(CLOCK_REALTIME) }
+  public static var timeOfDay: Micros { time(CLOCK_REALTIME) }
   /// The processor time of the calling thread.
   package static var threadTime: Micros { time(CLOCK_THREAD_CPUTIME_ID) }
   package static var now: Moment { Moment(uptime: uptime, timeOfDay: timeOfDay) }

@@ -70,7 +70,9 @@ enum CampaignCommand {
         "witan campaign --profile canary --count 200",
         "tests that the checkers find violations beyond the fault bound"),
     ],
-    subcommands: [search, TwinsCommand.command, ShrinkCommand.command, merge]
+    subcommands: [
+      search, TwinsCommand.command, RollupCampaign.command, ShrinkCommand.command, merge,
+    ]
   ) { options, output in
     guard options.isDry else { return try CampaignRun(options, output).complete() }
     CampaignRun(options, output).printScenarios()

@@ -36,7 +36,6 @@ enum SimulateCommand {
       return .success
     }
     let request = try ScenarioRequest(options)
-    if let path = options.savedLedger { _ = try SavedLedger.emptyStore(in: path) }
     var run = try request.begin()
     let scenario = request.scenario
     if options.adversaries != nil, !request.unusedAdversaries.isEmpty {
@@ -45,14 +44,10 @@ enum SimulateCommand {
       )
     }
     if let path = options.savedScenario { try TextFile.write(scenario.fileText, to: path) }
-    let code = try RunReporter(
+    return try RunReporter(
       scenario: scenario, traces: options.traces, events: options.events, command: options.command,
       output: output
     ).complete(&run)
-    if let path = options.savedLedger {
-      try output.save(despite: code) { try SavedLedger.save(run, to: path) }
-    }
-    return code
   }
 
   private static func listAdversaries(_ output: Output) {

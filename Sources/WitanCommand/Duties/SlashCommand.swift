@@ -8,8 +8,6 @@ import WitanText
 /// `witan slash`: one call of the slasher contract for several validators.
 enum SlashCommand {
   struct Options: Sendable {
-    var node: RPCClient?
-    var tokenFile: String?
     var slasher: String?
     var key: String?
     var slashesLeaving = false
@@ -17,11 +15,10 @@ enum SlashCommand {
     var addresses: [String] = []
   }
 
-  static let command: Command = Command(
-    "slash", .rollUp, "slash validators with one transaction",
+  static let command: Command = .client(
+    "slash", in: .rollUp, "slash validators with one transaction",
     discussion: [
-      "Signs one call of the slasher contract, sends it to a node that runs the application rollup, waits "
-        + "for its block, and prints the outcome for each address. Exits with 1 if the call was refused.",
+      "Sends one call of the slasher contract to a rollup's L1. Each validator loses a tenth of its stake, and is in no committee from the next epoch on.",
       #"The payload is CBOR: {"slash": {"_0": [ADDRESS, …]}}, with a byte string for each address."#,
     ],
     options: Options(),
@@ -29,23 +26,29 @@ enum SlashCommand {
       .operands(
         \.addresses, .text("ADDRESS"), atLeastOne: true,
         "addresses of validators, from node_getSlashable"),
-      .option("rpc", \.node, .url, "a node's JSON-RPC interface"),
-      .option("token-file", \.tokenFile, .file, "file with that node's bearer token"),
-      .option("private-key", \.key, .file, "key file of the slasher, from witan keygen"),
+      .option("private-key", \.key, .file, "key file of the slasher, like --key"),
       .option("slasher", \.slasher, .text("ADDRESS"), "the slasher's address, to check the key"),
       .flag("leaving", \.slashesLeaving, "also slash validators that have left or were removed"),
       .flag("dry-run", \.isDry, "print the payload without sending it"),
     ],
     examples: [
       Example(
-        "witan slash --rpc URL --token-file net/token --private-key net/owner.key KEY",
+        "witan slash --cluster net KEY",
         "slashes a validator of witan cluster --application rollup"),
       Example("witan slash --dry-run KEY KEY", "prints the call that slashes two validators"),
     ]
-  ) { options, output in
+  ) { options, given, output in
+    var network = given
+    network.key = options.key ?? given.key
     let addresses = try options.addresses.map(address)
     let slasher = try options.slasher.map(address)
-    let key = try key(options.key, of: slasher)
+    if let slasher, let file = network.key, case let key = try network.secret().publicKey,
+      key != slasher
+    {
+      throw Diagnostic(
+        "\(file.quotedPath) is the key of 0x\(key.hex)",
+        remedy: "give that of --slasher 0x\(slasher.hex)")
+    }
     let call = try call(slashing: addresses)
     guard !options.isDry else {
       output.line("0x" + Hex.encode(call))
@@ -55,97 +58,53 @@ enum SlashCommand {
       ])
       return .success
     }
-    guard var node = options.node, let key else {
-      throw Diagnostic(
-        "\(options.node == nil ? "--rpc" : "--private-key") is missing",
-        remedy: "give it, or --dry-run to print the payload")
-    }
-    node.token = try options.tokenFile.map(ServiceOptions.token)
-    do {
-      return try slash(addresses, as: key, at: node, options, output)
-    } catch let failure as RPCFailure {
-      guard failure.code == RPCFailure.unauthorisedCode else {
-        throw Diagnostic.environment(
-          "\(node) answered: \(failure.detail.harmless)", remedy: "try another node")
+    try network.expect(.rollup)
+    let l1 = try network.signing().client(of: L1.self)
+    let (before, block, after) = try network.wait {
+      let before = try await stakes(of: addresses, on: l1)
+      // A script that runs again must not slash a removed validator again.
+      let named = zip(addresses, before).filter { $1?.isActive == true || options.slashesLeaving }
+        .map(\.0)
+      if !named.isEmpty,
+        try await l1.read(L1.registry)?.active ?? 0 <= before.count(where: { $0?.isActive == true })
+      {
+        throw Diagnostic("no validator would be left", remedy: "leave out one that works")
       }
-      throw Diagnostic(
-        "\(node) takes transactions only with its token", remedy: "give the node's --token-file")
+      return try await (
+        before, named.isEmpty ? nil : l1.submit(.slash(named)).block, stakes(of: addresses, on: l1)
+      )
     }
-  }
-
-  private static func slash(
-    _ addresses: [PublicKey], as key: Ed25519.SecretKey, at node: RPCClient, _ options: Options,
-    _ output: Output
-  ) throws -> ExitCode {
-    let status = try node.call("node_getStatus")
-    guard status["application"] == "rollup", let chain = Digest(bytes: status["chain"]?.bytes ?? [])
-    else {
-      throw Diagnostic(
-        "\(node) has no slasher contract",
-        remedy: "give a node of a network with --application rollup")
-    }
-    func stakes() throws -> [JSON] {
-      try node.call("rollup_getStakes", [.list(addresses) { .hex($0.bytes) }]).array ?? []
-    }
-    let before = try stakes()
-    // A removed validator stays inactive, and a script would slash it again with each run.
-    let named = zip(addresses, before).filter { options.slashesLeaving || $1["state"] != "leaving" }
-      .map(\.0)
-    let lifetime = (status["requestLifetime"]?.unsigned ?? 0) / 2
-    let request = Request(
-      number: SystemClock.timeOfDay.rawValue,
-      expiry: SequenceNumber(status["executed"]?.unsigned ?? 0).advanced(by: lifetime),
-      operations: [try call(slashing: named)], signer: Signer(key), chain: chain)
-    let outcome: JSON? = named.isEmpty ? .none : try send(request, to: node)
-    let refusal =
-      outcome?["reason"]?.string?.harmless
-      ?? outcome?["result"]?.bytes.flatMap(ContractRefusal.init(reply:))?.description
-    let records = zip(addresses, zip(before, try stakes())).map { address, stakes in
-      let skipped = !named.contains(address) ? "skipped: leaving" : refusal.map { _ in "unchanged" }
-      return facts(address, before: stakes.0, after: stakes.1, skipped: skipped)
-    }
-    let executed = outcome?["block"]?.unsigned.map {
-      "Block \($0) executed transaction 0x\(request.digest.hex)."
+    let records = addresses.indices.map {
+      facts(addresses[$0], before: before[$0], after: after[$0])
     }
     output.table(TextTable(records: records))
-    output.line()
-    output.line(
-      refusal.map { "The transaction was refused: \($0)." } ?? executed ?? "Nothing was sent.")
     output.record([
-      "transaction": named.isEmpty ? nil : .hex(request.digest.bytes),
-      "block": outcome?["block"] ?? nil,
-      "refusal": .optional(refusal, JSON.string), "validators": .list(records, \.json),
+      "block": .optional(block) { .unsigned($0.rawValue) }, "validators": .list(records, \.json),
     ])
-    return refusal == nil ? .success : .bad
+    return .success
   }
 
-  /// Returns the transaction's final status.
-  private static func send(_ request: Request, to node: RPCClient) throws -> JSON {
-    _ = try node.call("node_sendTransaction", [.hex(request.encoded)])
-    let deadline = SystemClock.uptime + .seconds(30)
-    while SystemClock.uptime < deadline {
-      let outcome = try node.call("node_getTransaction", [.hex(request.digest.bytes)])
-      if outcome["status"] == "executed" || outcome["status"] == "refused" { return outcome }
-      SystemClock.sleep(for: .milliseconds(50))
-    }
-    throw Diagnostic.environment(
-      "transaction 0x\(request.digest.hex) isn't executed after 30 s, and still may be",
-      remedy: "ask node_getTransaction before you slash again")
+  private static func stakes(of addresses: [PublicKey], on l1: ApplicationClient<L1>) async throws
+    -> [StakeRecord?]
+  {
+    var stakes: [StakeRecord?] = []
+    for address in addresses { stakes.append(try await l1.read(L1.stakes[address])) }
+    return stakes
   }
 
-  private static func facts(_ address: PublicKey, before: JSON, after: JSON, skipped: String?)
+  private static func facts(_ address: PublicKey, before: StakeRecord?, after: StakeRecord?)
     -> [Fact]
   {
-    let isRemoved = before["state"] == "active" && after["state"] == "leaving"
-    let outcome =
-      before == .null ? "no stake" : skipped ?? (isRemoved ? "slashed and removed" : "slashed")
-    func stake(_ key: String, _ title: String, _ record: JSON) -> Fact {
-      Fact(key, record["stake"] ?? nil, title, record["stake"]?.string?.harmless ?? "-")
+    let outcome = before.map {
+      $0.isActive
+        ? "slashed and removed"
+        : $0.amount == after?.amount ? "skipped: \($0.state.name)" : "slashed"
     }
     return [
       Fact("address", .hex(address.bytes), "address", "0x\(address.hex.prefix(16))…"),
-      Fact("outcome", .string(outcome), "outcome"), stake("stakeBefore", "stake before", before),
-      stake("stakeAfter", "stake after", after),
+      Fact("outcome", .string(outcome ?? "no stake"), "outcome"),
+      Fact("stakeBefore", .optional(before) { "\($0.amount)" }, "stake before"),
+      Fact("stakeAfter", .optional(after) { "\($0.amount)" }, "stake after"),
     ]
   }
 
@@ -157,20 +116,6 @@ enum SlashCommand {
       remedy: text.hasPrefix("0x") && digits.utf8.count < 8
         ? "that is a validator's number: its log has no keys"
         : "give a public key: 0x and 64 hexadecimal digits")
-  }
-
-  private static func key(_ file: String?, of slasher: PublicKey?) throws(Diagnostic) -> Ed25519
-    .SecretKey?
-  {
-    guard let file else { return nil }
-    let secret: Ed25519.SecretKey
-    do throws(KeyFile.Failure) { secret = try KeyFile.read(from: file) } catch {
-      throw Diagnostic("\(error)", remedy: "give a key that witan keygen wrote")
-    }
-    guard let slasher, slasher != secret.publicKey else { return secret }
-    throw Diagnostic(
-      "--private-key \(file.quotedPath) is the key of 0x\(secret.publicKey.hex)",
-      remedy: "give that of --slasher 0x\(slasher.hex)")
   }
 
   /// The encoded contract call.

@@ -14,7 +14,7 @@ enum ExperimentTask: Sendable {
 
   /// Options that write files, or that the experiment sets itself.
   private static let refused = [
-    "seed", "events", "trace", "save-scenario", "save-ledger",
+    "seed", "events", "trace", "save-scenario",
   ]
 
   init(

@@ -1,18 +1,43 @@
 import Witan
 import WitanLedger
+import WitanNode
 import WitanText
 
 /// The output of `witan ledger`.
 struct LedgerReport {
-  let saved: SavedLedger
-  let output: Output
+  let read: (StateKey) throws -> Record?
 
-  private var heightFact: Fact { Fact("height", .unsigned(saved.height.rawValue), "height") }
-  private var rootFact: Fact { Fact("root", .string(saved.ledger.root.hex), "root") }
+  /// Reads a live network.
+  init(_ options: ClientOptions) throws {
+    try options.expect(.ledger)
+    let client = try options.client(of: Ledger.Rules.self)
+    read = { key in try options.wait { try await client.read(key.row) } }
+  }
 
-  func printSupply() throws {
-    let ledger = saved.ledger
-    let (supply, validators) = (try ledger.supply(), try ledger.validators())
+  /// Reads the last certified state in a node's folder, and checks all its records.
+  init(folder: String) throws {
+    let source = try DataFolder(folder).remains(isComplete: false)
+    guard let root = Journal.Recovery(source.records).foundation?.summary.applicationRoot else {
+      throw Diagnostic(
+        "it has no certified state yet", remedy: "ask the network with --cluster", in: folder)
+    }
+    guard let ledger = try? Ledger(state: StateMap(root: root, in: source.pages)),
+      (try? ledger.audit().holdings) == 0
+    else {
+      throw Diagnostic(
+        "its state is damaged, or isn't a ledger", remedy: "give another node's folder", in: folder)
+    }
+    read = { try ledger.record($0) }
+  }
+
+  func validators() throws -> [Validator] {
+    try read(.roster).roster.compactMap { try read(.validator($0)).validator }
+  }
+
+  func printSupply(_ output: Output) throws {
+    let (supply, validators, members) = try (
+      read(.supply).supply, validators(), read(.epochMembers).epochMembers
+    )
     let staked = validators.reduce(UInt64(0)) { sum, validator in
       sum &+ validator.stake.units &+ validator.leaving.reduce(0) { $0 &+ $1.amount.units }
     }
@@ -30,54 +55,34 @@ struct LedgerReport {
       amount("pool", "reward pool", supply.pool), amount("held", "held", supply.held),
       amount("burnt", "burnt", supply.burnt),
     ]
-    let list = ValidatorList(validators, floor: ledger.economy.accuracyFloor)
-    let allowance = ledger.economy.allowance(at: saved.height)
-    output.table(
-      ([heightFact, rootFact] + amounts + [.text("maximum of rewards", "\(allowance)")]).table)
+    let list = ValidatorList(validators, floor: Economy().accuracyFloor)
+    let ids = members?.seats.map(\.id) ?? []
+    let seats = Fact(
+      "members", .list(ids) { .count($0.rawValue) }, "members",
+      ids.map(\.description).joined(separator: " "))
+    output.table((amounts + [seats]).table)
     output.line()
     output.table(list.table)
     output.record(
-      [
-        heightFact, rootFact, Fact("supply", amounts.json),
-        Fact("validators", .array(list.records.map(\.json))),
-      ].json)
+      [seats, Fact("supply", amounts.json), Fact("validators", .array(list.records.map(\.json)))]
+        .json)
   }
 
-  func printAccount(of key: PublicKey) throws {
-    let account = try saved.ledger.account(of: key)
-    output.show([Fact("key", .string(key.hex), "key")] + facts(of: account))
-  }
-
-  /// Prints a validator, and the account of its owner.
-  func printValidator(_ id: ReplicaID) throws {
-    guard let validator = try saved.ledger.validator(id) else {
-      throw Diagnostic("there is no validator \(id)", remedy: "see witan ledger show")
-    }
-    let account = try saved.ledger.account(of: validator.owner)
-    let list = ValidatorList([validator])
-    output.table(list.table)
-    output.line()
-    output.show(
-      [
-        Fact("validator", list.records[0].json), .text("owner", validator.owner.hex),
-      ] + facts(of: account))
-  }
-
-  private func facts(of account: WitanLedger.Account) -> [Fact] {
-    [
+  func printAccount(of key: PublicKey, _ output: Output) throws {
+    let account = try read(.account(key)).account
+    output.show([
+      Fact("key", .string(key.hex), "key"),
       Fact("balance", .unsigned(account.balance.units), "balance", "\(account.balance) tokens"),
-      Fact("nonce", .unsigned(account.nonce), "nonce"), heightFact, rootFact,
-    ]
+      Fact("nonce", .unsigned(account.nonce), "nonce"),
+    ])
   }
 
   // MARK: Proofs
 
   /// Verifies a proof under a trusted root, or under the root that the proof names.
   static func verify(proof bytes: [UInt8], under root: Digest?, _ output: Output) throws {
-    let (proof, record) = try InvalidLedger.wrapping("the proof is invalid") {
-      let proof = try LedgerProof(decoding: bytes)
-      return (proof, try proof.record(under: root ?? proof.root))
-    }
+    let proof = try LedgerProof(decoding: bytes)
+    let record = try proof.record(under: root ?? proof.root)
     if root == nil { output.note("this is the root in the proof; give --root to check another") }
     output.show([
       Fact("valid", true, "valid", "yes", .good),

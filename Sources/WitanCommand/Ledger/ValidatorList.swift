@@ -31,7 +31,9 @@ struct ValidatorList {
       Fact("key", .string(validator.key.hex)),
       Fact("owner", .string(validator.owner.hex)),
       Fact("stake", .unsigned(validator.stake.units), "stake", "\(validator.stake)"),
-      Fact("leaving", .array(leaving)),
+      Fact(
+        "leaving", .array(leaving), "leaving",
+        validator.leaving.map { "\($0.amount)" }.joined(separator: " + ")),
       Fact("earned", .unsigned(validator.earned.units), "earned", "\(validator.earned)"),
       Fact("slashed", .unsigned(slashed.units), "slashed", slashed == 0 ? "" : "\(slashed)", .bad),
       Fact("verdicts", .count(accuracy.count)),

@@ -6,7 +6,7 @@ import WitanNodeProofs
 import WitanProofs
 import WitanText
 
-/// `witan ledger prove`: the deposit for a claim, the claim, and the verdicts that settle it.
+/// `witan ledger prove`: the deposit for a claim, the claim, and its settlement by the nodes.
 struct ClaimSubmission {
   static let command: Command = .client(
     "prove", "have a network check claims, and pay its validators",
@@ -33,11 +33,7 @@ struct ClaimSubmission {
   private let pool = ProofPool(lanes: 1)
 
   private init(_ given: ClientOptions) throws {
-    var options = given
-    options.key = given.key ?? given.cluster.map { "\($0)/owner.key" }
-    guard options.key != nil else {
-      throw Diagnostic("--key is missing", remedy: "give the key of an account with tokens")
-    }
+    let options = try given.signing()
     let client = try options.client(of: Ledger.Rules.self)
     (self.options, self.client) = (options, client)
     parameters = try options.wait { try await client.bytes.governance().parameters }
@@ -71,8 +67,9 @@ struct ClaimSubmission {
     let deposit = try Ledger(LedgerGenesis()).deposit(for: prove, by: signer.publicKey)
     let key = StateKey.deposit(signer.publicKey, commitment: prove.commitment(by: signer.publicKey))
     let receipt = try options.wait { [client] in
+      try await client.requireAccount(of: signer.publicKey)
       if try await client.read(key.row) == nil {
-        try await Self.submit(deposit, "deposit", with: client)
+        try await client.submit(deposit)
       }
       // Any block with the claim proves it, even if the ledger knows it already.
       return try await client.bytes.submit([prove.encoded]).receipt
@@ -80,11 +77,7 @@ struct ClaimSubmission {
     guard let receipt else { throw ClientFailure.unknown }
     try TextFile.write(receipt.encoded, to: given.name + ".receipt")
     let record = try options.wait { [client] in
-      let row = StateKey.claim(claim.digest).row
-      if let settled = try await client.read(row) { return Optional(settled) }
-      let verdicts = await Self.verdicts(on: claim.digest, with: client.bytes)
-      try await Self.submit(.settle(VerdictCertificate(verdicts)), "settlement", with: client)
-      return try await client.read(row)
+      try await client.wait(for: .claim(claim.digest)) { $0 != nil }
     }
     guard case .claim(let settled)? = record else { throw ClientFailure.unknown }
     output.show([
@@ -119,28 +112,6 @@ struct ClaimSubmission {
           reason: "it takes \(measured.wall), which is more than nodes allow for its budget")
       }
       return claim
-    }
-  }
-
-  /// The deposit is paid already, so it is worth waiting half a minute for slow validators.
-  private static func verdicts(on claim: Digest, with client: ByteClient) async -> [SignedOutcome] {
-    var verdicts: [SignedOutcome] = []
-    for seconds: UInt64 in [2, 4, 8, 16] {
-      verdicts = await client.verdicts(on: claim, within: .seconds(seconds))
-      let members = client.members
-      var seats = SeatSet()
-      for seat in verdicts.compactMap({ members.seat(of: $0.signer) }) { seats.insert(seat) }
-      if members.quorum.isReached(by: members.power(of: seats)) { break }
-    }
-    return verdicts
-  }
-
-  private static func submit(
-    _ operation: LedgerOperation, _ name: String, with client: ApplicationClient<Ledger.Rules>
-  ) async throws {
-    do { try await client.submit(operation) } catch let refusal as LedgerRefusal {
-      throw Diagnostic(
-        "the ledger refused the \(name): \(refusal)", remedy: "give another claim or key")
     }
   }
 }

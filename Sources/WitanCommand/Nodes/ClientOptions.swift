@@ -1,5 +1,7 @@
 import Witan
+import WitanLedger
 import WitanNode
+import WitanRollup
 import WitanText
 
 /// The options of all commands that use a network.
@@ -21,7 +23,9 @@ struct ClientOptions: Sendable {
   ]
 
   private static let online: [Parameter<ClientOptions>] = [
-    .option("key", \.key, .file, "the client's key file (default: a new key)"),
+    .option(
+      "key", \.key, .file,
+      "the client's key file (default: a new key, or a cluster's owner's if tokens are needed)"),
     .option(
       "trust-days", \.trustDays, .integer(1...UInt64(100_000)),
       "age up to which the genesis or --trust is trusted (default: 14; any with --cluster)"),
@@ -58,6 +62,14 @@ struct ClientOptions: Sendable {
     throw Diagnostic(
       "this needs a \(needed), and the network runs a \(running)",
       remedy: "create one with --application \(needed)")
+  }
+
+  /// These options with a key that must exist: by default that of a cluster's owner.
+  func signing() throws -> Self {
+    var options = self
+    options.key = key ?? cluster.map { "\($0)/owner.key" }
+    if options.key != nil { return options }
+    throw Diagnostic("--key is missing", remedy: "give the key file of the account")
   }
 
   /// The key of --key, or a new one.
@@ -105,11 +117,15 @@ struct ClientOptions: Sendable {
         remedy: "give a recent --trust, or more --trust-days")
     } catch is CancellationError {
       throw Diagnostic.environment("\(ClientFailure.unknown)", remedy: "see witan client status")
+    } catch ClientFailure.declined(reason: "") {
+      throw Diagnostic(
+        "the application refuses the request",
+        remedy: "give a key with tokens, or with the right to do this")
     } catch ClientFailure.superseded {
       throw Diagnostic.environment(
         "another client uses the same key, or the clock was set back",
         remedy: "give another --key")
-    } catch let error as Aborted {
+    } catch let error where error is Aborted || error is LedgerRefusal || error is ContractRefusal {
       throw Diagnostic("\(error)", remedy: "nothing was changed")
     } catch let failure as ClientFailure {
       throw Diagnostic.environment("\(failure)", remedy: "see witan client status")
@@ -140,12 +156,13 @@ extension Command {
 
   /// A command that uses a network, with options of its own.
   static func client<Own: Sendable>(
-    _ name: String, _ summary: String, discussion: [String] = [], options: Own,
+    _ name: String, in chapter: Chapter = .run, _ summary: String, discussion: [String] = [],
+    options: Own,
     parameters: [Parameter<Own>], network: [Parameter<ClientOptions>] = ClientOptions.parameters,
     examples: [Example], run: @escaping @Sendable (Own, ClientOptions, Output) throws -> ExitCode
   ) -> Command {
     Command(
-      name, .run, summary, discussion: discussion, options: ClientCall(own: options),
+      name, chapter, summary, discussion: discussion, options: ClientCall(own: options),
       parameters: parameters.map { $0.lifted(into: \.own) }
         + network.map { $0.lifted(into: \.client) },
       examples: examples

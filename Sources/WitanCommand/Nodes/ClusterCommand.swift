@@ -12,6 +12,10 @@ enum ClusterCommand {
     var httpBase: UInt16?
     var settings: [Parameters.Setting] = []
     var application: NodeApplication?
+    var validators: Int?
+    var provers: Int?
+    var rollup = RollupSettings()
+    var adversary: NodeAdversary?
   }
 
   static let command: Command = Command(
@@ -31,10 +35,18 @@ enum ClusterCommand {
       .option(
         "application", \.application, .oneOf(), "application that the nodes run (default: store)"),
       .repeatable("set", \.settings, .setting, "a parameter of a new network"),
-    ],
+      .option(
+        "adversary", \.adversary, .oneOf(placeholder: "NAME"),
+        "have the last node misbehave in this way"),
+      .option(
+        "validators", \.validators, .integer(1...64),
+        "number of a new rollup's validators (default: 4)"),
+      .option("provers", \.provers, .integer(0...64), "number of its provers (default: 1)"),
+    ] + RollupSettings.parameters.map { $0.lifted(into: \.rollup) },
     examples: [
       Example("witan cluster --data net", "runs four nodes until Ctrl-C"),
       Example("witan client --cluster net submit colour blue", "sets a value, in another terminal"),
+      Example("witan cluster --data net --application rollup --validators 8", "runs a rollup"),
     ]
   ) { options, output in
     guard let path = options.data else {
@@ -44,57 +56,61 @@ enum ClusterCommand {
     var signals = Signals()
     // The nodes must be stopped even if nothing reads the output any more.
     signal(SIGPIPE, SIG_IGN)
-    var nodes: [(peer: Peer, process: ChildProcess)] = []
-    let base = Int(options.httpBase ?? (folder.peers.first?.address.port ?? options.port) &+ 1_000)
-    func http(_ peer: Peer) -> String { "127.0.0.1:\(base + Int(peer.replica.rawValue))" }
+    var nodes: [(program: ClusterFolder.Program, process: ChildProcess)] = []
     // Also if one of them can't start.
     defer { for node in nodes { node.process.stop() } }
-    for peer in folder.peers {
-      let home = "\(path)/\(peer.replica)"
-      let arguments = [
-        "node", "run", "--config", "\(home)/config", "--http", http(peer), "--token-file",
-        try folder.tokenFile(),
-      ]
-      nodes.append((peer, try ChildProcess(arguments, log: "\(home)/log")))
+    for (index, program) in try folder.programs(httpBase: options.httpBase).enumerated() {
+      let adversary = index == folder.peers.count - 1 ? options.adversary : nil
+      nodes.append(
+        (program, try program.start(adversary.map { ["--adversary", $0.rawValue] } ?? [])))
     }
     output.show(
-      nodes.map { peer, process in
+      nodes.map { program, process in
         [
-          Fact("replica", .count(peer.replica.rawValue), "replica", "\(peer.replica)"),
-          Fact("address", .string(peer.address.description), "address"),
-          Fact("http", "http://\(http(peer))", "dashboard and RPC"),
+          Fact("name", .string(program.name), "name"),
+          Fact("address", .string(program.address), "address"),
+          Fact("http", .string(program.http), "dashboard and RPC"),
           Fact("process", .count(process.id), "process", "\(process.id)"),
-          Fact("log", .string("\(path)/\(peer.replica)/log"), "log"),
+          Fact("log", .string(program.log), "log"),
         ]
       })
     output.line()
-    output.line("Try: \(try suggestion(for: folder, at: folder.peers.first.map(http) ?? ""))")
+    output.line("Try: \(try suggestion(for: folder))")
     output.line("Ctrl-C stops the nodes.")
     while signals.next() == SIGCHLD {
       for index in nodes.indices.reversed() {
         guard let code = nodes[index].process.exitCode else { continue }
-        let peer = nodes.remove(at: index).peer
-        output.warning(
-          "\(peer.replica) has ended with code \(code); see \(path.quotedPath)/\(peer.replica)/log")
+        let program = nodes.remove(at: index).program
+        output.warning("\(program.name) has ended with code \(code); see \(program.log.quotedPath)")
       }
       if nodes.isEmpty { return .environment }
     }
     return .success
   }
 
-  private static func suggestion(for folder: ClusterFolder, at http: String) throws -> String {
+  private static func suggestion(for folder: ClusterFolder) throws -> String {
     switch try NodeApplication(of: folder.genesis) {
     case .store: "witan client --cluster \(folder.path.quotedPath) submit colour blue"
     case .ledger: "witan ledger --cluster \(folder.path.quotedPath) prove CLAIM.smt2"
-    case .rollup: "curl http://\(http) -d '{\"method\": \"node_getSlashable\"}'"
+    case .rollup: "witan rollup send --cluster \(folder.path.quotedPath)"
     }
   }
 
   private static func folder(_ path: String, _ options: Options) throws -> ClusterFolder {
     guard ClusterFolder.exists(path) else {
+      let isRollup = options.application == .rollup
+      guard
+        isRollup
+          || options.validators ?? options.provers == nil && options.rollup == RollupSettings()
+      else {
+        throw Diagnostic(
+          "only a rollup has validators, provers and slots", remedy: "give --application rollup")
+      }
       return try ClusterFolder(
         creating: path, replicas: options.replicas ?? 4, port: options.port,
-        settings: options.settings, application: options.application ?? .store)
+        settings: options.settings, application: options.application ?? .store,
+        validators: options.validators ?? (isRollup ? 4 : 0),
+        provers: options.provers ?? (isRollup ? 1 : 0), rollup: options.rollup)
     }
     let folder = try ClusterFolder(path)
     if let wanted = options.application, try wanted != NodeApplication(of: folder.genesis) {

@@ -14,6 +14,8 @@ enum GenesisCommand {
     var clients: [String]?
     var application = NodeApplication.store
     var owner: String?
+    var validators: [String]?
+    var rollup = RollupSettings()
     var out: String?
   }
 
@@ -23,7 +25,7 @@ enum GenesisCommand {
       "All nodes and clients of a network start with the same genesis. The members are numbered from 0 in "
         + "the order of their keys. 3f + 1 members tolerate f faulty ones.",
       "The application is a key-value store; a ledger with claims and rewards, whose first tokens belong to "
-        + "--owner; or the L1 contracts of a rollup, with the members as validators and --owner as slasher.",
+        + "--owner; or the L1 contracts of a rollup, with its first --validators, and --owner as slasher.",
     ],
     options: Options(),
     parameters: [
@@ -40,7 +42,10 @@ enum GenesisCommand {
       .option(
         "owner", \.owner, .text("KEY"), "key file or public key; required for ledger and rollup"),
       .option("out", \.out, .file, "new file for the genesis; required"),
-    ],
+      .option(
+        "validators", \.validators, .keys,
+        "the keys of a rollup's first validators, numbered from 0"),
+    ] + RollupSettings.parameters.map { $0.lifted(into: \.rollup) },
     examples: [
       Example(
         "witan network create --keys a.key,b.key,c.key,d.key --out genesis",
@@ -61,11 +66,13 @@ enum GenesisCommand {
         : Diagnostic(
           "a store has no --owner", remedy: "leave it out, or give another --application")
     }
+    let validators = try (options.validators ?? []).map { try publicKey($0, "--validators") }
+    let owner = try options.owner.map { try publicKey($0, "--owner") }
     let genesis = try make(
       keys.map { try publicKey($0) }, name: options.name, settings: options.settings,
       administrators: (options.administrators ?? []).map { try publicKey($0, "--administrators") },
       clients: options.clients?.map { try publicKey($0, "--clients") },
-      application: options.application, owner: options.owner.map { try publicKey($0, "--owner") })
+      founding: options.rollup.founding(options.application, owner: owner, validators: validators))
     try TextFile.create(out)
     try TextFile.write(genesis.encoded, to: out)
     output.show([
@@ -84,21 +91,23 @@ enum GenesisCommand {
   static func make(
     _ keys: [PublicKey], name: String, settings: [Parameters.Setting] = [],
     administrators: [PublicKey] = [], clients: [PublicKey]? = nil,
-    application: NodeApplication = .store, owner: PublicKey? = nil
+    founding: NodeApplication.Founding? = nil
   ) throws -> Genesis {
     var parameters = Parameters()
+    let application = founding?.application ?? .store
+    parameters.apply(settings)
+    // A ledger's members follow its stakes. Shorter epochs would also shorten the leaders' turns.
+    if application == .ledger { parameters.epochLength = parameters.checkpointInterval &* 4 }
     parameters.apply(settings)
     do {
       let members = keys.enumerated().map {
         Member(id: ReplicaID(UInt32($0)), key: $1, power: application.power)
       }
       if application != .store, parameters.solver == .none { parameters.solver = try Claim.solver }
-      let founding = owner.map {
-        NodeApplication.Founding(owner: $0, isRollup: application == .rollup)
-      }
       return try Genesis(
         name: name, members: members, parameters: parameters,
-        applicationRoot: application.root(members, founding), application: founding?.encoded ?? [],
+        applicationRoot: NodeApplication.root(members, founding),
+        application: founding?.encoded ?? [],
         timestamp: Micros(UInt64(time(nil)) * 1_000_000), administrators: administrators,
         clients: clients)
     } catch {
@@ -108,7 +117,7 @@ enum GenesisCommand {
   }
 
   static func publicKey(_ text: String, _ option: String = "--keys") throws -> PublicKey {
-    if let key = PublicKey(hex: text) { return key }
+    if let key = PublicKey(hex: String(text.trimmingPrefix("0x"))) { return key }
     do { return try KeyFile.read(from: text).publicKey } catch {
       throw Diagnostic("\(option): \(error)", remedy: "give a public key or a key file")
     }

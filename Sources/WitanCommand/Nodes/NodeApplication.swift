@@ -9,29 +9,17 @@ import WitanText
 /// The applications that `witan node` can run. The first state of each follows from the genesis.
 enum NodeApplication: String, CaseIterable, Sendable {
   case store
-  /// Each member stakes its voting power, and the owner has all other tokens.
+  /// Each member stakes its voting power, and the owner has a million tokens.
   case ledger
-  /// The L1 contracts. The members are the first validators; the owner governs and slashes.
+  /// The L1 contracts of a rollup. The owner governs and slashes.
   case rollup
 
   /// The application data in the genesis of a ledger or a rollup.
-  struct Founding: Canonical {
+  enum Founding: CanonicalAsCBOR {
+    case ledger(owner: PublicKey, start: Micros)
+    case rollup(RollupGenesis)
 
-    let owner: PublicKey
-    let isRollup: Bool
-
-    init(owner: PublicKey, isRollup: Bool) { (self.owner, self.isRollup) = (owner, isRollup) }
-
-    func encode(to writer: inout ByteWriter) {
-
-      writer.write(owner)
-      writer.write(isRollup)
-    }
-
-    init(from reader: inout ByteReader) throws(Malformed) {
-      owner = try reader.readFixed()
-      isRollup = try reader.readFlag("application")
-    }
+    var application: NodeApplication { if case .ledger = self { .ledger } else { .rollup } }
   }
 
   /// The voting power of each first member.
@@ -39,25 +27,30 @@ enum NodeApplication: String, CaseIterable, Sendable {
 
   init(of genesis: Genesis) throws(Diagnostic) {
     let founding = try? Founding(decoding: genesis.application)
-    self = founding.map { $0.isRollup ? .rollup : .ledger } ?? .store
-    guard founding != nil || (try? root([], nil)) == genesis.applicationRoot else {
+    self = founding?.application ?? .store
+    guard founding != nil || (try? Self.root([], nil)) == genesis.applicationRoot else {
       throw Diagnostic(
         "the genesis names an application that witan doesn't have",
         remedy: "run the program that created it")
     }
   }
 
-  func root(_ members: [Member], _ founding: Founding?) throws -> Digest {
-    guard self != .store, let owner = founding?.owner else {
-      return try Deployed(KeyValueStore()).root
+  static func root(_ members: [Member], _ founding: Founding?) throws -> Digest {
+    switch founding {
+    case nil: try Deployed(KeyValueStore()).root
+    case .ledger: try ledger(members, founding).root
+    case .rollup(let rollup): try rollup.contracts().root
     }
-    return self == .rollup
-      ? try Self.contracts(members, owner, .init(chain: .zero, scheme: .ed25519)).root
-      : try Self.ledger(members, owner).root
   }
 
   static func ledger(of genesis: Genesis) throws -> Ledger {
-    try ledger(genesis.members.members, Founding(decoding: genesis.application).owner)
+    try ledger(genesis.members.members, Founding(decoding: genesis.application))
+  }
+
+  static func rollup(of genesis: Genesis) throws -> RollupGenesis {
+    if case .rollup(let rollup) = try? Founding(decoding: genesis.application) { return rollup }
+    throw Diagnostic(
+      "the network isn't the L1 of a rollup", remedy: "create one with --application rollup")
   }
 
   /// A ledger that can execute blocks without a node.
@@ -77,31 +70,18 @@ enum NodeApplication: String, CaseIterable, Sendable {
       throw Diagnostic.environment(
         "a trial claim fails: \(fault)", remedy: "give Z3 \(solver) with --solvers")
     }
-    return try contracts(
-      genesis.members.members, Founding(decoding: genesis.application).owner,
-      .init(chain: genesis.digest, scheme: .ed25519, adjudicator: pool))
+    return try rollup(of: genesis).contracts(judgedBy: pool)
   }
 
-  private static func ledger(_ members: [Member], _ owner: PublicKey) throws -> Ledger {
+  private static func ledger(_ members: [Member], _ founding: Founding?) throws -> Ledger {
+    guard case .ledger(let owner, let start) = founding else { throw LedgerRefusal.malformed }
     var genesis = LedgerGenesis()
-    genesis.balances = [(owner, .tokens(1_000_000))]
+    genesis.economy.start = start
+    // Nodes pay a deposit to report a vote for false claims.
+    genesis.balances = [(owner, .tokens(1_000_000))] + members.map { ($0.key, .tokens(1_000)) }
     genesis.seats = members.map {
       LedgerGenesis.Seat(id: $0.id, key: $0.key, owner: $0.key, stake: Amount($0.power.rawValue))
     }
     return try Ledger(genesis)
-  }
-
-  private static func contracts(
-    _ members: [Member], _ owner: PublicKey, _ network: Contracts.Network
-  ) throws -> Contracts {
-    guard let timetable = Timetable(slotLength: .seconds(12), slotsPerEpoch: 32) else {
-      throw ContractRefusal.malformed
-    }
-    let rules = RollupRules(timetable: timetable, owners: [owner], approvals: 1, slasher: owner)
-    var genesis = Contracts.Genesis()
-    // With the minimum stake, one penalty removes a validator.
-    genesis.validators = members.map { ($0.key, rules.minimumStake) }
-    (genesis.treasury, genesis.rewards) = (.tokens(1_000_000), .tokens(1_000_000))
-    return try Contracts(rules, genesis: genesis, network: network)
   }
 }

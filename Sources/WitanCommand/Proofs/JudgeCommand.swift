@@ -11,7 +11,6 @@ enum JudgeCommand {
     var expected: Expected?
     var budget = Claim.defaultBudget
     var jobs: Int?
-    var printsStatistics = false
   }
 
   static let command: Command = Command(
@@ -30,7 +29,6 @@ enum JudgeCommand {
         "budget", \.budget, .integer(1...UInt32.max),
         "resource limit of Z3 for claims without their own"),
       .option("jobs", \.jobs, .integer(1...256), "number of processes; default: one per processor"),
-      .flag("statistics", \.printsStatistics, "print the statistics of Z3"),
     ],
     examples: [
       Example("witan judge theorem.smt2", "checks that the assertions contradict each other"),
@@ -58,31 +56,23 @@ enum JudgeCommand {
       }
     }
     let heard = adjudicator.measuredRulings(
-      on: claims.map(\.claim), statistics: options.printsStatistics)
+      on: claims.map(\.claim))
     for ((index, _), measuredRuling) in zip(claims, heard) {
       results[index].measuredRuling = measuredRuling
     }
     let measuredRulings = results.compactMap { name, measuredRuling in
       measuredRuling.map { (name, $0) }
     }
-    output.show(measuredRulings.map { facts($0, $1, options) })
-    for (name, measuredRuling) in measuredRulings where !measuredRuling.statistics.isEmpty {
-      var table = TextTable([.init(name), .init("", .right)])
-      for entry in measuredRuling.statistics {
-        table.append(.init(entry.name), .init(Human.decimal(entry.value, places: 2)))
-      }
-      output.line()
-      output.table(table)
-    }
+    output.show(measuredRulings.map { facts($0, $1) })
     return measuredRulings.allSatisfy(\.1.ruling.isProved) ? .success : .bad
   }
 
-  private static func facts(_ name: String, _ measuredRuling: MeasuredRuling, _ options: Options)
+  private static func facts(_ name: String, _ measuredRuling: MeasuredRuling)
     -> [Fact]
   {
     let ruling = measuredRuling.ruling
     let reason = ruling.outcome.reason
-    let facts = [
+    return [
       Fact("claim", .string(name), "claim"),
       Fact(
         "verdict", .string(ruling.outcome.word), "verdict", nil, ruling.isProved ? .good : .bad),
@@ -93,10 +83,5 @@ enum JudgeCommand {
       Fact("wallMillis", .millis(measuredRuling.wall), "time", Human.time(measuredRuling.wall)),
       .text("reason", reason.map { String($0.prefix(200)).onOneLine } ?? ""),
     ]
-    guard options.printsStatistics else { return facts }
-    let counts = measuredRuling.statistics.map {
-      JSON.Member(key: $0.name, value: .number($0.value))
-    }
-    return facts + [Fact("wallStatistics", .object(counts))]
   }
 }

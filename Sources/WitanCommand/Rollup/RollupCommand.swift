@@ -9,7 +9,7 @@ import WitanSimulation
 /// `witan rollup`: a simulation of a rollup's validators.
 enum RollupCommand {
   static let command: Command = Command(
-    "rollup", .rollUp, "simulate a rollup's network of validators",
+    "rollup", .rollUp, "simulate a rollup's validators, or run and use real ones",
     discussion: [
       "Validators take turns to propose blocks and attest to them over a gossip mesh. A block with "
         + "attestations of 2/3 + 1 of the committee becomes pending on L1, provers prove epochs, and L1 "
@@ -30,7 +30,8 @@ enum RollupCommand {
         "witan rollup --selection fernet --events out.jsonl",
         "record a run with proposers drawn by lottery"),
     ],
-    subcommands: [FernetCommand.command, StressCommand.command]
+    subcommands: [FernetCommand.command, StressCommand.command] + ValidatorCommands.all
+      + RollupClient.commands
   ) { options, output in
     let scenario = try options.scenario()
     if Micros(scenario.latency.sample(.max / 2 + .max / 100)) < scenario.latencyFloor {

@@ -166,6 +166,7 @@ extension ContractEvent.Offence {
     case .named: "two blocks in one slot"
     case .silence: "leading a slot and revealing nothing"
     case .noProver: "an epoch without a prover"
+    case .noContribution: "not contributing to a seed"
     case .noProof: "a proof that didn't come"
     }
   }

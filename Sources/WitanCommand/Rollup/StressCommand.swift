@@ -6,12 +6,15 @@ import WitanText
 /// `witan rollup stress`: stress tests over ranges of validators, provers and slot times.
 enum StressCommand {
   struct Options: Sendable {
-    var sequencers = [16, 48, 100, 300]
-    var provers = [1, 2]
-    var slots: [Micros] = [.seconds(12), .seconds(24)]
-    var tps: UInt64 = 10
+    var given: (sequencers: [Int]?, provers: [Int]?, slots: [Micros]?, tps: UInt64?)
+    var sequencers: [Int] { given.sequencers ?? (cluster == nil ? [16, 48, 100, 300] : [8]) }
+    var provers: [Int] { given.provers ?? (cluster == nil ? [1, 2] : [2]) }
+    var slots: [Micros] { given.slots ?? (cluster == nil ? [12, 24] : [2]).map(Micros.seconds) }
+    var tps: UInt64 { given.tps ?? (cluster == nil ? 10 : 150) }
     var epochs: UInt64 = 10
     var page: String?
+    var cluster: String?
+    var port: UInt16 = 17_600
     var seed: UInt64 = 1
   }
 
@@ -56,26 +59,31 @@ enum StressCommand {
       "Runs every scenario (a sustained load, bursts, and the load with one sequencer of twenty or a prover "
         + "offline, with one of ten that makes invalid blocks, withholds data or proposes two blocks in one "
         + "slot, or cut in two halves for a tenth of the time) on every combination of sequencers, "
-        + "provers and slot times, and prints all metrics of each."
+        + "provers and slot times, and prints all metrics of each.",
+      "With --cluster, it starts a new cluster for each of the first five scenarios. The defaults then are 8 sequencers, 2 provers, slots of 2s and 150 transactions per second.",
     ],
     options: Options(),
     parameters: [
       .option(
-        "sequencers", \.sequencers,
+        "sequencers", \.given.sequencers,
         .list(of: .integer(1...10_000), count: 1...20, example: "16,48"),
-        "numbers of sequencers"),
+        "numbers of sequencers (default: 16,48,100,300)"),
       .option(
-        "provers", \.provers, .list(of: .integer(1...1_000), count: 1...20, example: "1,2"),
-        "numbers of provers"),
+        "provers", \.given.provers, .list(of: .integer(1...1_000), count: 1...20, example: "1,2"),
+        "numbers of provers (default: 1,2)"),
       .option(
-        "slots", \.slots,
+        "slots", \.given.slots,
         .list(
           of: .duration(.milliseconds(100)...Micros.seconds(3_600)), count: 1...20,
-          example: "12s,24s"), "lengths of slots"),
-      .option("tps", \.tps, .integer(1...100_000), "transactions per second"),
+          example: "12s,24s"), "lengths of slots (default: 12s,24s)"),
+      .option("tps", \.given.tps, .integer(1...100_000), "transactions per second (default: 10)"),
       .option("epochs", \.epochs, .integer(1...10_000), "epochs per run"),
       .option("out", \.page, .file, "file for the analysis with charts: analysis.html"),
       .option("seed", \.seed, .seed, "seed of all random choices"),
+      .option(
+        "cluster", \.cluster, .text("DIR", .files),
+        "measure real processes, with their files below this folder"),
+      .option("port", \.port, .integer(1...64_000), "port of their first node"),
     ],
     examples: [
       Example("witan rollup stress", "the default ranges"),
@@ -84,6 +92,7 @@ enum StressCommand {
         "performance by number of sequencers, with charts"),
     ]
   ) { options, output in
+    if options.cluster != nil { return try ClusterStress.run(options, output) }
     let outcomes = try run(options, output)
     if let path = options.page {
       try TextFile.write(StressPage(options: options, outcomes: outcomes).html, to: path)

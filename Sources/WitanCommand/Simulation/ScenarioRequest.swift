@@ -24,10 +24,6 @@ struct ScenarioRequest {
     if let flaw = scenario.flaw {
       throw Diagnostic("\(subject(of: flaw)): \(flaw.problem)", remedy: flaw.remedy)
     }
-    guard options.savedLedger == nil || scenario.application == .ledger else {
-      throw Diagnostic(
-        "--save-ledger: the application has no ledger", remedy: "give --application ledger")
-    }
   }
 
   /// Reads a scenario file.

@@ -25,7 +25,6 @@ struct SimulateOptions: Sendable {
   /// The scenario to start from.
   var file: String?
   var savedScenario: String?
-  var savedLedger: String?
   var events: String?
   var traces = false
   var isFree = false
@@ -69,8 +68,6 @@ struct SimulateOptions: Sendable {
         "crash replicas and restart them: 2@1s..4s; without an end they stay down"),
       .option("scenario", \.file, .file, "start from this scenario; other options change it"),
       .option("save-scenario", \.savedScenario, .file, "write the scenario to this file"),
-      .option(
-        "save-ledger", \.savedLedger, .text("DIR", .files), "write the last ledger to this folder"),
       .option("events", \.events, .file, "record all events in this .sqlite, .jsonl or .csv"),
       .flag("free", \.isFree, "remove the scenario's costs: work takes no virtual time"),
       .flag("trace", \.traces, "print every event, except repetitions"),

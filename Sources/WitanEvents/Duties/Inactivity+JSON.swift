@@ -43,7 +43,7 @@ extension Inactivity.Miss {
 
 extension Inactivity {
   /// The result of `node_getSlashable`.
-  package var json: JSON {
+  public var json: JSON {
     [
       "synchedTo": [
         "l1Block": .optional(synchedTo.l1Block) { .count($0) },

@@ -45,7 +45,7 @@ public struct Inactivity: Hashable, Sendable {
   /// The last blocks that the node knows.
   public let synchedTo: SyncPoint
   /// Sorted by streak, longest first, and then by number.
-  public let validators: [Entry]
+  public var validators: [Entry]
 }
 
 /// A node's running account of inactive validators.

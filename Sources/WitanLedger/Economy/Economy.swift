@@ -4,14 +4,14 @@ import Witan
 public struct Economy: Equatable, Sendable, CanonicalAsCBOR {
   /// A step of the emission schedule.
   public struct Emission: Equatable, Sendable, Codable {
-    /// The first block to which this step applies.
-    public let from: SequenceNumber
-    /// The most that a block can issue. The part that it doesn't use lapses.
-    public let perBlock: Amount
+    /// The first second to which this step applies, counted from ``Economy/start``.
+    public let from: UInt64
+    /// The most that the blocks of a second can issue. The part that they don't use lapses.
+    public let perSecond: Amount
 
-    public init(from: SequenceNumber, perBlock: Amount) {
+    public init(from: UInt64, perSecond: Amount) {
       self.from = from
-      self.perBlock = perBlock
+      self.perSecond = perSecond
     }
   }
 
@@ -32,12 +32,12 @@ public struct Economy: Equatable, Sendable, CanonicalAsCBOR {
   /// block timestamps. During that time a signature on a false state costs the validator its stake,
   /// so clients may rely on it: see ``trustingPeriod``.
   public var unstakeDelay: Micros = .seconds(21 * 86_400)
-  /// The emission schedule, by ascending block.
-  public var emission: [Emission] = [
-    Emission(from: 1, perBlock: .tokens(100)), Emission(from: 10_000_000, perBlock: .tokens(50)),
-    Emission(from: 20_000_000, perBlock: .tokens(25)),
-    Emission(from: 30_000_000, perBlock: 0),
-  ]
+  /// The time at which the emission schedule begins.
+  public var start: Micros = 0
+  /// The emission schedule, by ascending time. By default it halves each year, and ends after three.
+  public var emission: [Emission] = zip(UInt64(0)..., [100, 50, 25, 0]).map {
+    Emission(from: $0 * 31_536_000, perSecond: .tokens($1))
+  }
   /// The penalty for a false verdict or vote, in basis points of the stake.
   public var falseVerdictPenalty: UInt64 = 500
   /// The penalty for equivocation, in basis points of the stake.
@@ -46,10 +46,10 @@ public struct Economy: Equatable, Sendable, CanonicalAsCBOR {
   public var omissionPenalty: UInt64 = 2_000
   /// The reporter's bounty, in basis points of the penalty. The culprit pays it in addition.
   public var whistleblowerShare: UInt64 = 1_000
-  /// The age in blocks that a reporter's deposit must have to earn the bounty.
-  public var reportDelay: UInt64 = 1_024
-  /// The number of blocks after a settlement in which missing verdicts can be added.
-  public var verdictPeriod: UInt64 = 1_024
+  /// The age that a reporter's deposit must have to earn the bounty.
+  public var reportDelay: Micros = .minutes(15)
+  /// The time after a settlement in which missing verdicts can be added.
+  public var verdictPeriod: Micros = .minutes(15)
   public var fees = Fees()
   /// The use of slashed stake.
   public var forfeit = Forfeit.burnt
@@ -70,25 +70,19 @@ public struct Economy: Equatable, Sendable, CanonicalAsCBOR {
     baseReward.times(difficulty, over: difficultyUnit)
   }
 
-  /// The most that the block at this height can issue.
-  public func emissionLimit(at height: SequenceNumber) -> Amount {
-    emission.last { $0.from <= height }?.perBlock ?? 0
+  func second(at time: Micros) -> UInt64 { (time - start).rawValue / 1_000_000 }
+
+  /// The most that can be issued in the second with this timestamp.
+  public func emissionLimit(at time: Micros) -> Amount {
+    emission.last { $0.from <= second(at: time) }?.perSecond ?? 0
   }
 
-  /// The rewards that may have been issued up to and including a block.
-  public func allowance(at height: SequenceNumber) -> Amount {
-    var sum: UInt64 = 0
-    for (index, step) in emission.enumerated() {
-      let last = index + 1 < emission.count ? emission[index + 1].from.previous : .init(.max)
-      guard step.from <= height else { break }
-      let blocks = min(last, height).rawValue - step.from.rawValue
-      let (counted, overflow) = blocks.addingReportingOverflow(1)
-      let (product, tooMuch) = step.perBlock.units.multipliedReportingOverflow(by: counted)
-      let (total, over) = sum.addingReportingOverflow(product)
-      guard !overflow, !tooMuch, !over, total <= Amount.limit.units else { return .limit }
-      sum = total
+  /// The rewards that may have been issued up to the end of the second with this timestamp.
+  public func allowance(at time: Micros) -> Amount {
+    let end = second(at: time) + 1
+    return zip(emission, emission.dropFirst().map(\.from) + [end]).reduce(0) { sum, step in
+      sum.tallied(with: step.0.perSecond.times(min(end, step.1) - min(end, step.1, step.0.from)))
     }
-    return Amount(sum)
   }
 
   /// The first invalid rule; nil if the rules are valid.

@@ -51,6 +51,11 @@ extension Ledger: Deployment {
     return fault.map { .invalid($0.reason) } ?? .valid
   }
 
+  /// An idle network makes blocks until a change of stakes has taken effect.
+  public var deadline: Micros? {
+    network?.genesis.parameters.epochLength ?? 0 > 0 && nextMembers != nil ? 0 : nil
+  }
+
   /// Requests with claims are proposed by descending difficulty.
   public var queue: ClaimQueue {
     ClaimQueue(blockBudget: network?.examiner?.rules.blockBudget ?? .max)

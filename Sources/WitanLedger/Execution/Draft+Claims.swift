@@ -5,11 +5,12 @@ import Witan
 /// Settling a claim fixes its reward and each member's share of it. A share is paid for that
 /// member's verdict or not at all, so leaving out a verdict gains nothing.
 extension Draft {
-  /// Settles a claim with the outcome that a quorum signed, or adds verdicts to a settled one.
+  /// Settles a claim with the outcome that a quorum signed, or adds verdicts to a settled one. Verdicts on a
+  /// proved claim wait for their quorum, so that each validator can submit its own.
   mutating func settle(
-    _ certificate: VerdictCertificate, _ progress: inout BlockProgress, in context: Context
+    _ certificate: VerdictCertificate, _ events: inout [Ledger.Event], in context: Context
   ) throws(LedgerRefusal) {
-    let verdicts = certificate.verdicts
+    var verdicts = certificate.verdicts
     guard let claim = verdicts.first?.outcome.claim else { throw .noQuorum }
     guard verdicts.allSatisfy({ $0.outcome.claim == claim }) else { throw .malformed }
     var members = try epochMembers()
@@ -17,37 +18,42 @@ extension Draft {
       if settled.epoch != members.epoch {
         members = try record(.formerMembers).epochMembers ?? members
       }
-      let deadline = settled.height.advanced(by: context.economy.verdictPeriod)
-      guard settled.epoch == members.epoch, context.height <= deadline else { throw .settled }
-      _ = try tally(verdicts, of: members, in: context)
-      return try credit(verdicts, settled, among: members, &progress, in: context)
+      let deadline = settled.time + context.economy.verdictPeriod
+      guard settled.epoch == members.epoch, context.timestamp <= deadline else { throw .settled }
+      try verify(verdicts, of: members, in: context)
+      return try credit(verdicts, settled, among: members, &events, in: context)
     }
-    guard let outcome = try tally(verdicts, of: members, in: context) else { throw .noQuorum }
+    try verify(verdicts, of: members, in: context)
+    let earlier = try record(.verdicts(claim)).verdicts
+    let signers = Set(verdicts.map(\.signer))
+    verdicts += earlier.filter {
+      !signers.contains($0.signer) && members.index(of: $0.signer) != nil
+    }
+    guard let outcome = members.outcome(of: verdicts) else {
+      guard try record(.proof(claim)) != nil else { throw .noQuorum }
+      guard Set(verdicts) != Set(earlier) else { throw .counted }
+      return try set(.verdicts(claim), .verdicts(VerdictCertificate(verdicts)))
+    }
+    try set(.verdicts(claim), nil)
     let difficulty = try closeDeposit(for: outcome, in: context) ? outcome.difficulty : 0
     let settled = SettledClaim(
-      outcome: outcome, height: context.height, epoch: members.epoch,
-      reward: try issue(forDifficulty: difficulty, &progress, in: context))
-    try credit(verdicts, settled, among: members, &progress, in: context)
+      outcome: outcome, height: context.height, time: context.timestamp, epoch: members.epoch,
+      reward: try issue(forDifficulty: difficulty, &events, in: context))
+    try credit(verdicts, settled, among: members, &events, in: context)
   }
 
-  /// Verifies verdicts, and returns the outcome that has a quorum, if any.
-  private mutating func tally(
+  private mutating func verify(
     _ verdicts: [SignedOutcome], of members: EpochMembers, in context: Context
-  ) throws(LedgerRefusal) -> ClaimOutcome? {
+  ) throws(LedgerRefusal) {
     let network = try context.requireNetwork()
-    var powers: [ClaimOutcome: VotingPower] = [:]
     var seen: Set<ReplicaID> = []
     for verdict in verdicts {
       guard seen.insert(verdict.signer).inserted else { throw .counted }
-      guard let power = members.power(of: verdict.signer) else { throw .notMember }
+      guard members.index(of: verdict.signer) != nil else { throw .notMember }
       let validator = try validator(verdict.signer)
       guard validator.stake >= context.economy.minimumStake else { throw .notMember }
       guard verdict.isSigned(by: validator.key, in: network) else { throw .badSignature }
-      powers[verdict.outcome, default: 0] += power
     }
-    let quorum = members.quorum
-    // any order: at most one outcome has a quorum.
-    return powers.first { quorum.isReached(by: $0.value) }?.key
   }
 
   /// Pays back a claim's deposit without its cost, and returns whether the claim earns a reward. A
@@ -67,13 +73,17 @@ extension Draft {
     return proved.isFirst
   }
 
-  /// Issues a reward within the block's emission limit, adds the pool, and holds the sum.
+  /// Issues a reward within the second's emission limit, adds the pool, and holds the sum.
   private mutating func issue(
-    forDifficulty difficulty: UInt64, _ progress: inout BlockProgress, in context: Context
+    forDifficulty difficulty: UInt64, _ events: inout [Ledger.Event], in context: Context
   ) throws(LedgerRefusal) -> Amount {
     guard difficulty > 0 else { return 0 }
     var supply = try supply()
-    let room = try context.economy.emissionLimit(at: context.height).minus(progress.issued)
+    if context.economy.second(at: supply.rewardedAt) < context.economy.second(at: context.timestamp)
+    {
+      supply.recent = 0
+    }
+    let room = try context.economy.emissionLimit(at: context.timestamp).minus(supply.recent)
     let left = try Amount.limit.minus(supply.issued)
     let issued = min(context.economy.reward(forDifficulty: difficulty), room, left)
     let sum = try issued.plus(supply.pool)
@@ -81,9 +91,9 @@ extension Draft {
     supply.rewarded = try supply.rewarded.plus(issued)
     supply.held = try supply.held.plus(sum)
     supply.pool = 0
+    (supply.rewardedAt, supply.recent) = (context.timestamp, try supply.recent.plus(issued))
     try set(.supply, .supply(supply))
-    progress.issued = try progress.issued.plus(issued)
-    if sum > 0 { progress.events.append(.rewarded(sum, difficulty: difficulty)) }
+    if sum > 0 { events.append(.rewarded(sum, difficulty: difficulty)) }
     return sum
   }
 
@@ -91,7 +101,7 @@ extension Draft {
   /// accuracy. Other verdicts lower the accuracy.
   private mutating func credit(
     _ verdicts: [SignedOutcome], _ before: SettledClaim, among members: EpochMembers,
-    _ progress: inout BlockProgress, in context: Context
+    _ events: inout [Ledger.Event], in context: Context
   ) throws(LedgerRefusal) {
     var settled = before
     let outcome = settled.outcome
@@ -112,13 +122,25 @@ extension Draft {
       try set(.validator(id), .validator(validator))
       try release(share, to: validator.owner)
       if accuracy < context.economy.accuracyFloor {
-        progress.events.append(.inaccurate(id, permille: accuracy))
+        events.append(.inaccurate(id, permille: accuracy))
       }
-      progress.events.append(
-        isRight ? .confirmed(id, claim: outcome.claim) : .outvoted(id, claim: outcome.claim))
-      if share > 0 { progress.events.append(.earned(id, share)) }
+      events.append(
+        isRight ? .confirmed(id, claim: outcome.claim) : .outvoted(verdict))
+      if share > 0 { events.append(.earned(id, share)) }
     }
     guard settled != before else { throw .settled }
     try set(.claim(outcome.claim), .claim(settled))
+  }
+}
+
+extension EpochMembers {
+  /// The outcome that has a quorum among verdicts of different members, if any.
+  fileprivate func outcome(of verdicts: [SignedOutcome]) -> ClaimOutcome? {
+    var powers: [ClaimOutcome: VotingPower] = [:]
+    for verdict in verdicts {
+      powers[verdict.outcome, default: 0] += power(of: verdict.signer) ?? 0
+    }
+    // any order: at most one outcome has a quorum.
+    return powers.first { quorum.isReached(by: $0.value) }?.key
   }
 }

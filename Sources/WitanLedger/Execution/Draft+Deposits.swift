@@ -38,7 +38,8 @@ extension Draft {
     _ amount: Amount, for commitment: Digest, in context: Context
   ) throws(LedgerRefusal) {
     let key = StateKey.deposit(context.client, commitment: commitment)
-    var deposit = try record(key).deposit ?? Deposit(height: context.height)
+    var deposit =
+      try record(key).deposit ?? Deposit(height: context.height, time: context.timestamp)
     guard !deposit.isUsed else { throw .depositUsed }
     deposit.amount = try deposit.amount.plus(amount)
     try charge(records: 1, in: context)
@@ -47,20 +48,22 @@ extension Draft {
   }
 
   /// Uses the client's deposit for an operation, and pays back what exceeds the required amount.
-  /// Returns the deposit's block, and the amount that the caller must release: zero after the first
+  /// Returns the deposit's block and time, and the amount that the caller must release: zero after the first
   /// use.
   mutating func useDeposit(
     for operation: LedgerOperation, in context: Context
-  ) throws(LedgerRefusal) -> (since: SequenceNumber, held: Amount) {
+  ) throws(LedgerRefusal) -> (since: SequenceNumber, paidAt: Micros, held: Amount) {
     let required = operation.requiredDeposit(context.economy.fees)
     let key = StateKey.deposit(context.client, commitment: operation.commitment(by: context.client))
     let found = try record(key).deposit
     guard found?.amount ?? 0 >= required else { throw .noDeposit }
-    guard var deposit = found, !deposit.isUsed else { return (found?.height ?? context.height, 0) }
+    guard var deposit = found, !deposit.isUsed else {
+      return (found?.height ?? context.height, found?.time ?? context.timestamp, 0)
+    }
     deposit.isUsed = true
     try set(key, .deposit(deposit))
     try release(try deposit.amount.minus(required), to: context.client)
-    return (deposit.height, required)
+    return (deposit.height, deposit.time, required)
   }
 }
 
@@ -80,10 +83,14 @@ extension Ledger {
       commitment: operation.commitment(by: client), amount: operation.requiredDeposit(economy.fees))
   }
 
-  /// Whether the client has an account, and a deposit for each operation that needs the solver.
+  /// Whether the client has an account or is a validator, and has a deposit for each operation that needs the solver.
   public func isPaid(_ request: Request) -> Bool {
     let client = request.client
-    if economy.fees.account > 0, (try? record(.account(client))) == nil { return false }
+    if economy.fees.account > 0,
+      (try? record(.account(client)) ?? record(.validatorKey(client))) == nil
+    {
+      return false
+    }
     guard economy.fees.work > 0, let operations = try? Self.operations(of: request) else {
       return true
     }

@@ -10,7 +10,7 @@ extension Draft {
   /// its theorem, even if a copy of the claim ran first.
   mutating func prove(_ signed: SignedClaim, in context: Context) throws(LedgerRefusal) {
     let claim = signed.claim
-    let (since, deposit) = try useDeposit(for: .prove(signed), in: context)
+    let (since, _, deposit) = try useDeposit(for: .prove(signed), in: context)
     let theorem = StateKey.theorem(claim.theorem)
     let known = try record(theorem).theorem
     let isOldest = known.map { since < $0.since } ?? true
@@ -34,7 +34,7 @@ extension Draft {
   /// Slashes a validator that voted for an invalid block under the present rules. The block was judged before
   /// the vote on the denunciation.
   mutating func denounce(
-    _ vote: FalseVote, _ progress: inout BlockProgress, in context: Context
+    _ vote: FalseVote, _ events: inout [Ledger.Event], in context: Context
   ) throws(LedgerRefusal) {
     let network = try context.requireNetwork()
     if case .mark(let since)? = try record(.rulesChange), vote.block.header.height < since {
@@ -44,7 +44,7 @@ extension Draft {
     do throws(FalseVote.Fault) {
       try vote.verifyVote(key: key, chain: network.genesis.digest, scheme: network.scheme)
     } catch { throw .noOffence }
-    try report(Offence(vote), by: .denounce(vote), &progress, in: context)
+    try report(Offence(vote), by: .denounce(vote), &events, in: context)
   }
 }
 
@@ -73,7 +73,7 @@ extension BlockExaminer {
     do throws(BlockFault) {
       let claims = try claims(of: requests)
       if let fault = jointFault(of: claims) { return fault }
-      let budget = claims.reduce(budget(ofDenounced: requests)) { $0 + $1.budget }
+      let budget = claims.reduce(budget(ofDenounced: requests)) { $0 + UInt64($1.claim.budget) }
       return budget <= rules.blockBudget ? nil : .blockBudget(budget, limit: rules.blockBudget)
     } catch { return error }
   }
@@ -87,7 +87,7 @@ extension BlockExaminer {
       guard let vote = (try? LedgerOperation(decoding: operation))?.denounced,
         let claims = try? claims(of: vote.block.requests)
       else { continue }
-      let budget = claims.reduce(0) { $0 + $1.budget }
+      let budget = claims.reduce(0) { $0 + UInt64($1.claim.budget) }
       // A block beyond the budget is invalid without asking a solver.
       if budget <= rules.blockBudget { sum += budget }
     }

@@ -85,19 +85,21 @@ extension Draft {
   /// Slashes for evidence that the consensus core collected. A validator's key never changes, so
   /// evidence from any epoch can be verified.
   mutating func convict(
-    _ evidence: Evidence, _ progress: inout BlockProgress, in context: Context
+    _ evidence: Evidence, _ events: inout [Ledger.Event], in context: Context
   ) throws(LedgerRefusal) {
     let network = try context.requireNetwork()
+    // Otherwise a validator could have its future offences punished while it has no stake.
+    guard try evidence.epoch <= epochMembers().epoch else { throw .early }
     let key = try validator(evidence.culprit).key
     do throws(EvidenceFault) {
       try evidence.verify(key: key, chain: network.genesis.digest, scheme: network.scheme)
     } catch { throw .noOffence }
-    try report(Offence(evidence), by: .convict(evidence), &progress, in: context)
+    try report(Offence(evidence), by: .convict(evidence), &events, in: context)
   }
 
   /// Slashes for a signed verdict that contradicts the settled outcome of a claim.
   mutating func refute(
-    _ verdict: SignedOutcome, _ progress: inout BlockProgress, in context: Context
+    _ verdict: SignedOutcome, _ events: inout [Ledger.Event], in context: Context
   ) throws(LedgerRefusal) {
     let network = try context.requireNetwork()
     guard case .claim(let settled)? = try record(.claim(verdict.outcome.claim)) else {
@@ -107,7 +109,7 @@ extension Draft {
     else { throw .noOffence }
     let validator = try validator(verdict.signer)
     guard verdict.isSigned(by: validator.key, in: network) else { throw .badSignature }
-    try report(Offence(verdict), by: .refute(verdict), &progress, in: context)
+    try report(Offence(verdict), by: .refute(verdict), &events, in: context)
   }
 
   /// Punishes an offence once, and pays its bounty once.
@@ -116,16 +118,16 @@ extension Draft {
   /// copy of a report earns nothing. It is taken in addition to the penalty, so a culprit that
   /// reports itself under another key still loses the whole penalty.
   mutating func report(
-    _ offence: Offence, by operation: LedgerOperation, _ progress: inout BlockProgress,
+    _ offence: Offence, by operation: LedgerOperation, _ events: inout [Ledger.Event],
     in context: Context
   ) throws(LedgerRefusal) {
     let economy = context.economy
-    let (since, deposit) = try useDeposit(for: operation, in: context)
+    let (since, paidAt, deposit) = try useDeposit(for: operation, in: context)
     var punished: SequenceNumber?
     if case .mark(let height)? = try record(.offence(offence.digest)) { punished = height }
     let isInTime =
       since < punished ?? context.height
-      && since.advanced(by: economy.reportDelay) <= context.height
+      && paidAt + economy.reportDelay <= context.timestamp
     let isOwner = try validator(offence.culprit).owner == context.client
     let earnsBounty = try record(.bounty(offence.digest)) == nil && isInTime && !isOwner
     guard punished == nil || earnsBounty else { throw .punished }
@@ -140,7 +142,7 @@ extension Draft {
     // Offences of a validator without stake must not buy solver time or records.
     try release(deposit, to: context.client, burning: try deposit.minus(min(deposit, taken)))
     if taken < economy.fees.record { try charge(records: 1, in: context) }
-    progress.events.append(.slashed(offence.culprit, offence.kind, taken))
+    events.append(.slashed(offence.culprit, offence.kind, taken))
   }
 
   /// Takes the penalty for an offence, and returns it.

@@ -50,6 +50,15 @@ extension Draft {
     try set(.validator(id), .validator(validator))
     let minimum = context.economy.minimumStake
     if before < minimum, validator.stake >= minimum { try enroll(id) }
+    // New voting power may be absent at first, and then must not block a quorum.
+    guard context.network?.genesis.parameters.epochLength ?? 0 > 0 else { return }
+    let members = try epochMembers()
+    var (staying, new): (UInt64, UInt64) = (0, 0)
+    for name in try roster() {
+      guard case let stake = try self.validator(name).stake, stake >= minimum else { continue }
+      if members.index(of: name) == nil { new += stake.units } else { staying += stake.units }
+    }
+    guard members.index(of: id) != nil || 2 * new < staying else { throw .sudden }
   }
 
   /// Unstaked value keeps its vote until the epoch ends. The delay starts then, and the value can

@@ -107,18 +107,10 @@ struct AccountNonce: Hashable, Sendable {
   let nonce: UInt64
 }
 
-/// The rewards that the current block has issued, and the events of an operation.
-struct BlockProgress {
-  var issued: Amount = 0
-  var events: [Ledger.Event] = []
-}
-
 extension Ledger {
   /// The ledger's commands and table. Its client is an `ApplicationClient<Ledger.Rules>`.
   public struct Rules: Application {
     public static let records = Table<StateKey, Record>("r", .public)
-    /// The last block with rewards, and their sum.
-    private static let issued = Row<Pair<SequenceNumber, Amount>>("issued")
     /// A refused operation pays nothing for the signatures that it had verified.
     public static let sharesRequests = false
 
@@ -132,16 +124,12 @@ extension Ledger {
       if let nonce = operation.spends, conflicts.contains(.init(account: tx.sender, nonce: nonce)) {
         throw .doubleSpend
       }
-      var progress = BlockProgress()
-      if case .settle = operation, let last = tx[Self.issued], last.first == tx.block {
-        progress.issued = last.second
-      }
+      var events: [Ledger.Event] = []
       let context = context(of: tx)
       try Draft.run(in: &tx) { (draft) throws(LedgerRefusal) in
-        try operation.run(on: &draft, &progress, in: context)
+        try operation.run(on: &draft, &events, in: context)
       }
-      if progress.issued > 0 { tx[Self.issued] = Pair(tx.block, progress.issued) }
-      for event in progress.events { tx.emit(event) }
+      for event in events { tx.emit(event) }
       return Done()
     }
 
@@ -175,7 +163,7 @@ struct Context {
 
 extension LedgerOperation {
   func run(
-    on draft: inout Draft, _ progress: inout BlockProgress, in context: Context
+    on draft: inout Draft, _ events: inout [Ledger.Event], in context: Context
   ) throws(LedgerRefusal) {
     switch self {
     case .transfer(let receiver, let amount, let nonce):
@@ -191,12 +179,12 @@ extension LedgerOperation {
       try draft.stake(amount, on: id, in: context)
     case .unstake(let id, let amount): try draft.unstake(amount, of: id, in: context)
     case .withdraw(let id): try draft.withdraw(id, in: context)
-    case .settle(let certificate): try draft.settle(certificate, &progress, in: context)
-    case .convict(let evidence): try draft.convict(evidence, &progress, in: context)
-    case .refute(let verdict): try draft.refute(verdict, &progress, in: context)
+    case .settle(let certificate): try draft.settle(certificate, &events, in: context)
+    case .convict(let evidence): try draft.convict(evidence, &events, in: context)
+    case .refute(let verdict): try draft.refute(verdict, &events, in: context)
     case .formRing(let keys): try draft.formRing(keys, in: context)
     case .prove(let claim): try draft.prove(claim, in: context)
-    case .denounce(let vote): try draft.denounce(vote, &progress, in: context)
+    case .denounce(let vote): try draft.denounce(vote, &events, in: context)
     case .deposit(let commitment, let amount):
       try draft.deposit(amount, for: commitment, in: context)
     case .attribute(let theorem, let ring, let signature):

@@ -52,7 +52,7 @@ public struct Ledger: Sendable {
     /// A claim's reward was issued.
     case rewarded(Amount, difficulty: UInt64)
     /// A validator's verdict contradicted the quorum's.
-    case outvoted(ReplicaID, claim: Digest)
+    case outvoted(SignedOutcome)
     /// A validator's verdict matched the quorum's.
     case confirmed(ReplicaID, claim: Digest)
     /// A validator received its share of a claim's reward.

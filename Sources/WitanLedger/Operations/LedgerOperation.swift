@@ -13,7 +13,7 @@ public enum LedgerOperation: Equatable, Sendable, CanonicalAsCBOR {
   case unstake(ReplicaID, amount: Amount)
   /// Pays out unstaked value whose delay has passed.
   case withdraw(ReplicaID)
-  /// Settles a claim with a quorum's verdicts, or adds missing verdicts to a settled one.
+  /// Submits verdicts on a claim. It is settled once a quorum has the same one.
   case settle(VerdictCertificate)
   /// Submits evidence of a protocol violation.
   case convict(Evidence)

@@ -34,6 +34,8 @@ public enum LedgerRefusal: UInt8, Error, Codable, CaseIterable, CustomStringConv
   case depositUsed = 30
   case unproved = 31
   case notAuthor = 32
+  case early = 33
+  case sudden = 34
 
   public var description: String {
     switch self {
@@ -68,6 +70,8 @@ public enum LedgerRefusal: UInt8, Error, Codable, CaseIterable, CustomStringConv
     case .depositUsed: "the deposit's operation has already run"
     case .unproved: "the claim or theorem isn't recorded as proved"
     case .notAuthor: "only the theorem's author can do this"
+    case .sudden: "the new members of one epoch must have less than a third of all stake"
+    case .early: "the evidence is about an epoch that hasn't begun"
     case .noNetwork: "the ledger has no network for which to verify signatures"
     }
   }

@@ -30,6 +30,9 @@ public struct Supply: Equatable, Sendable, Canonical {
   public var pool: Amount = 0
   /// Deposits that weren't returned, and shares of rewards that weren't earned.
   public var held: Amount = 0
+  /// The timestamp of the latest reward, and the rewards of that second.
+  public var rewardedAt: Micros = 0
+  public var recent: Amount = 0
 
   public init() {}
 
@@ -39,6 +42,8 @@ public struct Supply: Equatable, Sendable, Canonical {
     writer.write(burnt)
     writer.write(pool)
     writer.write(held)
+    writer.write(rewardedAt)
+    writer.write(recent)
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
@@ -47,6 +52,7 @@ public struct Supply: Equatable, Sendable, Canonical {
     burnt = try Amount(from: &reader)
     pool = try Amount(from: &reader)
     held = try Amount(from: &reader)
+    (rewardedAt, recent) = try (reader.read(), reader.read())
   }
 }
 

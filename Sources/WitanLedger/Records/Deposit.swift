@@ -2,8 +2,9 @@ import Witan
 
 /// A client's advance payment for one operation. It also proves when the client knew the operation.
 public struct Deposit: Equatable, Sendable, CanonicalAsCBOR {
-  /// The block of the first payment.
+  /// The block of the first payment, and its timestamp.
   public let height: SequenceNumber
+  public let time: Micros
   /// The sum of all payments.
   public internal(set) var amount: Amount = 0
   /// Whether the operation has run.

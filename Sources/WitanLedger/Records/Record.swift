@@ -22,6 +22,7 @@ public enum Record: Equatable, Sendable {
   case deposit(Deposit)
   indirect case proof(ProvedClaim)
   indirect case theorem(Theorem)
+  case verdicts(VerdictCertificate)
 
   static let rosterLimit = 4_096
 
@@ -35,7 +36,8 @@ public enum Record: Equatable, Sendable {
     case .supply(let supply):
       Int128(supply.burnt.units) + Int128(supply.pool.units) + Int128(supply.held.units)
         - Int128(supply.issued.units)
-    case .name, .roster, .epochMembers, .economy, .claim, .mark, .ring, .deposit, .proof, .theorem:
+    case .name, .roster, .epochMembers, .economy, .claim, .mark, .ring, .deposit, .proof, .theorem,
+      .verdicts:
       0
     }
   }
@@ -67,6 +69,7 @@ extension Record: CodableAsBytes {
     case .deposit(let deposit): writer.write(tag: 11, deposit)
     case .proof(let claim): writer.write(tag: 12, claim)
     case .theorem(let theorem): writer.write(tag: 13, theorem)
+    case .verdicts(let verdicts): writer.write(tag: 14, verdicts)
     }
   }
 
@@ -88,6 +91,7 @@ extension Record: CodableAsBytes {
     case 11: self = .deposit(try Deposit(from: &reader))
     case 12: self = .proof(try ProvedClaim(from: &reader))
     case 13: self = .theorem(try Theorem(from: &reader))
+    case 14: self = .verdicts(try VerdictCertificate(from: &reader))
     case let tag: throw .unknownTag(tag, of: "record")
     }
   }
@@ -95,15 +99,18 @@ extension Record: CodableAsBytes {
 
 extension Record? {
   /// The account; empty if there is none.
-  var account: Account { if case .account(let account) = self { account } else { Account() } }
-  var validator: Validator? {
+  public var account: Account {
+    if case .account(let account) = self { account } else { Account() }
+  }
+  public var validator: Validator? {
     if case .validator(let validator) = self { validator } else { nil }
   }
-  var roster: [ReplicaID] { if case .roster(let ids) = self { ids } else { [] } }
-  var epochMembers: EpochMembers? {
+  public var roster: [ReplicaID] { if case .roster(let ids) = self { ids } else { [] } }
+  public var epochMembers: EpochMembers? {
     if case .epochMembers(let epochMembers) = self { epochMembers } else { nil }
   }
   var deposit: Deposit? { if case .deposit(let deposit) = self { deposit } else { nil } }
   var theorem: Theorem? { if case .theorem(let theorem) = self { theorem } else { nil } }
-  var supply: Supply { if case .supply(let supply) = self { supply } else { Supply() } }
+  var verdicts: [SignedOutcome] { if case .verdicts(let all) = self { all.verdicts } else { [] } }
+  public var supply: Supply { if case .supply(let supply) = self { supply } else { Supply() } }
 }

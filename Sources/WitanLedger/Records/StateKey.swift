@@ -32,6 +32,8 @@ public enum StateKey: Hashable, Sendable {
   case formerMembers
   /// The last block at which the solver or the budget of claims may have changed.
   case rulesChange
+  /// The verdicts on a proved claim that have no quorum yet.
+  case verdicts(Digest)
 }
 
 extension StateKey: CodableAsBytes {
@@ -62,6 +64,7 @@ extension StateKey: CodableAsBytes {
     case .bounty(let digest): writer.write(tag: 16, digest)
     case .formerMembers: writer.write(UInt8(17))
     case .rulesChange: writer.write(UInt8(18))
+    case .verdicts(let digest): writer.write(tag: 19, digest)
     }
   }
 
@@ -87,6 +90,7 @@ extension StateKey: CodableAsBytes {
     case 16: self = .bounty(try reader.readFixed())
     case 17: self = .formerMembers
     case 18: self = .rulesChange
+    case 19: self = .verdicts(try reader.readFixed())
     case let tag: throw .unknownTag(tag, of: "state key")
     }
   }

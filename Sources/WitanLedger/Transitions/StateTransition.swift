@@ -36,7 +36,9 @@ public struct StateTransition: Equatable, Sendable {
   }
 
   /// Records the transition that these changes make.
-  init(height: SequenceNumber, from state: StateMap, changes: [StateMap.Change], chain: Digest)
+  public init(
+    height: SequenceNumber, from state: StateMap, changes: [StateMap.Change], chain: Digest
+  )
     throws
   {
     let sorted = changes.sorted { $0.key.lexicographicallyPrecedes($1.key) }
@@ -77,9 +79,9 @@ public struct StateTransition: Equatable, Sendable {
 
   /// Throws if more rewards were issued than the schedule allows, in total or in this block.
   func check(_ economy: Economy, after old: Supply?) throws(TransitionFault) {
-    guard let rewarded = nextSupply?.rewarded else { return }
-    let limit = (old?.rewarded ?? 0).tallied(with: economy.emissionLimit(at: height))
-    let allowed = min(economy.allowance(at: height), limit)
+    guard let (rewarded, time) = nextSupply.map({ ($0.rewarded, $0.rewardedAt) }) else { return }
+    let limit = (old?.rewarded ?? 0).tallied(with: economy.emissionLimit(at: time))
+    let allowed = min(economy.allowance(at: time), limit)
     if rewarded > allowed { throw .overIssued(rewarded, allowed: allowed) }
   }
 

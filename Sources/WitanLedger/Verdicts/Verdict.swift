@@ -3,7 +3,7 @@ import WitanProofs
 
 /// The result of checking a claim. It depends only on the claim and the solver, so all correct
 /// validators find the same.
-public struct ClaimOutcome: Hashable, Sendable, Canonical {
+public struct ClaimOutcome: Hashable, Sendable, CodableAsBytes {
   public let claim: Digest
   /// Whether the claim holds.
   public let isProved: Bool
@@ -115,23 +115,17 @@ public struct VerdictCertificate: Equatable, Sendable, CodableAsBytes {
 }
 
 /// A claim with a settled outcome.
-public struct SettledClaim: Equatable, Sendable, Canonical {
+public struct SettledClaim: Equatable, Sendable, CanonicalAsCBOR {
   public let outcome: ClaimOutcome
   /// The block in which it was settled.
   public let height: SequenceNumber
+  public let time: Micros
   /// The epoch whose members share the reward.
   public let epoch: Epoch
   /// The reward for all members together.
   public let reward: Amount
   /// A bit for each member whose verdict was counted.
-  private var counted: [UInt8] = []
-
-  init(outcome: ClaimOutcome, height: SequenceNumber, epoch: Epoch, reward: Amount) {
-    self.outcome = outcome
-    self.height = height
-    self.epoch = epoch
-    self.reward = reward
-  }
+  var counted: [UInt8] = []
 
   /// Marks a member's verdict as counted. Returns false if it already was.
   mutating func count(seat: Int) -> Bool {
@@ -139,21 +133,5 @@ public struct SettledClaim: Equatable, Sendable, Canonical {
     let bit = UInt8(1) << (seat % 8)
     defer { counted[seat / 8] |= bit }
     return counted[seat / 8] & bit == 0
-  }
-
-  public func encode(to writer: inout ByteWriter) {
-    writer.write(outcome)
-    writer.write(height)
-    writer.write(epoch)
-    writer.write(reward)
-    writer.write(bytes: counted)
-  }
-
-  public init(from reader: inout ByteReader) throws(Malformed) {
-    outcome = try ClaimOutcome(from: &reader)
-    height = try SequenceNumber(from: &reader)
-    epoch = try Epoch(from: &reader)
-    reward = try Amount(from: &reader)
-    counted = try reader.readBytes("bytes of counted verdicts", limit: EpochMembers.limit / 8)
   }
 }

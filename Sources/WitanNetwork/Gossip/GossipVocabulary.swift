@@ -1,6 +1,6 @@
 import Witan
 
-/// The index of a machine in a simulated network.
+/// The index of a machine in a network.
 public struct NodeIndex: Hashable, Comparable, Sendable, CustomStringConvertible,
   ExpressibleByIntegerLiteral
 {
@@ -29,7 +29,7 @@ extension NodeIndex: Canonical {
 }
 
 /// A channel for messages. Subscribers get all messages of a topic.
-public struct Topic: Hashable, Comparable, Sendable, CustomStringConvertible,
+public struct Topic: Hashable, Codable, Comparable, Sendable, CustomStringConvertible,
   ExpressibleByIntegerLiteral
 {
   public let rawValue: UInt16
@@ -47,7 +47,7 @@ public struct Topic: Hashable, Comparable, Sendable, CustomStringConvertible,
 ///
 /// The receiver computes it. If the sender could choose it, it could pass off a message as one
 /// that was already seen.
-public struct MessageID: Hashable, Comparable, Sendable, CustomStringConvertible,
+public struct MessageID: Hashable, Codable, Comparable, Sendable, CustomStringConvertible,
   ExpressibleByIntegerLiteral
 {
   public let rawValue: UInt64
@@ -73,9 +73,9 @@ public struct GossipMessage<Payload: Sendable>: Sendable {
 }
 
 /// Control messages of GossipSub, combined into one packet.
-public struct GossipControl: Hashable, Sendable {
+public struct GossipControl: Hashable, Codable, Sendable {
   /// The sender joined or left a topic.
-  public struct Subscription: Hashable, Sendable {
+  public struct Subscription: Hashable, Codable, Sendable {
     public var topic: Topic
     public var isSubscribed: Bool
 
@@ -85,7 +85,7 @@ public struct GossipControl: Hashable, Sendable {
   }
 
   /// The sender removed the receiver from its mesh.
-  public struct Prune: Hashable, Sendable {
+  public struct Prune: Hashable, Codable, Sendable {
     public var topic: Topic
     /// The time for which the receiver must not ask to return.
     public var backoff: Micros
@@ -96,7 +96,7 @@ public struct GossipControl: Hashable, Sendable {
   }
 
   /// An announcement of messages that the receiver can request (IHAVE).
-  public struct Have: Hashable, Sendable {
+  public struct Have: Hashable, Codable, Sendable {
     public var topic: Topic
     public var ids: [MessageID]
 

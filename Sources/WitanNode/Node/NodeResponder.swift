@@ -22,12 +22,32 @@ public protocol NodeResponder {
 
   /// Names the network's solver, before the first question and after each change.
   mutating func use(_ solver: SolverVersion)
+
+  /// Reports the replica's work at a time of day.
+  mutating func observe(_ activity: NodeActivity, at now: Micros)
+
+  /// The operations of a request that the node sends with its own key; by default none. Called four times a
+  /// second with the latest state. A request may be lost, or replaced by the next one.
+  mutating func nextRequest(to application: some Replicated, at now: Micros) -> [[UInt8]]
+}
+
+/// The work of a replica that a ``NodeResponder`` can act on.
+public enum NodeActivity {
+  /// Another replica's statement, with a valid signature.
+  case received(SignedStatement)
+  case found(Evidence)
+  /// A block, and the application in the state after it.
+  case executed(Execution, any Replicated)
 }
 
 extension NodeResponder {
   public var solvers: [SolverVersion]? { nil }
   public var problem: String? { nil }
   public mutating func use(_ solver: SolverVersion) {}
+  public mutating func observe(_ activity: NodeActivity, at now: Micros) {}
+  public mutating func nextRequest(to application: some Replicated, at now: Micros) -> [[UInt8]] {
+    []
+  }
 }
 
 /// Claims that worker processes judge. `WitanNodeProofs` adds the conformance, so that other nodes need no Z3.

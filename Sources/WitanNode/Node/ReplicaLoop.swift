@@ -15,6 +15,9 @@ final class ReplicaLoop<App: Replicated> {
   private let observer: (any NodeObserver)?
   private var responder: (any NodeResponder)?
   private var solver: SolverVersion?
+  private let signer: Signer
+  /// The time at which the responder is asked for a request.
+  private var requestDue: Micros?
   private let handlers: [String: @Sendable ([UInt8]) -> [UInt8]?]
   /// Writes to the journal and the archive, in order.
   private let journal: WorkerPool
@@ -58,6 +61,7 @@ final class ReplicaLoop<App: Replicated> {
     (self.inspections, observer) = (inspections, configuration.observer)
     responder = configuration.responder? { mailbox.append(.wake) }
     handlers = configuration.questions
+    (signer, requestDue) = (Signer(configuration.key), responder == nil ? nil : 0)
     self.host.delegated = .all
     self.host.solvers = responder?.solvers
     self.host.auditPeriod = configuration.auditPeriod
@@ -80,7 +84,7 @@ final class ReplicaLoop<App: Replicated> {
     }
     performActions()
     while true {
-      for event in mailbox.take(until: host.alarm) {
+      for event in mailbox.take(until: requestDue.map { min($0, host.alarm ?? $0) } ?? host.alarm) {
         switch event {
         case .received(let events): handle(events)
         case .host(let event): handle(event)
@@ -98,8 +102,23 @@ final class ReplicaLoop<App: Replicated> {
       if let alarm = host.alarm, alarm <= SystemClock.uptime {
         host.handle(.alarm, at: SystemClock.now)
       }
+      if let requestDue, requestDue <= SystemClock.uptime { submitOwnRequest() }
       performActions()
     }
+  }
+
+  private func submitOwnRequest() {
+    let now = SystemClock.now
+    requestDue = now.uptime + .milliseconds(250)
+    guard !host.replica.lacksState,
+      let operations = responder?.nextRequest(to: host.application, at: now.timeOfDay),
+      !operations.isEmpty
+    else { return }
+    let request = Request(
+      number: now.timeOfDay.rawValue,
+      expiry: host.replica.executed.advanced(by: host.replica.parameters.requestLifetime),
+      operations: operations, signer: signer, chain: host.verifier.chain)
+    if let verified = try? host.verifier.verify(request) { mailbox.append(.submitted(verified)) }
   }
 
   private func resume() {
@@ -127,6 +146,9 @@ final class ReplicaLoop<App: Replicated> {
       metrics.fetchedBytes += UInt64(chunk.body.byteCount)
     }
     if let observer, let message = checked.message { observer.received(message) }
+    if responder != nil, let signed = checked.message?.signed {
+      responder?.observe(.received(signed), at: SystemClock.timeOfDay)
+    }
     host.handle(.checked(checked), at: SystemClock.now)
   }
 
@@ -289,6 +311,7 @@ final class ReplicaLoop<App: Replicated> {
     guard let response else { return }
     if case .execute(let execution) = question, case .executed(let result) = response {
       observer?.executed(execution, with: result.results, on: host)
+      responder?.observe(.executed(execution, host.application), at: SystemClock.timeOfDay)
     }
     host.handle(.response(response), at: SystemClock.now)
   }
@@ -336,6 +359,7 @@ final class ReplicaLoop<App: Replicated> {
       metrics.executedRequests += UInt64(execution.requests.count)
     case .enteredView(_, let view, _) where view > 0: metrics.viewChanges += 1
     case .rejected: metrics.refusedFrames += 1
+    case .evidence(let proof): responder?.observe(.found(proof), at: SystemClock.timeOfDay)
     case .outdated(let lack): mailbox.append(.failed(lack))
     default: break
     }

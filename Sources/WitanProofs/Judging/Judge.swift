@@ -19,30 +19,12 @@ public struct Judge: Adjudicator {
   public func rulings(on claims: [Claim]) -> [Ruling] { claims.map(ruling) }
 
   public func ruling(on claim: Claim) -> Ruling {
-    measuredRuling(on: claim, statistics: false).ruling
-  }
-
-  /// A ruling with the solver's statistics.
-  public func measuredRuling(on claim: Claim, statistics: Bool = true) -> MeasuredRuling {
     var none: SolverContext?
-    return measuredRuling(on: claim, in: &none, statistics: statistics)
+    return ruling(on: claim, in: &none)
   }
 
   /// Judges a claim, consuming the prepared context if the solver is needed.
-  func measuredRuling(
-    on claim: Claim, in context: inout SolverContext?, statistics isWanted: Bool
-  ) -> MeasuredRuling {
-    var statistics: [SolverStatistics.Entry] = []
-    let ruling = ruling(on: claim, in: &context) { (solver: borrowing Solver) in
-      if isWanted { statistics = solver.statistics.entries }
-    }
-    return MeasuredRuling(ruling, statistics: statistics)
-  }
-
-  /// Judges a claim; `inspect` can inspect the solver before it is released.
-  private func ruling(
-    on claim: Claim, in context: inout SolverContext?, inspect: (borrowing Solver) -> Void
-  ) -> Ruling {
+  func ruling(on claim: Claim, in context: inout SolverContext?) -> Ruling {
     let script: Script
     do throws(ScriptRefusal) { script = try Script(claim.script) } catch {
       return Ruling(.rejected(.script(Ruling.clipped(error.description))))
@@ -50,7 +32,7 @@ public struct Judge: Adjudicator {
     do throws(SolverFault) {
       switch claim.expectation {
       case .unsatisfiable:
-        return try contradiction(in: script, of: claim, context.takeOrMake(), inspect: inspect)
+        return try contradiction(in: script, of: claim, context.takeOrMake())
       case .satisfiable(let witness):
         return try satisfaction(of: script, by: witness, claim, in: &context)
       }
@@ -62,13 +44,11 @@ public struct Judge: Adjudicator {
   }
 
   private func contradiction(
-    in script: Script, of claim: Claim, _ context: SolverContext,
-    inspect: (borrowing Solver) -> Void
+    in script: Script, of claim: Claim, _ context: SolverContext
   ) throws(SolverFault) -> Ruling {
     let solver = try Solver(
       in: context, strategy: SolverStrategy(for: script), budget: claim.budget)
     try solver.add(script)
-    defer { inspect(solver) }
     // Z3 simplifies assertions as they are added; its own limit applies only to the search.
     let budget = UInt64(claim.budget)
     let answer = try solver.resources < budget ? solver.check() : .overBudget

@@ -9,9 +9,8 @@ public struct PreparedJudge: ~Copyable {
 
   public init() {}
 
-  /// Judges a claim, with statistics on request.
-  public mutating func measuredRuling(on claim: Claim, statistics: Bool = false) -> MeasuredRuling {
-    Judge().measuredRuling(on: claim, in: &context, statistics: statistics)
+  public mutating func ruling(on claim: Claim) -> Ruling {
+    Judge().ruling(on: claim, in: &context)
   }
 
   /// Creates the next context. Errors are ignored, because the next claim tries again.

@@ -27,74 +27,93 @@ public struct ClaimQueue: RequestQueue {
     }
   }
 
-  /// A request with claims, as a mempool item.
-  private struct Bundle: PendingProof {
-    let digest: Digest
-    let author: PublicKey
-    let byteCount: Int
-    let claimCount: Int
-    let budget: UInt64
-    let spends: [Spend]
+  private struct Entry: Sendable {
+    let weight: Weight
+    let bytes: Int
+    let arrival: UInt64
+    /// The number of blocks that were assembled before it arrived.
+    let turn: UInt64
+    var isTaken = false
+  }
+
+  /// A block that is being filled, with the room that it has left.
+  private struct Draft {
+    var bytes: Int
+    var budget: UInt64
+    var claims = ProofBlock.claimLimit
+    var spent: Set<Spend> = []
+    var requests: [Digest] = []
   }
 
   /// The number of blocks in which a claim can be skipped.
   static let maximumWait: UInt64 = 8
 
   private var others = ClientTurns()
-  private var claims: ProofMempool<Bundle>
+  /// The consensus core limits the number of requests, and removes obsolete ones.
+  private var claims: [Digest: Entry] = [:]
+  private var arrivals: UInt64 = 0
   private let blockBudget: UInt64
   private var turn: UInt64 = 0
 
   /// Creates an empty queue for blocks with this total budget.
   public init(blockBudget: UInt64 = .max) {
     self.blockBudget = blockBudget
-    // The consensus core limits the number of requests and removes obsolete ones. Requests that
-    // spend the same item go into different blocks, where the second one is refused visibly.
-    var limits = MempoolLimits.boundless
-    limits.maximumWait = Self.maximumWait
-    claims = ProofMempool(limits: limits)
   }
 
-  public var waiting: Int { claims.waiting }
+  public var waiting: Int { claims.count { !$1.isTaken } }
 
   public mutating func append(_ request: Request, weight: Weight) {
     guard weight.difficulty > 0 else { return others.append(request, weight: ()) }
-    if claims.contains(request.digest) { return claims.putBack([request.digest]) }
-    let bundle = Bundle(
-      digest: request.digest, author: request.client, byteCount: request.footprint,
-      claimCount: weight.count, budget: weight.budget, spends: weight.spends)
-    // Can't fail: this pool has no limits and allows conflicts.
-    try? claims.insert(bundle, difficulty: weight.difficulty, now: 0)
+    arrivals += 1
+    let entry = Entry(weight: weight, bytes: request.footprint, arrival: arrivals, turn: turn)
+    claims[request.digest, default: entry].isTaken = false
   }
 
   public mutating func remove(_ digests: [Digest]) {
-    claims.remove(digests, now: 0)
+    for digest in digests { claims[digest] = nil }
     others.remove(digests)
   }
 
   /// Takes the next requests. Claims and other requests alternate in taking the first half; the
   /// rest is filled with whatever waits.
   public mutating func next(count: Int, bytes: Int) -> [Digest] {
-    guard claims.waiting > 0 else { return others.next(count: count, bytes: bytes) }
+    guard waiting > 0 else { return others.next(count: count, bytes: bytes) }
     turn &+= 1
-    var draft = claims.draft(bytes: bytes, budget: blockBudget)
-    var rest: [Digest] = []
-    let half = (count + 1) / 2
-    if turn.isMultiple(of: 2) {
-      takeOthers(&rest, half, &draft)
-    } else {
-      claims.fill(&draft, count: half)
-      takeOthers(&rest, count - draft.items.count, &draft)
+    var (draft, rest) = (Draft(bytes: bytes, budget: blockBudget), [Digest]())
+    var order = claims.filter { !$1.isTaken }.sorted { rank(of: $0) < rank(of: $1) }[...]
+    func takeOthers(upTo total: Int) {
+      let left = total - draft.requests.count - rest.count
+      if left > 0 { rest += others.next(count: left, room: &draft.bytes) }
     }
-    claims.fill(&draft, count: count - rest.count)
-    takeOthers(&rest, count - draft.items.count - rest.count, &draft)
-    return draft.items.map(\.digest) + rest
+    // Requests that spend the same item go into different blocks, where the second one is refused visibly.
+    func takeClaims(upTo total: Int) {
+      while draft.requests.count + rest.count < total, let (digest, entry) = order.popFirst() {
+        guard entry.bytes <= draft.bytes, entry.weight.count <= draft.claims,
+          entry.weight.budget <= draft.budget,
+          draft.spent.isDisjoint(with: entry.weight.spends)
+        else { continue }
+        draft.bytes -= entry.bytes
+        draft.claims -= entry.weight.count
+        draft.budget -= entry.weight.budget
+        draft.spent.formUnion(entry.weight.spends)
+        draft.requests.append(digest)
+        claims[digest]?.isTaken = true
+      }
+    }
+    if turn.isMultiple(of: 2) {
+      takeOthers(upTo: (count + 1) / 2)
+    } else {
+      takeClaims(upTo: (count + 1) / 2)
+      takeOthers(upTo: count)
+    }
+    takeClaims(upTo: count)
+    takeOthers(upTo: count)
+    return draft.requests + rest
   }
 
-  private mutating func takeOthers(
-    _ chosen: inout [Digest], _ count: Int, _ draft: inout ProofMempool<Bundle>.Draft
-  ) {
-    guard count > 0 else { return }
-    chosen += others.next(count: count, room: &draft.bytes)
+  /// Overdue claims by age, and then the others by descending difficulty.
+  private func rank(of claim: (key: Digest, value: Entry)) -> (UInt64, UInt64, Digest) {
+    let isOverdue = turn &- claim.value.turn > Self.maximumWait
+    return (isOverdue ? claim.value.arrival : .max, .max - claim.value.weight.difficulty, claim.key)
   }
 }

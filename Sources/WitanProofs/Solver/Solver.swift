@@ -126,8 +126,6 @@ public struct Solver: ~Copyable {
     }.sorted()
   }
 
-  public var statistics: SolverStatistics { SolverStatistics(of: raw, in: context) }
-
   /// The context's resource counter.
   public var resources: UInt64 { SolverStatistics.resources(of: raw, in: context) }
 }

@@ -1,17 +1,8 @@
 import CZ3
 
 /// A solver's statistics. Only the resource counter is reproducible.
-public struct SolverStatistics: Hashable, Sendable {
-  public struct Entry: Hashable, Sendable {
-    public let name: String
-    public let value: Double
-  }
-
-  public let entries: [Entry]
-  /// Z3's resource counter since the context was created. It depends only on the work.
-  public let resources: UInt64
-
-  /// Reads only the resource counter, which is needed more often than the rest.
+enum SolverStatistics {
+  /// Z3's resource counter since the context was created.
   static func resources(of solver: Z3_solver, in context: SolverContext) -> UInt64 {
     let raw = Z3_solver_get_statistics(context.raw, solver)
     Z3_stats_inc_ref(context.raw, raw)
@@ -32,28 +23,5 @@ public struct SolverStatistics: Hashable, Sendable {
       bytes.indices.allSatisfy { name[$0] == CChar(bitPattern: bytes[$0]) }
         && name[bytes.count] == 0
     }
-  }
-
-  init(of solver: Z3_solver, in context: SolverContext) {
-    var entries: [Entry] = []
-    var resources: UInt64 = 0
-    let raw = Z3_solver_get_statistics(context.raw, solver)
-    Z3_stats_inc_ref(context.raw, raw)
-    defer { Z3_stats_dec_ref(context.raw, raw) }
-    for index in 0..<Z3_stats_size(context.raw, raw) {
-      guard let name = Z3_stats_get_key(context.raw, raw, index).map({ String(cString: $0) }) else {
-        continue
-      }
-      if Z3_stats_is_uint(context.raw, raw, index) {
-        let value = Z3_stats_get_uint_value(context.raw, raw, index)
-        if name == "rlimit count" { resources = UInt64(value) }
-        entries.append(Entry(name: name, value: Double(value)))
-      } else {
-        let value = Z3_stats_get_double_value(context.raw, raw, index)
-        entries.append(Entry(name: name, value: value))
-      }
-    }
-    self.entries = entries
-    self.resources = resources
   }
 }

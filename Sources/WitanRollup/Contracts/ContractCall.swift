@@ -22,8 +22,8 @@ public enum ContractCall: Hashable, Sendable, CanonicalAsCBOR {
   case addValidator(PublicKey)
   /// Removes a validator. Governance only.
   case removeValidator(PublicKey)
-  /// Declares the sender present while no blocks are accepted.
-  case declarePresence
+  /// Attests to the pending tip in a slot, to be drawn again: see ``RollupRules/needsPresence(of:at:in:)``.
+  case attestTip(SlotNumber, BlockNumber, archive: Digest)
   /// Contributes to the seed of the next committee: see ``Committee/contribution(by:)``.
   case contribute(Epoch, proof: [UInt8])
 
@@ -48,7 +48,7 @@ public enum ContractCall: Hashable, Sendable, CanonicalAsCBOR {
   case pullRewards
 
   // Slasher
-  /// Slashes validators, and removes those with too little stake left. Slasher only.
+  /// Slashes validators, and removes them. Slasher only.
   case slash([PublicKey])
 }
 

@@ -27,6 +27,8 @@ public enum ContractEvent: Hashable, Codable, Sendable {
     case noProver = 2
     /// Posted a bond but didn't prove the epoch in time.
     case noProof = 3
+    /// Didn't contribute to the next seed.
+    case noContribution = 4
   }
 
   /// A block was added to the pending chain (`L2PendingBlockProcessed`).
@@ -45,7 +47,7 @@ public enum ContractEvent: Hashable, Codable, Sendable {
   /// A validator left and can withdraw from this epoch on.
   case left(PublicKey, due: Epoch)
   case withdrawn(PublicKey, Amount)
-  /// A validator declared itself present.
+  /// A validator attested to the tip in enough successive slots.
   case present(PublicKey)
   case published(Digest)
   /// A sequencer entered a slot's lottery.

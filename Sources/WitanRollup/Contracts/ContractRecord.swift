@@ -3,23 +3,13 @@ import WitanLedger
 import WitanProofs
 
 /// A block of L1, as the contracts see it.
-public struct L1Block: Hashable, Sendable, CodableAsBytes {
+public struct L1Block: Hashable, Sendable, Codable {
   public var height: L1Height
   public var time: Micros
 
   public init(height: L1Height, time: Micros) {
     self.height = height
     self.time = time
-  }
-
-  public func encode(to writer: inout ByteWriter) {
-    writer.write(height)
-    writer.write(time)
-  }
-
-  public init(from reader: inout ByteReader) throws(Malformed) {
-    height = try L1Height(from: &reader)
-    time = try Micros(from: &reader)
   }
 }
 
@@ -71,12 +61,9 @@ public struct PendingBlock: Equatable, Sendable, Codable {
   /// Commits to this block and all before it.
   public var archive: Digest
   public var proposer: PublicKey
-
-  init(header: RollupHeader, archive: Digest, proposer: PublicKey) {
-    self.header = header
-    self.archive = archive
-    self.proposer = proposer
-  }
+  /// The seats whose signatures were submitted.
+  public var signers: [UInt32]
+  public var effects: [UInt8]
 }
 
 /// A validator's stake.
@@ -95,6 +82,14 @@ public struct StakeRecord: Equatable, Sendable, CodableAsBytes {
     case active(index: UInt64)
     /// Held until this epoch.
     case leaving(due: Epoch)
+
+    public var name: String {
+      switch self {
+      case .queued: "queued"
+      case .active: "active"
+      case .leaving: "leaving"
+      }
+    }
   }
 
   public var amount: Amount
@@ -103,17 +98,22 @@ public struct StakeRecord: Equatable, Sendable, CodableAsBytes {
   public var lastSeen: Epoch
   /// The first epoch in which it has tickets.
   public var firstEpoch: Epoch = 0
+  /// Its name among its peers, which is never given again.
+  public var id: ReplicaID = 0
+  /// The latest successive slots in which it attested to the tip.
+  var attested: Range<SlotNumber> = 0..<0
 
-  init(amount: Amount, state: State, lastSeen: Epoch) {
-    self.amount = amount
-    self.state = state
-    self.lastSeen = lastSeen
-  }
+  public var isActive: Bool { if case .active = state { true } else { false } }
+}
+extension StakeRecord {
 
   public func encode(to writer: inout ByteWriter) {
     writer.write(amount)
     writer.write(lastSeen)
     writer.write(firstEpoch)
+    writer.write(id)
+    writer.write(attested.lowerBound)
+    writer.write(attested.upperBound)
     switch state {
     case .queued: writer.write(UInt8(0))
     case .active(let index):
@@ -128,7 +128,10 @@ public struct StakeRecord: Equatable, Sendable, CodableAsBytes {
   public init(from reader: inout ByteReader) throws(Malformed) {
     amount = try Amount(from: &reader)
     lastSeen = try Epoch(from: &reader)
-    firstEpoch = try Epoch(from: &reader)
+    (firstEpoch, id) = try (reader.read(), reader.read())
+    let (first, end): (SlotNumber, SlotNumber) = try (reader.read(), reader.read())
+    guard first <= end else { throw .invalid("slots") }
+    attested = first..<end
     switch try reader.readUInt8() {
     case 0: state = .queued
     case 1: state = .active(index: try reader.readUInt64())
@@ -143,8 +146,6 @@ public struct L1Account: Equatable, Sendable, Codable {
   public var balance: Amount = 0
   /// Earned or granted rewards that weren't pulled yet.
   public var claimable: Amount = 0
-
-  init() {}
 }
 
 /// Token totals. Everything that exists was issued.
@@ -157,8 +158,6 @@ public struct Treasury: Equatable, Sendable, Codable {
   /// Tokens deposited by the rollup's users, equal to the value in its proven state.
   public var deposits: Amount = 0
   public var burnt: Amount = 0
-
-  init() {}
 }
 
 /// The digests of a validator's latest publications, oldest first.
@@ -166,16 +165,14 @@ struct Publications: Equatable, Sendable, Codable {
   static let limit = 16
 
   var digests: [Digest] = []
-
-  init() {}
 }
 
 /// The numbers of validators and proposals.
-struct Registry: Equatable, Sendable, Codable {
-  var active: UInt64 = 0
-  var proposals: UInt64 = 0
-
-  init() {}
+public struct Registry: Equatable, Sendable, Codable {
+  public var active: UInt64 = 0
+  /// The number of stakes ever made.
+  var stakes: UInt32 = 0
+  public var proposals: UInt64 = 0
 }
 
 /// A governance proposal.
@@ -183,6 +180,4 @@ struct Proposal: Equatable, Sendable, Codable {
   var calls: [ContractCall]
   var approvals: [PublicKey] = []
   var isExecuted = false
-
-  init(calls: [ContractCall]) { self.calls = calls }
 }

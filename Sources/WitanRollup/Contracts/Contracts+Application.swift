@@ -6,7 +6,7 @@ public struct L1: Application {
   public static let clock = Row<L1Block>("clock", .public)
   public static let head = Row<ChainHead>("head", .public)
   public static let treasury = Row<Treasury>("treasury", .public)
-  static let registry = Row<Registry>("registry", .public)
+  public static let registry = Row<Registry>("registry", .public)
   static let seed = Row<NextSeed>("seed", .public)
   public static let accounts = Table<PublicKey, L1Account>("accounts", .public)
   public static let stakes = Table<PublicKey, StakeRecord>("stakes", .public)
@@ -15,6 +15,7 @@ public struct L1: Application {
   public static let blocks = Table<BlockNumber, PendingBlock>("blocks", .public)
   public static let bonds = Table<Epoch, EpochBond>("bonds", .public)
   static let publications = Table<PublicKey, Publications>("publications", .public)
+  static let data = Table<Pair<PublicKey, Digest>, [UInt8]>("data", .public)
   static let rounds = Table<SlotNumber, SlotRound>("rounds", .public)
   static let proposals = Table<UInt64, Proposal>("proposals", .public)
   /// A refused call pays nothing for the signatures and proofs that it had verified.
@@ -35,6 +36,17 @@ public struct L1: Application {
     true
   }
 
+  public func answer(_ validator: PublicKey, for reader: PublicKey, in state: Snapshot)
+    throws(ContractRefusal) -> L1Status
+  {
+    guard let clock = state[L1.clock], let head = state[L1.head], let seed = state[L1.seed],
+      let committee = state[L1.committees[head.nextEpoch.previous]]
+    else { throw .unreadable }
+    return L1Status(
+      clock: clock, head: head, committee: committee, stake: state[L1.stakes[validator]],
+      hasContributed: seed.contributors.contains(validator))
+  }
+
   /// Throws if the total value would change.
   func run(in tx: inout Transaction, _ body: (inout ContractDraft) throws(ContractRefusal) -> Void)
     throws(ContractRefusal)
@@ -46,6 +58,16 @@ public struct L1: Application {
   }
 }
 
+/// The state of the contracts, as far as one validator needs it in each slot.
+public struct L1Status: Codable, Sendable {
+  public let clock: L1Block
+  public let head: ChainHead
+  /// The latest committee.
+  public let committee: Committee
+  public let stake: StakeRecord?
+  public let hasContributed: Bool
+}
+
 /// A cluster as an L1 chain: its blocks are L1 blocks, and requests are transactions of their signers.
 extension Contracts: Deployment {
   public var application: L1 { L1(rules: rules, network: network) }
@@ -54,13 +76,16 @@ extension Contracts: Deployment {
     _ = try? begin(L1Block(header))
   }
 
-  /// Executes a request as a replica does, and returns its events.
-  public mutating func perform(_ request: Request, in header: BlockHeader) throws(ContractRefusal)
-    -> [ContractEvent]
-  {
-    let (reply, events) = execute(request, in: header)
-    if let refusal = ContractRefusal(reply: reply) { throw refusal }
-    return events
+  /// L1 has no fees, so it serves only keys with a role or with tokens. A withdrawn stake leaves an account.
+  public func isPaid(_ request: Request) -> Bool {
+    let key = request.client
+    return rules.owners.contains(key) || key == rules.slasher || stake(of: key) != nil
+      || snapshot[L1.accounts[key]] != nil
+  }
+
+  /// Each epoch needs a block that draws its committee.
+  public var deadline: Micros? {
+    rules.timetable.start(of: rules.timetable.firstSlot(of: head.nextEpoch))
   }
 }
 

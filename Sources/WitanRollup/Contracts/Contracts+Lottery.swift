@@ -29,7 +29,7 @@ extension ContractDraft {
     if round.entries.count > uncles, let last = round.entries.last, !entry.leads(last) { return }
     let question = SHA256.hash(entry.encoded + committee.randomness(of: slot))
     let isProved = network.scores.holds(question) {
-      rules.selection.verify(entry, for: slot, in: committee)
+      entry.isValid(for: slot, in: committee)
     }
     guard isProved else { throw .badScore }
     let index = round.entries.firstIndex { entry.leads($0) } ?? round.entries.count
@@ -63,7 +63,7 @@ extension ContractDraft {
     _ sender: PublicKey, to slot: SlotNumber, of committee: Committee
   ) throws(ContractRefusal) {
     let round = tx[L1.rounds[slot]]
-    let proposers = rules.selection.proposers(
+    let proposers = rules.proposerSelection.proposers(
       of: slot, in: committee, entries: round?.entries ?? [])
     let now = try self.slot()
     guard let rank = proposers.firstIndex(of: sender), now > slot.advanced(by: UInt64(rank)) else {

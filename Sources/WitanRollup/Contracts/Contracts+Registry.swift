@@ -13,7 +13,13 @@ extension ContractDraft {
     var account = try account(sender)
     account.balance = try account.balance.taking(amount)
     write(account, to: L1.accounts[sender])
-    write(StakeRecord(amount: amount, state: .queued, lastSeen: try epoch()), to: L1.stakes[key])
+    var registry = try registry()
+    let id = ReplicaID(registry.stakes)
+    registry.stakes &+= 1
+    tx[L1.registry] = registry
+    write(
+      StakeRecord(amount: amount, state: .queued, lastSeen: try epoch(), id: id), to: L1.stakes[key]
+    )
     tx.emit(.staked(key, amount))
   }
 
@@ -31,6 +37,7 @@ extension ContractDraft {
     else { throw .graceRunning }
     write(nil, to: L1.stakes[key])
     tx[L1.publications[key]] = nil
+    for (name, _) in tx[L1.data[first: key]] { tx[L1.data[name]] = nil }
     try pay(stake.amount, to: key)
     tx.emit(.withdrawn(key, stake.amount))
   }
@@ -97,31 +104,46 @@ extension ContractDraft {
     tx[L1.registry] = registry
   }
 
-  mutating func declarePresence(of sender: PublicKey) throws(ContractRefusal) {
-    guard var stake = tx[L1.stakes[sender]], case .active = stake.state else {
-      throw .notActive
+  /// An attestation may take until the end of the next epoch to arrive.
+  mutating func attest(
+    to tip: BlockNumber, _ archive: Digest, in slot: SlotNumber, from sender: PublicKey
+  ) throws(ContractRefusal) {
+    guard var stake = tx[L1.stakes[sender]], stake.isActive else { throw .notActive }
+    let (epoch, head) = (rules.timetable.epoch(of: slot), try head())
+    guard slot >= stake.attested.upperBound, try slot <= self.slot().next,
+      try epoch.next >= self.epoch()
+    else { throw .roundOver }
+    if (tip, archive) != (head.pending, head.archive) {
+      guard let next = tx[L1.blocks[tip.next]]?.header, next.previous == archive,
+        rules.timetable.epoch(of: next.slot).next >= epoch
+      else { throw .notOnTip }
     }
-    stake.lastSeen = try epoch()
+    stake.attested =
+      (slot == stake.attested.upperBound ? stake.attested.lowerBound : slot)..<slot.next
+    if slot.next.distance(after: stake.attested.lowerBound) >= RollupRules.presenceSlots {
+      stake.lastSeen = try self.epoch()
+      tx.emit(.present(sender))
+    }
     write(stake, to: L1.stakes[sender])
-    tx.emit(.present(sender))
   }
 }
 
 /// Committee selection, including the inactivity rule.
 ///
 /// After `idleEpochs` whole epochs without an accepted block, the next committee is drawn only from
-/// validators seen in those epochs: they declared themselves present or became active. If there are
+/// validators seen in those epochs: they attested to the tip in successive slots, or became active. If there are
 /// none, it is drawn from all validators. The restriction remains, and other validators return by
-/// declaring themselves present. A committee is never larger than its pool, so a single remaining
+/// attesting to the tip. A committee is never larger than its pool, so a single remaining
 /// validator forms a committee whose own signature is enough. Epochs in which L1 had no block don't
-/// count, because no validator could have declared presence.
+/// count, because no validator could have attested.
 extension ContractDraft {
   /// Draws the committee of the current epoch, unless it exists. Epochs without an L1 block get
   /// none, because no validator could have known it.
   mutating func drawCommittee(of epoch: Epoch) throws(ContractRefusal) {
     var head = try head()
     guard epoch >= head.nextEpoch else { return }
-    // Validators couldn't declare presence in skipped epochs either.
+    try slashWithheldContributions(in: head.nextEpoch.previous)
+    // Validators couldn't attest in skipped epochs either.
     if epoch > head.nextEpoch { head.quietSince = epoch }
     let quiet = epoch.rawValue - min(epoch.rawValue, head.quietSince.rawValue)
     if quiet >= rules.idleEpochs {
@@ -133,6 +155,8 @@ extension ContractDraft {
     }
     let count = try registry().active
     var members = try drawn(epoch, from: count, seenSince: head.seenSince)
+    // Present validators may be unable to reach each other, or unwilling to.
+    if quiet / 3 >= rules.idleEpochs { members = Array(members.prefix(1)) }
     if members.isEmpty { members = try drawn(epoch, from: count, seenSince: 0) }
     head.nextEpoch = epoch.next
     tx[L1.head] = head

@@ -83,18 +83,20 @@ extension ContractDraft {
     for key in keys { try slashStake(rules.slashShare, of: key, for: .named) }
   }
 
-  /// Burns a share of a stake. If the rest is below the minimum and can't be topped up, the
+  /// Burns a share of a stake. If the slasher named it, or the rest is below the minimum and can't be topped up, the
   /// validator leaves. Withdrawn stakes are skipped, so that the other validators on a list are
   /// still slashed.
   mutating func slashStake(
-    _ share: UInt64, of key: PublicKey, for offence: ContractEvent.Offence
+    _ share: UInt64, of key: PublicKey, for offence: ContractEvent.Offence,
+    atLeast least: Amount = 0
   ) throws(ContractRefusal) {
     guard var stake = tx[L1.stakes[key]] else { return }
-    let taken = stake.amount.share(share, of: 10_000)
+    let taken = max(stake.amount.share(share, of: 10_000), min(stake.amount, least))
     stake.amount = try stake.amount.taking(taken)
     write(stake, to: L1.stakes[key])
     try burn(taken)
     tx.emit(.slashed(key, taken, offence))
+    if offence == .named, stake.isActive { return try leave(stake, of: key) }
     guard case .active = stake.state, stake.amount < rules.minimumStake else { return }
     try topUp(&stake, of: key)
     if stake.amount < rules.minimumStake { try leave(stake, of: key) }

@@ -2,14 +2,18 @@ import Witan
 
 /// The pending and proven chains. Each guard enforces a confirmation rule.
 extension ContractDraft {
-  /// The data remains in L1's blocks. The state records only the latest publications of keys with a
+  /// The state keeps only the latest publications of keys with a
   /// stake, so publishing can't grow it.
   mutating func publish(_ bytes: [UInt8], from sender: PublicKey) throws(ContractRefusal) {
     let digest = SHA256.hash(bytes)
     tx.emit(.published(digest))
     guard tx[L1.stakes[sender]] != nil else { return }
     var published = tx[L1.publications[sender]] ?? Publications()
-    published.digests = published.digests.suffix(Publications.limit - 1) + [digest]
+    published.digests = published.digests.filter { $0 != digest } + [digest]
+    tx[L1.data[Pair(sender, digest)]] = bytes
+    if published.digests.count > Publications.limit {
+      tx[L1.data[Pair(sender, published.digests.removeFirst())]] = nil
+    }
     tx[L1.publications[sender]] = published
   }
 
@@ -31,7 +35,7 @@ extension ContractDraft {
     try check(signatures, on: archive, from: sender, by: committee)
     let published = tx[L1.publications[sender]]?.digests ?? []
     guard published.contains(SHA256.hash(header.encoded)) else { throw .headerUnavailable }
-    guard published.contains(header.effects) else { throw .effectsUnavailable }
+    guard let effects = tx[L1.data[Pair(sender, header.effects)]] else { throw .effectsUnavailable }
     let charged = UInt64(min(header.transactions, rules.transactionLimit))
     guard header.fees <= rules.transactionFee.times(charged) else { throw .excessiveFees }
     let spent = try header.valueAfter.adding(header.fees)
@@ -44,7 +48,9 @@ extension ContractDraft {
     head.value = header.valueAfter
     head.quietSince = try self.epoch().next
     tx[L1.head] = head
-    tx[L1.blocks[header.number]] = PendingBlock(header: header, archive: archive, proposer: sender)
+    tx[L1.blocks[header.number]] = PendingBlock(
+      header: header, archive: archive, proposer: sender, signers: signatures.map(\.seat),
+      effects: effects)
     tx.emit(
       .pendingBlockProcessed(header.number, slot: header.slot, proposer: sender))
     try rewardPending(sender, uncles: try fill(header.slot, by: sender))
@@ -132,6 +138,6 @@ extension ContractDraft {
     guard let committee = tx[L1.committees[epoch]] else { return [] }
     let slot = rules.timetable.lastSlot(of: epoch)
     let round = tx[L1.rounds[slot]]
-    return rules.selection.proposers(of: slot, in: committee, entries: round?.entries ?? [])
+    return rules.proposerSelection.proposers(of: slot, in: committee, entries: round?.entries ?? [])
   }
 }

@@ -3,13 +3,22 @@ import Witan
 /// The seed of the next committee, while its contributions are collected.
 ///
 /// A contribution is determined by its key and the current seed, and contributions commute. The
-/// only choice of a validator or of L1's leader is to leave one out.
+/// only choice of a validator or of L1's leader is to leave one out, which costs its validator more than it can win.
 struct NextSeed: Equatable, Sendable, Codable {
   var value: Digest
   var contributors: [PublicKey] = []
 }
 
 extension ContractDraft {
+  /// If no contribution arrived, L1 may have been out of reach, and no validator is slashed.
+  mutating func slashWithheldContributions(in epoch: Epoch) throws(ContractRefusal) {
+    let given = try nextSeed().contributors
+    guard !given.isEmpty, let committee = tx[L1.committees[epoch]] else { return }
+    for key in committee.contributors(rules.timetable) where !given.contains(key) {
+      try slashStake(0, of: key, for: .noContribution, atLeast: rules.withholdingPenalty)
+    }
+  }
+
   /// Adds a contribution to the next seed. One that arrives after its epoch is ignored.
   mutating func contribute(
     _ proof: [UInt8], in epoch: Epoch, from sender: PublicKey

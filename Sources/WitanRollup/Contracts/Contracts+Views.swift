@@ -38,7 +38,7 @@ extension Contracts {
     let epoch = rules.timetable.epoch(of: slot)
     guard let committee = committee(of: epoch) else { return [] }
     let round = snapshot[L1.rounds[slot]]
-    return rules.selection.proposers(of: slot, in: committee, entries: round?.entries ?? [])
+    return rules.proposerSelection.proposers(of: slot, in: committee, entries: round?.entries ?? [])
   }
 
   /// A block of the pending chain, if it exists.

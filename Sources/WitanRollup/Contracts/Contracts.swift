@@ -67,6 +67,7 @@ public struct Contracts: Sendable {
     treasury.deposits = genesis.deposits
     head.value = genesis.deposits
     registry.active = UInt64(genesis.validators.count)
+    registry.stakes = UInt32(clamping: registry.active)
     for part in [genesis.treasury, genesis.rewards, genesis.deposits]
       + genesis.balances.map(\.amount) + genesis.validators.map(\.stake)
     {
@@ -86,7 +87,9 @@ public struct Contracts: Sendable {
         for (index, (key, stake)) in zip(UInt64(0)..., genesis.validators) {
           guard stake >= rules.minimumStake else { throw ContractRefusal.belowMinimum }
           guard stake <= rules.maximumStake else { throw ContractRefusal.aboveMaximum }
-          tx[L1.stakes[key]] = StakeRecord(amount: stake, state: .active(index: index), lastSeen: 0)
+          tx[L1.stakes[key]] = StakeRecord(
+            amount: stake, state: .active(index: index), lastSeen: 0,
+            id: ReplicaID(UInt32(clamping: index)))
           tx[L1.seats[index]] = key
         }
       }
@@ -149,7 +152,8 @@ extension ContractDraft {
     case .withdraw(let key): try withdraw(key, from: sender)
     case .addValidator(let key): try addValidator(key, from: sender)
     case .removeValidator(let key): try removeValidator(key, from: sender)
-    case .declarePresence: try declarePresence(of: sender)
+    case .attestTip(let slot, let tip, let archive):
+      try attest(to: tip, archive, in: slot, from: sender)
     case .publish(let bytes): try publish(bytes, from: sender)
     case .contribute(let epoch, let proof): try contribute(proof, in: epoch, from: sender)
     case .enter(let slot, let entry): try enter(slot, entry, from: sender)

@@ -7,11 +7,6 @@ public struct EpochBond: Equatable, Sendable, Codable {
   public let amount: Amount
   /// The last block that the prover must prove; known when the bonding period ends.
   public internal(set) var due: BlockNumber = 0
-
-  init(prover: PublicKey, amount: Amount) {
-    self.prover = prover
-    self.amount = amount
-  }
 }
 
 extension EpochBond: Holding {

@@ -9,6 +9,16 @@ public struct RollupRules: Equatable, Sendable {
     case shuffle
     /// By a lottery for each slot with this number of uncles.
     case fernet(uncles: Int)
+
+    /// The proposers of a slot: the leader, followed by the uncles that can take over if it fails.
+    public func proposers(of slot: SlotNumber, in committee: Committee, entries: [Entry] = [])
+      -> [PublicKey]
+    {
+      guard case .fernet(let uncles) = self else {
+        return committee.proposer(of: slot).map { [$0] } ?? []
+      }
+      return entries.sorted { $0.leads($1) }.prefix(uncles + 1).map(\.sequencer)
+    }
   }
 
   /// Rules for proof bonds.
@@ -85,6 +95,22 @@ public struct RollupRules: Equatable, Sendable {
     return UInt8(clamping: stake.amount.units / max(1, minimumStake.units))
   }
 
+  /// The penalty for a missing contribution to a seed: all rewards of the epoch that it could influence.
+  public var withholdingPenalty: Amount {
+    Amount(pendingReward.units &+ provenReward.units).times(timetable.slotsPerEpoch)
+  }
+
+  /// The number of successive slots in which a validator must attest to the tip to count as present.
+  public static let presenceSlots: UInt64 = 4
+
+  /// Whether a validator must attest to the tip on L1 to be drawn: blocks have stopped, or it was left out.
+  public func needsPresence(of stake: StakeRecord, at head: ChainHead, in slot: SlotNumber) -> Bool
+  {
+    stake.isActive
+      && (stake.lastSeen < head.seenSince
+        || slot >= head.nextSlot.advanced(by: max(3, timetable.slotsPerEpoch / 2)))
+  }
+
   /// The maximum length of an epoch, whose blocks are all proven together.
   static let slotLimit: UInt64 = 10_000
   /// The maximum length of deadlines in slots, which bounds the search for unsettled rounds.
@@ -124,12 +150,5 @@ public struct RollupRules: Equatable, Sendable {
       return "the deadlines for bonds and proofs must be 1 to 1000 slots"
     }
     return nil
-  }
-
-  var selection: any Selection {
-    switch proposerSelection {
-    case .shuffle: ShuffleSelection()
-    case .fernet(let uncles): FernetSelection(uncles: uncles)
-    }
   }
 }

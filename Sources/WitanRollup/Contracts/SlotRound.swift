@@ -9,6 +9,4 @@ struct SlotRound: Equatable, Sendable, Codable {
   var revealed: [PublicKey] = []
   /// Whether a block of the slot is pending.
   var isFilled = false
-
-  init() {}
 }

@@ -23,6 +23,11 @@ public struct Committee: Hashable, Sendable, CodableAsBytes {
 
   public static func threshold(of size: Int) -> Int { 2 * size / 3 + 1 }
 
+  /// The member whose turn a slot is, if proposers take turns.
+  public func proposer(of slot: SlotNumber) -> PublicKey? {
+    members.isEmpty ? nil : members[Int(slot.rawValue % UInt64(members.count))]
+  }
+
   /// The most contributions to a seed. Leaving some out gives a choice of at most 2⁸ seeds.
   public static let contributorLimit = 8
 

@@ -1,7 +1,7 @@
 import Witan
 
-/// A division of time into slots of equal length and epochs of equally many slots, starting at time
-/// 0.
+/// A division of time into slots of equal length and epochs of equally many slots, starting at
+/// ``origin``.
 ///
 /// ```
 ///   epoch 0                           epoch 1
@@ -11,6 +11,7 @@ import Witan
 public struct Timetable: Hashable, Sendable {
   public let slotLength: Micros
   public let slotsPerEpoch: UInt64
+  public var origin: Micros = 0
 
   /// Creates a timetable; nil if either value is zero.
   public init?(slotLength: Micros, slotsPerEpoch: UInt64) {
@@ -19,12 +20,12 @@ public struct Timetable: Hashable, Sendable {
     self.slotsPerEpoch = slotsPerEpoch
   }
 
-  public func start(of slot: SlotNumber) -> Micros { slotLength * slot.rawValue }
+  public func start(of slot: SlotNumber) -> Micros { origin + slotLength * slot.rawValue }
 
   public func end(of slot: SlotNumber) -> Micros { start(of: slot.next) }
 
   public func slot(at time: Micros) -> SlotNumber {
-    SlotNumber(time.rawValue / slotLength.rawValue)
+    SlotNumber((time - origin).rawValue / slotLength.rawValue)
   }
 
   public func epoch(of slot: SlotNumber) -> Epoch { Epoch(slot.rawValue / slotsPerEpoch) }

@@ -26,7 +26,6 @@ struct NodeHistory {
 
   private(set) var events = History<Event>(limit: 1 << 15)
   private(set) var monitor = Monitor()
-  private(set) var duties: MemberDuties
   /// Oldest first.
   private(set) var blocks: [ExecutedBlock] = []
   private(set) var samples = History<Sample>(limit: 300)
@@ -36,16 +35,11 @@ struct NodeHistory {
 
   static let blockLimit = (count: 1_024, bytes: 16 << 20)
 
-  init(of replica: ReplicaID, in genesis: Genesis) {
-    duties = MemberDuties(of: replica, in: genesis)
-  }
-
   mutating func add(_ batch: NodeRecorder.Batch) {
     for event in batch.events {
       events.append(event)
       monitor.record(event)
     }
-    duties.add(batch)
     keep(batch.blocks)
     guard !batch.refusals.isEmpty else { return }
     let refusals = Dictionary(grouping: batch.refusals, by: \.client)
@@ -81,7 +75,6 @@ struct NodeHistory {
   mutating func sample(at now: Micros, _ status: NodeStatus) {
     // Any event sets the monitor's clock, so that its rates fall on an idle network.
     monitor.record(Event(.timerFired, at: now))
-    duties.advance(to: now, connected: status.connected)
     let count = Int(clamping: monitor.rounds.total - sampled.rounds)
     let spans = monitor.rounds.suffix(count).compactMap(\.duration).sorted()
     samples.append(

@@ -10,14 +10,11 @@ final class NodeRecorder: NodeObserver {
     var events: [Event] = []
     var blocks: [ExecutedBlock] = []
     var refusals: [ReplyBody] = []
-    /// Leaders that proposed nothing in time, with the last block before.
-    var silences: [(leader: ReplicaID, after: SequenceNumber)] = []
   }
 
   private struct State {
     var recorder = ReplicaRecorder()
     var batch = Batch()
-    var executed: SequenceNumber = 0
   }
 
   typealias Hook = @Sendable (any Replicated, Execution, NodeID, inout ReplicaRecorder) -> Void
@@ -72,14 +69,7 @@ final class NodeRecorder: NodeObserver {
       guard case .refused = reply.body.outcome else { return }
       record { $0.batch.refusals.append(reply.body) }
     case .send, .report:
-      record { state in
-        state.recorder.record(action, by: node)
-        guard case .report(.suspected(let leader, _, let reason)) = action else { return }
-        switch reason {
-        case .noProgress, .viewNeverOpened: state.batch.silences.append((leader, state.executed))
-        default: break
-        }
-      }
+      record { $0.recorder.record(action, by: node) }
     default: break
     }
   }
@@ -89,7 +79,6 @@ final class NodeRecorder: NodeObserver {
       let members = host.verifier.members(of: decision.certificate.epoch)
     else { return }
     record { state in
-      state.executed = execution.sequence
       state.batch.blocks.append(
         ExecutedBlock(
           decision: decision, members: members, requests: execution.requests, results: results,

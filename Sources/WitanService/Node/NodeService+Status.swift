@@ -5,7 +5,7 @@ import WitanText
 
 /// Methods about the node and its members.
 extension NodeService {
-  var nodeMethods: [RPCMethod] { [getStatus, getPeers, getValidators, getEvidence, getSlashable] }
+  var nodeMethods: [RPCMethod] { [getStatus, getPeers, getValidators, getEvidence] }
 
   var monitoringMethods: [RPCMethod] { [getMetrics, getAlerts, getEvents] }
 
@@ -71,12 +71,6 @@ extension NodeService {
           "proof": .hex(proof.encoded),
         ]
       }
-    }
-  }
-
-  private var getSlashable: RPCMethod {
-    .getSlashable(memory: history { $0.duties.watch.memory }) { [self] window in
-      history { $0.duties.watch }.report(window: window).json
     }
   }
 
@@ -152,7 +146,7 @@ extension NodeService {
 
 extension RPCMethod {
   /// `node_getSlashable`, for windows of up to `memory` epochs.
-  package static func getSlashable(
+  public static func getSlashable(
     memory: Int, _ report: @escaping @Sendable (_ window: Int) throws -> JSON
   ) -> RPCMethod {
     let validator: Schema = [

@@ -37,7 +37,7 @@ public final class NodeService<App: Replicated>: Sendable {
     observed.observer = recorder
     node = try Node(application, observed)
     (self.configuration, self.http, self.hooks) = (configuration, http, hooks)
-    past = Mutex(NodeHistory(of: replica, in: configuration.genesis))
+    past = Mutex(NodeHistory())
     checked = Mutex(NodeHealth(configuration.genesis, node.status))
   }
 

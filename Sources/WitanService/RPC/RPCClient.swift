@@ -4,16 +4,16 @@ import WitanNode
 import WitanText
 
 /// A JSON-RPC client over plain HTTP. Each call opens a connection and waits for its answer.
-package struct RPCClient: Sendable, CustomStringConvertible {
+public struct RPCClient: Sendable, CustomStringConvertible {
   package let address: Address
   private let path: String
-  package var token: String?
+  public var token: String?
 
   private static let answerLimit = 32 << 20
   private static let timeout: Micros = .seconds(10)
 
   /// Takes a URL like `http://127.0.0.1:8600`.
-  package init(url: String) throws(Diagnostic) {
+  public init(url: String) throws(Diagnostic) {
     guard !url.hasPrefix("https://") else {
       throw Diagnostic(
         "uses TLS, which nodes don't serve",
@@ -28,7 +28,7 @@ package struct RPCClient: Sendable, CustomStringConvertible {
     path = host.count == rest.count ? "/" : String(rest.dropFirst(host.count))
   }
 
-  package var description: String { "http://\(address)\(path == "/" ? "" : path)" }
+  public var description: String { "http://\(address)\(path == "/" ? "" : path)" }
 
   /// Throws a `RPCFailure` if the server returns one, and a `Diagnostic` without an answer.
   package func call(_ method: String, _ parameters: JSON = []) throws -> JSON {
@@ -41,6 +41,15 @@ package struct RPCClient: Sendable, CustomStringConvertible {
     }
     throw RPCFailure(
       code: Int(code), message: error["message"]?.string ?? "", detail: error["data"]?.string ?? "")
+  }
+
+  /// Waits on a thread of its own.
+  public func result(of method: String, _ parameters: JSON = []) async throws -> JSON {
+    try await withCheckedThrowingContinuation { end in
+      do {
+        try SystemThread { end.resume(with: Result { try call(method, parameters) }) }.detach()
+      } catch { end.resume(throwing: error) }
+    }
   }
 
   private func failure(_ reason: String) -> Diagnostic {

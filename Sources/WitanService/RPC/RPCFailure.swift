@@ -1,7 +1,7 @@
 import WitanText
 
 /// An error response of JSON-RPC.
-public struct RPCFailure: Error, Hashable, Sendable {
+public struct RPCFailure: Error, Hashable, Sendable, CustomStringConvertible {
   /// A code of the specification, or one from -32099 to -32000.
   public let code: Int
   /// The specification's text for the code.
@@ -12,6 +12,8 @@ public struct RPCFailure: Error, Hashable, Sendable {
   public init(code: Int, message: String, detail: String) {
     (self.code, self.message, self.detail) = (code, message, detail)
   }
+
+  public var description: String { "\(message): \(detail)" }
 
   package static func unreadable(_ detail: String) -> RPCFailure {
     RPCFailure(code: -32_700, message: "Parse error", detail: detail)

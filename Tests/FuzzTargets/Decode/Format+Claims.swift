@@ -26,7 +26,7 @@ extension Format {
 
   /// Responses of worker processes, which a claim may have compromised.
   static let workers: [Format] = [
-    Format(MeasuredRuling.self, examples: [try Example.measuredRuling])
+    Format(MeasuredRuling.self, examples: [Example.measuredRuling])
   ]
 }
 
@@ -50,16 +50,6 @@ extension Example {
     return FalseVote(vote: network.sign(statement, by: 2), block: BlockExcerpt(blocks[0], at: [1]))
   }
 
-  /// A ruling with statistics. Only the solver creates them, so this one is decoded.
-  static var measuredRuling: MeasuredRuling {
-    get throws(Malformed) {
-      var writer = ByteWriter()
-      writer.write(Ruling(.proved, resources: 512, size: 40))
-      writer.writeCount(1)
-      writer.write(bytes: Array("rlimit count".utf8))
-      writer.write(Double(512).bitPattern)
-      writer.write(Micros.milliseconds(3))
-      return try MeasuredRuling(decoding: writer.finish())
-    }
-  }
+  static let measuredRuling = MeasuredRuling(
+    Ruling(.proved, resources: 512, size: 40), wall: .milliseconds(3))
 }

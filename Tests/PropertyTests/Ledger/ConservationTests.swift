@@ -24,8 +24,8 @@ struct ConservationTests {
     property { draw in
       var economy = Economy()
       economy.emission = [
-        .init(from: 1, perBlock: Amount(draw.integer(in: 0...12_000_000))),
-        .init(from: 3, perBlock: Amount(draw.integer(in: 0...1_000_000))),
+        .init(from: 1, perSecond: Amount(draw.integer(in: 0...12_000_000))),
+        .init(from: 3, perSecond: Amount(draw.integer(in: 0...1_000_000))),
       ]
       var fixture = try LedgerFixture(drawing: &draw, economy: economy)
       let endowed = try fixture.ledger.supply().issued
@@ -34,10 +34,11 @@ struct ConservationTests {
         let before = try fixture.ledger.supply().rewarded
         try fixture.live(&draw, blocks: 1)
         let supply = try fixture.ledger.supply()
-        #expect(supply.rewarded <= economy.allowance(at: fixture.height))
+        #expect(supply.rewarded <= economy.allowance(at: .seconds(fixture.height.rawValue)))
         #expect(supply.issued.units == endowed.units + supply.rewarded.units)
         let (issued, limit) = (
-          try supply.rewarded.minus(before), economy.emissionLimit(at: fixture.height)
+          try supply.rewarded.minus(before),
+          economy.emissionLimit(at: .seconds(fixture.height.rawValue))
         )
         #expect(issued <= limit)
         isSpent = issued > 0 && issued == limit
@@ -163,7 +164,7 @@ private enum Forgery: String, CaseIterable {
       supply.issued = try supply.issued.plus(more)
       return [rich, .init(StateKey.supply.row.key, try CBOR.encode(Record.supply(supply)))]
     case .issuesBeyondIt:
-      let most = ledger.economy.allowance(at: 1_000)
+      let most = ledger.economy.allowance(at: .seconds(1_000))
       supply.issued = try supply.issued.plus(most)
       supply.rewarded = try supply.rewarded.plus(most)
       account.balance = try account.balance.minus(more).plus(most)

@@ -75,7 +75,8 @@ struct LedgerFixture {
     }
     height = height.next
     let header = Block(
-      height: height, previous: .zero, proposer: 0, timestamp: 1, epoch: epoch, requests: requests
+      height: height, previous: .zero, proposer: 0, timestamp: .seconds(height.rawValue),
+      epoch: epoch, requests: requests
     ).header
     let receipts = try ledger.execute(requests, in: header)
     if let transition = ledger.transition { transitions.append(transition) }

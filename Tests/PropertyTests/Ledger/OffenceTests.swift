@@ -34,7 +34,10 @@ struct OffenceTests {
       #expect(settled.outcome == outcome)
       for attacker in attackers {
         let id = ReplicaID(UInt32(attacker))
-        #expect(fixture.events.contains(.outvoted(id, claim: outcome.claim)))
+        #expect(
+          fixture.events.contains {
+            if case .outvoted(let verdict) = $0 { verdict.signer == id } else { false }
+          })
         #expect(try fixture.validator(attacker).accuracy.correct == 0)
       }
     }

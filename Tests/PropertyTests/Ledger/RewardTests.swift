@@ -11,7 +11,7 @@ struct RewardTests {
       var economy = Economy()
       economy.baseReward = Amount(draw.integer(in: 0...Amount.tokens(50).units))
       economy.difficultyUnit = draw.integer(in: 1...10_000_000)
-      economy.emission = [.init(from: 1, perBlock: Amount(draw.integer(in: 0...50_000_000)))]
+      economy.emission = [.init(from: 1, perSecond: Amount(draw.integer(in: 0...50_000_000)))]
       let fixture = try LedgerFixture(drawing: &draw, economy: economy)
       let difficulties = (0..<3).map { _ in draw.integer(in: UInt64(0)...20_000_000) }.sorted()
       let rewards = try difficulties.map { difficulty in
@@ -76,7 +76,7 @@ struct RewardTests {
       draw.cover(atLeast: 0.3, "something was paid", when: sum > 0)
       let economy = fixture.first.economy
       let (old, new) = (try before.ledger.supply(), try fixture.ledger.supply())
-      let room = economy.emissionLimit(at: fixture.height).units
+      let room = economy.emissionLimit(at: .seconds(fixture.height.rawValue)).units
       #expect(
         sum.units == min(economy.reward(forDifficulty: difficulty).units, room) + old.pool.units)
       let paid = try (0..<fixture.seats).reduce(UInt64(0)) { total, index in

@@ -4,6 +4,7 @@ import Witan
 import WitanCrypto
 import WitanDraw
 import WitanLedger
+import WitanLedgerTesting
 import WitanProofs
 
 /// The promises of claims and their verification.
@@ -192,28 +193,17 @@ struct ProofTests {
     }
   }
 
-  @Test(.cases(100)) func `P33 size and rate of the mempool are those of what came and went`() {
+  @Test(.cases(100)) func `E-S1 to E-S4 generated values are valid exactly if they should be`() {
     property { draw in
-      let application = try ClaimApplication()
-      var pool = ProofMempool<SignedClaim>()
-      var here: [Digest: Int] = [:]
-      var done: [Micros] = []
-      var now = Micros.seconds(100)
-      for number in 0..<draw.integer(in: 1...40) {
-        now = now + .seconds(draw.integer(in: UInt64(0)...5))
-        let claim = try application.claim("proved \(number)")
-        try pool.insert(claim, difficulty: draw.integer(in: 1...9), now: now)
-        here[claim.digest] = claim.byteCount
-        if draw.chance(0.4), let gone = draw.pick(here.keys.sorted()) {
-          pool.remove([gone], now: now)
-          here[gone] = nil
-          done.append(now)
-        }
-        try expectEqual(pool.count, here.count)
-        try expectEqual(pool.bytes, here.values.reduce(0, +))
-        let recent = done.filter { now - $0 < .seconds(60) }.count
-        try expectEqual(pool.rate(at: now), Double(recent) / 60)
-      }
+      let isValid = draw.chance(0.5)
+      let block = try draw(.proofBlocks(valid: isValid))
+      let examiner = BlockExaminer(
+        rules: ProofRules(), chain: .zero, scheme: .ed25519, adjudicator: Judge())
+      try expectEqual(examiner.examine(block).fault == nil, isValid)
+      let (transition, ruling) = try (draw(.transitions(conserving: isValid)), draw(.rulings))
+      try expectEqual((try? transition.check(on: .zero)) != nil, isValid)
+      try expectEqual(try Ruling(decoding: ruling.encoded), ruling)
+      try expect(try draw(.peerRecords).isAuthentic(.ed25519, network: .zero))
     }
   }
 }

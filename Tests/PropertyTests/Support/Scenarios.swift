@@ -2,19 +2,10 @@ import PropertyKit
 import Witan
 import WitanDraw
 import WitanLedgerSimulation
+import WitanLedgerTesting
 import WitanSimulation
 
 extension Generator where Value == Scenario {
-  /// Scenarios as campaigns draw them, limited to a size for tests.
-  static func scenarios(_ profile: Profile) -> Generator {
-    Generator { draw in
-      var scenario = Scenario(drawing: &draw, profile: profile)
-      try assume(scenario.replicas + scenario.reserve <= 7 && scenario.clients <= 3)
-      scenario.blocks = draw.integer(in: 2...4)
-      (scenario.claims, scenario.entries) = (1, min(scenario.entries, 100))
-      return scenario
-    }
-  }
 
   /// Adversaries with this share of the members: the first proposes invalid blocks, and the others
   /// vote for them. A single one does either.

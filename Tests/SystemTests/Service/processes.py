@@ -111,6 +111,7 @@ class Network:
         for key in [*keys, self.owner]:
             witan("keygen", "--out", key)
         owner = [] if application == "store" else ["--owner", self.owner]
+        owner += ["--validators", ",".join(map(str, keys))] if application == "rollup" else []
         witan("network", "create", "--keys", ",".join(map(str, keys)), "--name", name, "--application", application, *owner, "--out", self.genesis)
         addresses = [f"127.0.0.1:{free_port()}" for _ in keys]
         self.known = ["--genesis", self.genesis, "--peers", ",".join(f"{index}={address}" for index, address in enumerate(addresses))]

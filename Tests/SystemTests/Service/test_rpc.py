@@ -6,12 +6,16 @@ import random
 import re
 import socket
 import subprocess
+import sys
 import unittest
 from pathlib import Path
 
 import jsonschema
-from processes import CLAIMS, WITAN, Network, Server, folder, wait_for, witan
+from processes import CLAIMS, WITAN, Network, Server, folder, free_port, wait_for, witan
 from prometheus_client.parser import text_string_to_metric_families
+
+sys.path.append(str(Path(__file__).parents[1]))
+import client
 
 
 def check_description(test, server, arguments):
@@ -146,37 +150,30 @@ class Ledger(unittest.TestCase):
 
 
 class Slashing(unittest.TestCase):
-    def test_an_absent_member_is_listed_and_slashed(self):
+    def test_l1_and_a_validator_answer_as_described(self):
         network = Network(self.addCleanup, "rollup")
         node, absent = network.nodes[1], network.nodes[0].call("node_getValidators")[3]["address"]
-        stranger = "0x" + "11" * 32
-        slash = ["slash", "--rpc", node.url, "--token-file", network.token_file, "--private-key"]
-        self.assertIn("--token-file", witan("slash", "--rpc", node.url, "--private-key", network.owner, absent, code=2))
+        slash = ["slash", *network.known, "--private-key"]
         network.nodes[3].stop()
-        refused = witan(*slash, network.folder / "0.key", absent, code=1)
-        self.assertEqual([entry["outcome"] for entry in refused["validators"]], ["unchanged"])
-
-        def listed():
-            return json.loads(subprocess.check_output(["curl", "-sXPOST", node.url, "-d", '{"method": "node_getSlashable"}']))["validators"]
-
-        [entry] = wait_for(listed)
-        self.assertEqual(entry["address"], absent)
-        self.assertEqual(sorted(why["slot"] for why in entry["why"]), list(range(1, entry["missedAttestationsStreak"] + 1)))
-        done = witan(*slash, network.owner, absent, stranger)
-        self.assertEqual([(entry["outcome"], entry["stakeAfter"]) for entry in done["validators"]], [("slashed and removed", "90"), ("no stake", None)])
+        self.assertIn("only the slasher", witan(*slash, network.folder / "0.key", absent, code=2))
+        done = witan(*slash, network.owner, absent, stranger := "0x" + "11" * 32)
+        self.assertEqual([(entry["outcome"], entry["stakeAfter"]) for entry in done["validators"]], [("slashed and removed", "13500"), ("no stake", None)])
         again = witan(*slash, network.owner, absent)
-        self.assertEqual((again["transaction"], again["validators"][0]["stakeAfter"]), (None, "90"))
+        self.assertEqual((again["block"], again["validators"][0]["stakeAfter"]), (None, "13500"))
         self.assertEqual(node.call("rollup_getContracts")["validators"], 3)
         check_description(self, node, {
-            "rollup_getStakes": [[absent, stranger]], "node_getTransaction": [done["transaction"]],
-            "node_query": ["0x"], "node_sendTransaction": None})
+            "rollup_getStakes": [[absent, stranger]], "node_getTransaction": None, "node_query": ["0x"], "node_sendTransaction": None})
+        validator = Server(self.addCleanup, "rollup", "validator", *network.known, "--key", network.folder / "0.key", "--listen", f"127.0.0.1:{free_port()}")
+        wait_for(lambda: validator.call("node_getSlashable")["validators"])
+        check_description(self, validator, {"rollup_getAccount": [absent], "rollup_sendTransactions": [["00" * 144]], "rollup_getTransaction": None})
+        validator.stop()
 
         # Without a quorum, a transaction stays in the mempool.
         network.nodes[2].stop()
-        waiting = subprocess.Popen([WITAN, *map(str, slash), network.owner, "--leaving", absent], stderr=subprocess.DEVNULL)
+        words = network.owner.read_text().split()
+        user = client.Client(network.genesis.read_bytes(), bytes.fromhex(words[words.index("seed") + 1]), [])
+        node.call("node_sendTransaction", user.request(1, user.parameters.horizon, [b"0"])[2:].hex(), token=network.token)
         wait_for(lambda: node.firing() == {"no_quorum", "no_progress"})
-        waiting.kill()
-        waiting.wait()
         self.assertEqual([node.request("GET", path).status for path in ["/healthz", "/readyz"]], [200, 503])
         self.assertEqual(node.call("node_getTransaction", node.call("node_getMempool")["transactions"][0]["digest"])["status"], "pending")
 

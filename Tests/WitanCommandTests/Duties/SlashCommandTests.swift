@@ -25,9 +25,9 @@ struct SlashCommandTests {
   }
 
   @Test func `slash without a key sends nothing`() {
-    let session = Session(line: "slash --rpc http://127.0.0.1:1 \(Self.address(1))")
+    let session = Session(line: "slash  \(Self.address(1))")
     #expect(session.code == .usage && session.output == "")
-    #expect(session.errors.contains("--private-key is missing"))
+    #expect(session.errors.contains("--key is missing"))
   }
 
   @Test func `the key must be the slasher's`() throws {

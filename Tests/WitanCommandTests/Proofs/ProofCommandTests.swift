@@ -123,15 +123,6 @@ struct ProofCommandTests {
     #expect(after == before)
   }
 
-  @Test func `--statistics prints those of Z3`() throws {
-    let path = try file("good.smt2", Self.theorem)
-    let run = try witan(["judge", path, "--json", "--statistics"])
-    let record = try JSON(parsing: run.output.split(separator: "\n")[0])
-    #expect(record["wallMillis"] != nil)
-    #expect(record["wallStatistics"]?["rlimit count"] != nil)
-    #expect(try witan(["judge", path, "--statistics"]).output.contains("rlimit count"))
-  }
-
   @Test func `a key isn't overwritten`() throws {
     let key = folder.path("new.key")
     let made = try witan(["keygen", "--out", key, "--json"])

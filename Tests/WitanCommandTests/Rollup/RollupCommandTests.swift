@@ -27,7 +27,7 @@ struct RollupCommandTests {
     let metrics = try #require(report["metrics"] as? [String: Any])
     let measured = [
       "advanceMillis", "prepareMillis", "collectMillis", "verifyMillis", "submitMillis",
-      "simultaneousProofs", "sequencerTPS", "pendingTPS", "provenTPS", "syncTPS",
+      "simultaneousProofs", "proofWaitMillis", "pendingTPS", "provenTPS", "syncTPS",
     ]
     #expect(measured.allSatisfy { metrics[$0] is Double || metrics[$0] is Int })
   }
@@ -61,11 +61,6 @@ struct RollupCommandTests {
     ("--response fixed:1s,fixed:2s", "--response fixed:1s,fixed:2s has 2 entries"),
     ("--nat 0.1,2,0.3", "--nat 0.1,2,0.3 has '2' as entry 2"),
     ("--validators 0", "--validators 0 "), ("--committee 0", "--committee 0 "),
-    ("--l1-offline 1", "--l1-offline 1: a modelled L1 has no replicas"),
-    (
-      "--l1 replicated --l1-reorganisation 0.1",
-      "--l1-reorganisation 0.1: a replicated L1 has no reorganisations"
-    ),
     ("--equivocating 2 --p2p off", "--equivocating 2 --p2p off: equivocation needs gossip"),
     ("--partition 60s..180s", "--partition 60s..180s lacks the ':'"),
     ("--partition 60s..9s:0.5", "--partition 60s..9s:0.5 ends before it begins"),

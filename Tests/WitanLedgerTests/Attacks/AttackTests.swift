@@ -7,7 +7,7 @@ import WitanCrypto
 
 /// Attacks on the ledger.
 struct AttackTests {
-  @Test("Evidence is valid in any epoch, but only on its own network")
+  @Test("Evidence is valid in any epoch that has begun, but only on its own network")
   func evidenceOfAnyEpoch() throws {
     var bank = try Bank()
     func votes(_ epoch: Epoch, on chain: Digest) -> LedgerOperation {
@@ -17,6 +17,8 @@ struct AttackTests {
       }
       return .convict(.conflict(votes[0], votes[1]))
     }
+    #expect(try bank.ask(0, votes(40, on: bank.chain)) == .refused(.early, operation: 0))
+    bank.epoch = 41
     #expect(
       try bank.ask(0, votes(40, on: SHA256.hash([1]))) == .refused(.noOffence, operation: 0))
     #expect(try bank.stake(1) == .tokens(10_000))

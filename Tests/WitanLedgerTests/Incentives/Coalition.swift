@@ -35,7 +35,7 @@ struct Coalition {
 
   private init() throws {
     var economy = Economy()
-    economy.emission = [.init(from: 1, perBlock: Self.emission)]
+    economy.emission = [.init(from: 1, perSecond: Self.emission)]
     bank = try Bank(
       validators: 5, stakes: [31_000, 30_000, 29_000, 9_000, 10_000].map { .tokens($0) },
       economy: economy, balance: .tokens(20_000), unstakeDelay: .seconds(1), fees: Self.fees
@@ -86,6 +86,8 @@ struct Coalition {
     case .copyReport: try copyReport()
     case .denounceSelf(let name): try denounce(names[name % names.count])
     case .flood: try flood()
+    case .buyImmunity: try buyImmunity()
+    case .hurry: try hurry()
     case .litter:
       let keys = (0..<3).map { Bank.key(2_000 + 3 * step + $0) }.sorted()
       try bank.ask(Self.puppet, bank.transfer(Self.puppet, 3_000 + step, 1), .formRing(keys))
@@ -146,7 +148,7 @@ struct Coalition {
   }
 
   private mutating func awaitReportDelay() {
-    bank.height = bank.height.advanced(by: bank.ledger.economy.reportDelay)
+    bank.time = bank.time + bank.ledger.economy.reportDelay
   }
 
   private mutating func copyReport() throws {
@@ -170,6 +172,28 @@ struct Coalition {
     rounding += Int64(try bank.ledger.validator(ReplicaID(UInt32(name)))?.leaving.count ?? 0)
     try announce(report)
     awaitReportDelay()
+    try bank.ask(Self.puppet, report)
+  }
+
+  private mutating func buyImmunity() throws {
+    let name = names[0] + names.count
+    let report = bank.doubleSigning(name, epoch: bank.epoch.next)
+    guard try bank.ask(Self.owner, bank.registration(name, owner: Self.owner)) == .done else {
+      return
+    }
+    names.append(name)
+    owe(Self.fees.record, times: 2)
+    try bank.ask(Self.puppet, report)
+    try play(.stake(name: names.count - 1, tokens: 2_000))
+    try nextEpoch()
+    owe(try bonded(name).share(1, of: 5))
+    try bank.ask(Self.honest, report)
+  }
+
+  private mutating func hurry() throws {
+    let report = bank.doubleSigning(Self.careless, sequence: bank.height)
+    try announce(report)
+    bank.height = bank.height.advanced(by: 40_000_000)
     try bank.ask(Self.puppet, report)
   }
 

@@ -37,6 +37,8 @@ struct IncentiveTests {
     ),
     ("T12 a copy of a report earns nothing", [.copyReport]),
     ("T12 a culprit that reports itself loses the whole penalty", [.denounceSelf(name: 0)]),
+    ("T14 an offence can't be punished in advance", [.buyImmunity]),
+    ("T15 blocks don't make time pass", [.hurry, .vote(.omitOther, isHard: true)]),
     ("T13 permanent records are paid for", [.litter, .split(names: 1)]),
   ]
 
@@ -73,14 +75,17 @@ struct IncentiveTests {
 
   @Test func `T6 unused emission lapses`() throws {
     var bank = try Bank()
-    bank.height = 1_000
-    try bank.block(
-      (0..<3).map { (0, [bank.settle(bank.outcome($0, difficulty: 9_000_000), by: [0, 1, 2])]) })
+    bank.time = .seconds(1_000)
+    for number in 0..<3 {
+      try bank.ask(0, bank.settle(bank.outcome(number, difficulty: 11_000_000), by: [0, 1, 2]))
+      // All three blocks are in one second.
+      bank.time = .seconds(1_000)
+    }
     let supply = try bank.ledger.supply()
     #expect(supply.rewarded == .tokens(100))
     // A history with a lower limit has enough allowance in total, but not in this block.
     var economy = Economy()
-    economy.emission = [.init(from: 1, perBlock: .tokens(99))]
+    economy.emission = [.init(from: 1, perSecond: .tokens(99))]
     var history = LedgerHistory(
       chain: bank.chain, height: 0, root: bank.genesisRoot, economy: economy)
     #expect(throws: TransitionFault.overIssued(.tokens(100), allowed: .tokens(99))) {
@@ -94,14 +99,14 @@ struct IncentiveTests {
   }
 
   @Test func `T7 a missing verdict is paid within the period and the next epoch`() throws {
-    for (blocks, epochs, isPaid) in [(1_024, 1, true), (1_025, 0, false), (9, 2, false)] {
+    for (seconds, epochs, isPaid) in [(900, 1, true), (901, 0, false), (9, 2, false)] {
       var bank = try Bank()
       try bank.ask(0, bank.settle(bank.outcome(1), by: [0, 1, 2]))
       for _ in 0..<epochs {
         bank.epoch = bank.epoch.next
         try bank.block([])
       }
-      bank.height = SequenceNumber(UInt64(blocks))
+      bank.time = .seconds(UInt64(seconds))
       try bank.ask(0, bank.settle(bank.outcome(1), by: [3]))
       #expect(try bank.earned(3) == (isPaid ? 2_500_000 : 0))
     }
@@ -162,7 +167,7 @@ struct IncentiveTests {
     for client in [101, 0] { try bank.announce(client, report) }
     #expect(try bank.ask(101, report) == .done)
     try bank.announce(2, report)
-    bank.height = 2_000
+    bank.time = .hours(1)
     let punished = LedgerReceipt.refused(.punished, operation: 0)
     #expect(
       try bank.block([101, 2, 0, 0].map { ($0, [report]) }) == [

@@ -34,10 +34,14 @@ enum Move: Sendable {
   case flood
   /// Creates an account and a ring.
   case litter
+  /// Reports a new name's future equivocation while it has no stake, and then stakes and commits it.
+  case buyImmunity
+  /// Copies a report, and makes millions of blocks in the second for which it can censor the original.
+  case hurry
 
   init(_ draw: inout Draw) {
     let (name, flag) = (draw.integer(in: 0...3), draw.chance(0.5))
-    switch draw.integer(in: 0...18) {
+    switch draw.integer(in: 0...20) {
     case 0, 1: self = .nextEpoch
     case 2: self = .split(names: name + 1)
     case 3: self = .merge(name: name)
@@ -52,6 +56,8 @@ enum Move: Sendable {
     case 15: self = .denounceSelf(name: name)
     case 16: self = .flood
     case 17: self = .takeCredit
+    case 18: self = .buyImmunity
+    case 19: self = .hurry
     default: self = .litter
     }
   }

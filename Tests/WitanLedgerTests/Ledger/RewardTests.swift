@@ -47,7 +47,8 @@ struct RewardTests {
     var bank = try Bank()
     #expect(try bank.ask(0, bank.settle(bank.outcome(1), by: [0, 1, 2, 3], wrong: [0])) == .done)
     #expect(try bank.earned(0) == 0)
-    #expect(bank.ledger.events.contains(.outvoted(0, claim: bank.claim(1))))
+    #expect(
+      bank.ledger.events.contains(.outvoted(bank.verdict(0, bank.outcome(1, isProved: false)))))
     #expect(try bank.ledger.validator(0)?.accuracy.correct == 0)
     guard case .claim(let settled)? = try bank.ledger.record(.claim(bank.claim(1))) else {
       Issue.record("the claim isn't settled")
@@ -92,8 +93,8 @@ struct RewardTests {
     property(cases: 40) { draw in
       var economy = Economy()
       economy.emission = [
-        .init(from: 1, perBlock: Amount(try draw(.integers(in: 0...20_000_000)))),
-        .init(from: 4, perBlock: Amount(try draw(.integers(in: 0...3_000_000)))),
+        .init(from: 1, perSecond: Amount(try draw(.integers(in: 0...20_000_000)))),
+        .init(from: 4, perSecond: Amount(try draw(.integers(in: 0...3_000_000)))),
       ]
       var bank = try Bank(economy: economy)
       var last = (difficulty: UInt64(0), reward: Amount(0))
@@ -102,7 +103,7 @@ struct RewardTests {
         let before = try bank.ledger.supply().rewarded
         try bank.ask(0, bank.settle(bank.outcome(number, difficulty: difficulty), by: [0, 1, 2]))
         let supply = try bank.ledger.supply()
-        try expect(supply.rewarded <= economy.allowance(at: bank.height))
+        try expect(supply.rewarded <= economy.allowance(at: bank.time))
         let reward = try supply.rewarded.minus(before)
         if economy.reward(forDifficulty: difficulty) == reward, difficulty >= last.difficulty {
           try expect(reward >= last.reward)

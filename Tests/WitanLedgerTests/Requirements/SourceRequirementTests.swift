@@ -44,7 +44,7 @@ struct SourceRequirementTests {
   @Test("4.7: rewards are limited by the emission schedule")
   func requirement47() throws {
     var economy = Economy()
-    economy.emission = [.init(from: 1, perBlock: .tokens(4))]
+    economy.emission = [.init(from: 1, perSecond: .tokens(4))]
     var bank = try Bank(economy: economy)
     for number in 1...3 {
       try bank.ask(0, bank.settle(bank.outcome(number), by: [0, 1, 2]))

@@ -154,9 +154,11 @@ struct Bank {
   }
 
   /// Evidence of two different prepares for one sequence number.
-  func doubleSigning(_ validator: Int, sequence: SequenceNumber = 9) -> LedgerOperation {
+  func doubleSigning(_ validator: Int, sequence: SequenceNumber = 9, epoch: Epoch = 0)
+    -> LedgerOperation
+  {
     let votes = (UInt8(0)...1).map { byte in
-      Statement(.prepare, epoch: 0, view: 0, sequence: sequence, digest: SHA256.hash([byte]))
+      Statement(.prepare, epoch: epoch, view: 0, sequence: sequence, digest: SHA256.hash([byte]))
         .signed(
           by: ReplicaID(UInt32(validator)), with: Self.validatorSigner(validator), chain: chain)
     }

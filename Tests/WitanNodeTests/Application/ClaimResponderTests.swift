@@ -184,7 +184,7 @@ import WitanProofs
   private static func workers(taking wall: Micros) -> ProofPool.Isolation {
     .worker(
       saying: [Ruling(.proved), Ruling(.rejected(.timedOut))],
-      after: "[ $(head -c 7 | tail -c 1 | od -An -tu1) = 0 ] || kill -XCPU $$", wall: wall)
+      after: "[ $(head -c 6 | tail -c 1 | od -An -tu1) = 0 ] || kill -XCPU $$", wall: wall)
   }
 
   @Test func `a claim may be too slow for an offer and proved in a block`() throws {

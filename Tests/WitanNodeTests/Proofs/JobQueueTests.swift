@@ -50,7 +50,7 @@ private struct JobQueueSpecification: Specification {
     switch command {
     case .append(let count, let isUrgent):
       let question = WorkerQuestion(
-        claim: try Claim("claim", script: []), wantsStatistics: false, isOffer: !isUrgent)
+        claim: try Claim("claim", script: []), isOffer: !isUrgent)
       let jobs = (system.last + 1...system.last + count).map { number in
         JobQueue.Job(
           question: question,

@@ -15,9 +15,7 @@ struct PreparedJudgeTests {
       if !index.isMultiple(of: 3) { judge.prepare() }
       if index.isMultiple(of: 7) { judge.rest() }
       let claim = try claim(script)
-      let measuredRuling = judge.measuredRuling(on: claim, statistics: index.isMultiple(of: 2))
-      #expect(measuredRuling.ruling == Judge().ruling(on: claim), "\(script)")
-      #expect(measuredRuling.statistics.isEmpty != index.isMultiple(of: 2))
+      #expect(judge.ruling(on: claim) == Judge().ruling(on: claim), "\(script)")
     }
   }
 
@@ -25,8 +23,8 @@ struct PreparedJudgeTests {
     var judge = PreparedJudge()
     for script in ["(assert (> x 1))", "(assert", "(declare-const x Int)(assert (and x true))"] {
       judge.prepare()
-      #expect(judge.measuredRuling(on: try claim(script)).ruling.outcome.word == "rejected")
-      #expect(judge.measuredRuling(on: try claim("(assert false)")).ruling.isProved)
+      #expect(judge.ruling(on: try claim(script)).outcome.word == "rejected")
+      #expect(judge.ruling(on: try claim("(assert false)")).isProved)
     }
   }
 }

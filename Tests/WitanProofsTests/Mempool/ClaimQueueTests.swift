@@ -53,6 +53,13 @@ struct ClaimQueueTests {
     #expect(queue.waiting == 0)
   }
 
+  @Test func `E6 two thousand waiting proofs are kept in order`() {
+    var queue = ClaimQueue()
+    let requests = (1...2_000).map { request($0) }
+    for request in requests { queue.append(request, weight: weight(request.number)) }
+    #expect(queue.next(count: .max / 2, bytes: .max) == requests.reversed().map(\.digest))
+  }
+
   @Test func `a claim that was skipped too often comes first`() {
     var queue = ClaimQueue()
     queue.append(request(0), weight: weight(1))

@@ -4,7 +4,7 @@ import WitanProofs
 
 /// The solver's public API.
 struct EmbeddingTests {
-  @Test func `a solver returns models, unsatisfiable cores and statistics`() throws {
+  @Test func `a solver returns models and unsatisfiable cores`() throws {
     let (price, fee) = (Term.int("price"), Term.int("fee"))
     let solver = try Solver(in: SolverContext(), budget: 1_000_000)
     try solver.add(fee .== 3, named: "fixed fee")
@@ -17,8 +17,6 @@ struct EmbeddingTests {
     try solver.add(price > 9, named: "high price")
     #expect(try solver.check() == .unsat)
     #expect(try solver.unsatCore() == ["fixed fee", "fixed total", "high price"])
-    #expect(solver.statistics.resources == solver.resources)
-    #expect(!solver.statistics.entries.isEmpty)
   }
 
   @Test func `a claim built from terms can be judged`() throws {
@@ -28,6 +26,5 @@ struct EmbeddingTests {
       Prove(table.setting(index, to: value)[index] .== value)
     }
     #expect(Judge().ruling(on: claim).isProved)
-    #expect(Judge().measuredRuling(on: claim).statistics.contains { $0.name == "rlimit count" })
   }
 }

@@ -136,10 +136,13 @@ struct InactivityTests {
           filled.append(SlotNumber(slot))
         }
       }
-      if rollup.contracts.head.quietSince < epoch {
-        for index in 0..<rollup.validators where present.contains(TestRollup.key(index)) {
-          _ = try rollup.contracts.perform([.declarePresence], from: TestRollup.key(index))
-        }
+      for key in present.sorted() {
+        let (head, now) = (rollup.contracts.head, SlotNumber(slot + 1))
+        guard
+          try contracts.rules.needsPresence(of: need(contracts.stake(of: key)), at: head, in: now)
+        else { continue }
+        _ = try rollup.contracts.perform(
+          [.attestTip(now, head.pending, archive: head.archive)], from: key)
       }
     }
     return filled
@@ -192,19 +195,19 @@ struct InactivityTests {
     }
   }
 
-  @Test func `a validator that returns and declares itself present is drawn again`() throws {
+  @Test func `a validator that returns and attests to the tip is drawn again`() throws {
     var rollup = try TestRollup(validators: 8)
     _ = try run(&rollup, slots: 0..<24, present: [TestRollup.key(0)])
     let alone = try #require(rollup.contracts.committee(of: 6))
     #expect(alone.members == [TestRollup.key(0)])
-    for index in 0..<8 {
-      _ = try rollup.contracts.perform([.declarePresence], from: TestRollup.key(index))
+    for index in 1..<8 {
+      _ = try rollup.contracts.perform(rollup.presence, from: TestRollup.key(index))
     }
     try rollup.reach(28)
     #expect(rollup.contracts.committee(of: 7)?.members.count == 6)
   }
 
-  @Test func `declarations aren't needed while blocks are accepted`() throws {
+  @Test func `attestations to the tip aren't needed while blocks are accepted`() throws {
     var rollup = try TestRollup(validators: 8)
     for slot in UInt64(0)..<40 {
       try rollup.reach(SlotNumber(slot + 1))
@@ -221,16 +224,29 @@ struct InactivityTests {
     var rollup = try TestRollup()
     try rollup.reach(4)
     try rollup.propose(in: 3)
-    // One validator declares itself present in epoch 2. L1 has no block in epoch 3.
+    // One validator is present in epoch 2. L1 has no block in epoch 3.
     try rollup.reach(8)
-    _ = try rollup.contracts.perform([.declarePresence], from: TestRollup.key(0))
+    _ = try rollup.contracts.perform(rollup.presence, from: TestRollup.key(0))
     try rollup.reach(16)
     #expect(rollup.contracts.committee(of: 4)?.members.count == 6)
     try rollup.reach(20)
     #expect(rollup.contracts.committee(of: 5)?.members.count == 6)
-    _ = try rollup.contracts.perform([.declarePresence], from: TestRollup.key(1))
+    _ = try rollup.contracts.perform(rollup.presence, from: TestRollup.key(1))
     try rollup.reach(24)
     #expect(rollup.contracts.committee(of: 6)?.members == [TestRollup.key(1)])
+  }
+
+  @Test func `presence takes attestations to the tip in successive recent slots`() throws {
+    var rollup = try TestRollup()
+    try rollup.reach(8)
+    let key = TestRollup.key(0)
+    expectRefusal(.notOnTip, rollup, [.attestTip(8, 0, archive: TestRollup.chain)], from: key)
+    for slots: [SlotNumber] in [[3], [10], [8, 8]] {
+      expectRefusal(.roundOver, rollup, slots.map { .attestTip($0, 0, archive: .zero) }, from: key)
+    }
+    #expect(
+      try rollup.perform([4, 6, 7, 8].map { .attestTip($0, 0, archive: .zero) }, from: key) == [])
+    #expect(try rollup.perform([.attestTip(9, 0, archive: .zero)], from: key) == [.present(key)])
   }
 
   @Test func `if no validator was seen, the committee is drawn from all`() throws {

@@ -25,7 +25,7 @@ struct ContractTests {
     case 2: return .withdraw(key)
     case 3: return .addValidator(key)
     case 4: return .removeValidator(key)
-    case 5: return .declarePresence
+    case 5: return .attestTip(0, 0, archive: .zero)
     case 6: return .publish(Array(repeating: 1, count: draw.integer(in: 0...40)))
     case 7: return .allocateRewards(key, amount)
     case 8: return .pullRewards

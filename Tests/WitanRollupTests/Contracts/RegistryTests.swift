@@ -45,7 +45,12 @@ struct RegistryTests {
       try rollup.govern([.allocateRewards(key, .tokens(owned))])
       try rollup.perform([.pullRewards], from: key)
       try rollup.govern([.allocateRewards(key, .tokens(earned))])
-      try rollup.perform([.slash([key])], from: TestRollup.slasher)
+      var named = rollup
+      try named.perform([.slash([key])], from: TestRollup.slasher)
+      #expect(named.contracts.validatorCount == 7, "the slasher removes it in any case")
+      _ = try rollup.contracts.change(in: rollup.contracts.clock) {
+        (draft) throws(ContractRefusal) in try draft.slashStake(1_000, of: key, for: .silence)
+      }
       let account = rollup.contracts.account(key)
       #expect(account.claimable == .tokens(left.0) && account.balance == .tokens(left.1))
       #expect(rollup.contracts.stake(of: key)?.amount == .tokens(stake))
@@ -65,7 +70,7 @@ struct RegistryTests {
     expectRefusal(.notYourKey, rollup, [.exitStake(TestRollup.key(0))], from: user)
     expectRefusal(.notStaked, rollup, [.withdraw(user)], from: user)
     expectRefusal(.graceRunning, rollup, [.withdraw(TestRollup.key(0))], from: TestRollup.key(0))
-    expectRefusal(.notActive, rollup, [.declarePresence], from: user)
+    expectRefusal(.notActive, rollup, [.attestTip(0, 0, archive: .zero)], from: user)
   }
 
   @Test func `a validator that leaves isn't drawn again, and withdraws after the grace period`()

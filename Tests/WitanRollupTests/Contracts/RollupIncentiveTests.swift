@@ -74,6 +74,27 @@ struct RollupIncentiveTests {
     }
   }
 
+  @Test func `T2 no strategy of withholding contributions pays`() {
+    property(cases: 40) { draw in
+      let (start, parts) = try (Self.start.get(), Self.contributions.get())
+      let own = draw.shuffled(0..<12).prefix(4).map(TestRollup.key)
+      /// The coalition's stakes, and the rewards for its slots in the next epoch.
+      func wealth(withholding: [PublicKey]) throws -> UInt64 {
+        var rollup = start
+        for (call, key) in parts where !withholding.contains(key) {
+          _ = try rollup.contracts.perform([call], from: key)
+        }
+        try rollup.reach(8)
+        let slots = try (8..<12).count { try own.contains(rollup.proposer(of: SlotNumber($0))) }
+        return own.reduce(Amount.tokens(2 * UInt64(slots)).units) {
+          $0 + (rollup.contracts.stake(of: $1)?.amount.units ?? 0)
+        }
+      }
+      try expect(
+        try wealth(withholding: own.filter { _ in draw.chance(0.5) }) <= wealth(withholding: []))
+    }
+  }
+
   /// The committee is large enough for all tickets, so chance plays no part.
   @Test func `no strategy of splitting a stake wins a seat`() {
     property(cases: 20) { draw in

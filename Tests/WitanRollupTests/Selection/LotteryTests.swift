@@ -76,7 +76,7 @@ struct FernetTests {
     let entries = try (0..<5).map {
       try #require(Entry(for: 7, in: committee, by: secret(UInt8($0 + 1))))
     }
-    let selection = FernetSelection(uncles: 2)
+    let selection = RollupRules.SelectionRule.fernet(uncles: 2)
     let order = selection.proposers(of: 7, in: committee, entries: entries)
     #expect(order.count == 3)
     #expect(order == selection.proposers(of: 7, in: committee, entries: entries.reversed()))
@@ -89,14 +89,13 @@ struct FernetTests {
     throws
   {
     let entry = try #require(Entry(for: 7, in: committee, by: secret(1)))
-    let selection = FernetSelection(uncles: 0)
-    #expect(selection.verify(entry, for: 7, in: committee))
-    #expect(!selection.verify(entry, for: 8, in: committee))
+    #expect(entry.isValid(for: 7, in: committee))
+    #expect(!entry.isValid(for: 8, in: committee))
     let other = Committee(epoch: 0, seed: SHA256.hash([5]), members: [])
-    #expect(!selection.verify(entry, for: 7, in: other))
+    #expect(!entry.isValid(for: 7, in: other))
     var bytes = entry.encoded
     bytes[40] ^= 1
-    #expect(!selection.verify(try Entry(decoding: bytes), for: 7, in: committee))
+    #expect(try !Entry(decoding: bytes).isValid(for: 7, in: committee))
   }
 
   @Test func `all sequencers are equally likely to lead`() throws {
@@ -104,7 +103,7 @@ struct FernetTests {
     var counts = [PublicKey: Int]()
     for slot in 0..<UInt64(160) {
       let entries = secrets.compactMap { Entry(for: SlotNumber(slot), in: committee, by: $0) }
-      let order = FernetSelection(uncles: 0).proposers(
+      let order = RollupRules.SelectionRule.fernet(uncles: 0).proposers(
         of: SlotNumber(slot), in: committee, entries: entries)
       counts[order[0], default: 0] += 1
     }

@@ -158,6 +158,15 @@ struct TestRollup {
     }
   }
 
+  /// Attestations to the tip in the last four slots.
+  var presence: [ContractCall] {
+    (1...4).map {
+      .attestTip(
+        SlotNumber(contracts.currentSlot.rawValue + $0 - 4), contracts.head.pending,
+        archive: contracts.head.archive)
+    }
+  }
+
   /// Submits the sender's own proof.
   @discardableResult
   mutating func prove(upTo last: BlockNumber, from sender: PublicKey) throws -> [ContractEvent] {

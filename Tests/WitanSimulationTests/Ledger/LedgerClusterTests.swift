@@ -35,7 +35,7 @@ struct LedgerClusterTests {
     #expect(
       earned.reduce(UInt64(0)) { $0 + $1.units } == (try ledger.supply().rewarded.units))
     let supply = try ledger.supply()
-    #expect(supply.rewarded <= ledger.economy.allowance(at: run.decided))
+    #expect(supply.rewarded <= ledger.economy.allowance(at: supply.rewardedAt))
     let (latest, height, first, transitions) = try #require(run.ledgerHistory)
     var history = LedgerHistory(
       chain: run.cluster.genesis.digest, height: 0, root: first.root, economy: first.economy)

@@ -2,38 +2,6 @@ import Witan
 import WitanDraw
 import WitanRollup
 
-/// The chain with the rollup's contracts, as its users see it: they submit transactions and poll
-/// for results.
-protocol RollupL1: Sendable {
-  /// The latest known state.
-  var contracts: Contracts { get }
-  /// The state after the last final block.
-  var final: Contracts { get }
-  /// The time of the next block.
-  var nextTime: Micros { get }
-  /// The time since which `contracts` is completely known.
-  var knownSince: Micros { get }
-  /// Later results aren't older than this time.
-  var completeUntil: Micros { get }
-  /// The fees that senders have paid, in trillionths of a token.
-  var feesPaid: Int128 { get }
-
-  /// Whether results are known soon, and not only with the next block.
-  var isPrompt: Bool { get }
-
-  /// Submitted rollup blocks that may be processed by a time. The next proposer builds on the last
-  /// of them.
-  func underway(by time: Micros) -> [RollupHeader]
-
-  mutating func submit(_ transaction: L1Transaction)
-
-  /// Makes the block that is due; returns all results since the last call, in order.
-  mutating func advance() throws -> [L1Result]
-
-  /// Completes submitted transactions if that is soon; returns their results.
-  mutating func settle() throws -> [L1Result]
-}
-
 /// A transaction with calls of the contracts.
 struct L1Transaction: Sendable {
   /// The validator's number; nil for other senders.
@@ -45,9 +13,6 @@ struct L1Transaction: Sendable {
   /// The earliest time of its block.
   let notBefore: Micros
   let sentAt: Micros
-
-  /// The time at which it can be submitted.
-  var readyAt: Micros { max(sentAt, notBefore) }
 
   /// The rollup block that it submits, if any.
   var header: RollupHeader? {

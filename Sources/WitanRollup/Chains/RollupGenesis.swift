@@ -1,0 +1,51 @@
+import Witan
+import WitanLedger
+import WitanProofs
+
+/// The settings from which all participants of a rollup derive its rules and first state.
+public struct RollupGenesis: Hashable, Sendable, CanonicalAsCBOR {
+  /// The key that governs and slashes, and that has all of the rollup's tokens at first.
+  public var owner: PublicKey
+  public var validators: [PublicKey]
+  /// The beginning of slot 0.
+  public var start: Micros = 0
+  public var slot: Micros = .seconds(2)
+  public var slotsPerEpoch: UInt64 = 4
+  public var committeeSize = 48
+
+  /// The stake of each first validator: one ticket, and room for penalties.
+  public static let stake = Amount.tokens(15_000)
+  static let deposits = Amount.tokens(1_000_000)
+
+  public init(owner: PublicKey, validators: [PublicKey]) {
+    (self.owner, self.validators) = (owner, validators)
+  }
+
+  /// Binds signatures to this rollup, also if its L1 is recovered under another genesis.
+  public var chain: Digest { encodedDigest }
+
+  /// A full block with its signatures, and the proof of an epoch, each fit into a request of 64 KiB.
+  public func rules() throws(ContractRefusal) -> RollupRules {
+    guard var table = Timetable(slotLength: slot, slotsPerEpoch: slotsPerEpoch),
+      slotsPerEpoch <= Prover.blockLimit, committeeSize <= 64
+    else { throw .malformed }
+    table.origin = start
+    var rules = RollupRules(timetable: table, owners: [owner], approvals: 1, slasher: owner)
+    (rules.committeeSize, rules.transactionLimit, rules.minimumStake) = (
+      committeeSize, 400, .tokens(10_000)
+    )
+    return rules
+  }
+
+  public func contracts(
+    judgedBy adjudicator: any Adjudicator = Judge(), scheme: SignatureScheme = .ed25519
+  ) throws(ContractRefusal) -> Contracts {
+    var genesis = Contracts.Genesis()
+    genesis.validators = validators.map { ($0, Self.stake) }
+    (genesis.treasury, genesis.rewards) = (.tokens(100_000_000), .tokens(100_000_000))
+    (genesis.deposits, genesis.randomness) = (Self.deposits, chain)
+    return try Contracts(
+      rules(), genesis: genesis,
+      network: .init(chain: chain, scheme: scheme, adjudicator: adjudicator))
+  }
+}

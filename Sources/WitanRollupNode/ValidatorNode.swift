@@ -1,0 +1,183 @@
+import Synchronization
+import Witan
+import WitanProofs
+import WitanRollup
+import WitanService
+
+/// Runs a `RollupValidator` on this machine: gossip over TLS, a client of L1, calls to provers, and JSON-RPC.
+public final class ValidatorNode: Sendable {
+  public struct Configuration: Sendable {
+    /// The address for other validators, and the one at which they reach it, if that differs.
+    public var address = Address(host: "127.0.0.1", port: 7_700)
+    public var advertisedAddress: Address?
+    /// Some other validators by their IDs on L1. The rest is found through them.
+    public var peers: [ReplicaID: Address] = [:]
+    /// The first is used until it fails.
+    public var provers: [RPCClient] = []
+    public var http: ServiceConfiguration?
+    public var makesInvalidBlocks = false
+    public var log: LogFunction = { _, _ in }
+
+    public init() {}
+  }
+
+  struct State {
+    var validator: RollupValidator
+    var duties = ValidatorDuties()
+    /// The last proven block in a state of L1 that a checkpoint certifies.
+    var finalised: BlockNumber = 0
+    var steps: [RollupValidator.Step: (count: Int, transactions: Int, time: Micros)] = [:]
+    var transport: TCPTransport?
+  }
+
+  let state: Mutex<State>
+  let genesis: RollupGenesis
+  private let key: Ed25519.SecretKey
+  private let l1: ApplicationClient<L1>
+  private let configuration: Configuration
+
+  /// Has no side effects. `l1` must use the same key.
+  public init(
+    _ genesis: RollupGenesis, key: Ed25519.SecretKey, l1: ApplicationClient<L1>,
+    _ configuration: Configuration
+  ) throws {
+    (self.genesis, self.key, self.l1, self.configuration) = (genesis, key, l1, configuration)
+    var validator = try RollupValidator(
+      genesis, signer: Signer(key), scheme: .remembered(VerificationCache(capacity: 1 << 16)),
+      seed: .random(in: 0 ... .max), at: SystemClock.timeOfDay)
+    validator.makesInvalidBlocks = configuration.makesInvalidBlocks
+    state = Mutex(State(validator: validator))
+  }
+
+  /// Runs until the task is cancelled. Throws if the key has no stake, or an address is in use.
+  public func run() async throws {
+    guard let id = try await l1.ask(key.publicKey).stake?.id else {
+      throw Diagnostic(
+        "the key \(key.publicKey.hex) has no stake on L1", remedy: "call witan rollup stake first")
+    }
+    let transport = try TCPTransport(
+      genesis: Genesis(
+        name: "gossip", members: [Member(id: 0, key: genesis.validators[0])],
+        applicationRoot: genesis.chain),
+      identity: id, key: key, listening: configuration.address,
+      advertising: configuration.advertisedAddress, peers: configuration.peers, clientLimit: 1)
+    state.withLock { $0.transport = transport }
+    try await admitStakers()
+    let address = try transport.start { [self] events in for event in events { handle(event) } }
+    defer { transport.stop() }
+    configuration.log(.notice, "validator \(id.rawValue) listens at \(address)")
+    try await withThrowingDiscardingTaskGroup { [self] group in
+      group.addTask { try await self.configuration.http?.serve(self.methods) }
+      group.addTask { await self.repeatedly { self.update { $0.tick(at: $1) } } }
+      group.addTask { await self.repeatedly { try await self.followL1() } }
+      group.addTask { await self.repeatedly { try await self.followFinality() } }
+      group.addTask { await self.repeatedly { try await self.callProver() } }
+    }
+  }
+
+  /// Runs `body` at each tenth of a slot. An error is logged unless it repeats the last one.
+  private func repeatedly(_ body: () async throws -> Void) async {
+    let step = genesis.slot.rawValue / 10
+    var last = ""
+    repeat {
+      do { try await body() } catch {
+        if exchange(&last, with: "\(error)") != last, !Task.isCancelled {
+          configuration.log(.warning, last)
+        }
+      }
+    } while (try? await Task.sleep(
+      for: .microseconds(step - (SystemClock.timeOfDay - genesis.start).rawValue % step))) != nil
+  }
+
+  /// Calls the validator with the time of day, and performs its effects.
+  func update<Value: Sendable>(_ body: (inout RollupValidator, Micros) -> Value) -> Value {
+    state.withLock { state in
+      let value = body(&state.validator, SystemClock.timeOfDay)
+      var frames: [OutgoingFrame] = []
+      for effect in exchange(&state.validator.effects, with: []) {
+        switch effect {
+        case .send(let frame, let peer): frames.append(OutgoingFrame(frame, to: .replica(peer)))
+        case .witnessed(let report): state.duties.add(report, of: state.validator)
+        case .finished(let step, let count, let since):
+          let (old, time) = (state.steps[step] ?? (0, 0, 0), SystemClock.timeOfDay - since)
+          state.steps[step] = (old.count + 1, old.transactions + count, old.time + time)
+          if step == .submit || step == .sync {
+            configuration.log(
+              .info,
+              "\(step == .sync ? "synced to" : "published") block \(state.validator.state.number): \(count) transactions"
+            )
+          }
+        }
+      }
+      if !frames.isEmpty { state.transport?.send(frames) }
+      return value
+    }
+  }
+
+  /// Runs on the transport's thread, which reads no more meanwhile.
+  private func handle(_ event: TransportEvent) {
+    switch event {
+    case .frame(let frame, .replica(let peer)): update { $0.receive(frame, from: peer, at: $1) }
+    case .connected(let peer): update { $0.connect(peer, at: $1) }
+    case .disconnected(let peer, _): update { $0.disconnect(peer, at: $1) }
+    case .unreachable(let peer, let address, let reason):
+      configuration.log(.warning, "can't reach validator \(peer.rawValue) at \(address): \(reason)")
+    default: break
+    }
+  }
+
+  private func followL1() async throws {
+    if case let calls = update({ $0.nextCalls(at: $1) }), !calls.isEmpty {
+      do { try await l1.submit(atomically: calls) } catch {
+        configuration.log(.notice, "L1 refused a transaction: \(error)")
+      }
+    }
+    let (status, epoch) = (
+      try await l1.ask(key.publicKey), state.withLock { $0.duties.stakesEpoch }
+    )
+    repeat {
+      let next = state.withLock { $0.validator.state.number.next }
+      // The latest states are read faster from a quorum, and older ones with a proof from one replica.
+      let isFar = next.advanced(by: 8) < status.head.pending
+      let rows =
+        next > status.head.pending
+        ? [] : try await l1.read(L1.blocks[from: next], provedAfter: isFar ? 1 : nil).rows
+      update { $0.follow(status, blocks: rows.map(\.value), at: $1) }
+    } while state.withLock({ !$0.validator.isSynced })
+    guard epoch != status.committee.epoch else { return }
+    try await admitStakers()
+    state.withLock { $0.duties.stakesEpoch = status.committee.epoch }
+  }
+
+  private func followFinality() async throws {
+    guard let status = state.withLock({ $0.validator.status }),
+      state.withLock({ $0.finalised }) < status.head.proven
+    else { return }
+    let head = try await l1.read(L1.head, provedAfter: SequenceNumber(status.clock.height.rawValue))
+    state.withLock { $0.finalised = min(status.head.proven, head?.proven ?? 0) }
+  }
+
+  private func admitStakers() async throws {
+    var (stakes, rest) = ([(key: PublicKey, value: StakeRecord)](), Optional(L1.stakes.all))
+    while let range = rest {
+      let batch = try await l1.read(range)
+      (stakes, rest) = (stakes + batch.rows, batch.rest)
+    }
+    state.withLock { state in
+      state.validator.stakers = Set(stakes.map(\.key))
+      state.duties.enrol(stakes, state.validator.state.rules.timetable)
+      state.transport?.admit(stakes.map { Member(id: $1.id, key: $0) })
+    }
+  }
+
+  private func callProver() async throws {
+    while !configuration.provers.isEmpty, let call = update({ $0.nextProverCall(at: $1) }) {
+      let prover = configuration.provers[
+        state.withLock { $0.validator.proverFailures } % configuration.provers.count]
+      var claims: [Claim]?
+      defer { update { [claims] in $0.proverAnswered(claims, at: $1) } }
+      claims = try await prover.claims(after: call)
+      if case .finalizeEpoch = call { return }
+    }
+  }
+}

@@ -1,0 +1,16 @@
+// swift-tools-version: 6.1
+import PackageDescription
+
+/// A researcher's package. `.ci/external` runs it.
+let package = Package(
+  name: "Studies",
+  dependencies: [.package(name: "Witan", path: "../../../..")],
+  targets: [
+    .executableTarget(
+      name: "Study",
+      dependencies: [
+        .product(name: "WitanLedgerTesting", package: "Witan"),
+        .product(name: "WitanRollupSimulation", package: "Witan"),
+      ])
+  ]
+)
