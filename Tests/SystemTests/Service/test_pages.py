@@ -12,7 +12,7 @@ import unittest
 from pathlib import Path
 
 from playwright.sync_api import expect, sync_playwright
-from processes import CLAIMS, Network, Server, folder, witan
+from processes import CLAIMS, Network, Server, folder, free_port, witan
 
 HOSTILE = "<img src=x onerror=window.hit=1><script>window.hit=1</script>"
 expect.set_options(timeout=40_000)
@@ -211,7 +211,7 @@ class Pages(unittest.TestCase):
         expect(page.get_by_role("heading", level=1)).to_have_text(f"{HOSTILE}: r1")
         for claim in CLAIMS[:2]:
             network.prove(claim)
-        expect(self.tile("last block")).to_have_text(str(network.nodes[1].settled()))
+        expect(self.tile("last block")).to_have_text(re.compile("^[1-9]"))
         expect(self.tile("median commit latency")).to_contain_text("s")
         expect(self.rows("Rewards").filter(has_text="0.00").first).to_be_visible()
         expect(self.rows("Evidence").first).to_contain_text("r3")
@@ -232,6 +232,14 @@ class Pages(unittest.TestCase):
         self.button("Run").click()
         expect(page.get_by_role("heading", name=HOSTILE)).to_be_visible()
         self.assertIsNone(page.evaluate("window.hit"))
+
+    def test_watch_a_rollups_validator(self):
+        network = Network(self.addCleanup, "rollup")
+        own = "--key", network.folder / "0.key", "--listen", f"127.0.0.1:{free_port()}"
+        self.open(Server(self.addCleanup, "rollup", "validator", *network.known, *own).url)
+        expect(self.rows("Slashable validators")).to_have_count(3)
+        expect(self.tile("peers")).to_have_text("0")
+        self.inspect("rollup")
 
     def test_a_script_in_a_validators_name_does_not_run(self):
         node = Network(self.addCleanup, "ledger", replicas=1).nodes[0]

@@ -172,10 +172,11 @@ class Slashing(unittest.TestCase):
         network.nodes[2].stop()
         words = network.owner.read_text().split()
         user = client.Client(network.genesis.read_bytes(), bytes.fromhex(words[words.index("seed") + 1]), [])
-        node.call("node_sendTransaction", user.request(1, user.parameters.horizon, [b"0"])[2:].hex(), token=network.token)
+        sent = node.call("node_sendTransaction", user.request(next(user.numbers), user.parameters.horizon, [b"0"])[2:].hex(), token=network.token)
         wait_for(lambda: node.firing() == {"no_quorum", "no_progress"})
         self.assertEqual([node.request("GET", path).status for path in ["/healthz", "/readyz"]], [200, 503])
-        self.assertEqual(node.call("node_getTransaction", node.call("node_getMempool")["transactions"][0]["digest"])["status"], "pending")
+        self.assertIn(sent, [each["digest"] for each in node.call("node_getMempool")["transactions"]])
+        self.assertEqual(node.call("node_getTransaction", sent)["status"], "pending")
 
     def test_a_recording_answers_as_the_command_does(self):
         file = folder(self.addCleanup) / "run.sqlite"
