@@ -7,7 +7,7 @@
 /// 1. It collects the positions with which members answer its probes, and remembers the first of each.
 ///    Members with a quorum's voting power must have reported executed blocks up to its latest stable
 ///    checkpoint *c* at most, and views up to its own view *v* at most.
-/// 2. Then it waits until a checkpoint at *c* + window is stable and the view has passed *v* + 1, or
+/// 2. Then it waits until a checkpoint at *c* + window is stable and it has entered a view after *v* + 1, or
 ///    until an epoch ends whose last block that quorum hadn't executed.
 ///
 /// **Proof.** Let *s* be the stable checkpoint that the replica knew before the loss. A quorum had
@@ -110,7 +110,7 @@ extension Replica {
     }
     rejoining.findLimit(
       stable: window.low, view: view, epoch: epoch, members: members, window: parameters.window)
-    if let limit = rejoining.limit, window.low >= limit.sequence, view > limit.view {
+    if let limit = rejoining.limit, window.low >= limit.sequence, votedView > limit.view {
       isOver = isOver || stable?.summary.timestamp ?? 0 > lostAt
     }
     self.rejoining = isOver ? nil : rejoining

@@ -168,6 +168,7 @@ extension Replica {
   /// Continues with everything that waited for the window to move.
   mutating func resumeAfterWindowMove(into effects: inout Effects) {
     dismissVerdicts(upTo: window.low, into: &effects)
+    proposeAgain(into: &effects)
     advance(from: window.low.next, into: &effects)
     handleEarlyMessages(into: &effects)
   }

@@ -240,7 +240,7 @@ extension Replica {
     // The certificate may have ended the epoch, and so all its views.
     guard current.epoch == epoch else { return }
     phase = .active
-    proposeAgain(selection, signatures: opened.newView.body.proposals, into: &effects)
+    proposeAgain(into: &effects)
     advance(from: window.low.next, into: &effects)
     handleEarlyMessages(into: &effects)
     if current.epoch == epoch, view == opened.newView.statement.view { voteAgain(into: &effects) }
@@ -255,12 +255,15 @@ extension Replica {
 
   /// Accepts the selected blocks as this view's proposals. Their order and digests are computed
   /// here, not taken from the leader (F16).
-  private mutating func proposeAgain(
-    _ selection: Selection, signatures: [Signature], into effects: inout Effects
-  ) {
+  ///
+  /// Some may enter the window only later: a replica whose state has diverged lacks the view's checkpoint.
+  mutating func proposeAgain(into effects: inout Effects) {
+    guard phase == .active, let opened = openedBy, Selection.end(of: opened.newView) > window.low
+    else { return }
+    let selection = Selection(of: opened.viewChanges, chain: chain)
     let isLeader = isLeader
-    for (header, signature) in zip(selection.headers, signatures)
-    where window.contains(header.height) {
+    for (header, signature) in zip(selection.headers, opened.newView.body.proposals)
+    where window.contains(header.height) && window[header.height].proposal == nil {
       let (sequence, digest) = (header.height, header.digest)
       setProposal(header, signature: signature, .linked)
       window[sequence].proposal?.isVotedFor = isLeader

@@ -35,6 +35,47 @@ struct JournalAttackTests {
     #expect(cluster.evidence.isEmpty)
   }
 
+  /// r3's state is wrong, so that it enters view 1 with a window that ends before block 17, which is decided.
+  /// After the repair, the leader proposes another block there.
+  @Test("A new-view also binds the slots that enter the window later", arguments: [true, false])
+  func selectionBeyondWindow(isControl: Bool) throws {
+    var cluster = try ManualCluster()
+    cluster.delivers = {
+      $0.to != 3 || $0.kind != .checkpoint && $0.message.signed?.statement.sequence != 17
+    }
+    try cluster.execute(1...2)
+    if !isControl { cluster.replaceState(of: 3, at: 2) }
+    try cluster.execute(3...17)
+    cluster.delivers = { $0.to != 3 || [.viewChange, .newView].contains($0.kind) }
+    for index in 0...3 { cluster.suspectLeader(at: index) }
+    cluster.run()
+    #expect(cluster[3].votedView == 1 && cluster[3].stableSequence == (isControl ? 16 : 0))
+    cluster.delivers = { $0.to != 3 || [.manifest, .chunk].contains($0.kind) }
+    cluster.elapse { $0[3].stableSequence == 16 }
+    #expect(cluster[3].view == 1 && cluster.haveExecuted(17, [0, 1, 2]))
+    let other = cluster.block(17, after: cluster[3].lastBlock, by: 1, [cluster.request(1, by: 9)])
+    cluster.send(cluster.propose(other, by: 1, view: 1), to: 3)
+    #expect(!cluster.sent(.prepare, by: 3).contains { $0.statement.digest == other.digest })
+  }
+
+  /// r3 asks for view 1, and loses its disk. Later it hears of view 2, but enters it only in the control.
+  @Test("A rejoining ends only in a view that a restart remembers", arguments: [true, false])
+  func rejoiningInAwaitedView(isControl: Bool) throws {
+    var cluster = try ManualCluster()
+    cluster.suspectLeader(at: 3)
+    try cluster.restartWithoutDisk(3)
+    cluster.elapse { $0[3].rejoining?.limit != nil }
+    try cluster.execute(1...16)
+    cluster.delivers = { $0.to != 3 || isControl || $0.kind == .newView }
+    for index in 0...2 { cluster.leave(index, for: 2) }
+    cluster.run()
+    #expect(cluster[3].view == 2 && cluster[3].stableSequence == 16)
+    try cluster.restart(3)
+    cluster.suspectLeader(at: 3)
+    #expect(cluster.convictions(of: 3, knowing: cluster[0].verifier).isEmpty)
+    #expect(cluster[3].hasLostVotes == !isControl)
+  }
+
   /// The last vote that r3 needs arrives, and its own completes a certificate.
   @Test(
     "F70: no certificate is sent, reported or readable before its votes are durable",
