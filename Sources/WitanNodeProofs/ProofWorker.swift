@@ -37,8 +37,7 @@ enum ProofWorker {
 
   /// Serves the socket on standard input until it is closed.
   static func serve() -> Never {
-    // The node's own work comes first.
-    if getenv(solverVariable) != nil { _ = nice(10) }
+
     let socket = takeOverSocket()
     // Each solver context begins by filling two tables of 8 MiB. If their memory were returned to
     // the kernel, mapping and zeroing it again would take several times as long.

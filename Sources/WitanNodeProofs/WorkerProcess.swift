@@ -1,3 +1,4 @@
+import CProofWorker
 import Glibc
 import Witan
 import WitanNode
@@ -52,6 +53,10 @@ struct WorkerProcess: ~Copyable {
     else {
       close(ends[0])
       return nil
+    }
+    // A node's own work comes first, also while its worker loads the solver.
+    if launch.environment.contains(where: { $0.hasPrefix(ProofWorker.solverVariable) }) {
+      witan_lower_priority(id)
     }
     self.id = id
     socket = ends[0]
