@@ -255,13 +255,13 @@ extension Machine {
       }
     }
     if records == nil {
-      disk.moveJournalAside()
+      disk.moveJournalAside(for: life + 1)
       ends.recordLoss()
     } else {
       ends.recordStart { [end = disk.end] in $0 == end }
     }
     isOutdated = false
-    journalWatch?.begin([], isWhole: true)
+    if journalWatch != nil { (journalWatch, host.engine.isTraced) = (JournalWatch(), true) }
     isObserved = true
     state = .running
     life &+= 1

@@ -56,7 +56,7 @@ extension Cluster {
       if machines[index].actionsLeft != nil, !machines[index].survivesAction() {
         return die(index)
       }
-      watchJournal(action, at: index)
+      if machines[index].host.engine.isTraced { check(action, at: index) }
       perform(consume action, at: index)
       guard machines[index].isUp else { return }
     }
@@ -123,8 +123,7 @@ extension Cluster {
       machines[index].ends.record([end], after: records, isWhole: isWhole)
     }
     let size = machines[index].disk.finishWriting()
-    let window = machines[index].host.engine.replica.parameters.window
-    machines[index].journalWatch?.finish(window: window)
+    if machines[index].host.engine.isTraced { checkSteps(at: index) }
     let hadCheckpoint = machines[index].life == 0 || machines[index].host.stableCheckpoint != nil
     machines[index].host.handle(
       .written(journalSize: size), at: machines[index].clock.moment(at: now))
