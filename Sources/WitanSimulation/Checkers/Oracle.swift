@@ -17,8 +17,8 @@ public struct Oracle: Sendable {
   public private(set) var validity: ValidityChecker
   public private(set) var state: StateChecker
   public private(set) var certificates: CertificateChecker
-  /// The findings of the machines themselves, which check each step against the specification.
-  private var lapses = Findings()
+  public private(set) var views: ViewChecker
+  public private(set) var durability: DurabilityChecker
   public private(set) var accountability: AccountabilityChecker
   public private(set) var linearisability: LinearisabilityChecker
   public private(set) var memory = MemoryChecker()
@@ -46,7 +46,8 @@ public struct Oracle: Sendable {
     validity = ValidityChecker(context)
     state = StateChecker(context)
     certificates = CertificateChecker(context)
-
+    views = ViewChecker(context)
+    durability = DurabilityChecker(context)
     accountability = AccountabilityChecker(context)
     linearisability = LinearisabilityChecker(context)
   }
@@ -57,7 +58,9 @@ public struct Oracle: Sendable {
     self.init(CheckerContext(of: cluster))
     corruptions = cluster.corruptions
     cluster.watch.formUnion(Self.watch)
-    cluster.beginConformance()
+    for index in cluster.machines.indices where cluster.machines[index].disk.isUnused {
+      cluster.machines[index].journalWatch = JournalWatch()
+    }
   }
 
   /// Whether no safety violation was found.
@@ -81,7 +84,7 @@ public struct Oracle: Sendable {
   private var findings: [Findings] {
     [
       agreement.findings, validity.findings, state.findings, certificates.findings,
-      lapses, accountability.findings, linearisability.findings,
+      views.findings, durability.findings, accountability.findings, linearisability.findings,
       memory.findings,
     ] + others.map(\.findings)
   }
@@ -93,7 +96,8 @@ public struct Oracle: Sendable {
     validity.context.distrust(nodes)
     state.context.distrust(nodes)
     certificates.context.distrust(nodes)
-
+    views.context.distrust(nodes)
+    durability.context.distrust(nodes)
     accountability.context.distrust(nodes)
     linearisability.context.distrust(nodes)
     for index in others.indices { others[index].context.distrust(nodes) }
@@ -173,15 +177,9 @@ public struct Oracle: Sendable {
     case .called, .finished:
       linearisability.observe(observation)
       state.observe(observation)
-    case .lapsed(let detail, let kind):
-      // After a fork, which needs more than f faulty members, the proof promises nothing.
-      guard context.isCorrect(observation.node), kind != .conformance || agreement.forks.isEmpty
-      else { return }
-      lapses.add(kind, at: observation, detail: detail)
-    case .unfit(.journalUnreadable) where context.isCorrect(observation.node):
-      lapses.add(
-        .invariant, at: observation, detail: "it can't start: its own journal is unreadable")
-    case .unfit: state.observe(observation)
+    case .unfit, .lapsed:
+      durability.observe(observation)
+      state.observe(observation)
     case .delivered, .lost, .died, .diskFull, .paused, .resumed, .planned, .requested, .fired,
       .stands, .accounted, .parted, .written:
       break
@@ -190,9 +188,13 @@ public struct Oracle: Sendable {
 
   private mutating func observe(_ message: Message, _ observation: Observation) {
     switch message {
+    case .prePrepare, .prepare, .commit: durability.observe(observation)
+    case .viewChange, .newView:
+      views.observe(observation)
+      durability.observe(observation)
     case .manifest: certificates.observe(observation)
     case .checkpoint:
-
+      durability.observe(observation)
       state.observe(observation)
     default: break
     }
@@ -217,16 +219,17 @@ public struct Oracle: Sendable {
     case .stable:
       certificates.observe(observation)
       state.observe(observation)
-
+      durability.observe(observation)
       followEpoch()
     case .enteredEpoch:
       certificates.observe(observation)
       validity.observe(observation)
-
+      views.observe(observation)
+      durability.observe(observation)
       followEpoch()
-
+    case .enteredView: views.observe(observation)
     case .evidence, .rejected, .invalidChunk: accountability.observe(observation)
-
+    case .votesAgain, .transferEnded: durability.observe(observation)
     case .suspected: suspecting = observation.node
     case .diverged, .split:
       agreement.observe(observation)
@@ -239,7 +242,7 @@ public struct Oracle: Sendable {
   private mutating func followEpoch() {
     while knownEpoch < certificates.epoch {
       knownEpoch = knownEpoch.next
-
+      durability.verifiers[knownEpoch] = certificates.verifier(for: knownEpoch)
       accountability.verifiers[knownEpoch] = certificates.verifier(for: knownEpoch)
     }
   }

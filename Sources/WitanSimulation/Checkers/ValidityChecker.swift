@@ -113,7 +113,7 @@ public struct ValidityChecker: Checker {
     }
     let total = members.quorum.total
     let faulty = context.faultyPower(among: members)
-    if !isQuorum((power + faulty).rawValue, of: total.rawValue) {
+    if !ReferenceVerifier.isQuorum((power + faulty).rawValue, of: total.rawValue) {
       findings.add(
         .unvouched, at: observation, approval.block.header.height,
         detail:

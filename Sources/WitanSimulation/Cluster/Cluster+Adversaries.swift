@@ -13,8 +13,8 @@ extension Cluster {
         [machines[machine].signer] + machines[machine].laterSigners
     }
     machines[machine].coalition = coalition
-    machines[machine].adversary = adversary
     corruptions += 1
+    machines[machine].adversary = adversary
     if let trigger = adversary.gossipTrigger { misbehaveAsNeighbour(machine, when: trigger) }
     act(at: machine) { $0.begin(&$1) }
   }
@@ -162,10 +162,9 @@ extension Cluster {
       needsDeposit: configuration.application == .deposits, coalition: consume coalition)
     let wasFaulty = adversary.isFaulty
     body(&adversary, &context)
-
+    if adversary.isFaulty != wasFaulty { corruptions += 1 }
     machines[index].adversaryDraw = context.draw
     machines[index].adversary = adversary
-    if adversary.isFaulty != wasFaulty { corruptions += 1 }
     coalitions[machines[index].coalition] = context.coalition
     for act in context.acts { perform(act, at: index) }
     return context.acts

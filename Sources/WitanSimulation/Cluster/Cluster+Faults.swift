@@ -255,13 +255,13 @@ extension Machine {
       }
     }
     if records == nil {
-      disk.moveJournalAside(for: life + 1)
+      disk.moveJournalAside()
       ends.recordLoss()
     } else {
       ends.recordStart { [end = disk.end] in $0 == end }
     }
     isOutdated = false
-    if journalWatch != nil { (journalWatch, host.engine.isTraced) = (JournalWatch(), true) }
+    journalWatch?.begin([], isWhole: true)
     isObserved = true
     state = .running
     life &+= 1

@@ -56,7 +56,7 @@ extension Cluster {
       if machines[index].actionsLeft != nil, !machines[index].survivesAction() {
         return die(index)
       }
-      if machines[index].host.engine.isTraced { check(action, at: index) }
+      watchJournal(action, at: index)
       perform(consume action, at: index)
       guard machines[index].isUp else { return }
     }
@@ -123,7 +123,8 @@ extension Cluster {
       machines[index].ends.record([end], after: records, isWhole: isWhole)
     }
     let size = machines[index].disk.finishWriting()
-    if machines[index].host.engine.isTraced { checkSteps(at: index) }
+    let window = machines[index].host.engine.replica.parameters.window
+    machines[index].journalWatch?.finish(window: window)
     let hadCheckpoint = machines[index].life == 0 || machines[index].host.stableCheckpoint != nil
     machines[index].host.handle(
       .written(journalSize: size), at: machines[index].clock.moment(at: now))

@@ -61,9 +61,7 @@ public struct Cluster: Sendable {
   private(set) var hasNews = false
   var coalitions: [Coalition] = []
   /// The number of times that the set of faulty machines changed.
-  var corruptions = 0 { didSet { if conformance != nil { exempt(faulty) } } }
-  /// Nil unless the hosts are checked against the specification.
-  var conformance: Conformance?
+  var corruptions = 0
   /// The gossip routers; nil in a full mesh.
   var gossipNetwork: GossipNetwork<GossipPayload>?
   /// Peer discovery; nil if nodes know their neighbours from the start.

@@ -3,8 +3,7 @@ extension Rule {
   /// it may import. `Package.swift` says which targets may import each other, and the release build
   /// of `.ci/run` checks it.
   static let pureModules: [String: Set<String>] = [
-    "WitanText": [], "WitanDraw": [], "WitanSpecification": [], "Witan": [], "WitanLedger": [],
-    "WitanRollup": [],
+    "WitanText": [], "WitanDraw": [], "Witan": [], "WitanLedger": [], "WitanRollup": [],
     "WitanNetwork": [],
     "WitanCrypto": ["CCrypto", "CSodium", "Synchronization"],
     "WitanState": ["CCrypto", "Synchronization"],
