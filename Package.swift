@@ -51,10 +51,12 @@ let package = Package(
     .target(name: "CLMDB"),
     .target(name: "WitanText"),
     .target(name: "WitanDraw"),
+    .target(name: "WitanSpecification"),
     .target(name: "WitanCrypto", dependencies: ["CCrypto", "CSodium"]),
     .target(name: "WitanState", dependencies: ["CCrypto", "WitanCrypto"]),
     .target(name: "Witan", dependencies: ["WitanCrypto", "WitanState"]),
-    .target(name: "WitanProofs", dependencies: ["CZ3", "Witan", "WitanCrypto"]),
+    .target(
+      name: "WitanProofs", dependencies: ["CZ3", "Witan", "WitanCrypto", "WitanSpecification"]),
     .target(name: "WitanLedger", dependencies: ["Witan", "WitanCrypto", "WitanProofs"]),
     .target(
       name: "WitanRollup",
@@ -71,7 +73,8 @@ let package = Package(
     .target(
       name: "WitanSimulation",
       dependencies: [
-        "Witan", "WitanCrypto", "WitanDraw", "WitanEvents", "WitanNetwork", "WitanText",
+        "Witan", "WitanCrypto", "WitanDraw", "WitanEvents", "WitanNetwork", "WitanSpecification",
+        "WitanText",
       ]),
     .target(
       name: "WitanLedgerSimulation",
@@ -131,7 +134,7 @@ let package = Package(
         "WitanLedger", "WitanLedgerNode", "WitanLedgerSimulation",
         "WitanNetwork", "WitanNode", "WitanNodeProofs", "WitanProofs",
         "WitanReport", "WitanRollup", "WitanRollupNode", "WitanRollupSimulation", "WitanService",
-        "WitanSimulation",
+        "WitanSimulation", "WitanSpecification",
         "WitanText",
       ]),
     .executableTarget(
@@ -193,7 +196,10 @@ let package = Package(
       resources: [.copy("Transcripts"), .copy("Golden")]),
     .testTarget(
       name: "WitanProofsTests",
-      dependencies: ["PropertyKit", "Sweeps", "WitanProofs", "Witan", "WitanCrypto", "WitanDraw"]),
+      dependencies: [
+        "WitanSpecification", "PropertyKit", "Sweeps", "WitanProofs", "Witan", "WitanCrypto",
+        "WitanDraw",
+      ]),
     .testTarget(
       name: "WitanLedgerTests",
       dependencies: [
@@ -222,6 +228,7 @@ let package = Package(
     .testTarget(
       name: "WitanSimulationTests",
       dependencies: [
+        "WitanSpecification",
         "Sweeps", "WitanSimulation", "Witan", "WitanCrypto", "WitanDraw", "WitanEvents",
         "WitanLedger",
         "WitanLedgerSimulation", "WitanNetwork", "WitanProofs", "WitanTesting", "WitanText",

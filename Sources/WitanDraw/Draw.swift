@@ -127,20 +127,12 @@ public struct Draw: Sendable {
   /// Splits aren't recorded. In a recording they all follow from a single choice, which is made for
   /// the first split.
   public func split(_ purpose: StaticString, _ index: UInt64 = 0) -> Draw {
-    if let tape { return Draw.split(tape.splitKey(), purpose, index) }
-    return Draw.split(key, purpose, index)
-  }
-
-  @inline(__always)
-  static func split(_ key: UInt64, _ purpose: StaticString, _ index: UInt64) -> Draw {
-    var key = SplitMix64.scramble(key)
+    var key = SplitMix64.scramble(tape?.splitKey() ?? self.key)
     purpose.withUTF8Buffer { name in
-      var start = 0
-      while start < name.count {
+      for start in stride(from: 0, to: name.count, by: 8) {
         var word: UInt64 = 0
         for byte in name[start..<min(start + 8, name.count)] { word = word << 8 | UInt64(byte) }
         key = SplitMix64.scramble(key ^ word)
-        start += 8
       }
       key = SplitMix64.scramble(key ^ UInt64(name.count))
     }

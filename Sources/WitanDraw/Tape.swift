@@ -19,8 +19,6 @@ final class Tape: @unchecked Sendable {
   private var key: UInt64?
   private var open: [Int] = []
   private var recording = Recording()
-  private var isShort = false
-  private var hasClamped = false
 
   var companion: AnyObject?
 
@@ -34,7 +32,7 @@ final class Tape: @unchecked Sendable {
 
   var result: Recording {
     var result = recording
-    result.fits = !isShort && !hasClamped && position == replayed.count
+    result.fits = result.fits && position == replayed.count
     for index in open {
       let start = result.spans[index].range.lowerBound
       result.spans[index].range = start..<result.entries.count
@@ -59,14 +57,14 @@ final class Tape: @unchecked Sendable {
     let value: UInt64
     if position < replayed.count {
       value = min(replayed[position], bound)
-      hasClamped = hasClamped || value != replayed[position]
+      if value != replayed[position] { recording.fits = false }
       position += 1
     } else if let bytes {
       value = number(upTo: bound, from: bytes)
     } else if seed != nil {
       value = min(propose(&seeded), bound)
     } else {
-      isShort = true
+      recording.fits = false
       value = 0
     }
     recording.entries.append(.init(value: value, bound: bound))
@@ -94,15 +92,11 @@ final class Tape: @unchecked Sendable {
   func splitKey() -> UInt64 {
     if let key { return key }
     let seed = seed
-    let chosen = span("split") { choice(upTo: .max) { _ in seed ?? 0 } }
+    begin("split")
+    defer { end() }
+    let chosen = choice(upTo: .max) { _ in seed ?? 0 }
     key = chosen
     return chosen
-  }
-
-  private func span<Value>(_ label: StaticString, _ body: () -> Value) -> Value {
-    begin(label)
-    defer { end() }
-    return body()
   }
 
   func begin(_ label: StaticString) {

@@ -60,6 +60,10 @@ package struct RunFigures: Hashable, Sendable {
       (self.figure, self.number) = (figure, number?.isFinite == true ? number : nil)
     }
 
+    package init(_ key: String, _ title: String, _ unit: Figure.Unit, _ number: Double?) {
+      self.init(Figure(key, title, unit), number)
+    }
+
     package var text: String { figure.text(number) }
   }
 
@@ -79,4 +83,10 @@ package struct RunFigures: Hashable, Sendable {
   package init(values: [Value], distributions: [Distribution] = []) {
     (self.values, self.distributions) = (values, distributions)
   }
+}
+
+extension [Double] {
+  package var mean: Double? { isEmpty ? nil : reduce(0, +) / Double(count) }
+  /// The number of occurrences of each value.
+  package var frequencies: [Double: Double] { reduce(into: [:]) { $0[$1, default: 0] += 1 } }
 }

@@ -98,11 +98,3 @@ enum SampleClaims {
     }
   }
 }
-
-extension UInt64 {
-  fileprivate var encoded: [UInt8] {
-    var writer = ByteWriter()
-    writer.write(self)
-    return writer.bytes
-  }
-}

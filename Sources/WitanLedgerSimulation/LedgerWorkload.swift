@@ -28,9 +28,7 @@ struct LedgerWorkload: Workload {
   }
 
   func ask(_ client: Int, in run: inout Run) {
-    guard let ledger = run.cluster.machines[run.bestInformed].host.application.ledger else {
-      return
-    }
+    guard let ledger = run.latestLedger(among: run.cluster.machines.indices) else { return }
     run.askLedger(ledger, client)
   }
 

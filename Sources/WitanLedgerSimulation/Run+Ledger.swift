@@ -8,11 +8,7 @@ import WitanSimulation
 extension Run {
   /// The ledger of the most advanced correct machine; nil for another application.
   public var bestLedger: Ledger? {
-    let machine = cluster.machines.indices.filter { !cluster.faulty.contains($0) }.max {
-      cluster.machines[$0].host.engine.replica.executed
-        < cluster.machines[$1].host.engine.replica.executed
-    }
-    return machine.flatMap { cluster.machines[$0].host.application.ledger }
+    latestLedger(among: cluster.machines.indices.filter { !cluster.faulty.contains($0) })
   }
 
   /// The ledger after the agreed order, its height, its first state, and its transitions; nil for
@@ -38,12 +34,9 @@ extension Run {
     set { workloadState = newValue }
   }
 
-  /// The most advanced machine.
-  var bestInformed: Int {
-    cluster.machines.indices.max {
-      cluster.machines[$0].host.engine.replica.executed
-        < cluster.machines[$1].host.engine.replica.executed
-    } ?? 0
+  /// The ledger of the most advanced of some machines.
+  func latestLedger(among machines: some Sequence<Int>) -> Ledger? {
+    cluster.mostAdvanced(of: machines).flatMap { cluster.machines[$0].host.application.ledger }
   }
 
   mutating func askLedger(_ ledger: Ledger, _ client: Int) {
@@ -52,7 +45,7 @@ extension Run {
     // Before the first checkpoint there is no certified state, and the read would try every replica
     // in vain.
     guard draw.chance(load.reads), decidedFinally.rawValue > interval else {
-      let operations = operations(ledger, of: own)
+      let operations = operations(ledger, of: cluster.clients[client].signer)
       return cluster.ask(client, .submit(tag: asked, operations: operations.map(\.encoded)))
     }
     let recent = decidedFinally.rawValue - min(decidedFinally.rawValue, 2 * interval)
@@ -61,7 +54,8 @@ extension Run {
     cluster.ask(client, .read(tag: asked, question: question.row.question, read))
   }
 
-  private mutating func operations(_ ledger: Ledger, of own: PublicKey) -> [LedgerOperation] {
+  private mutating func operations(_ ledger: Ledger, of author: Signer) -> [LedgerOperation] {
+    let own = author.publicKey
     for charge in exchange(&charges, with: []) {
       if case .evidence(let proof) = charge { duties.agent.add(.convict(proof), at: cluster.now) }
       if case .falseVote(let proof as FalseVote) = charge {
@@ -75,7 +69,7 @@ extension Run {
     }
     let due = duties.agent.nextRequest(by: own, to: ledger, at: cluster.now)
     if !due.isEmpty { return due }
-    if cluster.configuration.judging != .none, draw.chance(0.75) { return proofs(by: own) }
+    if cluster.configuration.judging != .none, draw.chance(0.75) { return proofs(by: author) }
     let nonce = (try? ledger.account(of: own).nonce) ?? 0
     let clients = cluster.clients.map(\.signer.publicKey)
     return (0..<UInt64(max(1, load.operations))).map { index in
@@ -85,11 +79,8 @@ extension Run {
     }
   }
 
-  private mutating func proofs(by own: PublicKey) -> [LedgerOperation] {
-    guard let author = cluster.clients.first(where: { $0.signer.publicKey == own })?.signer else {
-      return []
-    }
-    return (0..<UInt64(max(1, load.operations))).compactMap { index in
+  private mutating func proofs(by author: Signer) -> [LedgerOperation] {
+    (0..<UInt64(max(1, load.operations))).compactMap { index in
       let number = asked << 10 | index
       let claim = SampleClaims.claim(number, by: author, chain: cluster.genesis.digest)
       if let claim, duties.unsettled.count < 1_024 { duties.unsettled.append(claim.claim) }

@@ -156,21 +156,19 @@ struct Mesh: Sendable {
   func parts(_ isOnline: [Bool]) -> (count: Int, largest: Int) {
     var seen = isOnline.map { !$0 }
     var (count, largest) = (0, 0)
-    var queue: [Int32] = []
     for start in seen.indices where !seen[start] {
       seen[start] = true
-      queue.removeAll(keepingCapacity: true)
-      queue.append(Int32(start))
-      var next = 0
-      while next < queue.count {
-        for link in rows[Int(queue[next])] where !seen[Int(link.end)] {
+      var stack = [start]
+      var size = 0
+      while let node = stack.popLast() {
+        for link in rows[node] where !seen[Int(link.end)] {
           seen[Int(link.end)] = true
-          queue.append(link.end)
+          stack.append(Int(link.end))
         }
-        next += 1
+        size += 1
       }
       count += 1
-      largest = max(largest, queue.count)
+      largest = max(largest, size)
     }
     return (count, largest)
   }

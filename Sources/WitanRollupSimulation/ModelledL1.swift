@@ -5,29 +5,21 @@ import WitanRollup
 /// A model of L1 with a fixed block interval, pending transactions and reorganisations.
 struct ModelledL1: Sendable {
   private(set) var chain: L1Chain
-  private let interval: Micros
-  private let inclusion: Micros
-  private let transactionSize: UInt64
-  private let missed: Double
-  private let reorganisation: Double
   private var waiting: [L1Transaction] = []
   /// The last blocks, which a reorganisation can drop.
   private var recent: [(block: L1Block, transactions: [L1Transaction], fees: UInt64)] = []
+  private let scenario: RollupScenario
   private var draw: Draw
   private var fees: L1Fees
   private(set) var nextTime: Micros
   private(set) var feesPaid: Int128 = 0
 
   init(_ contracts: Contracts, _ scenario: RollupScenario, draw: Draw) {
+    self.scenario = scenario
     chain = L1Chain(contracts, finality: scenario.l1Finality)
-    interval = scenario.l1Interval
-    inclusion = scenario.l1Inclusion
-    transactionSize = scenario.transactionSize
-    missed = scenario.l1Missed
-    reorganisation = scenario.l1Reorganisation
     self.draw = draw.split("l1")
     fees = L1Fees(draw)
-    nextTime = interval
+    nextTime = scenario.l1Interval
   }
 
   var contracts: Contracts { chain.contracts }
@@ -50,7 +42,7 @@ struct ModelledL1: Sendable {
   mutating func advance() throws -> [L1Result] {
     var observations: [L1Result] = []
     var taken = 0
-    if draw.chance(reorganisation), !recent.isEmpty {
+    if draw.chance(scenario.l1Reorganisation), !recent.isEmpty {
       // Half of all reorganisations drop one block, a quarter two, and so on.
       var depth = 1
       while depth < recent.count, draw.chance(0.5) { depth += 1 }
@@ -64,20 +56,19 @@ struct ModelledL1: Sendable {
       }
     }
     var due: [L1Transaction] = []
-    var later: [L1Transaction] = []
-    for transaction in waiting {
-      let isMissed = draw.chance(missed)
-      let isLate = transaction.sentAt + inclusion > nextTime || transaction.sentAt >= nextTime
+    for transaction in exchange(&waiting, with: []) {
+      let isMissed = draw.chance(scenario.l1Missed)
+      let isLate =
+        transaction.sentAt + scenario.l1Inclusion > nextTime || transaction.sentAt >= nextTime
       if transaction.notBefore > nextTime || isLate || isMissed {
-        later.append(transaction)
+        waiting.append(transaction)
       } else {
         due.append(transaction)
       }
     }
-    waiting = later
     due.sort { $0.slot < $1.slot }
     observations.append(try append(at: nextTime, due, takenBack: taken))
-    nextTime = nextTime + interval
+    nextTime = nextTime + scenario.l1Interval
     return observations
   }
 
@@ -88,7 +79,7 @@ struct ModelledL1: Sendable {
     let block = L1Block(height: height, time: time)
     var outcomes: [L1Outcome] = []
     var gas: UInt64 = 0
-    let (price, size) = (fees.price, transactionSize)
+    let (price, size) = (fees.price, scenario.transactionSize)
     var events: [ContractEvent] = []
     try chain.append(block) { (contracts) throws(ContractRefusal) in
       events = try contracts.begin(block)

@@ -26,7 +26,8 @@ struct Population: Sendable {
     isPrivate = profiles.map { nat.chance(scenario.nat[$0]) }
     // Faults are given to honest validators, since only their absence changes the result. One of
     // them stays correct.
-    var order = draw.split("faults").shuffledCopy(of: Array(0..<honest))
+    var faults = draw.split("faults")
+    var order = faults.shuffled(0..<honest)
     let last = order.popLast()
     order += Array(honest..<count)
     if let last { order.append(last) }
@@ -57,13 +58,5 @@ struct Population: Sendable {
       isOnline[node].toggle()
       changed(node, isOnline[node])
     }
-  }
-}
-
-extension Draw {
-  /// Shuffles with a copy of the stream, which leaves the stream unchanged.
-  fileprivate func shuffledCopy<Element>(of elements: [Element]) -> [Element] {
-    var draw = self
-    return draw.shuffled(elements)
   }
 }

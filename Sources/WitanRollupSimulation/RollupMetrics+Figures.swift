@@ -6,13 +6,12 @@ extension RollupMetrics {
     // Transactions of a slot are for the next one, so the first slot has none.
     let slots = scenario.slot * UInt64(scenario.tps > 0 ? max(1, self.slots - 1) : self.slots)
     func millis(_ key: String, _ title: String, _ spans: Spans) -> RunFigures.Value {
-      .init(Figure(key, title, .millis), spans.mean.map { Double($0.rawValue) / 1e3 })
+      .init(key, title, .millis, spans.mean.map { $0.inMillis })
     }
     func rate(_ key: String, _ title: String, _ count: UInt64, _ span: Micros)
       -> RunFigures.Value
     {
-      .init(
-        Figure(key, title, .tps), span > 0 ? Double(count) * 1e6 / Double(span.rawValue) : nil)
+      .init(key, title, .tps, span > 0 ? Double(count) * 1e6 / Double(span.rawValue) : nil)
     }
     return [
       millis("advanceMillis", "to advance the world state", advance),
@@ -21,7 +20,7 @@ extension RollupMetrics {
       millis("verifyMillis", "to verify a block", verify),
       millis("submitMillis", "to submit a block to L1", submit),
       .init(
-        Figure("simultaneousProofs", "transactions proved at once", "transactions"),
+        "simultaneousProofs", "transactions proved at once", "transactions",
         Double(simultaneousProofs)),
       millis("proofWaitMillis", "in a prover's queue", proofWait),
       rate("pendingTPS", "pending chain", result.pendingTransactions, slots),
@@ -30,8 +29,8 @@ extension RollupMetrics {
       millis("catchUpMillis", "a node that was away catching up", catchUp),
       millis("updateMillis", "from one pending block to the next", updates),
       .init(
-        Figure("updateMaxMillis", "from one pending block to the next, at most", .millis),
-        updates.count > 0 ? Double(updates.longest.rawValue) / 1e3 : nil),
+        "updateMaxMillis", "from one pending block to the next, at most", .millis,
+        updates.count > 0 ? updates.longest.inMillis : nil),
       millis("transactionMillis", "from sending a transaction to its block", transactionLatency),
     ]
   }

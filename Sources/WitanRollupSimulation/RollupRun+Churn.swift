@@ -75,11 +75,7 @@ extension RollupRun {
 
   /// Updates the sides of the active partitions; returns whether they changed.
   private mutating func divide(at start: Micros) -> Bool {
-    var present: [(index: Int, share: Double)] = []
-    for (index, partition) in scenario.partitions.enumerated()
-    where partition.from <= start && start < partition.until {
-      present.append((index, partition.share))
-    }
+    let present = scenario.partitions.enumerated().filter { $1.from <= start && start < $1.until }
     guard !present.isEmpty || !sides.isEmpty else { return false }
     let before = sides
     sides = []
@@ -87,8 +83,8 @@ extension RollupRun {
       let dice = dice.dividing
       sides = keys.indices.map { node in
         present.reduce(UInt64(0)) { bits, partition in
-          let word = dice.narrowed(to: UInt64(partition.index)).word(UInt64(node))
-          return bits << 1 | (word < UInt64(share: partition.share) ? 1 : 0)
+          let word = dice.narrowed(to: UInt64(partition.offset)).word(UInt64(node))
+          return bits << 1 | (word < UInt64(share: partition.element.share) ? 1 : 0)
         }
       }
     }

@@ -103,11 +103,7 @@ extension RollupRun {
     record(
       .pendingBlock, at: now, actor: proposer, value: number.rawValue, hops: Int(count),
       slot: slot)
-    if let hash = Fingerprint(block.archive.bytes) {
-      for event in hash.events(like: Event(.blockHash, at: now, slot: slot.short)) {
-        sorter.record(event)
-      }
-    }
+    record(block.archive.bytes, like: Event(.blockHash, at: now, slot: slot.short))
     // The next proposer applies the effects.
     let work = pool.isFed ? scenario.application * UInt64(count) + .milliseconds(50) : 0
     if pool.isFed {

@@ -24,7 +24,6 @@ struct ProverPool: Sendable {
 
   /// The provers' accounts on L1, which pay bonds.
   let accounts: [Signer]
-  let provers: Int
   let offline: Int
   let capacity: Int
   let span: Distribution
@@ -36,7 +35,6 @@ struct ProverPool: Sendable {
 
   init(_ scenario: RollupScenario, _ people: RollupAccounts, draw: Draw) {
     accounts = people.provers
-    provers = scenario.provers
     offline = scenario.offlineProvers
     capacity = max(1, scenario.proverCapacity)
     span = scenario.proof
@@ -46,7 +44,7 @@ struct ProverPool: Sendable {
   var isIdle: Bool { work.isEmpty }
 
   /// With offline provers, the first ones are offline.
-  func isOnline(_ prover: Int) -> Bool { prover >= offline && prover < provers }
+  func isOnline(_ prover: Int) -> Bool { prover >= offline && prover < accounts.count }
 
   func prover(_ key: PublicKey) -> Int? { accounts.firstIndex { $0.publicKey == key } }
 
@@ -104,7 +102,7 @@ extension RollupRun {
         proving.transaction(
           .postBond(epoch), by: prover, for: table.lastSlot(of: epoch), at: time))
     }
-    openSession(epoch, coordinator, with: prover)
+    proving.sessions.append(.init(epoch: epoch, coordinator: coordinator, prover: prover))
   }
 
   /// Without a bond, the first available prover proves the epoch, unless another one does already.
@@ -114,10 +112,6 @@ extension RollupRun {
       let key = l1.contracts.proposers(of: table.lastSlot(of: epoch)).first,
       let coordinator = node(key)
     else { return }
-    openSession(epoch, coordinator, with: prover)
-  }
-
-  private mutating func openSession(_ epoch: Epoch, _ coordinator: Int, with prover: Int) {
     proving.sessions.append(.init(epoch: epoch, coordinator: coordinator, prover: prover))
   }
 
@@ -226,15 +220,8 @@ extension RollupRun {
       syncTime = syncTime + syncSpan(of: BlockNumber(number), contracts)
     }
     var runs: [Int: Int] = [:]
-    var length = 0
-    for slot in 0...progress {
-      let isEnd = slot == progress
-      if !isEnd, !filled.contains(slot) {
-        length += 1
-      } else if length > 0 {
-        runs[length, default: 0] += 1
-        length = 0
-      }
+    for run in Array(0..<progress).split(whereSeparator: { filled.contains($0) }) {
+      runs[run.count, default: 0] += 1
     }
     let treasury = contracts.treasury
     let deposits = Amount.tokens(1_000_000).units - treasury.deposits.units

@@ -327,7 +327,7 @@ extension RollupRun {
           block.header, archive: block.header.archive, signatures: attestations)
       ]
     submissions[slot] = Submission(
-      proposer: proposer, signers: signing, transactions: block.transactions, submittedAt: time)
+      signers: signing, transactions: block.transactions, submittedAt: time)
     submit(calls, by: proposer, for: slot, at: time, notBefore: block.opening)
   }
 

@@ -60,7 +60,6 @@ public struct RollupRun: Sendable {
   var firstUnmeasured: SlotNumber = 0
 
   struct Submission: Sendable {
-    let proposer: Int
     let signers: [Int]
     let transactions: [TransactionPool.Waiting]
     let submittedAt: Micros
@@ -104,19 +103,14 @@ public struct RollupRun: Sendable {
     proving = ProverPool(scenario, people, draw: draw)
     record(.simulationStart, at: 0, value: UInt64(scenario.validators))
     recordMesh()
-    introduce()
+    for (node, key) in keys.enumerated() {
+      record(key.bytes, like: Event(.validatorKey, at: 0, subject: NodeID(node)))
+    }
   }
 
-  /// Records the validators' keys.
-  private mutating func introduce() {
-    for (node, key) in keys.enumerated() {
-      let party = NodeID(node)
-      for event in Fingerprint(key.bytes)?.events(
-        like: Event(.validatorKey, at: 0, subject: party)) ?? []
-      {
-        sorter.record(event)
-      }
-    }
+  /// Records a key or a hash.
+  mutating func record(_ bytes: [UInt8], like event: Event) {
+    for part in Fingerprint(bytes)?.events(like: event) ?? [] { sorter.record(part) }
   }
 
   var tips: ChainTips { ChainTips(head: l1.contracts, final: l1.final) }

@@ -12,27 +12,19 @@ struct TransactionPool: Sendable {
   }
 
   private var waiting: [Waiting] = []
-  private let rate: UInt64
-  private let burst: UInt64
-  private let users: Int
-  private let validators: Int
-  private let privateShare: Double
+  private let scenario: RollupScenario
   private var draw: Draw
   private var nextTime: Micros = 0
   private(set) var count: UInt64 = 0
 
   init(_ scenario: RollupScenario, draw: Draw) {
-    rate = scenario.tps
-    burst = max(1, scenario.burst)
-    users = max(1, scenario.users)
-    validators = scenario.validators
-    privateShare = scenario.privateShare
+    self.scenario = scenario
     self.draw = draw.split("users")
-    nextTime = rate == 0 ? Micros(.max) : 0
+    nextTime = scenario.tps == 0 ? Micros(.max) : 0
   }
 
   /// Whether there are users.
-  var isFed: Bool { rate > 0 }
+  var isFed: Bool { scenario.tps > 0 }
 
   /// Creates transactions up to a time, and calls `sent` for each. Users choose another node if
   /// theirs is offline, and send private transactions to the next proposer.
@@ -42,19 +34,19 @@ struct TransactionPool: Sendable {
   ) {
     let isAnybodyThere = isOnline.contains(true)
     while nextTime < time {
-      var node = draw.integer(in: 0...validators - 1)
-      while isAnybodyThere, !isOnline[node] { node = (node + 1) % validators }
+      var node = draw.integer(in: 0...scenario.validators - 1)
+      while isAnybodyThere, !isOnline[node] { node = (node + 1) % scenario.validators }
       var transaction = Waiting(sentAt: nextTime, node: Int32(node))
-      if privateShare > 0, draw.chance(privateShare), let next {
+      if scenario.privateShare > 0, draw.chance(scenario.privateShare), let next {
         transaction = Waiting(sentAt: nextTime, node: Int32(next), publicAt: publicAt)
       }
-      let user = draw.integer(in: 0...users - 1)
+      let user = draw.integer(in: 0...max(1, scenario.users) - 1)
       waiting.append(transaction)
       count += 1
       sent(user, count, transaction)
       // One second of ten may have a burst.
       let isBusy = (nextTime.rawValue / 1_000_000).isMultiple(of: 10)
-      let perSecond: UInt64 = isBusy ? rate * burst : rate
+      let perSecond: UInt64 = isBusy ? scenario.tps * max(1, scenario.burst) : scenario.tps
       let mean = 1_000_000 / perSecond
       nextTime = nextTime + Micros(max(1, draw.sample(.exponential(mean: max(1, mean)))))
     }
@@ -65,8 +57,7 @@ struct TransactionPool: Sendable {
     _ limit: Int, knownTo proposer: Int, by time: Micros, distance: (Int32) -> UInt32
   ) -> [Waiting] {
     var taken: [Waiting] = []
-    var left: [Waiting] = []
-    for transaction in waiting {
+    for transaction in exchange(&waiting, with: []) {
       let distance = distance(transaction.node)
       let isTold = transaction.publicAt <= time || Int(transaction.node) == proposer
       let isKnown =
@@ -75,10 +66,9 @@ struct TransactionPool: Sendable {
       if isKnown, taken.count < limit {
         taken.append(transaction)
       } else {
-        left.append(transaction)
+        waiting.append(transaction)
       }
     }
-    waiting = left
     return taken
   }
 

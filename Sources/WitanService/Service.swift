@@ -13,7 +13,7 @@ import WitanText
 ///                                                       ├─ a route ─▶ its handler
 ///                                                       └─ GET     ─▶ an embedded file
 /// ```
-package final class Service: HTTPHandler {
+package final class Service: Sendable {
   /// A path that isn't JSON-RPC.
   package struct Route: Sendable {
     let method: String
@@ -55,7 +55,10 @@ package final class Service: HTTPHandler {
 
   package init(_ offer: Offer, _ configuration: ServiceConfiguration) {
     var offer = offer
-    let document = Self.openRPC(offer.methods)
+    let document: JSON = [
+      "openrpc": "1.3.2", "info": ["title": "Witan", "version": "0.1.0"],
+      "methods": .array(offer.methods.map(\.description)),
+    ]
     offer.methods.append(
       RPCMethod("rpc.discover", "This description.", returns: .any, cost: .high) { _ in document })
     offer.routes.append(Route("GET", "/openrpc.json", cost: .high) { _ in .json(document) })
@@ -68,15 +71,9 @@ package final class Service: HTTPHandler {
     try HTTPServer(at: configuration.address, connections: configuration.connections, self)
   }
 
-  private static func openRPC(_ methods: [RPCMethod]) -> JSON {
-    [
-      "openrpc": "1.3.2", "info": ["title": "Witan", "version": "0.1.0"],
-      "methods": .array(methods.map(\.description)),
-    ]
-  }
-
   // MARK: Admission
 
+  /// Looks at a request before its body is read. Returns the most bytes that the body may have.
   func admit(_ request: HTTPRequest) throws(HTTPResponse) -> Int {
     // A hostile page can make its own name resolve to this machine.
     if let host = request.host, !isKnown(host) {

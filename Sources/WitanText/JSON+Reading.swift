@@ -112,12 +112,9 @@ private struct JSONReader {
     skipSpaces()
     if isLocating { offsets[path] = position }
     guard depth < Self.depthLimit else { throw expected("less nesting") }
-    switch next {
-    case UInt8(ascii: "{"): return try object(depth)
-    case UInt8(ascii: "["): return try array(depth)
-    case UInt8(ascii: "\""): return .string(try text())
-    default: break
-    }
+    if take("{") { return try object(depth) }
+    if take("[") { return try array(depth) }
+    if next == UInt8(ascii: "\"") { return .string(try text()) }
     if take(word: "null") { return .null }
     if take(word: "true") { return .bool(true) }
     if take(word: "false") { return .bool(false) }
@@ -126,7 +123,6 @@ private struct JSONReader {
 
   private mutating func array(_ depth: Int) throws(JSON.Malformed) -> JSON {
     var values: [JSON] = []
-    position += 1
     skipSpaces()
     if take("]") { return .array([]) }
     repeat {
@@ -139,7 +135,6 @@ private struct JSONReader {
 
   private mutating func object(_ depth: Int) throws(JSON.Malformed) -> JSON {
     var members: [JSON.Member] = []
-    position += 1
     skipSpaces()
     if take("}") { return .object([]) }
     repeat {
@@ -156,47 +151,33 @@ private struct JSONReader {
 
   private mutating func number() throws(JSON.Malformed) -> JSON {
     let start = position
-    while let byte = next, "+-.0123456789eE".utf8.contains(byte) { position += 1 }
-    guard Self.isNumber(bytes[start..<position]) else {
-      position = start
-      throw expected("a value")
+    if takeNumber() {
+      let digits = String(decoding: bytes[start..<position], as: UTF8.self)
+      if let whole = Int64(digits) { return .integer(whole) }
+      if let whole = UInt64(digits) { return .unsigned(whole) }
+      if let number = Double(digits), number.isFinite { return .number(number) }
     }
-    let digits = String(decoding: bytes[start..<position], as: UTF8.self)
-    if let whole = Int64(digits) { return .integer(whole) }
-    if let whole = UInt64(digits) { return .unsigned(whole) }
-    guard let number = Double(digits), number.isFinite else {
-      position = start
-      throw expected("a value")
-    }
-    return .number(number)
+    position = start
+    throw expected("a value")
   }
 
-  /// Whether this follows JSON's grammar, which is stricter than Swift's: no plus sign, no leading
+  /// Skips a number in JSON's grammar, which is stricter than Swift's: no plus sign, no leading
   /// zero, digits on both sides of the point.
-  private static func isNumber(_ spelling: ArraySlice<UInt8>) -> Bool {
-    var rest = spelling
-    func isDigit(_ byte: UInt8) -> Bool { (0x30...0x39).contains(byte) }
-    func takeDigits() -> Int {
-      let count = rest.prefix(while: isDigit).count
-      rest = rest.dropFirst(count)
-      return count
+  private mutating func takeNumber() -> Bool {
+    _ = take("-")
+    guard take("0") || takeDigits() else { return false }
+    if take("."), !takeDigits() { return false }
+    if take("e") || take("E") {
+      if !take("+") { _ = take("-") }
+      guard takeDigits() else { return false }
     }
-    if rest.first == UInt8(ascii: "-") { rest = rest.dropFirst() }
-    let startsWithZero = rest.first == UInt8(ascii: "0")
-    let count = takeDigits()
-    guard count == 1 || count > 1 && !startsWithZero else { return false }
-    if rest.first == UInt8(ascii: ".") {
-      rest = rest.dropFirst()
-      guard takeDigits() > 0 else { return false }
-    }
-    if let mark = rest.first, mark == UInt8(ascii: "e") || mark == UInt8(ascii: "E") {
-      rest = rest.dropFirst()
-      if let sign = rest.first, sign == UInt8(ascii: "+") || sign == UInt8(ascii: "-") {
-        rest = rest.dropFirst()
-      }
-      guard takeDigits() > 0 else { return false }
-    }
-    return rest.isEmpty
+    return !"+-.0123456789eE".utf8.contains(next ?? 0)
+  }
+
+  private mutating func takeDigits() -> Bool {
+    let start = position
+    while let byte = next, (0x30...0x39).contains(byte) { position += 1 }
+    return position > start
   }
 
   private mutating func text() throws(JSON.Malformed) -> String {

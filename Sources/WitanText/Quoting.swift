@@ -21,28 +21,18 @@ extension String {
 
   /// The text in double quotes, for SQL names and CSV fields.
   package var doubleQuoted: String {
-    var result = "\""
     // Compares scalars: a quote with a combining accent is another character, but still a quote.
-    for scalar in unicodeScalars {
-      if scalar == "\"" { result += "\"" }
-      result.unicodeScalars.append(scalar)
-    }
-    return result + "\""
+    let escaped: [String] = unicodeScalars.map { $0 == "\"" ? "\"\"" : String($0) }
+    return "\"\(escaped.joined())\""
   }
 
   /// The text with control characters escaped, also invisible ones like those that change the
   /// direction of text.
   package var harmless: String {
     guard !unicodeScalars.allSatisfy(\.isHarmless) else { return self }
-    var result = ""
-    for scalar in unicodeScalars {
-      if scalar.isHarmless {
-        result.unicodeScalars.append(scalar)
-      } else {
-        result += "\\u{\(String(scalar.value, radix: 16))}"
-      }
-    }
-    return result
+    return unicodeScalars.map { scalar -> String in
+      scalar.isHarmless ? String(scalar) : "\\u{\(String(scalar.value, radix: 16))}"
+    }.joined()
   }
 
   /// The text on one line, with control characters escaped.

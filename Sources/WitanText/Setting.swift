@@ -7,7 +7,7 @@ package struct Setting<Root: Sendable>: Sendable {
   package let placeholder: String
   package let candidates: Candidates
   /// The heading under which help lists it.
-  package private(set) var group = ""
+  package fileprivate(set) var group = ""
   /// Whether it may be given several times.
   package private(set) var isRepeatable = false
   package let read: @Sendable (String, inout Root) throws(Diagnostic) -> Void
@@ -32,10 +32,7 @@ package struct Setting<Root: Sendable>: Sendable {
     _ name: String, _ path: WritableKeyPath<Root, Value> & Sendable, _ kind: ValueKind<Value>,
     _ help: String
   ) {
-    self.init(
-      name, kind, help, set: { $0[keyPath: path] = $1 },
-      write: { kind.format($0[keyPath: path]) },
-      copy: { $1[keyPath: path] = $0[keyPath: path] })
+    self.init(name, kind, help, get: { $0[keyPath: path] }, set: { $0[keyPath: path] = $1 })
   }
 
   /// A setting that may have no value.
@@ -68,16 +65,14 @@ package struct Setting<Root: Sendable>: Sendable {
       copy: { $1[keyPath: path] = $0[keyPath: path] })
     isRepeatable = true
   }
-
-  func inGroup(_ group: String) -> Setting {
-    var setting = self
-    setting.group = group
-    return setting
-  }
 }
 
 extension Array {
   /// Settings under a heading.
   package static func group<Root>(_ name: String, _ settings: [Setting<Root>]) -> [Setting<Root>]
-  where Element == Setting<Root> { settings.map { $0.inGroup(name) } }
+  where Element == Setting<Root> {
+    var settings = settings
+    for index in settings.indices { settings[index].group = name }
+    return settings
+  }
 }

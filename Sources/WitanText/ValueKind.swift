@@ -54,23 +54,21 @@ extension ValueKind where Value: FixedWidthInteger & Sendable {
 
 extension ValueKind where Value == UInt64 {
   /// A seed of 64 bits, decimal or hexadecimal.
-  package static var seed: ValueKind {
-    ValueKind(
-      placeholder: "N",
-      parse: { (text) throws(Diagnostic) in
-        let hexadecimal = text.hasPrefix("0x") ? text.dropFirst(2) : nil
-        let digits = hexadecimal ?? Substring(text)
-        guard digits.allSatisfy({ $0.isASCII && $0.isHexDigit }),
-          let value = UInt64(digits, radix: hexadecimal == nil ? 10 : 16)
-        else {
-          throw Diagnostic(
-            "is not a seed",
-            remedy: "give a whole number from 0 to \(UInt64.max), decimal or like 0x5eed")
-        }
-        return value
-      },
-      format: { "\($0)" })
-  }
+  package static let seed = ValueKind(
+    placeholder: "N",
+    parse: { (text) throws(Diagnostic) in
+      let hexadecimal = text.hasPrefix("0x") ? text.dropFirst(2) : nil
+      let digits = hexadecimal ?? Substring(text)
+      guard digits.allSatisfy({ $0.isASCII && $0.isHexDigit }),
+        let value = UInt64(digits, radix: hexadecimal == nil ? 10 : 16)
+      else {
+        throw Diagnostic(
+          "is not a seed",
+          remedy: "give a whole number from 0 to \(UInt64.max), decimal or like 0x5eed")
+      }
+      return value
+    },
+    format: { "\($0)" })
 
   /// A number of bytes: `512B`, `64KiB`, `1GiB`.
   package static func size(_ range: ClosedRange<UInt64> = 0...(1 << 50)) -> ValueKind {
@@ -91,17 +89,15 @@ extension ValueKind where Value == UInt64 {
 
 extension ValueKind where Value == Double {
   /// A number from 0 to 1.
-  package static var probability: ValueKind {
-    ValueKind(
-      placeholder: "P",
-      parse: { (text) throws(Diagnostic) in
-        guard let value = Double(decimal: text), (0...1).contains(value) else {
-          throw Diagnostic("is not a probability", remedy: "give a number from 0 to 1")
-        }
-        return value.magnitude
-      },
-      format: { $0.shortDescription })
-  }
+  package static let probability = ValueKind(
+    placeholder: "P",
+    parse: { (text) throws(Diagnostic) in
+      guard let value = Double(decimal: text), (0...1).contains(value) else {
+        throw Diagnostic("is not a probability", remedy: "give a number from 0 to 1")
+      }
+      return value.magnitude
+    },
+    format: { $0.shortDescription })
 }
 
 extension FixedWidthInteger {
@@ -137,18 +133,13 @@ extension String {
 // MARK: Words and lists
 
 extension ValueKind where Value == Bool {
-  package static var onOff: ValueKind {
-    ValueKind(
-      placeholder: "on|off", candidates: .words([Candidate("on"), Candidate("off")]),
-      parse: { (text) throws(Diagnostic) in
-        switch text {
-        case "on": return true
-        case "off": return false
-        default: throw Diagnostic("is neither on nor off", remedy: "give on or off")
-        }
-      },
-      format: { $0 ? "on" : "off" })
-  }
+  package static let onOff = ValueKind(
+    placeholder: "on|off", candidates: .words([Candidate("on"), Candidate("off")]),
+    parse: { (text) throws(Diagnostic) in
+      if text == "on" || text == "off" { return text == "on" }
+      throw Diagnostic("is neither on nor off", remedy: "give on or off")
+    },
+    format: { $0 ? "on" : "off" })
 }
 
 extension ValueKind where Value: CaseIterable & RawRepresentable<String> & Sendable {
@@ -169,8 +160,7 @@ extension ValueKind where Value: Sendable {
       candidates: .words(words.map { Candidate($0) }),
       parse: { (text) throws(Diagnostic) in
         if let index = words.firstIndex(of: text) { return values[index] }
-        let guess = Suggestion.remedy(for: text, among: words)
-        if let guess {
+        if let guess = Suggestion.remedy(for: text, among: words) {
           throw Diagnostic("is not one of \(words.joined(separator: ", "))", remedy: guess)
         }
         throw Diagnostic("is unknown", remedy: "give \(words.listed(by: "or"))")

@@ -62,7 +62,7 @@ enum EventBenchmarks {
     return try (0..<5).map { _ in
       try Stopwatch.thread.seconds {
         var watch = InactivityWatch(trusting: log.listeners.first ?? NodeID(0))
-        watch.add(log)
+        watch.add(contentsOf: log)
         try require(!watch.report().validators.isEmpty, "no validator was inactive")
       }
     }.median

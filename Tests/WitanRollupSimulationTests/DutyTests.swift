@@ -22,7 +22,7 @@ struct DutyTests {
   @Test func `keys and hashes in a log are those of the run`() throws {
     let (run, log) = try run { $0.shares = .init(0.5, 0.5, 0) }
     var watch = InactivityWatch(trusting: try #require(log.listeners.first))
-    watch.add(log)
+    watch.add(contentsOf: log)
     let report = watch.report()
     let hash = run.l1.contracts.block(run.l1.contracts.head.pending)?.archive
     #expect(report.synchedTo.l2BlockHash == hash.flatMap { Fingerprint($0.bytes) })
@@ -39,7 +39,7 @@ struct DutyTests {
       $0.downtime.honest = 0
     }
     var trial = SlashingTrial(["streak": StreakModel(limit: 6)], trusting: log.listeners[0])
-    trial.add(log)
+    trial.add(contentsOf: log)
     let outcome = trial.outcomes[0]
     let absent = run.population.isAbsent.indices.filter { run.population.isAbsent[$0] }
     #expect(outcome.slashed.map { Int($0.validator.rawValue) } == absent)
@@ -54,7 +54,7 @@ struct DutyTests {
     var trial = SlashingTrial(
       ["two blocks": OffenceModel(.equivocation), "kept": OffenceModel(.withheldData)],
       trusting: log.listeners[0])
-    trial.add(log)
+    trial.add(contentsOf: log)
     for (outcome, culprits) in zip(
       trial.outcomes, [run.population.isEquivocal, run.population.isSecretive])
     {

@@ -15,6 +15,15 @@ package struct Engine: Sendable {
     case rewind
   }
 
+  /// A record or a message of the replica, before the gate delays it.
+  package enum Output: Sendable {
+    case record(Journal.Record)
+    case message(Message, to: ReplicaID?)
+  }
+
+  /// The outputs of the start, and all later ones if a simulator traces them.
+  package var outputs: [Output] = []
+  package var isTraced = true
   @usableFromInline package internal(set) var replica: Replica
   var now: Moment {
     didSet { replica.timeOfDay = now.timeOfDay }
@@ -88,6 +97,7 @@ package struct Engine: Sendable {
     self.replica.timeOfDay = now.timeOfDay
     self.replica.start(at: now.uptime, nonce: nonce, into: &effects)
     performEffects()
+    isTraced = false
     if !replica.isTrusted { add(.act(.report(.damaged))) }
   }
 
@@ -142,9 +152,13 @@ package struct Engine: Sendable {
   private mutating func perform(_ effect: consuming Effect) {
     switch consume effect {
     case .persist(let record):
+      let position = gate.journal.position
       gate.add(record)
+      if isTraced, gate.journal.position > position { outputs.append(.record(record)) }
       if case .epoch = record, let lack = replica.lack { add(.act(.report(.outdated(lack)))) }
-    case .send(let message, let receiver): add(.act(.send(message, to: receiver)))
+    case .send(let message, let receiver):
+      if isTraced { outputs.append(.message(message, to: receiver)) }
+      add(.act(.send(message, to: receiver)))
     case .report(let report): add(.act(.report(report)))
     case .ask(let question):
       if case .assemble(let count, let bytes) = question { room = (count, bytes) }

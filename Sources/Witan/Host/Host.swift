@@ -13,7 +13,7 @@
 public struct Host<App: Replicated>: Sendable {
   /// A stored property: the simulator reads it with every message, and a computed one would copy
   /// the host.
-  @usableFromInline package internal(set) var engine: Engine
+  @usableFromInline package var engine: Engine
   @usableFromInline var hosted: HostedApplication<App>
   /// The checkpoint from which the replica started.
   let trusted: TrustedCheckpoint?

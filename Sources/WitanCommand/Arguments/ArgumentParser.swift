@@ -42,7 +42,7 @@ struct ArgumentParser<Root: Sendable>: Sendable {
       guard parts.count == 1 else {
         throw Diagnostic("\(spelling) takes no value", remedy: "give \(spelling) alone")
       }
-      try apply(parameter, "", calling: spelling, into: &root)
+      try parameter.apply(&root, "")
     case .option where !isNew:
       throw Diagnostic("\(spelling) is given twice", remedy: "give it once")
     case .option, .repeatableOption, .operand:
@@ -51,7 +51,7 @@ struct ArgumentParser<Root: Sendable>: Sendable {
         throw Diagnostic(
           "\(spelling) needs a value", remedy: "give \(parameter.syntax.spelling)")
       }
-      try apply(parameter, value, calling: spelling, into: &root)
+      try parameter.parse(value, into: &root, calling: "\(spelling) \(value.quotedIfNeeded)")
     }
   }
 
@@ -84,24 +84,13 @@ struct ArgumentParser<Root: Sendable>: Sendable {
       }
       let isMany = arity == .any || arity == .some
       for text in isMany ? rest : rest.prefix(1) {
-        try apply(parameter, text, calling: nil, into: &root)
+        try parameter.parse(text, into: &root, calling: text.quotedIfNeeded)
         rest.removeFirst()
       }
     }
     if let surplus = rest.first {
       throw Diagnostic(
         "unexpected argument \(surplus.quotedIfNeeded)", remedy: "remove it")
-    }
-  }
-
-  private func apply(
-    _ parameter: Parameter<Root>, _ text: String, calling spelling: String?, into root: inout Root
-  ) throws(Diagnostic) {
-    do {
-      try parameter.apply(&root, text)
-    } catch {
-      let subject = [spelling, text.quotedIfNeeded].compactMap { $0 }.joined(separator: " ")
-      throw Diagnostic("\(subject) \(error.problem)", remedy: error.remedy)
     }
   }
 }

@@ -20,12 +20,13 @@ struct Command: Sendable {
     var body: @Sendable (Output) throws -> ExitCode
   }
 
-  let name: String
   let subcommands: [Command]
   /// Parses the arguments; nil if the command needs a subcommand.
-  let parse: (@Sendable ([String], SharedOptions) throws(Diagnostic) -> Call)?
-  /// Describes the command, given the words before its name.
-  let describe: @Sendable (_ parent: [String]) -> CommandSyntax
+  private(set) var parse: (@Sendable ([String], SharedOptions) throws(Diagnostic) -> Call)?
+  /// The description, with paths that begin at this command.
+  private(set) var syntax: CommandSyntax
+
+  var name: String { syntax.name }
 
   init<Options: Sendable>(
     _ name: String, _ chapter: Chapter, _ summary: String, discussion: [String] = [],
@@ -34,8 +35,10 @@ struct Command: Sendable {
     run: @escaping @Sendable (Options, Output) throws -> ExitCode
   ) {
     self.init(
-      name, chapter, summary, discussion, parameters.described(with: initial), examples, subcommands
-    ) { (arguments, shared) throws(Diagnostic) in
+      name, chapter, summary, discussion: discussion, examples: examples, subcommands: subcommands)
+    syntax.parameters = parameters.described(with: initial)
+    syntax.isRunnable = true
+    parse = { (arguments, shared) throws(Diagnostic) in
       var all = AllOptions(options: initial, shared: shared)
       let parser = ArgumentParser<AllOptions<Options>>(
         parameters: parameters.map { $0.lifted(into: \.options).noting(in: \.files) }
@@ -54,35 +57,16 @@ struct Command: Sendable {
     _ name: String, _ chapter: Chapter, _ summary: String, discussion: [String] = [],
     examples: [Example], subcommands: [Command]
   ) {
-    self.init(name, chapter, summary, discussion, [], examples, subcommands, parse: nil)
-  }
-
-  private init(
-    _ name: String, _ chapter: Chapter, _ summary: String, _ discussion: [String],
-    _ parameters: [ParameterSyntax], _ examples: [Example], _ subcommands: [Command],
-    parse: (@Sendable ([String], SharedOptions) throws(Diagnostic) -> Call)?
-  ) {
-    (self.name, self.subcommands, self.parse) = (name, subcommands, parse)
-    describe = { parent in
-      let path = parent + [name]
-      return CommandSyntax(
-        path: path, chapter: chapter, summary: summary, discussion: discussion,
-        parameters: parameters, shared: .shared, examples: examples,
-        subcommands: subcommands.map { $0.describe(path) }, isRunnable: parse != nil)
-    }
+    self.subcommands = subcommands
+    syntax = CommandSyntax(
+      path: [name], chapter: chapter, summary: summary, discussion: discussion, parameters: [],
+      examples: examples, subcommands: subcommands.map { $0.syntax.below(name) }, isRunnable: false)
   }
 
   private struct AllOptions<Options: Sendable>: Sendable {
     var options: Options
     var shared: SharedOptions
     var files: [NamedFile] = []
-  }
-}
-
-extension [ParameterSyntax] {
-  /// The options of every command, and `--help`.
-  static var shared: [ParameterSyntax] {
-    SharedOptions.parameters.described(with: SharedOptions()) + [SharedOptions.help]
   }
 }
 

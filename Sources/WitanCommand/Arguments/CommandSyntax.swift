@@ -25,8 +25,6 @@ struct CommandSyntax: Hashable, Sendable {
   /// Further paragraphs.
   var discussion: [String]
   var parameters: [ParameterSyntax]
-  /// The options of every command.
-  var shared: [ParameterSyntax]
   var examples: [Example]
   var subcommands: [CommandSyntax]
   /// Whether it can be called without a subcommand.
@@ -36,6 +34,18 @@ struct CommandSyntax: Hashable, Sendable {
   var call: String { path.joined(separator: " ") }
   var options: [ParameterSyntax] { parameters.filter { !$0.isOperand } }
   var operands: [ParameterSyntax] { parameters.filter(\.isOperand) }
+  /// The options of every command.
+  var shared: [ParameterSyntax] { SharedOptions.syntax }
+  /// Whether all subcommands read a file, which may then come before them.
+  var sharesFile: Bool { subcommands.allSatisfy { $0.operands.first?.candidates == .files } }
+
+  /// The same command as a subcommand of `parent`.
+  func below(_ parent: String) -> CommandSyntax {
+    var copy = self
+    copy.path = [parent] + path
+    copy.subcommands = subcommands.map { $0.below(parent) }
+    return copy
+  }
 
   /// `witan simulate [options]`
   var usage: String {

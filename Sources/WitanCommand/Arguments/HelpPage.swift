@@ -72,16 +72,10 @@ struct HelpPage: Sendable {
 extension Array {
   /// The elements by a name, in the order in which the names first occur.
   func grouped(by name: (Element) -> String) -> [(name: String, elements: [Element])] {
-    var groups: [(name: String, elements: [Element])] = []
-    for element in self {
-      let name = name(element)
-      if let index = groups.firstIndex(where: { $0.name == name }) {
-        groups[index].elements.append(element)
-      } else {
-        groups.append((name, [element]))
-      }
+    var groups = Dictionary(grouping: self, by: name)
+    return map(name).compactMap { key in
+      groups.removeValue(forKey: key).map { (name: key, elements: $0) }
     }
-    return groups
   }
 }
 

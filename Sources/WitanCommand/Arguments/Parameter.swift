@@ -8,14 +8,9 @@ struct Parameter<Root: Sendable>: Sendable {
   let defaultText: @Sendable (Root) -> String?
   /// Parses a text into the field. A flag ignores the text.
   let apply: @Sendable (inout Root, String) throws(Diagnostic) -> Void
+}
 
-  init(
-    syntax: ParameterSyntax, defaultText: @escaping @Sendable (Root) -> String?,
-    apply: @escaping @Sendable (inout Root, String) throws(Diagnostic) -> Void
-  ) {
-    (self.syntax, self.defaultText, self.apply) = (syntax, defaultText, apply)
-  }
-
+extension Parameter {
   private init<Value>(
     _ role: ParameterSyntax.Role, _ name: String?, _ kind: ValueKind<Value>, _ help: String,
     get: @escaping @Sendable (Root) -> Value? = { _ in nil },
@@ -82,6 +77,13 @@ struct Parameter<Root: Sendable>: Sendable {
   ) -> Parameter {
     Parameter(
       .operand(atLeastOne ? .some : .any), nil, kind, help, set: { $0[keyPath: field].append($1) })
+  }
+
+  /// Parses a text into the field. An error begins with `subject`.
+  func parse(_ text: String, into root: inout Root, calling subject: String) throws(Diagnostic) {
+    do { try apply(&root, text) } catch {
+      throw Diagnostic("\(subject) \(error.problem)", remedy: error.remedy)
+    }
   }
 
   /// The same parameter, whose value may be a folder from which these files are read.

@@ -16,6 +16,8 @@ struct SharedOptions: Hashable, Sendable {
     .option("color", \.color, .oneOf(placeholder: "WHEN"), "colour: never, auto or always"),
   ]
 
+  static let syntax: [ParameterSyntax] = parameters.described(with: SharedOptions()) + [help]
+
   /// The parser handles `--help` itself.
   static let help = ParameterSyntax(
     role: .flag, name: "help", placeholder: "", help: "print this help")

@@ -45,7 +45,9 @@ enum CampaignCommand {
 
   private static let own: [Parameter<Options>] = [
     .option("shard", \.shard, .shard, "part to run, like 2/4: every fourth, from the second"),
-    .option("profile", \.profile, .oneOf(placeholder: "NAME"), Profile.help),
+    .option(
+      "profile", \.profile, .oneOf(placeholder: "NAME"),
+      "focus of the scenarios: \(Profile.allCases.map(\.rawValue).listed(by: "or"))"),
     .option("out", \.out, .file, "journal of the results; the same call resumes from it"),
     .flag("dry-run", \.isDry, "print the scenarios without running them"),
   ]
@@ -110,23 +112,19 @@ enum CampaignCommand {
     return try SearchRun(goal, options, output).complete()
   }
 
-  private struct MergeOptions: Hashable, Sendable {
-    var files: [String] = []
-  }
-
   private static let merge: Command = Command(
     "merge", .study, "merge the results of a campaign's shards",
     discussion: ["Prints the same report as a campaign without --shard."],
-    options: MergeOptions(),
+    options: [String](),
     parameters: [
-      .operands(\.files, .file, atLeastOne: true, "results of witan campaign --shard … --out …")
+      .operands(\.self, .file, atLeastOne: true, "results of witan campaign --shard … --out …")
     ],
     examples: [
       Example("witan campaign merge night-*.jsonl", "merges the results of several machines"),
       Example("witan campaign merge night.jsonl --json | jq .reached", "prints the reached states"),
     ]
-  ) { options, output in
-    let parts = try ResultJournal<CampaignSummary>.readParts(options.files)
+  ) { files, output in
+    let parts = try ResultJournal<CampaignSummary>.readParts(files)
     guard let first = parts.first else { return .usage }
     var plan = first.plan
     plan.shard = Shard()
@@ -135,7 +133,6 @@ enum CampaignCommand {
     warn(ofMissing: first.shard.count, among: Set(parts.map(\.shard.index)), output)
     let report = CampaignReport(summary: whole)
     report.print(to: output)
-    output.record(whole.json(wallSeconds: nil))
     return report.exitCode
   }
 
@@ -151,12 +148,6 @@ enum CampaignCommand {
   }
 }
 
-extension Profile {
-  fileprivate static var help: String {
-    "focus of the scenarios: \(allCases.map(\.rawValue).listed(by: "or"))"
-  }
-}
-
 extension Parameter {
   /// `--jobs`
   static func jobs(_ field: WritableKeyPath<Root, Int?> & Sendable) -> Parameter {
@@ -166,17 +157,15 @@ extension Parameter {
 
 extension ValueKind where Value == Shard {
   /// `2/4`
-  static var shard: ValueKind {
-    ValueKind(
-      placeholder: "I/N",
-      parse: { (text) throws(Diagnostic) in
-        let parts = text.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
-        guard parts.count == 2 else {
-          throw Diagnostic("is not a shard", remedy: "give its number and their count, like 2/4")
-        }
-        let count = try UInt64(parsing: parts[1], in: 1...1_000_000)
-        return Shard(index: try UInt64(parsing: parts[0], in: 1...count), count: count)
-      },
-      format: { "\($0.index)/\($0.count)" })
-  }
+  static let shard = ValueKind(
+    placeholder: "I/N",
+    parse: { (text) throws(Diagnostic) in
+      let parts = text.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
+      guard parts.count == 2 else {
+        throw Diagnostic("is not a shard", remedy: "give its number and their count, like 2/4")
+      }
+      let count = try UInt64(parsing: parts[1], in: 1...1_000_000)
+      return Shard(index: try UInt64(parsing: parts[0], in: 1...count), count: count)
+    },
+    format: { "\($0.index)/\($0.count)" })
 }

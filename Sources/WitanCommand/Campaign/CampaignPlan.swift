@@ -27,7 +27,7 @@ struct CampaignPlan: Hashable, Sendable {
 
   /// The violations that no number of faulty replicas excuses.
   var inexcusable: [Violation.Kind] {
-    [.falseEvidence, .contradiction, .memory, .invariant, .liveness]
+    [.falseEvidence, .conformance, .contradiction, .memory, .invariant, .liveness]
       + (profile == .forks ? [.unaccountable] : [])
   }
 

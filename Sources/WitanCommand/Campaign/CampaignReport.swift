@@ -34,6 +34,7 @@ struct CampaignReport {
     output.table(coverage)
     output.line()
     output.table(verdict.table)
+    output.record(summary.json(wallSeconds: wallSeconds))
   }
 
   private var verdict: [Fact] {
@@ -106,7 +107,7 @@ struct CampaignReport {
       guard let failure = summary.firsts[kind] else { continue }
       let others = summary.failures.filter { $0.kind == kind }.dropFirst().map { "\($0.seed)" }
       let shown = others.isEmpty ? "" : "; also \(others.prefix(8).joined(separator: ", "))"
-      output.line(output.paint(failure.detail.onOneLine, .bad))
+      output.line(failure.detail.onOneLine, style: .bad)
       output.line(
         "seed \(failure.seed)\(shown)\(others.count > 8 ? " and \(others.count - 8) more" : "")")
       if let file = files[kind] { output.line("witan replay \(file.shellWord)") }

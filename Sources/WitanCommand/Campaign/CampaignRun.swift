@@ -32,7 +32,6 @@ struct CampaignRun {
     let report = CampaignReport(
       summary: summary, files: save(summary), wallSeconds: isResumed ? nil : wall)
     report.print(to: output)
-    output.record(summary.json(wallSeconds: report.wallSeconds))
     try output.save(despite: report.exitCode) { if let loss = journal?.loss { throw loss } }
     return report.exitCode
   }
@@ -57,14 +56,13 @@ struct CampaignRun {
     _ summary: inout CampaignSummary, _ journal: ResultJournal<CampaignSummary>?,
     since start: UInt64
   ) throws {
-    var next = summary.scenarios
+    var indices = (summary.scenarios..<max(summary.scenarios, self.target ?? .max)).makeIterator()
     let (plan, target) = (plan, target)
     let range = WorkRange(
-      done: next, total: target, deadline: options.span.map { start + $0.rawValue * 1_000 })
+      done: summary.scenarios, total: target,
+      deadline: options.span.map { start + $0.rawValue * 1_000 })
     try workers.run("scenarios", range, output) {
-      if let target, next >= target { return nil }
-      defer { next += 1 }
-      return plan.seed(at: next)
+      indices.next().map { plan.seed(at: $0) }
     } by: { seed in
       CampaignRecord(running: seed, of: plan)
     } deliver: { _, record in

@@ -59,16 +59,15 @@ struct ResultJournal<Results: JournalledResults> {
     for path in paths {
       let part = try read(path)
       let first = parts.first ?? part
-      let index = Diagnostic.Location(file: path)
       guard part.subject.text == first.subject.text, part.shard.count == first.shard.count else {
         throw Diagnostic(
           "it belongs to another \(Results.command) than \(paths[0].quotedPath)",
-          remedy: "give the parts of one \(Results.command)", at: index)
+          remedy: "give the parts of one \(Results.command)", in: path)
       }
       if let other = parts.firstIndex(where: { $0.shard == part.shard }) {
         throw Diagnostic(
           "it holds the same part as \(paths[other].quotedPath)", remedy: "give each part once",
-          at: index)
+          in: path)
       }
       parts.append(part)
     }

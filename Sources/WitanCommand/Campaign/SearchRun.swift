@@ -58,18 +58,23 @@ struct SearchRun {
     for line in scenario.description.split(separator: "\n") { output.line("  \(line)".harmless) }
     output.line()
     let file = save(scenario)
-    output.show(
-      [
-        Fact("search", .string(arena.goal.rawValue)),
-        Fact("scenarios", .unsigned(search.runs), "scenarios"),
-        Fact("situations", .count(search.situations), "situations"),
-        .text("worst found", harm),
-      ] + Self.figures(of: worst, control: control) + [
-        Fact("scenario", .string(scenario.description)),
-        Fact("statements", .count(scenario.statements)),
-        Fact("file", .optional(file, JSON.string), file == nil ? nil : "saved as"),
-        Fact("wallSeconds", .number(wall), "searched for", Human.time(nanoseconds: wall * 1e9)),
-      ])
+    let violation: JSON = .optional(worst.verdict) {
+      ["kind": .string($0.kind.rawValue), "detail": .string("\($0)")]
+    }
+    output.show([
+      Fact("search", .string(arena.goal.rawValue)),
+      Fact("scenarios", .unsigned(search.runs), "scenarios"),
+      Fact("situations", .count(search.situations), "situations"),
+      .text("worst found", harm),
+      Fact("violation", violation),
+      Fact("delayMillis", .unsigned((worst.longestWait - control.longestWait).rawValue / 1_000)),
+      Fact("throughputLoss", .number((Self.loss(worst, control) * 1e4).rounded() / 1e4)),
+      Fact("abandonedCommits", .count(worst.abandonedCommits)),
+      Fact("scenario", .string(scenario.description)),
+      Fact("statements", .count(scenario.statements)),
+      Fact("file", .optional(file, JSON.string), file == nil ? nil : "saved as"),
+      Fact("wallSeconds", .number(wall), "searched for", Human.time(nanoseconds: wall * 1e9)),
+    ])
     return ExitCode(isSafe: worst.verdict?.kind.isSafety != true, isLive: worst.verdict == nil)
   }
 
@@ -78,6 +83,7 @@ struct SearchRun {
     let total = options.count ?? (deadline == nil ? CampaignCommand.defaultCount : .max)
     let (workers, progress) = (OrderedWork(size: options.jobs), output.progress("scenarios"))
     defer { progress.finish() }
+    let hasTime = { Stopwatch.wall.nanoseconds < (deadline ?? UInt64.max) }
     repeat {
       let size = min(UInt64(StrategySearch.generation), total - search.runs)
       var candidates = (0..<size).map { _ in search.candidate() }[...]
@@ -87,16 +93,12 @@ struct SearchRun {
         Result { try StrategySearch.Result(of: scenario) }
       } deliver: { _, result in
         search.add(try result.get())
-        return search.worst?.verdict == nil && !Self.isOver(deadline)
+        return search.worst?.verdict == nil && hasTime()
       }
       progress.update(
         Int(clamping: search.runs), of: total == .max ? nil : Int(clamping: total),
         detail: "\(search.situations) situations")
-    } while search.runs < total && search.worst?.verdict == nil && !Self.isOver(deadline)
-  }
-
-  private static func isOver(_ deadline: UInt64?) -> Bool {
-    deadline.map { Stopwatch.wall.nanoseconds >= $0 } ?? false
+    } while search.runs < total && search.worst?.verdict == nil && hasTime()
   }
 
   /// The harm in one sentence. `control` is the same scenario without Byzantine replicas.
@@ -121,20 +123,6 @@ struct SearchRun {
     _ worst: StrategySearch.Result, _ control: StrategySearch.Result
   ) -> Double {
     control.throughput > 0 ? max(0, 1 - worst.throughput / control.throughput) : 0
-  }
-
-  private static func figures(
-    of worst: StrategySearch.Result, control: StrategySearch.Result
-  ) -> [Fact] {
-    let violation: JSON = .optional(worst.verdict) {
-      ["kind": .string($0.kind.rawValue), "detail": .string("\($0)")]
-    }
-    return [
-      Fact("violation", violation),
-      Fact("delayMillis", .unsigned((worst.longestWait - control.longestWait).rawValue / 1_000)),
-      Fact("throughputLoss", .number((loss(worst, control) * 1e4).rounded() / 1e4)),
-      Fact("abandonedCommits", .count(worst.abandonedCommits)),
-    ]
   }
 
   /// Saves a violation, and with --save any scenario. The report prints it even if that fails.

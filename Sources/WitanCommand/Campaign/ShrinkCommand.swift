@@ -2,13 +2,11 @@ import WitanSimulation
 import WitanText
 
 /// `witan campaign shrink`
-enum ShrinkCommand {
-  struct Options: Hashable, Sendable {
-    var file: String?
-    var out: String?
-    var kind: Violation.Kind?
-    var budget = 5_000
-  }
+struct ShrinkCommand: Sendable {
+  var file: String?
+  var out: String?
+  var kind: Violation.Kind?
+  var budget = 5_000
 
   static let command: Command = Command(
     "shrink", .study, "reduce a failing scenario to its smallest form",
@@ -17,7 +15,7 @@ enum ShrinkCommand {
         + "violation of the same kind: the one that the file's first comment names, as in saved "
         + "scenarios, or else the first that occurs."
     ],
-    options: Options(),
+    options: Self(),
     parameters: [
       .operand(\.file, .text("SCENARIO", .files), isRequired: true, "a scenario that fails"),
       .option("out", \.out, .file, "file for the smallest scenario, which is also printed"),
@@ -35,7 +33,10 @@ enum ShrinkCommand {
   ) { options, output in
     guard let file = options.file else { return .usage }
     let scenario = try ScenarioRequest.read(file)
-    let trial = try trial(of: scenario, file)
+    let trial: Trial
+    do { trial = try Trial(of: scenario) } catch {
+      throw Diagnostic("the cluster can't start", remedy: "\(error)", in: file)
+    }
     guard let verdict = trial.verdict else {
       // witan simulate exits with 4 if blocks are missing at the limit.
       let isLate = trial.decided.rawValue < scenario.blocks
@@ -43,41 +44,28 @@ enum ShrinkCommand {
         isLate
           ? "it only decides \(trial.decided) of \(scenario.blocks) blocks in time, which isn't a violation"
           : "it doesn't fail",
-        remedy: "give a scenario that violates safety or liveness",
-        at: Diagnostic.Location(file: file))
+        remedy: "give a scenario that violates safety or liveness", in: file)
     }
     let kind = options.kind ?? scenario.namedViolation ?? verdict.kind
-    try expect(kind, in: trial, of: file)
+    let kinds = trial.violations.map(\.kind)
+    let found = Violation.Kind.allCases.filter { kinds.contains($0) }
+    guard found.contains(kind) else {
+      throw Diagnostic(
+        "it has no violation of the kind \(kind.rawValue)",
+        remedy: "give --kind \(found.map(\.rawValue).listed(by: "or"))", in: file)
+    }
     let progress = output.progress("runs")
     var shrinker = ScenarioShrinker(scenario, kind: kind, budget: options.budget) {
       progress.update($0, detail: "\($1.statements) statements")
     }
     shrinker.shrink()
     progress.finish()
-    try report(shrinker, of: scenario, options, output)
+    try options.report(shrinker, of: scenario, output)
     return .success
   }
 
-  private static func expect(_ kind: Violation.Kind, in trial: Trial, of file: String) throws {
-    let found = Violation.Kind.allCases.filter { kind in
-      trial.violations.contains { $0.kind == kind }
-    }
-    guard !found.contains(kind) else { return }
-    throw Diagnostic(
-      "it has no violation of the kind \(kind.rawValue)",
-      remedy: "give --kind \(found.map(\.rawValue).listed(by: "or"))",
-      at: Diagnostic.Location(file: file))
-  }
-
-  private static func trial(of scenario: Scenario, _ file: String) throws -> Trial {
-    do { return try Trial(of: scenario) } catch {
-      throw Diagnostic("the cluster can't start", remedy: "\(error)", in: file)
-    }
-  }
-
-  private static func report(
-    _ shrinker: ScenarioShrinker, of scenario: Scenario, _ options: Options, _ output: Output
-  ) throws {
+  private func report(_ shrinker: ScenarioShrinker, of scenario: Scenario, _ output: Output) throws
+  {
     var best = shrinker.best
     let violation = try Trial(of: best).violations.first { $0.kind == shrinker.kind }
     let detail = violation.map { "\($0)" } ?? ""
@@ -94,6 +82,6 @@ enum ShrinkCommand {
       "before": .count(scenario.statements), "runs": .count(shrinker.attempts),
       "finished": .bool(shrinker.isFinished),
     ])
-    if let path = options.out { try TextFile.write(best.description, to: path) }
+    if let path = out { try TextFile.write(best.description, to: path) }
   }
 }

@@ -4,16 +4,14 @@ import WitanSimulation
 import WitanText
 
 /// `witan campaign twins`
-enum TwinsCommand {
-  struct Options: Hashable, Sendable {
-    var replicas = 4
-    var rounds = 4
-    var twins = 1
-    var count: UInt64?
-    var jobs: Int?
-    var budget = 300
-    var out: String?
-  }
+struct TwinsCommand: Sendable {
+  var replicas = 4
+  var rounds = 4
+  var twins = 1
+  var count: UInt64?
+  var jobs: Int?
+  var budget = 300
+  var out: String?
 
   static let command: Command = Command(
     "twins", .study, "enumerate all partitions of a cluster with twins",
@@ -23,7 +21,7 @@ enum TwinsCommand {
       "Stops at the first violation, and exits with 3 (safety) or 4 (liveness). With more twins "
         + "than the fault bound, there is one.",
     ],
-    options: Options(),
+    options: Self(),
     parameters: [
       .option("replicas", \.replicas, .integer(1...16), "number of replicas"),
       .option("rounds", \.rounds, .integer(1...16), "number of rounds"),
@@ -55,51 +53,45 @@ enum TwinsCommand {
           "--rounds \(options.rounds) with \(options.replicas) replicas has too many combinations",
           remedy: "give fewer rounds or replicas")
     }
-    return try run(space, options, output)
+    return try options.run(space, output)
   }
 
-  private struct Finding: Sendable {
-    let scenario: Scenario
-    let violation: Violation
-  }
+  private typealias Finding = (scenario: Scenario, violation: Violation)
 
-  private static func run(
-    _ space: TwinsSpace, _ options: Options, _ output: Output
-  ) throws -> ExitCode {
+  private func run(_ space: TwinsSpace, _ output: Output) throws -> ExitCode {
     let start = Stopwatch.wall.nanoseconds
-    let total = min(space.count, options.count ?? .max)
-    var (index, begun, done): (UInt64, UInt64, UInt64) = (0, 0, 0)
+    let total = min(space.count, count ?? .max)
+    var indices = (0..<space.indexCount).makeIterator()
+    var (begun, done): (UInt64, UInt64) = (0, 0)
     var found: Finding?
-    try OrderedWork(size: options.jobs).run("scenarios", WorkRange(total: total), output) {
+    try OrderedWork(size: jobs).run("scenarios", WorkRange(total: total), output) {
       () -> Scenario? in
-      while begun < total, index < space.indexCount {
-        index += 1
-        guard let scenario = space.scenario(at: index - 1) else { continue }
+      while begun < total, let index = indices.next() {
+        guard let scenario = space.scenario(at: index) else { continue }
         begun += 1
         return scenario
       }
       return nil
     } by: { scenario in
-      (try? Trial(of: scenario))?.verdict.map { Finding(scenario: scenario, violation: $0) }
-    } deliver: { _, finding in
+      (try? Trial(of: scenario))?.verdict
+    } deliver: { scenario, violation in
       done += 1
-      found = finding
-      return finding == nil
+      if let violation { found = (scenario, violation) }
+      return violation == nil
     }
     let wall = Double(Stopwatch.wall.nanoseconds - start) / 1e9
-    return try report(found, of: space, done: done, wall: wall, options, output)
+    return try report(found, of: space, done: done, wall: wall, output)
   }
 
-  private static func report(
-    _ found: Finding?, of space: TwinsSpace, done: UInt64, wall: Double, _ options: Options,
-    _ output: Output
+  private func report(
+    _ found: Finding?, of space: TwinsSpace, done: UInt64, wall: Double, _ output: Output
   ) throws -> ExitCode {
     var violations: [JSON] = []
     var (code, smallest) = (ExitCode.success, String?.none)
     if let found {
       let kind = found.violation.kind
       code = kind.isSafety ? .safety : .liveness
-      var shrinker = ScenarioShrinker(found.scenario, kind: kind, budget: options.budget)
+      var shrinker = ScenarioShrinker(found.scenario, kind: kind, budget: budget)
       shrinker.shrink()
       var best = shrinker.best
       best.story = ["\(found.violation)"]
@@ -120,7 +112,7 @@ enum TwinsCommand {
       "places": .unsigned(space.indexCount), "violations": .array(violations),
       "wallSeconds": .number(wall),
     ])
-    if let smallest, let path = options.out {
+    if let smallest, let path = out {
       try output.save(despite: code) { try TextFile.write(smallest, to: path) }
     }
     return code

@@ -2,15 +2,13 @@ import WitanText
 
 /// `witan completions`. The scripts only pass the line to this command, so that they never need an
 /// update.
-enum CompletionsCommand {
-  struct Options: Hashable, Sendable {
-    var shell: Shell?
-    var line: String?
-  }
+struct CompletionsCommand: Sendable {
+  var shell: Shell?
+  var line: String?
 
   static let command: Command = Command(
     "completions", .learn, "print a completion script for a shell",
-    options: Options(),
+    options: Self(),
     parameters: [
       .operand(\.shell, .oneOf(placeholder: "SHELL"), isRequired: true, "bash, zsh or fish"),
       .option("after", \.line, .text("LINE"), "print the words that can follow, as scripts do"),
@@ -92,9 +90,7 @@ extension CommandSyntax {
       if !isValue { command = command.subcommands.first { $0.name == word } ?? command }
     }
     if let awaited { return offers(awaited.candidates) }
-    // A file that all subcommands read may come before them.
-    let isShared = command.subcommands.allSatisfy { $0.operands.first?.candidates == .files }
-    let operands = isShared ? command.subcommands.first?.operands : nil
+    let operands = command.sharesFile ? command.subcommands.first?.operands : nil
     return command.offers(.commands)
       + (operands ?? command.operands).flatMap { offers($0.candidates) }
       + (command.options + shared).map { Candidate("--\($0.name)", meaning: $0.help) }

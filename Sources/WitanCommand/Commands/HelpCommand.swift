@@ -2,28 +2,24 @@ import WitanText
 
 /// `witan help`
 enum HelpCommand {
-  struct Options: Hashable, Sendable {
-    var path: [String] = []
-  }
-
   static let command: Command = Command(
     "help", .learn, "explain a command, or list all commands",
-    options: Options(),
+    options: [String](),
     parameters: [
       .operands(
-        \.path, .text("COMMAND", .commands), atLeastOne: false, "a command, or \"scenario\"")
+        \.self, .text("COMMAND", .commands), atLeastOne: false, "a command, or \"scenario\"")
     ],
     examples: [
       Example("witan help simulate", "explains a command"),
       Example("witan help scenario", "explains scenario files"),
     ]
-  ) { options, output in
-    if options.path == ["scenario"] {
+  ) { path, output in
+    if path == ["scenario"] {
       ScenarioLanguage.print(to: output)
       return .success
     }
     var syntax = Program.witan.syntax
-    for word in options.path {
+    for word in path {
       guard let next = syntax.subcommands.first(where: { $0.name == word }) else {
         throw Diagnostic.unknownCommand(word, among: syntax.subcommands.map(\.name))
       }

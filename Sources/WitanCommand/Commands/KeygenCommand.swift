@@ -4,21 +4,17 @@ import WitanText
 
 /// `witan keygen`
 enum KeygenCommand {
-  struct Options: Sendable {
-    var out: String?
-  }
-
   static let command: Command = Command(
     "keygen", .run, "generate a signing key",
     discussion: ["Only the owner can read the file. Prints the public key."],
-    options: Options(),
-    parameters: [.option("out", \.out, .file, "new file for the key; required")],
+    options: String?.none,
+    parameters: [.option("out", \.self, .file, "new file for the key; required")],
     examples: [
       Example("witan keygen --out me.key", "writes a key and prints its public half"),
       Example("witan keygen --out me.key --json | jq -r .publicKey", "the same in JSON"),
     ]
-  ) { options, output in
-    guard let out = options.out else {
+  ) { out, output in
+    guard let out else {
       throw Diagnostic("--out is missing", remedy: "give --out FILE")
     }
     let key = try newKey()

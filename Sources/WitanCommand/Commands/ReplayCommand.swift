@@ -50,9 +50,7 @@ enum ReplayCommand {
       try options.show(eventsIn: file, output)
       return .success
     }
-    var simulation = SimulateOptions()
-    simulation.file = file
-    let request = try ScenarioRequest(simulation)
+    let request = try ScenarioRequest(SimulateOptions(file: file))
     let scenario = request.scenario
     if let replica = options.replica, replica >= scenario.machines {
       throw Diagnostic.noReplica(replica, among: scenario.machines)
@@ -141,6 +139,6 @@ extension ReplayCommand.Options {
     }
     var options = EventsOptions()
     (options.validator, options.instant) = (UInt32(clamping: replica), instant)
-    try ViewPage(file: file, options: options).print(to: output)
+    try EventsQuery(file: file, options: options, output: output).printView()
   }
 }

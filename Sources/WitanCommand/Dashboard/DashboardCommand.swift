@@ -5,12 +5,10 @@ import WitanNode
 import WitanService
 
 /// `witan dashboard`: the dashboard without a node.
-enum DashboardCommand {
-  struct Options: Sendable {
-    var service = ServiceOptions()
-    var events: String?
-    var node: RPCClient?
-  }
+struct DashboardCommand: Sendable {
+  var service = ServiceOptions()
+  var events: String?
+  var node: RPCClient?
 
   private static let usualAddress = Address(host: "127.0.0.1", port: 8700)
 
@@ -22,7 +20,7 @@ enum DashboardCommand {
       "node_getSlashable answers from --rpc, or else from --events. Each node of witan cluster serves the same "
         + "pages by itself.",
     ],
-    options: Options(),
+    options: Self(),
     parameters: [
       .option("events", \.events, .file, "events to explore"),
       .option("rpc", \.node, .url, "a node to watch"),
@@ -40,30 +38,29 @@ enum DashboardCommand {
     configuration.token = own.map(String.init) ?? configuration.token
     let lab = Lab()
     defer { lab.close() }
-    let service = Service(try offer(of: lab, options), configuration)
+    let service = Service(try options.offer(of: lab), configuration)
     let server = try service.start()
     let url = "http://\(server.address)" + (own.map { "/?token=\($0)" } ?? "")
     output.line("The dashboard is at \(url) until Ctrl-C stops it.")
     output.record(["url": .string(url)])
-    output.flush()
     while signals.next() == SIGCHLD {}
     withExtendedLifetime(server) {}
     return .success
   }
 
-  private static func offer(of lab: Lab, _ options: Options) throws -> Service.Offer {
+  private func offer(of lab: Lab) throws -> Service.Offer {
     var offer = lab.offer
     offer.routes.append(lab.upload)
-    if let file = options.events {
+    if let file = events {
       try lab.open(file, named: String(file.split(separator: "/").last ?? ""))
     }
-    if let file = options.events, options.node == nil {
+    if let file = events, node == nil {
       offer.methods.append(
         .getSlashable(memory: 1_000) {
           try lab.ask(["events", file, "inactivity", "--epochs", "\($0)"])
         })
     }
-    if let node = options.node {
+    if let node {
       // The token isn't passed on, so calls can only read.
       offer.fallback = { call in
         guard ["node_", "ledger_", "rollup_"].contains(where: call.method.hasPrefix) else {

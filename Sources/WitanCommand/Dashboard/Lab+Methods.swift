@@ -213,9 +213,8 @@ extension Lab {
   private static func filter(_ given: [(name: String, text: String)]) throws -> EventFilter {
     var options = EventsOptions()
     for (name, text) in given where filters.contains(name) && !text.isEmpty {
-      do throws(Diagnostic) {
-        try EventsOptions.parameters.first { $0.syntax.name == name }?.apply(&options, text)
-      } catch { throw Diagnostic("\(name) \(text.quoted) \(error.problem)", remedy: error.remedy) }
+      let parameter = EventsOptions.parameters.first { $0.syntax.name == name }
+      try parameter?.parse(text, into: &options, calling: "\(name) \(text.quoted)")
     }
     return options.filter
   }

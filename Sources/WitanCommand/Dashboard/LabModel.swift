@@ -2,19 +2,13 @@ import WitanText
 
 /// A simulation that the dashboard offers. Its controls are the options of its command.
 struct LabModel<Options: Sendable>: Sendable {
-  struct Preset: Sendable {
-    let title: String
-    let settings: KeyValuePairs<String, String>
-
-    init(_ title: String, _ settings: KeyValuePairs<String, String>) {
-      (self.title, self.settings) = (title, settings)
-    }
-  }
+  /// Settings by the title of their preset.
+  typealias Presets = KeyValuePairs<String, KeyValuePairs<String, String>>
 
   /// The name of the command.
   let name: String
   let title: String
-  let presets: [Preset]
+  let presets: Presets
   private let initial: Options
   private let parameters: [Parameter<Options>]
   /// Checks the options together, and returns the number of slots or blocks of the run.
@@ -23,7 +17,7 @@ struct LabModel<Options: Sendable>: Sendable {
   /// Options that name files are left out, since they would come from a browser.
   private init(
     _ name: String, _ title: String, _ initial: Options, _ parameters: [Parameter<Options>],
-    presets: [Preset], length: @escaping @Sendable (Options) throws -> UInt64
+    presets: Presets, length: @escaping @Sendable (Options) throws -> UInt64
   ) {
     (self.name, self.title, self.initial, self.presets) = (name, title, initial, presets)
     self.length = length
@@ -41,9 +35,7 @@ struct LabModel<Options: Sendable>: Sendable {
       }
       let isList = parameter.syntax.role == .repeatableOption
       for text in isList ? value.split(separator: " ").map(String.init) : [value] {
-        do { try parameter.apply(&options, text) } catch {
-          throw Diagnostic("--\(key) \(text.quotedIfNeeded) \(error.problem)", remedy: error.remedy)
-        }
+        try parameter.parse(text, into: &options, calling: "--\(key) \(text.quotedIfNeeded)")
         arguments += ["--\(key)", text]
       }
     }
@@ -53,9 +45,9 @@ struct LabModel<Options: Sendable>: Sendable {
   }
 
   var json: JSON {
-    let presets = JSON.list(presets) { preset in
-      let settings = preset.settings.map { JSON.Member(key: $0.key, value: .string($0.value)) }
-      return ["title": .string(preset.title), "settings": .object(settings)]
+    let presets = JSON.list(Array(presets)) { preset in
+      let settings = preset.value.map { JSON.Member(key: $0.key, value: .string($0.value)) }
+      return ["title": .string(preset.key), "settings": .object(settings)]
     }
     return [
       "name": .string(name), "title": .string(title), "presets": presets,
@@ -105,11 +97,11 @@ extension LabModel<RollupOptions> {
     "rollup", "Rollup validators", RollupOptions(),
     RollupOptions.parameters.filter { $0.syntax.name != "preset" },
     presets: [
-      Preset("Public network", [:]),
-      Preset("Many lazy validators", ["honest": "0.6", "lazy": "0.35", "epochs": "16"]),
-      Preset("Network split", ["partition": "120s..240s:0.4"]),
-      Preset("Offline sequencers", ["offline-sequencers": "15", "epochs": "16"]),
-      Preset("Fernet lottery", ["selection": "fernet", "validators": "48"]),
+      "Public network": [:],
+      "Many lazy validators": ["honest": "0.6", "lazy": "0.35", "epochs": "16"],
+      "Network split": ["partition": "120s..240s:0.4"],
+      "Offline sequencers": ["offline-sequencers": "15", "epochs": "16"],
+      "Fernet lottery": ["selection": "fernet", "validators": "48"],
     ]
   ) {
     let scenario = try $0.scenario()
@@ -121,11 +113,11 @@ extension LabModel<SimulateOptions> {
   static let cluster = LabModel(
     "simulate", "PBFT cluster", SimulateOptions(), SimulateOptions.parameters,
     presets: [
-      Preset("Four replicas", [:]),
-      Preset("Leader crashes", ["crash": "0@1s..4s", "blocks": "40"]),
-      Preset("Lossy links", ["replicas": "7", "loss": "0.1", "blocks": "40"]),
-      Preset("Equivocating leader", ["adversary": "equivocating-leader"]),
-      Preset("Fork", ["faulty": "2", "adversary": "equivocating-leader"]),
+      "Four replicas": [:],
+      "Leader crashes": ["crash": "0@1s..4s", "blocks": "40"],
+      "Lossy links": ["replicas": "7", "loss": "0.1", "blocks": "40"],
+      "Equivocating leader": ["adversary": "equivocating-leader"],
+      "Fork": ["faulty": "2", "adversary": "equivocating-leader"],
     ]
   ) { try ScenarioRequest($0).scenario.blocks }
 }

@@ -71,9 +71,7 @@ extension ValueKind where Value == Address {
 }
 
 extension ValueKind where Value == RPCClient {
-  static var url: ValueKind {
-    ValueKind(
-      placeholder: "URL", parse: { (text) throws(Diagnostic) in try RPCClient(url: text) },
-      format: \.description)
-  }
+  static let url = ValueKind(
+    placeholder: "URL", parse: { (text) throws(Diagnostic) in try RPCClient(url: text) },
+    format: \.description)
 }

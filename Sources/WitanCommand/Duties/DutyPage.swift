@@ -4,9 +4,7 @@ import WitanEvents
 
 /// Output of duties as tables and JSON.
 struct DutyPage {
-  private let output: Output
-
-  init(_ output: Output) { self.output = output }
+  let output: Output
 
   func show(_ report: Inactivity, seenBy node: NodeID, window: Int) {
     let point = report.synchedTo
@@ -30,9 +28,9 @@ struct DutyPage {
           entry.address.utf8.count > 12 ? "\(entry.address.prefix(10))…" : entry.address),
         TextTable.Cell(last.map { Human.time($0) } ?? "never"),
         "\(entry.missedAttestationsStreak)", Self.share(entry.missedAttestationsRate),
-        Self.slots(of: entry.why.filter { !$0.isProposal }),
+        Self.slots(of: entry.why.filter { $0.kind != .proposerAssigned }),
         "\(entry.missedProposalsStreak)", Self.share(entry.missedProposalsRate),
-        Self.slots(of: entry.why.filter(\.isProposal)))
+        Self.slots(of: entry.why.filter { $0.kind == .proposerAssigned }))
     }
     output.table(table)
     output.line()
@@ -47,7 +45,7 @@ struct DutyPage {
   }
 
   /// The last missed slots, with ranges: `…, 5–9, 12`.
-  private static func slots(of misses: [Inactivity.Miss]) -> TextTable.Cell {
+  private static func slots(of misses: [Event]) -> TextTable.Cell {
     var ranges: [ClosedRange<UInt32>] = []
     for slot in misses.map(\.slot) {
       if let last = ranges.last, last.upperBound + 1 == slot {
@@ -105,8 +103,7 @@ struct DutyPage {
     let named = record.unaware.prefix(8).map(\.description).joined(separator: ", ")
     return [
       Fact("slot", .count(record.slot), "slot", "\(record.slot)", .strong),
-      Fact(
-        "attested", .bool(record.hasAttested), "attested", nil, record.hasAttested ? .good : .bad),
+      .verdict("attested", record.hasAttested),
       Fact("onL1", .bool(record.isOnL1), "on L1"),
       Fact("receivedBy", .count(known), "received by", "\(known) of \(record.witnesses)"),
       Fact("witnesses", .count(record.witnesses)),

@@ -4,16 +4,14 @@ import WitanEvents
 import WitanText
 
 /// `witan events inactivity`: validators that missed duties, with the reasons.
-enum InactivityCommand {
-  struct Options: Sendable {
-    var file: String?
-    /// The number of epochs for rates.
-    var window = InactivityWatch.usualWindow
-    /// The trusted node; by default the one that received most blocks.
-    var node: Int?
-    var epoch: UInt64?
-    var validator: Int?
-  }
+struct InactivityCommand: Sendable {
+  var file: String?
+  /// The number of epochs for rates.
+  var window = InactivityWatch.usualWindow
+  /// The trusted node; by default the one that received most blocks.
+  var node: Int?
+  var epoch: UInt64?
+  var validator: Int?
 
   static let command: Command = Command(
     "inactivity", .rollUp, "list validators that missed duties, with the reasons",
@@ -23,7 +21,7 @@ enum InactivityCommand {
         + "is due without exactly one valid block, and a proposal that the node received isn't missed.",
       "--json prints the result of node_getSlashable, which witan dashboard --events serves.",
     ],
-    options: Options(),
+    options: Self(),
     parameters: [
       .operand(\.file, .file, isRequired: true, "events recorded by witan rollup --events"),
       .option(
@@ -51,31 +49,30 @@ enum InactivityCommand {
     guard let file = options.file else { return .usage }
     try options.check()
     let log = try EventLog(of: file, output)
-    let node = try node(options.node, among: log.listeners, of: file)
+    let node = try trustedNode(options.node, among: log.listeners, of: file)
     if let validator = options.validator {
       var book = DutyBook()
-      book.add(log)
-      DutyPage(output).show(book.attestations(of: NodeID(validator)), of: validator)
+      book.add(contentsOf: log)
+      DutyPage(output: output).show(book.attestations(of: NodeID(validator)), of: validator)
     } else if let epoch = options.epoch {
       try show(epoch, of: log, seenBy: node, output)
     } else {
       var watch = InactivityWatch(trusting: node)
-      watch.add(log)
+      watch.add(contentsOf: log)
       let report = watch.report(window: options.window)
-      DutyPage(output).show(report, seenBy: node, window: options.window)
+      DutyPage(output: output).show(report, seenBy: node, window: options.window)
       output.record(report.json)
     }
     return .success
   }
 
   /// Checks that a node received blocks; by default, the node that received most.
-  static func node(
+  static func trustedNode(
     _ number: Int?, among listeners: [NodeID], of file: String
   ) throws(Diagnostic) -> NodeID {
     guard let best = listeners.first else {
       throw Diagnostic(
-        "it has no received blocks", remedy: "give the events of a network of validators",
-        at: Diagnostic.Location(file: file))
+        "it has no received blocks", remedy: "give the events of a network of validators", in: file)
     }
     guard let number else { return best }
     guard listeners.contains(NodeID(number)) else {
@@ -89,7 +86,7 @@ enum InactivityCommand {
     _ epoch: UInt64, of log: EventLog, seenBy node: NodeID, _ output: Output
   ) throws {
     var book = DutyBook(observer: node)
-    book.add(log)
+    book.add(contentsOf: log)
     var back = 0
     while let view = book.view(back: back, seenBy: node), view.number > epoch { back += 1 }
     guard let view = book.view(back: back, seenBy: node), view.number == epoch,
@@ -100,26 +97,18 @@ enum InactivityCommand {
         "--epoch \(epoch) isn't finished",
         remedy: last.map { "give one up to \($0)" } ?? "give a longer log")
     }
-    DutyPage(output).show(view, beside: real)
+    DutyPage(output: output).show(view, beside: real)
   }
-}
 
-extension InactivityCommand.Options {
   /// Refuses options that the selected output would ignore.
-  fileprivate func check() throws(Diagnostic) {
-    let questions: [(name: String, isAsked: Bool, heeded: [String])] = [
-      ("validator", validator != nil, []),
-      ("epoch", epoch != nil, ["node"]),
-    ]
-    guard let question = questions.first(where: { $0.isAsked }) else { return }
-    let others = [
-      ("epochs", window != InactivityWatch.usualWindow), ("node", node != nil),
-      ("epoch", epoch != nil), ("validator", validator != nil),
-    ]
-    for (name, isGiven) in others
-    where isGiven && name != question.name && !question.heeded.contains(name) {
-      throw Diagnostic(
-        "--\(name) doesn't go with --\(question.name)", remedy: "leave one of them out")
+  private func check() throws(Diagnostic) {
+    guard validator != nil || epoch != nil else { return }
+    let question = validator == nil ? "epoch" : "validator"
+    func conflict(_ name: String) -> Diagnostic {
+      Diagnostic("--\(name) doesn't go with --\(question)", remedy: "leave one of them out")
     }
+    if window != InactivityWatch.usualWindow { throw conflict("epochs") }
+    if validator != nil, node != nil { throw conflict("node") }
+    if validator != nil, epoch != nil { throw conflict("epoch") }
   }
 }

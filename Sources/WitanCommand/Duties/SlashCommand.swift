@@ -6,14 +6,12 @@ import WitanService
 import WitanText
 
 /// `witan slash`: one call of the slasher contract for several validators.
-enum SlashCommand {
-  struct Options: Sendable {
-    var slasher: String?
-    var key: String?
-    var slashesLeaving = false
-    var isDry = false
-    var addresses: [String] = []
-  }
+struct SlashCommand: Sendable {
+  var slasher: String?
+  var key: String?
+  var slashesLeaving = false
+  var isDry = false
+  var addresses: [String] = []
 
   static let command: Command = .client(
     "slash", in: .rollUp, "slash validators with one transaction",
@@ -21,7 +19,7 @@ enum SlashCommand {
       "Sends one call of the slasher contract to a rollup's L1. Each validator loses a tenth of its stake, and is in no committee from the next epoch on.",
       #"The payload is CBOR: {"slash": {"_0": [ADDRESS, …]}}, with a byte string for each address."#,
     ],
-    options: Options(),
+    options: Self(),
     parameters: [
       .operands(
         \.addresses, .text("ADDRESS"), atLeastOne: true,
@@ -109,7 +107,7 @@ enum SlashCommand {
   }
 
   private static func address(_ text: String) throws(Diagnostic) -> PublicKey {
-    let digits = text.hasPrefix("0x") ? String(text.dropFirst(2)) : text
+    let digits = String(text.trimmingPrefix("0x"))
     if let key = PublicKey(hex: digits) { return key }
     throw Diagnostic(
       "\(text.quoted) is not an address",

@@ -3,22 +3,14 @@ import WitanEvents
 import WitanText
 
 /// `witan events slashing`: a comparison of slashing models on a recorded run.
-enum SlashingCommand {
-  enum Choice: Hashable, Sendable {
-    /// Print all models.
-    case list
-    /// Names with optional numbers.
-    case models([String])
-  }
-
-  struct Options: Sendable {
-    var file: String?
-    var models = Choice.models(["streak", "rate", "payload-largest", "equivocation"])
-    /// The trusted node; by default the one that received most blocks.
-    var node: Int?
-    /// The number of other nodes whose views are compared.
-    var others = 15
-  }
+struct SlashingCommand: Sendable {
+  var file: String?
+  /// Names with optional numbers, or only `list`.
+  var models = ["streak", "rate", "payload-largest", "equivocation"]
+  /// The trusted node; by default the one that received most blocks.
+  var node: Int?
+  /// The number of other nodes whose views are compared.
+  var others = 15
 
   static let command: Command = Command(
     "slashing", .rollUp, "compare slashing models on a recorded run",
@@ -28,7 +20,7 @@ enum SlashingCommand {
       "Some models take a number: streak:12 slashes after twelve misses in a row. A validator is disputed "
         + "if the verdict depends on the trusted node.",
     ],
-    options: Options(),
+    options: Self(),
     parameters: [
       .operand(\.file, .file, isRequired: false, "events recorded by witan rollup --events"),
       .option("model", \.models, .models, "models to compare, or list"),
@@ -46,8 +38,8 @@ enum SlashingCommand {
         "a strict model and one with votes"),
     ]
   ) { options, output in
-    guard case .models(let names) = options.models else {
-      list(output)
+    guard options.models != ["list"] else {
+      output.show(NamedModel.all.map { facts(of: $0) })
       return .success
     }
     guard let file = options.file else {
@@ -55,55 +47,28 @@ enum SlashingCommand {
     }
     let log = try EventLog(of: file, output)
     let listeners = log.listeners
-    let node = try InactivityCommand.node(options.node, among: listeners, of: file)
+    let node = try InactivityCommand.trustedNode(options.node, among: listeners, of: file)
     var trial = SlashingTrial(
-      names.compactMap { name in NamedModel.model(called: name).map { (name, $0) } },
+      options.models.compactMap { name in NamedModel.model(called: name).map { (name, $0) } },
       trusting: node,
       comparedWith: Array(listeners.filter { $0 != node }.prefix(options.others)))
-    trial.add(log)
-    SlashingReport(trial.outcomes, node: node, slots: trial.slots).show(output)
+    trial.add(contentsOf: log)
+    SlashingReport(outcomes: trial.outcomes, node: node, slots: trial.slots).show(output)
     return .success
   }
 
-  private static func list(_ output: Output) {
-    var table = TextTable([.init("model"), .init("slashes"), .init("number")])
-    for item in NamedModel.all {
-      let number = item.number.map { "\($0.unit) (\($0.usual))" } ?? ""
-      table.append(
-        TextTable.Cell(item.name, .strong), TextTable.Cell(item.summary), TextTable.Cell(number))
-      output.record([
-        "name": .string(item.name), "summary": .string(item.summary),
-        "number": .optional(item.number) {
-          [
-            "unit": .string($0.unit), "usual": .count($0.usual),
-            "least": .count($0.range.lowerBound), "most": .count($0.range.upperBound),
-          ]
-        },
-      ])
+  private static func facts(of model: NamedModel) -> [Fact] {
+    let number: JSON = .optional(model.number) {
+      [
+        "unit": .string($0.unit), "usual": .count($0.usual),
+        "least": .count($0.range.lowerBound), "most": .count($0.range.upperBound),
+      ]
     }
-    output.table(table)
-  }
-}
-
-extension ValueKind where Value == SlashingCommand.Choice {
-  /// Names of slashing models separated by commas, or `list`.
-  fileprivate static var models: ValueKind {
-    let words = NamedModel.all.map { Candidate($0.name, meaning: $0.summary) }
-    return ValueKind(
-      placeholder: "NAME,…",
-      candidates: .words(words + [Candidate("list", meaning: "describe all models")]),
-      parse: { (text) throws(Diagnostic) in
-        if text == "list" { return .list }
-        let names = text.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
-        for name in names { try check(name) }
-        return .models(names)
-      },
-      format: { choice in
-        switch choice {
-        case .list: "list"
-        case .models(let names): names.joined(separator: ",")
-        }
-      })
+    return [
+      Fact("name", .string(model.name), "model", nil, .strong),
+      Fact("summary", .string(model.summary), "slashes"),
+      Fact("number", number, "number", model.number.map { "\($0.unit) (\($0.usual))" }),
+    ]
   }
 
   /// Throws unless the text names a model, with a valid number if it has one.
@@ -126,5 +91,21 @@ extension ValueKind where Value == SlashingCommand.Choice {
         "has \(text.quoted), and \(name) takes a number of \(number.unit)",
         remedy: "give one from \(least) to \(most), like \(name):\(number.usual)")
     }
+  }
+}
+
+extension ValueKind where Value == [String] {
+  /// Names of slashing models separated by commas, or `list`.
+  fileprivate static var models: ValueKind {
+    let words = NamedModel.all.map { Candidate($0.name, meaning: $0.summary) }
+    return ValueKind(
+      placeholder: "NAME,…",
+      candidates: .words(words + [Candidate("list", meaning: "describe all models")]),
+      parse: { (text) throws(Diagnostic) in
+        let names = text.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
+        for name in names where text != "list" { try SlashingCommand.check(name) }
+        return names
+      },
+      format: { $0.joined(separator: ",") })
   }
 }

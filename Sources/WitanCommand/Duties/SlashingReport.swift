@@ -4,14 +4,10 @@ import WitanEvents
 
 /// The results of slashing models side by side.
 struct SlashingReport {
-  private let outcomes: [SlashingOutcome]
-  private let node: NodeID
+  let outcomes: [SlashingOutcome]
+  let node: NodeID
   /// The length of the run.
-  private let slots: Int
-
-  init(_ outcomes: [SlashingOutcome], node: NodeID, slots: Int) {
-    (self.outcomes, self.node, self.slots) = (outcomes, node, slots)
-  }
+  let slots: Int
 
   func show(_ output: Output) {
     output.line("Trusted node: \(node).")
@@ -41,7 +37,7 @@ struct SlashingReport {
       }
     }
     output.line()
-    output.line(output.paint("Votes by \(outcome.model)", .strong))
+    output.line("Votes by \(outcome.model)", style: .strong)
     output.table(table)
     guard let last = outcome.rounds.last, slots < (Int(last.number) + 1) * last.length else {
       return
@@ -53,6 +49,14 @@ struct SlashingReport {
 
   private func facts(of outcome: SlashingOutcome) -> [Fact] {
     let wrongly = outcome.wronglySlashed.count
+    let convicts = outcome.slashed.map { convict -> JSON in
+      [
+        "validator": .count(convict.validator.rawValue),
+        "fault": .optional(convict.fault, JSON.string),
+        "slashedAtMillis": .millis(convict.slashedAt),
+        "stakeTaken": .number(Double(convict.loss) / 1e6),
+      ]
+    }
     return [
       Fact("model", .string(outcome.model), "model", nil, .strong),
       Fact("slashed", .count(outcome.slashed.count), "slashed"),
@@ -68,17 +72,7 @@ struct SlashingReport {
       Fact(
         "disputed", .optional(outcome.disputed) { .array($0.map { .count($0.rawValue) }) },
         "disputed", outcome.disputed.map { "\($0.count)" } ?? "-"),
-      Fact(
-        "validators",
-        .array(
-          outcome.slashed.map { convict in
-            [
-              "validator": .count(convict.validator.rawValue),
-              "fault": .optional(convict.fault, JSON.string),
-              "slashedAtMillis": .millis(convict.slashedAt),
-              "stakeTaken": .number(Double(convict.loss) / 1e6),
-            ]
-          })),
+      Fact("validators", .array(convicts)),
       Fact("missed", .array(outcome.missed.map { .count($0.rawValue) })),
       Fact("rounds", .array(outcome.rounds.map(json))),
     ]

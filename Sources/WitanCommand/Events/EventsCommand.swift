@@ -23,51 +23,35 @@ enum EventsCommand {
   private static let key = query(
     "key", "print the result of each slot, or the steps of one", "slot count offset",
     [("", "prints a line for each slot"), (" --slot 5", "follows slot 5 from its proposer to L1")]
-  ) { file, options, output in
-    try isOfReplicas(file)
-      ? RoundPage(file: file, options: options).print(to: output)
-      : KeyPage(file: file, options: options).print(to: output)
-  }
+  ) { try isOfReplicas($0.file) ? $0.printRounds() : $0.printKey() }
 
   private static let timeline = query(
     "timeline", "print events in order, with the number of attestations",
     "slot validator from until kind count offset follow",
     [(" --slot 5", "prints slot 5"), (" --slot 5 --validator 12", "prints what validator 12 saw")]
-  ) { try TimelinePage(file: $0, options: $1).print(to: $2) }
+  ) { try $0.printTimeline() }
 
   private static let summary = query(
     "summary", "print totals, or a validator's attestations",
     "slot validator from until kind epoch against count offset",
     [("", "prints totals"), (" --validator 12 --against all", "prints what never reached it")]
-  ) { file, options, output in
-    guard options.kinds.isEmpty || options.validator == nil else {
-      throw Diagnostic("--kind doesn't go with --validator", remedy: "leave one of them out")
-    }
-    try SummaryPage(file: file, options: options).print(to: output)
-  }
+  ) { try $0.printSummary() }
 
   private static let view = query(
     "view", "print a validator's state at a time", "validator at count",
     [(" --validator 12", "prints it at the end"), (" --validator 12 --at 100s", "after 100 s")]
-  ) { file, options, output in
-    try isOfReplicas(file)
-      ? EventReplay(
-        path: file, output: output, machine: options.validator.map(Int.init),
-        instant: options.instant
-      ).show()
-      : ViewPage(file: file, options: options).print(to: output)
-  }
+  ) { try $0.printView() }
 
   private static let export = query(
     "export", "write events in another format, or a selection of them",
     "slot validator from until kind count offset follow format out",
     [(" --out run.csv", "converts the file"), (" --kind block_proposed", "prints all proposals")]
-  ) { try Export(file: $0, options: $1).run($2) }
+  ) { try $0.export() }
 
   /// A subcommand with the named options. Each example is the end of a line, and its meaning.
   private static func query(
     _ name: String, _ summary: String, _ names: String, _ examples: [(String, String)],
-    _ run: @escaping @Sendable (String, EventsOptions, Output) throws -> Void
+    _ run: @escaping @Sendable (EventsQuery) throws -> Void
   ) -> Command {
     let names = names.split(separator: " ").map(String.init)
     var initial = EventsOptions()
@@ -81,7 +65,7 @@ enum EventsCommand {
       guard let file = options.file else { return .usage }
       try options.check()
       try checkSubjects(options, in: file)
-      try run(file, options, output)
+      try run(EventsQuery(file: file, options: options, output: output))
       return .success
     }
   }
@@ -109,15 +93,19 @@ enum EventsCommand {
   static func isOfReplicas(_ file: String) throws -> Bool {
     try EventReader(path: file).next().contains { $0.kind.isOfReplicas }
   }
+}
 
-  /// Passes matching events to `body` until it returns false. Warns if some are missing.
-  static func read(
-    _ file: String, _ filters: [EventFilter], output: Output,
-    _ body: (Event) throws -> Bool
-  ) throws {
+/// A call of `witan events`. Each page is an extension.
+struct EventsQuery {
+  let file: String
+  let options: EventsOptions
+  let output: Output
+
+  /// Passes matching events to `body`. Warns if some are missing.
+  func readEvents(_ filters: [EventFilter], _ body: (Event) -> Void) throws {
     let reader = try EventReader(path: file, matching: filters)
     while case let events = try reader.next(), !events.isEmpty {
-      for event in events { guard try body(event) else { return } }
+      for event in events { body(event) }
     }
     if let shortfall = reader.shortfall { output.warning(shortfall) }
   }

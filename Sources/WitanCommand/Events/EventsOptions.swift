@@ -88,41 +88,35 @@ extension EventsOptions {
 
 extension ValueKind where Value == ClosedRange<UInt32> {
   /// A slot or a range of slots.
-  fileprivate static var slots: ValueKind {
-    ValueKind(
-      placeholder: "N",
-      parse: { (text) throws(Diagnostic) in
-        let ends = text.split(separator: "..", omittingEmptySubsequences: false).map(String.init)
-        let all = UInt32(0)...(Event.noSlot - 1)
-        guard ends.count <= 2, let first = ends.first, let last = ends.last else {
-          throw Diagnostic("isn't a slot", remedy: "give one like 5, or 5..9")
-        }
-        let (low, high) = (try UInt32(parsing: first, in: all), try UInt32(parsing: last, in: all))
-        guard low <= high else {
-          throw Diagnostic("ends before it begins", remedy: "give \(high)..\(low)")
-        }
-        return low...high
-      },
-      format: { $0.count == 1 ? "\($0.lowerBound)" : "\($0.lowerBound)..\($0.upperBound)" })
-  }
+  fileprivate static let slots = ValueKind(
+    placeholder: "N",
+    parse: { (text) throws(Diagnostic) in
+      let ends = text.split(separator: "..", omittingEmptySubsequences: false).map(String.init)
+      let all = UInt32(0)...(Event.noSlot - 1)
+      guard ends.count <= 2, let first = ends.first, let last = ends.last else {
+        throw Diagnostic("isn't a slot", remedy: "give one like 5, or 5..9")
+      }
+      let (low, high) = (try UInt32(parsing: first, in: all), try UInt32(parsing: last, in: all))
+      guard low <= high else {
+        throw Diagnostic("ends before it begins", remedy: "give \(high)..\(low)")
+      }
+      return low...high
+    },
+    format: { $0.count == 1 ? "\($0.lowerBound)" : "\($0.lowerBound)..\($0.upperBound)" })
 }
 
 extension ValueKind where Value == EventKind {
-  fileprivate static var eventKind: ValueKind {
-    ValueKind(
-      placeholder: "KIND", candidates: .words(EventKind.allCases.map { Candidate($0.name) }),
-      parse: { (text) throws(Diagnostic) in try EventKind(named: text) },
-      format: { $0.name })
-  }
+  fileprivate static let eventKind = ValueKind(
+    placeholder: "KIND", candidates: .words(EventKind.allCases.map { Candidate($0.name) }),
+    parse: { (text) throws(Diagnostic) in try EventKind(named: text) },
+    format: { $0.name })
 }
 
 extension ValueKind where Value == NodeID {
-  fileprivate static var comparison: ValueKind {
-    ValueKind(
-      placeholder: "V|all",
-      parse: { (text) throws(Diagnostic) in
-        text == "all" ? .noNode : NodeID(Int(try UInt32(parsing: text, in: 0...UInt32.max - 1)))
-      },
-      format: { $0 == .noNode ? "all" : "\($0)" })
-  }
+  fileprivate static let comparison = ValueKind(
+    placeholder: "V|all",
+    parse: { (text) throws(Diagnostic) in
+      text == "all" ? .noNode : NodeID(Int(try UInt32(parsing: text, in: 0...UInt32.max - 1)))
+    },
+    format: { $0 == .noNode ? "all" : "\($0)" })
 }

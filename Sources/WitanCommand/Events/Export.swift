@@ -4,11 +4,8 @@ import WitanEvents
 import WitanText
 
 /// `witan events FILE export`: events in another format, or a selection.
-struct Export {
-  let file: String
-  let options: EventsOptions
-
-  func run(_ output: Output) throws {
+extension EventsQuery {
+  func export() throws {
     var filters = [options.filter]
     if options.follows { filters.append(EventFilter([.simulationEnd])) }
     let reader = try EventReader(path: file, matching: filters)
@@ -18,20 +15,13 @@ struct Export {
     let lines = EventLines(options.format ?? .jsonLines)
     if writer == nil, let header = lines.header { output.write(header) }
     var page = PageCounter(options, output)
-    reading: while true {
-      let isAtEnd = events.isEmpty
-      events.removeAll { !options.filter.contains($0) }
-      var wanted: [Event] = []
-      for event in events {
-        let position = page.next()
-        if position == .within { wanted.append(event) }
-        if position == .after { break }
-      }
+    while true {
+      let wanted = events.filter { options.filter.contains($0) && page.admit() }
       writer?.write(wanted[...])
       if let failure = writer?.failure { throw failure }
       if writer == nil { output.write(lines.text(of: wanted)) }
-      if page.isCut { break reading }
-      if isAtEnd {
+      if page.isCut { break }
+      if events.isEmpty {
         guard options.follows, !reader.isOver else { break }
         writer?.flush()
         output.flush()

@@ -4,38 +4,40 @@ import Witan
 import WitanEvents
 
 /// `witan events FILE key`: the results of all slots, or the stages of one.
-struct KeyPage {
-  let file: String
-  let options: EventsOptions
+extension EventsQuery {
+  func printKey() throws {
+    guard let slots = options.slots, slots.count == 1 else { return try showSlots() }
+    try showSteps(of: slots.lowerBound)
+  }
 
-  func print(to output: Output) throws {
-    if let slots = options.slots, slots.count == 1 {
-      try showSteps(of: slots.lowerBound, output)
-    } else {
-      try showSlots(output)
+  private func read(_ slots: ClosedRange<UInt32>, each body: (Event) -> Void = { _ in }) throws
+    -> SlotResults
+  {
+    var results = SlotResults()
+    let filters = [
+      EventFilter([.epochStart, .committeeSelected]), EventFilter(.actions, slots: slots),
+      EventFilter([.attestationReceived], slots: slots),
+    ]
+    try readEvents(filters) { event in
+      results.add(event)
+      body(event)
     }
+    return results
   }
 
   // MARK: One slot
 
-  private func showSteps(of slot: UInt32, _ output: Output) throws {
-    var results = SlotResults()
+  private func showSteps(of slot: UInt32) throws {
     var steps: [Event] = []
-    let filters = [
-      EventFilter(.actions, slots: slot...slot), EventFilter([.epochStart, .committeeSelected]),
-      EventFilter([.attestationReceived], slots: slot...slot),
-    ]
-    try EventsCommand.read(file, filters, output: output) { event in
-      results.add(event)
+    let results = try read(slot...slot) { event in
       if event.slot == slot, EventKinds.key.contains(event.kind) { steps.append(event) }
-      return true
     }
     guard let result = results[slot] else {
       throw Diagnostic("it has no slot \(slot)", remedy: "leave out --slot to list all", in: file)
     }
     output.record((result.facts + [Fact("events", .array(steps.map(\.json)))]).json)
     let location = result.epoch.map { ", in epoch \($0)" } ?? ""
-    output.line(output.paint("Slot \(slot)\(location): \(result.words)", .strong))
+    output.line("Slot \(slot)\(location): \(result.words)", style: .strong)
     var table = TextTable([.init("", .right), .init(""), .init(""), .init("")])
     for event in steps {
       let since = event.time - (result.start ?? 0)
@@ -51,37 +53,20 @@ struct KeyPage {
 
   // MARK: Many slots
 
-  private func showSlots(_ output: Output) throws {
-    guard let first = try firstSlot() else { return output.line("The recording has no slots.") }
+  private func showSlots() throws {
+    let starts = EventFilter([.slotStart], slots: options.slots)
+    guard let first = try EventReader(path: file, matching: [starts]).next().first?.slot else {
+      return output.line("The recording has no slots.")
+    }
     let limit = options.limit(for: output)
     let start = UInt32(clamping: Int(first) + options.offset)
     // Read one more slot than is printed, to know whether there are more.
     let next = limit == .max ? Event.noSlot : UInt32(clamping: Int(start) + limit)
     let last = min(next, options.slots?.upperBound ?? Event.noSlot - 1)
     guard start <= last else { return output.line("The recording has no slots after these.") }
-    var results = SlotResults()
-    let filters = [
-      EventFilter([.epochStart, .committeeSelected]),
-      EventFilter(.actions, slots: start...last),
-      EventFilter([.attestationReceived], slots: start...last),
-    ]
-    try EventsCommand.read(file, filters, output: output) { event in
-      results.add(event)
-      return true
-    }
-    let slots = results.slots.filter { $0.start != nil && $0.slot >= start }
+    let slots = try read(start...last).slots.filter { $0.start != nil && $0.slot >= start }
     output.show(slots.prefix(limit).map(\.facts))
-    if slots.count > limit {
-      output.line(
-        output.paint(
-          "… and more: --offset \(options.offset + limit) goes on, --count 0 prints all", .faint))
-    }
-  }
-
-  private func firstSlot() throws -> UInt32? {
-    let reader = try EventReader(
-      path: file, matching: [EventFilter([.slotStart], slots: options.slots)])
-    return try reader.next().first?.slot
+    if slots.count > limit { output.line(PageCounter(options, output).continuation, style: .faint) }
   }
 }
 

@@ -3,11 +3,8 @@ import WitanEvents
 import WitanText
 
 /// `witan events FILE key` for a PBFT cluster: all decided blocks, or the stages of one.
-struct RoundPage {
-  let file: String
-  let options: EventsOptions
-
-  func print(to output: Output) throws {
+extension EventsQuery {
+  func printRounds() throws {
     var limits = Monitor.Limits()
     limits.rounds = 1_000_000
     var monitor = Monitor(limits: limits)
@@ -17,29 +14,27 @@ struct RoundPage {
       EventFilter(Monitor.sources.union(.key), slots: options.slots),
       EventFilter([.machinePresent]),
     ]
-    try EventsCommand.read(file, filters, output: output) { event in
+    try readEvents(filters) { event in
       monitor.record(event)
       if event.slot == slot, EventKinds.key.contains(event.kind) { steps.append(event) }
-      return true
     }
     if let slot, steps.isEmpty {
       throw Diagnostic("it has no block \(slot)", remedy: "leave out --slot to list all", in: file)
     }
     var page = PageCounter(options, output)
-    let rounds = monitor.rounds.filter { _ in page.next() == .within }
-    if slot == nil {
-      for round in rounds { output.record(round.json) }
-    } else if !steps.isEmpty {
-      let round = rounds.first?.json.members ?? []
-      output.record(.object(round + [.init(key: "events", value: .array(steps.map(\.json)))]))
+    let rounds = monitor.rounds.filter { _ in page.admit() }
+    guard slot != nil else {
+      output.show(rounds.map(\.facts))
+      return page.finish(output)
     }
-    if !rounds.isEmpty { output.table(TextTable(records: rounds.map(\.facts))) }
-    guard !steps.isEmpty else { return page.finish(output) }
+    let round: [Fact] = rounds.first?.facts ?? []
+    output.record((round + [Fact("events", .array(steps.map(\.json)))]).json)
+    output.table(TextTable(records: rounds.map(\.facts)))
     if !rounds.isEmpty { output.line() }
-    show(steps, monitor.roster, output)
+    show(steps, monitor.roster)
   }
 
-  private func show(_ steps: [Event], _ roster: ReplicaRoster, _ output: Output) {
+  private func show(_ steps: [Event], _ roster: ReplicaRoster) {
     var table = TextTable([.init("", .right), .init(""), .init(""), .init("")])
     for event in steps {
       let since = event.time - (steps.first?.time ?? 0)

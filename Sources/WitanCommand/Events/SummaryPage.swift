@@ -4,29 +4,28 @@ import Witan
 import WitanEvents
 
 /// `witan events FILE summary`: totals of all events, or the attestations that a validator saw.
-struct SummaryPage {
-  let file: String
-  let options: EventsOptions
-
-  func print(to output: Output) throws {
+extension EventsQuery {
+  func printSummary() throws {
+    guard options.kinds.isEmpty || options.validator == nil else {
+      throw Diagnostic("--kind doesn't go with --validator", remedy: "leave one of them out")
+    }
     switch (options.node, options.comparison) {
-    case (let validator?, let other?): try compare(validator, with: other, output)
-    case (let validator?, nil): try duties(seenBy: validator, output)
-    case (nil, _): try count(output)
+    case (let validator?, let other?): try compare(validator, with: other)
+    case (let validator?, nil): try duties(seenBy: validator)
+    case (nil, _): try printTotals()
     }
   }
 
   // MARK: Totals
 
-  private func count(_ output: Output) throws {
+  private func printTotals() throws {
     var tally = EventTally()
     var results = SlotResults()
     var monitor = Monitor()
-    try EventsCommand.read(file, [options.filter], output: output) { event in
+    try readEvents([options.filter]) { event in
       tally.add(event)
       results.add(event)
       monitor.record(event)
-      return true
     }
     let slots = results.slots.filter { $0.start != nil }
     let outcomes = SlotResult.Outcome.allCases.map { outcome in
@@ -47,9 +46,8 @@ struct SummaryPage {
       return output.line("No events match.")
     }
     output.line(
-      output.paint(
-        "\(Human.count(tally.count)) events in \(Human.time(last - first))"
-          + (first > 0 ? ", from \(Human.time(first)) on" : ""), .strong))
+      "\(Human.count(tally.count)) events in \(Human.time(last - first))"
+        + (first > 0 ? ", from \(Human.time(first)) on" : ""), style: .strong)
     output.line()
     for table in [facts.table, monitor.machines.isEmpty ? TextTable([]) : monitor.facts.table]
     where !table.rows.isEmpty {
@@ -63,9 +61,7 @@ struct SummaryPage {
     output.table(table)
   }
 
-  private func slotFacts(
-    _ slots: [SlotResult], _ outcomes: [(SlotResult.Outcome, Int)]
-  ) -> [Fact] {
+  private func slotFacts(_ slots: [SlotResult], _ outcomes: [(SlotResult.Outcome, Int)]) -> [Fact] {
     let blocks = slots.filter { $0.proposedAt != nil }
     func mean(_ count: (SlotResult) -> Int) -> String {
       Human.decimal(Double(blocks.reduce(0) { $0 + count($1) }) / Double(blocks.count), places: 1)
@@ -73,6 +69,7 @@ struct SummaryPage {
     let spans = blocks.compactMap { result in
       result.submittedAt.map { $0 - (result.start ?? 0) }
     }
+    let delay: Micros = spans.reduce(0, +) / UInt64(max(1, spans.count))
     let words = outcomes.map { "\(Human.count($0.1)) \($0.0.rawValue)" }.joined(separator: ", ")
     return [
       Fact(
@@ -88,67 +85,53 @@ struct SummaryPage {
         ], blocks.isEmpty ? nil : "attestations",
         "\(mean(\.made)) a block, \(mean(\.received)) of which reached the proposer, "
           + "\(mean(\.receivedInTime)) in time"),
+      Fact(
+        nil, .null, spans.isEmpty ? nil : "sent to L1", "\(Human.time(delay)) after the slot began"),
     ]
-      + (spans.isEmpty
-        ? []
-        : [
-          .text(
-            "sent to L1",
-            "\(Human.time(spans.reduce(0, +) / UInt64(spans.count))) after the slot began")
-        ])
   }
 
   // MARK: A validator's view
 
   /// Reads the events from which a validator learns of blocks and attestations; nil for an
   /// observer of all validators.
-  private func read(
-    seenBy validator: NodeID?, _ output: Output, _ body: (Event) -> Void
-  ) throws {
+  private func read(seenBy validator: NodeID?, _ body: (Event) -> Void) throws {
     var filters = [EventFilter(.actions, times: options.times)]
     if validator != nil { filters.append(EventFilter(node: validator, times: options.times)) }
-    try EventsCommand.read(file, filters, output: output) {
-      body($0)
-      return true
-    }
+    try readEvents(filters, body)
   }
 
-  private func duties(seenBy validator: NodeID, _ output: Output) throws {
+  private func duties(seenBy validator: NodeID) throws {
     var book = DutyBook(observer: validator)
-    try read(seenBy: validator, output) { book.add($0) }
+    try read(seenBy: validator) { book.add($0) }
     let epochs = book.views(seenBy: validator, slots: options.slots ?? 0...UInt32.max).filter {
       options.epoch == nil || options.epoch == $0.number
     }
     for epoch in epochs { output.record(epoch.summary) }
     let blocks = epochs.reduce(0) { $0 + $1.blocks }
     output.line(
-      output.paint(
-        "Attestations seen by validator \(validator) in \(epochs.count.counted("epoch")) "
-          + "with \(blocks.counted("block")):", .strong))
+      "Attestations seen by validator \(validator) in \(epochs.count.counted("epoch")) "
+        + "with \(blocks.counted("block")):", style: .strong)
     var page = PageCounter(options, output)
-    output.table(
-      TextTable(records: epochs.totals.filter { _ in page.next() == .within }.map(\.facts)))
+    output.table(TextTable(records: epochs.totals.filter { _ in page.admit() }.map(\.facts)))
     page.finish(output)
   }
 
   // MARK: Comparison
 
-  private func compare(
-    _ validator: NodeID, with other: NodeID, _ output: Output
-  ) throws {
+  private func compare(_ validator: NodeID, with other: NodeID) throws {
     let name = other == .noNode ? "all of them" : "validator \(other)"
     var observed = [
       ObservedSlots(of: validator), ObservedSlots(of: other == .noNode ? nil : other),
     ]
     for index in observed.indices {
-      try read(seenBy: observed[index].validator, output) { observed[index].add($0) }
+      try read(seenBy: observed[index].validator) { observed[index].add($0) }
     }
     let discrepancies = observed[0].discrepancies(with: observed[1]).filter {
       (options.epoch == nil || observed[0].epoch(of: $0.slot) == options.epoch)
         && options.slots?.contains($0.slot) != false
     }
     var page = PageCounter(options, output)
-    let records = discrepancies.filter { _ in page.next() == .within }.map {
+    let records = discrepancies.filter { _ in page.admit() }.map {
       [
         Fact("slot", .count($0.slot), "slot", "\($0.slot)"),
         Fact("attester", $0.attester.json, "attester", "\($0.attester)"),
@@ -160,9 +143,8 @@ struct SummaryPage {
       return output.line("Validator \(validator) and \(name) saw the same attestations.")
     }
     output.line(
-      output.paint(
-        "\(discrepancies.count.counted("attestation")) that only one of them saw: validator \(validator) or \(name)",
-        .strong))
+      "\(discrepancies.count.counted("attestation")) that only one of them saw: validator \(validator) or \(name)",
+      style: .strong)
     output.show(records)
     page.finish(output)
   }

@@ -4,11 +4,8 @@ import WitanEvents
 import WitanText
 
 /// `witan events FILE timeline`: a line per event, with the number of attestations so far.
-struct TimelinePage {
-  let file: String
-  let options: EventsOptions
-
-  func print(to output: Output) throws {
+extension EventsQuery {
+  func printTimeline() throws {
     var timeline = Timeline(of: options.node, slots: options.slots)
     var filters = timeline.sources
     // The end of the simulation ends `--follow`.
@@ -22,11 +19,8 @@ struct TimelinePage {
         guard let entry = timeline.add(event), isMeant,
           options.kinds.isEmpty || options.kinds.contains(event.kind)
         else { continue }
-        switch page.next() {
-        case .before: continue
-        case .within: show(entry, output)
-        case .after: break reading
-        }
+        if page.admit() { show(entry) }
+        if page.isCut { break reading }
       }
       guard events.isEmpty else { continue }
       guard options.follows, !reader.isOver else { break }
@@ -37,7 +31,7 @@ struct TimelinePage {
     if let shortfall = reader.shortfall, !page.isCut { output.warning(shortfall) }
   }
 
-  private func show(_ entry: Timeline.Entry, _ output: Output) {
+  private func show(_ entry: Timeline.Entry) {
     let event = entry.event
     if output.printsJSON {
       var members = event.json.members
@@ -66,8 +60,6 @@ struct TimelinePage {
 
 /// Selects lines by `--offset` and `--count`.
 struct PageCounter {
-  enum Position { case before, within, after }
-
   private let offset: Int
   private let limit: Int
   private var count = 0
@@ -78,19 +70,21 @@ struct PageCounter {
     limit = options.limit(for: output)
   }
 
-  mutating func next() -> Position {
+  var continuation: String {
+    "… and more: --offset \(offset + limit) goes on, --count 0 prints all"
+  }
+
+  /// Counts a line, and returns whether it is on the page.
+  mutating func admit() -> Bool {
     count += 1
-    if count <= offset { return .before }
     isCut = count - offset > limit
-    return isCut ? .after : .within
+    return count > offset && !isCut
   }
 
   /// Prints how to see the other lines.
   func finish(_ output: Output) {
     if isCut {
-      output.line(
-        output.paint("… and more: --offset \(offset + limit) goes on, --count 0 prints all", .faint)
-      )
+      output.line(continuation, style: .faint)
     } else if count <= offset {
       output.line(
         count == 0

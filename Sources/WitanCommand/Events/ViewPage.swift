@@ -4,11 +4,13 @@ import Witan
 import WitanEvents
 
 /// `witan events FILE view`: a validator's state at a time.
-struct ViewPage {
-  let file: String
-  let options: EventsOptions
-
-  func print(to output: Output) throws {
+extension EventsQuery {
+  func printView() throws {
+    if try EventsCommand.isOfReplicas(file) {
+      let machine = options.validator.map { Int($0) }
+      return try EventReplay(path: file, output: output, machine: machine, instant: options.instant)
+        .show()
+    }
     guard let validator = options.node else {
       throw Diagnostic("view needs a validator", remedy: "give --validator N")
     }
@@ -22,7 +24,7 @@ struct ViewPage {
       ", in slot \(slot)\(epoch.map { " of epoch \($0)" } ?? "")"
     }
     let instant = options.instant.map { "at \(Human.time($0))" } ?? "at the end"
-    output.line(output.paint("Validator \(validator) \(instant)\(location ?? ""):", .strong))
+    output.line("Validator \(validator) \(instant)\(location ?? ""):", style: .strong)
     let (facts, slots) = (facts(of: view), slots(of: view))
     output.record((facts + [Fact("slots", .array(slots.map(\.json)))]).json)
     output.table(facts.table, indent: 2)

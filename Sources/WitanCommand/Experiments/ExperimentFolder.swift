@@ -53,11 +53,11 @@ struct ExperimentFolder {
     try TextFile.write(tables.csv, to: file(.table))
     let database = file(.database)
     unlink(database)
-    do throws(SQLite.Failure) {
+    do throws(Diagnostic) {
       try tables.write(to: try SQLite(path: database, isReadOnly: false))
     } catch {
       throw Diagnostic.environment(
-        "can't write it: \(error)", remedy: "check the disk",
+        "can't write it: \(error.problem)", remedy: "check the disk",
         at: Diagnostic.Location(file: database))
     }
     try TextFile.write(report.file.page(of: report.summary), to: file(.page))

@@ -64,7 +64,7 @@ struct ExperimentTables {
   }
 
   /// Writes the runs to an empty database.
-  func write(to database: SQLite) throws(SQLite.Failure) {
+  func write(to database: SQLite) throws(Diagnostic) {
     let names = columns.map(\.doubleQuoted).joined(separator: ", ")
     let marks = columns.map { _ in "?" }.joined(separator: ", ")
     try database.run("BEGIN")
@@ -85,7 +85,7 @@ struct ExperimentTables {
     try database.run("COMMIT")
   }
 
-  private func writeCounts(of run: Experiment.Run, to database: SQLite) throws(SQLite.Failure) {
+  private func writeCounts(of run: Experiment.Run, to database: SQLite) throws(Diagnostic) {
     let results = summary.results
     let variant = summary.experiment.arms[run.arm].name
     for (figure, counts) in zip(results.distributions, results.counts[run] ?? []) {

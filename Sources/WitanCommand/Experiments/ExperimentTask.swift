@@ -53,7 +53,7 @@ enum ExperimentTask: Sendable {
       guard !experiment.slashing[..<index].contains(name) else {
         throw Diagnostic(path, "is there twice", remedy: "leave one out")
       }
-      do throws(Diagnostic) { try ValueKind<SlashingCommand.Choice>.check(name) } catch {
+      do throws(Diagnostic) { try SlashingCommand.check(name) } catch {
         throw Diagnostic(path, error.problem, remedy: error.remedy)
       }
     }
@@ -125,7 +125,7 @@ enum ExperimentTask: Sendable {
       var trial = SlashingTrial(models, trusting: NodeID(0))
       try run.complete { events in
         history.add(contentsOf: events)
-        if !models.isEmpty { trial.add(events) }
+        if !models.isEmpty { trial.add(contentsOf: events) }
       }
       var figures = history.figures
       figures.values.insert(contentsOf: trial.outcomes.flatMap(\.figures), at: 0)

@@ -173,23 +173,21 @@ extension ApplicationClient<Ledger.Rules> {
 }
 
 extension ValueKind where Value == Amount {
-  static var tokens: ValueKind {
-    ValueKind(
-      placeholder: "TOKENS",
-      parse: { (text) throws(Diagnostic) in
-        let parts =
-          text.split(separator: ".", maxSplits: 1, omittingEmptySubsequences: false).map(
-            String.init) + [""]
-        guard parts[1].count <= 6,
-          let units = UInt64("\(parts[0])\(parts[1])000000".dropLast(parts[1].count)),
-          1...Amount.limit.units ~= units
-        else {
-          throw Diagnostic(
-            "isn't an amount", remedy: "give a positive one with up to six decimals, like 2.5")
-        }
-        return Amount(units)
-      }, format: \.description)
-  }
+  static let tokens = ValueKind(
+    placeholder: "TOKENS",
+    parse: { (text) throws(Diagnostic) in
+      let parts =
+        text.split(separator: ".", maxSplits: 1, omittingEmptySubsequences: false).map(
+          String.init) + [""]
+      guard parts[1].count <= 6,
+        let units = UInt64("\(parts[0])\(parts[1])000000".dropLast(parts[1].count)),
+        1...Amount.limit.units ~= units
+      else {
+        throw Diagnostic(
+          "isn't an amount", remedy: "give a positive one with up to six decimals, like 2.5")
+      }
+      return Amount(units)
+    }, format: \.description)
 }
 
 extension ValueKind where Value: FixedBytes {

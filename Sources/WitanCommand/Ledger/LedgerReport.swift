@@ -30,14 +30,12 @@ struct LedgerReport {
     read = { try ledger.record($0) }
   }
 
-  func validators() throws -> [Validator] {
-    try read(.roster).roster.compactMap { try read(.validator($0)).validator }
-  }
-
   func printSupply(_ output: Output) throws {
-    let (supply, validators, members) = try (
-      read(.supply).supply, validators(), read(.epochMembers).epochMembers
-    )
+    let supply = try read(.supply).supply
+    let validators: [Validator] = try read(.roster).roster.compactMap {
+      try read(.validator($0)).validator
+    }
+    let members = try read(.epochMembers).epochMembers
     let staked = validators.reduce(UInt64(0)) { sum, validator in
       sum &+ validator.stake.units &+ validator.leaving.reduce(0) { $0 &+ $1.amount.units }
     }
@@ -85,27 +83,24 @@ struct LedgerReport {
     let record = try proof.record(under: root ?? proof.root)
     if root == nil { output.note("this is the root in the proof; give --root to check another") }
     output.show([
-      Fact("valid", true, "valid", "yes", .good),
+      Fact.verdict("valid", true),
       Fact("root", .string((root ?? proof.root).hex), "root"), fact(of: record),
     ])
   }
 
   private static func fact(of record: Record?) -> Fact {
-    let (json, text): (JSON, String) =
-      switch record {
-      case .account(let account)?:
-        (
-          ["balance": .unsigned(account.balance.units), "nonce": .unsigned(account.nonce)],
-          "an account with \(account.balance) tokens"
-        )
-      case .validator(let validator)?:
-        (
-          ValidatorList([validator]).records[0].json,
-          "validator \(validator.id) with a stake of \(validator.stake) tokens"
-        )
-      case let record?: (.string(Hex.encode(record.encoded)), "of another kind")
-      case nil: (.null, "none")
-      }
-    return Fact("record", json, "record", text)
+    func row(_ json: JSON, _ text: String) -> Fact { Fact("record", json, "record", text) }
+    switch record {
+    case .account(let account)?:
+      return row(
+        ["balance": .unsigned(account.balance.units), "nonce": .unsigned(account.nonce)],
+        "an account with \(account.balance) tokens")
+    case .validator(let validator)?:
+      return row(
+        ValidatorList([validator]).records[0].json,
+        "validator \(validator.id) with a stake of \(validator.stake) tokens")
+    case let record?: return row(.string(Hex.encode(record.encoded)), "of another kind")
+    case nil: return row(.null, "none")
+    }
   }
 }

@@ -54,11 +54,10 @@ struct ClaimSubmission {
       claim = try checked(given)
       prove = .prove(SignedClaim(claim, author: signer, chain: client.bytes.genesis.digest))
       let size = Request.footprint(of: [prove.encoded])
-      guard size <= parameters.requestByteLimit else {
+      let limit = parameters.requestByteLimit
+      guard size <= limit else {
         throw Unfit(
-          reason:
-            "it needs \(size) bytes, and the network's request-byte-limit is \(parameters.requestByteLimit)"
-        )
+          reason: "it needs \(size) bytes, and the network's request-byte-limit is \(limit)")
       }
     } catch let error as Unfit {
       output.warning("\(given.name.quotedPath) wasn't sent: \(error.reason)")

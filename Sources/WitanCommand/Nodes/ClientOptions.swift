@@ -44,8 +44,7 @@ struct ClientOptions: Sendable {
     guard let genesis, let peers else {
       throw Diagnostic("--cluster is missing", remedy: "give it, or --genesis and --peers")
     }
-    let addresses = Dictionary(peers.map { ($0.replica, $0.address) }) { _, last in last }
-    return (try Genesis(file: genesis), addresses)
+    return (try Genesis(file: genesis), peers.addresses)
   }
 
   /// The genesis, for actions that need no node.
@@ -74,12 +73,8 @@ struct ClientOptions: Sendable {
 
   /// The key of --key, or a new one.
   func secret() throws -> Ed25519.SecretKey {
-    if let key {
-      do { return try KeyFile.read(from: key) } catch {
-        throw Diagnostic("--key: \(error)", remedy: "give the client's key file")
-      }
-    }
-    return try KeygenCommand.newKey()
+    guard let key else { return try KeygenCommand.newKey() }
+    return try KeyFile.read(key, remedy: "give the client's key file")
   }
 
   func client<App>(of _: App.Type = KeyValueStore.self) throws -> ApplicationClient<App> {
@@ -99,16 +94,15 @@ struct ClientOptions: Sendable {
   func wait<Value: Sendable>(
     _ body: @escaping @Sendable () async throws -> Value
   ) throws -> Value {
-    let value = ConditionLock<Value?>(nil)
     var signals = Signals()
     do {
-      try signals.run {
+      return try signals.run { () async throws -> Value in
         try await withThrowingTaskGroup(of: Value.self) { [timeout] group in
           group.addTask { try await body() }
           group.addTask { try await Self.watch(for: timeout) }
           defer { group.cancelAll() }
-          let result = try await group.next()
-          value.enter { $0 = result }
+          guard let result = try await group.next() else { throw CancellationError() }
+          return result
         }
       }
     } catch ClientFailure.notSent(.expired) {
@@ -130,10 +124,6 @@ struct ClientOptions: Sendable {
     } catch let failure as ClientFailure {
       throw Diagnostic.environment("\(failure)", remedy: "see witan client status")
     }
-    guard let result = value.enter({ $0 }) else {
-      throw Diagnostic.environment("it was cancelled", remedy: "try again")
-    }
-    return result
   }
 
   /// Reports a long wait, and throws when the time is over.

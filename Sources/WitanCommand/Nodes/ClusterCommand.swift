@@ -4,19 +4,17 @@ import WitanNode
 import WitanText
 
 /// `witan cluster`: real nodes on this machine, each in its own process.
-enum ClusterCommand {
-  struct Options: Sendable {
-    var replicas: Int?
-    var data: String?
-    var port: UInt16 = 7600
-    var httpBase: UInt16?
-    var settings: [Parameters.Setting] = []
-    var application: NodeApplication?
-    var validators: Int?
-    var provers: Int?
-    var rollup = RollupSettings()
-    var adversary: NodeAdversary?
-  }
+struct ClusterCommand: Sendable {
+  var replicas: Int?
+  var data: String?
+  var port: UInt16 = 7600
+  var httpBase: UInt16?
+  var settings: [Parameters.Setting] = []
+  var application: NodeApplication?
+  var validators: Int?
+  var provers: Int?
+  var rollup = RollupSettings()
+  var adversary: NodeAdversary?
 
   static let command: Command = Command(
     "cluster", .run, "run several nodes on this machine",
@@ -24,7 +22,7 @@ enum ClusterCommand {
       "The first call creates the nodes' keys and settings in the folder; later ones continue with its data. "
         + "Ctrl-C stops all nodes."
     ],
-    options: Options(),
+    options: Self(),
     parameters: [
       .option("replicas", \.replicas, .integer(1...64), "number of nodes (default: 4)"),
       .option("data", \.data, .text("DIR", .files), "folder for everything; required"),
@@ -52,7 +50,7 @@ enum ClusterCommand {
     guard let path = options.data else {
       throw Diagnostic("--data is missing", remedy: "give a folder")
     }
-    let folder = try folder(path, options)
+    let folder = try options.folder(path)
     var signals = Signals()
     // The nodes must be stopped even if nothing reads the output any more.
     signal(SIGPIPE, SIG_IGN)
@@ -96,29 +94,26 @@ enum ClusterCommand {
     }
   }
 
-  private static func folder(_ path: String, _ options: Options) throws -> ClusterFolder {
+  private func folder(_ path: String) throws -> ClusterFolder {
     guard ClusterFolder.exists(path) else {
-      let isRollup = options.application == .rollup
-      guard
-        isRollup
-          || options.validators ?? options.provers == nil && options.rollup == RollupSettings()
-      else {
+      let isRollup = application == .rollup
+      guard isRollup || validators ?? provers == nil && rollup == RollupSettings() else {
         throw Diagnostic(
           "only a rollup has validators, provers and slots", remedy: "give --application rollup")
       }
       return try ClusterFolder(
-        creating: path, replicas: options.replicas ?? 4, port: options.port,
-        settings: options.settings, application: options.application ?? .store,
-        validators: options.validators ?? (isRollup ? 4 : 0),
-        provers: options.provers ?? (isRollup ? 1 : 0), rollup: options.rollup)
+        creating: path, replicas: replicas ?? 4, port: port,
+        settings: settings, application: application ?? .store,
+        validators: validators ?? (isRollup ? 4 : 0),
+        provers: provers ?? (isRollup ? 1 : 0), rollup: rollup)
     }
     let folder = try ClusterFolder(path)
-    if let wanted = options.application, try wanted != NodeApplication(of: folder.genesis) {
+    if let wanted = application, try wanted != NodeApplication(of: folder.genesis) {
       throw Diagnostic(
         "--application \(wanted) differs from the one in \(path.quotedPath)",
         remedy: "leave it out, or give another folder")
     }
-    guard let count = options.replicas, count != folder.peers.count else { return folder }
+    guard let count = replicas, count != folder.peers.count else { return folder }
     throw Diagnostic(
       "--replicas \(count) differs from the \(folder.peers.count) in \(path.quotedPath)",
       remedy: "leave it out, or give another folder")

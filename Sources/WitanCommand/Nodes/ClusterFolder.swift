@@ -79,9 +79,9 @@ struct ClusterFolder: Sendable {
     try TextFile.write(genesis.encoded, to: "\(path)/genesis")
   }
 
-  private static func makeKey(_ file: String? = nil) throws -> PublicKey {
+  private static func makeKey(_ file: String) throws -> PublicKey {
     let key = try KeygenCommand.newKey()
-    do throws(KeyFile.Failure) { if let file { try KeyFile.write(key, to: file) } } catch {
+    do { try KeyFile.write(key, to: file) } catch {
       throw Diagnostic("\(error)", remedy: "give --data a new folder")
     }
     return key.publicKey
@@ -93,7 +93,7 @@ struct ClusterFolder: Sendable {
     let descriptor = open(file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
     guard descriptor >= 0 else { return file }
     close(descriptor)
-    try TextFile.write("\(Self.makeKey().hex)\n", to: file)
+    try TextFile.write("\(KeygenCommand.newKey().publicKey.hex)\n", to: file)
     return file
   }
 
@@ -150,7 +150,5 @@ struct ClusterFolder: Sendable {
     return nodes + validators + provers
   }
 
-  var addresses: [ReplicaID: Address] {
-    Dictionary(peers.map { ($0.replica, $0.address) }) { _, last in last }
-  }
+  var addresses: [ReplicaID: Address] { peers.addresses }
 }

@@ -7,11 +7,6 @@ import WitanText
 
 /// `witan node doctor`: examines a machine and the settings of its node.
 enum DoctorCommand {
-  private struct Call: Sendable {
-    var options = NodeCommand.Options()
-    var config: String?
-  }
-
   private struct Finding {
     let subject: String
     let text: String
@@ -25,18 +20,13 @@ enum DoctorCommand {
       "Takes the same settings as witan node run, and checks those that it gets. It changes nothing, and the node "
         + "may be running. Exits with 5 if something is wrong."
     ],
-    options: Call(),
-    parameters: NodeCommand.parameters.map { $0.lifted(into: \.options) } + [
-      .option("config", \.config, .file, "file with settings")
-    ],
+    options: NodeCommand.Options(), parameters: NodeCommand.parameters + [NodeCommand.config],
     examples: [
       Example("witan node doctor", "checks the machine alone"),
       Example("witan node doctor --config net/r0/config", "also checks a node and its connections"),
     ]
-  ) { call, output in
-    var options = call.options
-    var layers = Layers(NodeCommand.parameters)
-    try layers.complete(&options, from: call.config)
+  ) { given, output in
+    let options = try given.completed()
     var findings = [solver(), descriptors(), memory(), disk(options.data ?? ".")]
     findings += try node(options)
     output.show(
@@ -85,7 +75,8 @@ enum DoctorCommand {
   private static func disk(_ folder: String) -> Finding {
     let subject = "disk"
     // The data folder may not exist yet.
-    let existing = access(folder, F_OK) == 0 ? folder : folder.parentFolder
+    let parent: String = folder.lastIndex(of: "/").map { String(folder[..<$0]) } ?? "."
+    let existing = access(folder, F_OK) == 0 ? folder : parent.isEmpty ? "/" : parent
     var space = statvfs()
     guard statvfs(existing, &space) == 0,
       let times = try? DiskProbe.syncTimes(in: existing, count: 50)
@@ -114,9 +105,7 @@ enum DoctorCommand {
     var findings: [Finding] = []
     var key = Ed25519.SecretKey.random()
     if let path = options.key {
-      do throws(KeyFile.Failure) { key = try KeyFile.read(from: path) } catch {
-        throw Diagnostic("--key: \(error)", remedy: "give the replica's key file")
-      }
+      key = try KeyFile.read(path, remedy: "give the replica's key file")
       let member = genesis.members.members.first { $0.key == key?.publicKey }
       findings.append(
         Finding(
@@ -137,7 +126,7 @@ enum DoctorCommand {
     guard let key, let peers = options.peers else { return findings }
     let client = try ByteClient(
       genesis: genesis, from: options.checkpoint.map { try TrustedCheckpoint(file: $0) },
-      peers: Dictionary(peers.map { ($0.replica, $0.address) }) { $1 }, key: key)
+      peers: peers.addresses, key: key)
     let statuses = try ClientOptions().wait { await client.statuses(within: .seconds(2)) }
     return findings
       + peers.map { peer in
@@ -153,12 +142,5 @@ enum DoctorCommand {
             ?? "no answer from \(peer.address)",
           remedy: block == nil ? "check that it runs there and has the same genesis" : nil)
       }
-  }
-}
-
-extension String {
-  fileprivate var parentFolder: String {
-    guard let end = lastIndex(of: "/") else { return "." }
-    return end == startIndex ? "/" : String(self[..<end])
   }
 }

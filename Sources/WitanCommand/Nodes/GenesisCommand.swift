@@ -5,19 +5,17 @@ import WitanProofs
 import WitanText
 
 /// `witan network create`
-enum GenesisCommand {
-  struct Options: Sendable {
-    var keys: [String]?
-    var name = "witan"
-    var settings: [Parameters.Setting] = []
-    var administrators: [String]?
-    var clients: [String]?
-    var application = NodeApplication.store
-    var owner: String?
-    var validators: [String]?
-    var rollup = RollupSettings()
-    var out: String?
-  }
+struct GenesisCommand: Sendable {
+  var keys: [String]?
+  var name = "witan"
+  var settings: [Parameters.Setting] = []
+  var administrators: [String]?
+  var clients: [String]?
+  var application = NodeApplication.store
+  var owner: String?
+  var validators: [String]?
+  var rollup = RollupSettings()
+  var out: String?
 
   static let command: Command = Command(
     "create", .run, "create the genesis of a network",
@@ -27,7 +25,7 @@ enum GenesisCommand {
       "The application is a key-value store; a ledger with claims and rewards, whose first tokens belong to "
         + "--owner; or the L1 contracts of a rollup, with its first --validators, and --owner as slasher.",
     ],
-    options: Options(),
+    options: Self(),
     parameters: [
       .option(
         "keys", \.keys, .keys,
@@ -75,14 +73,11 @@ enum GenesisCommand {
       founding: options.rollup.founding(options.application, owner: owner, validators: validators))
     try TextFile.create(out)
     try TextFile.write(genesis.encoded, to: out)
+    let tolerated = genesis.members.toleratedFailures(among: genesis.members.members.map(\.id))
     output.show([
       Fact("network", .string(genesis.digest.hex), "network"),
       Fact("members", .count(genesis.members.count), "members"),
-      Fact(
-        "faultyTolerated",
-        .count(genesis.members.toleratedFailures(among: genesis.members.members.map(\.id)) ?? 0),
-        "tolerated faults"
-      ),
+      Fact("faultyTolerated", .count(tolerated ?? 0), "tolerated faults"),
       Fact("file", .string(out), "file"),
     ])
     return .success
@@ -118,8 +113,6 @@ enum GenesisCommand {
 
   static func publicKey(_ text: String, _ option: String = "--keys") throws -> PublicKey {
     if let key = PublicKey(hex: String(text.trimmingPrefix("0x"))) { return key }
-    do { return try KeyFile.read(from: text).publicKey } catch {
-      throw Diagnostic("\(option): \(error)", remedy: "give a public key or a key file")
-    }
+    return try KeyFile.read(text, of: option, remedy: "give a public key or a key file").publicKey
   }
 }

@@ -89,10 +89,8 @@ struct LoadTest: Sendable {
   func measure() throws -> (tally: Tally, seconds: Double) {
     let clients = try makeClients()
     let connecting = Micros.milliseconds(200 + 30 * UInt64(clients.count / options.sharing))
-    let total = ConditionLock(Tally())
-    let began = ConditionLock(Stopwatch.wall.nanoseconds)
     var signals = Signals()
-    try signals.run {
+    return try signals.run { () async -> (tally: Tally, seconds: Double) in
       // The handshakes aren't measured.
       await withDiscardingTaskGroup { group in
         for first in stride(from: 0, to: clients.count, by: options.sharing) {
@@ -100,7 +98,7 @@ struct LoadTest: Sendable {
         }
       }
       let start = Stopwatch.wall.nanoseconds
-      began.enter { $0 = start }
+      var total = Tally()
       let duration = options.fills ? .seconds(7 * 86_400) : options.duration
       let end = start + duration.rawValue * 1_000
       await withTaskGroup(of: Tally?.self) { group in
@@ -114,15 +112,14 @@ struct LoadTest: Sendable {
         }
         var open = clients.count
         for await tally in group {
-          if let tally { total.enter { $0 += tally } }
+          if let tally { total += tally }
           open = tally == nil ? 0 : open - 1
           if open == 0 { group.cancelAll() }
         }
       }
+      total.latencies.sort()
+      return (total, Double(Stopwatch.wall.nanoseconds - start) / 1e9)
     }
-    var tally = total.enter { $0 }
-    tally.latencies.sort()
-    return (tally, Double(Stopwatch.wall.nanoseconds - began.enter(\.self)) / 1e9)
   }
 
   func run(_ output: Output) throws -> ExitCode {

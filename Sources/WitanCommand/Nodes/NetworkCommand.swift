@@ -179,10 +179,9 @@ enum NetworkCommand {
     facts += governance.administrators.map { .text("administrator", $0.hex) }
     facts.append(Fact("restricted", .bool(governance.isRestricted), "restricted"))
     for field in Parameters.fields {
-      let (now, next) = (
-        field.get(governance.parameters), governance.pending.map { field.get($0.parameters) }
-      )
-      let text = field.text(now) + (next.map { $0 == now ? "" : ", next \(field.text($0))" } ?? "")
+      let now = field.get(governance.parameters)
+      let next = field.get(governance.pending?.parameters ?? governance.parameters)
+      let text = field.text(now) + (next == now ? "" : ", next \(field.text(next))")
       facts.append(Fact(field.name, .unsigned(now), field.name, text))
     }
     facts += list("nextMembers", "next member", governance.pending?.members ?? [])

@@ -22,13 +22,11 @@ enum NodeCommand {
     var auditDays: UInt64?
     var solvers: [SolverLibrary]?
     var service = ServiceOptions()
-  }
-
-  private struct Call: Sendable {
-    var options = Options()
     var config: String?
     var printsConfig = false
     var adversary: NodeAdversary?
+    /// Where each setting came from, by its name.
+    var sources: [String: Source] = [:]
   }
 
   static let parameters: [Parameter<Options>] =
@@ -70,8 +68,7 @@ enum NodeCommand {
       RecoveryCommands.recover,
     ])
 
-  private static let config: Parameter<Call> = .option(
-    "config", \.config, .file, "file with settings")
+  static let config: Parameter<Options> = .option("config", \.config, .file, "file with settings")
 
   private static let initialise: Command = Command(
     "init", .run, "create the data folder for a key that has never been used",
@@ -79,17 +76,14 @@ enum NodeCommand {
       "If the data is lost later, don't call this again. Just run the node: it follows the others, "
         + "and votes again once it can't contradict what it signed before."
     ],
-    options: Call(),
-    parameters: parameters.filter { $0.syntax.name == "data" }.map { $0.lifted(into: \.options) }
-      + [config],
+    options: Options(),
+    parameters: parameters.filter { $0.syntax.name == "data" } + [config],
     examples: [
       Example("witan node init --data data", "creates the folder"),
       Example("witan node init --config r4/config", "creates the one that the file names"),
     ]
-  ) { call, output in
-    var (options, layers) = (call.options, Layers(parameters))
-    try layers.complete(&options, from: call.config)
-    let folder = try need(options.data, "data")
+  ) { given, output in
+    let folder = try need(given.completed().data, "data")
     try DataFolder.create(folder)
     output.show([Fact("data", .string(folder), "created")])
     return .success
@@ -103,8 +97,8 @@ enum NodeCommand {
         + "then the environment, then the file.",
       "Before the first run, create the data folder with witan node init.",
     ],
-    options: Call(),
-    parameters: parameters.map { $0.lifted(into: \.options) } + [
+    options: Options(),
+    parameters: parameters + [
       config,
       .option(
         "adversary", \.adversary, .oneOf(placeholder: "NAME"),
@@ -120,16 +114,14 @@ enum NodeCommand {
         "WITAN_LOG=debug witan node run --config r0/config --print-config",
         "shows where each setting comes from"),
     ]
-  ) { call, output in
-    var options = call.options
-    var layers = Layers(parameters)
-    try layers.complete(&options, from: call.config)
-    guard !call.printsConfig else {
-      layers.print(options, output)
+  ) { given, output in
+    let options = try given.completed()
+    guard !options.printsConfig else {
+      options.printSettings(to: output)
       return .success
     }
     var configuration = try configuration(options)
-    if let adversary = call.adversary {
+    if let adversary = options.adversary {
       output.warning("THIS NODE IS BYZANTINE (\(adversary)). Use it only to test a network.")
       configuration.transport = ByzantineTransport(
         try configuration.makeTransport(), adversary, configuration)
@@ -183,16 +175,11 @@ enum NodeCommand {
   }
 
   private static func configuration(_ options: Options) throws -> NodeConfiguration {
-    let key: Ed25519.SecretKey
-    do { key = try KeyFile.read(from: need(options.key, "key")) } catch let error as KeyFile.Failure
-    {
-      throw Diagnostic("--key: \(error)", remedy: "give the replica's key file")
-    }
-    let peers = (options.peers ?? []).map { ($0.replica, $0.address) }
+    let key = try KeyFile.read(need(options.key, "key"), remedy: "give the replica's key file")
     var configuration = NodeConfiguration(
       genesis: try Genesis(file: need(options.genesis, "genesis")), key: key,
       folder: try need(options.data, "data"), listeningAt: try need(options.listen, "listen"),
-      peers: Dictionary(peers) { _, last in last })
+      peers: options.peers?.addresses ?? [:])
     configuration.identity = options.replica.map { ReplicaID($0) }
     configuration.advertisedAddress = options.advertise
     for solver in options.solvers ?? [] { configuration.solvers[solver.version] = solver.path }

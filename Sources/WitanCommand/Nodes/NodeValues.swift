@@ -5,16 +5,14 @@ import WitanText
 
 extension ValueKind where Value == Address {
   /// `127.0.0.1:7600`
-  static var address: ValueKind {
-    ValueKind(
-      placeholder: "ADDRESS",
-      parse: { (text) throws(Diagnostic) in
-        do throws(Diagnostic) { return try Address(text) } catch {
-          throw Diagnostic("is not an address", remedy: error.remedy)
-        }
-      },
-      format: \.description)
-  }
+  static let address = ValueKind(
+    placeholder: "ADDRESS",
+    parse: { (text) throws(Diagnostic) in
+      do throws(Diagnostic) { return try Address(text) } catch {
+        throw Diagnostic("is not an address", remedy: error.remedy)
+      }
+    },
+    format: \.description)
 }
 
 /// A replica with its address.
@@ -23,28 +21,42 @@ struct Peer: Hashable, Sendable {
   let address: Address
 }
 
-extension ValueKind where Value == Peer {
-  /// `0=127.0.0.1:7600`
-  static var peer: ValueKind {
-    ValueKind(
-      placeholder: "PEER",
-      parse: { (text) throws(Diagnostic) in
-        let parts = text.split(separator: "=", maxSplits: 1)
-        guard parts.count == 2, let id = UInt32(parts[0]) else {
-          throw Diagnostic(
-            "is not a replica with its address",
-            remedy: "give the replica's number and its address, like 0=127.0.0.1:7600")
-        }
-        return Peer(
-          replica: ReplicaID(id), address: try ValueKind<Address>.address.parse(String(parts[1])))
-      },
-      format: { "\($0.replica.rawValue)=\($0.address)" })
+extension [Peer] {
+  var addresses: [ReplicaID: Address] {
+    Dictionary(map { ($0.replica, $0.address) }) { _, last in last }
   }
 }
 
+extension ValueKind where Value == Peer {
+  /// `0=127.0.0.1:7600`
+  static let peer = ValueKind(
+    placeholder: "PEER",
+    parse: { (text) throws(Diagnostic) in
+      let parts = text.split(separator: "=", maxSplits: 1)
+      guard parts.count == 2, let id = UInt32(parts[0]) else {
+        throw Diagnostic(
+          "is not a replica with its address",
+          remedy: "give the replica's number and its address, like 0=127.0.0.1:7600")
+      }
+      return Peer(
+        replica: ReplicaID(id), address: try ValueKind<Address>.address.parse(String(parts[1])))
+    },
+    format: { "\($0.replica.rawValue)=\($0.address)" })
+}
+
 extension ValueKind where Value == [Peer] {
-  static var peers: ValueKind {
-    .list(of: .peer, count: 1...4_096, example: "0=127.0.0.1:7600,1=127.0.0.1:7601")
+  static let peers: ValueKind = .list(
+    of: .peer, count: 1...4_096, example: "0=127.0.0.1:7600,1=127.0.0.1:7601")
+}
+
+extension KeyFile {
+  /// Reads the key file that an option names.
+  static func read(_ path: String, of option: String = "--key", remedy: String) throws
+    -> Ed25519.SecretKey
+  {
+    do { return try read(from: path) } catch {
+      throw Diagnostic("\(option): \(error)", remedy: remedy)
+    }
   }
 }
 
@@ -103,34 +115,31 @@ extension Parameters.Field {
 
 extension ValueKind where Value == Parameters.Setting {
   /// `view-timeout=3s`
-  static var setting: ValueKind {
-    ValueKind(
-      placeholder: "NAME=VALUE",
-      parse: { (text) throws(Diagnostic) in
-        let (parts, names) = (
-          text.split(separator: "=").map(String.init), Parameters.fields.map(\.name)
-        )
-        guard parts.count == 2, let field = Parameters.fields.first(where: { $0.name == parts[0] })
-        else {
-          throw Diagnostic(
-            "is not a parameter with a value",
-            remedy: "give one like window=256; there are \(names.listed(by: "and"))")
+  static let setting = ValueKind(
+    placeholder: "NAME=VALUE",
+    parse: { (text) throws(Diagnostic) in
+      let parts = text.split(separator: "=").map(String.init)
+      let names = Parameters.fields.map(\.name)
+      guard parts.count == 2, let field = Parameters.fields.first(where: { $0.name == parts[0] })
+      else {
+        throw Diagnostic(
+          "is not a parameter with a value",
+          remedy: "give one like window=256; there are \(names.listed(by: "and"))")
+      }
+      let value: UInt64 =
+        switch field.unit {
+        case .count: try ValueKind<UInt64>.integer(0...(1 << 40)).parse(parts[1])
+        case .bytes: try ValueKind<UInt64>.size().parse(parts[1])
+        case .version: UInt64(try SolverVersion(parsing: parts[1]).rawValue)
+        case .microseconds: try ValueKind<Micros>.duration().parse(parts[1]).rawValue
         }
-        let value: UInt64 =
-          switch field.unit {
-          case .count: try ValueKind<UInt64>.integer(0...(1 << 40)).parse(parts[1])
-          case .bytes: try ValueKind<UInt64>.size().parse(parts[1])
-          case .version: UInt64(try SolverVersion(parsing: parts[1]).rawValue)
-          case .microseconds: try ValueKind<Micros>.duration().parse(parts[1]).rawValue
-          }
-        var trial = Parameters()
-        guard field.set(&trial, value) else {
-          throw Diagnostic("is too large", remedy: "give less than 2^32")
-        }
-        return Parameters.Setting(field: field, value: value)
-      },
-      format: { "\($0.field.name)=\($0.field.text($0.value))" })
-  }
+      var trial = Parameters()
+      guard field.set(&trial, value) else {
+        throw Diagnostic("is too large", remedy: "give less than 2^32")
+      }
+      return Parameters.Setting(field: field, value: value)
+    },
+    format: { "\($0.field.name)=\($0.field.text($0.value))" })
 }
 
 extension SolverVersion {
@@ -151,17 +160,15 @@ struct SolverLibrary: Equatable, Sendable {
 
 extension ValueKind where Value == SolverLibrary {
   /// `4.13.3=/opt/z3/libz3.so`
-  static var solver: ValueKind {
-    ValueKind(
-      placeholder: "VERSION=FILE",
-      parse: { (text) throws(Diagnostic) in
-        let parts = text.split(separator: "=", maxSplits: 1).map(String.init)
-        guard parts.count == 2, parts[1].hasPrefix("/") else {
-          throw Diagnostic(
-            "is not a version with an absolute path", remedy: "give one like 4.13.3=/opt/libz3.so")
-        }
-        return SolverLibrary(version: try SolverVersion(parsing: parts[0]), path: parts[1])
-      },
-      format: { "\($0.version)=\($0.path)" })
-  }
+  static let solver = ValueKind(
+    placeholder: "VERSION=FILE",
+    parse: { (text) throws(Diagnostic) in
+      let parts = text.split(separator: "=", maxSplits: 1).map(String.init)
+      guard parts.count == 2, parts[1].hasPrefix("/") else {
+        throw Diagnostic(
+          "is not a version with an absolute path", remedy: "give one like 4.13.3=/opt/libz3.so")
+      }
+      return SolverLibrary(version: try SolverVersion(parsing: parts[0]), path: parts[1])
+    },
+    format: { "\($0.version)=\($0.path)" })
 }

@@ -98,7 +98,7 @@ struct OfflineCheck {
           Fact(
             "expected", .string(given.file.claim.expectation == .unsatisfiable ? "unsat" : "sat"),
             "statement"),
-          Fact("proved", .bool(isProved), "proved", nil, isProved ? .good : .bad),
+          .verdict("proved", isProved),
         ]
       })
     return claims.allSatisfy(\.isProved)
@@ -137,10 +137,8 @@ struct OfflineCheck {
           reason =
             "it is older than the checkpoint; to trust former members, leave out --trust"
         } catch { reason = "\(error)" }
-        var row = [Fact("file", .string(path), name)]
-        row.append(Fact("valid", .bool(reason == nil), "valid", nil, reason == nil ? .good : .bad))
-        row += facts(proof)
-        return row + [Fact("fault", .optional(reason) { .string($0) }, "reason", reason ?? "")]
+        let row: [Fact] = [Fact("file", .string(path), name), .verdict("valid", reason == nil)]
+        return row + facts(proof) + [Fact("fault", .optional(reason, JSON.string), "reason")]
       })
     return (valid, verifier)
   }

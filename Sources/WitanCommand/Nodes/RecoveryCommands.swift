@@ -57,13 +57,10 @@ enum RecoveryCommands {
     let range = RowRange(start: difference.key, end: difference.key)
     let isRow = difference.isApplications && !range.table.isEmpty
     func fact(_ key: String, _ title: String, _ bytes: [UInt8]?) -> Fact {
-      let shown = bytes.map { Array($0.prefix(64)) }
-      let text = shown.map {
-        String(decoding: $0.map { (32..<127).contains($0) ? $0 : 46 }, as: UTF8.self)
-      }
-      return Fact(
-        key, .optional(bytes) { .string(Hex.encode($0)) }, title,
-        shown.map { "\(Hex.encode($0)) (\(text ?? ""))" } ?? "absent")
+      guard let bytes else { return Fact(key, .null, title, "absent") }
+      let shown = Array(bytes.prefix(64))
+      let text = String(decoding: shown.map { (32..<127).contains($0) ? $0 : 46 }, as: UTF8.self)
+      return Fact(key, .string(Hex.encode(bytes)), title, "\(Hex.encode(shown)) (\(text))")
     }
     output.show([
       Fact("differ", .bool(true), "states differ"),

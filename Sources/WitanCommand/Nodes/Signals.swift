@@ -27,11 +27,13 @@ struct Signals {
 
   /// Runs an operation until it ends, or until a signal cancels it. A second signal ends the process
   /// at once.
-  mutating func run(_ body: @escaping @Sendable () async throws -> Void) throws {
+  mutating func run<Value: Sendable>(
+    _ body: @escaping @Sendable () async throws -> Value
+  ) throws -> Value {
     let waiter = pthread_self()
-    let outcome = ConditionLock<Result<Void, any Error>?>(nil)
+    let outcome = ConditionLock<Result<Value, any Error>?>(nil)
     let task = Task {
-      let result: Result<Void, any Error>
+      let result: Result<Value, any Error>
       do { result = .success(try await body()) } catch { result = .failure(error) }
       outcome.enter { $0 = result }
       pthread_kill(waiter, SIGCHLD)

@@ -35,11 +35,5 @@ struct Environment {
       ? Int(size.ws_col) : nil
   }
 
-  func allowsColor(_ choice: ColorChoice, terminal: Bool) -> Bool {
-    switch choice {
-    case .never: false
-    case .always: true
-    case .auto: terminal && !refusesColor
-    }
-  }
+  var prefersColor: Bool { outputIsTerminal && !refusesColor }
 }

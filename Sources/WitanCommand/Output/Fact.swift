@@ -24,6 +24,11 @@ struct Fact {
     (self.key, self.json, self.title, self.cell) = (key, json, title, cell)
   }
 
+  /// A green "yes" or a red "no".
+  static func verdict(_ name: String, _ holds: Bool) -> Fact {
+    Fact(name, .bool(holds), name, nil, holds ? .good : .bad)
+  }
+
   /// A fact that only the table has.
   static func text(_ title: String, _ text: String, _ style: TextStyle? = nil) -> Fact {
     Fact(nil, .null, title, text, style)
@@ -51,15 +56,13 @@ extension TextTable {
     let rows = records.map { $0.filter { $0.title != nil } }
     self.init(
       (rows.first ?? []).enumerated().map { index, fact in
-        Column(fact.title ?? "", rows.contains { $0[index].json.isNumber } ? .right : .left)
+        Column(fact.title ?? "", rows.contains { $0[index].json.real != nil } ? .right : .left)
       })
     for row in rows { append(row.map(\.cell)) }
   }
 }
 
 extension JSON {
-  fileprivate var isNumber: Bool { real != nil }
-
   fileprivate var plainText: String {
     switch self {
     case .string(let text): text

@@ -17,14 +17,14 @@ final class Output {
 
   init(of command: String, _ shared: SharedOptions, in environment: Environment) {
     (self.command, self.environment, printsJSON) = (command, environment, shared.json)
-    let isColored = environment.allowsColor(shared.color, terminal: environment.outputIsTerminal)
+    let isColored = shared.color == .auto ? environment.prefersColor : shared.color == .always
     palette = Palette(isColored: isColored && !shared.json)
   }
 
   /// Prints a line of text, and flushes.
-  func line(_ text: String = "") {
+  func line(_ text: String = "", style: TextStyle? = nil) {
     guard !printsJSON else { return }
-    write(text + "\n")
+    write(paint(text, style) + "\n")
     flush()
   }
 

@@ -11,12 +11,12 @@ struct Program: Sendable {
   var syntax: CommandSyntax {
     CommandSyntax(
       path: [name], chapter: .learn, summary: summary, discussion: [],
-      parameters: GlobalOptions.parameters.described(with: GlobalOptions()), shared: .shared,
+      parameters: GlobalOptions.parameters.described(with: GlobalOptions()),
       examples: [
         Example("\(name) help simulate", "explains a command"),
         Example("\(name) simulate --json", "prints JSON instead of text"),
       ],
-      subcommands: commands.map { $0.describe([name]) }, isRunnable: true)
+      subcommands: commands.map { $0.syntax.below(name) }, isRunnable: true)
   }
 
   func run(_ arguments: [String], in environment: Environment) -> ExitCode {
@@ -148,7 +148,6 @@ extension Command {
   /// --cluster net status`, and so may a file that all subcommands read: `witan events FILE key`.
   fileprivate func words(in arguments: ArraySlice<String>) -> ArraySlice<Int> {
     guard !subcommands.isEmpty else { return [] }
-    let syntax = describe([])
     let valued = (syntax.tree.flatMap(\.options) + syntax.shared).filter(\.takesValue).map {
       "--\($0.name)"
     }
@@ -156,8 +155,7 @@ extension Command {
       !arguments[index].hasPrefix("-")
         && (index == arguments.startIndex || !valued.contains(arguments[index - 1]))
     }
-    let sharesFile = syntax.subcommands.allSatisfy { $0.operands.first?.candidates == .files }
-    return words.prefix(sharesFile ? 2 : 1)
+    return words.prefix(syntax.sharesFile ? 2 : 1)
   }
 
   fileprivate func subcommand(in arguments: ArraySlice<String>) -> (index: Int, Command)? {

@@ -36,7 +36,6 @@ final class ClusterStress {
           ]
           output.show(try settings + ClusterStress(folder, output).measure(strain, options))
           output.line()
-          output.flush()
           TextFile.deleteFolder(folder.path)
         }
       }
@@ -107,9 +106,8 @@ final class ClusterStress {
       statuses.reduce(0) { $0 + ($1["steps"]?[step]?[field]?.real ?? 0) }
     }
     func rate(_ key: String, _ title: String, _ count: Double, _ micros: Double) -> Fact {
-      Fact(
-        key + "TPS", .number(count * 1e6 / max(1, micros)), title,
-        "\(Human.number(count * 1e6 / max(1, micros))) TPS")
+      let speed = count * 1e6 / max(1, micros)
+      return Fact(key + "TPS", .number(speed), title, "\(Human.number(speed)) TPS")
     }
     var facts = [
       "advance the world state", "prepare a block", "collect signatures", "verify a block",
@@ -120,12 +118,9 @@ final class ClusterStress {
       return Fact(
         step + "Millis", .number(mean / 1e3), "to " + title, Human.time(nanoseconds: mean * 1e3))
     }
+    let peaks = try clients("p").compactMap { try $0.call("prover_getStatus")["peak"]?.unsigned }
     facts += [
-      Fact(
-        "simultaneousProofs",
-        .unsigned(
-          try clients("p").compactMap { try $0.call("prover_getStatus")["peak"]?.unsigned }.max()
-            ?? 0), "a prover's proofs at once"),
+      Fact("simultaneousProofs", .unsigned(peaks.max() ?? 0), "a prover's proofs at once"),
       rate(
         "sequencer", "sequencer simulation", sum("prepare", "transactions"),
         sum("prepare", "micros")),

@@ -78,7 +78,7 @@ enum FernetCommand {
       let amount = Human.decimal(transfer.units.tokens, places: 6).padded(to: 14, .right)
       let text =
         "\(run.name(of: transfer.from)) → \(run.name(of: transfer.to)): \(transfer.reason.text)"
-      output.line(output.paint("\(amount)  \(text)", .faint))
+      output.line("\(amount)  \(text)", style: .faint)
     }
     if output.printsJSON { output.record(json(step, of: run)) }
   }
@@ -96,14 +96,13 @@ enum FernetCommand {
       ]
     }
     return [
-      Fact("round", .count(step.round)), Fact("phase", .string(step.phase.rawValue)),
-      Fact("start", .count(step.start)), Fact("end", .count(step.end)),
-      Fact("success", .bool(step.isSuccess)), Fact("height", .count(run.height)),
-      Fact("leader", .optional(step.leader.map(run.name), JSON.string)),
-      Fact("prover", .optional(step.prover.map(run.name), JSON.string)),
-      Fact("gasPrice", .number(run.l1.gasPrice)), Fact("supply", tokens),
-      Fact("transfers", .array(transfers)),
-    ].json
+      "round": .count(step.round), "phase": .string(step.phase.rawValue),
+      "start": .count(step.start), "end": .count(step.end),
+      "success": .bool(step.isSuccess), "height": .count(run.height),
+      "leader": .optional(step.leader.map(run.name), JSON.string),
+      "prover": .optional(step.prover.map(run.name), JSON.string),
+      "gasPrice": .number(run.l1.gasPrice), "supply": tokens, "transfers": .array(transfers),
+    ]
   }
 }
 

@@ -67,7 +67,6 @@ struct RollupClient: Sendable {
           "transaction": digest, "chain": .string(chains[reached]), "block": block,
           "wallMillis": .millis(time),
         ])
-        output.flush()
         reached += 1
       }
       if reached == chains.count { return .success }
@@ -104,12 +103,8 @@ struct RollupClient: Sendable {
         "committee", status["committee"] ?? nil, "committee",
         "\(status["committee"]?.array?.count ?? 0) seats"))
     if let key = try client.account.map({ try GenesisCommand.publicKey($0, "KEY") }) {
-      facts.append(
-        Fact(
-          "balance",
-          .string(
-            try client.call("rollup_getAccount", [.hex(key.bytes)])["balance"]?.string?.harmless
-              ?? ""), "balance"))
+      let balance = try client.call("rollup_getAccount", [.hex(key.bytes)])["balance"]?.string
+      facts.append(Fact("balance", .string(balance?.harmless ?? ""), "balance"))
     }
     output.show(facts)
     return .success

@@ -53,14 +53,6 @@ struct RollupReport {
     for limit in limits { output.line("limited: \(limit)") }
   }
 
-  private var attestationsPerBlock: Double {
-    metrics.proposed == 0 ? 0 : Double(metrics.attestations) / Double(metrics.proposed)
-  }
-
-  private var slashings: [(offence: ContractEvent.Offence, count: Int)] {
-    metrics.slashings.sorted { $0.key.rawValue < $1.key.rawValue }.map { ($0.key, $0.value) }
-  }
-
   private var refusals: [(key: ContractRefusal, count: Int)] {
     metrics.refusals.sorted { $0.key.rawValue < $1.key.rawValue }.map { ($0.key, $0.value) }
   }
@@ -74,6 +66,8 @@ struct RollupReport {
   private var progress: [Fact] {
     let (tips, available) = (result.tips, metrics.available)
     let isEmpty = metrics.slots == 0
+    let perBlock =
+      metrics.proposed == 0 ? 0 : Double(metrics.attestations) / Double(metrics.proposed)
     var facts = [
       Fact("seed", .unsigned(scenario.seed)),
       Fact(
@@ -110,8 +104,8 @@ struct RollupReport {
         .object(result.failedRuns.map { .init(key: "\($0.length)", value: .count($0.count)) }),
         "slots in a row without a block", runs.isEmpty ? "none" : runs),
       Fact(
-        "attestationsPerBlock", .number(attestationsPerBlock), "attestations",
-        "\(Human.decimal(attestationsPerBlock, places: 1)) per block"),
+        "attestationsPerBlock", .number(perBlock), "attestations",
+        "\(Human.decimal(perBlock, places: 1)) per block"),
       Fact(
         "validatorsAvailable",
         [
@@ -123,7 +117,8 @@ struct RollupReport {
   }
 
   private var economy: [Fact] {
-    let reasons = slashings.map { "\($0.count) for \($0.offence.reason)" }.joined(separator: ", ")
+    let slashings = metrics.slashings.sorted { $0.key.rawValue < $1.key.rawValue }
+    let reasons = slashings.map { "\($0.value) for \($0.key.reason)" }.joined(separator: ", ")
     return [
       Fact("rewards", .unsigned(result.rewards), "rewards", tokens(result.rewards)),
       Fact(
@@ -131,7 +126,7 @@ struct RollupReport {
         "\(tokens(result.slashed)): \(reasons)"),
       Fact(
         "slashings",
-        .object(slashings.map { .init(key: "\($0.offence)", value: .count($0.count)) })),
+        .object(slashings.map { .init(key: "\($0.key)", value: .count($0.value)) })),
       Fact("equivocations", .count(metrics.equivocations)),
       Fact(
         "l1Fees", .unsigned(result.l1Fees), result.l1Fees > 0 ? "fees on L1" : nil,

@@ -51,6 +51,14 @@ enum StressCommand {
   struct Outcome {
     let strain: Strain
     let report: RollupReport
+
+    var facts: [Fact] {
+      let own = [
+        Fact("strain", .string(strain.rawValue)), Fact("provers", .count(report.scenario.provers)),
+        Fact("slotMillis", .millis(report.scenario.slot)),
+      ]
+      return own + report.facts
+    }
   }
 
   static let command: Command = Command(
@@ -118,12 +126,12 @@ enum StressCommand {
             if let flaw = scenario.flaw { throw Diagnostic(flaw.problem, remedy: flaw.remedy) }
             let report = try RollupCommand.run(scenario, events: nil, output: output)
             outcomes.append(Outcome(strain: strain, report: report))
-            output.record(outcomes[outcomes.count - 1].json)
+            output.record(outcomes[outcomes.count - 1].facts.json)
           }
         }
       }
       if strain != Strain.allCases.first { output.line() }
-      output.line(output.paint(strain.rawValue.capitalised, .strong))
+      output.line(strain.rawValue.capitalised, style: .strong)
       output.table(
         table(outcomes.filter { $0.strain == strain }), indent: 2, limit: TextTable.readableWidth)
     }
@@ -144,15 +152,5 @@ enum StressCommand {
         ] + outcome.report.table.map { .init($0.text) })
     }
     return table
-  }
-}
-
-extension StressCommand.Outcome {
-  fileprivate var json: JSON {
-    let own = [
-      Fact("strain", .string(strain.rawValue)), Fact("provers", .count(report.scenario.provers)),
-      Fact("slotMillis", .millis(report.scenario.slot)),
-    ]
-    return (own + report.facts).json
   }
 }

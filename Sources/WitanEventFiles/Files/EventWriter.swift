@@ -38,7 +38,7 @@ public final class EventWriter {
   /// Refuses to overwrite a file that isn't a log of events.
   private static func check(_ path: String) throws(Diagnostic) {
     guard try !EventSchema.isFormat(of: path) else { return }
-    let start = try SQLite.peek(at: path, count: 100).bytes
+    let start = try SQLite.peek(at: path, count: 100)
     guard EventLines.isStart(String(decoding: start, as: UTF8.self)) else {
       throw Diagnostic(
         path, problem: "it isn't a file of events", remedy: "give another name")

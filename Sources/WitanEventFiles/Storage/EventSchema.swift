@@ -1,4 +1,3 @@
-import CSQLite
 import Witan
 import WitanEvents
 import WitanText
@@ -10,7 +9,7 @@ enum EventSchema {
   static let applicationID: Int64 = 0x5754_4e45
   static let version: Int64 = 1
 
-  static func prepare(_ database: SQLite, command: String?) throws(SQLite.Failure) {
+  static func prepare(_ database: SQLite, command: String?) throws(Diagnostic) {
     try database.run("PRAGMA page_size = 8192")
     try database.run("PRAGMA auto_vacuum = NONE")
     // Like the text formats, the file isn't synced: its command makes it again.
@@ -54,44 +53,34 @@ enum EventSchema {
     try database.run("COMMIT")
   }
 
-  /// An error for rows with impossible values.
-  static func unreadable(_ text: String) -> SQLite.Failure {
-    SQLite.Failure(code: SQLITE_MISMATCH, text: text)
-  }
-
   /// Columns: `id, time_us, kind, slot, actor, subject, value, detail, hops`.
-  static func event(_ row: SQLite.Row) throws(SQLite.Failure) -> Event {
+  static func event(_ row: SQLite.Row, of database: SQLite) throws(Diagnostic) -> Event {
+    func number<Number: FixedWidthInteger>(_ column: Int32, or nothing: Number) throws(Diagnostic)
+      -> Number
+    {
+      if row.isEmpty(column) { return nothing }
+      if let value = row.whole(column).flatMap(Number.init(exactly:)) { return value }
+      let name = ["slot", "actor", "subject", "value", "detail", "hops"][Int(column) - 3]
+      throw database.unreadable("the \(name) of event \(row.integer(0)) can't be")
+    }
     guard let time = row.whole(1), let code = row.whole(2) else {
-      throw unreadable("event \(row.integer(0)) has no time or no kind")
+      throw database.unreadable("event \(row.integer(0)) has no time or no kind")
     }
     guard let kind = UInt8(exactly: code).flatMap(EventKind.init) else {
-      throw unreadable(
+      throw database.unreadable(
         "event \(row.integer(0)) is of kind \(code), which this version of Witan doesn't know")
     }
     return Event(
-      kind, at: Micros(UInt64(bitPattern: time)), slot: try number(row, 3, or: Event.noSlot),
-      actor: NodeID(Int(try number(row, 4, or: NodeID.noNode.rawValue))),
-      subject: NodeID(Int(try number(row, 5, or: NodeID.noNode.rawValue))),
-      value: UInt64(bitPattern: try number(row, 6, or: Int64(0))),
-      detail: try number(row, 7, or: 0), hops: try number(row, 8, or: 0))
+      kind, at: Micros(UInt64(bitPattern: time)), slot: try number(3, or: Event.noSlot),
+      actor: NodeID(Int(try number(4, or: NodeID.noNode.rawValue))),
+      subject: NodeID(Int(try number(5, or: NodeID.noNode.rawValue))),
+      value: UInt64(bitPattern: try number(6, or: Int64(0))),
+      detail: try number(7, or: 0), hops: try number(8, or: 0))
   }
 
-  private static func number<Number: FixedWidthInteger>(
-    _ row: SQLite.Row, _ column: Int32, or nothing: Number
-  ) throws(SQLite.Failure) -> Number {
-    if row.isEmpty(column) { return nothing }
-    guard let number = row.whole(column).flatMap(Number.init(exactly:)) else {
-      let name = ["slot", "actor", "subject", "value", "detail", "hops"][Int(column) - 3]
-      throw unreadable("the \(name) of event \(row.integer(0)) can't be")
-    }
-    return number
-  }
-}
-
-extension EventSchema {
   /// Whether a file begins as a database of events does.
   static func isFormat(of path: String) throws(Diagnostic) -> Bool {
-    let bytes = try SQLite.peek(at: path, count: 72).bytes
+    let bytes = try SQLite.peek(at: path, count: 72)
     return bytes.starts(with: "SQLite format 3\0".utf8)
       && bytes[68..<72].reduce(0) { $0 << 8 | Int($1) } == Int(applicationID)
   }

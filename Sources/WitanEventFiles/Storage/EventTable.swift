@@ -1,4 +1,3 @@
-import CSQLite
 import Witan
 import WitanEvents
 import WitanText
@@ -11,50 +10,35 @@ final class EventTable {
     let event: Event
   }
 
-  private let path: String
   private let database: SQLite
 
   init(_ path: String) throws(Diagnostic) {
-    self.path = path
     guard try EventSchema.isFormat(of: path) else {
       throw Diagnostic(
         path, problem: "it isn't a database of events",
         remedy: "give a .sqlite file that witan wrote with --events")
     }
-    do throws(SQLite.Failure) {
-      database = try SQLite(path: path, isReadOnly: true)
-      var version: Int64 = 0
-      var tables = 0
-      try database.run("PRAGMA user_version") { version = $0.integer(0) }
-      guard version == EventSchema.version else {
-        throw EventSchema.unreadable("its format is version \(version), not \(EventSchema.version)")
-      }
-      // Refuse a view of the same name: a crafted one could produce rows without end.
-      try database.run(
-        "SELECT 1 FROM sqlite_schema WHERE name IN ('log', 'recording') AND rootpage > 0"
-      ) { _ in tables += 1 }
-      guard tables == 2 else { throw EventSchema.unreadable("it lacks the tables of events") }
-    } catch { throw Diagnostic(path, error) }
-  }
-
-  /// Runs a query, and adds the file's name to its error.
-  private func query<Answer>(
-    _ body: (SQLite) throws(SQLite.Failure) -> Answer
-  ) throws(Diagnostic) -> Answer {
-    do throws(SQLite.Failure) { return try body(database) } catch {
-      throw Diagnostic(path, error)
+    database = try SQLite(path: path, isReadOnly: true)
+    var version: Int64 = 0
+    var tables = 0
+    try database.run("PRAGMA user_version") { version = $0.integer(0) }
+    guard version == EventSchema.version else {
+      throw database.unreadable("its format is version \(version), not \(EventSchema.version)")
     }
+    // Refuse a view of the same name: a crafted one could produce rows without end.
+    try database.run(
+      "SELECT 1 FROM sqlite_schema WHERE name IN ('log', 'recording') AND rootpage > 0"
+    ) { _ in tables += 1 }
+    guard tables == 2 else { throw database.unreadable("it lacks the tables of events") }
   }
 
   /// The integer that a statement returns, if any.
   private func number(
     _ statement: StaticString, _ value: Int64? = nil
   ) throws(Diagnostic) -> Int64? {
-    try query { (database) throws(SQLite.Failure) in
-      var number: Int64?
-      try database.run(statement, value.map { [.integer($0)] } ?? []) { number = $0.whole(0) }
-      return number
-    }
+    var number: Int64?
+    try database.run(statement, value.map { [.integer($0)] } ?? []) { number = $0.whole(0) }
+    return number
   }
 
   /// The number of the last event; zero if there is none.
@@ -107,32 +91,30 @@ extension EventTable {
       end = newest - next < count ? newest : next + count - 1
       (receiver, isBounded) = (filters.receiver, true)
     }
-    return try query { (database) throws(SQLite.Failure) in
-      let rows = try database.statement(
-        """
-        SELECT id, time_us, kind, slot, actor, subject, value, detail, hops FROM log
-        WHERE id > ?1 AND id <= ?2 AND (?3 IS NULL OR kind NOT IN (10, 12, 18, 79, 80)
-          OR subject = ?3 OR actor = ?3)
-        ORDER BY id LIMIT ?4
-        """)
-      // Ends the read transaction, so that the next query sees new events.
-      defer { rows.reset() }
-      for (index, value) in [id, end, receiver, count].enumerated() {
-        rows.bind(value, at: Int32(index + 1))
-      }
-      var (events, last) = ([Row](), id)
-      do throws(SQLite.Failure) {
-        while let row = try rows.next() {
-          let event = try EventSchema.event(row)
-          last = row.integer(0)
-          if filters.contains(event) { events.append(Row(id: last, event: event)) }
-        }
-      } catch {
-        guard error.isDamage, last > id else { throw error }
-        return (events, last)
-      }
-      return (events, isBounded ? end : last)
+    let rows = try database.statement(
+      """
+      SELECT id, time_us, kind, slot, actor, subject, value, detail, hops FROM log
+      WHERE id > ?1 AND id <= ?2 AND (?3 IS NULL OR kind NOT IN (10, 12, 18, 79, 80)
+        OR subject = ?3 OR actor = ?3)
+      ORDER BY id LIMIT ?4
+      """)
+    // Ends the read transaction, so that the next query sees new events.
+    defer { rows.reset() }
+    for (index, value) in [id, end, receiver, count].enumerated() {
+      rows.bind(value, at: Int32(index + 1))
     }
+    var (events, last) = ([Row](), id)
+    do throws(Diagnostic) {
+      while let row = try rows.next() {
+        let event = try EventSchema.event(row, of: database)
+        last = row.integer(0)
+        if filters.contains(event) { events.append(Row(id: last, event: event)) }
+      }
+    } catch {
+      guard error.cause == .damage, last > id else { throw error }
+      return (events, last)
+    }
+    return (events, isBounded ? end : last)
   }
 
   /// The events in a range that match any of the filters.
@@ -149,24 +131,22 @@ extension EventTable {
   ) throws(Diagnostic) -> [Row] {
     var events: [Row] = []
     for kind in EventKind.allCases where filter.kinds.contains(kind) {
-      events += try query { (database) throws(SQLite.Failure) in
-        let rows = try database.statement(
-          """
-          SELECT id, time_us, kind, slot, actor, subject, value, detail, hops FROM log
-          WHERE kind = ?1 AND kind NOT IN (10, 12, 18, 79, 80) AND id BETWEEN ?2 AND ?3
-          ORDER BY id DESC
-          """)
-        defer { rows.reset() }
-        rows.bind(Int64(kind.rawValue), at: 1)
-        rows.bind(range.lowerBound, at: 2)
-        rows.bind(range.upperBound, at: 3)
-        var found: [Row] = []
-        while found.count < limit, let row = try rows.next() {
-          let event = try EventSchema.event(row)
-          if filter.contains(event) { found.append(Row(id: row.integer(0), event: event)) }
-        }
-        return found
+      let rows = try database.statement(
+        """
+        SELECT id, time_us, kind, slot, actor, subject, value, detail, hops FROM log
+        WHERE kind = ?1 AND kind NOT IN (10, 12, 18, 79, 80) AND id BETWEEN ?2 AND ?3
+        ORDER BY id DESC
+        """)
+      defer { rows.reset() }
+      rows.bind(Int64(kind.rawValue), at: 1)
+      rows.bind(range.lowerBound, at: 2)
+      rows.bind(range.upperBound, at: 3)
+      var found: [Row] = []
+      while found.count < limit, let row = try rows.next() {
+        let event = try EventSchema.event(row, of: database)
+        if filter.contains(event) { found.append(Row(id: row.integer(0), event: event)) }
       }
+      events += found
     }
     return events.sorted { $0.id < $1.id }
   }

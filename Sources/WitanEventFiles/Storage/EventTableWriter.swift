@@ -1,10 +1,10 @@
-import CSQLite
 import Glibc
 import WitanEvents
 import WitanText
 
 /// Writes events to a database, in batches that readers see at once.
 final class EventTableWriter: EventTarget {
+  /// Keeps other writers away.
   private let file: ClaimedFile
   private let database: SQLite
   private var pending: [Event] = []
@@ -17,10 +17,8 @@ final class EventTableWriter: EventTarget {
   init(_ file: ClaimedFile, command: String?) throws(Diagnostic) {
     self.file = file
     for ending in ["-wal", "-shm", "-journal"] { unlink(file.path + ending) }
-    do throws(SQLite.Failure) {
-      database = try SQLite(path: file.path, isReadOnly: false)
-      try EventSchema.prepare(database, command: command)
-    } catch { throw Diagnostic(file.path, error) }
+    database = try SQLite(path: file.path, isReadOnly: false)
+    try EventSchema.prepare(database, command: command)
   }
 
   func write(_ events: ArraySlice<Event>) throws(Diagnostic) {
@@ -32,20 +30,18 @@ final class EventTableWriter: EventTarget {
 
   /// A reader that is busy delays the batch, but not the run.
   func flush() throws(Diagnostic) {
-    do throws(SQLite.Failure) {
+    do throws(Diagnostic) {
       try database.run("PRAGMA busy_timeout = 100")
       try commit(isLast: false)
-    } catch { if error.code != SQLITE_BUSY { throw Diagnostic(file.path, error) } }
+    } catch { if !database.wasBusy { throw error } }
   }
 
   func finish() throws(Diagnostic) {
-    do throws(SQLite.Failure) {
-      try database.run("PRAGMA busy_timeout = 600000")
-      try commit(isLast: true)
-    } catch { throw Diagnostic(file.path, error) }
+    try database.run("PRAGMA busy_timeout = 600000")
+    try commit(isLast: true)
   }
 
-  private func commit(isLast: Bool) throws(SQLite.Failure) {
+  private func commit(isLast: Bool) throws(Diagnostic) {
     try database.run("BEGIN EXCLUSIVE")
     let insert = try database.statement(
       "INSERT INTO log VALUES (NULL, ?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8)")
@@ -66,19 +62,5 @@ final class EventTableWriter: EventTarget {
     pending.removeAll(keepingCapacity: true)
     if isLast { try database.run("UPDATE recording SET ended = ?1", [.integer(count)]) }
     try database.run("COMMIT")
-  }
-}
-
-extension Diagnostic {
-  init(_ path: String, _ failure: SQLite.Failure) {
-    // SQL errors mean that tables are missing or have other columns.
-    let isContent =
-      failure.isDamage || [SQLITE_MISMATCH, SQLITE_ERROR].contains(failure.code & 0xff)
-    self.init(
-      path, problem: failure.isDamage ? "it is damaged: \(failure.text)" : failure.text,
-      remedy: isContent
-        ? "read it with the version that wrote it, or record it again"
-        : "see whether there is room, and try again",
-      cause: failure.isDamage ? .damage : isContent ? .input : .environment)
   }
 }

@@ -1,5 +1,6 @@
 import CSQLite
 import Glibc
+import WitanEvents
 import WitanText
 
 /// A connection to an SQLite database.
@@ -8,33 +9,18 @@ import WitanText
 package final class SQLite: @unchecked Sendable {
   // Unchecked: a connection may move between threads, and its owner keeps it behind a lock.
 
-  package struct Failure: Error, CustomStringConvertible {
-    package let code: Int32
-    package let text: String
-
-    package init(code: Int32, text: String) { (self.code, self.text) = (code, text) }
-
-    /// Whether the file isn't a valid SQLite database.
-    package var isDamage: Bool { code & 0xff == SQLITE_CORRUPT || code & 0xff == SQLITE_NOTADB }
-    package var description: String { text }
-  }
+  let path: String
+  /// Whether the last error was caused by a lock of another connection.
+  private(set) var wasBusy = false
 
   private var handle: OpaquePointer?
-  private var statements: [StaticKey: OpaquePointer] = [:]
-  /// Statements that contain names from data.
-  private var composed: [String: OpaquePointer] = [:]
+  private var statements: [String: OpaquePointer] = [:]
 
   /// The time that a connection waits for a lock.
   private static let busyMillis: Int32 = 5_000
 
-  /// The address of a statement in the program's text. Most statements are literals: there are few
-  /// of them, and they can't contain input.
-  private struct StaticKey: Hashable {
-    let address: UInt
-    init(_ text: StaticString) { address = UInt(bitPattern: text.utf8Start) }
-  }
-
-  package init(path: String, isReadOnly: Bool) throws(Failure) {
+  package init(path: String, isReadOnly: Bool) throws(Diagnostic) {
+    self.path = path
     let mode = isReadOnly ? SQLITE_OPEN_READONLY : SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE
     let code = sqlite3_open_v2(path, &handle, mode | SQLITE_OPEN_NOMUTEX, nil)
     // `deinit` closes the handle even if the initialiser throws.
@@ -44,20 +30,34 @@ package final class SQLite: @unchecked Sendable {
 
   deinit {
     for statement in statements.values { sqlite3_finalize(statement) }
-    for statement in composed.values { sqlite3_finalize(statement) }
     sqlite3_close_v2(handle)
   }
 
-  private func failure(_ code: Int32) -> Failure {
+  fileprivate func failure(_ code: Int32) -> Diagnostic {
+    wasBusy = code == SQLITE_BUSY
     let text = handle.flatMap(sqlite3_errmsg).map { String(cString: $0) } ?? "out of memory"
-    return Failure(code: code, text: text)
+    switch code & 0xff {
+    case SQLITE_CORRUPT, SQLITE_NOTADB: return unreadable("it is damaged: \(text)", cause: .damage)
+    // SQL errors mean that tables are missing or have other columns.
+    case SQLITE_MISMATCH, SQLITE_ERROR: return unreadable(text)
+    default:
+      return Diagnostic(
+        path, problem: text, remedy: "see whether there is room, and try again", cause: .environment
+      )
+    }
   }
 
-  /// The first bytes of a file and its size between two commits, whatever the file contains.
+  /// An error in the content of the database.
+  func unreadable(_ problem: String, cause: Diagnostic.Cause = .input) -> Diagnostic {
+    let remedy = "read it with the version that wrote it, or record it again"
+    return Diagnostic(path, problem: problem, remedy: remedy, cause: cause)
+  }
+
+  /// The first bytes of a file between two commits, whatever the file contains.
   ///
   /// SQLite reads them, because closing another descriptor of the file would release the locks of
   /// all connections in this process.
-  static func peek(at path: String, count: Int) throws(Diagnostic) -> (bytes: [UInt8], size: Int) {
+  static func peek(at path: String, count: Int) throws(Diagnostic) -> [UInt8] {
     var handle: OpaquePointer?
     var file: UnsafeMutablePointer<sqlite3_file>?
     // Also releases the lock.
@@ -71,13 +71,13 @@ package final class SQLite: @unchecked Sendable {
       guard waited < busyMillis else { throw Diagnostic(busy: path) }
       waited += sqlite3_sleep(5)
     }
-    var (bytes, size) = ([UInt8](repeating: 0, count: count), Int64(0))
+    var bytes = [UInt8](repeating: 0, count: count)
     let code = methods.xRead(file, &bytes, Int32(count), 0)
     let isShort = code == SQLITE_IOERR | 2 << 8
-    guard code == SQLITE_OK || isShort, methods.xFileSize(file, &size) == SQLITE_OK else {
+    guard code == SQLITE_OK || isShort else {
       throw Diagnostic(path, cannot: "read", code: errno)
     }
-    return (bytes, Int(size))
+    return bytes
   }
 
   package enum Value {
@@ -116,6 +116,7 @@ package final class SQLite: @unchecked Sendable {
   /// A prepared statement. Binding integers and stepping don't allocate.
   package struct Statement {
     fileprivate let handle: OpaquePointer
+    fileprivate let database: SQLite
 
     /// Places are counted from one.
     package func bind(_ number: Int64?, at index: Int32) {
@@ -128,13 +129,11 @@ package final class SQLite: @unchecked Sendable {
     }
 
     /// The next row; nil after the last one.
-    package func next() throws(Failure) -> Row? {
+    package func next() throws(Diagnostic) -> Row? {
       switch sqlite3_step(handle) {
       case SQLITE_ROW: return Row(statement: handle)
       case SQLITE_DONE: return nil
-      case let code:
-        let text = sqlite3_errmsg(sqlite3_db_handle(handle)).map { String(cString: $0) }
-        throw Failure(code: code, text: text ?? "out of memory")
+      case let code: throw database.failure(code)
       }
     }
 
@@ -144,21 +143,18 @@ package final class SQLite: @unchecked Sendable {
   /// Runs a statement and passes each row to `body`.
   package func run(
     _ text: StaticString, _ values: [Value] = [], _ body: (Row) -> Void = { _ in }
-  ) throws(Failure) {
+  ) throws(Diagnostic) {
     try run(statement(text), values, body)
   }
 
   /// Runs a statement that contains names from data. The caller puts each in double quotes.
-  package func run(composed text: String, _ values: [Value] = []) throws(Failure) {
-    if composed[text] == nil { composed[text] = try prepare(text) }
-    if let statement = composed[text] {
-      try run(Statement(handle: statement), values) { _ in }
-    }
+  package func run(composed text: String, _ values: [Value] = []) throws(Diagnostic) {
+    try run(prepare(text), values) { _ in }
   }
 
   private func run(
     _ statement: Statement, _ values: [Value], _ body: (Row) -> Void
-  ) throws(Failure) {
+  ) throws(Diagnostic) {
     defer {
       statement.reset()
       sqlite3_clear_bindings(statement.handle)
@@ -183,21 +179,18 @@ package final class SQLite: @unchecked Sendable {
     while let row = try statement.next() { body(row) }
   }
 
-  package func statement(_ text: StaticString) throws(Failure) -> Statement {
-    if let statement = statements[StaticKey(text)] { return Statement(handle: statement) }
-    let statement = try prepare("\(text)")
-    statements[StaticKey(text)] = statement
-    return Statement(handle: statement)
+  /// The text is a literal, and so can't contain input.
+  package func statement(_ text: StaticString) throws(Diagnostic) -> Statement {
+    try prepare(text.description)
   }
 
-  private func prepare(_ text: String) throws(Failure) -> OpaquePointer {
+  private func prepare(_ text: String) throws(Diagnostic) -> Statement {
+    if let known = statements[text] { return Statement(handle: known, database: self) }
     var statement: OpaquePointer?
     let code = sqlite3_prepare_v3(
       handle, text, -1, UInt32(SQLITE_PREPARE_PERSISTENT), &statement, nil)
     guard code == SQLITE_OK, let statement else { throw failure(code) }
-    return statement
+    statements[text] = statement
+    return Statement(handle: statement, database: self)
   }
-
-  /// The number of rows that the last statement changed.
-  package var changes: Int { Int(sqlite3_changes(handle)) }
 }

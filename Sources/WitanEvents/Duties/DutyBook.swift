@@ -12,7 +12,7 @@ import Witan
 ///
 /// The book reads events in the order of the log and takes two words per slot and node. Events
 /// from an untrusted file can't break it: it ignores those that don't fit.
-public struct DutyBook: Sendable {
+public struct DutyBook: EventView {
   /// Higher numbers aren't validators.
   static let validatorLimit = 1 << 17
   /// The limit of memory for all slots, in words: a gigabyte.
@@ -51,16 +51,29 @@ public struct DutyBook: Sendable {
     case .callRefused where event.detail == Self.effectsUnavailable:
       guard let (epoch, slot) = position(of: event.slot) else { return }
       epochs[epoch].slots[slot].record(.withheldData, by: event.actor, at: event.time)
-    case .epochStart, .committeeMember, .slotStart, .proposerAssigned, .slotEnd, .simulationEnd:
-      recordTime(event)
-    case .l1Block, .pendingBlock, .blockHash: recordL1(event)
-    case .simulationStart, .validatorKey, .nodeOnline, .nodeOffline: recordPresence(event)
+    case .epochStart: openEpoch(event)
+    case .committeeMember: recordMember(event)
+    case .slotStart: openSlot(event)
+    case .proposerAssigned:
+      guard let (epoch, slot) = position(of: event.slot) else { return }
+      epochs[epoch].slots[slot].leader = event.subject
+      epochs[epoch].slots[slot].assignedAt = event.time
+    case .slotEnd:
+      if let position = position(of: event.slot) { end(position.epoch) }
+    case .simulationEnd: end(epochs.count)
+    case .l1Block: syncPoint.l1Block = event.value
+    case .pendingBlock: recordPending(event)
+    case .blockHash: syncPoint.l2BlockHash.add(event)
+    case .simulationStart:
+      let count = min(event.value, UInt64(Self.validatorLimit))
+      if count > 0 { _ = enrol(NodeID(Int(count) - 1), at: event.time) }
+    case .validatorKey:
+      guard enrol(event.subject, at: event.time) else { return }
+      validators[Int(event.subject.rawValue)].key.add(event)
+    case .nodeOnline, .nodeOffline:
+      recordPresence(of: event.subject, event.kind == .nodeOnline, at: event.time)
     default: break
     }
-  }
-
-  public mutating func add(_ log: EventLog) {
-    for event in log { add(event) }
   }
 
   /// The L1 rule that refuses a block without available effects.
@@ -154,25 +167,13 @@ extension DutyBook {
 }
 
 extension DutyBook {
-  private mutating func recordTime(_ event: Event) {
-    switch event.kind {
-    case .epochStart: openEpoch(event)
-    case .committeeMember:
-      guard !epochs.isEmpty, enrol(event.subject, at: event.time) else { return }
-      let index = Int(event.subject.rawValue)
-      while seats.count <= index { seats.append(-1) }
-      guard seats[index] < 0 else { return }
-      let seat = epochs[epochs.count - 1].appoint(event.subject, profile: event.detail)
-      if let seat { seats[index] = Int16(seat) }
-    case .slotStart: openSlot(event)
-    case .slotEnd:
-      if let position = position(of: event.slot) { end(position.epoch) }
-    case .simulationEnd: end(epochs.count)
-    default:
-      guard let (epoch, slot) = position(of: event.slot) else { return }
-      epochs[epoch].slots[slot].leader = event.subject
-      epochs[epoch].slots[slot].assignedAt = event.time
-    }
+  private mutating func recordMember(_ event: Event) {
+    guard !epochs.isEmpty, enrol(event.subject, at: event.time) else { return }
+    let index = Int(event.subject.rawValue)
+    while seats.count <= index { seats.append(-1) }
+    guard seats[index] < 0 else { return }
+    let seat = epochs[epochs.count - 1].appoint(event.subject, profile: event.detail)
+    if let seat { seats[index] = Int16(seat) }
   }
 
   private mutating func end(_ count: Int) {
@@ -187,7 +188,7 @@ extension DutyBook {
       guard event.slot >= last.firstSlot + UInt32(last.slots.count) else { return }
       for member in last.members { seats[Int(member.rawValue)] = -1 }
     }
-    epochs.append(EpochDuties(event.value, firstSlot: event.slot))
+    epochs.append(EpochDuties(number: event.value, firstSlot: event.slot))
   }
 
   private mutating func openSlot(_ event: Event) {
@@ -202,45 +203,22 @@ extension DutyBook {
     epochs[epochs.count - 1].slots.append(slot)
   }
 
-  private mutating func recordL1(_ event: Event) {
-    switch event.kind {
-    case .l1Block: syncPoint.l1Block = event.value
-    case .pendingBlock:
-      syncPoint.l2Block = event.value
-      syncPoint.l2BlockHash = Fingerprint()
-      guard let (epoch, slot) = position(of: event.slot) else { return }
-      epochs[epoch].slots[slot].pendingAt = event.time
-      if epochs[epoch].slots[slot].author == .noNode {
-        epochs[epoch].slots[slot].author = event.actor
-      }
-    default: syncPoint.l2BlockHash.add(event)
+  private mutating func recordPending(_ event: Event) {
+    syncPoint.l2Block = event.value
+    syncPoint.l2BlockHash = Fingerprint()
+    guard let (epoch, slot) = position(of: event.slot) else { return }
+    epochs[epoch].slots[slot].pendingAt = event.time
+    if epochs[epoch].slots[slot].author == .noNode {
+      epochs[epoch].slots[slot].author = event.actor
     }
   }
 
-  private mutating func recordPresence(_ event: Event) {
-    if event.kind == .simulationStart {
-      let count = min(event.value, UInt64(Self.validatorLimit))
-      if count > 0 { _ = enrol(NodeID(Int(count) - 1), at: event.time) }
-      return
-    }
-    guard enrol(event.subject, at: event.time) else { return }
-    let index = Int(event.subject.rawValue)
-    switch event.kind {
-    case .validatorKey: validators[index].key.add(event)
-    case .nodeOnline:
-      validators[index].isOnline = true
-      validators[index].wasOnline = true
-      recordPresence(of: event.subject, true, at: event.time)
-    default:
-      validators[index].isOnline = false
-      // A node that was offline before the first epoch never was online.
-      if epochs.isEmpty { validators[index].wasOnline = false }
-      recordPresence(of: event.subject, false, at: event.time)
-    }
-  }
-
-  /// A node that left or joined during a slot wasn't online for all of it.
   private mutating func recordPresence(of node: NodeID, _ isOnline: Bool, at time: Micros) {
+    guard enrol(node, at: time) else { return }
+    validators[Int(node.rawValue)].isOnline = isOnline
+    // A node that was offline before the first epoch never was online.
+    if isOnline || epochs.isEmpty { validators[Int(node.rawValue)].wasOnline = isOnline }
+    // A node that left or joined during a slot wasn't online for all of it.
     guard let row = row(of: node), let epoch = epochs.indices.last,
       let slot = epochs[epoch].slots.indices.last,
       row < epochs[epoch].slots[slot].nodes.count

@@ -9,11 +9,6 @@ struct EpochDuties: Sendable {
   private(set) var profiles: [UInt8] = []
   var slots: [SlotDuties] = []
 
-  init(_ number: UInt64, firstSlot: UInt32) {
-    self.number = number
-    self.firstSlot = firstSlot
-  }
-
   /// Assigns the next seat; nil if there is none left.
   mutating func appoint(_ validator: NodeID, profile: UInt8) -> Int? {
     guard members.count < Self.seatLimit, slots.isEmpty else { return nil }

@@ -1,3 +1,4 @@
+import Glibc
 import WitanText
 import Witan
 
@@ -20,22 +21,23 @@ extension Inactivity.Entry {
       "missedProposalsRate": .number(missedProposalsRate),
       "missedAttestationsRate": .number(missedAttestationsRate),
       "joinedAt": .string(joinedAt.date),
-      "why": .array(why.map(\.json)),
+      "why": .array(why.map(\.missJSON)),
     ]
   }
 }
 
-extension Inactivity.Miss {
-  fileprivate var json: JSON {
+extension Event {
+  /// The event as the reason for a missed duty.
+  fileprivate var missJSON: JSON {
     var event: [JSON.Member] = [
       .init(key: "event_type", value: .string(kind.name)),
-      .init(key: "timestamp_ms", value: .number(Double(time.rawValue) / 1e3)),
+      .init(key: "timestamp_ms", value: .millis(time)),
     ]
     for (key, validator) in [("actor", actor), ("subject", subject)] where validator != .noNode {
       event.append(.init(key: key, value: .count(validator.rawValue)))
     }
     return [
-      "slot": .count(slot), "missed": isProposal ? "proposal" : "attestation",
+      "slot": .count(slot), "missed": kind == .proposerAssigned ? "proposal" : "attestation",
       "event": .object(event),
     ]
   }
@@ -59,23 +61,11 @@ extension Inactivity {
 extension Micros {
   /// The time as a date after 1970: `1970-01-01T00:02:24Z`.
   package var date: String {
-    let seconds = rawValue / 1_000_000
-    // Years start in March, so that a leap day is the last day of its year. 719,468 days lie
-    // between 0000-03-01 and 1970-01-01.
-    let days = seconds / 86_400 + 719_468
-    let (era, dayOfEra) = days.quotientAndRemainder(dividingBy: 146_097)
-    let yearOfEra =
-      (dayOfEra - dayOfEra / 1_460 + dayOfEra / 36_524 - dayOfEra / 146_096) / 365
-    let dayOfYear = dayOfEra - (365 * yearOfEra + yearOfEra / 4 - yearOfEra / 100)
-    let month = (5 * dayOfYear + 2) / 153
-    let day = dayOfYear - (153 * month + 2) / 5 + 1
-    let year = yearOfEra + era * 400 + (month >= 10 ? 1 : 0)
-    func padded(_ number: UInt64, _ width: Int) -> String {
-      let digits = String(number)
-      return String(repeating: "0", count: max(0, width - digits.utf8.count)) + digits
-    }
-    let date = [padded(year, 4), padded(month >= 10 ? month - 9 : month + 3, 2), padded(day, 2)]
-    let time = [seconds / 3_600 % 24, seconds / 60 % 60, seconds % 60].map { padded($0, 2) }
-    return date.joined(separator: "-") + "T" + time.joined(separator: ":") + "Z"
+    var seconds = time_t(rawValue / 1_000_000)
+    var parts = tm()
+    gmtime_r(&seconds, &parts)
+    var text = [CChar](repeating: 0, count: 32)
+    let count = strftime(&text, 32, "%Y-%m-%dT%H:%M:%SZ", &parts)
+    return String(decoding: text[..<count].map { UInt8($0) }, as: UTF8.self)
   }
 }

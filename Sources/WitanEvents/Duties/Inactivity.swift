@@ -5,18 +5,6 @@ import Witan
 ///
 /// Each validator with at least one miss is listed. The slasher decides which of them to slash.
 public struct Inactivity: Hashable, Sendable {
-  /// A missed duty, with the event that proves that it was due.
-  public struct Miss: Hashable, Sendable {
-    public let slot: UInt32
-    /// The assignment of the proposer, or the proposal or arrival of the block to attest to.
-    public let kind: EventKind
-    public let time: Micros
-    public let actor: NodeID
-    public let subject: NodeID
-
-    /// Whether a proposal was missed, and not an attestation.
-    public var isProposal: Bool { kind == .proposerAssigned }
-  }
 
   /// A validator that missed duties since it was last active.
   public struct Entry: Hashable, Sendable {
@@ -36,8 +24,9 @@ public struct Inactivity: Hashable, Sendable {
     /// The share of attestations missed in the window; 0 if none were due.
     public let missedAttestationsRate: Double
     public let joinedAt: Micros
-    /// The misses of both streaks, oldest first.
-    public let why: [Miss]
+    /// The misses of both streaks, oldest first. Each is the event that made the duty due: the
+    /// assignment of the proposer, or the proposal or arrival of the block to attest to.
+    public let why: [Event]
 
     public var streak: Int { missedAttestationsStreak + missedProposalsStreak }
   }
@@ -52,14 +41,14 @@ public struct Inactivity: Hashable, Sendable {
 ///
 /// ```swift
 /// var watch = InactivityWatch(trusting: NodeID(0))
-/// watch.add(log)
+/// watch.add(contentsOf: log)
 /// watch.report(window: 50).validators
 /// ```
 ///
 /// The report changes once per epoch, when the first slot of the next epoch has ended: by then L1
 /// has the attestations. Slots are kept for a thousand epochs; of older ones only the streaks and
 /// the last miss of each validator.
-public struct InactivityWatch: Sendable {
+public struct InactivityWatch: EventView {
   /// The default number of epochs for rates.
   public static let usualWindow = 50
 
@@ -87,14 +76,6 @@ public struct InactivityWatch: Sendable {
       }
       book.forgetEpoch()
     }
-  }
-
-  public mutating func add(_ events: ArraySlice<Event>) {
-    for event in events { add(event) }
-  }
-
-  public mutating func add(_ log: EventLog) {
-    for event in log { add(event) }
   }
 
   /// Finishes the present epoch now, because all of its attestations have been taken.

@@ -19,7 +19,7 @@ struct ValidatorSet: Sendable {
 
   private var totals: [Totals] = []
   /// All misses, each linked to the validator's previous one.
-  private var misses: [(miss: Inactivity.Miss, before: Int32)] = []
+  private var misses: [(miss: Event, before: Int32)] = []
 
   mutating func record(_ view: EpochView, _ epoch: EpochDuties, isInWindow: Bool) {
     for (seat, member) in view.members.enumerated() {
@@ -51,7 +51,9 @@ struct ValidatorSet: Sendable {
     }
     if result.contains(.missedProposal) {
       totals[index].proposals += 1
-      add(slot.turn, of: index)
+      let turn = Event(
+        .proposerAssigned, at: slot.assignedAt, slot: slot.number, subject: slot.leader)
+      add(turn, of: index)
     }
     if result.contains(.missedAttestation) {
       totals[index].attestations += 1
@@ -59,14 +61,14 @@ struct ValidatorSet: Sendable {
     }
   }
 
-  private mutating func add(_ miss: Inactivity.Miss, of index: Int) {
+  private mutating func add(_ miss: Event, of index: Int) {
     misses.append((miss, totals[index].last))
     totals[index].last = Int32(misses.count - 1)
   }
 
   /// Forgets all misses but each validator's last one, so that every entry keeps a reason.
   mutating func forgetMisses() {
-    var kept: [(Inactivity.Miss, Int32)] = []
+    var kept: [(Event, Int32)] = []
     for index in totals.indices where totals[index].last >= 0 {
       kept.append((misses[Int(totals[index].last)].miss, -1))
       totals[index].last = Int32(kept.count - 1)
@@ -77,7 +79,7 @@ struct ValidatorSet: Sendable {
   func entries(_ validators: [ValidatorRecord]) -> [Inactivity.Entry] {
     var entries: [Inactivity.Entry] = []
     for (index, total) in totals.enumerated() where total.last >= 0 {
-      var why: [Inactivity.Miss] = []
+      var why: [Event] = []
       var next = total.last
       while next >= 0 {
         why.append(misses[Int(next)].miss)
@@ -105,23 +107,16 @@ struct ValidatorSet: Sendable {
 }
 
 extension SlotDuties {
-  fileprivate var turn: Inactivity.Miss {
-    Inactivity.Miss(
-      slot: number, kind: .proposerAssigned, time: assignedAt, actor: .noNode, subject: leader)
-  }
-
   /// The event by which the node learnt of the block.
-  fileprivate func proposal(to observer: NodeID) -> Inactivity.Miss {
+  fileprivate func proposal(to observer: NodeID) -> Event {
     if author == observer {
-      return Inactivity.Miss(
-        slot: number, kind: .blockProposed, time: proposedAt, actor: author, subject: .noNode)
+      return Event(.blockProposed, at: proposedAt, slot: number, actor: author)
     }
     if let arrival = nodes.first?.arrival, arrival != Self.never {
-      return Inactivity.Miss(
-        slot: number, kind: .blockReceived, time: start + Micros(UInt64(arrival)), actor: author,
+      return Event(
+        .blockReceived, at: start + Micros(UInt64(arrival)), slot: number, actor: author,
         subject: observer)
     }
-    return Inactivity.Miss(
-      slot: number, kind: .pendingBlock, time: pendingAt ?? start, actor: author, subject: .noNode)
+    return Event(.pendingBlock, at: pendingAt ?? start, slot: number, actor: author)
   }
 }

@@ -5,6 +5,9 @@ extension Micros {
   /// The longest duration that users can enter: ten years, far from any overflow.
   package static let longestGiven = Micros.seconds(10 * 365 * 86_400)
 
+  package var inSeconds: Double { Double(rawValue) / 1e6 }
+  package var inMillis: Double { Double(rawValue) / 1e3 }
+
   package static func parse(_ text: some StringProtocol) throws(Diagnostic) -> Micros {
     let span = Micros(
       try UnitTable.durations.value(of: text, kind: "duration", example: "20ms"))
@@ -40,5 +43,5 @@ extension Human {
 }
 
 extension JSON {
-  package static func millis(_ span: Micros) -> JSON { .number(Double(span.rawValue) / 1e3) }
+  package static func millis(_ span: Micros) -> JSON { .number(span.inMillis) }
 }

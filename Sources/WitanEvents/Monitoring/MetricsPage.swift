@@ -24,14 +24,7 @@ package struct MetricsPage {
     }
 
     private static func escaped(_ text: String) -> String {
-      text.reduce(into: "") { result, letter in
-        switch letter {
-        case "\\": result += "\\\\"
-        case "\"": result += "\\\""
-        case "\n": result += "\\n"
-        default: result.append(letter)
-        }
-      }
+      text.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"").replacing("\n", with: "\\n")
     }
   }
 
@@ -55,9 +48,9 @@ package struct MetricsPage {
     add("summary", name, help) { family in
       for (label, hundredths) in [("0.5", 50), ("0.99", 99)] where !sorted.isEmpty {
         let span = sorted[min(sorted.count * hundredths / 100, sorted.count - 1)]
-        family.sample(Double(span.rawValue) / 1e6, [("quantile", label)])
+        family.sample(span.inSeconds, [("quantile", label)])
       }
-      family.add((Double(sum.rawValue) / 1e6).shortDescription, [], suffix: "_sum")
+      family.add(sum.inSeconds.shortDescription, [], suffix: "_sum")
       family.add("\(count)", [], suffix: "_count")
     }
   }

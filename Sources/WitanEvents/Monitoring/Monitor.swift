@@ -114,19 +114,17 @@ public struct Monitor: Sendable {
       proposals.append((event.value, event.time))
     case .decided: decided(event)
     case .decisionSigned:
-      change(event) { round in
-        if round.reporter == event.actor { round.participants += event.value.nonzeroBitCount }
-      }
+      guard let index = round(of: event), rounds[index].reporter == event.actor else { return }
+      rounds[index].participants += event.value.nonzeroBitCount
     case .executed:
-      var isNews = false
-      change(event) { round in
-        guard !round.isExecuted else { return }
-        (round.isExecuted, round.requests, isNews) = (true, Int(event.hops), true)
-      }
-      if isNews { totals.requests += UInt64(event.hops) }
+      guard let index = round(of: event), !rounds[index].isExecuted else { return }
+      rounds[index].isExecuted = true
+      rounds[index].requests = Int(event.hops)
+      totals.requests += UInt64(event.hops)
     case .claimsProved:
-      change(event) { round in
-        (round.claims, round.difficulty) = (Int(event.hops), event.value)
+      if let index = round(of: event) {
+        rounds[index].claims = Int(event.hops)
+        rounds[index].difficulty = event.value
       }
       totals.claims += UInt64(event.hops)
       totals.difficulty &+= event.value
@@ -144,7 +142,7 @@ public struct Monitor: Sendable {
   }
 
   private mutating func decided(_ event: Event) {
-    guard let sequence = event.sequence, round(at: sequence) == nil else { return }
+    guard let sequence = event.sequence, round(of: event) == nil else { return }
     let proposed = proposals.last { $0.block == event.value }?.time
     let duration = proposed.map { event.time - $0 }
     totals.duration = totals.duration + (duration ?? 0)
@@ -155,14 +153,7 @@ public struct Monitor: Sendable {
   }
 
   /// Blocks are decided in order, so the round is among the last ones.
-  private func round(at sequence: SequenceNumber) -> Int? {
-    rounds.lastIndex { $0.sequence == sequence }
-  }
-
-  private mutating func change(_ event: Event, _ body: (inout Round) -> Void) {
-    guard let sequence = event.sequence, let index = round(at: sequence) else { return }
-    body(&rounds[index])
-  }
+  private func round(of event: Event) -> Int? { rounds.lastIndex { $0.sequence == event.sequence } }
 
   // MARK: Faults
 

@@ -1,28 +1,11 @@
 import Witan
 
 extension StatementKind {
-  package var name: String {
-    switch self {
-    case .prePrepare: "pre-prepare"
-    case .prepare: "prepare"
-    case .commit: "commit"
-    case .checkpoint: "checkpoint"
-    case .viewChange: "view-change"
-    case .newView: "new-view"
-    case .status: "status"
-    case .fetchBlock: "fetch-block"
-    case .block: "block"
-    case .decision: "decision"
-    case .fetchState: "fetch-state"
-    case .manifest: "manifest"
-    case .chunk: "chunk"
-    case .evidence: "evidence"
-    case .reply: "reply"
-    case .answer: "answer"
-    case .fetchViewChanges: "fetch-views"
-    case .proved: "proved"
-    }
-  }
+  /// The name in traces and reports: `pre-prepare`.
+  package var name: String { self == .fetchViewChanges ? "fetch-views" : Self.names[self] ?? "" }
+
+  private static let names: [StatementKind: String] = Dictionary(
+    uniqueKeysWithValues: allCases.map { ($0, $0.words.replacing(" ", with: "-")) })
 }
 
 extension Evidence {

@@ -78,7 +78,7 @@ public struct ReplicaPage: Sendable {
       book[sequence, default: ReplicaSlot()].propose(event.value, in: inView)
       if view == inView, let leader { book[sequence]?.voteOfLeader(leader, in: view) }
     case .proposalRefused: book[sequence]?.refuse()
-    case .prepared: book[sequence, default: ReplicaSlot()].prepare(event.value, in: inView)
+    case .prepared: book[sequence, default: ReplicaSlot()].prepare(in: inView)
     case .decided: book[sequence, default: ReplicaSlot()].decide(event.value, in: inView)
     case .executed:
       book[sequence, default: ReplicaSlot()].execute(event.value)
@@ -103,12 +103,8 @@ public struct ReplicaPage: Sendable {
   }
 
   private mutating func vote(_ event: Event, of voter: ReplicaID) {
-    let kind: StatementKind
-    switch event.detail {
-    case StatementKind.prepare.rawValue: kind = .prepare
-    case StatementKind.commit.rawValue: kind = .commit
-    default: return
-    }
+    guard let kind = StatementKind(rawValue: event.detail), kind == .prepare || kind == .commit
+    else { return }
     // Keep two windows of votes: a replica that is behind stores early votes.
     guard let sequence = event.sequence, sequence > stable,
       sequence <= stable.advanced(by: 2 * window)

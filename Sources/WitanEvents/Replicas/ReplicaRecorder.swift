@@ -58,8 +58,8 @@ public struct ReplicaRecorder: Sendable {
     let receiver = receiver.map { NodeID($0) } ?? .noNode
     if let signed = message.signed {
       record(.messageSent, signed.statement, actor, receiver)
-    } else {
-      record(.messageSent, requestIn: message, actor, receiver)
+    } else if case .request(let request) = message {
+      record(.messageSent, actor: actor, subject: receiver, value: request.digest.mark)
     }
   }
 
@@ -84,8 +84,8 @@ public struct ReplicaRecorder: Sendable {
       record(kind, vote.statement, actor, NodeID(vote.signer))
     } else if let signed = message.signed {
       record(kind, signed.statement, actor, NodeID(signed.signer))
-    } else {
-      record(kind, requestIn: message, actor, sender)
+    } else if case .request(let request) = message {
+      record(kind, actor: actor, subject: sender, value: request.digest.mark)
     }
   }
 
@@ -93,29 +93,13 @@ public struct ReplicaRecorder: Sendable {
   private mutating func record(
     _ kind: EventKind, _ statement: Statement, _ actor: NodeID, _ subject: NodeID
   ) {
-    events.append(
-      Event(
-        kind, at: now,
-        slot: statement.sequence == 0 ? Event.noSlot : Event.slot(statement.sequence),
-        actor: actor, subject: subject, value: statement.digest.mark,
-        detail: statement.kind.rawValue, hops: UInt16(clamping: statement.view.rawValue)))
-  }
-
-  private mutating func record(
-    _ kind: EventKind, requestIn message: Message, _ actor: NodeID, _ subject: NodeID
-  ) {
-    guard case .request(let request) = message else { return }
-    record(kind, actor: actor, subject: subject, value: request.digest.mark)
+    record(
+      kind, slot: statement.sequence == 0 ? nil : statement.sequence, actor: actor,
+      subject: subject, value: statement.digest.mark, detail: statement.kind.rawValue,
+      hops: Int(clamping: statement.view.rawValue))
   }
 
   // MARK: Actions
-
-  private mutating func executed(_ execution: Execution, by actor: NodeID) {
-    record(
-      .executed, slot: execution.sequence, actor: actor,
-      subject: NodeID(execution.header.proposer), value: execution.header.digest.mark,
-      hops: execution.requests.count)
-  }
 
   /// Records a host's action if there is an event for it.
   public mutating func record(_ action: HostAction, by actor: NodeID) {
@@ -152,7 +136,11 @@ public struct ReplicaRecorder: Sendable {
     case .prepared(let sequence, let digest, let view):
       record(.prepared, sequence, digest, view, actor)
     case .decided(let certificate, let header): decided(certificate, header, actor)
-    case .executed(let execution): executed(execution, by: actor)
+    case .executed(let execution):
+      record(
+        .executed, slot: execution.sequence, actor: actor,
+        subject: NodeID(execution.header.proposer), value: execution.header.digest.mark,
+        hops: execution.requests.count)
     // The events of both views are recorded, and so are the votes.
     case .turnEnded, .votesAgain: break
     case .stable(let certificate):

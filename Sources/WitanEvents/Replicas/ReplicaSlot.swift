@@ -63,7 +63,7 @@ public struct ReplicaSlot: Sendable {
 
   mutating func refuse() { reach(.refused) }
 
-  mutating func prepare(_ block: UInt64, in view: View) {
+  mutating func prepare(in view: View) {
     reach(.prepared)
     lockedIn = view
   }

@@ -40,22 +40,20 @@ public struct PayloadModel: SlashingModel {
   /// A validator that agrees with no payload doesn't vote.
   public mutating func vote(_ voter: NodeID, in slot: UInt32, knowing book: DutyBook) -> [Slash] {
     beginRound(slot / UInt32(roundLength))
-    var best: (position: Int, score: UInt128)?
-    func consider(_ position: Int, _ payload: Payload) {
-      guard let score = score(of: payload, in: slot) else { return }
-      if best.map({ score > $0.score }) ?? true { best = (position, score) }
-    }
     let own = proposal(of: voter, book)
-    for (position, payload) in payloads.enumerated() where !payload.isExecuted {
+    var choices = payloads
+    if !own.isEmpty, !choices.contains(where: { $0.members == own }) {
+      choices.append(Payload(members: own))
+    }
+    var best: (position: Int, score: UInt128)?
+    for (position, payload) in choices.enumerated() where !payload.isExecuted {
       // A proposer agrees with a payload that is equal to its own.
       guard payload.members == own || agrees(voter, with: payload.members, book) else { continue }
-      consider(position, payload)
-    }
-    if !own.isEmpty, !payloads.contains(where: { $0.members == own }) {
-      consider(payloads.count, Payload(members: own))
+      guard let score = score(of: payload, in: slot) else { continue }
+      if best.map({ score > $0.score }) ?? true { best = (position, score) }
     }
     guard let best else { return [] }
-    if best.position == payloads.count { payloads.append(Payload(members: own)) }
+    if best.position == payloads.count { payloads = choices }
     return cast(voteFor: best.position, in: slot)
   }
 

@@ -5,13 +5,13 @@ import Witan
 ///
 /// ```swift
 /// var trial = SlashingTrial(["streak": StreakModel()], trusting: NodeID(0))
-/// trial.take(log)
+/// trial.add(contentsOf: log)
 /// trial.outcomes[0].wronglySlashed
 /// ```
 ///
 /// Models see events in order, so none knows more than a node did at the time. They are also run
 /// on the views of other nodes: a validator is disputed if that changes the verdict.
-public struct SlashingTrial: Sendable {
+public struct SlashingTrial: EventView {
   fileprivate struct Case: Sendable {
     let name: String
     var model: any SlashingModel
@@ -69,14 +69,6 @@ public struct SlashingTrial: Sendable {
     case .simulationEnd: judge(at: end)
     default: break
     }
-  }
-
-  public mutating func add(_ events: ArraySlice<Event>) {
-    for event in events { add(event) }
-  }
-
-  public mutating func add(_ log: EventLog) {
-    for event in log { add(event) }
   }
 
   /// Judges the epochs that have finished since the last call.

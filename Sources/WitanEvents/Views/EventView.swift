@@ -6,6 +6,7 @@ public protocol EventView: Sendable {
 }
 
 extension EventView {
+  @inlinable
   public mutating func add(contentsOf events: some Sequence<Event>) {
     for event in events { add(event) }
   }

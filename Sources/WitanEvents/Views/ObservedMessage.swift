@@ -36,7 +36,7 @@ public struct ObservedSlot: Hashable, Sendable {
   /// Each validator's first attestation, in order of arrival.
   public private(set) var attestations: [ObservedMessage] = []
   /// The validators whose attestations are on L1.
-  public private(set) var onL1: [NodeID] = []
+  public internal(set) var onL1: [NodeID] = []
   /// The block's number on L1.
   public internal(set) var number: UInt64?
   private var authors: Set<NodeID> = []
@@ -49,6 +49,4 @@ public struct ObservedSlot: Hashable, Sendable {
   mutating func record(_ attestation: ObservedMessage) {
     if authors.insert(attestation.author).inserted { attestations.append(attestation) }
   }
-
-  mutating func record(onL1 author: NodeID) { onL1.append(author) }
 }

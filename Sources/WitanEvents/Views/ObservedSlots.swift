@@ -5,8 +5,8 @@ import Witan
 /// ```swift
 /// var one = ObservedSlots(of: NodeID(12))
 /// var all = ObservedSlots()
-/// one.take(contentsOf: log)
-/// all.take(contentsOf: log)
+/// one.add(contentsOf: log)
+/// all.add(contentsOf: log)
 /// one.discrepancies(with: all)  // attestations that never reached validator 12
 /// ```
 public struct ObservedSlots: EventView {
@@ -37,14 +37,6 @@ public struct ObservedSlots: EventView {
 
   public var epochNumbers: [UInt64] { epochs.elements.map(\.number) }
 
-  public func slots(ofEpoch number: UInt64) -> [ObservedSlot] {
-    table.elements.filter { epoch(of: $0.slot) == number }
-  }
-
-  public func committee(ofEpoch number: UInt64) -> [NodeID] {
-    epochs.elements.first { $0.number == number }?.committee ?? []
-  }
-
   public mutating func add(_ event: Event) {
     let slot = event.slot
     guard slot != Event.noSlot else { return }
@@ -54,7 +46,7 @@ public struct ObservedSlots: EventView {
     case .slotStart: begin(slot, at: event.time)
     case .proposerAssigned: record(slot) { $0.proposer = event.subject }
     case .pendingBlock: record(slot) { $0.number = event.value }
-    case .attestationOnL1: record(slot) { $0.record(onL1: event.actor) }
+    case .attestationOnL1: record(slot) { $0.onL1.append(event.actor) }
     case .blockProposed, .blockReceived:
       guard sees(event, made: .blockProposed) else { return }
       record(slot) { $0.block = $0.block ?? ObservedMessage(of: event) }

@@ -56,7 +56,7 @@ public struct GossipParameters: Hashable, Sendable {
   /// Throws if the parameters contradict each other.
   public func check() throws(InvalidGossipParameters) {
     func require(_ holds: Bool, _ rule: StaticName) throws(InvalidGossipParameters) {
-      guard holds else { throw InvalidGossipParameters(rule) }
+      guard holds else { throw InvalidGossipParameters(rule: rule) }
     }
     let degrees = [degree, degreeLow, degreeHigh, degreeLazy, degreeOut]
     try require(degrees.allSatisfy { (0...10_000).contains($0) }, "degrees must be 0 to 10000")
@@ -86,8 +86,6 @@ public struct GossipParameters: Hashable, Sendable {
 /// A rule that the parameters break.
 public struct InvalidGossipParameters: Error, Hashable, Sendable, CustomStringConvertible {
   public let rule: StaticName
-
-  init(_ rule: StaticName) { self.rule = rule }
 
   public var description: String { rule.description }
 }

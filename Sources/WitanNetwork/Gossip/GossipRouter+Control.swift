@@ -37,23 +37,16 @@ extension GossipRouter {
       guard let index = index(of: topic), topics[index].isJoined,
         !topics[index].mesh.contains(slot)
       else { continue }
-      if let refusal = refusal(ofGraft: slot, topic: index, at: now) {
-        answer.prune.append(refusal)
+      let isEarly = topics[index].backoff(of: peers[slot].node).map { now < $0 } ?? false
+      // A neighbour that this node dialled may join a full mesh: an attacker can't choose to be dialled.
+      let hasRoom = topics[index].mesh.count < parameters.degreeHigh || peers[slot].isOutbound
+      if isEarly || !hasRoom {
+        answer.prune.append(prune(slot, topic: index, backoff: parameters.pruneBackoff, at: now))
       } else {
         topics[index].mesh.insert(slot)
       }
     }
     send(answer, to: slot, into: &effects)
-  }
-
-  private mutating func refusal(
-    ofGraft slot: Int, topic: Int, at now: Micros
-  ) -> GossipControl.Prune? {
-    let isEarly = topics[topic].backoff(of: peers[slot].node).map { now < $0 } ?? false
-    // A neighbour that this node dialled may join a full mesh: an attacker can't choose to be dialled.
-    let hasRoom = topics[topic].mesh.count < parameters.degreeHigh || peers[slot].isOutbound
-    return isEarly || !hasRoom
-      ? prune(slot, topic: topic, backoff: parameters.pruneBackoff, at: now) : nil
   }
 
   private mutating func receive(
@@ -96,7 +89,6 @@ extension GossipRouter {
   private mutating func receive(
     want: [MessageID], from slot: Int, into effects: inout [Effect]
   ) {
-    guard !want.isEmpty else { return }
     let peer = peers[slot].node
     for id in want {
       guard peers[slot].wants < parameters.maxHaveLength else { return }

@@ -40,14 +40,8 @@ extension GossipRouter {
     return candidates
   }
 
-  /// The neighbours that get messages of a topic without subscription.
-  mutating func fanout(topic: Int, at now: Micros) -> SlotSet {
-    topics[topic].lastPublished = now
-    fillFanout(topic: topic)
-    return topics[topic].fanout
-  }
-
-  private mutating func fillFanout(topic: Int) {
+  /// Chooses the neighbours that get messages of a topic without subscription.
+  mutating func fillFanout(topic: Int) {
     let room = parameters.degree - topics[topic].fanout.count
     guard room > 0 else { return }
     var others = topics[topic].subscribers.filter {
@@ -62,17 +56,7 @@ extension GossipRouter {
 
 extension GossipRouter {
   /// Control messages by neighbour, so that each gets one packet per heartbeat.
-  struct Outbox {
-    private var packets: [GossipControl] = []
-
-    subscript(slot: Int) -> GossipControl {
-      get { slot < packets.count ? packets[slot] : GossipControl() }
-      _modify {
-        while packets.count <= slot { packets.append(GossipControl()) }
-        yield &packets[slot]
-      }
-    }
-  }
+  typealias Outbox = [GossipControl]
 
   mutating func heartbeat(at now: Micros, into effects: inout [Effect]) {
     for slot in peers.slots {
@@ -83,7 +67,7 @@ extension GossipRouter {
     seen.removeAll(before: horizon)
     // Judgements that take longer than `seenFor` are ignored.
     pending.removeAll { seen.find($0.message.id) == nil }
-    var outbox = Outbox()
+    var outbox = Outbox(repeating: GossipControl(), count: (peers.slots.max() ?? 0) + 1)
     for topic in topics.indices {
       topics[topic].backoffs.removeAll { $0.until <= now }
       if topics[topic].isJoined {
@@ -99,7 +83,10 @@ extension GossipRouter {
     }
     for slot in peers.slots { send(outbox[slot], to: slot, into: &effects) }
     history.shift()
-    dropIdleTopics()
+    // Remove unused topics, so that an attacker can't fill memory with topic names.
+    topics.removeAll {
+      !$0.isJoined && $0.subscribers.isEmpty && $0.fanout.isEmpty && $0.backoffs.isEmpty
+    }
   }
 
   /// Brings the mesh back between D_low and D_high.
@@ -171,13 +158,6 @@ extension GossipRouter {
     }
     for slot in others.prefix(max(parameters.degreeLazy, share)) {
       outbox[slot].have.append(.init(topics[topic].topic, ids))
-    }
-  }
-
-  /// Removes unused topics, so that an attacker can't fill memory with topic names.
-  private mutating func dropIdleTopics() {
-    topics.removeAll {
-      !$0.isJoined && $0.subscribers.isEmpty && $0.fanout.isEmpty && $0.backoffs.isEmpty
     }
   }
 }

@@ -82,7 +82,11 @@ extension GossipRouter {
     remember(message, verdict: .accepted, from: node, at: now)
     let topic = index(adding: message.topic)
     var receivers = topics[topic].mesh
-    if !topics[topic].isJoined { receivers = fanout(topic: topic, at: now) }
+    if !topics[topic].isJoined {
+      topics[topic].lastPublished = now
+      fillFanout(topic: topic)
+      receivers = topics[topic].fanout
+    }
     if parameters.floodPublish {
       for slot in topics[topic].subscribers where !peers[slot].isBanned { receivers.insert(slot) }
     }

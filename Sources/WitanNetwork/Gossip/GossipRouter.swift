@@ -212,7 +212,7 @@ extension GossipRouter {
 
   mutating func index(adding topic: Topic) -> Int {
     if let index = index(of: topic) { return index }
-    topics.append(TopicState(topic))
+    topics.append(TopicState(topic: topic))
     return topics.count - 1
   }
 }

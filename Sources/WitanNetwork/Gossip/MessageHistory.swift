@@ -33,8 +33,7 @@ struct MessageHistory<Payload: Sendable>: Sendable {
     guard current &- window < windows.count else { return nil }
     let (ring, offset) = (Int(window) % windows.count, Int(offset))
     guard offset < windows[ring].count else { return nil }
-    let sent = windows[ring][offset].sent.reduce(0) { $1 == peer ? $0 + 1 : $0 }
-    guard sent < times else { return nil }
+    guard windows[ring][offset].sent.count(where: { $0 == peer }) < times else { return nil }
     windows[ring][offset].sent.append(peer)
     return windows[ring][offset].message
   }

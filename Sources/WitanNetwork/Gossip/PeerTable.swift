@@ -17,13 +17,11 @@ struct PeerTable: Sendable {
   }
 
   private var peers: [Peer] = []
-  private var taken = SlotSet()
+  private(set) var slots = SlotSet()
   private var free: [Int] = []
   /// Node numbers in ascending order, with the slot of each for a binary search.
   private var order: [Int32] = []
   private var indexes: [Int32] = []
-
-  var slots: SlotSet { taken }
 
   func slot(of node: NodeIndex) -> Int? {
     let position = position(of: node.rawValue)
@@ -41,7 +39,7 @@ struct PeerTable: Sendable {
     let peer = Peer(node: node, isOutbound: isOutbound)
     let slot = free.popLast() ?? peers.count
     if slot == peers.count { peers.append(peer) } else { peers[slot] = peer }
-    taken.insert(slot)
+    slots.insert(slot)
     let position = position(of: node.rawValue)
     order.insert(node.rawValue, at: position)
     indexes.insert(Int32(slot), at: position)
@@ -52,7 +50,7 @@ struct PeerTable: Sendable {
     let position = position(of: peers[slot].node.rawValue)
     order.remove(at: position)
     indexes.remove(at: position)
-    taken.remove(slot)
+    slots.remove(slot)
     free.append(slot)
   }
 
@@ -88,8 +86,6 @@ struct TopicState: Sendable {
   var fanout = SlotSet()
   var lastPublished: Micros = 0
   var backoffs: [Backoff] = []
-
-  init(_ topic: Topic) { self.topic = topic }
 
   mutating func dismiss(_ slot: Int) {
     subscribers.remove(slot)

@@ -11,35 +11,22 @@ struct SlotSet: Sendable, Sequence {
     return word < words.count && words[word] >> UInt64(slot & 63) & 1 == 1
   }
 
-  /// Returns whether the slot was absent.
-  @discardableResult
-  mutating func insert(_ slot: Int) -> Bool {
+  mutating func insert(_ slot: Int) {
     let word = slot >> 6
     while words.count <= word { words.append(0) }
-    let bit = UInt64(1) << UInt64(slot & 63)
-    defer { words[word] |= bit }
-    return words[word] & bit == 0
+    words[word] |= 1 << UInt64(slot & 63)
   }
 
-  /// Returns whether the slot was present.
-  @discardableResult
-  mutating func remove(_ slot: Int) -> Bool {
-    guard contains(slot) else { return false }
-    words[slot >> 6] &= ~(1 << UInt64(slot & 63))
-    return true
+  mutating func remove(_ slot: Int) {
+    if contains(slot) { words[slot >> 6] &= ~(1 << UInt64(slot & 63)) }
   }
 
   mutating func removeAll() { words = [] }
 
   struct Iterator: IteratorProtocol {
-    private let words: [UInt64]
-    private var index = 0
-    private var left: UInt64
-
-    init(_ words: [UInt64]) {
-      self.words = words
-      left = words.first ?? 0
-    }
+    let words: [UInt64]
+    var index = -1
+    var left: UInt64 = 0
 
     mutating func next() -> Int? {
       while left == 0 {
@@ -52,5 +39,5 @@ struct SlotSet: Sendable, Sequence {
     }
   }
 
-  func makeIterator() -> Iterator { Iterator(words) }
+  func makeIterator() -> Iterator { Iterator(words: words) }
 }

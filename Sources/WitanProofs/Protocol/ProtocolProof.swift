@@ -1,3 +1,5 @@
+import WitanSpecification
+
 /// A property of the protocol that was checked by the solver.
 public struct ProtocolProof: Hashable, Sendable {
   /// The property in words.
@@ -15,12 +17,62 @@ public struct ProtocolProof: Hashable, Sendable {
 
   public var isProved: Bool { found == expected }
 
-  /// Checks all properties.
+  /// Proves the quorum rule and the specification, and finds a state for each action in which it can happen.
   public static func all() throws(SolverFault) -> [ProtocolProof] {
-    var proofs = try QuorumProofs.all()
-    proofs.append(try ViewChangeModel(keepsCertificateRule: true).agreement())
-    proofs.append(try ViewChangeModel(keepsCertificateRule: false).agreement())
-    return proofs
+    try QuorumProofs.all() + [safety(), possibility(of: Action.allCases)]
+  }
+
+  /// Proves the specification's theorems. Without a rule, it ends at the first counterexample.
+  package static func safety(without rule: String? = nil) throws(SolverFault) -> ProtocolProof {
+    let obligations = Obligation.all(without: rule)
+    let isChanged: (Obligation) -> Bool = { $0.action?.rules.contains { $0.name == rule } ?? false }
+    var (found, details, resources) = (Satisfiability.unsat, [String](), UInt64(0))
+    for obligation in obligations.filter(isChanged) + obligations.filter({ !isChanged($0) }) {
+      guard try solve(obligation.script, budget: 1_000_000, &resources).answer != .unsat else {
+        continue
+      }
+      let (answer, solution) = try solve(obligation.smallScript, budget: 50_000_000, &resources)
+      found = answer == .sat ? .sat : .unknown
+      details +=
+        answer == .sat
+        ? obligation.describe(solution) : ["Z3 can neither prove nor refute \(obligation.name)."]
+      if found == .sat { break }
+    }
+    if found == .unsat {
+      details =
+        ["All \(obligations.count) obligations hold under these assumptions:"]
+        + Obligation.assumed.map { "- \($0)" }
+    }
+    return ProtocolProof(
+      statement: "no two correct members decide differently, and none signs conflicting statements",
+      scope: rule.map { "without \($0)" }
+        ?? "any members, weights, views, heights, epochs, crashes and lost journals",
+      expected: .unsat, found: found, details: details, resources: resources)
+  }
+
+  static func possibility(of actions: [Action]) throws(SolverFault) -> ProtocolProof {
+    var (details, resources) = ([String](), UInt64(0))
+    for action in actions
+    where try solve(Obligation.enabling(action).smallScript, budget: 50_000_000, &resources).answer
+      != .sat
+    {
+      details.append("No state was found in which \(action.name) can happen.")
+    }
+    return ProtocolProof(
+      statement: "each of the \(actions.count) actions can happen",
+      scope: "in a small state that satisfies all invariants",
+      expected: .sat, found: details.isEmpty ? .sat : .unknown, details: details,
+      resources: resources)
+  }
+
+  private static func solve(_ script: String, budget: UInt32, _ resources: inout UInt64)
+    throws(SolverFault) -> (answer: Satisfiability, solution: [(name: String, value: String)])
+  {
+    let solver = try Solver(in: SolverContext(), budget: budget)
+    try solver.add(text: script)
+    let answer = try solver.check()
+    resources += solver.resources
+    return (answer, answer == .sat ? try solver.model().constants : [])
   }
 
   /// Checks whether named assumptions are consistent.

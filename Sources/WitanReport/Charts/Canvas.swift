@@ -12,8 +12,6 @@ package struct Canvas: Sendable {
 
   package private(set) var markup = ""
 
-  package init() {}
-
   /// A coordinate or a length.
   static func number(_ value: Double) -> String {
     value.magnitude < 1e9 ? number(tenths: Int((value * 10).rounded())) : "0"
@@ -81,8 +79,6 @@ package struct SVGPath: Sendable {
   private var position = (x: 0, y: 0)
   /// The start of the present subpath.
   private var start = (x: 0, y: 0)
-
-  package init() {}
 
   private mutating func step(_ letter: String, _ x: Double, _ y: Double) {
     guard x.magnitude < 1e9, y.magnitude < 1e9 else { return }

@@ -118,9 +118,8 @@ package struct HeatMap: Chart {
     }
     var free = -Double.infinity
     for (column, name) in columns.enumerated() {
-      let (index, half) = (
-        left + cell.width * (Double(column) + 0.5), Canvas.width(of: name) / 2
-      )
+      let index = left + cell.width * (Double(column) + 0.5)
+      let half = Canvas.width(of: name) / 2
       guard index - half > free else { continue }
       canvas.text(name, index, bottom + 16, "label", .middle)
       free = index + half + 8

@@ -7,21 +7,16 @@ package struct Histogram: Chart {
     package var name: String
     /// Values with their frequency.
     package var values: [(value: Double, count: Double)]
-
-    package init(name: String, values: [(value: Double, count: Double)]) {
-      (self.name, self.values) = (name, values)
-    }
   }
 
   package var title: String
-  package var note: String
   package var x: Axis
   /// The name of the total.
   package var whole: String
   package var groups: [Group]
 
-  package init(title: String, note: String = "", x: Axis, sharesOf whole: String, groups: [Group]) {
-    (self.title, self.note, self.x, self.whole, self.groups) = (title, note, x, whole, groups)
+  package init(title: String, x: Axis, sharesOf whole: String, groups: [Group]) {
+    (self.title, self.x, self.whole, self.groups) = (title, x, whole, groups)
   }
 
   package var key: [KeyEntry] {

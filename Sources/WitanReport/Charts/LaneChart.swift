@@ -8,27 +8,16 @@ package struct LaneChart: Chart {
     package var until: Double?
     /// An index of `kinds`.
     package var kind: Int
-    package var tip: String
-
-    package init(lane: Int, from: Double, until: Double? = nil, kind: Int, tip: String = "") {
-      (self.lane, self.from, self.until, self.kind, self.tip) = (lane, from, until, kind, tip)
-    }
+    package var tip = ""
   }
 
   package var title: String
-  package var note: String
+  package var note = ""
   package var x: Axis
   package var lanes: [String]
   /// The names of the kinds of entries.
   package var kinds: [String]
   package var entries: [Entry]
-
-  package init(
-    title: String, note: String = "", x: Axis, lanes: [String], kinds: [String], entries: [Entry]
-  ) {
-    (self.title, self.note, self.x) = (title, note, x)
-    (self.lanes, self.kinds, self.entries) = (lanes, kinds, entries)
-  }
 
   package var key: [KeyEntry] {
     kinds.enumerated().map { KeyEntry(.area(Series.fill($0)), $1) }

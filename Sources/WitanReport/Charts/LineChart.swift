@@ -36,10 +36,6 @@ package struct LineChart: Chart {
   package struct Band: Sendable {
     package var name: String
     package var points: [(x: Double, range: ClosedRange<Double>)]
-
-    package init(name: String, points: [(x: Double, range: ClosedRange<Double>)]) {
-      (self.name, self.points) = (name, points)
-    }
   }
 
   /// A labelled threshold.

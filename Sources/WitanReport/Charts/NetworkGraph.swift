@@ -5,25 +5,15 @@ package struct NetworkGraph: Chart {
     package var name: String
     /// The part of each node, 0 for the largest; nil for nodes that are offline.
     package var parts: [Int?]
-
-    package init(name: String, parts: [Int?]) { (self.name, self.parts) = (name, parts) }
   }
 
   package var title: String
-  package var note: String
+  package var note = ""
   package var nodes: [String]
   package var links: [(Int, Int)]
   package var moments: [Moment]
   /// The time that is drawn initially.
   package var shown: Int
-
-  package init(
-    title: String, note: String = "", nodes: [String], links: [(Int, Int)], moments: [Moment],
-    shown: Int
-  ) {
-    (self.title, self.note, self.nodes, self.links) = (title, note, nodes, links)
-    (self.moments, self.shown) = (moments, shown)
-  }
 
   /// Smaller parts share a style.
   private static let styles = 6

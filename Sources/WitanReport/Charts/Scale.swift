@@ -35,11 +35,8 @@ package struct Scale: Sendable {
     let step = Step(atLeast: (high - low) / Double(max(1, count)))
     // Division isn't exact, so allow a small tolerance.
     let (first, last) = (low / step.size, high / step.size)
-    let (outer, inner) = (
-      ((first + 1e-9).rounded(.down), (last - 1e-9).rounded(.up)),
-      ((first - 1e-9).rounded(.up), (last + 1e-9).rounded(.down))
-    )
-    let (from, to) = isRounded ? outer : inner
+    let from = isRounded ? (first + 1e-9).rounded(.down) : (first - 1e-9).rounded(.up)
+    let to = isRounded ? (last - 1e-9).rounded(.up) : (last + 1e-9).rounded(.down)
     ticks = stride(from: from, through: to, by: 1).map { index in
       (step.times(index), form.text(step.times(index), places: step.places))
     }

@@ -8,10 +8,6 @@ package struct SequenceDiagram: Chart {
     package var arrived: Double?
     /// An index of `kinds`.
     package var kind: Int
-
-    package init(from: Int, to: Int, sent: Double, arrived: Double?, kind: Int) {
-      (self.from, self.to, self.sent, self.arrived, self.kind) = (from, to, sent, arrived, kind)
-    }
   }
 
   /// An event at one actor.
@@ -19,28 +15,16 @@ package struct SequenceDiagram: Chart {
     package var who: Int
     package var time: Double
     package var text: String
-
-    package init(who: Int, time: Double, text: String) {
-      (self.who, self.time, self.text) = (who, time, text)
-    }
   }
 
   package var title: String
-  package var note: String
+  package var note = ""
   /// The unit of time.
   package var unit: String
   package var actors: [String]
   package var kinds: [String]
   package var messages: [Message]
-  package var marks: [Mark]
-
-  package init(
-    title: String, note: String = "", unit: String, actors: [String], kinds: [String],
-    messages: [Message], marks: [Mark] = []
-  ) {
-    (self.title, self.note, self.unit, self.actors) = (title, note, unit, actors)
-    (self.kinds, self.messages, self.marks) = (kinds, messages, marks)
-  }
+  package var marks: [Mark] = []
 
   package var key: [KeyEntry] { kinds.enumerated().map { KeyEntry(.series($0), $1) } }
   package var size: (width: Double, height: Double) { (960, 476) }

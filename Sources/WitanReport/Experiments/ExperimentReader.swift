@@ -7,7 +7,7 @@ extension Experiment {
 
   /// Parses an experiment. `takesWhole` returns whether an option requires an integer.
   package init(_ file: JSON, takesWhole: @escaping (String) -> Bool) throws(Diagnostic) {
-    let reader = ExperimentReader(file, takesWhole: takesWhole)
+    let reader = ExperimentReader(file: file, takesWhole: takesWhole)
     try reader.checkKeys(
       file, at: [],
       among: [
@@ -16,9 +16,7 @@ extension Experiment {
       ])
     title = try reader.text("title") ?? ""
     about = try reader.text("about") ?? ""
-    if let name = try reader.text("subject") {
-      subject = try reader.choice(name, at: ["subject"])
-    }
+    subject = try reader.choice(file["subject"], at: ["subject"]) ?? subject
     seeds = try reader.count("seeds", in: 1...1_000_000) ?? seeds
     seed = UInt64(try reader.count("seed", in: 0...Int.max) ?? 1)
     fixed = try reader.settings(file["fixed"] ?? .object([]), at: ["fixed"])
@@ -39,10 +37,6 @@ extension Experiment {
 private struct ExperimentReader {
   let file: JSON
   let takesWhole: (String) -> Bool
-
-  init(_ file: JSON, takesWhole: @escaping (String) -> Bool) {
-    (self.file, self.takesWhole) = (file, takesWhole)
-  }
 
   // MARK: Values
 
@@ -104,10 +98,12 @@ private struct ExperimentReader {
   }
 
   func choice<Choice: CaseIterable & RawRepresentable>(
-    _ name: String, at path: [String], or others: [String] = []
-  ) throws(Diagnostic) -> Choice where Choice.RawValue == String {
+    _ value: JSON?, at path: [String]
+  ) throws(Diagnostic) -> Choice? where Choice.RawValue == String {
+    guard let value else { return nil }
+    let name = value.string ?? value.text
     if let choice = Choice(rawValue: name) { return choice }
-    let names = (others + Choice.allCases.map(\.rawValue)).joined(separator: ", ")
+    let names = Choice.allCases.map(\.rawValue).joined(separator: ", ")
     throw Diagnostic(
       path, "is \(name.quoted), and not one of \(names)", remedy: "give one of them")
   }
@@ -115,13 +111,10 @@ private struct ExperimentReader {
   // MARK: Settings
 
   func settings(_ json: JSON, at path: [String]) throws(Diagnostic) -> [Experiment.Setting] {
-    var settings: [Experiment.Setting] = []
-    for member in try members(json, at: path) {
+    try members(json, at: path).map { member throws(Diagnostic) in
       let index = path + [member.key]
-      settings.append(
-        .init(name: member.key, values: try values(member.value, at: index), path: index))
+      return .init(name: member.key, values: try values(member.value, at: index), path: index)
     }
-    return settings
   }
 
   /// The text of a value, or of each element of a list.
@@ -163,6 +156,9 @@ private struct ExperimentReader {
 // MARK: Points
 
 extension ExperimentReader {
+  private enum Design: String, CaseIterable { case grid, random }
+  private enum Spacing: String, CaseIterable { case linear, logarithmic }
+
   /// The values of a dimension.
   fileprivate enum Span {
     case list([Experiment.Level])
@@ -170,14 +166,14 @@ extension ExperimentReader {
   }
 
   func readPoints(into experiment: inout Experiment) throws(Diagnostic) {
-    let design = try text("design") ?? "grid"
+    let design: Design? = try choice(file["design"], at: ["design"])
     var spans: [Span] = []
     for member in try members(file["vary"] ?? .object([]), at: ["vary"]) {
       let span = try span(member.value, of: member.key)
       spans.append(span)
       experiment.dimensions.append(span.dimension(member.key))
     }
-    guard design != "grid" else {
+    guard design == .random else {
       guard file["points"] == nil else {
         throw Diagnostic(
           ["points"], "has no effect on a grid",
@@ -186,10 +182,7 @@ extension ExperimentReader {
       experiment.points = try grid(spans)
       return
     }
-    guard design == "random" else {
-      throw Diagnostic(
-        ["design"], "is \(design.quoted), and not one of grid, random", remedy: "give one of them")
-    }
+
     guard let count = try count("points", in: 1...1_000_000) else {
       throw Diagnostic(
         [], "lacks the number of points to draw", remedy: "give \"points\": 64")
@@ -235,12 +228,7 @@ extension ExperimentReader {
         remedy: "give [0, 0.1, 0.2] or {\"from\": 0, \"to\": 0.2}")
     }
     try checkKeys(json, at: path, among: ["from", "to", "steps", "scale"])
-    let scale = json["scale"]?.string ?? "linear"
-    guard ["linear", "logarithmic"].contains(scale) else {
-      throw Diagnostic(
-        path + ["scale"], "is \(scale.quoted), which is no scale",
-        remedy: "give linear or logarithmic")
-    }
+    let scale: Spacing? = try choice(json["scale"], at: path + ["scale"])
     let steps = try json["steps"].map { (value) throws(Diagnostic) in
       try count(value, at: path + ["steps"], in: 2...10_000)
     }
@@ -257,7 +245,7 @@ extension ExperimentReader {
       guard
         let values = Interpolation(
           from: ends.0, to: ends.1, isWhole: takesWhole(low.name),
-          isLogarithmic: scale == "logarithmic")
+          isLogarithmic: scale == .logarithmic)
       else {
         throw Diagnostic(
           path,

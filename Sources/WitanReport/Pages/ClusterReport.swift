@@ -140,11 +140,10 @@ package struct ClusterReport: EventReport {
     let rounds = Array(monitor.rounds)
     let every = max(1, rounds.count / 240)
     let points = rounds.indices.filter { $0 % every == 0 }.map {
-      LineChart.Point(
-        x: Double(rounds[$0].decidedAt.rawValue) / 1e6, y: Double(rounds[$0].sequence.rawValue))
+      LineChart.Point(x: rounds[$0].decidedAt.inSeconds, y: Double(rounds[$0].sequence.rawValue))
     }
     let end = LineChart.Point(
-      x: Double(monitor.now.rawValue) / 1e6, y: Double(rounds.last?.sequence.rawValue ?? 0))
+      x: monitor.now.inSeconds, y: Double(rounds.last?.sequence.rawValue ?? 0))
     return LineChart(
       title: "Decided blocks", x: Axis("seconds since the start"), y: Axis("blocks"),
       lines: [.init(name: "", points: [.init(x: 0, y: 0)] + points + [end], .stepped)])
@@ -157,23 +156,16 @@ package struct ClusterReport: EventReport {
     let points = stride(from: 0, to: requests.count, by: every).compactMap { start in
       requests[start...].prefix(every).max { $0.latency < $1.latency }
     }
+    let line = points.map { LineChart.Point(x: $0.sent.inSeconds, y: $0.latency.inMillis) }
     return LineChart(
       title: "Latency from request to reply",
       note: every == 1 ? "" : "Each point is the slowest of \(every) requests.",
       x: Axis("seconds since the start, when it was sent"), y: Axis("ms"),
-      lines: [
-        .init(
-          name: "",
-          points: points.map {
-            .init(x: Double($0.sent.rawValue) / 1e6, y: Double($0.latency.rawValue) / 1e3)
-          }, .stepped)
-      ])
+      lines: [.init(name: "", points: line, .stepped)])
   }
 
   private var finality: LineChart {
-    line("time from proposal to decision", Axis("ms")) { round in
-      round.duration.map { Double($0.rawValue) / 1e3 }
-    }
+    line("time from proposal to decision", Axis("ms")) { $0.duration?.inMillis }
   }
 
   private var difficulty: LineChart {
@@ -198,21 +190,19 @@ package struct ClusterReport: EventReport {
     let band = LineChart.Band(
       name: "central 80 %",
       points: groups.map { ($0.x, height($0.heights, 0.1)...height($0.heights, 0.9)) })
+    let medians = groups.map { LineChart.Point(x: $0.x, y: height($0.heights, 0.5)) }
     return LineChart(
       title: title, note: every == 1 ? "" : "Each point is the median of \(every) blocks.",
       x: Axis("block"), y: axis,
-      lines: [
-        .init(
-          name: every == 1 ? "" : "median",
-          points: groups.map { .init(x: $0.x, y: height($0.heights, 0.5)) })
-      ], bands: every == 1 ? [] : [band])
+      lines: [.init(name: every == 1 ? "" : "median", points: medians)],
+      bands: every == 1 ? [] : [band])
   }
 
   private var durations: Histogram {
     Histogram(
       title: "Distribution of the time from proposal to decision", x: Axis("ms"),
       sharesOf: "blocks",
-      groups: [.init(name: "", values: spans.map { (Double($0.rawValue) / 1e3, 1) })])
+      groups: [.init(name: "", values: spans.map { ($0.inMillis, 1) })])
   }
 
   private var roundTable: DataTable {
@@ -240,13 +230,10 @@ package struct ClusterReport: EventReport {
 
   private var messageTable: DataTable {
     var table = DataTable(["message", "sent", "received", "lost"])
-    for kind in StatementKind.allCases where messages[Int(kind.rawValue)] != .zero {
-      let count = messages[Int(kind.rawValue)]
-      table.append([.init(kind.name), .count(count.x), .count(count.y), .count(count.z)])
-    }
-    if messages[0] != .zero {
-      let count = messages[0]
-      table.append([.init("request"), .count(count.x), .count(count.y), .count(count.z)])
+    let kinds: [(String, UInt8)] = StatementKind.allCases.map { ($0.name, $0.rawValue) }
+    for (name, code) in kinds + [("request", 0)] where messages[Int(code)] != .zero {
+      let count = messages[Int(code)]
+      table.append([.init(name), .count(count.x), .count(count.y), .count(count.z)])
     }
     return table
   }
@@ -288,7 +275,7 @@ package struct ClusterReport: EventReport {
 }
 
 extension DataTable.Cell {
-  fileprivate static func time(_ span: Micros?) -> Self {
+  static func time(_ span: Micros?) -> Self {
     span.map { .init(Human.time($0), value: Double($0.rawValue)) } ?? .number(nil)
   }
 }

@@ -32,16 +32,13 @@ struct MempoolHistory: EventView {
   }
 
   var chart: LineChart {
-    LineChart(
+    let points = heights.enumerated().map {
+      LineChart.Point(x: Double($0.offset) * Double(step.rawValue) / 1e6, y: Double($0.element))
+    }
+    return LineChart(
       title: "Mempool size", note: "The fullest mempool of all replicas.",
       x: Axis("seconds since the start"),
       y: Axis("requests"),
-      lines: [
-        .init(
-          name: "",
-          points: heights.enumerated().map {
-            .init(x: Double($0.offset) * Double(step.rawValue) / 1e6, y: Double($0.element))
-          }, .stepped)
-      ])
+      lines: [.init(name: "", points: points, .stepped)])
   }
 }

@@ -10,9 +10,8 @@ package struct MeshView: EventView {
   /// A larger number is an error in the file, and no memory is allocated for it.
   private static let most = 1 << 20
 
-  package init() {}
-
   package mutating func add(_ event: Event) {
+    let node = Int(event.subject.rawValue)
     switch event.kind {
     case .simulationStart:
       let count = min(Int(clamping: event.value), Self.most)
@@ -22,18 +21,12 @@ package struct MeshView: EventView {
     case .meshLink:
       let (a, b) = (Int(event.actor.rawValue), Int(event.subject.rawValue))
       if isOnline.indices.contains(a), isOnline.indices.contains(b) { links.append((a, b)) }
-    case .nodeOnline: set(event.subject, isOnline: true)
-    case .nodeOffline: set(event.subject, isOnline: false)
+    case .nodeOnline, .nodeOffline:
+      if isOnline.indices.contains(node) { isOnline[node] = event.kind == .nodeOnline }
     case .sideTaken:
-      let node = Int(event.subject.rawValue)
       if sides.indices.contains(node) { sides[node] = event.value }
     default: break
     }
-  }
-
-  private mutating func set(_ node: NodeID, isOnline flag: Bool) {
-    let node = Int(node.rawValue)
-    if isOnline.indices.contains(node) { isOnline[node] = flag }
   }
 
   /// The connected component of each validator, 0 for the largest; nil for validators that are

@@ -49,11 +49,10 @@ package struct Page: Sendable {
     witan_asset(name).map { String(cString: $0) } ?? ""
   }
 
-  private var headings: [String] {
-    blocks.compactMap { if case .heading(let text) = $0 { text } else { nil } }
-  }
-
   private var contents: String {
+    let headings: [String] = blocks.compactMap {
+      if case .heading(let text) = $0 { text } else { nil }
+    }
     guard headings.count > 2 else { return "" }
     let links = headings.enumerated().map { "<a href=\"#part\($0 + 1)\">\($1.markup)</a>" }
     return "<nav>\(links.joined(separator: " "))</nav>"

@@ -8,12 +8,9 @@ package struct PartitionHistory: EventView {
   private var count = 0
   /// The distance between slots that are kept.
   private var stride = 1
-  private var isDue = false
 
   private static let most = 64
   private static let mostNodes = 2_000
-
-  package init() {}
 
   package mutating func add(_ event: Event) {
     switch event.kind {
@@ -45,7 +42,8 @@ package struct PartitionHistory: EventView {
         name: "slot \(moment.slot)", parts: nodes.map { moment.parts[$0] })
     }
     // Show the slot in which most validators were cut off from the largest part.
-    let shown = moments.indices.max { split(moments[$0]) < split(moments[$1]) } ?? 0
+    let cutOff = moments.map { moment in moment.parts.count { ($0 ?? 0) > 0 } }
+    let shown = cutOff.indices.max { cutOff[$0] < cutOff[$1] } ?? 0
     var notes = ["The slider selects the slot."]
     if stride > 1 { notes.append("Shows one of \(stride) slots.") }
     if !hasLinks { notes.append("Links are hidden because there are too many.") }
@@ -55,9 +53,5 @@ package struct PartitionHistory: EventView {
       note: "Each connected part of the network has a colour. " + notes.joined(separator: " "),
       nodes: nodes.map { "validator \($0)" }, links: hasLinks ? mesh.links : [], moments: moments,
       shown: shown)
-  }
-
-  private func split(_ moment: NetworkGraph.Moment) -> Int {
-    moment.parts.count { ($0 ?? 0) > 0 }
   }
 }

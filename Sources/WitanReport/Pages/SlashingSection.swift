@@ -54,7 +54,7 @@ struct SlashingSection: EventView {
       lines: outcomes.filter { !slashed($0).isEmpty }.map { outcome in
         let times = slashed(outcome).map(\.slashedAt)
         let points = Set(times + [0, trial.end]).sorted().map { time in
-          LineChart.Point(x: Double(time.rawValue) / 1e6, y: Double(times.count { $0 <= time }))
+          LineChart.Point(x: time.inSeconds, y: Double(times.count { $0 <= time }))
         }
         return .init(name: outcome.model, points: points, .stepped)
       })
@@ -92,7 +92,7 @@ struct SlashingSection: EventView {
       table.append([
         .init(outcome.model), honest, .count(outcome.rightlySlashed.count),
         .count(outcome.missed.count),
-        outcome.detection.map { .init(Human.time($0), value: Double($0.rawValue)) } ?? .number(nil),
+        .time(outcome.detection),
         .number(Double(outcome.loss) / 1e6),
       ])
     }

@@ -55,7 +55,7 @@ package struct ValidatorNetworkReport: EventReport {
     let onL1 = history.slots.count - history.failures
     return [
       slashing.figure,
-      ("\(NumberForm.plain.text(seconds(history.longestGap))) s", "longest time without a block"),
+      ("\(NumberForm.plain.text(history.longestGap.inSeconds)) s", "longest time without a block"),
       (percent(history.failureRate), "slots without a block"),
       (Human.count(onL1), "blocks on L1"),
       (Human.count(history.finalised.last?.number ?? 0), "blocks final"),
@@ -66,8 +66,6 @@ package struct ValidatorNetworkReport: EventReport {
       ),
     ]
   }
-
-  private func seconds(_ time: Micros) -> Double { Double(time.rawValue) / 1e6 }
 
   // MARK: Blocks
 
@@ -113,8 +111,8 @@ package struct ValidatorNetworkReport: EventReport {
       let points = tips.enumerated().filter {
         $0.offset % every == 0 || $0.offset == tips.count - 1
       }
-      .map { LineChart.Point(x: seconds($0.element.time), y: Double($0.element.number)) }
-      let end = LineChart.Point(x: seconds(history.end), y: points.last?.y ?? 0)
+      .map { LineChart.Point(x: $0.element.time.inSeconds, y: Double($0.element.number)) }
+      let end = LineChart.Point(x: history.end.inSeconds, y: points.last?.y ?? 0)
       return .init(name: name, points: [.init(x: 0, y: 0)] + points + [end], .stepped)
     }
     return LineChart(
@@ -148,11 +146,11 @@ package struct ValidatorNetworkReport: EventReport {
   /// The number of attestations at the proposer over the time of a slot.
   private var arrivals: LineChart {
     let slots = history.slots.filter(\.isProposed)
-    let length = slots.map { seconds($0.result.duration) }.max() ?? 1
+    let length = slots.map { $0.result.duration.inSeconds }.max() ?? 1
     let times = (0...60).map { length * Double($0) / 60 }
     let counts = slots.map { slot in
-      let start = seconds(slot.result.start ?? 0)
-      let arrivals = slot.record.arrivals.map { seconds($0) - start }.sorted()
+      let start = (slot.result.start ?? 0).inSeconds
+      let arrivals = slot.record.arrivals.map { $0.inSeconds - start }.sorted()
       var passed = 0
       return times.map { time in
         while passed < arrivals.count, arrivals[passed] <= time { passed += 1 }
@@ -163,28 +161,23 @@ package struct ValidatorNetworkReport: EventReport {
       let sorted = counts.map { $0[index] }.sorted()
       return sorted.isEmpty ? 0 : sorted[Int(Double(sorted.count - 1) * share)]
     }
+    let medians = times.indices.map { LineChart.Point(x: times[$0], y: quantile(0.5, at: $0)) }
+    let band = LineChart.Band(
+      name: "central 80 % of slots",
+      points: times.indices.map { (times[$0], quantile(0.1, at: $0)...quantile(0.9, at: $0)) })
     return LineChart(
       title: "Attestations received by the proposer",
       x: Axis("seconds since the slot began"), y: Axis("attestations"),
-      lines: [
-        .init(
-          name: "median",
-          points: times.indices.map { .init(x: times[$0], y: quantile(0.5, at: $0)) })
-      ],
-      bands: [
-        .init(
-          name: "central 80 % of slots",
-          points: times.indices.map { (times[$0], quantile(0.1, at: $0)...quantile(0.9, at: $0)) })
-      ],
+      lines: [.init(name: "median", points: medians)], bands: [band],
       limits: [
         .height("required", Double(slots.map(\.record.threshold).max() ?? 0)),
-        .position("deadline", seconds(slots.first?.result.deadline ?? 0)),
+        .position("deadline", (slots.first?.result.deadline ?? 0).inSeconds),
       ])
   }
 
   private var collecting: Histogram {
     let spans = history.slots.compactMap {
-      $0.record.collecting.map { (seconds($0) * 10).rounded() / 10 }
+      $0.record.collecting.map { ($0.inSeconds * 10).rounded() / 10 }
     }
     return Histogram(
       title: "From the proposal to enough attestations", x: Axis("seconds"),
@@ -235,7 +228,7 @@ package struct ValidatorNetworkReport: EventReport {
         .init(slot.result.outcome.rawValue),
         .count(slot.record.transactions), .count(slot.result.made),
         .count(slot.record.threshold),
-        slot.record.collecting.map { .init(Human.time($0), value: seconds($0)) } ?? .number(nil),
+        slot.record.collecting.map { .init(Human.time($0), value: $0.inSeconds) } ?? .number(nil),
         .count(slot.record.available),
       ])
     }

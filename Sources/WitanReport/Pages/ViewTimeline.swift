@@ -79,8 +79,8 @@ struct ViewTimeline: EventView {
       !stay.isUp
       ? "down" : stay.isOpen ? "view \(stay.view)\(leader)" : "waits for view \(stay.view)"
     return .init(
-      lane: Int(machine.rawValue), from: Double(stay.since.rawValue) / 1e6,
-      until: Double(until.rawValue) / 1e6, kind: stay.kind,
+      lane: Int(machine.rawValue), from: stay.since.inSeconds,
+      until: until.inSeconds, kind: stay.kind,
       tip: "\(text), from \(Human.time(stay.since)) to \(Human.time(until))")
   }
 
@@ -88,7 +88,7 @@ struct ViewTimeline: EventView {
     guard stays[event.actor] != nil else { return }
     add(
       .init(
-        lane: Int(event.actor.rawValue), from: Double(event.time.rawValue) / 1e6, kind: 4,
+        lane: Int(event.actor.rawValue), from: event.time.inSeconds, kind: 4,
         tip: "\(event.subject.replica) \(event.faultDescription)"))
   }
 

@@ -7,12 +7,13 @@ struct FernetHistory: Sendable {
   private(set) var failures: [Double] = []
   /// The number of rounds by their available sequencers.
   private(set) var sessions: [Double: Double] = [:]
-  /// The lengths of runs of failed rounds.
-  private(set) var failedRuns: [Double] = []
+  /// Whether each round made a block.
+  private var successes: [Bool] = []
   private(set) var sums = (staked: 0, available: 0, races: 0, uncles: 0, transactions: 0)
-  private var isFailing = false
 
-  var rounds: Int { blocks.count + failures.count }
+  var rounds: Int { successes.count }
+  /// The lengths of runs of failed rounds.
+  var failedRuns: [Double] { successes.split(whereSeparator: { $0 }).map { Double($0.count) } }
 
   mutating func add(_ round: FernetRun.Round, length: Int) {
     sessions[Double(round.available.count), default: 0] += 1
@@ -25,17 +26,17 @@ struct FernetHistory: Sendable {
       sums.transactions += round.transactions
     } else {
       failures.append(Double(length))
-      if !isFailing { failedRuns.append(0) }
-      failedRuns[failedRuns.count - 1] += 1
     }
-    isFailing = !round.isProved
+    successes.append(round.isProved)
   }
 }
 
 extension FernetRun {
+  private typealias Value = RunFigures.Value
+
   /// The key figures of the rounds that have ended.
   package var figures: RunFigures {
-    let runs = history.failedRuns.reduce(into: [Double: Double]()) { $0[$1, default: 0] += 1 }
+    let runs = history.failedRuns.frequencies
     return RunFigures(
       values: figureGroups.flatMap(\.values),
       distributions: [
@@ -53,28 +54,24 @@ extension FernetRun {
     ]
   }
 
-  private func value(
-    _ key: String, _ title: String, _ unit: Figure.Unit, _ number: Double?
-  ) -> RunFigures.Value { .init(Figure(key, title, unit), number) }
-
   private var progress: [RunFigures.Value] {
     let (sums, blocks, failures) = (history.sums, history.blocks, history.failures)
     func mean(_ sum: Int) -> Double { Double(sum) / Double(history.rounds) }
     return [
-      value("failedBlocks", "rounds without a block", .share, mean(failures.count)),
-      value("blocks", "blocks", "blocks", Double(blocks.count)),
-      value("races", "rounds with a race", .share, mean(sums.races)),
-      value("uncles", "rounds that an uncle took over", .share, mean(sums.uncles)),
-      value("sequencersAvailable", "sequencers staked", "sequencers", mean(sums.staked)),
-      value("sequencersPerSession", "sequencers available", "sequencers", mean(sums.available)),
-      value("failedRunLength", "failed rounds in a row", "rounds", history.failedRuns.mean),
-      value("blockDuration", "length of a round with a block", "L1 blocks", blocks.mean),
-      value(
+      Value("failedBlocks", "rounds without a block", .share, mean(failures.count)),
+      Value("blocks", "blocks", "blocks", Double(blocks.count)),
+      Value("races", "rounds with a race", .share, mean(sums.races)),
+      Value("uncles", "rounds that an uncle took over", .share, mean(sums.uncles)),
+      Value("sequencersAvailable", "sequencers staked", "sequencers", mean(sums.staked)),
+      Value("sequencersPerSession", "sequencers available", "sequencers", mean(sums.available)),
+      Value("failedRunLength", "failed rounds in a row", "rounds", history.failedRuns.mean),
+      Value("blockDuration", "length of a round with a block", "L1 blocks", blocks.mean),
+      Value(
         "blockDurationDeviation", "deviation of rounds with a block", "L1 blocks", blocks.deviation),
-      value("failedDuration", "length of a failed round", "L1 blocks", failures.mean),
-      value(
+      Value("failedDuration", "length of a failed round", "L1 blocks", failures.mean),
+      Value(
         "failedDurationDeviation", "deviation of failed rounds", "L1 blocks", failures.deviation),
-      value("transactions", "transactions in blocks", "transactions", Double(sums.transactions)),
+      Value("transactions", "transactions in blocks", "transactions", Double(sums.transactions)),
     ]
   }
 
@@ -84,8 +81,8 @@ extension FernetRun {
     return [("sequencer", sequencers), ("prover", provers)].flatMap { name, agents in
       let gains = agents.map { (ledger[.balance($0)] + ledger[.stake($0)] - start).tokens }
       return [
-        value("\(name)Profit", "profit of a \(name)", .gain, gains.mean),
-        value("\(name)ProfitDeviation", "deviation of \(name)s' profits", .tokens, gains.deviation),
+        Value("\(name)Profit", "profit of a \(name)", .gain, gains.mean),
+        Value("\(name)ProfitDeviation", "deviation of \(name)s' profits", .tokens, gains.deviation),
       ]
     }
   }
@@ -103,7 +100,7 @@ extension FernetRun {
       ("noRevealSlashes", "leaders slashed for no reveal", .slash(.noReveal)),
       ("noProofSlashes", "provers slashed for no proof", .slash(.noProof)),
     ]
-    return flows.map { value($0, $1, .tokens, ledger.totals[$2, default: 0].tokens) }
+    return flows.map { Value($0, $1, .tokens, ledger.totals[$2, default: 0].tokens) }
   }
 
   private var supply: [RunFigures.Value] {
@@ -111,21 +108,20 @@ extension FernetRun {
     return [
       ("circulating", supply.circulating), ("staked", supply.staked), ("burnt", supply.burnt),
       ("issued", supply.issued),
-    ].map { value($0, "\($0) tokens", .tokens, $1.tokens) }
+    ].map { Value($0, "\($0) tokens", .tokens, $1.tokens) }
   }
 
   private var prices: [RunFigures.Value] {
     let blocks = Double(l1.height)
     return [
-      value("gasPaid", "paid for gas", .tokens, ledger.totals[.gas, default: 0].tokens),
-      value("gasPrice", "mean gas price", "gwei", l1.gasPriceSum / blocks),
-      value("censored", "censored L1 blocks", .share, Double(l1.censoredBlocks) / blocks),
+      Value("gasPaid", "paid for gas", .tokens, ledger.totals[.gas, default: 0].tokens),
+      Value("gasPrice", "mean gas price", "gwei", l1.gasPriceSum / blocks),
+      Value("censored", "censored L1 blocks", .share, Double(l1.censoredBlocks) / blocks),
     ]
   }
 }
 
 extension [Double] {
-  fileprivate var mean: Double? { isEmpty ? nil : reduce(0, +) / Double(count) }
 
   /// The standard deviation of these values.
   fileprivate var deviation: Double? {

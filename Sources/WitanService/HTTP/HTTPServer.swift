@@ -5,13 +5,6 @@ import Witan
 import WitanNode
 import WitanText
 
-/// The application of an ``HTTPServer``. It is called on many threads.
-protocol HTTPHandler: AnyObject, Sendable {
-  /// Looks at a request before its body is read. Returns the most bytes that the body may have.
-  func admit(_ request: HTTPRequest) throws(HTTPResponse) -> Int
-  func respond(to request: HTTPRequest) -> HTTPResponse
-}
-
 /// An HTTP/1.1 server on libmicrohttpd. Each connection has a thread, so a slow request delays no
 /// other.
 package final class HTTPServer {
@@ -21,12 +14,12 @@ package final class HTTPServer {
   private let context: Context
 
   private final class Context {
-    let handler: any HTTPHandler
+    let handler: Service
     private let limit: Int
     /// The open connections, oldest first.
     private let open = Mutex<[(socket: Int32, origin: UInt64)]>([])
 
-    init(_ handler: any HTTPHandler, limit: Int) { (self.handler, self.limit) = (handler, limit) }
+    init(_ handler: Service, limit: Int) { (self.handler, self.limit) = (handler, limit) }
 
     /// If there are too many, ends the oldest connection of the machine that has most.
     func add(_ socket: Int32, from origin: UInt64) {
@@ -54,7 +47,7 @@ package final class HTTPServer {
 
   private static let idleSeconds: UInt32 = 15
 
-  init(at address: Address, connections: Int, _ handler: any HTTPHandler) throws(Diagnostic) {
+  init(at address: Address, connections: Int, _ handler: Service) throws(Diagnostic) {
     let listener: (socket: Int32, port: UInt16)
     do { listener = try address.resolved().listen() } catch {
       throw Diagnostic.environment(
@@ -128,7 +121,7 @@ package final class HTTPServer {
   }
 
   private static func begin(
-    _ request: HTTPRequest, on connection: OpaquePointer, _ handler: any HTTPHandler,
+    _ request: HTTPRequest, on connection: OpaquePointer, _ handler: Service,
     _ state: UnsafeMutablePointer<UnsafeMutableRawPointer?>
   ) -> MHD_Result {
     do {
@@ -141,7 +134,7 @@ package final class HTTPServer {
   /// Takes a part of the body. An empty part ends it.
   private static func read(
     _ part: UnsafeRawBufferPointer, of upload: Upload, on connection: OpaquePointer,
-    _ handler: any HTTPHandler
+    _ handler: Service
   ) -> MHD_Result {
     guard !part.isEmpty else { return send(handler.respond(to: upload.request), over: connection) }
     // A body in chunks announces no size. The library can't respond before its end.

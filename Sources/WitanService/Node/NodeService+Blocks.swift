@@ -16,8 +16,6 @@ extension NodeService {
     .init("height", .count, default: .null, "the block's number; by default the latest")
   }
 
-  private var digest: RPCMethod.Parameter { .init("digest", .digest, "the transaction's digest") }
-
   private func block(_ arguments: RPCMethod.Arguments) -> ExecutedBlock? {
     let height = arguments["height"].unsigned
     return history { history in height.map(history.block) ?? history.blocks.last }
@@ -100,7 +98,7 @@ extension NodeService {
     return RPCMethod(
       "node_getTransaction",
       "The status of a recent transaction: executed, pending or refused; null if it is unknown.",
-      [digest], returns: .optional(result)
+      [.init("digest", .digest, "the transaction's digest")], returns: .optional(result)
     ) { [self] arguments in
       guard let digest = Digest(bytes: arguments.bytes("digest")) else { return nil }
       return history { history -> JSON in

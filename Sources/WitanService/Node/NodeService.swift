@@ -114,14 +114,12 @@ public final class NodeService<App: Replicated>: Sendable {
         isMigrationAborted: host.governance.isMigrationAborted)
       return (inspection, needsState ? host.application : nil)
     }
-    let inspection = found.map { inspection, state in
-      var inspection = inspection
-      guard let state else { return inspection }
-      inspection.alerts = hooks.alerts.map {
+    var inspection = found?.0
+    if let state = found?.1 {
+      inspection?.alerts = hooks.alerts.map {
         NodeHealth.Alert(name: $0.name, rule: $0.rule, problem: try? $0.problem(state))
       }
-      inspection.gauges = hooks.gauges.compactMap { try? ($0.name, $0.help, $0.value(state)) }
-      return inspection
+      inspection?.gauges = hooks.gauges.compactMap { try? ($0.name, $0.help, $0.value(state)) }
     }
     var space = statvfs()
     let isFolder = (configuration.storage as? DataFolder).map { statvfs($0.path, &space) == 0 }

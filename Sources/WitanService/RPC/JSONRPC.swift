@@ -31,24 +31,17 @@ package struct JSONRPC: Sendable {
   package func answer(
     _ body: [UInt8], by method: (Call) throws(RPCFailure) -> JSON
   ) -> [UInt8]? {
-    let asked: JSON
-    do throws(RPCFailure) { asked = try read(body) } catch {
-      return Self.bytes(of: Self.response(.failure(error), to: .null))
-    }
-    guard case .array(let calls) = asked else {
-      if let short = Self.shortCall(asked) {
-        do throws(RPCFailure) { return Self.bytes(of: try method(short)) } catch {
-          return Self.bytes(of: Self.response(.failure(error), to: .null))
-        }
+    do throws(RPCFailure) {
+      let asked = try read(body)
+      if let short = Self.shortCall(asked) { return Self.bytes(of: try method(short)) }
+      guard let calls = asked.array else { return respond(to: asked, by: method).map(Self.bytes) }
+      guard (1...batchLimit).contains(calls.count) else {
+        throw RPCFailure.invalid("a batch has 1 to \(batchLimit) calls, and this \(calls.count)")
       }
-      return respond(to: asked, by: method).map(Self.bytes)
+      return respond(to: calls, by: method)
+    } catch {
+      return Self.bytes(of: Self.response(error, to: .null))
     }
-    guard (1...batchLimit).contains(calls.count) else {
-      let failure = RPCFailure.invalid(
-        "a batch has 1 to \(batchLimit) calls, and this \(calls.count)")
-      return Self.bytes(of: Self.response(.failure(failure), to: .null))
-    }
-    return respond(to: calls, by: method)
   }
 
   private func read(_ body: [UInt8]) throws(RPCFailure) -> JSON {
@@ -85,11 +78,14 @@ package struct JSONRPC: Sendable {
   ) -> JSON? {
     let call: Call
     do throws(RPCFailure) { call = try Self.call(asked) } catch {
-      return Self.response(.failure(error), to: .null)
+      return Self.response(error, to: .null)
     }
-    let result: Result<JSON, RPCFailure>
-    do throws(RPCFailure) { result = .success(try method(call)) } catch { result = .failure(error) }
-    return asked["id"].map { Self.response(result, to: $0) }
+    do throws(RPCFailure) {
+      let result = try method(call)
+      return asked["id"].map { id -> JSON in ["jsonrpc": "2.0", "result": result, "id": id] }
+    } catch {
+      return asked["id"].map { Self.response(error, to: $0) }
+    }
   }
 
   private static func call(_ asked: JSON) throws(RPCFailure) -> Call {
@@ -114,19 +110,12 @@ package struct JSONRPC: Sendable {
     return Call(method: method, parameters: asked["params"])
   }
 
-  private static func response(_ result: Result<JSON, RPCFailure>, to id: JSON) -> JSON {
-    switch result {
-    case .success(let value): ["jsonrpc": "2.0", "result": value, "id": id]
-    case .failure(let failure):
-      [
-        "jsonrpc": "2.0",
-        "error": [
-          "code": .count(failure.code), "message": .string(failure.message),
-          "data": .string(failure.detail),
-        ],
-        "id": id,
-      ]
-    }
+  private static func response(_ failure: RPCFailure, to id: JSON) -> JSON {
+    let error: JSON = [
+      "code": .count(failure.code), "message": .string(failure.message),
+      "data": .string(failure.detail),
+    ]
+    return ["jsonrpc": "2.0", "error": error, "id": id]
   }
 
   private static func bytes(of value: JSON) -> [UInt8] { Array(value.text.utf8) }

@@ -60,9 +60,12 @@ public struct RPCMethod: Sendable {
 
   private func arguments(_ given: JSON) throws(RPCFailure) -> Arguments {
     let names = parameters.map(\.name)
-    let isKnown =
-      given.array.map { $0.count <= names.count }
-      ?? (given.isObject && given.members.allSatisfy { names.contains($0.key) })
+    let isKnown: Bool =
+      switch given {
+      case .array(let values): values.count <= names.count
+      case .object(let members): members.allSatisfy { names.contains($0.key) }
+      default: false
+      }
     guard isKnown else {
       throw .parameters(
         "\(name) takes \(names.isEmpty ? "no parameters" : names.listed(by: "and"))")
@@ -101,15 +104,9 @@ public struct RPCMethod: Sendable {
   }
 }
 
-extension JSON {
-  fileprivate var isObject: Bool { if case .object = self { true } else { false } }
-}
-
 extension RPCFailure {
-  package static let unauthorisedCode = -32_001
-
   static func unauthorised(_ detail: String) -> Self {
-    Self(code: unauthorisedCode, message: "Unauthorised", detail: detail)
+    Self(code: -32_001, message: "Unauthorised", detail: detail)
   }
 
   public static func unavailable(_ detail: String) -> Self {

@@ -100,6 +100,8 @@ public struct Trigger: Hashable, Sendable {
     self.chance = chance
   }
 
+  func includes(_ time: Micros) -> Bool { time >= from && (until.map { time < $0 } ?? true) }
+
   public static let always = Trigger()
 
   public static func at(view: View) -> Trigger { Trigger(views: view...view) }

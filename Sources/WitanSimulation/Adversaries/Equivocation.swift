@@ -1,10 +1,16 @@
 import Witan
 
 /// Votes for two blocks. If its coalition proposed a second block, each half gets the vote for its
-/// own; otherwise all replicas get both votes.
+/// own; otherwise all replicas get both votes. As the leader, it adds a prepare to its proposal.
 struct DoubleVoter: Adversary {
   mutating func send(_ message: Message, to audience: Audience, _ context: inout AdversaryContext) {
     switch message {
+    case .prePrepare(let proposal):
+      let place = proposal.statement
+      let vote = Statement(
+        .prepare, epoch: place.epoch, view: place.view, sequence: place.sequence,
+        digest: place.digest)
+      if let signed = context.sign(vote) { context.pass(.prepare(signed), to: audience) }
     case .prepare(let vote), .commit(let vote):
       let second = context.secondBlock(at: vote.statement)
       let digest = second ?? vote.statement.digest.madeUp

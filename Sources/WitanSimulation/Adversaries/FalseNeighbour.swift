@@ -21,9 +21,7 @@ struct GossipMisbehaviour: Sendable {
 
   /// Random bits that determine the misbehaviour, or nil to behave correctly.
   mutating func strike(at now: Micros) -> UInt64? {
-    guard now >= trigger.from, trigger.until.map({ now < $0 }) ?? true,
-      draw.chance(trigger.chance)
-    else { return nil }
+    guard trigger.includes(now), draw.chance(trigger.chance) else { return nil }
     count += 1
     return draw.next()
   }

@@ -116,12 +116,11 @@ struct Flooder: Adversary {
     case .proved: return vote(view: 0).map(Message.proved)
     case .fetchBlock: return vote(view: 0).map(Message.fetchBlock)
     case .evidence:
-      let votes = [digest, digest.madeUp].compactMap { digest in
-        context.sign(
-          Statement(.commit, epoch: context.epoch, view: 0, sequence: sequence, digest: digest))
-      }
-      guard votes.count == 2 else { return nil }
-      return context.seal(kind, Evidence.conflict(votes[0], votes[1])).map(Message.evidence)
+      let commit = Statement(.commit, epoch: context.epoch, sequence: sequence, digest: digest)
+      guard let vote = context.sign(commit),
+        let other = context.sign(commit.with(digest: digest.madeUp))
+      else { return nil }
+      return context.seal(kind, Evidence.conflict(vote, other)).map(Message.evidence)
     case .fetchViewChanges:
       let wanted = context.others.prefix(1).map { ViewChangeQuery.Name(signer: $0, digest: digest) }
       let body = ViewChangeQuery(wanted: wanted)

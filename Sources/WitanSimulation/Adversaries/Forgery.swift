@@ -13,10 +13,11 @@ struct Forger: Adversary {
       if let other = context.reseal(sealed, body) { context.pass(.viewChange(other), to: audience) }
     case .decision(let sealed):
       let honest = sealed.body
+      let altered = honest.block.with(timestamp: honest.block.header.timestamp + 1)
       let body =
         context.draw.chance(0.5)
         ? Decision(certificate: forged(honest.certificate, &context), block: honest.block)
-        : Decision(certificate: honest.certificate, block: honest.block.altered)
+        : Decision(certificate: honest.certificate, block: altered)
       if let other = context.reseal(sealed, body) { context.pass(.decision(other), to: audience) }
     case .manifest(let sealed):
       let body = Manifest(
@@ -72,14 +73,6 @@ struct Forger: Adversary {
     return context.seal(.manifest, Manifest(lineage: [step], certificate: nil))
   }
 
-  /// The coalition's signatures, in place of a quorum's.
-  private func signatures(_ statement: Statement, _ context: inout AdversaryContext) -> SignatureSet
-  {
-    padded(
-      context.signatures(of: context.members, over: statement), upTo: context.members.count,
-      &context)
-  }
-
   /// A view-change with a false lock on another block in the previous view, so that no true lock is
   /// later, signed only by the coalition.
   private func invented(
@@ -109,13 +102,12 @@ struct Forger: Adversary {
     return ViewChangeBody(stable: body.stable, locks: body.locks.prefix(index) + [lock])
   }
 
-  /// Copies a signature into the other seats, or leaves too few.
-  private func padded(
-    _ set: SignatureSet, upTo count: Int, _ context: inout AdversaryContext
-  ) -> SignatureSet {
+  /// The coalition's signatures in place of a quorum's: too few, or one copied into the other seats.
+  private func signatures(_ vote: Statement, _ context: inout AdversaryContext) -> SignatureSet {
+    let set = context.signatures(of: context.members, over: vote)
     guard context.draw.chance(0.5), let borrowed = set.signatures.first else { return set }
     var seats = SeatSet()
-    for index in 0..<count { seats.insert(Seat(index)) }
+    for index in 0..<context.members.count { seats.insert(Seat(index)) }
     let known = Dictionary(zip(set.seats, set.signatures)) { first, _ in first }
     return SignatureSet(seats: seats, signatures: seats.map { known[$0] ?? borrowed })
   }
@@ -198,8 +190,4 @@ struct Forger: Adversary {
     }
     return SignatureSet(seats: kept, signatures: signatures)
   }
-}
-
-extension Block {
-  fileprivate var altered: Block { with(timestamp: header.timestamp + 1) }
 }

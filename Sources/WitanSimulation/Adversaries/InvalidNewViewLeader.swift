@@ -7,6 +7,7 @@ struct InvalidNewViewLeader: Adversary {
     switch message {
     case .newView(let newView):
       if context.draw.chance(0.25), resurrect(newView, for: audience, &context) { return }
+      if context.draw.chance(0.3) { return contradict(newView, for: audience, &context) }
       if let forgery = forged(about: newView, &context) {
         context.pass(.newView(forgery), to: audience)
       }
@@ -21,6 +22,23 @@ struct InvalidNewViewLeader: Adversary {
       }
     default: context.pass(message, to: audience)
     }
+  }
+
+  /// Opens the view correctly, but proposes rivals of its last block before and afterwards.
+  private func contradict(
+    _ newView: NewView, for audience: Audience, _ context: inout AdversaryContext
+  ) {
+    let last = newView.statement.sequence.advanced(by: UInt64(newView.body.proposals.count))
+    for case .prePrepare(let old) in context.coalition.heard where old.statement.sequence == last {
+      let block = old.body.with(proposer: context.id, timestamp: old.body.header.timestamp + 1)
+      guard context.draw.chance(0.5),
+        let rival = context.seal(.prePrepare, block, view: newView.statement.view, sequence: last)
+      else { break }
+      for delay in [0, context.viewTimeout] {
+        context.pass(.prePrepare(rival), to: audience, after: delay)
+      }
+    }
+    context.pass(.newView(newView), to: audience, after: context.viewTimeout / 8)
   }
 
   /// Opens the view with the members' view-changes for an earlier one, hiding what was prepared

@@ -5,18 +5,15 @@ import WitanDraw
 /// follows the protocol.
 struct Triggered<Inner: Adversary>: Adversary {
   private var inner: Inner
-  private let trigger: Trigger
-  private let victims: NodeSet?
-  private let target: AdversaryRole.Target?
+  private let role: AdversaryRole
+  private var trigger: Trigger { role.trigger }
   private let defaultVictims: Adversaries.DefaultVictims
   private var retirement = Retirement()
   private var laggards: NodeSet = []
 
   init(_ inner: Inner, by role: AdversaryRole, defaultVictims: Adversaries.DefaultVictims) {
     self.inner = inner
-    trigger = role.trigger
-    victims = role.victims
-    target = role.target
+    self.role = role
     self.defaultVictims = defaultVictims
   }
 
@@ -26,7 +23,7 @@ struct Triggered<Inner: Adversary>: Adversary {
   var gossipTrigger: Trigger? { inner.gossipTrigger == nil ? nil : trigger }
 
   mutating func begin(_ context: inout AdversaryContext) {
-    context.victims = victims
+    context.victims = role.victims
     inner.begin(&context)
     restrain(&context, isOn: isOn(nil, &context))
   }
@@ -55,7 +52,7 @@ struct Triggered<Inner: Adversary>: Adversary {
 
   mutating func receives(_ message: Message, _ context: inout AdversaryContext) -> Bool {
     if trigger.phase == .retired { retirement.record(message) }
-    if target == .laggards { recordPosition(in: message, context) }
+    if role.target == .laggards { recordPosition(in: message, context) }
     guard isOn(message, &context) else { return true }
     let isHeard = inner.receives(message, &context)
     restrain(&context, isOn: true)
@@ -77,8 +74,8 @@ struct Triggered<Inner: Adversary>: Adversary {
 
   /// The victims that the role names for a message, if any.
   private func namedVictims(of message: Message?, _ context: AdversaryContext) -> NodeSet? {
-    var named = victims
-    if named == nil, let target {
+    var named = role.victims
+    if named == nil, let target = role.target {
       let members = context.members
       let leader = members[members.leader(of: message?.position.view ?? context.view)].id
       named =
@@ -121,7 +118,7 @@ struct Triggered<Inner: Adversary>: Adversary {
   /// Limits unprompted actions to the victims, and drops them while the trigger is off.
   private func restrain(_ context: inout AdversaryContext, isOn: Bool) {
     if !isOn {
-      context.dropActions()
+      context.acts.removeAll { if case .wake = $0 { false } else { true } }
     } else if let victims = victims(in: context) {
       context.confine(to: victims)
     }
@@ -132,11 +129,7 @@ struct Triggered<Inner: Adversary>: Adversary {
     let term = trigger.phase == .retired ? retirement.pastTerm(&context) : nil
     context.term = term
     context.victims = namedVictims(of: message, context)
-    guard isInPhase(context), context.now >= trigger.from,
-      trigger.until.map({ context.now < $0 }) ?? true
-    else {
-      return false
-    }
+    guard isInPhase(context), trigger.includes(context.now) else { return false }
     let position = message?.position
     let view = position?.view ?? context.view
     let sequence = position?.sequence ?? context.executed.next
@@ -160,11 +153,6 @@ extension Message {
 }
 
 extension AdversaryContext {
-  /// Drops all actions but wake-ups.
-  fileprivate mutating func dropActions() {
-    acts.removeAll { if case .wake = $0 { false } else { true } }
-  }
-
   /// Restricts all messages to these receivers.
   fileprivate mutating func confine(to victims: NodeSet) {
     acts = acts.map { act in

@@ -125,9 +125,7 @@ extension AdversaryContext {
   /// The coalition and the first other members that complete a quorum.
   fileprivate var smallestQuorum: NodeSet {
     var nodes = partners
-    var power = members.members.reduce(VotingPower(0)) {
-      nodes.contains(Int($1.id.rawValue)) ? $0 + $1.power : $0
-    }
+    var power = members.power(of: nodes.map { ReplicaID(UInt32($0)) })
     for member in members.members where !nodes.contains(Int(member.id.rawValue)) {
       guard !members.quorum.isReached(by: power) else { break }
       nodes.insert(Int(member.id.rawValue))

@@ -154,37 +154,18 @@ public enum Feature: String, CaseIterable, Sendable {
     }
   }
 
-  /// Whether it is drawn after all others, which therefore don't depend on it.
-  var isDrawnLast: Bool {
-    switch self {
-    case .ledger, .deposits, .judgedClaims, .provedRequests, .slowVerdicts, .shortMemory, .gossip,
-      .strategy, .costs,
-      .sustainedLoad, .trustedStart, .smallBlocks, .batchDelay, .emptyBlocks, .exclusiveRequests,
-      .cutClients,
-      .restartClients, .manyCalls, .inbox, .largeState, .damage, .governance, .upgrade, .mistake,
-      .bug:
-      true
-    default: false
-    }
-  }
+  /// The features before the ledger. The others are drawn later, so that these don't depend on them.
+  static let drawnFirst: [Feature] = Array(allCases.prefix { $0 != .ledger })
 
-  var isOfLinks: Bool {
-    switch self {
-    case .jitter, .loss, .duplicates, .reordering, .corruption, .lateSynchrony, .partition, .cut,
-      .clog, .swizzle, .slowLink:
-      true
-    default: false
-    }
-  }
+  static let ofLinks: Set<Feature> = [
+    .jitter, .loss, .duplicates, .reordering, .corruption, .lateSynchrony, .partition, .cut, .clog,
+    .swizzle, .slowLink,
+  ]
 
-  var isOfMachines: Bool {
-    switch self {
-    case .crash, .crashBetweenActions, .pause, .drift, .clockStep, .fullDisk, .slowDisk, .flip,
-      .damage, .death, .slowSyncs:
-      true
-    default: false
-    }
-  }
+  static let ofMachines: Set<Feature> = [
+    .crash, .crashBetweenActions, .pause, .drift, .clockStep, .fullDisk, .slowDisk, .flip, .damage,
+    .death, .slowSyncs,
+  ]
 }
 
 extension Scenario {
@@ -199,7 +180,6 @@ extension Scenario {
 
   private func has(_ feature: Feature) -> Bool {
     let plain = Self.plain
-    func befalls(_ matches: (Fault) -> Bool) -> Bool { faults.contains(where: matches) }
     switch feature {
     case .manyReplicas: return replicas > plain.replicas
     case .weights: return Set(weights).count > 1
@@ -207,8 +187,6 @@ extension Scenario {
     case .impatientClients: return clientTimeout != nil
     case .smallWindow: return checkpoint < plain.checkpoint
     case .epochs: return epoch > 0
-    case .reconfiguration:
-      return befalls { if case .reconfigure = $0.effect { true } else { false } }
     case .shortViewTimeout: return viewTimeout < plain.viewTimeout
     case .smallBatch: return batch < plain.batch
     case .jitter: if case .fixed = quality.latency { return false } else { return true }
@@ -242,14 +220,14 @@ extension Scenario {
     case .manyCalls: return calls > 1
     case .largeState: return entries > 0
     case .inbox: return delivery == .inbox
-    default: return befalls { $0.feature == feature }
+    default: return faults.contains { $0.feature == feature }
     }
   }
 }
 
 extension Fault {
   /// The feature that the fault belongs to.
-  var feature: Feature? {
+  var feature: Feature {
     switch effect {
     case .partition: .partition
     case .cut: .cut
@@ -270,7 +248,7 @@ extension Fault {
     case .set: .governance
     case .operate(.bug, _): .bug
     case .operate: .mistake
-    case .reconfigure: nil
+    case .reconfigure: .reconfiguration
     }
   }
 }

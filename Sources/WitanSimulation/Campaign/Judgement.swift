@@ -15,7 +15,10 @@ extension Run {
     package init(of run: Run, _ scenario: Scenario, _ outcome: Outcome) {
       self.outcome = outcome
       var run = run
-      if outcome.isLive {
+      let hasTimedOut =
+        outcome.decidedAt == nil && run.cluster.now >= scenario.limit && run.violations.isEmpty
+      if hasTimedOut { _ = run.settle(.frozen) }
+      if outcome.isLive || hasTimedOut {
         run.sustainLoad(for: scenario.sustain)
         _ = run.settleMended(scenario, after: outcome.noProgressReason)
         if run.violations.isEmpty { run.expectRemedies() }

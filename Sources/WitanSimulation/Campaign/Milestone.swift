@@ -93,22 +93,9 @@ public enum Milestone: String, CaseIterable, Sendable {
 }
 
 /// A set of milestones.
-public struct Milestones: Hashable, Sendable {
-  private var bits: UInt64 = 0
+public typealias Milestones = Set<Milestone>
 
-  public init() {}
-
-  mutating func insert(_ milestone: Milestone) {
-    bits |= 1 << UInt64(Self.indexes[milestone] ?? 63)
-  }
-
-  public func contains(_ milestone: Milestone) -> Bool {
-    bits & 1 << UInt64(Self.indexes[milestone] ?? 63) != 0
-  }
-
+extension Set where Element == Milestone {
   /// Its members, in the order of ``Milestone/allCases``.
-  public var all: [Milestone] { Milestone.allCases.filter(contains) }
-
-  private static let indexes = Dictionary(
-    uniqueKeysWithValues: Milestone.allCases.enumerated().map { ($1, $0) })
+  public var all: [Milestone] { Milestone.allCases.filter { contains($0) } }
 }

@@ -36,7 +36,10 @@ public struct MilestoneWatch: Sendable {
   /// Processes an observation of a correct machine or a client.
   mutating func observe(_ observation: Observation) {
     let node = observation.node
-    if case .finished(let finished) = observation.event { return observe(finished.completion) }
+    if case .finished(let finished) = observation.event {
+      if case .unknown = finished.completion { record(.unknownFate) }
+      if case .unanswered = finished.completion { record(.unanswered) }
+    }
     guard positions.indices.contains(node) else { return }
     switch observation.event {
     case .report(let report): observe(report, at: node)
@@ -71,14 +74,6 @@ public struct MilestoneWatch: Sendable {
     for request in execution.requests { sessions[request.client] = frontier }
     let isIdle = sessions.values.contains { frontier.distance(after: $0) > 2 * parameters.window }
     if isIdle, sessions.count > parameters.sessionLimit { record(.sessionEvicted) }
-  }
-
-  private mutating func observe(_ completion: ClientSession.Completion) {
-    switch completion {
-    case .unknown: record(.unknownFate)
-    case .unanswered: record(.unanswered)
-    default: break
-    }
   }
 
   private mutating func observe(_ report: Report, at node: Int) {

@@ -13,23 +13,13 @@ package struct PostureWatch: Sendable {
   ) {
     var seen: Set<Int> = []
     var lowest: View?
+    let correct = cluster.machines.indices.lazy.filter(context.isCorrect)
     for observation in observations {
       let machine = observation.node
-      guard machine < cluster.machineCount, context.isCorrect(machine),
-        seen.insert(machine).inserted
-      else { continue }
-      lowest = lowest ?? Self.lowestView(in: cluster, context)
+      guard context.isCorrect(machine), seen.insert(machine).inserted else { continue }
+      lowest = lowest ?? correct.map { cluster.machines[$0].host.engine.replica.view }.min()
       let posture = cluster.machines[machine].host.engine.replica.posture(since: lowest ?? 0)
       if known.insert(posture).inserted { postures.append(posture) }
     }
-  }
-
-  private static func lowestView(in cluster: Cluster, _ context: CheckerContext) -> View? {
-    var lowest: View?
-    for machine in 0..<cluster.machineCount where context.isCorrect(machine) {
-      let view = cluster.machines[machine].host.engine.replica.view
-      lowest = min(lowest ?? view, view)
-    }
-    return lowest
   }
 }

@@ -75,8 +75,8 @@ public enum Profile: String, CaseIterable, Sendable {
       case .realSignatures, .gossip, .shortMemory: 0
       default: feature.usualShare / 2
       }
-    case .partition: feature.isOfLinks ? 0.5 : feature.usualShare / 2
-    case .crash: feature.isOfMachines ? 0.5 : feature.usualShare / 2
+    case .partition: Feature.ofLinks.contains(feature) ? 0.5 : feature.usualShare / 2
+    case .crash: Feature.ofMachines.contains(feature) ? 0.5 : feature.usualShare / 2
     case .viewchange:
       switch feature {
       case .shortViewTimeout, .smallWindow: 0.9

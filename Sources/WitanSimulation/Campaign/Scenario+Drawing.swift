@@ -46,6 +46,7 @@ extension Scenario {
     {
       draft.scenario.judge = .simulated
     }
+    draft.drawSequence(&draw)
     self = draft.scenario
   }
 }
@@ -71,8 +72,7 @@ struct ScenarioDraft {
     self.catalogue = catalogue
     isCustom = catalogue.applications.contains { !$0.isBuiltIn }
     draw.beginSpan("features")
-    for feature in Feature.allCases
-    where !feature.isDrawnLast && draw.chance(profile.share(of: feature)) {
+    for feature in Feature.drawnFirst where draw.chance(profile.share(of: feature)) {
       features.insert(feature)
     }
     draw.endSpan()

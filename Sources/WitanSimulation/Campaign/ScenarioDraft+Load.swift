@@ -64,8 +64,7 @@ extension ScenarioDraft {
       let all = 0..<scenario.machines
       let unreached = NodeSet(draw.shuffled(all).prefix(draw.integer(in: 1...all.count)))
       let begins = moment(&draw)
-      scenario.faults.append(
-        Fault(.cutClients(unreached), from: begins, until: end(of: begins, &draw)))
+      add(.cutClients(unreached), from: begins, until: end(of: begins, &draw))
     }
     if draw.chance(profile.share(of: .restartClients)) {
       scenario.faults.append(Fault(.restartClients, from: moment(&draw)))
@@ -102,25 +101,25 @@ extension ScenarioDraft {
       scenario.entries = draw.integer(in: 200...2_000)
       let begins = draw.chance(0.5) ? 0 : time
       time = end(of: time, &draw)
-      scenario.faults.append(Fault(.crash([victim]), from: begins, until: time))
+      add(.crash([victim]), from: begins, until: time)
       let slow = Fault.Effect.slowDisk([victim], .milliseconds(draw.integer(in: 10...100)))
-      scenario.faults.append(Fault(slow, from: time, until: time + .seconds(2)))
+      add(slow, from: time, until: time + .seconds(2))
       if draw.chance(0.1) {
         // An outage for which every back-off grows to its limit.
         let alone = (0..<scenario.machines).map { NodeSet([$0]) }
         let begins = end(of: time, &draw)
         time = begins + .seconds(draw.integer(in: 30...300))
-        scenario.faults.append(Fault(.partition(alone), from: begins, until: time))
+        add(.partition(alone), from: begins, until: time)
       }
       for _ in 0..<draw.integer(in: 0...2) {
         let begins = end(of: time, &draw)
         time = end(of: begins, &draw)
-        scenario.faults.append(Fault(.crash([victim]), from: begins, until: time))
+        add(.crash([victim]), from: begins, until: time)
       }
     }
     if draw.chance(profile.share(of: .damage)) {
       for _ in 0..<draw.integer(in: 1...4) {
-        scenario.faults.append(Fault(.damage([victim]), from: time, until: nil))
+        add(.damage([victim]), from: time, until: nil)
         time = end(of: time, &draw)
       }
     }

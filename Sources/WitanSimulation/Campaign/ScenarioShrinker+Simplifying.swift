@@ -37,9 +37,7 @@ extension ScenarioShrinker {
       // The second machines of twins have the highest indices, which would shift.
       return []
     }
-    return (0..<scenario.replicas + scenario.reserve).reversed().map { machine in
-      scenario.without(machine)
-    }
+    return (0..<scenario.replicas + scenario.reserve).reversed().map(scenario.without)
   }
 
   /// Two adversary statements merged into one.
@@ -60,12 +58,11 @@ extension ScenarioShrinker {
   /// Adversaries without a trigger, victims or coalition.
   private static func plainRoles(_ scenario: Scenario) -> [Scenario] {
     scenario.adversaries.indices.flatMap { index -> [Scenario] in
-      let role = scenario.adversaries[index]
-      var plain: [AdversaryRole] = []
+      var candidates: [Scenario] = []
       func add(_ change: (inout AdversaryRole) -> Void) {
-        var copy = role
-        change(&copy)
-        plain.append(copy)
+        var candidate = scenario
+        change(&candidate.adversaries[index])
+        candidates.append(candidate)
       }
       add { ($0.trigger, $0.victims, $0.target, $0.coalition) = (.always, nil, nil, 0) }
       add { $0.trigger = .always }
@@ -77,11 +74,7 @@ extension ScenarioShrinker {
       add { $0.trigger.phase = nil }
       add { ($0.victims, $0.target) = (nil, nil) }
       add { $0.coalition = 0 }
-      return plain.map { role in
-        var candidate = scenario
-        candidate.adversaries[index] = role
-        return candidate
-      }
+      return candidates
     }
   }
 
@@ -99,11 +92,7 @@ extension ScenarioShrinker {
         let all = kinds.count > 8 ? [MessageKinds.each] : []
         plain += (kinds.map { [$0] } + fewer + all).map { tactic.with(kinds: MessageKinds($0)) }
       }
-      return plain.map { tactic in
-        var candidate = scenario
-        candidate.adversaries[index].tactic = tactic
-        return candidate
-      }
+      return plain.map { scenario.with(\.adversaries[index].tactic, $0) }
     }
   }
 
@@ -111,22 +100,12 @@ extension ScenarioShrinker {
   private static func smallerSets(_ scenario: Scenario) -> [Scenario] {
     var candidates: [Scenario] = []
     for (index, fault) in scenario.faults.enumerated() {
-      for effect in fault.effect.smaller {
-        var candidate = scenario
-        candidate.faults[index].effect = effect
-        candidates.append(candidate)
-      }
+      candidates += fault.effect.smaller.map { scenario.with(\.faults[index].effect, $0) }
     }
     for (index, role) in scenario.adversaries.enumerated() {
-      for machines in role.machines.smaller {
-        var candidate = scenario
-        candidate.adversaries[index].machines = machines
-        candidates.append(candidate)
-      }
+      candidates += role.machines.smaller.map { scenario.with(\.adversaries[index].machines, $0) }
       for victims in role.victims?.smaller ?? [] {
-        var candidate = scenario
-        candidate.adversaries[index].victims = victims
-        candidates.append(candidate)
+        candidates.append(scenario.with(\.adversaries[index].victims, victims))
       }
     }
     return candidates
@@ -150,25 +129,18 @@ extension ScenarioShrinker {
     scenario.faults.indices.flatMap { index -> [Scenario] in
       let fault = scenario.faults[index]
       guard let ends = fault.ends else { return [] }
-      return ends.rounder.filter { $0 > fault.begins }.map { ends in
-        var candidate = scenario
-        candidate.faults[index].ends = ends
-        return candidate
+      return ends.rounder.filter { $0 > fault.begins }.map {
+        scenario.with(\.faults[index].ends, $0)
       }
     }
   }
 
   /// A fixed latency near the median.
   private static func plainLatency(_ scenario: Scenario) -> [Scenario] {
-    var candidates: [Scenario] = []
     guard scenario.quality.latency != Scenario().quality.latency else { return [] }
     let typical = Micros(scenario.quality.latency.sample(1 << 63))
-    for latency in [typical] + typical.rounder where latency > 0 {
-      var candidate = scenario
-      candidate.quality.latency = .fixed(latency.rawValue)
-      candidates.append(candidate)
-    }
-    return candidates
+    let latencies = ([typical] + typical.rounder).filter { $0 > 0 }
+    return latencies.map { scenario.with(\.quality.latency, Distribution.fixed($0.rawValue)) }
   }
 
   /// Smaller and rounder numbers, except those that would add a statement.
@@ -179,9 +151,7 @@ extension ScenarioShrinker {
       let value = scenario[keyPath: path]
       guard value != plain[keyPath: path] else { return }
       for smaller in [least, value / 2, value - 1] where smaller >= least && smaller < value {
-        var candidate = scenario
-        candidate[keyPath: path] = smaller
-        candidates.append(candidate)
+        candidates.append(scenario.with(path, smaller))
       }
     }
     lower(\.seed, from: 2)
@@ -193,29 +163,31 @@ extension ScenarioShrinker {
     for index in scenario.weights.indices {
       for smaller in [1, scenario.weights[index] / 2]
       where smaller >= 1 && smaller < scenario.weights[index] {
-        var candidate = scenario
-        candidate.weights[index] = smaller
-        candidates.append(candidate)
+        candidates.append(scenario.with(\.weights[index], smaller))
       }
     }
     for smaller in [2, scenario.clients / 2] where smaller >= 1 && smaller < scenario.clients {
-      var candidate = scenario
-      candidate.clients = smaller
-      candidates.append(candidate)
+      candidates.append(scenario.with(\.clients, smaller))
     }
     for path in [\Scenario.quality.loss, \.quality.duplicate, \.quality.reorder, \.quality.corrupt]
     {
       let tenths = (scenario[keyPath: path] * 10).rounded(.down) / 10
       guard tenths > 0, tenths < scenario[keyPath: path] else { continue }
-      var candidate = scenario
-      candidate[keyPath: path] = tenths
-      candidates.append(candidate)
+      candidates.append(scenario.with(path, tenths))
     }
     return candidates
   }
 }
 
 extension Scenario {
+  /// A copy with one other value.
+  fileprivate func with<Value>(_ path: WritableKeyPath<Scenario, Value>, _ value: Value) -> Scenario
+  {
+    var scenario = self
+    scenario[keyPath: path] = value
+    return scenario
+  }
+
   /// The same without a machine; later machines move down by one.
   fileprivate func without(_ machine: Int) -> Scenario {
     var scenario = self
@@ -258,36 +230,32 @@ extension NodeSet {
 extension Fault.Effect {
   /// The effect on other sets of machines; nil if a required set is empty.
   private func mapped(_ change: (NodeSet) -> NodeSet) -> Fault.Effect? {
-    func whole(_ sets: NodeSet...) -> Bool { sets.allSatisfy { !$0.isEmpty } }
+    func changed(_ nodes: NodeSet) -> NodeSet? { change(nodes).isEmpty ? nil : change(nodes) }
     switch self {
     case .partition(let groups):
       let groups = groups.map(change).filter { !$0.isEmpty }
       return groups.isEmpty ? nil : .partition(groups)
     case .cut(let from, let to):
-      let (from, to) = (change(from), change(to))
-      return whole(from, to) ? .cut(from: from, to: to) : nil
+      guard let from = changed(from), let to = changed(to) else { return nil }
+      return .cut(from: from, to: to)
     case .clog(let from, let to):
-      let (from, to) = (change(from), change(to))
-      return whole(from, to) ? .clog(from: from, to: to) : nil
+      guard let from = changed(from), let to = changed(to) else { return nil }
+      return .clog(from: from, to: to)
     case .link(let from, let to, let quality):
-      let (from, to) = (change(from), change(to))
-      return whole(from, to) ? .link(from: from, to: to, quality) : nil
-    case .swizzle(let nodes): return whole(change(nodes)) ? .swizzle(change(nodes)) : nil
-    case .crash(let nodes, let count):
-      return whole(change(nodes)) ? .crash(change(nodes), afterActions: count) : nil
-    case .pause(let nodes): return whole(change(nodes)) ? .pause(change(nodes)) : nil
+      guard let from = changed(from), let to = changed(to) else { return nil }
+      return .link(from: from, to: to, quality)
+    case .swizzle(let nodes): return changed(nodes).map { .swizzle($0) }
+    case .crash(let nodes, let count): return changed(nodes).map { .crash($0, afterActions: count) }
+    case .pause(let nodes): return changed(nodes).map { .pause($0) }
     case .drift(let nodes, let millionths):
-      return whole(change(nodes)) ? .drift(change(nodes), millionths: millionths) : nil
-    case .step(let nodes, let micros):
-      return whole(change(nodes)) ? .step(change(nodes), micros: micros) : nil
-    case .fullDisk(let nodes): return whole(change(nodes)) ? .fullDisk(change(nodes)) : nil
-    case .slowDisk(let nodes, let span):
-      return whole(change(nodes)) ? .slowDisk(change(nodes), span) : nil
-    case .damage(let nodes): return whole(change(nodes)) ? .damage(change(nodes)) : nil
-    case .flip(let nodes): return whole(change(nodes)) ? .flip(change(nodes)) : nil
-    case .cutClients(let nodes): return whole(change(nodes)) ? .cutClients(change(nodes)) : nil
-    case .operate(let operation, let nodes):
-      return whole(change(nodes)) ? .operate(operation, change(nodes)) : nil
+      return changed(nodes).map { .drift($0, millionths: millionths) }
+    case .step(let nodes, let micros): return changed(nodes).map { .step($0, micros: micros) }
+    case .fullDisk(let nodes): return changed(nodes).map { .fullDisk($0) }
+    case .slowDisk(let nodes, let span): return changed(nodes).map { .slowDisk($0, span) }
+    case .damage(let nodes): return changed(nodes).map { .damage($0) }
+    case .flip(let nodes): return changed(nodes).map { .flip($0) }
+    case .cutClients(let nodes): return changed(nodes).map { .cutClients($0) }
+    case .operate(let operation, let nodes): return changed(nodes).map { .operate(operation, $0) }
     case .restartClients, .reconfigure, .set: return self
     }
   }

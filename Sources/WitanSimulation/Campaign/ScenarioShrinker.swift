@@ -57,7 +57,8 @@ public struct ScenarioShrinker {
     var before: Scenario
     repeat {
       before = best
-      deleteStatements()
+      deleteRuns(of: \.faults)
+      deleteRuns(of: \.adversaries)
       for simplify in Self.simplifications { descend(simplify) }
     } while best != before && !isSpent
     isFinished = !isSpent
@@ -92,14 +93,7 @@ public struct ScenarioShrinker {
   }
 
   /// Deletes statements: many at once, then fewer.
-  private mutating func deleteStatements() {
-    deleteRuns(of: \.faults)
-    deleteRuns(of: \.adversaries)
-  }
-
-  private mutating func deleteRuns<Statement>(
-    of list: WritableKeyPath<Scenario, [Statement]>
-  ) {
+  private mutating func deleteRuns<Statement>(of list: WritableKeyPath<Scenario, [Statement]>) {
     var size = best[keyPath: list].count
     while size > 0, !isSpent {
       var start = 0

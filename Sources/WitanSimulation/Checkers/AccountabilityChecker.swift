@@ -29,11 +29,10 @@ public struct AccountabilityChecker: Checker {
   }
 
   public mutating func observe(_ observation: Observation) {
+    guard context.isCorrect(observation.node) else { return }
     switch observation.event {
-    case .report(.evidence(let proof)):
-      if context.isCorrect(observation.node) { check(proof, observation) }
-    case .denounced(let proof):
-      if context.isCorrect(observation.node) { check(proof, observation) }
+    case .report(.evidence(let proof)): check(proof, observation)
+    case .denounced(let proof): check(proof, observation)
     case .report(.rejected(let rejection, let kind, let sender?))
     where rejection.provesFault && (!rejection.restsOnDecisions || isWithinFaultBound):
       complain(of: sender, "\(kind.map { "\($0)" } ?? "message"): \(rejection)", observation)
@@ -46,8 +45,7 @@ public struct AccountabilityChecker: Checker {
   private mutating func complain(
     of sender: ReplicaID, _ what: @autoclosure () -> String, _ observation: Observation
   ) {
-    guard context.isCorrect(observation.node), context.isKnown(sender), !context.isFaulty(sender)
-    else { return }
+    guard context.names.contains(sender), !context.isFaulty(sender) else { return }
     findings.add(
       .falseEvidence, at: observation,
       detail: "it blames \(sender), which is correct, for its \(what())")
@@ -60,16 +58,18 @@ public struct AccountabilityChecker: Checker {
     return context.faultyPower(among: members) <= members.quorum.faultBound
   }
 
+  private mutating func convict(_ culprit: ReplicaID, _ verb: String, _ observation: Observation) {
+    if convictions[culprit] == nil { convictions[culprit] = observation.time }
+    guard !context.isFaulty(culprit) else { return }
+    findings.add(.falseEvidence, at: observation, detail: "it \(verb) \(culprit), which is correct")
+  }
+
   private mutating func check(_ proof: Evidence, _ observation: Observation) {
     guard !evidence.contains(proof) else { return }
     evidence.append(proof)
     let culprit = proof.culprit
-    if convictions[culprit] == nil { convictions[culprit] = observation.time }
-    if !context.isFaulty(culprit) {
-      findings.add(
-        .falseEvidence, at: observation, detail: "it convicts \(culprit), which is correct")
-    }
-    guard let verifier = verifier(for: proof.epochOfProof) else { return }
+    convict(culprit, "convicts", observation)
+    guard let verifier = verifier(for: proof.epoch) else { return }
     do throws(EvidenceFault) {
       try proof.verify(by: verifier)
     } catch {
@@ -86,11 +86,7 @@ public struct AccountabilityChecker: Checker {
     }
     guard !isKnown, falseVotes.count < Self.memory else { return }
     falseVotes.append(proof)
-    if convictions[culprit] == nil { convictions[culprit] = observation.time }
-    if !context.isFaulty(culprit) {
-      findings.add(
-        .falseEvidence, at: observation, detail: "it denounces \(culprit), which is correct")
-    }
+    convict(culprit, "denounces", observation)
     guard let verifier = verifier(for: proof.vote.statement.epoch),
       let examiner = context.application.accounts?.claimExaminer
     else { return }
@@ -130,17 +126,6 @@ public struct AccountabilityChecker: Checker {
         detail:
           "faulty members weighing \(faulty) forked the chain, but an audit convicts only \(convicted)"
       )
-    }
-  }
-}
-
-extension Evidence {
-  /// The epoch whose members signed it.
-  fileprivate var epochOfProof: Epoch {
-    switch self {
-    case .conflict(let first, _): first.statement.epoch
-    case .omission(let commit, _): commit.statement.epoch
-    case .overstay(let vote, _, _): vote.statement.epoch
     }
   }
 }

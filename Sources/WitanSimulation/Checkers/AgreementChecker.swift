@@ -100,10 +100,7 @@ public struct AgreementChecker: Checker {
           "executed block \(header.digest.short), but another correct replica executed \(known.block.short)"
       )
     }
-    let isSame =
-      known.runs.count == execution.requests.count
-      && zip(known.runs, execution.requests).allSatisfy { $0 == $1.digest }
-    if !isSame {
+    if !known.runs.elementsEqual(execution.requests, by: { $0 == $1.digest }) {
       findings.add(
         .sessions, at: observation, sequence,
         detail:

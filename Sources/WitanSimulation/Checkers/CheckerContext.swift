@@ -48,9 +48,6 @@ public struct CheckerContext: Sendable {
   @inline(__always)
   public func isCorrect(_ node: Int) -> Bool { node < names.count && !faulty.contains(node) }
 
-  /// Whether a replica is part of the cluster.
-  func isKnown(_ name: ReplicaID) -> Bool { names.contains(name) }
-
   public func isFaulty(_ name: ReplicaID) -> Bool { faultyNames.contains(name) }
 
   /// The voting power of the faulty members.
@@ -70,4 +67,10 @@ public protocol Checker: Sendable {
 extension Checker {
   /// The first violations.
   public var violations: [Violation] { findings.violations }
+}
+
+/// Identifies a client's request or read.
+struct CallName: Hashable, Sendable {
+  let client: Int
+  let tag: UInt64
 }

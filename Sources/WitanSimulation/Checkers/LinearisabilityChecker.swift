@@ -13,11 +13,6 @@ public struct LinearisabilityChecker: Checker {
     var isRead = false
   }
 
-  private struct CallName: Hashable {
-    let client: Int
-    let tag: UInt64
-  }
-
   public var context: CheckerContext
   public private(set) var findings = Findings()
   private var histories: [[UInt8]: RegisterHistory] = [:]
@@ -108,12 +103,8 @@ public struct LinearisabilityChecker: Checker {
     }
     // The result is that of the last operation. It is the key's value before the request only if no
     // other operation touches the key.
-    switch operations.last.flatMap(ByteStore.Operation.init) {
-    case .put(let key, _), .get(let key):
-      let touches = operations.count { Self.key(of: $0) == key }
-      if touches == 1 { call.answered = key }
-    default: break
-    }
+    let keys = operations.map(Self.key(of:))
+    if let last = keys.last, !keys.dropLast().contains(last) { call.answered = last }
     calls[CallName(client: client, tag: tag)] = (names, call)
   }
 

@@ -24,9 +24,7 @@ struct Connections: Sendable {
         && !cluster.machines[node].disk.isFull && members.seat(of: cluster.machines[node].id) != nil
     }
     func power(of nodes: some Sequence<Int>) -> VotingPower {
-      nodes.reduce(0) { sum, node in
-        members.seat(of: cluster.machines[node].id).map { sum + members[$0].power } ?? sum
-      }
+      members.power(of: nodes.map { cluster.machines[$0].id })
     }
     func grown(_ group: [Int]) -> [Int] {
       live.reduce(into: group) { group, node in
@@ -83,12 +81,7 @@ public enum NoProgressReason: Hashable, Sendable, CustomStringConvertible {
   public init?(for cluster: Cluster) {
     let connections = Connections(in: cluster)
     let quorum = connections.members.quorum
-    let faulty = cluster.faulty
-    let lying = connections.members.members.reduce(VotingPower(0)) { sum, member in
-      cluster.machines.indices.contains {
-        faulty.contains($0) && cluster.machines[$0].id == member.id
-      } ? sum + member.power : sum
-    }
+    let lying = connections.members.power(of: Set(cluster.faulty.map(cluster.name(of:))))
     // Members that lost their journal count as faulty until they vote again.
     let voters = connections.core.filter {
       !cluster.replica(at: $0).hasLostVotes && cluster.machines[$0].program.bug == nil

@@ -17,8 +17,8 @@ public struct Oracle: Sendable {
   public private(set) var validity: ValidityChecker
   public private(set) var state: StateChecker
   public private(set) var certificates: CertificateChecker
-  public private(set) var views: ViewChecker
-  public private(set) var durability: DurabilityChecker
+  /// The findings of the machines themselves, which check each step against the specification.
+  private var lapses = Findings()
   public private(set) var accountability: AccountabilityChecker
   public private(set) var linearisability: LinearisabilityChecker
   public private(set) var memory = MemoryChecker()
@@ -46,8 +46,7 @@ public struct Oracle: Sendable {
     validity = ValidityChecker(context)
     state = StateChecker(context)
     certificates = CertificateChecker(context)
-    views = ViewChecker(context)
-    durability = DurabilityChecker(context)
+
     accountability = AccountabilityChecker(context)
     linearisability = LinearisabilityChecker(context)
   }
@@ -58,9 +57,7 @@ public struct Oracle: Sendable {
     self.init(CheckerContext(of: cluster))
     corruptions = cluster.corruptions
     cluster.watch.formUnion(Self.watch)
-    for index in cluster.machines.indices where cluster.machines[index].disk.isUnused {
-      cluster.machines[index].journalWatch = JournalWatch()
-    }
+    cluster.beginConformance()
   }
 
   /// Whether no safety violation was found.
@@ -84,7 +81,7 @@ public struct Oracle: Sendable {
   private var findings: [Findings] {
     [
       agreement.findings, validity.findings, state.findings, certificates.findings,
-      views.findings, durability.findings, accountability.findings, linearisability.findings,
+      lapses, accountability.findings, linearisability.findings,
       memory.findings,
     ] + others.map(\.findings)
   }
@@ -96,8 +93,7 @@ public struct Oracle: Sendable {
     validity.context.distrust(nodes)
     state.context.distrust(nodes)
     certificates.context.distrust(nodes)
-    views.context.distrust(nodes)
-    durability.context.distrust(nodes)
+
     accountability.context.distrust(nodes)
     linearisability.context.distrust(nodes)
     for index in others.indices { others[index].context.distrust(nodes) }
@@ -162,41 +158,33 @@ public struct Oracle: Sendable {
     }
     progress?.observe(observation)
     switch observation.event {
-    case .sent(let message, _): observe(message, observation)
-    case .replied, .answered, .presented, .clientRestarted: state.observe(observation)
+    case .sent(.manifest, _): certificates.observe(observation)
+    case .sent(.checkpoint, _), .replied, .answered, .presented, .clientRestarted, .reached,
+      .flawed:
+      state.observe(observation)
     case .executed(let execution): observe(execution, observation)
-    case .validated: validity.observe(observation)
-    case .reached, .flawed: state.observe(observation)
+    case .validated, .asked: validity.observe(observation)
     case .installed, .restored:
       agreement.observe(observation)
       state.observe(observation)
     case .started: agreement.observe(observation)
     case .report(let report): observe(report, observation)
     case .denounced: accountability.observe(observation)
-    case .asked: validity.observe(observation)
     case .called, .finished:
       linearisability.observe(observation)
       state.observe(observation)
-    case .unfit, .lapsed:
-      durability.observe(observation)
-      state.observe(observation)
-    case .delivered, .lost, .died, .diskFull, .paused, .resumed, .planned, .requested, .fired,
-      .stands, .accounted, .parted, .written:
+    case .lapsed(let detail, let kind):
+      // After a fork, which needs more than f faulty members, the proof promises nothing.
+      guard context.isCorrect(observation.node), kind != .conformance || agreement.forks.isEmpty
+      else { return }
+      lapses.add(kind, at: observation, detail: detail)
+    case .unfit(.journalUnreadable) where context.isCorrect(observation.node):
+      lapses.add(
+        .invariant, at: observation, detail: "it can't start: its own journal is unreadable")
+    case .unfit: state.observe(observation)
+    case .sent, .delivered, .lost, .died, .diskFull, .paused, .resumed, .planned, .requested,
+      .fired, .stands, .accounted, .parted, .written:
       break
-    }
-  }
-
-  private mutating func observe(_ message: Message, _ observation: Observation) {
-    switch message {
-    case .prePrepare, .prepare, .commit: durability.observe(observation)
-    case .viewChange, .newView:
-      views.observe(observation)
-      durability.observe(observation)
-    case .manifest: certificates.observe(observation)
-    case .checkpoint:
-      durability.observe(observation)
-      state.observe(observation)
-    default: break
     }
   }
 
@@ -219,17 +207,16 @@ public struct Oracle: Sendable {
     case .stable:
       certificates.observe(observation)
       state.observe(observation)
-      durability.observe(observation)
+
       followEpoch()
     case .enteredEpoch:
       certificates.observe(observation)
       validity.observe(observation)
-      views.observe(observation)
-      durability.observe(observation)
+
       followEpoch()
-    case .enteredView: views.observe(observation)
+
     case .evidence, .rejected, .invalidChunk: accountability.observe(observation)
-    case .votesAgain, .transferEnded: durability.observe(observation)
+
     case .suspected: suspecting = observation.node
     case .diverged, .split:
       agreement.observe(observation)
@@ -242,7 +229,7 @@ public struct Oracle: Sendable {
   private mutating func followEpoch() {
     while knownEpoch < certificates.epoch {
       knownEpoch = knownEpoch.next
-      durability.verifiers[knownEpoch] = certificates.verifier(for: knownEpoch)
+
       accountability.verifiers[knownEpoch] = certificates.verifier(for: knownEpoch)
     }
   }

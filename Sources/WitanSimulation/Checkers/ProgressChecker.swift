@@ -161,7 +161,8 @@ struct ProgressChecker: Sendable {
       guard let digest = state.request else { continue }
       let key = cluster.key(of: client)
       let holders = voters.nodes.filter { cluster.machines[$0].host.waitingRequests(of: key) > 0 }
-      if voters.members.quorum.includesCorrect(voters.power(of: holders, in: cluster)) {
+      let power = voters.members.power(of: holders.map(cluster.name(of:)))
+      if voters.members.quorum.includesCorrect(power) {
         present.append(.request(client: client, digest: digest))
       }
     }
@@ -309,7 +310,7 @@ private struct Voters {
     guard core.allSatisfy({ cluster.machines[$0].program.bug == nil }) else { return nil }
     names = nodes.map(cluster.name(of:))
     let times = core.map { cluster.machines[$0].clock.timeOfDay(at: cluster.now) }
-    guard members.quorum.isReached(by: power(of: nodes, in: cluster)),
+    guard members.quorum.isReached(by: members.power(of: names)),
       context.faultyPower(among: members) <= members.quorum.faultBound,
       (times.max() ?? 0) - (times.min() ?? 0) <= cluster.machines[0].host.clockTolerance
     else { return nil }
@@ -330,9 +331,5 @@ private struct Voters {
       longest = max(longest, run)
     }
     return longest
-  }
-
-  func power(of nodes: [Int], in cluster: Cluster) -> VotingPower {
-    nodes.compactMap { members.seat(of: cluster.name(of: $0)) }.reduce(0) { $0 + members[$1].power }
   }
 }

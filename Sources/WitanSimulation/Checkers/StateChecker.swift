@@ -11,11 +11,6 @@ public struct StateChecker: Checker {
     let bytes: [UInt8]
   }
 
-  private struct QuestionName: Hashable {
-    let node: Int
-    let tag: UInt64
-  }
-
   private struct Question {
     let key: [UInt8]
     /// The oldest state that may answer it.
@@ -37,7 +32,7 @@ public struct StateChecker: Checker {
   private var states: [(sequence: SequenceNumber, application: ReplicatedApplication)] = []
   /// The digest of each checkpoint's summary, as the first correct machine signed it.
   private var summaries: [SequenceNumber: Digest] = [:]
-  private var questions: [QuestionName: Question] = [:]
+  private var questions: [CallName: Question] = [:]
   /// The latest certified state that each client read.
   private var shown: [Int: SequenceNumber] = [:]
   private var results: [PublicKey: [Result]] = [:]
@@ -113,14 +108,14 @@ public struct StateChecker: Checker {
     let node = observation.node
     switch observation.event {
     case .called(.read(let tag, let key, .certified(let since))):
-      questions[QuestionName(node: node, tag: tag)] = Question(
+      questions[CallName(client: node, tag: tag)] = Question(
         key: key, since: max(since, shown[node] ?? 0))
     case .called(.read(let tag, let key, .attested(let since))):
-      questions[QuestionName(node: node, tag: tag)] = Question(
+      questions[CallName(client: node, tag: tag)] = Question(
         key: key, since: since, reader: context.clients[node - context.names.count])
     case .clientRestarted: shown[node] = nil
     case .finished(let finished):
-      let question = questions.removeValue(forKey: QuestionName(node: node, tag: finished.tag))
+      let question = questions.removeValue(forKey: CallName(client: node, tag: finished.tag))
       switch finished.completion {
       case .executed(let result, let sequence): check(result, at: sequence, observation)
       case .answered(let answer, let sequence):

@@ -84,10 +84,7 @@ public struct ValidityChecker: Checker {
     for request in approval.block.requests { check(request, observation) }
     if let parameters = execution.terms?.parameters { model.parameters = parameters }
     let due = model.run(approval.block.requests, at: sequence).filter { !$0.isDirective }
-    let isDue =
-      due.count == execution.requests.count
-      && zip(due, execution.requests).allSatisfy { $0.digest == $1.digest }
-    if !isDue {
+    if !due.elementsEqual(execution.requests, by: { $0.digest == $1.digest }) {
       findings.add(
         .sessions, at: observation, sequence,
         detail:
@@ -113,7 +110,7 @@ public struct ValidityChecker: Checker {
     }
     let total = members.quorum.total
     let faulty = context.faultyPower(among: members)
-    if !ReferenceVerifier.isQuorum((power + faulty).rawValue, of: total.rawValue) {
+    if !isQuorum((power + faulty).rawValue, of: total.rawValue) {
       findings.add(
         .unvouched, at: observation, approval.block.header.height,
         detail:
@@ -132,9 +129,7 @@ public struct ValidityChecker: Checker {
     if case .invalid(let reason) = judge(block.withoutDirectives) {
       complain("the application rejects it: \(reason)")
     }
-    let remade = Block(
-      height: header.height, previous: header.previous, proposer: header.proposer,
-      timestamp: header.timestamp, epoch: header.epoch, requests: block.requests)
+    let remade = block.with(requests: block.requests)
     if remade.digest != block.digest { complain("its header doesn't match its requests") }
     if block.requests.count > Int(parameters.blockRequestLimit) {
       complain("it has \(block.requests.count) requests")

@@ -20,7 +20,9 @@ public struct Violation: Equatable, Sendable {
     case certificate
     /// A state doesn't follow from the agreed order.
     case state
-    /// A replica contradicted an earlier statement.
+    /// A step of a replica breaks a rule of the specification.
+    case conformance
+    /// A replica's journal or stored state contradicts the running replica.
     case contradiction
     /// There is evidence against a correct replica.
     case falseEvidence = "false-evidence"

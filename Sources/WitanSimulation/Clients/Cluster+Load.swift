@@ -12,12 +12,12 @@ extension Cluster {
 
   /// Starts a load on a client.
   public mutating func startClient(_ client: Int, _ load: Load) {
-    begin(client, .load(LoadedClient(load, draw: draw.split("load", UInt64(client)))))
+    begin(client, .load(LoadedClient(load: load, draw: draw.split("load", UInt64(client)))))
   }
 
   /// Has a client send hostile requests.
   public mutating func startClient(_ client: Int, _ behaviour: HostileBehaviour) {
-    begin(client, .behaviour(HostileClient(behaviour, signer: clients[client].signer)))
+    begin(client, .behaviour(HostileClient(behaviour: behaviour, signer: clients[client].signer)))
   }
 
   /// Has a client abandon its request after a while, unless it is answered. This replaces an
@@ -34,8 +34,7 @@ extension Cluster {
 
   private mutating func wakeClient(after span: Micros, _ client: Int) {
     clients[client].turn &+= 1
-    let event = ScheduledEvent(.clientTurn, node: client, number: clients[client].turn)
-    queue.schedule(event.ticket, at: now + span)
+    queue.schedule(.clientTurn, node: client, number: clients[client].turn, at: now + span)
   }
 
   /// It is a client's turn.
@@ -75,18 +74,10 @@ extension Cluster {
     let expiry = machines[0].host.engine.replica.executed.advanced(
       by: configuration.parameters.sessionHorizon / 4)
     let node = machines.count + client
-    let middle = machines.count / 2
-    for (request, isForLaterHalf) in hostile.requests(expiry: expiry, chain: genesis.digest) {
-      let position = packets.add(.request(request), from: node, size: Self.clientMessageSize)
-      let receivers =
-        switch isForLaterHalf {
-        case nil: 0..<machines.count
-        case true?: middle..<machines.count
-        case false?: 0..<middle
-        }
+    let requests = hostile.requests(for: 0..<machines.count, expiry: expiry, chain: genesis.digest)
+    for (request, receivers) in requests {
       emit(.clients, node, .asked(request))
-      route(position, from: node, to: receivers, at: now)
-      settleUnsent(position)
+      post(.request(request), from: node, to: receivers, at: now)
     }
   }
 }

@@ -23,15 +23,10 @@ public enum HostileBehaviour: String, CaseIterable, Hashable, Sendable {
 /// The state of a hostile client.
 struct HostileClient: Sendable {
   let behaviour: HostileBehaviour
-  private let signer: Signer
-  private var number: UInt64 = 0
+  let signer: Signer
+  var number: UInt64 = 0
   /// The latest pairs of requests with one number, and the replies to them.
-  private var pairs: [UInt64: (requests: [Request], replies: [Reply])] = [:]
-
-  init(_ behaviour: HostileBehaviour, signer: Signer) {
-    self.behaviour = behaviour
-    self.signer = signer
-  }
+  var pairs: [UInt64: (requests: [Request], replies: [Reply])] = [:]
 
   /// The time between its turns.
   var period: Micros { behaviour == .floods ? .milliseconds(5) : .milliseconds(50) }
@@ -50,11 +45,10 @@ struct HostileClient: Sendable {
     }
   }
 
-  /// The requests to send now: each to the later half of the replicas, to the earlier half, or, if
-  /// nil, to all.
+  /// The requests to send now, each with its receivers among the machines.
   mutating func requests(
-    expiry: SequenceNumber, chain: Digest
-  ) -> [(request: Request, isForLaterHalf: Bool?)] {
+    for machines: Range<Int>, expiry: SequenceNumber, chain: Digest
+  ) -> [(request: Request, receivers: Range<Int>)] {
     func request(_ value: UInt8) -> Request {
       let operation = ByteStore.Operation.put(key: [UInt8(ascii: "r")], value: [value])
       return Request(
@@ -66,11 +60,12 @@ struct HostileClient: Sendable {
       number += 1
       let pair = [request(1), request(2)]
       (pairs[number], pairs[number &- 16]) = ((pair, []), nil)
-      return [(pair[0], false), (pair[1], true)]
+      let middle = machines.count / 2
+      return [(pair[0], machines[..<middle]), (pair[1], machines[middle...])]
     case .floods:
       return (0..<Self.flood).map { _ in
         number += 1
-        return (request(1), nil)
+        return (request(1), machines)
       }
     case .signsBadly:
       number += 1
@@ -79,7 +74,7 @@ struct HostileClient: Sendable {
       let forged = Request(
         client: honest.client, number: honest.number, expiry: honest.expiry,
         operations: honest.operations, signature: signature)
-      return [(forged, nil)]
+      return [(forged, machines)]
     }
   }
 }

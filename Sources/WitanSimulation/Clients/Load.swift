@@ -42,12 +42,7 @@ struct LoadedClient: Sendable {
   let load: Load
   /// The number of requests so far.
   var asked: UInt64 = 0
-  private var draw: Draw
-
-  init(_ load: Load, draw: Draw) {
-    self.load = load
-    self.draw = draw
-  }
+  var draw: Draw
 
   /// The number of requests to send in this turn.
   mutating func due() -> UInt64 {

@@ -13,8 +13,8 @@ extension Cluster {
         [machines[machine].signer] + machines[machine].laterSigners
     }
     machines[machine].coalition = coalition
-    corruptions += 1
     machines[machine].adversary = adversary
+    corruptions += 1
     if let trigger = adversary.gossipTrigger { misbehaveAsNeighbour(machine, when: trigger) }
     act(at: machine) { $0.begin(&$1) }
   }
@@ -136,9 +136,7 @@ extension Cluster {
 
   /// Wakes an adversary, or restarts a machine that it crashed.
   mutating func wakeAdversary(_ event: ScheduledEvent) {
-    guard machines[event.node].state != .paused else {
-      return machines[event.node].missed.append(event.ticket)
-    }
+    if isPaused(event.node, for: event) { return }
     if event.number == Self.restartNumber {
       _ = restart(event.node)
     } else {
@@ -162,9 +160,10 @@ extension Cluster {
       needsDeposit: configuration.application == .deposits, coalition: consume coalition)
     let wasFaulty = adversary.isFaulty
     body(&adversary, &context)
-    if adversary.isFaulty != wasFaulty { corruptions += 1 }
+
     machines[index].adversaryDraw = context.draw
     machines[index].adversary = adversary
+    if adversary.isFaulty != wasFaulty { corruptions += 1 }
     coalitions[machines[index].coalition] = context.coalition
     for act in context.acts { perform(act, at: index) }
     return context.acts
@@ -189,13 +188,13 @@ extension Cluster {
         let position = packets.add(.request(request), from: index, size: Self.clientMessageSize)
         return schedule(position, for: index, at: now + delay)
       }
-      sendRequest(request, from: index, to: receivers(of: audience, from: index), at: now + delay)
+      let targets = receivers(of: audience, from: index).flatMap(homes(of:))
+      post(.request(request), from: index, to: targets, at: now + delay)
     case .wake(let delay):
-      queue.schedule(ScheduledEvent(.adversary, node: index).ticket, at: now + delay)
+      queue.schedule(.adversary, node: index, at: now + delay)
     case .crash(let span):
       die(index)
-      let event = ScheduledEvent(.adversary, node: index, number: Self.restartNumber)
-      queue.schedule(event.ticket, at: now + span)
+      queue.schedule(.adversary, node: index, number: Self.restartNumber, at: now + span)
     }
   }
 

@@ -78,45 +78,27 @@ extension Cluster {
   }
 
   private mutating func perform(_ effect: ClientSession.Effect, of client: Int) {
+    let node = machines.count + client
     switch effect {
     case .broadcast(let request):
-      emit(.clients, machines.count + client, .asked(request))
-      send(.request(request), of: client, to: nil)
-    case .askAll(let query): send(.query(query), of: client, to: nil)
-    case .ask(let query, let id): send(.query(query), of: client, to: id)
+      emit(.clients, node, .asked(request))
+      post(.request(request), from: node, to: 0..<machines.count, at: now)
+    case .askAll(let query): post(.query(query), from: node, to: 0..<machines.count, at: now)
+    case .ask(let query, let id): post(.query(query), from: node, to: homes(of: id), at: now)
     case .setTimer(let timer, let span): set(timer, after: span, of: client)
     case .receipt(_, let receipt): present(receipt, of: client)
     case .finished(let tag, let completion):
       let finished = Finished(time: now, client: client, tag: tag, completion: completion)
-      emit(.clients, machines.count + client, .finished(finished))
+      emit(.clients, node, .finished(finished))
       recordFinished(client)
     case .cancelTimer, .congested, .relieved, .enteredEpoch, .report: break
     }
   }
 
-  private mutating func send(
-    _ content: Packet.Content, of client: Int, to receiver: ReplicaID?
-  ) {
-    let node = machines.count + client
-    let position = packets.add(content, from: node, size: Self.clientMessageSize)
-    if let receiver {
-      route(position, from: node, to: homes(of: receiver), at: now)
-    } else {
-      route(position, from: node, to: 0..<machines.count, at: now)
-    }
-    settleUnsent(position)
-  }
-
   private mutating func set(_ timer: ClientSession.Timer, after span: Micros, of client: Int) {
-    let position: UInt32
-    if let free = freeClientTimers.popLast() {
-      position = free
-      clientTimers[Int(free)] = timer
-    } else {
-      position = UInt32(clientTimers.count)
-      clientTimers.append(timer)
-    }
-    queue.schedule(
-      ScheduledEvent(.clientTimer, node: client, number: position).ticket, at: now + span)
+    let position = freeClientTimers.popLast() ?? UInt32(clientTimers.count)
+    if position == clientTimers.count { clientTimers.append(nil) }
+    clientTimers[Int(position)] = timer
+    queue.schedule(.clientTimer, node: client, number: position, at: now + span)
   }
 }

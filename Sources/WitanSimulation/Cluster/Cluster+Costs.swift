@@ -9,11 +9,9 @@ import Witan
 extension Cluster {
   /// Queues a packet for verification.
   mutating func enqueue(_ position: UInt32, at index: Int) {
-    guard
-      machines[index].processor.enqueue(position, from: packets[position].sender, limit: queueLimit)
-    else {
-      emitLoss(position, to: index)
-      return packets.settle(position)
+    let sender = packets[position].sender
+    guard machines[index].processor.enqueue(position, from: sender, limit: queueLimit) else {
+      return drop(position, at: index)
     }
     startVerifying(at: index)
   }
@@ -28,7 +26,7 @@ extension Cluster {
       let work = work(on: position, at: index)
       let thread = machines[index].processor.busyUntil
       let end = cores == 1 ? max(now, thread) + work : max(now + work, thread)
-      queue.schedule(ScheduledEvent(.verified, node: index, number: position).ticket, at: end)
+      queue.schedule(.verified, node: index, number: position, at: end)
     }
   }
 

@@ -7,12 +7,9 @@ extension Cluster {
 
   /// A replica sends a message, which its adversary may replace.
   mutating func send(_ message: consuming Message, from index: Int, to receiver: ReplicaID?) {
-    guard !machines[index].isHonest else {
-      let departure = hasCosts ? departure(of: message, from: index) : now
-      transmit(message, from: index, to: receiver, at: departure)
-      return
-    }
-    sendDishonestly(message, from: index, to: receiver)
+    if !machines[index].isHonest { return sendDishonestly(message, from: index, to: receiver) }
+    let departure = hasCosts ? departure(of: message, from: index) : now
+    transmit(message, from: index, to: receiver, at: departure)
   }
 
   /// Sends a message to one replica or to all others.
@@ -29,41 +26,30 @@ extension Cluster {
       || network.conditions.quality.bandwidth != nil
     let size = Self.size(of: message, isWeighed: isWeighed)
     let position = packets.add(.message(message), from: index, size: size)
-    let copies: Int
     if let receiver {
-      let targets = homes(of: receiver)
-      copies = targets.count
-      if gossipNetwork == nil {
-        route(position, from: index, to: targets, at: departure)
-      } else {
-        route(message, position, from: index, to: targets, at: departure)
-      }
+      route(message, position, from: index, to: homes(of: receiver), at: departure)
     } else {
-      copies = machines.count - 1
-      if gossipNetwork == nil {
-        route(position, from: index, to: 0..<machines.count, at: departure)
-      } else {
-        route(message, position, from: index, to: Array(machines.indices), at: departure)
-      }
+      route(message, position, from: index, to: 0..<machines.count, at: departure)
     }
-    if configuration.keepsLog { account.recordSent(message, copies: copies, size: size) }
+    if configuration.keepsLog {
+      let copies = receiver.map { homes(of: $0).count } ?? machines.count - 1
+      account.recordSent(message, copies: copies, size: size)
+    }
     settleUnsent(position)
   }
 
-  /// Sends a request that a machine made itself.
-  mutating func sendRequest(
-    _ request: Request, from index: Int, to receivers: [ReplicaID], at departure: Micros
+  /// Sends a message from or to a client.
+  mutating func post(
+    _ content: Packet.Content, from node: Int, to targets: some Sequence<Int>, at departure: Micros
   ) {
-    let position = packets.add(.request(request), from: index, size: Self.clientMessageSize)
-    route(position, from: index, to: receivers.flatMap(homes(of:)), at: departure)
+    let position = packets.add(content, from: node, size: Self.clientMessageSize)
+    route(position, from: node, to: targets, at: departure)
     settleUnsent(position)
   }
 
   mutating func send(_ content: Packet.Content, from index: Int, _ client: Int) {
-    let position = packets.add(content, from: index, size: Self.clientMessageSize)
     let departure = hasCosts ? spend(0, at: index) : now
-    route(position, from: index, to: CollectionOfOne(machines.count + client), at: departure)
-    settleUnsent(position)
+    post(content, from: index, to: CollectionOfOne(machines.count + client), at: departure)
   }
 
   /// The assumed size of messages from and to clients.
@@ -99,7 +85,7 @@ extension Cluster {
   @inline(__always)
   mutating func schedule(_ index: UInt32, for target: Int, at arrival: Micros) {
     packets[index].pending += 1
-    queue.schedule(ScheduledEvent(.delivery, node: target, number: index).ticket, at: arrival)
+    queue.schedule(.delivery, node: target, number: index, at: arrival)
   }
 
   /// Removes a packet that has no receivers.
@@ -130,6 +116,12 @@ extension Cluster {
     emit(.deliveries, target, .lost(message, from: sender))
   }
 
+  /// Loses a packet that has arrived.
+  mutating func drop(_ index: UInt32, at node: Int) {
+    emitLoss(index, to: node)
+    packets.settle(index)
+  }
+
   // MARK: Arriving
 
   /// A packet arrives at a node, which may still be receiving earlier ones.
@@ -137,29 +129,25 @@ extension Cluster {
     guard network.hasNarrowNodes else { return receive(event) }
     let (node, index) = (event.node, event.number)
     guard let time = network.receipt(at: node, bytes: packets[index].size, now: now) else {
-      emitLoss(index, to: node)
-      return packets.settle(index)
+      return drop(index, at: node)
     }
-    queue.schedule(ScheduledEvent(.receipt, node: node, number: index).ticket, at: time)
+    queue.schedule(.receipt, node: node, number: index, at: time)
   }
 
   /// A node has received a packet.
   mutating func receive(_ event: ScheduledEvent) {
     let (node, index) = (event.node, event.number)
     if network.hasCuts, network.isCut(from: packets[index].sender, to: node) {
-      emitLoss(index, to: node)
-      return packets.settle(index)
+      return drop(index, at: node)
     }
     guard node < machines.count else { return arrive(index, atClient: node - machines.count) }
     guard isAwake(node) else {
       if machines[node].state == .paused { return machines[node].missed.append(event.ticket) }
-      emitLoss(index, to: node)
-      return packets.settle(index)
+      return drop(index, at: node)
     }
     let isStalled = !machines[node].disk.stalled.isEmpty && packets[index].sender < machines.count
     if isStalled || connectionKeys != nil && !hasConnection(for: index, to: node) {
-      emitLoss(index, to: node)
-      return packets.settle(index)
+      return drop(index, at: node)
     }
     if hasCosts, machines[node].isHonest { return enqueue(index, at: node) }
     hand(index, to: node)
@@ -225,8 +213,7 @@ extension Cluster {
     machines[index].lastValidation &+= 1
     machines[index].checks[machines[index].lastValidation] = frame
     let span = Micros(machines[index].validationDraw.integer(in: 0...150))
-    let event = ScheduledEvent(.checked, node: index, number: machines[index].lastValidation)
-    queue.schedule(event.ticket, at: now + span)
+    queue.schedule(.checked, node: index, number: machines[index].lastValidation, at: now + span)
   }
 
   mutating func endCheck(_ event: ScheduledEvent) {

@@ -23,7 +23,7 @@ extension Cluster {
 
   /// Starts discovery from a few bootstrap nodes.
   mutating func beginDiscovery(
-    _ gossip: Gossip, among all: [Int], _ gossipNetwork: GossipNetwork<GossipPayload>
+    _ gossip: Gossip, among all: [Int], _ gossipNetwork: GossipNetwork
   ) throws(Diagnostic) {
     guard all.count <= Self.discoveryLimit else {
       throw Diagnostic(
@@ -128,8 +128,7 @@ extension Cluster {
 
   private mutating func scheduleChurn(of node: Int) {
     guard let change = churns[lightClient(of: node) - machines.count].next() else { return }
-    queue.schedule(
-      ScheduledEvent(.churn, node: node, number: change.isUp ? 1 : 0).ticket, at: change.time)
+    queue.schedule(.churn, node: node, number: change.isUp ? 1 : 0, at: change.time)
   }
 
   /// A follower comes or goes.

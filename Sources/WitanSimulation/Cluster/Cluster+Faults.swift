@@ -81,7 +81,7 @@ extension Cluster {
       if let clog = fate.clog {
         network.hold(index, for: receiver, in: clog)
       } else if let arrival = fate.arrival {
-        queue.schedule(ScheduledEvent(.delivery, node: receiver, number: index).ticket, at: arrival)
+        queue.schedule(.delivery, node: receiver, number: index, at: arrival)
       } else {
         packets.settle(index)
       }
@@ -182,7 +182,9 @@ extension Cluster {
       case .delivery, .receipt, .verified: packets.settle(event.number)
       // Adversaries survive a crash.
       case .adversary: queue.schedule(ticket, at: now)
-      case .gossip, .relay, .acquaintance: discard(event)
+      case .gossip: _ = gossipNetwork?.transport.take(event.number, over: network)
+      case .relay: _ = directMessages.take(event.number, over: network)
+      case .acquaintance: _ = discoveryNetwork?.transport.take(event.number, over: network)
       case .alarm, .clientTimer, .clientTurn, .written, .saved, .planned, .heartbeat,
         .publication, .discovery, .churn, .validated, .checked:
         break
@@ -255,13 +257,13 @@ extension Machine {
       }
     }
     if records == nil {
-      disk.moveJournalAside()
+      disk.moveJournalAside(for: life + 1)
       ends.recordLoss()
     } else {
       ends.recordStart { [end = disk.end] in $0 == end }
     }
     isOutdated = false
-    journalWatch?.begin([], isWhole: true)
+    if journalWatch != nil { (journalWatch, host.engine.isTraced) = (JournalWatch(), true) }
     isObserved = true
     state = .running
     life &+= 1

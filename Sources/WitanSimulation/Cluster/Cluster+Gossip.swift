@@ -52,11 +52,7 @@ extension Cluster {
   /// The lowest height known to all correct followers that are up, machines included; nil without
   /// followers.
   public var followedByAll: SequenceNumber? {
-    var lowest: SequenceNumber?
-    for (index, lightClient) in lightClients.enumerated() where isFollowing(index) {
-      lowest = min(lowest ?? lightClient.height, lightClient.height)
-    }
-    return lowest
+    lightClients.indices.filter(isFollowing).map { lightClients[$0].height }.min()
   }
 
   private func isFollowing(_ lightClient: Int) -> Bool {
@@ -92,7 +88,7 @@ extension Cluster {
   public func neighbours(of node: Int) -> [Int] { gossipNetwork?.neighbours(of: node) ?? [] }
 
   /// The number of messages sent over gossip, counting copies.
-  public var gossiped: UInt64 { gossipNetwork?.traffic.messages ?? 0 }
+  public var gossiped: UInt64 { gossipNetwork?.sent ?? 0 }
 
   // MARK: Starting
 
@@ -103,8 +99,7 @@ extension Cluster {
     let draw = draw.split("gossip")
     let reachability = Reachability(
       count: nodes, private: gossip.nat, symmetric: gossip.symmetric, draw: draw)
-    var gossipNetwork = try GossipNetwork<GossipPayload>(
-      reachability, parameters: gossip.parameters, draw: draw)
+    var gossipNetwork = try GossipNetwork(reachability, parameters: gossip.parameters, draw: draw)
     let members = Array(machines.indices)
     for node in members { gossipNetwork.nodes[node].topics = [Self.agreementTopic] }
     let all = members + Array(outsiders..<nodes)
@@ -140,14 +135,15 @@ extension Cluster {
     guard departure <= now else {
       // An adversary delays it.
       let packet = Transport<DirectMessage>.Packet(
-        content: .payload(payload), sender: index, receiver: index, size: 0, service: .stream)
+        content: .payload(payload), sender: index, receiver: index, size: 0)
       return directMessages.schedule(packet, at: departure, into: &queue)
     }
     publish(payload, on: Self.agreementTopic, from: index)
   }
 
   mutating func publish(_ payload: GossipPayload, on topic: Topic, from index: Int) {
-    gossipNetwork?.publish(payload, on: topic, from: index, at: now, over: &network, into: &queue)
+    gossipNetwork?.give(
+      .publish(topic, payload.messageID, payload), to: index, at: now, over: &network, into: &queue)
     receivePayloads()
   }
 
@@ -157,10 +153,8 @@ extension Cluster {
     let members = UInt64(configuration.replicas)
     let rank = (UInt64(index) + members - sequence.rawValue % members) % members
     queue.schedule(
-      ScheduledEvent(
-        .publication, node: index, number: UInt32(truncatingIfNeeded: sequence.rawValue)
-      )
-      .ticket, at: now + gossip.turn * rank)
+      .publication, node: index, number: UInt32(truncatingIfNeeded: sequence.rawValue),
+      at: now + gossip.turn * rank)
   }
 
   /// Announces a decision, unless another member did.
@@ -176,7 +170,7 @@ extension Cluster {
       let decision = machines[index].host.decision(at: sequence)
     else { return }
     let message = DecisionMessage(
-      decision: decision, lineage: decision.certificate.epoch > 0 ? lineage.suffix(1) : [])
+      decision: decision, lineage: decision.certificate.epoch > 0 ? Array(lineage.suffix(1)) : [])
     _ = lightClients[index].receive(message, at: now)
     publish(GossipPayload(.decision(message), from: index), on: Self.decisionsTopic, from: index)
   }
@@ -211,59 +205,43 @@ extension Cluster {
 
   private mutating func receivePayloads() {
     while let delivery = gossipNetwork?.nextDelivery() {
-      let payload = delivery.message.payload
-      switch payload.content {
-      case .message(let message, _): receive(.message(message), payload, by: delivery)
-      case .decision(let message): receive(message, by: delivery)
-      case .signed(let message): receive(message, by: delivery)
-      case .altered(let bytes): receive(altered: bytes, payload, by: delivery)
+      receive(delivery.message.payload.content, by: delivery)
+    }
+  }
+
+  private mutating func receive(
+    _ content: GossipPayload.Content, by delivery: GossipNetwork.Delivery
+  ) {
+    let topic = delivery.message.topic
+    switch content {
+    case .message(let message, _): receiveBroadcast(.message(message), by: delivery)
+    case .decision(let message):
+      judge(delivery, lightClients[lightClient(of: delivery.node)].receive(message, at: now))
+    case .signed(let message): judge(delivery, receive(message, on: topic, at: delivery.node))
+    case .altered(let bytes) where topic == Self.agreementTopic:
+      receiveBroadcast(.frame(bytes), by: delivery)
+    case .altered(let bytes) where topic == Self.decisionsTopic:
+      guard let read = try? DecisionMessage(decoding: bytes) else {
+        return judge(delivery, .reject)
       }
+      receive(.decision(read), by: delivery)
+    case .altered(let bytes):
+      guard let read = try? SignedMessage(decoding: bytes) else { return judge(delivery, .reject) }
+      receive(.signed(read), by: delivery)
     }
   }
 
-  /// Reads a message that a Byzantine neighbour changed.
-  private mutating func receive(
-    altered bytes: [UInt8], _ payload: GossipPayload,
-    by delivery: GossipNetwork<GossipPayload>.Delivery
-  ) {
-    if delivery.message.topic == Self.agreementTopic {
-      return receive(.frame(bytes), payload, by: delivery)
-    }
-    do throws(Malformed) {
-      if delivery.message.topic == Self.decisionsTopic {
-        let message = try DecisionMessage(decoding: bytes)
-        receive(message, by: delivery)
-      } else {
-        receive(try SignedMessage(decoding: bytes), by: delivery)
-      }
-    } catch {
-      judge(delivery, .reject)
-    }
-  }
-
-  private mutating func receive(
-    _ message: DecisionMessage, by delivery: GossipNetwork<GossipPayload>.Delivery
-  ) {
-    judge(delivery, lightClients[lightClient(of: delivery.node)].receive(message, at: now))
-  }
-
-  private mutating func receive(
-    _ message: SignedMessage, by delivery: GossipNetwork<GossipPayload>.Delivery
-  ) {
-    judge(delivery, receive(message, on: delivery.message.topic, at: delivery.node))
-  }
-
-  private mutating func judge(
-    _ delivery: GossipNetwork<GossipPayload>.Delivery, _ verdict: GossipVerdict
-  ) {
-    gossipNetwork?.judge(delivery, verdict, at: now, over: &network, into: &queue)
+  private mutating func judge(_ delivery: GossipNetwork.Delivery, _ verdict: GossipVerdict) {
+    gossipNetwork?.give(
+      .judged(delivery.message.id, verdict), to: delivery.node, at: now, over: &network,
+      into: &queue)
   }
 
   /// A replica receives a broadcast. Neighbours receive it before the replica processes it.
-  private mutating func receive(
-    _ content: Packet.Content, _ payload: GossipPayload,
-    by delivery: GossipNetwork<GossipPayload>.Delivery
+  private mutating func receiveBroadcast(
+    _ content: Packet.Content, by delivery: GossipNetwork.Delivery
   ) {
+    let payload = delivery.message.payload
     let index = delivery.node
     // Twins ignore each other's messages. A changed message with its own ID as the sender is known
     // to be false.
@@ -306,8 +284,10 @@ extension Cluster {
 
   /// Sends a message to machines, through relays if necessary.
   mutating func route(
-    _ message: Message, _ position: UInt32, from index: Int, to targets: [Int], at departure: Micros
+    _ message: Message, _ position: UInt32, from index: Int, to targets: some Sequence<Int>,
+    at departure: Micros
   ) {
+    if gossipNetwork == nil { return route(position, from: index, to: targets, at: departure) }
     for target in targets {
       switch path(from: index, to: target) {
       case .direct, .reversed, .punched:
@@ -316,7 +296,7 @@ extension Cluster {
         directMessages.send(
           .init(
             content: .message(message, from: index, to: target), sender: index,
-            receiver: relay.offset, size: packets[position].size, service: .datagram),
+            receiver: relay.offset, size: packets[position].size),
           at: departure, over: &network, into: &queue)
       case .none: break
       }
@@ -335,7 +315,7 @@ extension Cluster {
   /// Forwards a relayed message, or sends a delayed one.
   mutating func receiveDirect(_ event: ScheduledEvent) {
     let node = event.node
-    if machines[node].state == .paused { return machines[node].missed.append(event.ticket) }
+    if isPaused(node, for: event) { return }
     guard let packet = directMessages.take(event.number, over: network), isAwake(node) else {
       return
     }
@@ -346,16 +326,6 @@ extension Cluster {
       let entry = packets.add(.message(message), from: sender, size: packet.size)
       route(entry, from: node, to: CollectionOfOne(target), at: now)
       settleUnsent(entry)
-    }
-  }
-
-  /// Drops a message that waited for a crashed machine.
-  mutating func discard(_ event: ScheduledEvent) {
-    switch event.kind {
-    case .gossip: _ = gossipNetwork?.transport.take(event.number, over: network)
-    case .relay: _ = directMessages.take(event.number, over: network)
-    case .acquaintance: _ = discoveryNetwork?.transport.take(event.number, over: network)
-    default: break
     }
   }
 }

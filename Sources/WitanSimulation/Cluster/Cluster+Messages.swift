@@ -111,7 +111,7 @@ extension Cluster {
     directMessages.send(
       .init(
         content: .signed(message, to: receiver), sender: node, receiver: next,
-        size: message.encoded.count, service: .datagram),
+        size: message.encoded.count),
       at: now, over: &network, into: &queue)
   }
 

@@ -5,10 +5,15 @@ extension Cluster {
   /// The members, parameters and pending changes in the latest state of a correct machine.
   public var governance: Governance {
     let faulty = faulty
-    let latest = machines.indices.filter { !faulty.contains($0) }.max {
+    let latest = mostAdvanced(of: machines.indices.filter { !faulty.contains($0) })
+    return machines[latest ?? 0].host.governance
+  }
+
+  /// The one of some machines that has executed most.
+  package func mostAdvanced(of nodes: some Sequence<Int>) -> Int? {
+    nodes.max {
       machines[$0].host.engine.replica.executed < machines[$1].host.engine.replica.executed
     }
-    return machines[latest ?? 0].host.governance
   }
 
   var parameters: Parameters { isGoverned ? governance.parameters : configuration.parameters }

@@ -53,10 +53,11 @@ extension Cluster {
     prepare(index)
     while let action = machines[index].host.next() {
       // Only machines with a pending crash count their actions.
-      if machines[index].actionsLeft != nil, !machines[index].survivesAction() {
-        return die(index)
+      if let left = machines[index].actionsLeft {
+        guard left > 0 else { return die(index) }
+        machines[index].actionsLeft = left - 1
       }
-      watchJournal(action, at: index)
+      if machines[index].host.engine.isTraced { check(action, at: index) }
       perform(consume action, at: index)
       guard machines[index].isUp else { return }
     }
@@ -123,8 +124,7 @@ extension Cluster {
       machines[index].ends.record([end], after: records, isWhole: isWhole)
     }
     let size = machines[index].disk.finishWriting()
-    let window = machines[index].host.engine.replica.parameters.window
-    machines[index].journalWatch?.finish(window: window)
+    if machines[index].host.engine.isTraced { checkSteps(at: index) }
     let hadCheckpoint = machines[index].life == 0 || machines[index].host.stableCheckpoint != nil
     machines[index].host.handle(
       .written(journalSize: size), at: machines[index].clock.moment(at: now))
@@ -149,7 +149,7 @@ extension Cluster {
     _ kind: ScheduledEvent.Kind, after delay: Micros = 0, at index: Int
   ) {
     queue.schedule(
-      ScheduledEvent(kind, node: index, number: machines[index].life).ticket,
+      kind, node: index, number: machines[index].life,
       at: now + delay + machines[index].disk.syncTime)
   }
 
@@ -206,11 +206,9 @@ extension Cluster {
   /// The response of the application, or of the adversary in its place.
   mutating func response(to question: Question, at index: Int) -> Response? {
     var response = machines[index].host.respond(to: question)
-    if case .execute(let execution) = question {
+    if hasCosts, case .execute(let execution) = question {
       // The replies to a block share one signature.
-      if hasCosts {
-        spend(costs.execute * UInt64(execution.requests.count) + costs.sign, at: index)
-      }
+      spend(costs.execute * UInt64(execution.requests.count) + costs.sign, at: index)
     }
     if !machines[index].isHonest {
       response = dishonest(response, to: question, at: index)
@@ -241,8 +239,7 @@ extension Cluster {
     machines[index].alarm = (due, number)
     let local = machines[index].clock.monotonic(at: now)
     queue.schedule(
-      ScheduledEvent(.alarm, node: index, number: number).ticket,
-      at: now + machines[index].clock.span(due - local))
+      .alarm, node: index, number: number, at: now + machines[index].clock.span(due - local))
   }
 
   mutating func wake(_ event: ScheduledEvent) {
@@ -263,11 +260,6 @@ extension Cluster {
   mutating func isAwake(_ index: Int) -> Bool { machines[index].state == .running }
 
   mutating func isAwake(_ index: Int, for event: ScheduledEvent) -> Bool {
-    switch machines[index].state {
-    case .running: return true
-    case .paused: machines[index].missed.append(event.ticket)
-    case .down: break
-    }
-    return false
+    !isPaused(index, for: event) && isAwake(index)
   }
 }

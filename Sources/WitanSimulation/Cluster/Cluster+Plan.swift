@@ -21,9 +21,9 @@ extension Cluster {
       for part in parts(of: fault, origin: origin) {
         let number = UInt32(planned.count)
         planned.append(part)
-        queue.schedule(ScheduledEvent(.planned, node: 1, number: number).ticket, at: part.begins)
+        queue.schedule(.planned, node: 1, number: number, at: part.begins)
         if let end = part.ends, part.effect.mayLast {
-          queue.schedule(ScheduledEvent(.planned, node: 0, number: number).ticket, at: end)
+          queue.schedule(.planned, node: 0, number: number, at: end)
         }
       }
     }

@@ -24,9 +24,7 @@ extension Cluster {
     default: return false
     }
     let validation = machines[index].beginValidation(at: question, taking: span)
-    queue.schedule(
-      ScheduledEvent(.validated, node: index, number: validation.number).ticket,
-      at: now + validation.span)
+    queue.schedule(.validated, node: index, number: validation.number, at: now + validation.span)
     return true
   }
 
@@ -56,18 +54,11 @@ extension Machine {
     guard !validations.isEmpty else { return }
     let gone = Set(digests)
     validations = validations.filter { validation in
-      validation.value.subject.map { !gone.contains($0) } ?? true
-    }
-  }
-}
-
-extension Question {
-  /// The request or block to validate.
-  fileprivate var subject: Digest? {
-    switch self {
-    case .offer(let request): request.digest
-    case .validate(let block): block.digest
-    default: nil
+      switch validation.value {
+      case .offer(let request): return !gone.contains(request.digest)
+      case .validate(let block): return !gone.contains(block.digest)
+      default: return true
+      }
     }
   }
 }

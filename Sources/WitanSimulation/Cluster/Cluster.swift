@@ -61,9 +61,11 @@ public struct Cluster: Sendable {
   private(set) var hasNews = false
   var coalitions: [Coalition] = []
   /// The number of times that the set of faulty machines changed.
-  var corruptions = 0
+  var corruptions = 0 { didSet { if conformance != nil { exempt(faulty) } } }
+  /// Nil unless the hosts are checked against the specification.
+  var conformance: Conformance?
   /// The gossip routers; nil in a full mesh.
-  var gossipNetwork: GossipNetwork<GossipPayload>?
+  var gossipNetwork: GossipNetwork?
   /// Peer discovery; nil if nodes know their neighbours from the start.
   var discoveryNetwork: DiscoveryNetwork?
   var directMessages = Transport<DirectMessage>(.relay)
@@ -223,11 +225,9 @@ public struct Cluster: Sendable {
 
   /// The last sequence number executed by all replicas.
   public var executedByAll: SequenceNumber {
-    var lowest = SequenceNumber(.max)
-    for index in machines.indices {
-      lowest = min(lowest, machines[index].host.engine.replica.executed)
+    machines.indices.reduce(SequenceNumber(.max)) {
+      min($0, machines[$1].host.engine.replica.executed)
     }
-    return lowest
   }
 
   /// Removes and returns the new observations.

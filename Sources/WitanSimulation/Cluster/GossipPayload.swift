@@ -2,7 +2,7 @@ import Witan
 import WitanNetwork
 
 /// A message published over gossip, shared by all nodes that relay it.
-final class GossipPayload: Gossipable {
+final class GossipPayload: Sendable {
   enum Content: Sendable {
     /// For the replicas. The number distinguishes repeated messages, which must be relayed again.
     case message(Message, number: UInt64)
@@ -16,6 +16,7 @@ final class GossipPayload: Gossipable {
 
   let content: Content
   let sender: Int
+  /// The first 64 bits of a digest of the whole content.
   let messageID: MessageID
   let size: Int
 
@@ -26,7 +27,8 @@ final class GossipPayload: Gossipable {
     if case .message(_, let number) = content { writer.write(number) }
     Self.write(content, to: &writer)
     size = writer.count
-    messageID = MessageID(of: writer.withBytes { SHA256.hash($0) })
+    let digest = writer.withBytes { SHA256.hash($0) }
+    messageID = MessageID(digest.bytes.prefix(8).reduce(0) { $0 << 8 | UInt64($1) })
   }
 
   private static func write(_ content: Content, to writer: inout ByteWriter) {
@@ -53,16 +55,13 @@ final class GossipPayload: Gossipable {
 typealias GossipVerdict = GossipRouter<GossipPayload>.Judgement
 
 /// A decision for followers.
-struct DecisionMessage: Sendable, Canonical {
+struct DecisionMessage: Sendable {
   let decision: Decision
   /// The last change of epochs, if any.
   let lineage: [EpochChange]
+}
 
-  init(decision: Decision, lineage: some Sequence<EpochChange>) {
-    self.decision = decision
-    self.lineage = Array(lineage)
-  }
-
+extension DecisionMessage: Canonical {
   func encode(to writer: inout ByteWriter) {
     writer.write(decision)
     writer.write(lineage)
@@ -71,12 +70,5 @@ struct DecisionMessage: Sendable, Canonical {
   init(from reader: inout ByteReader) throws(Malformed) {
     decision = try Decision(from: &reader)
     lineage = try reader.readArray("lineage", limit: 1, minimumSize: 1)
-  }
-}
-
-extension MessageID {
-  /// The first 64 bits of a digest.
-  init(of digest: Digest) {
-    self.init(digest.bytes.prefix(8).reduce(0) { $0 << 8 | UInt64($1) })
   }
 }

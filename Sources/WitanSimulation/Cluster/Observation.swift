@@ -34,8 +34,8 @@ public struct Observation: Sendable {
     case diskFull
     /// A machine couldn't be restarted.
     case unfit(Unfitness)
-    /// A machine's journal lacks something that binds its replica, or its state is inconsistent.
-    case lapsed(String)
+    /// A machine breaks a rule of the specification, or its journal or state is inconsistent.
+    case lapsed(String, kind: Violation.Kind = .contradiction)
     /// A machine was suspended.
     case paused
     /// A machine was resumed.

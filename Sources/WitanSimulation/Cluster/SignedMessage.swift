@@ -13,7 +13,7 @@ public struct SignedMessage: Hashable, Sendable, Canonical {
   /// The topic; nil for a message to one node.
   public let topic: Topic?
   public let content: [UInt8]
-  private let signature: Signature
+  private var signature = Signature()
 
   /// "witan/1n", little-endian: separates these signatures from all others.
   private static let domain: UInt64 = 0x6e31_2f6e_6174_6977
@@ -26,30 +26,23 @@ public struct SignedMessage: Hashable, Sendable, Canonical {
     self.number = number
     self.topic = topic
     self.content = content
-    signature = Self.statement(author, number, topic, content, network).withBytes(signer.sign)
+    signature = statement(in: network).withBytes(signer.sign)
   }
 
   /// Whether the owner of a key signed the message for this network.
   func isAuthentic(_ scheme: SignatureScheme, by key: PublicKey, network: Digest) -> Bool {
-    Self.statement(author, number, topic, content, network).withBytes {
-      scheme.verifies(signature, of: $0, by: key)
-    }
+    statement(in: network).withBytes { scheme.verifies(signature, of: $0, by: key) }
   }
 
-  private static func statement(
-    _ author: Int, _ number: UInt64, _ topic: Topic?, _ content: [UInt8], _ network: Digest
-  ) -> ByteWriter {
+  private func statement(in network: Digest) -> ByteWriter {
     var writer = ByteWriter()
-    writer.write(domain)
+    writer.write(Self.domain)
     writer.write(network)
-    encode(author, number, topic, content, to: &writer)
+    encodeFields(to: &writer)
     return writer
   }
 
-  private static func encode(
-    _ author: Int, _ number: UInt64, _ topic: Topic?, _ content: [UInt8],
-    to writer: inout ByteWriter
-  ) {
+  private func encodeFields(to writer: inout ByteWriter) {
     writer.write(UInt32(truncatingIfNeeded: author))
     writer.write(number)
     writer.write(topic != nil)
@@ -58,7 +51,7 @@ public struct SignedMessage: Hashable, Sendable, Canonical {
   }
 
   public func encode(to writer: inout ByteWriter) {
-    Self.encode(author, number, topic, content, to: &writer)
+    encodeFields(to: &writer)
     writer.write(signature)
   }
 

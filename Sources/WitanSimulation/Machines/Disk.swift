@@ -49,6 +49,13 @@ struct Disk: Sendable {
   /// The ends of the writes that wait for space.
   var stalled: [ScheduledEvent] = []
 
+  /// Distinguishes the journal from those that the machine has lost.
+  private(set) var number: UInt32 = 0
+  /// The host's steps that aren't checked yet, and the numbers of those that are synced, that a crash has left
+  /// on the disk, and that the write in progress completes.
+  var steps: [Engine.Output] = []
+  private var stepCounts = (synced: 0, stored: 0, writing: 0)
+
   init(_ journal: [Journal.Record] = [], _ pages: MemoryPages = MemoryPages()) {
     (self.journal, worker) = (journal, StateWorker(pages))
   }
@@ -66,13 +73,31 @@ struct Disk: Sendable {
 
   /// Begins to append records, or to replace the journal.
   mutating func write(_ records: consuming [Journal.Record], isWhole: Bool) {
-    writing = (records, isWhole)
+    (writing, stepCounts.writing) = ((records, isWhole), steps.count)
   }
 
   /// Completes the write; returns the number of records.
   mutating func finishWriting() -> Int {
     if let (records, isWhole) = writing.take() { settle(records, isWhole: isWhole) }
+    stepCounts = (stepCounts.writing, 0, 0)
     return journal.count
+  }
+
+  /// Removes the steps before the first record that isn't synced.
+  mutating func takeDurableSteps() -> [Engine.Output]? {
+    guard writing == nil || stepCounts.writing == 0, !steps.isEmpty else { return nil }
+    let count = end(ofSteps: exchange(&stepCounts.synced, with: 0), andRecords: 0)
+    guard count > 0 else { return nil }
+    defer { steps.removeFirst(count) }
+    return Array(steps[..<count])
+  }
+
+  private func end(ofSteps start: Int, andRecords count: Int) -> Int {
+    var left = count
+    return steps[start...].firstIndex {
+      if case .record = $0 { left -= 1 }
+      return left < 0
+    } ?? steps.count
   }
 
   private mutating func settle(_ records: [Journal.Record], isWhole: Bool) {
@@ -120,15 +145,18 @@ struct Disk: Sendable {
       store.write(written.compactMap(after.page), deleting: deleted)
     }
     (worker, stalled) = (StateWorker(store), [])
+    defer { steps.removeLast(steps.count - stepCounts.stored) }
     guard let (records, isWhole) = writing.take(), !records.isEmpty else { return true }
     // A missing journal is created as a whole, too.
     if isWhole || isMissing {
       guard draw.chance(0.5) else { return false }
       settle(records, isWhole: true)
+      stepCounts.stored = stepCounts.writing
       return true
     }
     let kept = draw.integer(in: 0...records.count)
     settle(Array(records.prefix(kept)), isWhole: false)
+    stepCounts.stored = end(ofSteps: 0, andRecords: kept)
     guard kept < records.count else { return true }
     var half = Line(records[kept])
     half.bytes.removeLast(half.bytes.count - draw.integer(in: 0...half.bytes.count - 1))
@@ -136,7 +164,8 @@ struct Disk: Sendable {
     return false
   }
 
-  mutating func moveJournalAside() {
+  mutating func moveJournalAside(for next: UInt32) {
+    (number, steps, stepCounts) = (next, [], (0, 0, 0))
     (aside, journal, lines, torn, isMissing) = (remains.records, [], nil, nil, true)
   }
 

@@ -101,14 +101,6 @@ package struct Machine: Sendable {
     validationDraw = diskDraw.split("attention")
   }
 
-  /// Counts an action down; returns false if the machine must crash instead.
-  mutating func survivesAction() -> Bool {
-    guard let left = actionsLeft else { return true }
-    guard left > 0 else { return false }
-    actionsLeft = left - 1
-    return true
-  }
-
   /// Crashes the machine.
   mutating func die() {
     state = .down

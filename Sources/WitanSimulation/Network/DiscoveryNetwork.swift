@@ -61,7 +61,7 @@ struct DiscoveryNetwork: Sendable {
     nodes[node]?.isUp = true
     var phase = draw.split("phase", UInt64(node) << 32 | UInt64(life))
     let wait = Micros(phase.integer(in: 0...max(1, interval.rawValue) - 1))
-    queue.schedule(ScheduledEvent(.discovery, node: node, number: life).ticket, at: now + wait)
+    queue.schedule(.discovery, node: node, number: life, at: now + wait)
   }
 
   /// A node stops. It keeps its known peers.
@@ -118,8 +118,7 @@ struct DiscoveryNetwork: Sendable {
     over network: inout Network, into queue: inout EventQueue
   ) {
     transport.send(
-      .init(
-        content: frame, sender: sender, receiver: receiver, size: frame.count, service: .datagram),
+      .init(content: frame, sender: sender, receiver: receiver, size: frame.count),
       at: now, over: &network, into: &queue)
   }
 

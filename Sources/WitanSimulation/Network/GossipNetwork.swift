@@ -2,16 +2,6 @@ import WitanNetwork
 import Witan
 import WitanDraw
 
-/// A payload that can be published over gossip.
-protocol Gossipable: Sendable {
-  /// The first bits of a digest of the whole content.
-  var messageID: MessageID { get }
-  /// The encoded size.
-  var size: Int { get }
-  /// A changed copy, as a Byzantine neighbour without keys could make it.
-  func altered(by word: UInt64) -> Self
-}
-
 /// A gossip network: a ``GossipRouter`` for each node, the links between them, and the messages on
 /// their way.
 ///
@@ -25,13 +15,13 @@ protocol Gossipable: Sendable {
 ///
 /// Links are established at once; handshakes aren't modelled. A link closes when one of its nodes
 /// stops, or when a control message can't get through. It is dialled again at a later heartbeat.
-struct GossipNetwork<Payload: Gossipable>: Sendable {
-  typealias Router = GossipRouter<Payload>
+struct GossipNetwork: Sendable {
+  typealias Router = GossipRouter<GossipPayload>
 
   /// A new message for a node's application.
   struct Delivery: Sendable {
     let node: Int
-    let message: GossipMessage<Payload>
+    let message: GossipMessage<GossipPayload>
   }
 
   struct Node: Sendable {
@@ -49,26 +39,20 @@ struct GossipNetwork<Payload: Gossipable>: Sendable {
     var misbehaviour: GossipMisbehaviour?
   }
 
-  /// The number of messages and control messages.
-  struct Traffic: Hashable, Sendable {
-    var messages: UInt64 = 0
-    var controls: UInt64 = 0
-  }
-
   let parameters: GossipParameters
   var nodes: [Node]
   var reachability: Reachability
-  private(set) var traffic = Traffic()
-  var transport: Transport<Router.RPC>
+  /// The number of messages sent, without control messages.
+  private(set) var sent: UInt64 = 0
+  var transport = Transport<Router.RPC>(.gossip)
   private let draw: Draw
   private var deliveries: [Delivery] = []
-  private var nextUp = 0
   private var effects: [Router.Effect] = []
   /// The messages sent during the setup, which arrive at once; nil afterwards.
   private var prelude: [(rpc: Router.RPC, from: Int, to: Int)]?
   /// Dialable nodes that relay messages between nodes that can't dial each other.
   let relays: [NodeIndex]
-  private static var relayLimit: Int { 4 }
+  private static let relayLimit = 4
   /// The maximum number of neighbours of a dialled node: three times the average, to protect
   /// bootstrap nodes.
   private var neighbourLimit: Int { 6 * parameters.degree }
@@ -83,7 +67,6 @@ struct GossipNetwork<Payload: Gossipable>: Sendable {
     self.reachability = reachability
     self.draw = draw.split("overlay")
     nodes = Array(repeating: Node(), count: reachability.classes.count)
-    transport = Transport(.gossip)
     relays = reachability.classes.indices.lazy.filter { reachability.classes[$0] == .open }
       .prefix(Self.relayLimit).map { NodeIndex($0) }
   }
@@ -92,13 +75,7 @@ struct GossipNetwork<Payload: Gossipable>: Sendable {
 
   /// The next delivery, which the owner must verify.
   mutating func nextDelivery() -> Delivery? {
-    guard nextUp < deliveries.count else {
-      deliveries.removeAll(keepingCapacity: true)
-      nextUp = 0
-      return nil
-    }
-    nextUp += 1
-    return deliveries[nextUp - 1]
+    deliveries.isEmpty ? nil : deliveries.removeFirst()
   }
 
   // MARK: Starting and stopping
@@ -143,7 +120,7 @@ struct GossipNetwork<Payload: Gossipable>: Sendable {
     nodes[node].router = try? Router(node: NodeIndex(node), parameters: parameters, draw: draw)
     var phase = draw.split("phase")
     let wait = Micros(phase.integer(in: 0...parameters.heartbeat.rawValue - 1))
-    queue.schedule(ScheduledEvent(.heartbeat, node: node, number: life).ticket, at: now + wait)
+    queue.schedule(.heartbeat, node: node, number: life, at: now + wait)
     for topic in nodes[node].topics {
       give(.subscribe(topic), to: node, at: now, over: &network, into: &queue)
     }
@@ -196,24 +173,6 @@ struct GossipNetwork<Payload: Gossipable>: Sendable {
 
   // MARK: Actions
 
-  /// Publishes a payload.
-  mutating func publish(
-    _ payload: Payload, on topic: Topic, from node: Int, at now: Micros,
-    over network: inout Network, into queue: inout EventQueue
-  ) {
-    give(
-      .publish(topic, payload.messageID, payload), to: node, at: now, over: &network, into: &queue)
-  }
-
-  mutating func judge(
-    _ delivery: Delivery, _ judgement: Router.Judgement, at now: Micros,
-    over network: inout Network, into queue: inout EventQueue
-  ) {
-    give(
-      .judged(delivery.message.id, judgement), to: delivery.node, at: now, over: &network,
-      into: &queue)
-  }
-
   mutating func give(
     _ input: Router.Input, to node: Int, at now: Micros, over network: inout Network,
     into queue: inout EventQueue
@@ -248,29 +207,24 @@ struct GossipNetwork<Payload: Gossipable>: Sendable {
       prelude?.append((rpc, node, peer))
       return
     }
-    let isCarried: Bool
+    let packet: Transport<Router.RPC>.Packet
     switch rpc {
     case .message(let message):
       guard let message = falsified(message, by: node, at: now) else { return }
-      traffic.messages += 1
-      isCarried = transport.send(
-        .init(
-          content: .message(message), sender: node, receiver: peer, size: message.payload.size,
-          service: .datagram), at: now, over: &network, into: &queue)
+      sent += 1
+      packet = .init(
+        content: .message(message), sender: node, receiver: peer, size: message.payload.size)
     case .control(let control):
-      traffic.controls += 1
-      isCarried = transport.send(
-        .init(
-          content: rpc, sender: node, receiver: peer, size: control.size, service: .stream),
-        at: now, over: &network, into: &queue)
+      packet = .init(content: rpc, sender: node, receiver: peer, size: control.size, isStream: true)
     }
+    let isCarried = transport.send(packet, at: now, over: &network, into: &queue)
     if !isCarried { close(node, peer, at: now, over: &network, into: &queue) }
   }
 
   /// The message that a node relays, which may be changed; nil drops it.
   private mutating func falsified(
-    _ message: GossipMessage<Payload>, by node: Int, at now: Micros
-  ) -> GossipMessage<Payload>? {
+    _ message: GossipMessage<GossipPayload>, by node: Int, at now: Micros
+  ) -> GossipMessage<GossipPayload>? {
     guard let word = nodes[node].misbehaviour?.strike(at: now) else { return message }
     guard word & 1 == 1 else { return nil }
     let payload = message.payload.altered(by: word >> 1)

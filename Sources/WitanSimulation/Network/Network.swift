@@ -35,7 +35,6 @@ struct Network: Sendable {
   private struct Lane: Sendable {
     let quality: LinkQuality
     let latency: Distribution
-    let isPlain: Bool
     let loss: UInt64
     let duplicate: UInt64
     let reorder: UInt64
@@ -44,7 +43,6 @@ struct Network: Sendable {
     init(_ quality: LinkQuality) {
       self.quality = quality
       latency = quality.latency
-      isPlain = quality.isPlain
       loss = UInt64(share: quality.loss)
       duplicate = UInt64(share: quality.duplicate)
       reorder = UInt64(share: quality.reorder)
@@ -86,7 +84,7 @@ struct Network: Sendable {
     hasNarrowNodes = conditions.nodeBandwidth != nil
     hasCuts = !cuts.isEmpty
     isQuiet =
-      rules.isEmpty && cuts.isEmpty && clogs.isEmpty && lane.isPlain
+      rules.isEmpty && cuts.isEmpty && clogs.isEmpty && lane.quality.isPlain
       && conditions.nodeBandwidth == nil && conditions.stabilisation == nil
   }
 

@@ -82,10 +82,7 @@ struct PacketStore: Sendable {
   /// The valid message in a packet. The last arrival moves it out.
   @inline(__always)
   mutating func message(at index: UInt32) -> Verified<Message>? {
-    guard labels[Int(index)].pending == 1 else { return messages[Int(index)] }
-    var message: Verified<Message>?
-    swap(&message, &messages[Int(index)])
-    return message
+    labels[Int(index)].pending == 1 ? messages[Int(index)].take() : messages[Int(index)]
   }
 
   /// The result for a packet without a valid message.

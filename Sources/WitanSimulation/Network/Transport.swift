@@ -7,14 +7,12 @@ import Witan
 /// A *stream* is ordered and retransmits lost messages; it fails only if the link is cut, which the
 /// sender learns.
 struct Transport<Content: Sendable>: Sendable {
-  enum Service: Sendable { case datagram, stream }
-
   struct Packet: Sendable {
     let content: Content
     let sender: Int
     let receiver: Int
     let size: Int
-    let service: Service
+    var isStream = false
   }
 
   /// The interval between retransmissions of a stream.
@@ -43,7 +41,7 @@ struct Transport<Content: Sendable>: Sendable {
     _ packet: Packet, at now: Micros, over network: inout Network, into queue: inout EventQueue
   ) -> Bool {
     guard !network.isCut(from: packet.sender, to: packet.receiver) else { return false }
-    if packet.service == .stream { return stream(packet, at: now, over: &network, into: &queue) }
+    if packet.isStream { return stream(packet, at: now, over: &network, into: &queue) }
     let fate = fate(of: packet, at: now, over: &network)
     if fate.clog != nil {
       held.append(packet)
@@ -86,13 +84,12 @@ struct Transport<Content: Sendable>: Sendable {
   mutating func schedule(_ packet: Packet, at time: Micros, into queue: inout EventQueue) {
     let index = free.popLast() ?? UInt32(packets.count)
     if index == packets.count { packets.append(packet) } else { packets[Int(index)] = packet }
-    queue.schedule(ScheduledEvent(kind, node: packet.receiver, number: index).ticket, at: time)
+    queue.schedule(kind, node: packet.receiver, number: index, at: time)
   }
 
   /// Removes an arrived message; nil if its link was cut in the meantime.
   mutating func take(_ index: UInt32, over network: Network) -> Packet? {
-    guard let packet = packets[Int(index)] else { return nil }
-    packets[Int(index)] = nil
+    guard let packet = packets[Int(index)].take() else { return nil }
     free.append(index)
     return network.isCut(from: packet.sender, to: packet.receiver) ? nil : packet
   }
@@ -107,8 +104,6 @@ struct Transport<Content: Sendable>: Sendable {
   mutating func release(
     at now: Micros, over network: inout Network, into queue: inout EventQueue
   ) {
-    let waiting = held
-    held.removeAll()
-    for packet in waiting { send(packet, at: now, over: &network, into: &queue) }
+    for packet in exchange(&held, with: []) { send(packet, at: now, over: &network, into: &queue) }
   }
 }

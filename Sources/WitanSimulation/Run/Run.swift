@@ -75,7 +75,6 @@ public struct Run: Sendable {
     var voters: [ReplicaID] = []
     var executedBy: Set<ReplicaID> = []
     var power: VotingPower = 0
-    var isFinal = false
   }
 
   /// The cluster. Inject adversaries and faults here.
@@ -163,11 +162,7 @@ public struct Run: Sendable {
 
   /// The number of blocks executed by every running correct member.
   public var decided: SequenceNumber {
-    var lowest: SequenceNumber?
-    for node in executed.indices where isAwaited(node) {
-      lowest = min(lowest ?? executed[node], executed[node])
-    }
-    return lowest ?? 0
+    executed.indices.lazy.filter(isAwaited).map { executed[$0] }.min() ?? 0
   }
 
   /// Whether no safety violation was found.

@@ -49,9 +49,7 @@ extension AdversaryRole: CustomStringConvertible {
   private mutating func readCondition(_ words: inout Words) throws(Diagnostic) {
     if words.take("in") {
       if words.take("coalition") {
-        coalition = try words.value("a number") { (text) throws(Diagnostic) in
-          try Int(parsing: text, in: 0...Self.coalitionLimit)
-        }
+        coalition = try words.value("a number", as: ValueKind<Int>.integer(0...Self.coalitionLimit))
         return
       }
       try words.expect("view")
@@ -62,18 +60,12 @@ extension AdversaryRole: CustomStringConvertible {
       let range = try words.range("a sequence")
       trigger.sequences = SequenceNumber(range.lowerBound)...SequenceNumber(range.upperBound)
     } else if words.take("from") {
-      trigger.from = try words.value("a time") { (text) throws(Diagnostic) in
-        try Micros.parse(text)
-      }
+      trigger.from = try words.value("a time", as: ValueKind.duration())
     } else if words.take("until") {
-      trigger.until = try words.value("a time") { (text) throws(Diagnostic) in
-        try Micros.parse(text)
-      }
+      trigger.until = try words.value("a time", as: ValueKind.duration())
     } else if words.take("with") {
       try words.expect("chance")
-      trigger.chance = try words.value("a probability") { (text) throws(Diagnostic) in
-        try ValueKind.probability.parse(text)
-      }
+      trigger.chance = try words.value("a probability", as: ValueKind.probability)
     } else if words.take("towards") {
       let isNamed = words.peek?.first?.isLetter ?? false
       target = isNamed ? try words.choice("a target") as Target : nil

@@ -15,9 +15,7 @@ extension Distribution {
       "lognormal:\(Micros(median)),\(sigma.shortDescription)"
     }
   }
-}
 
-extension Distribution {
   /// The names of the distributions.
   package enum Shape: String, CaseIterable {
     case fixed, uniform, normal, exponential, lognormal

@@ -11,75 +11,69 @@ package struct FaultForm: Sendable {
   package let help: String
   let read: @Sendable (inout Words) throws(Diagnostic) -> Fault.Effect
 
+  private init(
+    _ name: String, _ usage: String, _ help: String,
+    read: @escaping @Sendable (inout Words) throws(Diagnostic) -> Fault.Effect
+  ) {
+    self.name = name
+    self.usage = usage
+    self.help = help
+    self.read = read
+  }
+
+  /// A fault whose only argument is a list of replicas.
+  private static func onNodes(
+    _ name: String, _ usage: String, _ help: String,
+    effect: @escaping @Sendable (NodeSet) -> Fault.Effect
+  ) -> FaultForm {
+    FaultForm(name, usage, help) { (words) throws(Diagnostic) in effect(try words.nodes()) }
+  }
+
   package static let all: [FaultForm] =
     others
     + Fault.Operation.allCases.map { operation in
-      FaultForm(name: operation.rawValue, usage: "1,2", help: operation.help) {
-        (words) throws(Diagnostic) in
-        .operate(operation, try words.nodes())
-      }
+      FaultForm.onNodes(operation.rawValue, "1,2", operation.help) { .operate(operation, $0) }
     }
 
   private static let others: [FaultForm] = [
-    FaultForm(
-      name: "partition", usage: "0,1 | 2,3",
-      help: "no messages between the groups"
-    ) { (words) throws(Diagnostic) in
+    FaultForm("partition", "0,1 | 2,3", "no messages between the groups") {
+      (words) throws(Diagnostic) in
       var groups = [try words.nodes()]
       while words.take("|") { groups.append(try words.nodes()) }
       return .partition(groups)
     },
-    FaultForm(
-      name: "cut", usage: "0,1 -> 2,3",
-      help: "messages from the first group to the second are lost"
-    ) { (words) throws(Diagnostic) in
+    FaultForm("cut", "0,1 -> 2,3", "messages from the first group to the second are lost") {
+      (words) throws(Diagnostic) in
       let (from, to) = try words.link()
       return .cut(from: from, to: to)
     },
-    FaultForm(
-      name: "clog", usage: "0,1 -> 2,3",
-      help: "these messages are delayed until the fault ends"
-    ) { (words) throws(Diagnostic) in
+    FaultForm("clog", "0,1 -> 2,3", "these messages are delayed until the fault ends") {
+      (words) throws(Diagnostic) in
       let (from, to) = try words.link()
       return .clog(from: from, to: to)
     },
+    FaultForm.onNodes(
+      "swizzle", "0-3",
+      "delay the messages of these replicas one replica after another, then release them in another order"
+    ) { .swizzle($0) },
     FaultForm(
-      name: "swizzle", usage: "0-3",
-      help:
-        "delay the messages of these replicas one replica after another, then release them in another order"
+      "link", "0 -> 1 latency fixed:1s loss 0.5", "change the latency or loss of these links"
     ) { (words) throws(Diagnostic) in
-      .swizzle(try words.nodes())
-    },
-    FaultForm(
-      name: "link", usage: "0 -> 1 latency fixed:1s loss 0.5",
-      help: "change the latency or loss of these links"
-    ) {
-      (words) throws(Diagnostic) in
       let (from, to) = try words.link()
       return .link(from: from, to: to, try words.linkChange())
     },
-    FaultForm(
-      name: "crash", usage: "2, or: 2 after 7 actions",
-      help: "crash; restart when the fault ends"
-    ) { (words) throws(Diagnostic) in
+    FaultForm("crash", "2, or: 2 after 7 actions", "crash; restart when the fault ends") {
+      (words) throws(Diagnostic) in
       let nodes = try words.nodes()
       guard words.take("after") else { return .crash(nodes) }
-      let count = try words.value("the number of actions") { (text) throws(Diagnostic) in
-        try Int(parsing: text, in: 0...1_000_000)
-      }
+      let count = try words.value(
+        "the number of actions", as: ValueKind<Int>.integer(0...1_000_000))
       try words.expect("actions")
       return .crash(nodes, afterActions: count)
     },
-    FaultForm(
-      name: "pause", usage: "1",
-      help: "suspend the process"
-    ) { (words) throws(Diagnostic) in
-      .pause(try words.nodes())
-    },
-    FaultForm(
-      name: "drift", usage: "1 +200",
-      help: "the clock runs fast or slow, in millionths"
-    ) { (words) throws(Diagnostic) in
+    FaultForm.onNodes("pause", "1", "suspend the process") { .pause($0) },
+    FaultForm("drift", "1 +200", "the clock runs fast or slow, in millionths") {
+      (words) throws(Diagnostic) in
       let nodes = try words.nodes()
       let millionths = try words.value("a drift in millionths") { (text) throws(Diagnostic) in
         let limit = LocalClock.driftLimit
@@ -88,75 +82,44 @@ package struct FaultForm: Sendable {
       }
       return .drift(nodes, millionths: millionths)
     },
-    FaultForm(
-      name: "step", usage: "1 +2s",
-      help: "the clock jumps; it is corrected if the fault has an end"
-    ) { (words) throws(Diagnostic) in
+    FaultForm("step", "1 +2s", "the clock jumps; it is corrected if the fault has an end") {
+      (words) throws(Diagnostic) in
       let nodes = try words.nodes()
       let micros = try words.value("a duration with a sign") { (text) throws(Diagnostic) in
         try Int64(parsingStep: text)
       }
       return .step(nodes, micros: micros)
     },
-    FaultForm(
-      name: "full-disk", usage: "1",
-      help: "writes wait for space"
-    ) { (words) throws(Diagnostic) in
-      .fullDisk(try words.nodes())
-    },
-    FaultForm(
-      name: "slow-disk", usage: "1 5ms",
-      help: "a sync takes this long"
-    ) { (words) throws(Diagnostic) in
+    FaultForm.onNodes("full-disk", "1", "writes wait for space") { .fullDisk($0) },
+    FaultForm("slow-disk", "1 5ms", "a sync takes this long") { (words) throws(Diagnostic) in
       let nodes = try words.nodes()
-      return .slowDisk(
-        nodes,
-        try words.value("the duration of a sync") { (text) throws(Diagnostic) in
-          try Micros.parse(text)
-        })
+      return .slowDisk(nodes, try words.value("the duration of a sync", as: ValueKind.duration()))
+    },
+    FaultForm.onNodes("flip", "1", "flip a bit of the journal") { .flip($0) },
+    FaultForm.onNodes("damage", "1", "damage pages of the stored state") { .damage($0) },
+    FaultForm.onNodes("cut-clients", "1,2", "no messages between these replicas and the clients") {
+      .cutClients($0)
+    },
+    FaultForm("restart-clients", "", "the clients lose everything but their keys") { _ in
+      .restartClients
     },
     FaultForm(
-      name: "flip", usage: "1",
-      help: "flip a bit of the journal"
-    ) { (words) throws(Diagnostic) in
-      .flip(try words.nodes())
-    },
-    FaultForm(
-      name: "damage", usage: "1", help: "damage pages of the stored state"
-    ) { (words) throws(Diagnostic) in .damage(try words.nodes()) },
-    FaultForm(
-      name: "cut-clients", usage: "1,2",
-      help: "no messages between these replicas and the clients"
-    ) { (words) throws(Diagnostic) in
-      .cutClients(try words.nodes())
-    },
-    FaultForm(
-      name: "restart-clients", usage: "",
-      help: "the clients lose everything but their keys"
-    ) { _ in .restartClients },
-    FaultForm(
-      name: "reconfigure", usage: "0 1 2* 4:2",
-      help: "ask for these members from the next epoch, with their weights; * replaces the key"
+      "reconfigure", "0 1 2* 4:2",
+      "ask for these members from the next epoch, with their weights; * replaces the key"
     ) { (words) throws(Diagnostic) in
       var seats = [try words.seat()]
       while !words.isAtEnd { seats.append(try words.seat()) }
       return .reconfigure(seats)
     },
     FaultForm(
-      name: "set", usage: "revision 2",
-      help: "change a parameter of witan network set; times are microseconds"
-    ) {
-      (words) throws(Diagnostic) in
+      "set", "revision 2", "change a parameter of witan network set; times are microseconds"
+    ) { (words) throws(Diagnostic) in
       let name = try words.value("a parameter") { (text) throws(Diagnostic) in
         if Parameters.fields.contains(where: { $0.name == text }) { return text }
         throw Diagnostic(
           "isn't one", remedy: "give \(Parameters.fields.map(\.name).listed(by: "or"))")
       }
-      return .set(
-        name,
-        try words.value("a number") { (text) throws(Diagnostic) in
-          try UInt64(parsing: text, in: 0 ... .max)
-        })
+      return .set(name, try words.value("a number", as: ValueKind<UInt64>.integer(0 ... .max)))
     },
   ]
 }
@@ -176,13 +139,9 @@ extension Words {
     var change = Fault.LinkChange()
     while !isAtEnd {
       if take("latency") {
-        change.latency = try value("a distribution") { (text) throws(Diagnostic) in
-          try Distribution(parsing: text)
-        }
+        change.latency = try value("a distribution", as: ValueKind.distribution)
       } else if take("loss") {
-        change.loss = try value("a probability") { (text) throws(Diagnostic) in
-          try ValueKind.probability.parse(text)
-        }
+        change.loss = try value("a probability", as: ValueKind.probability)
       } else {
         throw error(
           "\((peek ?? "").quoted) isn't a property of a link", remedy: "give latency or loss")

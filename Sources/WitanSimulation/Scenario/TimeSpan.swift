@@ -34,9 +34,7 @@ package struct TimeSpan: Hashable, Sendable, CustomStringConvertible {
   package var description: String {
     isMoment ? "\(begins)" : "\(begins)..\(ends.map(\.description) ?? "")"
   }
-}
 
-extension TimeSpan {
   /// Parses `1s..3s` or `1s..`; throws for a time without a duration.
   package init(lasting text: String) throws(Diagnostic) {
     try self.init(parsing: text)

@@ -84,6 +84,13 @@ struct Words {
     return true
   }
 
+  /// Reads a value of a kind that settings have, too.
+  mutating func value<Value: Sendable>(
+    _ expected: String, as kind: ValueKind<Value>
+  ) throws(Diagnostic) -> Value {
+    try value(expected) { (text) throws(Diagnostic) in try kind.parse(text) }
+  }
+
   /// Reads and parses a value. Errors get its location.
   mutating func value<Value>(
     _ expected: String, _ parse: (String) throws(Diagnostic) -> Value

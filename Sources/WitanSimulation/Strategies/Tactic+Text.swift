@@ -82,9 +82,7 @@ extension Tactic: CustomStringConvertible {
 
   private static func period(_ words: inout Words) throws(Diagnostic) -> Micros {
     try words.expect("every")
-    return try words.value("a time") { (text) throws(Diagnostic) in
-      try ValueKind.duration(periods).parse(text)
-    }
+    return try words.value("a time", as: ValueKind.duration(periods))
   }
 }
 
@@ -138,7 +136,6 @@ extension Words {
   mutating func choice<Value: CaseIterable & RawRepresentable<String> & Sendable>(
     _ expected: String
   ) throws(Diagnostic) -> Value {
-    let kind = ValueKind<Value>.oneOf(Array(Value.allCases)) { $0.rawValue }
-    return try value(expected) { (text) throws(Diagnostic) in try kind.parse(text) }
+    try value(expected, as: ValueKind<Value>.oneOf())
   }
 }

@@ -28,6 +28,12 @@ struct EventQueue: Sendable {
     insert((time.rawValue, ticket))
   }
 
+  mutating func schedule(
+    _ kind: ScheduledEvent.Kind, node: Int, number: UInt32 = 0, at time: Micros
+  ) {
+    schedule(ScheduledEvent(kind, node: node, number: number).ticket, at: time)
+  }
+
   private mutating func insert(_ entry: Entry) {
     guard entry.time > present else { return due.append(entry.ticket) }
     let bucket = 63 - (entry.time ^ present).leadingZeroBitCount

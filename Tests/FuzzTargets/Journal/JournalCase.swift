@@ -110,7 +110,7 @@ struct JournalCase: DrawnCase {
       case 5: return .leftView(viewChange)
       case 6:
         let named = (0..<3).map { self.viewChange(entry, by: $0, tree) }
-        let selected = ReferenceVerifier(network).selection(of: named)
+        let selected = Selection(of: named, chain: network.chain)
         return .opened(
           network.seal(
             .newView, NewViewBody(viewChanges: named.map(\.signed), proposals: []),

@@ -242,7 +242,7 @@ extension ReplicaDriver {
     let leader = members.leader(of: view).index
     let seat = isByLeader && leader != Self.target ? leader : 1 + leader % 3
     guard seat < network.signers.count else { return [] }
-    let selected = ReferenceVerifier(network).selection(of: named)
+    let selected = Selection(of: named, chain: network.chain)
     var proposals = network.proposals(of: selected.headers, epoch: epoch, view: view, by: seat)
     if defect == 7, !proposals.isEmpty { proposals.removeLast() }
     if defect == 6 { proposals.append(Signature()) }

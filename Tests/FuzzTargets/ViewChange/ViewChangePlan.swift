@@ -169,7 +169,7 @@ struct NewViewPlan: CustomStringConvertible, Sendable {
   func named(of viewChanges: [ViewChange]) -> [ViewChange] { seats.map { viewChanges[$0] } }
 
   func newView(
-    naming named: [ViewChange], view: View, selected: ReferenceVerifier.Selected, in tree: BlockTree
+    naming named: [ViewChange], view: View, selected: Selection, in tree: BlockTree
   ) -> NewView {
     let network = tree.network
     let leader = (network.members.leader(of: view).index + leaderSkew) % network.signers.count

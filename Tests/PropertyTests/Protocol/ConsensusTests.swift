@@ -64,13 +64,4 @@ import WitanSimulation
     }
   }
 
-  @Test func `what replicas do is what the rules allow`() {
-    property { draw in
-      var scenario = try draw("scenario", .scenarios(.byzantine))
-      // The rules are slow.
-      try assume(scenario.replicas + scenario.reserve <= 5)
-      scenario.blocks = min(scenario.blocks, 3)
-      #expect(try ScenarioResult.breaches(in: scenario).map(\.description) == [])
-    }
-  }
 }

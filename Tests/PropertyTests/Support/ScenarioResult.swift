@@ -83,18 +83,6 @@ final class ScenarioResult: Sendable {
     return result
   }
 
-  /// The steps of correct machines that violate the rules.
-  static func breaches(in scenario: Scenario) throws -> [RuleBook.Breach] {
-    var run = try Run(scenario, isChecked: false, keepsLog: false)
-    var book = RuleBook(CheckerContext(of: run.cluster))
-    run.cluster.watch.formUnion(RuleBook.watch)
-    run.run(until: scenario.limit) { _ in
-    } onObservations: { observations in
-      for observation in observations { book.observe(observation) }
-    }
-    return book.breaches
-  }
-
   /// The violations of these kinds.
   func violations(_ kinds: Set<Violation.Kind>) -> [String] {
     violations.filter { kinds.contains($0.kind) }.map(\.description)

@@ -3,7 +3,8 @@ extension Rule {
   /// it may import. `Package.swift` says which targets may import each other, and the release build
   /// of `.ci/run` checks it.
   static let pureModules: [String: Set<String>] = [
-    "WitanText": [], "WitanDraw": [], "Witan": [], "WitanLedger": [], "WitanRollup": [],
+    "WitanText": [], "WitanDraw": [], "WitanSpecification": [], "Witan": [], "WitanLedger": [],
+    "WitanRollup": [],
     "WitanNetwork": [],
     "WitanCrypto": ["CCrypto", "CSodium", "Synchronization"],
     "WitanState": ["CCrypto", "Synchronization"],

@@ -88,7 +88,7 @@ struct DutyScenario {
   /// The report at the end of the run.
   var report: Inactivity {
     var watch = InactivityWatch(trusting: Self.node)
-    watch.add(events[...])
+    watch.add(contentsOf: events)
     watch.add(Event(.simulationEnd, at: Self.slot * UInt64(slotCount)))
     return watch.report()
   }

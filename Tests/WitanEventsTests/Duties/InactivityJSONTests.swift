@@ -16,7 +16,7 @@ struct InactivityJSONTests {
         watch.add(event)
       }
     }
-    watch.add(story.events[...])
+    watch.add(contentsOf: story.events)
     watch.add(Event(.l1Block, at: .seconds(12), value: 7))
     watch.add(Event(.pendingBlock, at: .seconds(12), slot: 0, actor: NodeID(1), value: 3))
     let hash = try #require(Fingerprint([UInt8](repeating: 0xAB, count: 32)))

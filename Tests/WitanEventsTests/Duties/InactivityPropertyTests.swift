@@ -92,7 +92,7 @@ struct InactivityPropertyTests {
       let count = draw.chance(0.7) ? run.events.count : draw.integer(in: 0...run.events.count)
       let window = draw.integer(in: 1...4)
       var watch = InactivityWatch(trusting: NodeID(0))
-      watch.add(run.events[..<count])
+      watch.add(contentsOf: run.events[..<count])
       let plain = PlainInactivity(events: Array(run.events[..<count]), node: NodeID(0))
       let expected = plain.entries(window: window)
       draw.cover(atLeast: 0.3, "a validator is listed", when: !expected.isEmpty)
@@ -107,8 +107,8 @@ struct InactivityPropertyTests {
       var (one, other) = (
         InactivityWatch(trusting: NodeID(0)), InactivityWatch(trusting: NodeID(0), memory: 3)
       )
-      one.add(run.events[...])
-      other.add(run.events[...])
+      one.add(contentsOf: run.events)
+      other.add(contentsOf: run.events)
       func numbers(_ watch: InactivityWatch) -> [NodeID: PlainInactivity.Entry] {
         entries(watch.report(window: 3)).mapValues { entry in
           var entry = entry

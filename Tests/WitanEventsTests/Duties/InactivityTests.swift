@@ -96,7 +96,7 @@ struct InactivityTests {
     story.tell([1, 2], [.init(leader: 1, gossiped: 1), .init(leader: 1, gossiped: 1)])
     story.tell([1, 2], [.init(leader: 1, gossiped: 1), .init(leader: 2)])
     var watch = InactivityWatch(trusting: DutyScenario.node)
-    watch.add(story.events[...])
+    watch.add(contentsOf: story.events)
     watch.add(Event(.simulationEnd, at: DutyScenario.slot * 6))
     let all = try #require(watch.report(window: 50).validators.first)
     #expect(all.validator == NodeID(2))
@@ -128,11 +128,11 @@ struct InactivityTests {
     var story = DutyScenario()
     story.tell([1, 2], [.init(leader: 1)])
     var watch = InactivityWatch(trusting: DutyScenario.node)
-    watch.add(story.events[...])
+    watch.add(contentsOf: story.events)
     #expect(watch.report().validators == [])
     story.tell([3, 4], [.init(leader: 3, gossiped: 3, heard: [4])])
     watch = InactivityWatch(trusting: DutyScenario.node)
-    watch.add(story.events[...])
+    watch.add(contentsOf: story.events)
     #expect(watch.report().validators.map(\.validator) == [NodeID(1)])
   }
 
@@ -141,7 +141,7 @@ struct InactivityTests {
     for _ in 0..<9 { story.tell([1, 2], [.init(leader: 1, gossiped: 1), .init(leader: 2)]) }
     for _ in 0..<9 { story.tell([1, 3], [.init(leader: 1, gossiped: 1, heard: [3])]) }
     var watch = InactivityWatch(trusting: DutyScenario.node, memory: 3)
-    watch.add(story.events[...])
+    watch.add(contentsOf: story.events)
     let entries = watch.report(window: 3).validators
     #expect(entries.map(\.validator) == [NodeID(2)])
     #expect(entries.first?.streak == 18 && entries.first?.why.map(\.slot) == [17])

@@ -16,7 +16,7 @@ struct AbsentForAnEpoch: SlashingModel {
 
 func wronglySlashed(in log: EventLog) -> [NodeID] {
   var trial = SlashingTrial(["absent": AbsentForAnEpoch()], trusting: NodeID(0))
-  trial.add(log)
+  trial.add(contentsOf: log)
   return trial.outcomes[0].wronglySlashed.map(\.validator)
 }
 // model

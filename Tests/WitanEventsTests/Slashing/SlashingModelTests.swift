@@ -20,7 +20,7 @@ struct SlashingModelTests {
 
   private func outcome(_ model: any SlashingModel, _ events: [Event]) throws -> SlashingOutcome {
     var trial = SlashingTrial(["model": model], trusting: DutyScenario.node)
-    trial.add(events[...])
+    trial.add(contentsOf: events)
     return try #require(trial.outcomes.first)
   }
 
@@ -103,7 +103,7 @@ struct SlashingModelTests {
     for item in NamedModel.all {
       for number in [nil, 0, 1, .max] {
         var trial = SlashingTrial([(item.name, item.model(number))], trusting: DutyScenario.node)
-        trial.add(Self.story(epochs: 3)[...])
+        trial.add(contentsOf: Self.story(epochs: 3))
         #expect(trial.outcomes.count == 1)
       }
     }
@@ -119,7 +119,7 @@ struct SlashingTrialTests {
         [4, 5], profile: 2, [.init(leader: 4, gossiped: 4), .init(leader: 4, gossiped: 4)])
     }
     var trial = SlashingTrial(["streak": StreakModel(limit: 4)], trusting: DutyScenario.node)
-    trial.add(story.events[...])
+    trial.add(contentsOf: story.events)
     trial.add(Event(.simulationEnd, at: DutyScenario.slot * 12))
     let outcome = try #require(trial.outcomes.first)
     #expect(outcome.rightlySlashed.map(\.validator) == [NodeID(5)])
@@ -140,7 +140,7 @@ struct SlashingTrialTests {
     }
     var trial = SlashingTrial(
       ["streak": StreakModel(limit: 3)], trusting: DutyScenario.node, comparedWith: [NodeID(1)])
-    trial.add(events[...])
+    trial.add(contentsOf: events)
     let outcome = try #require(trial.outcomes.first)
     #expect(outcome.slashed.map(\.validator) == [NodeID(2)])
     #expect(outcome.disputed == [NodeID(2), NodeID(3)])
@@ -168,7 +168,7 @@ struct PayloadModelTests {
   ) -> SlashingOutcome {
     var trial = SlashingTrial(
       ["payload": PayloadModel(heuristic, roundLength: length)], trusting: DutyScenario.node)
-    trial.add(events[...])
+    trial.add(contentsOf: events)
     return trial.outcomes[0]
   }
 

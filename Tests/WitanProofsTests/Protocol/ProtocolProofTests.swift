@@ -1,11 +1,12 @@
 import Testing
 import Witan
+import WitanSpecification
 
 @testable import WitanProofs
 
 struct ProtocolProofTests {
   @Test
-  func `the quorum rule and the view change are proved, and counterexamples exist without them`()
+  func `the quorum rule and the specification are proved, and each action can happen`()
     throws
   {
     let proofs = try ProtocolProof.all()
@@ -17,12 +18,14 @@ struct ProtocolProofTests {
         "f = 1, a quorum is 3", "only in quorum A: 2", "only in quorum B: 2", "in both: 1",
         "in neither: 0",
       ])
-    let run = proofs[6].details
-    for value in ["a", "b"] { #expect(run.contains { $0.hasSuffix("decides \(value)") }) }
-    #expect(run.count { $0.hasSuffix("is faulty") } <= 1)
-    // The proof needs the rule for prepared certificates.
+  }
+
+  /// `.ci/nightly proof` removes each rule.
+  @Test(arguments: ["lock.in-order", "send-commit.durable"])
+  func `there is a counterexample without a rule`(rule: String) throws {
+    let proof = try ProtocolProof.safety(without: rule)
     #expect(
-      proofs[5].details.contains { $0.contains("prepares again what a view-change shows") })
+      proof.found == .sat && proof.details[0].hasPrefix("The step \(rule.prefix { $0 != "." })("))
   }
 
   @Test func `replicas compute the proved formula`() {

@@ -86,16 +86,6 @@ struct StateTests {
     #expect(run.violations.map(\.sequence) == [3])
   }
 
-  @Test func `a member that votes again below its lost votes is detected`() {
-    let found = recording.findings(once: { observation in
-      guard observation.node == 1, case .report(.decided) = observation.event,
-        observation.time > .seconds(1)
-      else { return nil }
-      return [observation.event, .report(.votesAgain)]
-    })
-    #expect(found.map(\.kind) == [.contradiction])
-  }
-
   @Test func `a wrong result accepted by a client is detected`() throws {
     var checker = StateChecker(recording.context)
     var last: (client: Int, finished: Cluster.Finished, sequence: SequenceNumber)?

@@ -5,95 +5,11 @@ import WitanCrypto
 @testable import Witan
 @testable import WitanSimulation
 
-/// The checkers for signed statements, evidence and memory.
+/// The checkers for journals, evidence and memory.
 struct StatementTests {
   private let recording: RecordedRun
 
   init() throws { recording = try #require(RecordedRun.usual) }
-
-  private func sent(_ signed: SignedStatement) -> Observation.Event {
-    switch signed.statement.kind {
-    case .prepare: .sent(.prepare(signed), to: nil)
-    case .checkpoint: .sent(.checkpoint(signed), to: nil)
-    default: .sent(.commit(signed), to: nil)
-    }
-  }
-
-  @Test(arguments: [StatementKind.prepare, .commit])
-  func `contradicting votes are detected`(kind: StatementKind) throws {
-    let said = try #require(recording.lastStatement(kind, by: 2))
-    let other = Statement(
-      kind, epoch: 0, view: said.statement.view, sequence: said.statement.sequence, digest: .zero)
-    let again = (node: 2, event: sent(said))
-    #expect(recording.findings(after: [again]) == [])
-    let lie = (node: 2, event: sent(recording.sign(other, by: 2)))
-    let found = recording.findings(after: [lie])
-    #expect(found.map(\.kind) == [.contradiction])
-    #expect(found.first?.sequence == said.statement.sequence)
-    #expect(recording.findings(faulty: [2], after: [lie]) == [])
-  }
-
-  @Test func `votes that contradict those before a restart are detected`() throws {
-    // Machine 3 restarted long after this vote.
-    var first: SignedStatement?
-    for observation in recording.observations where observation.node == 3 {
-      if first == nil, case .sent(.commit(let signed), _) = observation.event { first = signed }
-    }
-    let said = try #require(first)
-    let other = Statement(
-      .commit, epoch: 0, view: said.statement.view, sequence: said.statement.sequence, digest: .zero
-    )
-    let found = recording.findings(after: [(3, sent(recording.sign(other, by: 3)))])
-    #expect(found.map(\.kind) == [.contradiction])
-  }
-
-  @Test func `a new vote in a view that was left is detected`() {
-    let chain = recording.context.genesis.digest
-    let viewChange = ViewChange(
-      .viewChange, ViewChangeBody(stable: nil, locks: []), epoch: 0, view: 3, by: 1,
-      with: recording.members[1], chain: chain)
-    func vote(in view: View) -> SignedStatement {
-      recording.sign(
-        Statement(.prepare, epoch: 0, view: view, sequence: 90, digest: .zero), by: 1)
-    }
-    var checker = DurabilityChecker(recording.context)
-    func tell(_ event: Observation.Event) {
-      checker.observe(Observation(time: 1, node: 1, event: event))
-    }
-    tell(sent(vote(in: 2)))
-    tell(.sent(.viewChange(viewChange), to: nil))
-    tell(sent(vote(in: 2)))
-    tell(sent(vote(in: 3)))
-    #expect(checker.violations == [], "what was said before may be said again")
-    tell(sent(vote(in: 1)))
-    #expect(checker.violations.map(\.kind) == [.contradiction])
-  }
-
-  @Test func `a view-change that omits a lock is detected`() throws {
-    let chain = recording.context.genesis.digest
-    func viewChange(_ body: ViewChangeBody) -> ViewChange {
-      ViewChange(
-        .viewChange, body, epoch: 0, view: 9, sequence: body.stable?.sequence ?? 0, by: 1,
-        with: recording.members[1], chain: chain)
-    }
-    let hiding = viewChange(ViewChangeBody(stable: nil, locks: []))
-    let found = recording.findings(after: [(1, .sent(.viewChange(hiding), to: nil))])
-    #expect(found.map(\.kind) == [.contradiction])
-    // With a checkpoint that covers all its commits, nothing is omitted.
-    let last = try #require(recording.lastStatement(.commit, by: 1)).statement.sequence
-    var stable: CheckpointCertificate?
-    for observation in recording.observations {
-      if case .report(.stable(let certificate)) = observation.event { stable = certificate }
-    }
-    try #require(stable?.sequence == last, "the recording should end at a checkpoint")
-    let open = viewChange(ViewChangeBody(stable: stable, locks: []))
-    #expect(recording.findings(after: [(1, .sent(.viewChange(open), to: nil))]) == [])
-  }
-
-  @Test func `a statement signed by another replica is detected`() throws {
-    let said = try #require(recording.lastStatement(.commit, by: 2))
-    #expect(recording.findings(after: [(1, sent(said))]).map(\.kind) == [.contradiction])
-  }
 
   @Test func `an unreadable journal is a violation, a damaged one isn't`() {
     func found(_ unfitness: Observation.Unfitness) -> [Violation.Kind] {

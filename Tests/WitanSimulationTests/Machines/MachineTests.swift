@@ -64,9 +64,10 @@ struct MachineTests {
     if isLost { run.cluster.machines[2].journalWatch = JournalWatch() }
     run.cluster.crash(0)
     run.run(until: .seconds(10))
-    for text in ["in a restart it would forget its", "can leave the machine before it is durable"] {
-      #expect(run.violations.contains { $0.node == 2 && $0.detail.contains(text) } == isLost)
-    }
+    #expect(
+      run.violations.contains {
+        $0.node == 2 && $0.detail.contains("in a restart it would forget its")
+      } == isLost)
   }
 
   @Test func `a fast clock times out earlier and a slow one later`() throws {

@@ -1,7 +1,7 @@
 import Glibc
 import WitanText
 
-/// The settings of a command from several places. Options come first, then variables of the
+/// The settings of a node from several places. Options come first, then variables of the
 /// environment, then a file, then defaults.
 ///
 /// ```
@@ -9,48 +9,43 @@ import WitanText
 /// WITAN_LISTEN=127.0.0.1:7600
 /// listen 127.0.0.1:7600          # a line of the file
 /// ```
-struct Layers<Root: Sendable> {
+extension NodeCommand.Options {
   enum Source: String {
     case option
     case environment
     case file
   }
 
-  let parameters: [Parameter<Root>]
-  private(set) var sources: [String: Source] = [:]
-
-  init(_ parameters: [Parameter<Root>]) { self.parameters = parameters }
-
   /// Adds the settings that weren't given as options. Paths in the file are relative to its folder.
-  mutating func complete(_ root: inout Root, from file: String?) throws {
-    let lines = try file.map(read) ?? [:]
-    for parameter in parameters where parameter.syntax.role == .option {
+  func completed() throws -> Self {
+    var options = self
+    let lines = try config.map(read) ?? [:]
+    for parameter in NodeCommand.parameters {
       let name = parameter.syntax.name
-      let variable = "WITAN_" + name.uppercased().replacingDashes
-      if parameter.defaultText(root) != nil {
-        sources[name] = .option
+      let variable = "WITAN_" + name.uppercased().replacing("-", with: "_")
+      if parameter.defaultText(options) != nil {
+        options.sources[name] = .option
       } else if let text = getenv(variable).map({ String(cString: $0) }), !text.isEmpty {
-        do { try parameter.apply(&root, text) } catch {
-          throw Diagnostic("\(variable)=\(text) \(error.problem)", remedy: error.remedy)
-        }
-        sources[name] = .environment
-      } else if let file, let (line, text) = lines[name] {
+        try parameter.parse(text, into: &options, calling: "\(variable)=\(text)")
+        options.sources[name] = .environment
+      } else if let file = config, let (line, text) = lines[name] {
         let isPath = parameter.syntax.candidates == .files && !text.hasPrefix("/")
         let folder = file.lastIndex(of: "/").map { file[...$0] } ?? ""
-        do { try parameter.apply(&root, isPath ? folder + text : text) } catch {
+        do { try parameter.apply(&options, isPath ? folder + text : text) } catch {
           throw Diagnostic(
             "\(name) \(text) \(error.problem)", remedy: error.remedy,
             at: Diagnostic.Location(file: file, line: line))
         }
-        sources[name] = .file
+        options.sources[name] = .file
       }
     }
+    return options
   }
 
   private func read(_ file: String) throws -> [String: (line: Int, text: String)] {
     var settings: [String: (line: Int, text: String)] = [:]
     let text = try TextFile.read(file, limit: 1 << 20)
-    let names = parameters.filter { $0.syntax.role == .option }.map(\.syntax.name)
+    let names = NodeCommand.parameters.map(\.syntax.name)
     for (index, line) in text.split(separator: "\n", omittingEmptySubsequences: false).enumerated()
     where !line.allSatisfy(\.isWhitespace) && !line.hasPrefix("#") {
       let words = line.split(separator: " ", maxSplits: 1)
@@ -63,34 +58,24 @@ struct Layers<Root: Sendable> {
           remedy: names.contains(name) ? "add one" : guess ?? "give \(names.listed(by: "or"))",
           at: position)
       }
-      settings[name] = (index + 1, words[1].trimmingSpaces)
+      var value = words[1].drop(while: \.isWhitespace)
+      while value.last?.isWhitespace == true { value.removeLast() }
+      settings[name] = (index + 1, String(value))
     }
     return settings
   }
 
   /// Each setting with its value and source.
-  func print(_ root: Root, _ output: Output) {
+  func printSettings(to output: Output) {
     output.show(
-      parameters.filter { $0.syntax.role == .option }.map { parameter in
+      NodeCommand.parameters.map { parameter in
         let name = parameter.syntax.name
-        let value = parameter.defaultText(root)
+        let value = parameter.defaultText(self)
         return [
           Fact("setting", .string(name), "setting"),
           Fact("value", .optional(value, JSON.string), "value", value ?? "-"),
           Fact("source", .string(sources[name]?.rawValue ?? "default"), "source"),
         ]
       })
-  }
-}
-
-extension String {
-  fileprivate var replacingDashes: String { String(map { $0 == "-" ? "_" : $0 }) }
-}
-
-extension Substring {
-  fileprivate var trimmingSpaces: String {
-    var text = drop(while: \.isWhitespace)
-    while text.last?.isWhitespace ?? false { text.removeLast() }
-    return String(text)
   }
 }

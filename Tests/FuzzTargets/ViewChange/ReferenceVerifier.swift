@@ -1,16 +1,9 @@
 import Witan
+import WitanSimulation
 
-/// A plain and slow specification of valid view-changes and new-views (OSDI '99 §4.4, TOCS '02
-/// §4.5, and *Deviations* in the core's documentation). It shares no code with the replica but the
-/// types.
-package struct ReferenceVerifier: Sendable {
-  /// The blocks that the next view must propose again.
-  package struct Selected: Equatable, Sendable {
-    /// The sequence number of the checkpoint where the view begins.
-    package let base: SequenceNumber
-    /// The blocks after the checkpoint, in order.
-    package let headers: [BlockHeader]
-  }
+/// A plain and slow check of the form and the signatures of view-changes and new-views. The protocol's
+/// specification judges their content.
+struct ReferenceVerifier: Sendable {
 
   private let genesis: Genesis
   private let epoch: Epoch
@@ -18,7 +11,7 @@ package struct ReferenceVerifier: Sendable {
   private let scheme: SignatureScheme
 
   /// Creates a verifier for an epoch with these members; the default is the first epoch.
-  package init(
+  init(
     _ genesis: Genesis, scheme: SignatureScheme, epoch: Epoch = 0, members: Membership? = nil
   ) {
     self.genesis = genesis
@@ -29,16 +22,9 @@ package struct ReferenceVerifier: Sendable {
 
   // MARK: Signatures
 
-  /// Whether two sets of this power always share a correct member. W - f is enough for that, and
-  /// more than (W + f) / 2 is necessary.
-  static func isQuorum(_ power: UInt64, of total: UInt64) -> Bool {
-    let faulty = (total - 1) / 3
-    return 2 * power > total + faulty
-  }
-
   private func isQuorum(_ seats: [Int]) -> Bool {
     let weights = members.members.map(\.power.rawValue)
-    return Self.isQuorum(seats.reduce(0) { $0 + weights[$1] }, of: weights.reduce(0, +))
+    return WitanSimulation.isQuorum(seats.reduce(0) { $0 + weights[$1] }, of: weights.reduce(0, +))
   }
 
   private func leader(of view: View) -> Int { members.leader(of: view).index }
@@ -80,7 +66,7 @@ package struct ReferenceVerifier: Sendable {
   // MARK: View-changes
 
   /// The reason to reject a view-change; nil if it is valid.
-  package func objection(to viewChange: ViewChange) -> String? {
+  func objection(to viewChange: ViewChange) -> String? {
     let statement = viewChange.statement
     guard let seat = seat(of: viewChange.signer),
       isSigned(statement, viewChange.signed.signature, by: seat)
@@ -145,34 +131,8 @@ package struct ReferenceVerifier: Sendable {
 
   // MARK: New-views
 
-  /// The blocks that view-changes demand: starting from the highest checkpoint, at each height the
-  /// block that extends the previous one and is locked in the highest view.
-  package func selection(of viewChanges: [ViewChange]) -> Selected {
-    let stables = viewChanges.compactMap(\.body.stable)
-    let base = stables.map(\.sequence.rawValue).max() ?? 0
-    var previous =
-      stables.first { $0.sequence.rawValue == base && base > 0 }?.summary.lastBlock
-      ?? genesis.digest
-    let locks = viewChanges.flatMap(\.body.locks)
-    var headers: [BlockHeader] = []
-    // The last sequence number ends the loop.
-    var height = base
-    while height < .max {
-      height += 1
-      let candidates = locks.filter {
-        $0.header.height.rawValue == height && $0.header.previous == previous
-      }
-      guard let highest = candidates.map(\.view).max(),
-        let chosen = candidates.first(where: { $0.view == highest })
-      else { break }
-      headers.append(chosen.header)
-      previous = chosen.header.digest
-    }
-    return Selected(base: SequenceNumber(base), headers: headers)
-  }
-
   /// The reason to reject a new-view without its view-changes; nil if there is none.
-  package func objection(to newView: NewView) -> String? {
+  func objection(to newView: NewView) -> String? {
     let statement = newView.statement
     guard let seat = seat(of: newView.signer),
       isSigned(statement, newView.signed.signature, by: seat)
@@ -201,8 +161,8 @@ package struct ReferenceVerifier: Sendable {
   }
 
   /// The reason why a new-view doesn't follow from its view-changes; nil if it does.
-  package func objection(to newView: NewView, restingOn viewChanges: [ViewChange]) -> String? {
-    let selected = selection(of: viewChanges)
+  func objection(to newView: NewView, restingOn viewChanges: [ViewChange]) -> String? {
+    let selected = Selection(of: viewChanges, chain: genesis.digest)
     let statement = newView.statement
     guard statement.sequence == selected.base else { return "it begins at another checkpoint" }
     guard newView.body.proposals.count == selected.headers.count else {
@@ -216,6 +176,7 @@ package struct ReferenceVerifier: Sendable {
         return "it proposes another block at \(header.height)"
       }
     }
-    return nil
+    return Conformance.rule(
+      against: newView, from: viewChanges, upTo: selected.headers.last?.digest, in: genesis)
   }
 }

@@ -1,0 +1,58 @@
+import Witan
+import WitanDraw
+
+extension ScenarioDraft {
+  /// Replaces the scenario by faults that test a rule of the specification only in a certain order, which
+  /// independent draws rarely produce.
+  mutating func drawSequence(_ draw: inout Draw) {
+    guard profile == .default, !isCustom, draw.chance(0.12) else { return }
+    let drawn = exchange(&scenario, with: Scenario())
+    (scenario.seed, scenario.sync, scenario.costs) = (drawn.seed, drawn.sync, drawn.costs)
+    (scenario.blocks, scenario.viewTimeout) = (30, .milliseconds(200))
+    scenario.quality.latency = .uniform(low: 5_000, high: 30_000)
+    let time = Micros.milliseconds(draw.integer(in: 100...400))
+    switch draw.integer(in: 0...6) {
+    case 0: addRivalLocks(at: time + .milliseconds(700))
+    case 1...3: addByzantineSuccessor(at: time)
+    default: drawRejoining(at: time, &draw)
+    }
+    scenario.faults.sort { $0.begins < $1.begins }
+  }
+
+  /// Only r0 locks the first block. View 1 decides another one, and view 2 needs r0's view-change.
+  private mutating func addRivalLocks(at time: Micros) {
+    add(.cut(from: [1, 2, 3], to: [1, 2, 3]), from: 0, until: .milliseconds(400))
+    add(.crash([1]), from: time, until: time + .seconds(1))
+    scenario.adversaries = [
+      AdversaryRole(.omit([.viewChange]), machines: [0], trigger: .at(view: 1)),
+      AdversaryRole(.ignore([.prePrepare, .commit, .decision]), machines: [0]),
+    ]
+  }
+
+  /// Two leaders fail, so that a Byzantine one has blocks to select, and old view-changes.
+  private mutating func addByzantineSuccessor(at time: Micros) {
+    add(.crash([0]), from: time, until: time + .milliseconds(700))
+    add(.crash([1]), from: time + .seconds(1), until: time + .milliseconds(1_900))
+    scenario.adversaries = ["false-new-views", "double-voter"].map {
+      AdversaryRole($0, machines: [2])
+    }
+    scenario.adversaries[1].trigger.phase = .leading
+  }
+
+  /// r3 loses its journal. It then gets answers from before, too few answers, or too few view-changes.
+  private mutating func drawRejoining(at time: Micros, _ draw: inout Draw) {
+    scenario.checkpoint = draw.integer(in: 1...3)
+    (scenario.window, scenario.blocks) = (2 * scenario.checkpoint, 60)
+    let peer: NodeSet = [draw.integer(in: 0...2)]
+    var loss = time
+    switch draw.integer(in: 0...2) {
+    case 0:
+      loss = time + .milliseconds(2_500)
+      add(.clog(from: [0, 1, 2], to: [3]), from: 0, until: loss + .milliseconds(5))
+    case 1: add(.cut(from: [3], to: peer), from: loss, until: loss + .seconds(5))
+    default:
+      add(.cut(from: peer, to: [3]), from: loss + .milliseconds(500), until: loss + .seconds(5))
+    }
+    add(.operate(.wipe, [3]), from: loss, until: nil)
+  }
+}

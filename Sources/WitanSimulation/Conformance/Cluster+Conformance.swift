@@ -1,0 +1,173 @@
+import Witan
+
+/// The statements that one replica has signed among everything that leaves its machine.
+private struct OwnStatements {
+  let id: ReplicaID
+  private(set) var all: [Statement] = []
+  /// The statements of certificates, which it may have signed.
+  private(set) var certified: [(statement: Statement, votes: SignatureSet)] = []
+
+  private mutating func add(_ statement: Statement, signedBy votes: SignatureSet) {
+    certified.append((statement, votes))
+  }
+
+  mutating func findVotes(among members: (Epoch) -> Membership?) {
+    for (statement, votes) in certified {
+      guard let seat = members(statement.epoch)?.seat(of: id) else { continue }
+      if votes.seats.contains(seat) { all.append(statement) }
+    }
+  }
+
+  mutating func add(_ signed: SignedStatement) {
+    if signed.signer == id { all.append(signed.statement) }
+  }
+
+  mutating func add(_ certificate: CommitCertificate?) {
+    if let certificate { add(certificate.statement, signedBy: certificate.commits) }
+  }
+
+  mutating func add(_ certificate: CheckpointCertificate?, after lineage: [EpochChange] = []) {
+    for case let certificate? in lineage.map(\.certificate) + [certificate] {
+      add(certificate.statement, signedBy: certificate.signatures)
+    }
+  }
+
+  mutating func add(_ action: borrowing HostAction) {
+    switch copy action {
+    case .send(let message, _): add(message)
+    case .answer(let answer):
+      add(answer.body.certification?.certificate, after: answer.body.lineage)
+    case .report(.decided(let certificate, _)): add(certificate)
+    case .report(.stable(let certificate)): add(certificate)
+    default: break
+    }
+  }
+
+  private mutating func add(_ message: Message) {
+    if let signed = message.signed { add(signed) }
+    switch message {
+    case .decision(let decision): add(decision.body.certificate)
+    case .manifest(let manifest): add(manifest.body.certificate, after: manifest.body.lineage)
+    case .newView(let newView): for signed in newView.body.viewChanges { add(signed) }
+    case .viewChange(let viewChange):
+      add(viewChange.body.stable)
+      for lock in viewChange.body.locks {
+        switch lock {
+        case .prepared(let proof): add(proof.statement(.prepare), signedBy: proof.prepares)
+        case .committed(let proof, _): add(proof)
+        }
+      }
+    default: break
+    }
+  }
+}
+
+extension Cluster {
+  /// Checks all hosts against the specification from now on, unless one has already voted.
+  mutating func beginConformance() {
+    guard conformance == nil, machines.allSatisfy(\.disk.isUnused) else { return }
+    conformance = Conformance(genesis, members: homes.count)
+    for index in machines.indices {
+      (machines[index].journalWatch, machines[index].host.engine.isTraced) = (JournalWatch(), true)
+    }
+    exempt(faulty)
+  }
+
+  /// The statements of these machines need no justification.
+  mutating func exempt(_ nodes: NodeSet) {
+    for index in nodes where index < machines.count {
+      let member = Int(machines[index].id.rawValue)
+      conformance?.model.facts.isCorrect[member] = false
+      (machines[index].journalWatch, machines[index].host.engine.isTraced) = (nil, false)
+    }
+  }
+
+  /// Checks the steps that have become durable, and then what an action lets out.
+  mutating func check(_ action: borrowing HostAction, at index: Int) {
+    checkSteps(at: index)
+    var own = OwnStatements(id: machines[index].id)
+    own.add(action)
+    switch copy action {
+    case .write(let records): checkWrite(records, isWhole: false, at: index, &own)
+    case .rewrite(let records): checkWrite(records, isWhole: true, at: index, &own)
+    case .ask(.execute(let execution)):
+      conformance?.execute(execution.header)
+      reportDeviation(at: index, "executes block \(execution.sequence)")
+    default: break
+    }
+    if !own.certified.isEmpty { own.findVotes { conformance?.members(of: $0) } }
+    for statement in own.all {
+      conformance?.send(statement, of: Int(own.id.rawValue))
+      reportDeviation(at: index, "lets out its \(statement.words)")
+    }
+  }
+
+  mutating func checkSteps(at index: Int) {
+    if !machines[index].host.engine.outputs.isEmpty {
+      machines[index].disk.steps += exchange(&machines[index].host.engine.outputs, with: [])
+    }
+    guard let steps = machines[index].disk.takeDurableSteps() else { return }
+    let member = Int(machines[index].id.rawValue)
+    let (journal, trusted) = (machines[index].disk.number, machines[index].trusted)
+    conformance?.use(journal: journal, from: trusted, by: member)
+    for step in steps {
+      conformance?.record(step, of: member)
+      reportDeviation(at: index, step.words)
+    }
+  }
+
+  /// Later steps of the machine would only repeat the finding.
+  private mutating func reportDeviation(at index: Int, _ step: @autoclosure () -> String) {
+    guard let rule = conformance?.broken.take(), machines[index].host.engine.isTraced else {
+      return
+    }
+    let detail = "\(machines[index].id) breaks the rule \(rule): it \(step())"
+    emit(.reports, index, .lapsed(detail, kind: .conformance))
+    exempt([index])
+  }
+
+  private mutating func checkWrite(
+    _ records: [Journal.Record], isWhole: Bool, at index: Int, _ own: inout OwnStatements
+  ) {
+    if machines[index].journalWatch?.begin(records, isWhole: isWhole) == true,
+      let journal = machines[index].journalWatch?.journal,
+      let loss = machines[index].host.loss(inRestartFrom: journal)
+    {
+      emit(.reports, index, .lapsed("in a restart it would forget \(loss)"))
+    }
+    // A node may read certificates from its host while the write is in progress.
+    for record in records {
+      switch record {
+      case .decided(let proof):
+        own.add(machines[index].host.durableCertificate(at: proof.sequence))
+      case .stable(let proof):
+        own.add(machines[index].host.stableCheckpoint)
+        own.add(machines[index].host.change(to: proof.summary.epoch)?.certificate)
+      default: break
+      }
+    }
+  }
+}
+
+extension Statement {
+  fileprivate var words: String {
+    "\(kind) for \(digest.short) at \(sequence) in view \(view) of epoch \(epoch)"
+  }
+}
+
+extension Engine.Output {
+  fileprivate var words: String {
+    switch self {
+    case .message(let message, _): "signs a \(message.signed?.statement.words ?? "message")"
+    case .record(.accepted(let proposal)): "accepts a \(proposal.statement.words)"
+    case .record(.locked(let lock)):
+      "locks block \(lock.header.digest.short) at \(lock.header.height) in view \(lock.view)"
+    case .record(.decided(let proof)): "decides by a \(proof.statement.words)"
+    case .record(.stable(let proof)): "relies on a \(proof.statement.words)"
+    case .record(.leftView(let change)): "signs a \(change.statement.words)"
+    case .record(.opened(let newView)): "enters by a \(newView.statement.words)"
+    case .record(.rejoining): "votes again after it lost its journal"
+    case .record: "learns the end of an epoch"
+    }
+  }
+}

@@ -1,0 +1,317 @@
+import Witan
+import WitanCrypto
+import WitanSpecification
+
+/// Explains each step of a correct host by actions of the specification, whose rules must allow them.
+///
+/// ```
+/// step                        actions
+/// --------------------------  ----------------------------------------------------------
+/// records a proposal          accept
+/// records a lock              count-prepares, anchor…, lock; or decide, lock-decided
+/// records a decision          decide
+/// records a checkpoint        certify, forget, and enter if an epoch begins
+/// records a new-view          select, enter
+/// signs                       prepare, commit, attest, leave or announce
+/// lets a signature out        send-…
+/// loses its journal           lose-journal, the others' answer…, rejoin
+/// ```
+///
+/// A step is passed on once the disk has all records before it. Those that a crash loses never are, so
+/// that any signature that left because of them breaks a rule.
+///
+/// This type only chooses actions and their arguments. A wrong choice causes a false alarm.
+package struct Conformance: Sendable {
+  /// The number of heights below the latest checkpoint whose votes are remembered at least.
+  private static let memory = 1_024
+
+  var model: Interpreter
+  /// The first rule that was broken, until the cluster reports it.
+  var broken: String?
+  /// The journal that each member uses, and the state of the last one with which it could vote.
+  private var journals: [(number: UInt32, lost: (number: UInt32, tables: [Interpreter.Table])?)]
+  private var gathered: [ViewChange] = []
+  /// The last block of the highest checkpoint.
+  private var latest = 0
+  private var floor = 0
+
+  init(_ genesis: Genesis, members: Int) {
+    model = Interpreter(Facts(genesis, members: members))
+    journals = Array(repeating: (0, nil), count: members)
+  }
+
+  @discardableResult
+  private mutating func allows(_ action: Action, _ a: Int, _ b: Int = 0, _ c: Int = 0) -> Bool {
+    model.perform(action, SIMD4(a, b, c, 0)) == nil
+  }
+
+  private mutating func demand(_ action: Action, _ a: Int, _ b: Int = 0, _ c: Int = 0, _ d: Int = 0)
+  {
+    if let rule = model.perform(action, SIMD4(a, b, c, d)) {
+      broken = broken ?? action.rules[rule].name
+    }
+  }
+
+  // MARK: Steps
+
+  mutating func record(_ step: Engine.Output, of n: Int) {
+    switch step {
+    case .record(let record): self.record(record, of: n)
+    case .message(.status(let status), let peer?)
+    where status.body.probe.isAnswer && status.body.standing != .rejoining:
+      let height = Int(clamping: max(status.statement.sequence, status.body.stable).rawValue)
+      demand(.answer, Int(peer.rawValue), n, height, status.statement.place)
+    case .message(let message, _):
+      guard let signed = message.signed, signed.signer.rawValue == n else { return }
+      sign(signed.statement, by: n)
+      guard case .newView = message else { return }
+      let opening = model.facts.subjects[model.facts.number(signed.statement.digest)]
+      for block in chain(to: opening.tip, above: opening.height) {
+        sign(.prepare, n, signed.statement.place, block)
+      }
+    }
+  }
+
+  private mutating func record(_ record: Journal.Record, of n: Int) {
+    switch record {
+    case .accepted(let proposal): demand(.accept, n, model.facts.number(proposal.body.header))
+    case .locked(let lock):
+      let (view, block) = (Facts.number(lock.view, in: lock.epoch), model.facts.number(lock.header))
+      count(lock, by: n)
+      guard !lock.isDecided else { return demand(.lockDecided, n, view, block) }
+      if allows(.lock, n, view, block) { return }
+      let lowest = model.facts.subjects[model.value(named: "stable", of: n)].height
+      for earlier in chain(to: block, above: lowest).dropLast() {
+        allows(.anchor, n, view, earlier)
+      }
+      demand(.lock, n, view, block)
+    case .decided(let proof): count(.decide, proof.statement, proof.commits, by: n)
+    case .block(let block): _ = model.facts.number(block.header)
+    case .checkpoint(let own):
+      _ = model.facts.number(own.summary)
+      if let members = own.nextMembers { model.facts.memberships[members.digest] = members }
+    case .stable(let proof):
+      certify(proof, by: n)
+      adopt(proof.summary, by: n)
+    case .epoch(let change): certify(change.certificate, by: nil)
+    case .leftView(let change):
+      _ = model.facts.number(change)
+      sign(change.statement, by: n)
+      model.facts.locks = [:]
+    case .viewChange(let change): gathered.append(change)
+    case .opened(let newView):
+      let (view, opening) = (newView.statement.place, model.facts.number(newView.statement.digest))
+      let named = exchange(&gathered, with: []).filter {
+        newView.body.viewChanges.contains($0.signed)
+      }
+      if model.facts.subjects[opening].tip > 0, allows(.enter, n, view, opening) { return }
+      select(newView, from: named)
+      demand(.enter, n, view, opening)
+    case .rejoining(nil): rejoin(n)
+    case .rejoining: break
+    }
+  }
+
+  mutating func execute(_ header: BlockHeader) { demand(.execute, model.facts.number(header)) }
+
+  /// A statement of a member leaves its machine.
+  mutating func send(_ statement: Statement, of n: Int) {
+    guard let kind = statement.specified, let send = Action.send[kind] else { return }
+    let subject = model.facts.number(statement.digest, at: statement.sequence)
+    if !isForgotten(kind, subject) { demand(send, n, statement.place, subject) }
+  }
+
+  // MARK: Signatures and certificates
+
+  private func isForgotten(_ kind: Statements, _ subject: Int) -> Bool {
+    (kind == .prepare || kind == .commit) && model.facts.subjects[subject].height < floor
+  }
+
+  private mutating func sign(_ statement: Statement, by n: Int) {
+    guard let kind = statement.specified else { return }
+    sign(kind, n, statement.place, model.facts.number(statement.digest, at: statement.sequence))
+  }
+
+  /// A statement may be repeated at any time. It counts as sent as soon as it could be.
+  private mutating func sign(_ kind: Statements, _ n: Int, _ view: Int, _ subject: Int) {
+    guard !isForgotten(kind, subject), let send = Action.send[kind], !allows(send, n, view, subject)
+    else { return }
+    switch kind {
+    case .prepare: demand(.prepare, n, view, subject)
+    case .commit: demand(.commit, n, view, subject)
+    case .checkpoint: demand(.attest, n, view, subject)
+    case .viewChange: demand(.leave, n, view, subject)
+    case .newView: demand(.announce, n, view, subject)
+    }
+    demand(send, n, view, subject)
+  }
+
+  private mutating func count(_ lock: Lock, by n: Int?) {
+    switch lock {
+    case .prepared(let proof):
+      count(.countPrepares, proof.statement(.prepare), proof.prepares, by: n)
+    case .committed(let proof, _): count(.decide, proof.statement, proof.commits, by: n)
+    }
+  }
+
+  private mutating func count(
+    _ action: Action, _ statement: Statement, _ votes: SignatureSet, by n: Int?
+  ) {
+    for index in journals.indices { model.facts.signers[index] = nil }
+    if let members = members(of: statement.epoch) {
+      for seat in votes.seats where seat.index < members.count { add(signer: members[seat].id) }
+      if statement.kind == .prepare { add(signer: members[members.leader(of: statement.view)].id) }
+    }
+    let subject = model.facts.number(statement.digest, at: statement.sequence)
+    let isChecked = statement.kind == .checkpoint || !isForgotten(.commit, subject)
+    guard model.perform(action, SIMD4(statement.place, subject, 0, 0), isChecked: isChecked) != nil
+    else { return }
+    // After a restart, a replica may count a vote of its own before it sends it.
+    if let n, model.facts.signers[n] != nil { sign(statement, by: n) }
+    demand(action, statement.place, subject)
+  }
+
+  func members(of epoch: Epoch) -> Membership? {
+    epoch.rawValue < model.facts.epochs.count
+      ? model.facts.epochs[Int(epoch.rawValue)].members : nil
+  }
+
+  private mutating func add(signer: ReplicaID, with change: Int = 0) {
+    if signer.rawValue < journals.count { model.facts.signers[Int(signer.rawValue)] = change }
+  }
+
+  // MARK: Checkpoints and views
+
+  /// Replicas know the beginning of an epoch by its digest, and may not check its signatures again.
+  private mutating func certify(_ proof: CheckpointCertificate, by n: Int?) {
+    let summary = proof.summary
+    let block = model.facts.subjects[model.facts.number(summary)].block
+    let subject = model.facts.subjects[block]
+    if n != nil || !proof.endsEpoch || subject.watermark == 0 {
+      count(.certify, proof.statement, proof.signatures, by: n)
+    }
+    guard broken == nil, let members = model.facts.memberships[summary.members] else { return }
+    model.facts.recordState(
+      after: block, epoch: Int(clamping: summary.epoch.rawValue), of: members,
+      plannedEnd: Int(clamping: summary.plannedEnd.rawValue))
+    guard subject.height > model.facts.subjects[latest].height else { return }
+    demand(.assume, latest, block)
+    if proof.endsEpoch, let former = self.members(of: proof.epoch) {
+      model.facts.recordState(
+        after: subject.block, epoch: Int(proof.epoch.rawValue), of: former,
+        plannedEnd: subject.height)
+    }
+    latest = block
+    if subject.height > floor + 2 * Self.memory { forgetVotes(below: subject.height - Self.memory) }
+  }
+
+  private mutating func forgetVotes(below height: Int) {
+    floor = height
+    for place in journals.indices.flatMap({
+      model.places(of: $0) { ["prepare", "commit"].contains($0.name) }
+    }) {
+      // any order: each entry is judged alone
+      model.tables[place].entries = model.tables[place].entries.filter {
+        !isForgotten(.commit, $0.key.second)
+      }
+    }
+  }
+
+  private mutating func adopt(_ summary: CheckpointSummary, by n: Int) {
+    guard allows(.forget, n, model.facts.number(summary.lastBlock, at: summary.sequence)) else {
+      return
+    }
+    allows(.enter, n, Facts.number(0, in: summary.epoch), 0)
+  }
+
+  /// A new-view says only how many blocks it proposes, so this tries each block that could be the last.
+  private mutating func select(
+    _ newView: NewView, from changes: [ViewChange], upTo last: Digest? = nil
+  ) {
+    let (statement, opening) = (newView.statement, model.facts.number(newView.statement.digest))
+    let stable = changes.compactMap(\.body.stable).first { $0.sequence == statement.sequence }
+    if let stable { certify(stable, by: nil) }
+    let base = stable.map { model.facts.number($0.summary.lastBlock) } ?? 0
+    let end = statement.sequence.advanced(by: UInt64(newView.body.proposals.count))
+    let locks = changes.flatMap(\.body.locks).filter { $0.header.height > statement.sequence }
+    let tips = locks.filter {
+      $0.header.height == end && last ?? $0.header.digest == $0.header.digest
+    }.map { model.facts.number($0.header) }.distinct
+    defer { model.facts.locks = [:] }
+    // Usually all locks are known from the journals of correct members.
+    for unknown in [[], locks] {
+      for lock in unknown { count(lock, by: nil) }
+      model.facts.signers = journals.map { _ in nil }
+      for change in changes { add(signer: change.signer, with: model.facts.number(change)) }
+      for tip in tips.isEmpty ? [base] : tips {
+        model.facts.subjects[opening] = Facts.Subject(
+          height: model.facts.subjects[base].height, block: base, tip: tip)
+        if allows(.select, statement.place, opening) { return }
+      }
+    }
+    demand(.select, statement.place, opening)
+  }
+
+  /// The rule against a selection in the first epoch, if all signatures are taken as real.
+  package static func rule(
+    against newView: NewView, from changes: [ViewChange], upTo last: Digest?, in genesis: Genesis
+  ) -> String? {
+    var check = Conformance(genesis, members: genesis.members.count)
+    check.model.facts.isCorrect = check.journals.map { _ in false }
+    check.select(newView, from: changes, upTo: last)
+    return check.broken
+  }
+
+  /// A block's ancestors above a height, and itself, from the lowest on.
+  private func chain(to block: Int, above height: Int) -> [Int] {
+    let subjects = model.facts.subjects
+    return sequence(first: block) { subjects[$0].block }.prefix {
+      subjects[$0].height > max(0, height)
+    }.reversed()
+  }
+
+  // MARK: Lost journals
+
+  /// The next steps of a member are in this journal, which begins at a trusted checkpoint or the genesis.
+  mutating func use(journal number: UInt32, from trusted: TrustedCheckpoint?, by n: Int) {
+    if number != journals[n].number {
+      if let lost = journals[n].lost, lost.number == number {
+        for place in model.places(of: n, where: { $0.place == .memory }) {
+          model.tables[place] = lost.tables[place]
+        }
+        journals[n] = (number, nil)
+      } else {
+        journals[n] = (number, journals[n].lost ?? (journals[n].number, model.tables))
+        demand(.loseJournal, n)
+      }
+    }
+    if let trusted { adopt(trusted.certificate.summary, by: n) }
+  }
+
+  /// Tries each known state, with the latest view of its epoch that the member has passed.
+  private mutating func rejoin(_ n: Int) {
+    journals[n].lost = nil
+    var (view, furthest) = (model.value(named: "view", of: n), 0)
+    for (block, subject) in model.facts.subjects.enumerated() where subject.watermark > 0 {
+      let passed = min(view, (subject.epochAfter + 1) * Facts.viewsPerEpoch) - 1
+      guard let rule = model.perform(.rejoin, SIMD4(n, block, passed, 0)) else { return }
+      furthest = max(furthest, rule)
+    }
+    broken = broken ?? Action.rejoin.rules[furthest].name
+  }
+}
+
+extension Statement {
+  fileprivate var place: Int { Facts.number(view, in: epoch) }
+
+  fileprivate var specified: Statements? {
+    switch kind {
+    case .prePrepare, .prepare: .prepare
+    case .commit: .commit
+    case .checkpoint: .checkpoint
+    case .viewChange: .viewChange
+    case .newView: .newView
+    default: nil
+    }
+  }
+}

@@ -1,0 +1,230 @@
+// The theorems, and the invariants from which they follow.
+
+private func signed(_ kind: Statements, _ v: Formula, _ subject: Formula) -> Formula {
+  kind[.memory](N, v, subject)
+}
+
+/// A certified state allows the members of this view's epoch to vote at this height.
+private func governs(_ v: Formula, _ h: Formula) -> Formula {
+  some(
+    c, isCheckpoint(c) && epochAfter(c) === epoch(v) && h.lies(above: height(c), upTo: watermark(c))
+  )
+}
+
+/// The quorum `Q`, if it is of this epoch, has a correct member `m` that satisfies a condition.
+private func quorumMeets(in epoch: Formula, _ condition: Formula) -> Formula {
+  epochOfQuorum(Q) === epoch ==> some(m, isCorrect(m) && isIn(m, Q) && condition)
+}
+
+/// A lock that is as good as one on the ancestor of `A` in view `V`.
+private func binds(_ u: Formula, _ b: Formula) -> Formula {
+  isPrepared(u, b) && height(b) === H
+    && (u === V && b === ancestor(A, H) || V < u || isDecided(u, b))
+}
+
+/// Member `N` has signed nothing in a later view.
+private let lastView = isRejoining(N).then(lostView(N), else: view(N))
+private let isPresent = !isRejoining(N) && V === view(N)
+/// The quorum `Q` has decided `A` in view `V`, or still can.
+private let isDecidable =
+  epochOfQuorum(Q) === epoch(V)
+  && all(m, isCorrect(m) && isIn(m, Q) && V < lastAsked(m) ==> Statements.commit[.memory](m, V, A))
+private let isJustified =
+  governs(V, height(A))
+  && some(o, opens(o, V) && (height(A) <= height(tip(o)) ==> leads(A, to: tip(o))))
+
+/// What a member signed at this height is covered by its checkpoint, will be, or is remembered.
+private func isCovered(_ h: Formula, or isRemembered: Formula) -> Formula {
+  isRejoining(N).then(h <= watermark(lostAt(N)), else: h <= height(stable(N)) || isRemembered)
+}
+
+private func noConflict(_ kind: Statements, in place: Symbol.Place) -> Formula {
+  let (x, y) = (Formula("X", kind.subject), Formula("Y", kind.subject))
+  let heights = [x, y].map {
+    kind.subject == .block ? height($0) : kind == .checkpoint ? height(lastBlock($0)) : zero
+  }
+  return kind[place](N, V, x) && kind[place](N, V, y) && heights[0] === heights[1] ==> x === y
+}
+
+/// These hold for a member's memory and for its journal, so that a crash keeps them.
+let memberInvariants: [Invariant] = [
+  Invariant("stable", using: "latest", isCheckpoint(stable(N)) && isCheckpoint(lostAt(N))),
+  Invariant("opened", isChangingView(N) || opens(openedBy(N), view(N))),
+  Invariant(
+    "accepted", using: "stable",
+    accepted(N, H) === genesis || isChangingView(N)
+      || height(stable(N)) < H && height(tip(openedBy(N))) < H && governs(view(N), H)),
+  Invariant(
+    "justified", using: "opened accepted reproposed", signed(.prepare, V, A) ==> isJustified),
+  Invariant(
+    "prepares", using: "accepted rejoined",
+    signed(.prepare, V, A) ==> V <= lastView
+      && (isPresent ==> !isChangingView(N)
+        && (height(A) <= height(tip(openedBy(N)))).then(
+          leads(A, to: tip(openedBy(N))),
+          else: height(A) <= height(stable(N)) || accepted(N, height(A)) === A))
+  ),
+  Invariant("anchored-view", isAnchored(N, V, A) ==> V <= view(N)),
+  Invariant(
+    "anchored", using: "stable certified executed decided",
+    (isAnchored(N, V, A) || signed(.commit, V, A)) && H.lies(above: zero, upTo: height(A))
+      ==> isPrepared(V, ancestor(A, H)) || isFinal(ancestor(A, H))),
+  Invariant(
+    "locks", using: "anchored anchored-view decided final agreement one-prepared",
+    isAnchored(N, V, A) && H.lies(above: height(stable(N)), upTo: height(A))
+      ==> binds(lockedView(N, H), lockedBlock(N, H))),
+  Invariant(
+    "commits", using: "rejoined prepared highest",
+    signed(.commit, V, A) ==> V <= lastView && isPrepared(V, A)
+      && isCovered(height(A), or: isAnchored(N, V, A))),
+  Invariant("view-changes", using: "rejoined", signed(.viewChange, V, R) ==> V <= lastView),
+  Invariant("asked", using: "rejoined view-changes durable", lastAsked(N) <= lastView),
+  Invariant(
+    "shown", using: "commits locks view-changes",
+    signed(.viewChange, W, R) && signed(.commit, V, A) && V < W
+      && H.lies(above: low(R), upTo: height(A)) ==> H <= high(R)
+      && binds(shownView(R, H), shownBlock(R, H))),
+  Invariant(
+    "new-views", using: "rejoined",
+    signed(.newView, V, O) ==> V <= lastView
+      && (isPresent ==> !isChangingView(N) && openedBy(N) === O)),
+  Invariant(
+    "checkpoints", using: "executed decided prepared",
+    signed(.checkpoint, V, S) ==> isExecuted(lastBlock(S)) && governs(V, height(lastBlock(S)))),
+  Invariant(
+    "attested", using: "rejoined checkpoints highest",
+    signed(.checkpoint, V, S)
+      ==> isCovered(height(lastBlock(S)), or: hasAttested(N, V, height(lastBlock(S))))),
+  Invariant("signed-once", using: "prepares accepted", noConflict(.prepare, in: .memory)),
+  Invariant("signed-once", using: "commits one-prepared", noConflict(.commit, in: .memory)),
+  Invariant("signed-once", using: "attested", noConflict(.checkpoint, in: .memory)),
+  Invariant("signed-once", using: "view-changes", noConflict(.viewChange, in: .memory)),
+  Invariant("signed-once", using: "new-views", noConflict(.newView, in: .memory)),
+
+  // A member is never far ahead of a quorum, so a quorum's answers limit what it has lost.
+  Invariant("epoch", using: "stable", some(c, isCheckpoint(c) && epoch(view(N)) === epochAfter(c))),
+  Invariant(
+    "view", using: "left",
+    firstView(epoch(view(N))) < V && V < view(N)
+      ==> quorumMeets(in: epoch(view(N)), V <= lastAsked(m))),
+  Invariant(
+    "lost-epoch", using: "stable epoch highest",
+    isRejoining(N) ==> epoch(lostView(N)) <= epochAfter(lostAt(N))),
+  Invariant(
+    "lost-view", using: "view",
+    isRejoining(N) && firstView(epoch(lostView(N))) < V && V < lostView(N)
+      ==> quorumMeets(
+        in: epoch(lostView(N)), V <= lastAsked(m) && (hasHeard(N, m) ==> V <= heardView(N, m)))),
+  Invariant(
+    "lost-height", using: "passed latest",
+    isRejoining(N) && leads(A, to: lostAt(N)) && height(A) < height(lostAt(N))
+      ==> quorumMeets(
+        in: epochAfter(A),
+        height(A) < lastAttested(m) && (hasHeard(N, m) ==> height(A) < heardHeight(N, m)))),
+]
+
+let networkInvariants: [Invariant] =
+  Statements.allCases.map { kind in
+    let sent = [.network, .journal, .memory].map { kind[$0](N, V, Formula("X", kind.subject)) }
+    return Invariant("durable", (sent[0] ==> sent[1]) && (sent[1] ==> sent[2]))
+  } + [
+    Invariant("last-asked", Statements.viewChange[.network](N, V, R) ==> V <= lastAsked(N)),
+    Invariant(
+      "last-attested",
+      Statements.checkpoint[.network](N, V, S) ==> height(lastBlock(S)) <= lastAttested(N)),
+    Invariant("prepared", using: "durable justified", isPrepared(V, A) ==> isJustified),
+    Invariant(
+      "prepare-quorum",
+      isPrepared(V, A)
+        ==> quorum(of: epoch(V), isCorrect(m) ==> Statements.prepare[.network](m, V, A))),
+    Invariant(
+      "decided", using: "durable commits", isDecided(V, A) ==> isPrepared(V, A) && isFinal(A)),
+    Invariant(
+      "commit-quorum",
+      isDecided(V, A)
+        ==> quorum(of: epoch(V), isCorrect(m) ==> Statements.commit[.network](m, V, A))),
+    Invariant("executed", isExecuted(A) ==> isFinal(A)),
+    Invariant(
+      "executed",
+      isExecuted(A) && H.lies(above: zero, upTo: height(A)) ==> isExecuted(ancestor(A, H))),
+    Invariant(
+      "one-history", using: "executed agreement",
+      isExecuted(A) && isExecuted(B) && height(A) === height(B) ==> A === B),
+    Invariant("certified", using: "durable checkpoints", isCertified(A) ==> isExecuted(A)),
+    Invariant(
+      "latest",
+      isCheckpoint(lastCertified()) && (isCertified(A) ==> height(A) <= height(lastCertified()))),
+    Invariant(
+      "passed", using: "durable checkpoints last-attested certified one-chain executed",
+      isCertified(B) && leads(A, to: B) && height(A) < height(B)
+        ==> quorumMeets(in: epochAfter(A), height(A) < lastAttested(m))),
+    Invariant(
+      "left", using: "last-asked", isSound(V, O) ==> quorumMeets(in: epoch(V), V <= lastAsked(m))),
+    Invariant(
+      "reproposed", using: "prepared decided",
+      isSound(V, O) && proposes(O, A) ==> governs(V, height(A))),
+    // The heart of the view change: a new view keeps all that an earlier one may have decided.
+    Invariant(
+      "selected", by: .stepsAndHeights,
+      using: "asked last-asked durable decided shown! covered! binding!",
+      isSound(W, O) && V < W && epoch(V) === epoch(W) && isDecidable
+        && H.lies(above: zero, upTo: height(A))
+        ==> H <= height(tip(O)) && ancestor(tip(O), H) === ancestor(A, H)),
+  ]
+
+/// Each follows from the invariants above it, in the same state.
+let consequences: [Invariant] =
+  [
+    Invariant(
+      "one-chain", by: .consequence, using: "executed one-history",
+      hasState(A) && hasState(B) && height(A) <= height(B) ==> leads(A, to: B)),
+    Invariant(
+      "highest", by: .consequence, using: "latest certified one-chain",
+      isCheckpoint(A) ==> watermark(A) <= watermark(lastCertified())
+        && epochAfter(A) <= epochAfter(lastCertified())),
+    Invariant(
+      "rejoined", by: .consequence,
+      using: "stable certified one-chain lost-epoch lost-view lost-height",
+      isRejoining(N) && hasState(A) && epoch(V) === epochAfter(A) && firstView(epoch(V)) < V
+        && quorum(
+          of: epochAfter(A),
+          isCorrect(m) ==> hasHeard(N, m) && heardHeight(N, m) <= height(A) && heardView(N, m) < V)
+        ==> lostView(N) <= V && watermark(lostAt(N)) <= watermark(A)),
+    Invariant(
+      "one-epoch", by: .consequence, using: "prepared certified one-chain",
+      isPrepared(V, A) && isPrepared(W, B) && height(A) <= height(B) ==> epoch(V) <= epoch(W)),
+    Invariant(
+      "one-prepared", by: .consequence, using: "prepare-quorum durable signed-once",
+      isPrepared(V, A) && isPrepared(V, B) && height(A) === height(B) ==> A === B),
+    Invariant(
+      "superseded", by: .consequence, using: "prepared selected",
+      isPrepared(W, B) && V < W && epoch(V) === epoch(W) && isDecidable && height(B) <= height(A)
+        ==> leads(B, to: A)),
+    Invariant(
+      "final", by: .consequence,
+      using: "decided commit-quorum durable one-epoch one-prepared superseded",
+      isDecided(V, A) && isPrepared(W, B) && V <= W && height(A) === height(B) ==> A === B),
+    Invariant(
+      "agreement", by: .consequence, using: "decided final",
+      isDecided(V, A) && isDecided(W, B) && height(A) === height(B) ==> A === B),
+
+    Invariant(
+      "compatible", by: .consequence,
+      using: "anchored decided one-epoch superseded final agreement",
+      signed(.commit, V, A) && isDecidable && isDecided(W, B) && height(B) <= height(A)
+        ==> leads(B, to: A)),
+    Invariant(
+      "covered", by: .consequence, using: "certified executed compatible",
+      signed(.commit, V, A) && isDecidable && isCheckpoint(B) && leads(B, to: C)
+        && H.lies(above: zero, upTo: height(A)) && H <= height(B) ==> ancestor(C, H)
+        === ancestor(B, H) && ancestor(B, H) === ancestor(A, H)),
+    Invariant(
+      "binding", by: .consequence,
+      using: "commits one-prepared superseded final compatible one-epoch",
+      signed(.commit, V, A) && isDecidable && H <= height(A) && binds(T, B) && isPrepared(U, C)
+        && T <= U && height(C) === H ==> leads(C, to: A)),
+  ]
+  + Statements.allCases.map {
+    Invariant(
+      "no-conflict", by: .consequence, using: "durable signed-once", noConflict($0, in: .network))
+  }

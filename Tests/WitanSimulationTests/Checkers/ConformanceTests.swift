@@ -1,0 +1,48 @@
+import Testing
+import WitanCrypto
+
+@testable import Witan
+@testable import WitanSimulation
+
+struct ConformanceTests {
+  /// Each of these makes a correct host break the named rule.
+  private static let lapses: [String: @Sendable (inout Engine) -> Void] = [
+    "": { _ in },
+    "prepare.proposed": { $0.effects.append(.send(.prepare($0.vote(.prepare)), to: nil)) },
+    "commit.locked": { $0.effects.append(.send(.commit($0.vote(.commit)), to: nil)) },
+    "attest.executed": { $0.effects.append(.send(.checkpoint($0.vote(.checkpoint)), to: nil)) },
+    "send-commit.durable": { $0.add(.act(.send(.commit($0.vote(.commit)), to: nil))) },
+    "leave.after-quorum": { $0.replica.leave(for: 2, because: .joined, into: &$0.effects) },
+    "leave.shows-all-locks": {
+      let change = $0.replica.seal(
+        .viewChange, ViewChangeBody(stable: nil, locks: []), view: 1, sequence: 0)
+      $0.effects.append(.persist(.leftView(change)))
+    },
+    "rejoin.past-watermark": { $0.effects.append(.persist(.rejoining(nil))) },
+    "decide.quorum": {
+      let votes = SignatureSet(seats: SeatSet(capacity: 4), signatures: [])
+      $0.effects.append(
+        .persist(.decided(.init(epoch: 0, view: 0, sequence: 9, digest: .zero, commits: votes))))
+    },
+  ]
+
+  @Test(arguments: lapses.keys.sorted())
+  func `a violation names the replica and the rule`(rule: String) throws {
+    var run = try Run(.init(replicas: 4, seed: 2), blocks: 6)
+    run.pass(until: .milliseconds(300))
+    Self.lapses[rule]?(&run.cluster.machines[2].host.engine)
+    run.cluster.machines[2].host.engine.performEffects()
+    run.cluster.perform(at: 2)
+    run.pass(until: .milliseconds(400))
+    let found = run.violations.filter { $0.kind == .conformance }.map {
+      $0.detail.prefix { $0 != ":" }
+    }
+    #expect(found == (rule.isEmpty ? [] : ["r2 breaks the rule \(rule)"]))
+  }
+}
+
+extension Engine {
+  fileprivate func vote(_ kind: StatementKind) -> SignedStatement {
+    replica.sign(kind, view: 0, sequence: 1, digest: .zero)
+  }
+}
