@@ -10,6 +10,22 @@ public enum FreedMemory {
     _ = unsafeBitCast(symbol, to: (@convention(c) (Int) -> Int32).self)(0)
   }
 
+  /// Gives memory back soon after the process has grown, and otherwise once a minute, until the task is
+  /// cancelled. All allocations wait meanwhile, for some milliseconds even if there is nothing to return.
+  public static func giveBackRegularly() async throws {
+    var (usage, faults, due) = (rusage(), 0, ContinuousClock.now)
+    while true {
+      // Members that started together shouldn't pause together.
+      try await Task.sleep(for: .milliseconds(Int.random(in: 2_000...4_000)))
+      getrusage(RUSAGE_SELF.rawValue, &usage)
+      guard (usage.ru_minflt - faults) * Int(getpagesize()) > 64 << 20 || due < .now else {
+        continue
+      }
+      giveBack()
+      (faults, due) = (usage.ru_minflt, .now + .seconds(60))
+    }
+  }
+
   /// Keeps freed memory in the process until ``giveBack()``, so that the kernel doesn't map and zero
   /// each large buffer again.
   public static func keep() {

@@ -153,13 +153,7 @@ enum NodeCommand {
   ) async throws {
     // Buffers are reused under load, but the memory of a burst of frames isn't kept for ever.
     FreedMemory.keep()
-    let trimming = Task {
-      while true {
-        // Allocations wait meanwhile, so members that started together shouldn't do it together.
-        try await Task.sleep(for: .milliseconds(Int.random(in: 6_000...10_000)))
-        FreedMemory.giveBack()
-      }
-    }
+    let trimming = Task { try await FreedMemory.giveBackRegularly() }
     defer { trimming.cancel() }
     guard let http else { return try await Node(application, configuration).run() }
     let lab = Lab()
