@@ -93,8 +93,12 @@ package struct Obligation: Sendable {
     let read = (action.rules.map(\.condition) + [goal.formula]).flatMap(\.symbols).distinct
     return [
       "The step \(action.name)(\(list(action.parameters))) breaks the invariant \"\(goal.name)\" for \(list(goal.formula.universals)).",
-      "Before it, all invariants hold. Values that are false or zero are left out:",
-    ] + read.map { "  " + list(printer.entries(of: $0)) }.filter { $0.count > 2 }
+      "Before it, all of Specification+Invariants.swift holds. Values that are false or zero are left out:",
+    ]
+      + read.map { symbol in
+        let facts = list(printer.entries(of: symbol))
+        return "  " + (facts.isEmpty ? "\(printer.name(symbol)): none" : facts)
+      }
   }
 
   private var variables: [Formula] { (action?.parameters ?? []) + (goal?.formula.universals ?? []) }

@@ -75,9 +75,10 @@ let assumptions: KeyValuePairs<String, [Formula]> = [
     V <= W ==> epoch(V) <= epoch(W), firstView(epoch(V)) <= V, firstView(epoch(zero)) === zero,
     epoch(zero) === epochAfter(genesis), tip(Formula(.number(0, .newView))) === genesis,
   ],
-  // These two have no formula: no action does otherwise.
+  // These have no formula: no action does otherwise.
   "Signatures of correct members can't be forged.": [],
   "A restart finds all that was synced, or knows that the journal is lost.": [],
+  "Each start has a new nonce, so that answers from before it are recognised.": [],
 ]
 
 // MARK: A member

@@ -19,6 +19,8 @@ package struct Engine: Sendable {
   package enum Output: Sendable {
     case record(Journal.Record)
     case message(Message, to: ReplicaID?)
+    /// A start from a trusted checkpoint.
+    case start(CheckpointSummary)
   }
 
   /// The outputs of the start, and all later ones if a simulator traces them.

@@ -7,12 +7,13 @@ struct InvalidNewViewLeader: Adversary {
     switch message {
     case .newView(let newView):
       if context.draw.chance(0.25), resurrect(newView, for: audience, &context) { return }
-      if context.draw.chance(0.3) { return contradict(newView, for: audience, &context) }
+      if context.draw.chance(0.5) { return contradict(newView, for: audience, &context) }
       if let forgery = forged(about: newView, &context) {
         context.pass(.newView(forgery), to: audience)
       }
     case .viewChange(let viewChange):
       context.pass(message, to: audience)
+      guard !context.isLedByCoalition(viewChange.statement.view) else { return }
       let usurped = NewViewBody(viewChanges: [viewChange.signed], proposals: [])
       let position = viewChange.statement
       if let forgery = context.seal(
@@ -31,7 +32,7 @@ struct InvalidNewViewLeader: Adversary {
     let last = newView.statement.sequence.advanced(by: UInt64(newView.body.proposals.count))
     for case .prePrepare(let old) in context.coalition.heard where old.statement.sequence == last {
       let block = old.body.with(proposer: context.id, timestamp: old.body.header.timestamp + 1)
-      guard context.draw.chance(0.5),
+      guard context.draw.chance(0.8),
         let rival = context.seal(.prePrepare, block, view: newView.statement.view, sequence: last)
       else { break }
       for delay in [0, context.viewTimeout] {
@@ -83,7 +84,7 @@ struct InvalidNewViewLeader: Adversary {
     var viewChanges = body.viewChanges
     var proposals = body.proposals
     let isEmpty = proposals.isEmpty
-    switch context.draw.integer(in: isEmpty ? 3...6 : 0...6) {
+    switch context.draw.integer(in: isEmpty ? 3...9 : 0...9) {
     case 0: proposals.removeLast()
     case 1: proposals.removeAll()
     case 2:
@@ -91,10 +92,9 @@ struct InvalidNewViewLeader: Adversary {
         .prePrepare, epoch: context.epoch, view: newView.statement.view,
         sequence: newView.statement.sequence.next, digest: newView.statement.digest.madeUp)
       if let signature = context.sign(statement)?.signature { proposals[0] = signature }
-    case 3:
-      // From one view-change to one less than given.
-      viewChanges = Array(
-        viewChanges.prefix(context.draw.integer(in: 1...max(1, viewChanges.count - 1))))
+    case 3, 7...:
+      viewChanges.removeLast()
+      if context.draw.chance(0.25) { viewChanges = Array(viewChanges.prefix(1)) }
     case 4: viewChanges = viewChanges.dropLast() + viewChanges.prefix(1)
     case 5:
       // Its own view-change is for the next view.

@@ -37,6 +37,10 @@ extension ScenarioDraft {
       AdversaryRole($0, machines: [2])
     }
     scenario.adversaries[1].trigger.phase = .leading
+    // The last block of view 1 is prepared, but not decided.
+    scenario.adversaries.append(
+      AdversaryRole(.omit([.commit]), machines: [2], trigger: .at(view: 1)))
+
   }
 
   /// r3 loses its journal. It then gets answers from before, too few answers, or too few view-changes.

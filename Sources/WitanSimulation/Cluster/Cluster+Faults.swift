@@ -264,6 +264,7 @@ extension Machine {
     }
     isOutdated = false
     if journalWatch != nil { (journalWatch, host.engine.isTraced) = (JournalWatch(), true) }
+    if let trusted { host.engine.outputs.insert(.start(trusted.certificate.summary), at: 0) }
     isObserved = true
     state = .running
     life &+= 1

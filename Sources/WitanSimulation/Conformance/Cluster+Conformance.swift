@@ -108,8 +108,8 @@ extension Cluster {
     }
     guard let steps = machines[index].disk.takeDurableSteps() else { return }
     let member = Int(machines[index].id.rawValue)
-    let (journal, trusted) = (machines[index].disk.number, machines[index].trusted)
-    conformance?.use(journal: journal, from: trusted, by: member)
+    let journal = machines[index].disk.number
+    conformance?.use(journal: journal, by: member)
     for step in steps {
       conformance?.record(step, of: member)
       reportDeviation(at: index, step.words)
@@ -167,6 +167,7 @@ extension Engine.Output {
     case .record(.leftView(let change)): "signs a \(change.statement.words)"
     case .record(.opened(let newView)): "enters by a \(newView.statement.words)"
     case .record(.rejoining): "votes again after it lost its journal"
+    case .start: "starts from a trusted checkpoint"
     case .record: "learns the end of an epoch"
     }
   }

@@ -28,8 +28,8 @@ package struct Conformance: Sendable {
   var model: Interpreter
   /// The first rule that was broken, until the cluster reports it.
   var broken: String?
-  /// The journal that each member uses, and the state of the last one with which it could vote.
-  private var journals: [(number: UInt32, lost: (number: UInt32, tables: [Interpreter.Table])?)]
+  /// The journal that each member uses, and the states of those that it has lost since it could last vote.
+  private var journals: [(number: UInt32, lost: [UInt32: [Interpreter.Table]])]
   private var gathered: [ViewChange] = []
   /// The last block of the highest checkpoint.
   private var latest = 0
@@ -37,7 +37,7 @@ package struct Conformance: Sendable {
 
   init(_ genesis: Genesis, members: Int) {
     model = Interpreter(Facts(genesis, members: members))
-    journals = Array(repeating: (0, nil), count: members)
+    journals = Array(repeating: (0, [:]), count: members)
   }
 
   @discardableResult
@@ -56,6 +56,7 @@ package struct Conformance: Sendable {
 
   mutating func record(_ step: Engine.Output, of n: Int) {
     switch step {
+    case .start(let summary): adopt(summary, by: n)
     case .record(let record): self.record(record, of: n)
     case .message(.status(let status), let peer?)
     where status.body.probe.isAnswer && status.body.standing != .rejoining:
@@ -272,25 +273,22 @@ package struct Conformance: Sendable {
 
   // MARK: Lost journals
 
-  /// The next steps of a member are in this journal, which begins at a trusted checkpoint or the genesis.
-  mutating func use(journal number: UInt32, from trusted: TrustedCheckpoint?, by n: Int) {
-    if number != journals[n].number {
-      if let lost = journals[n].lost, lost.number == number {
-        for place in model.places(of: n, where: { $0.place == .memory }) {
-          model.tables[place] = lost.tables[place]
-        }
-        journals[n] = (number, nil)
-      } else {
-        journals[n] = (number, journals[n].lost ?? (journals[n].number, model.tables))
-        demand(.loseJournal, n)
-      }
+  /// The next steps of a member are in this journal. A lost one may return while nothing was signed without it.
+  mutating func use(journal number: UInt32, by n: Int) {
+    guard number != journals[n].number else { return }
+    let former = exchange(&journals[n].number, with: number)
+    if model.value(named: "isRejoining", of: n) == 0 { journals[n].lost = [:] }
+    journals[n].lost[former] = model.tables
+    guard let tables = journals[n].lost.removeValue(forKey: number) else {
+      return demand(.loseJournal, n)
     }
-    if let trusted { adopt(trusted.certificate.summary, by: n) }
+    for place in model.places(of: n, where: { $0.place == .memory }) {
+      model.tables[place] = tables[place]
+    }
   }
 
   /// Tries each known state, with the latest view of its epoch that the member has passed.
   private mutating func rejoin(_ n: Int) {
-    journals[n].lost = nil
     var (view, furthest) = (model.value(named: "view", of: n), 0)
     for (block, subject) in model.facts.subjects.enumerated() where subject.watermark > 0 {
       let passed = min(view, (subject.epochAfter + 1) * Facts.viewsPerEpoch) - 1

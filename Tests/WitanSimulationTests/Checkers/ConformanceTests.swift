@@ -1,5 +1,6 @@
 import Testing
 import WitanCrypto
+import WitanLedgerSimulation
 
 @testable import Witan
 @testable import WitanSimulation
@@ -38,6 +39,14 @@ struct ConformanceTests {
       $0.detail.prefix { $0 != ":" }
     }
     #expect(found == (rule.isEmpty ? [] : ["r2 breaks the rule \(rule)"]))
+  }
+
+  @Test(arguments: [
+    "19ms..2019ms wipe 0\n792ms..842ms wipe 0",
+    "seed 1038\ncheckpoint 1\nstart checkpoint\n192ms..2192ms full-disk 0\n722ms..772ms wipe 0",
+  ])
+  func `a journal that returns raises no alarm`(text: String) throws {
+    #expect(try Trial(of: Scenario(parsing: text)).violations == [])
   }
 }
 
