@@ -3,30 +3,77 @@ import WitanDraw
 /// Interpolation between two texts that differ only in their numbers: `normal:20ms,5ms` and
 /// `normal:200ms,50ms`.
 ///
-/// Results are rounded, so that they are as short as a hand-written value.
-package struct Interpolation: Sendable {
-  /// The parts of the first text, and for each number that differs its range.
-  private var parts: [(text: String, range: (from: Double, to: Double)?)] = []
-  private let isWhole: Bool
+/// Results are multiples of a power of ten, so that they are as short as a hand-written value.
+package struct Interpolation: Hashable, Sendable {
+  /// A common part of both texts, or a number that may differ.
+  private enum Part: Hashable, Sendable {
+    case text(String)
+    case number(from: Int64, to: Int64, places: Int)
+  }
+
+  private let parts: [Part]
   private let isLogarithmic: Bool
 
   /// Nil if the texts differ in more than numbers, or if a logarithmic scale has a number that
   /// isn't positive.
   package init?(from: String, to: String, isWhole: Bool = false, isLogarithmic: Bool = false) {
-    (self.isWhole, self.isLogarithmic) = (isWhole, isLogarithmic)
     let (left, right) = (Self.split(from), Self.split(to))
     guard left.count == right.count else { return nil }
+    var parts: [Part] = []
     for (one, other) in zip(left, right) {
-      if one == other {
-        parts.append((one, nil))
-      } else if let from = Double(one), let to = Double(other), from + to < 1e12,
-        min(from, to) >= (isLogarithmic ? 1e-12 : 0)
-      {
-        parts.append((one, (from, to)))
-      } else {
+      guard let low = Decimal(one), let high = Decimal(other) else {
+        guard one == other else { return nil }
+        parts.append(.text(one))
+        continue
+      }
+      guard let part = Self.part(low, high, isWhole, isLogarithmic) else { return nil }
+      parts.append(part)
+    }
+    (self.parts, self.isLogarithmic) = (parts, isLogarithmic)
+  }
+
+  private struct Decimal {
+    var value: Int64
+    var places: Int
+
+    init?(_ text: String) {
+      guard let first = text.utf8.first, (48...57).contains(first) else { return nil }
+      let halves = text.split(separator: ".", omittingEmptySubsequences: false)
+      guard halves.count <= 2, text.count <= 15, let value = Int64(halves.joined()) else {
         return nil
       }
+      (self.value, places) = (value, halves.count == 2 ? halves[1].count : 0)
     }
+
+    /// The number in a smaller unit; nil on overflow.
+    func counted(in places: Int) -> Int64? {
+      (self.places..<places).reduce(value) { value, _ in
+        guard let (product, isLost) = value?.multipliedReportingOverflow(by: 10), !isLost else {
+          return nil
+        }
+        return product
+      }
+    }
+  }
+
+  private static func part(
+    _ low: Decimal, _ high: Decimal, _ isWhole: Bool, _ isLogarithmic: Bool
+  ) -> Part? {
+    var places = max(low.places, high.places)
+    guard var from = low.counted(in: places), var to = high.counted(in: places),
+      !isLogarithmic || from == to || min(from, to) > 0
+    else { return nil }
+    // There are at least a thousand steps between both ends, or the smaller end has a hundred of
+    // them.
+    func isFine() -> Bool {
+      isLogarithmic ? min(from, to) >= 100 : (to - from).magnitude >= 1_000
+    }
+    while !isWhole, from != to, !isFine(), let finer = low.counted(in: places + 1),
+      let finest = high.counted(in: places + 1)
+    {
+      (places, from, to) = (places + 1, finer, finest)
+    }
+    return .number(from: from, to: to, places: places)
   }
 
   /// Alternating text and numbers.
@@ -70,22 +117,29 @@ package struct Interpolation: Sendable {
   /// The text at `word` / 2⁶⁴ of the range, and the first number in it that differs between both
   /// ends.
   package func value(at word: UInt64) -> (text: String, number: Double) {
-    let numbers = parts.map { $0.range.map { between($0.from, $0.to, at: Double(word) * 0x1p-64) } }
-    let text = zip(parts, numbers).map { $1 ?? $0.text }.joined()
-    return (text, numbers.compactMap { $0.flatMap(Double.init) }.first ?? 0)
+    var (text, first) = ("", Double?.none)
+    for part in parts {
+      switch part {
+      case .text(let part): text += part
+      case .number(let from, let to, let places):
+        let value = between(from, to, at: word)
+        let digits = Self.text(value, places: places)
+        text += digits
+        if from != to, first == nil { first = Double(digits) }
+      }
+    }
+    return (text, first ?? 0)
   }
 
-  private func between(_ from: Double, _ to: Double, at share: Double) -> String {
-    let value =
-      isLogarithmic
-      ? from * Exponential.power(Logarithm.of(to / from) * share) : from + (to - from) * share
-    // There are at least a thousand steps between both ends, or the smaller end has a hundred of them.
-    let step = isLogarithmic ? min(from, to) / 100 : abs(to - from) / 1_000
-    var (places, scale) = (0, 1.0)
-    while !isWhole, step * scale < 0.999, max(from, to, 1) * scale < 1e14 {
-      (places, scale) = (places + 1, scale * 10)
+  private func between(_ from: Int64, _ to: Int64, at word: UInt64) -> Int64 {
+    if isLogarithmic, from != to {
+      let (low, high) = (Logarithm.of(Double(from)), Logarithm.of(Double(to)))
+      let value = Exponential.power(low + (high - low) * (Double(word) * 0x1p-64))
+      return min(max(Int64(value.rounded()), min(from, to)), max(from, to))
     }
-    return Self.text(Int64((value * scale).rounded()), places: places)
+    let (high, low) = (to - from).magnitude.multipliedFullWidth(by: word)
+    let steps = Int64(high + low >> 63)
+    return to < from ? from - steps : from + steps
   }
 
   private static func text(_ value: Int64, places: Int) -> String {

@@ -11,7 +11,7 @@ struct InterpolationTests {
     #expect(latency.value(at: 1 << 63).text == "normal:120ms,5ms")
     #expect(latency.value(at: 1 << 63).number == 120)
     let whole = try #require(Interpolation(from: "4", to: "1", isWhole: true))
-    #expect((0..<4).map { whole.value(at: $0 << 62).text } == ["4", "3", "3", "2"])
+    #expect((0..<4).map { whole.value(at: $0 << 62).text } == ["4", "3", "2", "2"])
     let ratio = try #require(Interpolation(from: "1", to: "100", isLogarithmic: true))
     #expect([0, 1 << 63, .max].map { ratio.value(at: $0).text } == ["1", "10", "100"])
     #expect(Interpolation(from: "0", to: "1", isLogarithmic: true) == nil)
