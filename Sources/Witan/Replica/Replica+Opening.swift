@@ -182,7 +182,8 @@ extension Replica {
   /// Requests as many missing view-changes as fit in one query. If there are more, each member is
   /// asked for a different part.
   private func ask(_ peer: ReplicaID, part: Int, into effects: inout Effects) {
-    guard let awaited, peer != id, current.seat != nil else { return }
+    // A rejoining ends only in an open view.
+    guard let awaited, peer != id, current.seat != nil || rejoining != nil else { return }
     let missing = awaited.missing
     let limit = Bounds.wantedViewChanges
     let first = missing.count > limit ? part * missing.count / Self.peersAsked : 0

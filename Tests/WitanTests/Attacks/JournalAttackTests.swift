@@ -76,6 +76,18 @@ struct JournalAttackTests {
     #expect(cluster[3].hasLostVotes == !isControl)
   }
 
+  @Test("A rejoining member fetches the view-changes that are hidden from it")
+  func rejoiningWithHiddenViewChanges() throws {
+    var cluster = try ManualCluster()
+    try cluster.restartWithoutDisk(3)
+    cluster.elapse { $0[3].rejoining?.limit != nil }
+    try cluster.execute(1...16)
+    cluster.delivers = { $0.to != 3 || $0.from != 0 }
+    for index in 0...2 { cluster.leave(index, for: 2) }
+    cluster.run()
+    #expect(cluster[3].votedView == 2 && !cluster[3].hasLostVotes)
+  }
+
   /// The last vote that r3 needs arrives, and its own completes a certificate.
   @Test(
     "F70: no certificate is sent, reported or readable before its votes are durable",
