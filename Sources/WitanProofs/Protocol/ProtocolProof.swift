@@ -28,13 +28,16 @@ public struct ProtocolProof: Hashable, Sendable {
     let isChanged: (Obligation) -> Bool = { $0.action?.rules.contains { $0.name == rule } ?? false }
     var (found, details, resources) = (Satisfiability.unsat, [String](), UInt64(0))
     for obligation in obligations.filter(isChanged) + obligations.filter({ !isChanged($0) }) {
-      guard try solve(obligation.script, budget: 1_000_000, &resources).answer != .unsat else {
-        continue
+      // A search among quantifiers ends soon or never, and which one depends on the version and the seed.
+      var answer = Satisfiability.unknown
+      for seed in 0..<UInt32(6) where answer != .unsat && answer != .sat {
+        answer = try solve(obligation.script, budget: 1_000_000, seed: seed, &resources).answer
       }
-      let (answer, solution) = try solve(obligation.smallScript, budget: 50_000_000, &resources)
-      found = answer == .sat ? .sat : .unknown
+      guard answer != .unsat else { continue }
+      let (small, solution) = try solve(obligation.smallScript, budget: 50_000_000, &resources)
+      found = small == .sat ? .sat : .unknown
       details +=
-        answer == .sat
+        small == .sat
         ? obligation.describe(solution) : ["Z3 can neither prove nor refute \(obligation.name)."]
       if found == .sat { break }
     }
@@ -65,10 +68,13 @@ public struct ProtocolProof: Hashable, Sendable {
       resources: resources)
   }
 
-  private static func solve(_ script: String, budget: UInt32, _ resources: inout UInt64)
+  private static func solve(
+    _ script: String, budget: UInt32, seed: UInt32 = 0, _ resources: inout UInt64
+  )
     throws(SolverFault) -> (answer: Satisfiability, solution: [(name: String, value: String)])
   {
     let solver = try Solver(in: SolverContext(), budget: budget)
+    if seed > 0 { solver.use(seed: seed) }
     try solver.add(text: script)
     let answer = try solver.check()
     resources += solver.resources

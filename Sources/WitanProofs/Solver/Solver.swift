@@ -55,6 +55,15 @@ public struct Solver: ~Copyable {
 
   deinit { Z3_solver_dec_ref(context.raw, raw) }
 
+  /// Changes the order of the search. Rulings on claims always use the seed 0.
+  func use(seed: UInt32) {
+    let parameters = Z3_mk_params(context.raw)
+    Z3_params_inc_ref(context.raw, parameters)
+    defer { Z3_params_dec_ref(context.raw, parameters) }
+    Z3_params_set_uint(context.raw, parameters, context.symbol("random_seed"), seed)
+    Z3_solver_set_params(context.raw, raw, parameters)
+  }
+
   /// Adds all assertions of a script.
   public func add(_ script: Script) throws(SolverFault) {
     do throws(SolverFault) { try add(text: script.solverText) } catch {
