@@ -18,7 +18,7 @@
 /// ends after *c* is followed by one in which the replica hasn't voted.
 ///
 /// The probes contain a nonce, so that the answers are from after the loss. A correct member never
-/// reports less than a checkpoint that it voted for: after a restart it first executes up to there.
+/// reports less than a checkpoint that it voted for.
 ///
 /// The proof needs at most f faulty members in the epoch of step 1, including this replica. That
 /// epoch may be long over, and its members' answers can't be slashed. Therefore the state that ends

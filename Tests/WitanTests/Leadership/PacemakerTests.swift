@@ -91,6 +91,15 @@ struct PacemakerTests {
     #expect(pacemaker.viewTimeout == .seconds(120) && pacemaker.backoff == 8)
   }
 
+  @Test("Turns with progress are equally long, whatever the back-off")
+  mutating func turnsEndTogether() {
+    measure([40, 40, 40, 40])
+    for _ in 0..<5 { end([1, 2, 3], isTimeout: true) }
+    #expect(pacemaker.turn == pacemaker.viewTimeout * 2 && pacemaker.turn > .seconds(8))
+    pacemaker.recordProgress(at: now)
+    #expect(pacemaker.turn == .seconds(8))
+  }
+
   // Red if a faulty member that answers probes, and doesn't vote, can undo each doubling.
   @Test("The time-out halves only if a quarter of it was enough", arguments: [770, 790])
   mutating func halving(left: UInt64) {

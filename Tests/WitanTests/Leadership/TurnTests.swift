@@ -132,4 +132,15 @@ struct TurnTests {
     #expect(cluster.requestCount(at: 1) == 16, "no time has passed")
     #expect(cluster[1].executed <= (doClash ? 11 : 1) && cluster.suspicions.isEmpty)
   }
+
+  @Test("Idle replicas find the only member that has a checkpoint's certificate")
+  func loneCertificate() throws {
+    var cluster = try ManualCluster(5)
+    let interval = cluster[0].parameters.checkpointInterval
+    cluster.delivers = { $0.kind != .checkpoint || $0.to == 4 }
+    try cluster.execute(1...interval)
+    #expect(cluster[0].stableSequence == 0)
+    cluster.elapse(.seconds(20))
+    #expect(cluster[0].stableSequence.rawValue == interval)
+  }
 }

@@ -151,15 +151,13 @@ struct RejoiningTests {
     cluster.delivers = { $0.kind != .checkpoint }
     try cluster.execute(1...interval)
     cluster.withholds = { _, question in if case .execute = question { true } else { false } }
-    let before = cluster.sent(.status, by: 1).count
     try cluster.restart(1)
-    cluster.elapse(.seconds(10), isConnected: false)
+    let before = cluster.sent(.status, by: 1).count
+    cluster.elapse(.seconds(10))
     #expect(cluster[1].executed == 0)
-    cluster.withholds = { _, _ in false }
-    cluster.answerWithheld()
-    cluster.elapse(.seconds(30), isConnected: false)
+    // Its probes ask for what it lacks, and its answers report the checkpoint.
     let reported = cluster.sent(.status, by: 1).dropFirst(before).map(\.statement.sequence.rawValue)
-    #expect(Set(reported) == [interval])
+    #expect(Set(reported) == [0, interval])
   }
 
   // Red if less than a quorum is enough, or if members count that are ahead.
