@@ -16,6 +16,7 @@ final class CompiledAction: @unchecked Sendable {
     /// The number of a variable or a table.
     var index = 0
     var count = 0
+    // swift-format-ignore: NeverUseImplicitlyUnwrappedOptionals
     var operands: UnsafePointer<Node>!
     /// Whether the first operand is a member, which has tables of its own.
     var isOfMember = false

@@ -77,6 +77,7 @@ struct Interpreter: Sendable {
 
   /// Truth is 1, and falsity 0.
   private mutating func value(_ node: Node) -> Int {
+    // swift-format-ignore: NeverUseImplicitlyUnwrappedOptionals
     let part: UnsafePointer<Node>! = node.operands
     switch node.kind {
     case .zero: return 0
