@@ -81,20 +81,25 @@ enum WorkerFrame {
     guard sent == bytes.count else { throw .closed }
   }
 
-  /// Receives a value's bytes. The deadline is an uptime.
-  static func receive(from socket: Int32, by deadline: Micros? = nil) throws(Failure) -> [UInt8] {
-    let head = try read(4, from: socket, by: deadline)
+  /// Receives a value's bytes. Calls `isWorthWaiting` after each ten seconds of silence.
+  static func receive(from socket: Int32, while isWorthWaiting: (() -> Bool)? = nil) throws(Failure)
+    -> [UInt8]
+  {
+    let head = try read(4, from: socket, while: isWorthWaiting)
     let count = head.enumerated().reduce(0) { $0 | Int($1.element) << (8 * $1.offset) }
     guard count <= limit else { throw .closed }
-    return try read(count, from: socket, by: deadline)
+    return try read(count, from: socket, while: isWorthWaiting)
   }
 
   private static func read(
-    _ count: Int, from socket: Int32, by deadline: Micros?
+    _ count: Int, from socket: Int32, while isWorthWaiting: (() -> Bool)?
   ) throws(Failure) -> [UInt8] {
     var bytes = [UInt8](repeating: 0, count: count)
     let received = try transfer(count) { (offset) throws(Failure) in
-      if let deadline { try wait(for: socket, by: deadline) }
+      var interest = pollfd(fd: socket, events: Int16(POLLIN), revents: 0)
+      while let isWorthWaiting, case let ready = poll(&interest, 1, 10_000), ready <= 0 {
+        guard ready < 0 || isWorthWaiting() else { throw .timedOut }
+      }
       return bytes[offset...].withUnsafeMutableBytes {
         Glibc.read(socket, $0.baseAddress, $0.count)
       }
@@ -103,13 +108,4 @@ enum WorkerFrame {
     return bytes
   }
 
-  private static func wait(for socket: Int32, by deadline: Micros) throws(Failure) {
-    while true {
-      let now = SystemClock.uptime
-      guard now < deadline else { throw .timedOut }
-      var interest = pollfd(fd: socket, events: Int16(POLLIN), revents: 0)
-      let left = Int32(clamping: (deadline - now).rawValue / 1_000 + 1)
-      if poll(&interest, 1, left) > 0 { return }
-    }
-  }
 }

@@ -76,14 +76,17 @@ struct WorkerProcess: ~Copyable {
   }
 
   mutating func ask(_ question: WorkerQuestion) -> Outcome {
-    let seconds = UInt64(
-      ProofWorker.Limit.processorSeconds(for: question.claim, isOffer: question.isOffer))
-    // The worker's own limit counts processor time. This deadline is for a worker that isn't
-    // scheduled, on a busy machine.
-    let deadline = SystemClock.uptime + .seconds(10 + 4 * seconds)
+    let seconds = ProofWorker.Limit.processorSeconds(for: question.claim, isOffer: question.isOffer)
+    // A busy machine says nothing about a claim, so only processor time counts. The worker limits that
+    // itself; this is for one that hangs, or never gets as far.
+    var used = SystemClock.processorTime(of: id)
+    let limit = used + .seconds(10 + UInt64(seconds))
     do throws(WorkerFrame.Failure) {
       try WorkerFrame.send(WorkerCommand.answer(question), to: socket)
-      let bytes = try WorkerFrame.receive(from: socket, by: deadline)
+      let bytes = try WorkerFrame.receive(from: socket) { [id] in
+        let before = exchange(&used, with: SystemClock.processorTime(of: id))
+        return before < used && used < limit
+      }
       count += 1
       if let measuredRuling = try? MeasuredRuling(decoding: bytes) {
         return .measuredRuling(measuredRuling)

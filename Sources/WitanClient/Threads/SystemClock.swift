@@ -10,6 +10,12 @@ public enum SystemClock {
   package static var threadTime: Micros { time(CLOCK_THREAD_CPUTIME_ID) }
   package static var now: Moment { Moment(uptime: uptime, timeOfDay: timeOfDay) }
 
+  /// The processor time of another process; zero if it has ended.
+  package static func processorTime(of process: pid_t) -> Micros {
+    var clock = clockid_t()
+    return clock_getcpuclockid(process, &clock) == 0 ? time(clock) : 0
+  }
+
   package static func sleep(for duration: Micros) {
     usleep(useconds_t(clamping: duration.rawValue))
   }

@@ -156,6 +156,19 @@ struct ProofPoolTests {
     withExtendedLifetime(silent) {}
   }
 
+  @Test(.urgent) func `a worker that gets little processor time is waited for`() async throws {
+    let starved = """
+      for second in $(seq 21); do sleep 1; done
+      exec \(try #require(Built.witan)) judge-worker
+      """
+    let pool = ProofPool(.processes(executable: "/bin/sh", arguments: ["-c", starved]), lanes: 1)
+    let asked = [try Claim("small", script: Array("(assert false)".utf8), budget: 1_000)]
+    let rulings: [Ruling] = await withCheckedContinuation { results in
+      pool.judge(asked, isOffer: true) { results.resume(returning: $0) }
+    }
+    withExtendedLifetime(pool) { #expect(rulings.map(\.outcome) == [.proved]) }
+  }
+
   @Test
   func
     `a crash is reported after a second attempt`()
