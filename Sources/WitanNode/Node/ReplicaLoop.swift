@@ -267,13 +267,16 @@ final class ReplicaLoop<App: Replicated> {
   private func perform(_ action: HostAction) {
     let storage = storage.storage
     observer?.performs(action)
+    // A new file costs about as much as a mebibyte of records, so the journal counts as larger, and takes
+    // longer to double. Members differ in this, so that they don't all pause for a rewrite together.
+    let overhead = (4 + Int(host.replica.id.rawValue % 4)) << 18
     switch action {
     case .write(let records) where !isJournalStale:
-      write { .written(journalSize: try storage.append(records.map(\.encoded))) }
+      write { .written(journalSize: try storage.append(records.map(\.encoded)) + overhead) }
     case .write(let records), .rewrite(let records):
       isJournalStale = false
       let journal = EncodedJournal(owner: owner, records: records[...])
-      write { .written(journalSize: try storage.replaceJournal(with: journal)) }
+      write { .written(journalSize: try storage.replaceJournal(with: journal) + overhead) }
     case .archive(let records, let end):
       write {
         try storage.archive(records.map(\.encoded), until: end)
