@@ -68,9 +68,9 @@ def slow(squarings=13):
     """A new true claim. Squaring is one step for Z3, however large the number."""
     return f"(assert (let ((a {next(salts)}{'7' * 36})) {'(let ((a (* a a))) ' * squarings}(< a 0){')' * (squarings + 2)}"
 
-def typical():
-    return ("(declare-const left (_ BitVec 16)) (declare-const right (_ BitVec 16))"
-            f"(assert (bvugt left (_ bv{next(salts)} 16)))"
+def typical(bits=16):
+    return (f"(declare-const left (_ BitVec {bits})) (declare-const right (_ BitVec {bits}))"
+            f"(assert (bvugt left (_ bv{next(salts)} {bits})))"
             "(assert (distinct (bvadd left right) (bvadd (bvand left right) (bvor left right))))")
 
 def saved(script):
@@ -205,17 +205,25 @@ def stall(network):
     goal(attacked <= 2 * control, f"the longest wait is {attacked / control:.1f} times the control's; the goal is at most 2")
 
 def rate(network):
-    scripts = {network.user(): [typical() for _ in range(scaled(60))] for _ in range(max(8, os.cpu_count()))}
+    def turn(bits, count):
+        """The seconds per claim of the solver alone, for all nodes, and of the network."""
+        scripts = {user: [typical(bits) for _ in range(scaled(count))] for user in users}
+        requests = {user: user.prepare(own, 5) for user, own in scripts.items()}
+        files = [saved(script) for own in scripts.values() for script in own]
+        # One node may still be judging what the quorum has decided.
+        time.sleep(2 * SCALE)
+        start = time.monotonic()
+        witan("judge", *files)
+        alone, start = (time.monotonic() - start) * len(NODES), time.monotonic()
+        require(not any(together(lambda user: any(map(user.send, requests[user])), users)), "a claim was refused")
+        return alone / len(files), (time.monotonic() - start) / len(files)
+    users = [network.user() for _ in range(max(8, os.cpu_count()))]
     # This starts the workers.
-    together(lambda user: user.send(user.prepare([typical()], 1)[0]), scripts)
-    requests = {user: user.prepare(own, 5) for user, own in scripts.items()}
-    files, start = [saved(script) for own in scripts.values() for script in own], time.monotonic()
-    rulings = witan("judge", "--json", *files).stdout.splitlines()
-    allowed, start = len(files) / (time.monotonic() - start) / len(NODES), time.monotonic()
-    require(not any(together(lambda user: any(map(user.send, requests[user])), scripts)), "a claim was refused")
-    decided = len(files) / (time.monotonic() - start)
-    print(f"  {len(files)} claims of {statistics.median(json.loads(line)['wallMillis'] for line in rulings):.0f} ms, five in a request")
-    goal(decided >= 0.8 * allowed, f"{decided:.1f} claims/s are {decided / allowed:.0%} of the solver's {allowed:.1f}; the goal is 80%")
+    together(lambda user: user.send(user.prepare([typical()], 1)[0]), users)
+    for bits, count in (16, 60), (32, 30):
+        allowed, decided = (1 / statistics.mean(times) for times in zip(*(turn(bits, count) for _ in range(3))))
+        print(f"  claims of {1e3 * os.cpu_count() / len(NODES) / allowed:.0f} ms, five in a request")
+        goal(decided >= 0.8 * allowed, f"{decided:.1f} claims/s are {decided / allowed:.0%} of the solver's {allowed:.1f}; the goal is 80%")
 
 def change(network):
     def settle(claim):
