@@ -40,14 +40,14 @@ struct ReplacedKeyTests {
     newKeys = try (0..<2).map { _ in try #require(Ed25519.SecretKey.random()) }
   }
 
-  /// A thief listens at another address than the member.
+  /// A hidden peer listens at another address than the member's.
   private func start(
-    _ id: ReplicaID, hasNewKey: Bool, knowsChange: Bool, isThief: Bool = false
+    _ id: ReplicaID, hasNewKey: Bool, knowsChange: Bool, isHidden: Bool = false
   ) throws -> Peer {
     let transport = try TCPTransport(
       genesis: network.genesis, identity: id,
       key: (hasNewKey ? newKeys : network.keys)[Int(id.rawValue)],
-      listening: isThief ? Address(host: "127.0.0.1", port: 0) : #require(network.addresses[id]),
+      listening: isHidden ? Address(host: "127.0.0.1", port: 0) : #require(network.addresses[id]),
       peers: network.addresses)
     let members = newKeys.enumerated().map { Member(id: ReplicaID(UInt32($0)), key: $1.publicKey) }
     if knowsChange { transport.admit(members) }
@@ -75,10 +75,11 @@ struct ReplacedKeyTests {
   @Test("A stolen key gives way to its successor, and can't return")
   func stolen() async throws {
     let node = try start(0, hasNewKey: false, knowsChange: true)
-    let thief = try start(1, hasNewKey: false, knowsChange: false, isThief: true)
+    let thief = try start(1, hasNewKey: false, knowsChange: false, isHidden: true)
     defer { for peer in [node, thief] { peer.transport.stop() } }
     try await node.send(frame(.commit), to: 1, at: thief)
-    let successor = try start(1, hasNewKey: true, knowsChange: true)
+    // If both dialled, the node might lose one connection before it has the other, and fall back meanwhile.
+    let successor = try start(1, hasNewKey: true, knowsChange: true, isHidden: true)
     defer { successor.transport.stop() }
     try await node.send(frame(.commit), to: 1, at: successor)
     // The thief dials again meanwhile.
