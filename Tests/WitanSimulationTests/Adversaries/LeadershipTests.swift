@@ -77,6 +77,14 @@ struct LeadershipTests {
     #expect(run.complete(scenario).isLive)
   }
 
+  @Test(arguments: [400, 450, 500, 900, 1_100, 2_500])
+  func `blocks are decided although they take longer than a turn`(milliseconds: Int) throws {
+    let scenario = try Scenario(
+      parsing: "view-timeout 200ms\nblocks 2\nvalidation-time fixed:\(milliseconds)ms\nlimit 200s")
+    var run = try Run(scenario)
+    #expect(run.complete(scenario).isLive)
+  }
+
   @Test(.sweep) func `light members that withhold answers cost a client little`() throws {
     let spans = try ["", "adversary omit answer on 1-5"].map { attack in
       let cluster = "replicas 7\nweights 20,1,1,1,1,1,20\ncheckpoint 4\nwindow 8\nblocks 200\n"

@@ -122,6 +122,7 @@ struct PacemakerTests {
     parameters.epochLength = length
     pacemaker = Pacemaker(parameters: parameters)
     measure([40, 40, 40, 40])
+    #expect(pacemaker.turn == .seconds(8), "the time for a block isn't known yet")
     pacemaker.recordProgress(at: now)
     #expect(pacemaker.turn == .milliseconds(turn))
   }
