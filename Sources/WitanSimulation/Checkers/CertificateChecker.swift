@@ -38,6 +38,10 @@ public struct CertificateChecker: Checker {
 
   public mutating func observe(_ observation: Observation) {
     guard context.isCorrect(observation.node) else { return show(observation) }
+    // A crash may come between writing a decision and reporting it.
+    if case .executed(let execution) = observation.event {
+      decided = max(decided, execution.sequence)
+    }
     guard case .report(let report) = observation.event else { return }
     switch report {
     case .decided(let certificate, let header):

@@ -193,6 +193,7 @@ public struct Oracle: Sendable {
     agreement.observe(observation)
     if forks == 0, !agreement.forks.isEmpty { unaudited = execution.header }
     let frontier = state.frontier
+    certificates.observe(observation)
     validity.observe(observation)
     state.observe(observation)
     if state.frontier > frontier {
