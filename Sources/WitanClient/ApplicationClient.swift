@@ -16,6 +16,7 @@ public final class ApplicationClient<App: Application>: Sendable {
   /// The client underneath, which knows the members.
   public let bytes: ByteClient
   private let requests: SharedRequests
+  private let rowReads: SharedRequests
   private let timeout: Micros
   /// The latest certified state that was read. Later reads don't go back behind it.
   private let certified = Atomic<UInt64>(0)
@@ -44,7 +45,8 @@ public final class ApplicationClient<App: Application>: Sendable {
 
   package init(_ bytes: ByteClient, timeout: Micros) {
     (self.bytes, self.timeout) = (bytes, timeout)
-    requests = SharedRequests(of: bytes, shares: App.sharesRequests)
+    requests = SharedRequests(of: bytes, App.sharesRequests ? .shared : .alone)
+    rowReads = SharedRequests(of: bytes, .rows)
   }
 
   // MARK: Commands
@@ -59,7 +61,8 @@ public final class ApplicationClient<App: Application>: Sendable {
   /// Has commands executed as one transaction. If one throws, all are rolled back.
   @discardableResult
   public func submit(atomically commands: [App.Command]) async throws -> Executed<[App.Reply]> {
-    let (results, reply) = try await execute(commands.map { try CBOR.encode($0) }, within: timeout)
+    let (results, reply) = try await execute(
+      commands.map { try CBOR.encode($0) }, in: requests, within: timeout)
     let replies: [App.Reply] = try results.filter { $0 != .rolledBack }.map {
       try $0.get(or: App.Failure.self)
     }
@@ -70,12 +73,12 @@ public final class ApplicationClient<App: Application>: Sendable {
   }
 
   private func execute(
-    _ operations: [[UInt8]], within limit: Micros
+    _ operations: [[UInt8]], in requests: SharedRequests, within limit: Micros
   ) async throws -> (results: ArraySlice<CallResult>, reply: ClientReply) {
     do {
-      return try await bytes.call { [requests] in
+      return try await bytes.call {
         requests.begin(operations, tag: $0, within: limit, end: $1)
-      } cancel: { [requests] in
+      } cancel: {
         requests.cancel($0)
       }
     } catch {
@@ -95,10 +98,31 @@ public final class ApplicationClient<App: Application>: Sendable {
   public func read<Value>(_ row: Row<Value>, provedAfter block: SequenceNumber? = nil) async throws
     -> Value?
   {
-    let list: RowList = try await read(.rows(range: row.range, limit: 1), since: block).value
-    do { return try list.values.first.map { try CBOR.decode(from: $0) } } catch {
+    let value: [UInt8]? =
+      block == nil
+      ? try await readLatest(row.operation)
+      : (try await read(.rows(range: row.range, limit: 1), since: block).value as RowList).values
+        .first
+    do { return try value.map { try CBOR.decode(from: $0) } } catch {
       throw Aborted.unreadable(table: row.range.table)
     }
+  }
+
+  /// If the replicas are at different blocks, the row joins a request. If the application declines that, a
+  /// later attempt may find them at one block.
+  private func readLatest(_ operation: [UInt8]) async throws -> [UInt8]? {
+    let deadline = SystemClock.uptime + timeout
+    while SystemClock.uptime < deadline {
+      for calls in [rowReads, requests] {
+        switch try await attempt(operation, in: calls, until: deadline)?.result {
+        case .success(let value)?: return value.isEmpty ? nil : value
+        case .aborted(let error)?: throw error
+        default: break
+        }
+      }
+      try await Task.sleep(for: .milliseconds(40))
+    }
+    throw ClientFailure.unanswered(nil)
   }
 
   /// The first rows of a range: at least one if there is any, and otherwise up to `limit` and 64 KiB.
@@ -136,10 +160,11 @@ public final class ApplicationClient<App: Application>: Sendable {
         found = try await attempt(reading, .fast(operation: nil), until: deadline)
         if since != nil, found?.block != 0 { found = nil }
       }
-      // The replicas are at different blocks, or many reads are in progress.
+      // The replicas are at different blocks, or many reads are in progress. Certified states from a new
+      // request's block on are recent enough.
       if found == nil, least == nil {
-        found = try await readInOrder(reading, until: deadline)
-        if !reading.isOfOneRow { least = found.take()?.block }
+        least = try await attempt(
+          Row<Done>("none", .public).operation, in: requests, until: deadline)?.block
       }
       if let found { return (try found.result.get(or: App.Failure.self), found.block) }
       try await Task.sleep(for: .milliseconds(40))
@@ -149,14 +174,19 @@ public final class ApplicationClient<App: Application>: Sendable {
 
   private typealias Found = (result: CallResult, block: SequenceNumber)
 
-  /// A request can read only single rows. For other reads, its block is one from which on certified
-  /// states are recent enough.
-  private func readInOrder(_ reading: Reading, until deadline: Micros) async throws -> Found? {
-    let row =
-      reading.isOfOneRow ? reading : .rows(range: Row<Done>("none", .public).range, limit: 1)
-    // If the application declines the request, a later attempt may still find the replicas at one block.
-    let ended = try? await execute([row.operation], within: deadline - SystemClock.uptime)
-    return ended.flatMap { results, reply in results.first.map { ($0, reply.sequence) } }
+  /// Reads a row. Nil if another attempt may succeed.
+  private func attempt(_ operation: [UInt8], in calls: SharedRequests, until deadline: Micros)
+    async throws -> Found?
+  {
+    do {
+      let (results, reply) = try await execute(
+        [operation], in: calls, within: deadline - SystemClock.uptime)
+      return results.first.map { ($0, reply.sequence) }
+    } catch ClientFailure.notSent(let objection)
+      where objection == .forbidden || objection == .expired
+    {
+      throw ClientFailure.notSent(objection)
+    } catch { return nil }
   }
 
   private func readCertified(_ reading: Reading, since: SequenceNumber, until deadline: Micros)

@@ -4,12 +4,20 @@ import Witan
 final class SharedRequests: @unchecked Sendable {
   // Unchecked: used only on the loop's thread.
 
+  enum Kind {
+    /// Each call has a request of its own.
+    case alone
+    case shared
+    /// The calls read rows, and share fast reads instead of requests.
+    case rows
+  }
+
   typealias End = Result<(results: ArraySlice<CallResult>, reply: ClientReply), ClientFailure>
 
   private let engine: ClientEngine
   private let loop: EventLoop
   private var queue = CallQueue()
-  private let shares: Bool
+  private let kind: Kind
   private var calls: [UInt64: (end: (End) -> Void, timer: UInt64)] = [:]
   /// The tag of the present request.
   private var request: UInt64 = 0
@@ -17,9 +25,9 @@ final class SharedRequests: @unchecked Sendable {
   /// a request of its own, and delay the others. A busy machine needs longer for both the request and its callers.
   private var pause: (awaited: Int, timer: UInt64)?
 
-  init(of client: ByteClient, shares: Bool) {
+  init(of client: ByteClient, _ kind: Kind) {
     (engine, loop) = (client.engine, client.shared.link.loop)
-    self.shares = shares
+    self.kind = kind
   }
 
   func begin(
@@ -44,12 +52,15 @@ final class SharedRequests: @unchecked Sendable {
 
   private func send() {
     if let pause = pause.take() { loop.cancel(pause.timer) }
-    guard let operations = queue.nextRequest(byteLimit: shares ? engine.requestByteLimit : 0) else {
-      return
-    }
+    let limit = kind == .rows ? 32 << 10 : kind == .shared ? engine.requestByteLimit : 0
+    guard let operations = queue.nextRequest(byteLimit: limit) else { return }
     request = engine.nextTag()
     let began = SystemClock.uptime
-    engine.begin(.submit(tag: request, operations: operations), request) { [self] result in
+    let input: ClientSession.Input =
+      kind == .rows
+      ? .read(tag: request, question: Reading.question(for: operations), .fast(operation: nil))
+      : .submit(tag: request, operations: operations)
+    engine.begin(input, request) { [self] result in
       let span = max(.milliseconds(1), min((SystemClock.uptime - began) / 4, .milliseconds(100)))
       pause = (queue.count, loop.after(span) { [weak self] in self?.send() })
       for (tag, results) in queue.finish(reply: try? result.get().result) {

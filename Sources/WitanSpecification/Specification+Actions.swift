@@ -44,11 +44,14 @@ extension Action {
         && height(b) <= watermark(stable(n)),
     ], then: [set(accepted(n, height(b)), to: b)])
 
+  package static let begin = Action("begin", n, then: [set(isPreparing(n))])
+
   package static let prepare = Action(
     "prepare", n, v, b,
     if: [
       "not-rejoining": !isRejoining(n), "in-view": isInView,
       "proposed": zero < height(b) && accepted(n, height(b)) === b || proposes(openedBy(n), b),
+      "begun": isPreparing(n) && !isAbstaining(n) || proposes(openedBy(n), b),
     ], then: [sign(.prepare, b)])
 
   package static let countPrepares = Action(
@@ -165,6 +168,7 @@ extension Action {
     ],
     then: [
       set(view(n), to: v), clear(isChangingView(n)), set(openedBy(n), to: o), clear(accepted(n, H)),
+      clear(isPreparing(n)), clear(isAbstaining(n)),
     ])
 
   package static let announce = Action(
@@ -176,6 +180,10 @@ extension Action {
 
   static let sync = Action("sync", n, then: memory.map { set($0.inJournal, to: $0) })
   static let crash = Action("crash", n, then: memory.map { set($0, to: $0.inJournal) })
+
+  /// Follows each crash.
+  package static let restart = Action(
+    "restart", n, then: [clear(accepted(n, H)), set(isAbstaining(n), if: isPreparing(n))])
 
   /// A signature leaves: alone, in a certificate, in a receipt, in a report or in an answer.
   package static let send: [Statements: Action] = [
@@ -226,7 +234,7 @@ extension Action {
 
   private static let knowledge = [
     view(n), isChangingView(n), openedBy(n), stable(n), accepted(n, H), lockedView(n, H),
-    lockedBlock(n, H),
+    lockedBlock(n, H), isPreparing(n), isAbstaining(n),
     isAnchored(n, V, A), hasAttested(n, V, H), hasHeard(n, M), heardHeight(n, M), heardView(n, M),
   ]
   private static let memory =
@@ -236,7 +244,7 @@ extension Action {
   package static let allCases =
     [
       accept, prepare, countPrepares, lock, commit, decide, lockDecided, anchor, execute, attest,
-      certify,
+      certify, begin, restart,
       forget, leave, select, enter, announce, loseJournal, answer, rejoin, sync, crash,
     ] + Statements.allCases.compactMap { send[$0] }
 

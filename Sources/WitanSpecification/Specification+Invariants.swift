@@ -62,7 +62,8 @@ let memberInvariants: [Invariant] = [
       && (isPresent ==> !isChangingView(N)
         && (height(A) <= height(tip(openedBy(N)))).then(
           leads(A, to: tip(openedBy(N))),
-          else: height(A) <= height(stable(N)) || accepted(N, height(A)) === A))
+          else: isPreparing(N)
+            && (isAbstaining(N) || height(A) <= height(stable(N)) || accepted(N, height(A)) === A)))
   ),
   Invariant("anchored-view", isAnchored(N, V, A) ==> V <= view(N)),
   Invariant(

@@ -125,7 +125,7 @@ struct DetectionTests {
       // The first byte is the version.
       tags.formUnion(records.map { $0.encoded[1] })
     }
-    #expect(tags == Set(1...10))
+    #expect(tags == Set(2...10).union([12]))
   }
 
   @Test("Files and output of the solver are reported", .urgent)

@@ -294,7 +294,7 @@ class Session:
 
     def request(self, number, expiry, operations):
         content = self.key + struct.pack("<QQ", number, expiry) + listed([text(data) for data in operations])
-        return b"\1\x20" + content + sign(self.seed, b"witan/1r" + self.network + content)[1]
+        return b"\1\x20" + content + sign(self.seed, b"witan/1r" + self.network + hashlib.sha256(content).digest())[1]
 
     def query(self, number, mode, since, question):
         content = self.key + struct.pack("<QBQQ", number, mode, since, self.start.epoch) + text(question)

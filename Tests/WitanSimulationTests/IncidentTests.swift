@@ -59,25 +59,31 @@ struct IncidentTests {
     #expect(cluster.unfinished(of: 0) == 0)
   }
 
-  @Test(arguments: ["retired", "future", "locked"])
+  @Test(arguments: ["retired", "locked"])
   func `a faulty member's proposal doesn't enter a successor`(kind: String) throws {
     var cluster = try makeCluster()
     cluster.approve(.remove(3))
     cluster.run(until: .seconds(10)) { cluster in
       kind == "locked"
-        ? cluster.machines[2].disk.remains.records.contains {
+        && cluster.machines[2].disk.remains.records.contains {
           if case .locked = $0 { true } else { false }
-        } : kind == "future"
+        }
     }
     let (last, own) = (cluster.replica(at: 2), cluster.machines[2].disk.remains)
     let block = Block(
       height: last.executed.next, previous: last.lastBlock, proposer: 3,
-      timestamp: .days(kind == "future" ? 9 : 0), epoch: 0, requests: [])
+      timestamp: 0, epoch: 0, requests: [])
     let proposal = Sealed(
       .prePrepare, block, epoch: 0, view: 1_003, sequence: block.header.height, by: 3,
       with: cluster.machines[3].signer, chain: last.chain)
+    let forged = PreparedCertificate(
+      header: block.header, epoch: 0, view: 1_003, proposal: proposal.signed.signature,
+      prepares: SignatureSet(seats: SeatSet(), signatures: []))
     let succession = try Succession(
-      of: cluster.genesis, sources: [own, .init(records: [.accepted(proposal)], pages: own.pages)],
+      of: cluster.genesis,
+      sources: [
+        own, .init(records: [.block(block), .locked(.prepared(forged))], pages: own.pages),
+      ],
       scheme: cluster.scheme)
     #expect(throws: Succession.Failure.unverifiable(0)) {
       var other = try makeCluster(.ledger)
@@ -86,7 +92,7 @@ struct IncidentTests {
       _ = try Succession(
         of: cluster.genesis, sources: [other.machines[0].disk.remains], scheme: cluster.scheme)
     }
-    #expect(succession.blocks.contains(block) == (kind == "future"))
+    #expect(!succession.blocks.contains(block))
     #expect(try Cluster(succeeding: cluster, by: succession).genesis.timestamp <= cluster.now)
   }
 

@@ -74,12 +74,18 @@ package enum Reading: Codable, Sendable {
 
   package var question: [UInt8] { (try? CBOR.encode(self)) ?? [] }
 
-  package var isOfOneRow: Bool {
-    if case .rows(let range, _) = self { range.end == range.start + [0] } else { false }
-  }
+  /// The number of rows that one question reads at most.
+  static let rowLimit = 512
 
-  /// The question for one row as an operation of a request.
-  package var operation: [UInt8] { Request.separateCalls + question }
+  /// The question for the rows that these operations read. It is answered like a request with them.
+  package static func question(for operations: [[UInt8]]) -> [UInt8] {
+    var writer = ByteWriter()
+    writer.write(Request.separateCalls[0])
+    for operation in operations where operation != Request.separateCalls {
+      writer.write(bytes: Array(operation.dropFirst()))
+    }
+    return writer.finish()
+  }
 }
 
 package struct RowList: Codable, Sendable {

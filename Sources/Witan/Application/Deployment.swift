@@ -188,7 +188,20 @@ extension Deployment {
   // MARK: Reads
 
   public func answer(_ query: [UInt8], for reader: PublicKey) -> [UInt8]? {
-    attestedAnswer(to: query, for: reader, in: state)
+    guard query.first == Request.separateCalls[0] else {
+      return attestedAnswer(to: query, for: reader, in: state)
+    }
+    return try? query.dropFirst().withUnsafeBytes { bytes in
+      var (keys, results, state) = (ByteReader(bytes), ByteWriter(), snapshot)
+      for _ in 0..<Reading.rowLimit where keys.remaining > 0 {
+        let key = try keys.readBytes("key", limit: .max)
+        let found = application.read(row: key, for: reader, in: state)
+        let result = (state.takeFault().map { .aborted($0) } ?? found).encoded
+        guard results.count + result.count <= Bounds.replyBytes else { break }
+        result.withUnsafeBytes { results.write(raw: $0) }
+      }
+      return results.finish()
+    }
   }
 
   /// A refusal is an answer like any other, so that a single replica can't invent one.
@@ -214,6 +227,16 @@ extension Deployment {
 extension Application {
   fileprivate static func isShared(_ request: Request) -> Bool {
     sharesRequests && request.operations.first == Request.separateCalls
+  }
+
+  fileprivate func read(row key: [UInt8], for reader: PublicKey, in state: Snapshot) -> CallResult {
+    let range = RowRange(start: key, end: key + [0])
+    guard range.isValid else { return .aborted(.malformed) }
+    guard range.isPublic || mayRead(range, by: reader, in: state) else {
+      return .aborted(.forbidden)
+    }
+    // The host notices a page that can't be read.
+    return .success((try? state.map.value(of: key)) ?? [])
   }
 
   fileprivate func read(_ reading: Reading, for reader: PublicKey, in state: Snapshot) throws
@@ -277,9 +300,7 @@ extension ApplicationTransaction {
       }
       return CallResult(try application.apply(command, in: &self))
     }
-    let reading: Reading = try CBOR.decode(from: Array(operation.dropFirst()))
-    // Other reads would let a stranger keep all replicas busy for the price of a few bytes.
-    guard reading.isOfOneRow else { throw Aborted.malformed }
-    return try application.read(reading, for: sender, in: state)
+    // Reads of more than a row would let a stranger keep all replicas busy for the price of a few bytes.
+    return application.read(row: Array(operation.dropFirst()), for: sender, in: state)
   }
 }

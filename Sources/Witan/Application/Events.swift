@@ -91,7 +91,9 @@ extension StateMap {
       put(ReservedKey.events(row.last.number), row.encoded)
       totals.latest = row.last
     }
-    guard totals.latest.number - totals.dropped.number > kept else { return }
+    // Many at a time, because finding the oldest costs more than a request.
+    let count = totals.latest.number - totals.dropped.number
+    guard count > kept, count - kept > min(1_024, kept / 1_024) else { return }
     var rows = eventRows(after: totals.dropped)
     while let (key, value) = try? rows.next(),
       let last = try? EventCursor(decoding: Array(value.prefix(16))),

@@ -70,7 +70,10 @@ public struct Row<Value: Codable & Sendable>: Hashable, Sendable {
   /// The question for this row, for a client that works with bytes.
   public var question: [UInt8] { Reading.rows(range: range, limit: 1).question }
 
-  /// The value in the answer to that question.
+  /// The operation that reads this row in a request. Its result is the value, or empty without one.
+  package var operation: [UInt8] { Request.separateCalls + key }
+
+  /// The value in the answer to ``question``.
   public static func value(in answer: [UInt8]) throws -> Value? {
     let list: RowList = try CallResult(decoding: answer).get(or: Never.self)
     return try list.values.first.map { try CBOR.decode(from: $0) }

@@ -81,8 +81,7 @@ public struct Audit: Sendable {
     case .decided(let certificate): add(certificate)
     case .stable(let certificate): add(certificate)
     case .epoch(let change): add(change.certificate)
-    case .accepted(let proposal): add(proposal.signed)
-    case .block, .checkpoint, .rejoining: break
+    case .preparing, .block, .checkpoint, .rejoining: break
     }
   }
 

@@ -35,7 +35,7 @@ public struct Succession {
   private let epoch: Epoch
   /// The latest certified state of which all pages survive, or nil for the first state.
   public let checkpoint: CheckpointSummary?
-  /// The blocks after it that are kept. They include proposals without a known decision: a client may have
+  /// The blocks after it that are kept. They include locked ones without a known decision: a client may have
   /// had their results from replicas that are lost.
   public var blocks: [Block] = []
   /// The last block that is known to be decided. Later ones may be, too.
@@ -132,8 +132,7 @@ public struct Succession {
     let sequence: SequenceNumber
     let digest: Digest
     let view: View
-    var isPrepared = true
-    var isDecided = false
+    let isDecided: Bool
 
     init?(_ record: Journal.Record, _ verifier: Verifier) {
       switch record {
@@ -148,18 +147,13 @@ public struct Succession {
         (sequence, digest, view, isDecided) = (
           lock.header.height, lock.digest, lock.view, lock.isDecided
         )
-      case .accepted(let proposal) where (try? verifier.verify(.prePrepare(proposal))) != nil:
-        let statement = proposal.statement
-        (sequence, digest, view, isPrepared) = (
-          statement.sequence, statement.digest, statement.view, false
-        )
       default: return nil
       }
     }
 
     static func < (a: Self, b: Self) -> Bool {
-      (a.isDecided ? 1 : 0, a.isPrepared ? 1 : 0, a.view) < (
-        b.isDecided ? 1 : 0, b.isPrepared ? 1 : 0, b.view
+      (a.isDecided ? 1 : 0, a.view) < (
+        b.isDecided ? 1 : 0, b.view
       )
     }
   }
@@ -187,12 +181,6 @@ public struct Succession {
       if let lack = sessions.governance.parameters.lack(ofRevision: application.revision) {
         throw lack
       }
-      // Only a proposal of a faulty leader can be invalid.
-      guard
-        block.header.height <= lastKnown
-          || block.header.timestamp <= timestamp + .minutes(1)
-            && hosted.verdict(on: block.withoutDirectives) == .valid
-      else { break }
       timestamp = max(timestamp, block.header.timestamp)
       let plan = ExecutionPlan(block, &sessions)
       _ = plan.finish(with: hosted.execute(plan.execution), &sessions)
@@ -241,16 +229,11 @@ extension Journal.Record {
     case .stable(let certificate): certificate.epoch
     case .decided(let certificate): certificate.epoch
     case .locked(let lock): lock.epoch
-    case .accepted(let proposal): proposal.statement.epoch
     default: nil
     }
   }
 
   fileprivate var block: Block? {
-    switch self {
-    case .accepted(let proposal): proposal.body
-    case .block(let block): block
-    default: nil
-    }
+    if case .block(let block) = self { block } else { nil }
   }
 }

@@ -19,12 +19,14 @@ package struct Engine: Sendable {
   package enum Output: Sendable {
     case record(Journal.Record)
     case message(Message, to: ReplicaID?)
+    /// The first step of each run.
+    case restart
     /// A start from a trusted checkpoint.
     case start(CheckpointSummary)
   }
 
   /// The outputs of the start, and all later ones if a simulator traces them.
-  package var outputs: [Output] = []
+  package var outputs: [Output] = [.restart]
   package var isTraced = true
   @usableFromInline package internal(set) var replica: Replica
   var now: Moment {
@@ -256,14 +258,20 @@ package struct Engine: Sendable {
 
   // MARK: Checking
 
+  package mutating func isRedundant(_ vote: SignedStatement) -> Bool { replica.isRedundant(vote) }
+
   private mutating func nextCheck() -> Step? {
     if inboxEpoch != replica.epoch { inbox?.beginEpoch(replica.members) }
     inboxEpoch = replica.epoch
-    guard checks < checksAtOnce, let (frame, source) = inbox?.next() else {
-      return nil
+    while checks < checksAtOnce, let (frame, source) = inbox?.next() {
+      let vote = SignedStatement(vote: frame)
+      if let vote, replica.isRedundant(vote) { continue }
+      checks += 1
+      return .act(
+        .check(
+          Unchecked(frame: frame, source: source, verifier: replica.verifier, isVote: vote != nil)))
     }
-    checks += 1
-    return .act(.check(Unchecked(frame: frame, source: source, verifier: replica.verifier)))
+    return nil
   }
 
   /// The inbox is created on first use: a node that checks frames itself needs none.

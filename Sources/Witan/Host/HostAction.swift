@@ -93,6 +93,8 @@ public struct Unchecked: Sendable {
   let verifier: Verifier
 
   public var byteCount: Int { frame.count }
+  /// Whether the frame claims to be a prepare or commit, which has one signature.
+  public let isVote: Bool
 
   /// Checks all signatures and certificates in the frame. Can run on any thread.
   public func checked() -> Checked {

@@ -98,9 +98,10 @@ extension Replica {
     if restored.openedBy?.newView.signed != openedBy?.newView.signed {
       return "that view \(votedView) was opened"
     }
+    if restored.forgotten != preparing { return "that it has prepared blocks in its view" }
     for raw in window.sequences {
       let sequence = SequenceNumber(raw)
-      guard window[sequence].isVotedFor || window[sequence].lockDigest != nil else { continue }
+      guard window[sequence].lockDigest != nil else { continue }
       let slot = window[sequence]
       if let loss = slot.loss(in: restored.window[sequence]) { return "\(loss) at \(sequence)" }
       if slot.lock?.view ?? 0 > restored.view { return "the view of a decision" }
@@ -122,7 +123,6 @@ extension Replica {
 
 extension Slot {
   fileprivate func loss(in restored: Slot) -> String? {
-    if isVotedFor, restored.proposedDigest != proposedDigest { return "its vote" }
     if restored.lock != lock { return "its lock" }
     if restored.decidedDigest != decidedDigest { return "the decision" }
     return lockDigest.flatMap { restored.block($0) == nil ? "its locked block" : nil }

@@ -54,11 +54,8 @@ struct JournalWriter: Sendable {
   mutating func append(_ record: Journal.Record) {
     if case .block(let block) = record, fold.contains(block) { return }
     pending.append(record)
-    switch record {
-    case .accepted(let proposal): pendingBytes += proposal.body.footprint
-    case .block(let block): pendingBytes += block.footprint
-    default: pendingBytes += 1_024
-    }
+    if case .block(let block) = record { pendingBytes += block.footprint }
+    pendingBytes += 1_024
     appended += 1
     if record.isForAudits { unarchived.append(record) }
     if unarchived.count > 1_024 + 4 * window { isArchiveDue = true }

@@ -146,9 +146,6 @@ extension Replica {
       }
       return false
     }
-    let signed = signedStatement(
-      .prePrepare, (block.digest, proposal.signature), view: view, at: sequence, by: currentLeader)
-    effects.append(.persist(.accepted(Sealed(signed: signed, body: block))))
     window[sequence].proposal?.state = .linked
     effects.append(.proposed(block))
     effects.report(.accepted(sequence, block.digest, view))
@@ -210,6 +207,12 @@ extension Replica {
       && decision.block.digest == stable.summary.lastBlock
   }
 
+  /// Whether the new-view proposed the block at this sequence.
+  @inline(__always)
+  func isSelected(_ sequence: SequenceNumber) -> Bool {
+    openedBy.map { sequence <= Selection.end(of: $0.newView) } ?? false
+  }
+
   // MARK: Verdicts
 
   /// Asks the application to validate a block before this replica votes for it, so that agreed
@@ -222,8 +225,7 @@ extension Replica {
     guard window[sequence].state == .linked, let block = window[sequence].proposedBlock else {
       return
     }
-    let isSelected = openedBy.map { sequence <= Selection.end(of: $0.newView) } ?? false
-    if isSelected || window[sequence].lockDigest == block.digest {
+    if isSelected(sequence) || window[sequence].lockDigest == block.digest {
       window[sequence].proposal?.state = .valid
     } else if !isLeader, block.header.timestamp > timeOfDay + clockTolerance,
       block.header.timestamp != parent(of: sequence)?.timestamp
@@ -283,11 +285,18 @@ extension Replica {
   // MARK: Votes
 
   /// Votes for a valid block: the leader with the pre-prepare, in sequence order, and backups with
-  /// a prepare.
+  /// a prepare. One record for the whole view stands for these votes, so that they need no sync.
   private mutating func vote(at sequence: SequenceNumber, into effects: inout Effects) -> Bool {
     guard window[sequence].state == .valid, !window[sequence].isVotedFor, let seat = current.seat,
       let digest = window[sequence].proposedDigest
     else { return false }
+    if !isSelected(sequence) {
+      guard !isAbstaining else { return false }
+      if case let present = ViewID(view, in: current.epoch), preparing != present {
+        preparing = present
+        effects.append(.persist(.preparing(present)))
+      }
+    }
     if seat == leader {
       let before = sequence.previous
       guard before == window.low || window[before].isVotedFor || window[before].isDecided,
@@ -296,7 +305,6 @@ extension Replica {
       let signed = signedStatement(
         .prePrepare, (digest, proposal.signature), view: view, at: sequence, by: id)
       let sealed = Sealed(signed: signed, body: block)
-      effects.append(.persist(.accepted(sealed)))
       effects.report(.accepted(sequence, digest, view))
       effects.append(.send(.prePrepare(sealed), to: nil))
       // Time-outs start when the proposal is sent.
@@ -311,7 +319,7 @@ extension Replica {
     return true
   }
 
-  /// Whether this replica becomes prepared. It needs a valid block that it has voted for, prepares
+  /// Whether this replica becomes prepared. It needs a valid block, its own vote if it may give one, prepares
   /// of a quorum (including the leader's proposal), no other decided block at this sequence, and
   /// all earlier slots prepared or decided. Because of this order, the view-changes of any quorum
   /// contain every decided block and its ancestors, so that a new view never has a gap.
@@ -319,7 +327,8 @@ extension Replica {
   private mutating func canPrepare(_ sequence: SequenceNumber) -> Bool {
     guard !window[sequence].isPrepared,
       quorum.isReached(by: window[sequence].prepares.power + members.members[leader.index].power),
-      window[sequence].state == .valid, window[sequence].isVotedFor || current.seat == nil,
+      window[sequence].state == .valid,
+      window[sequence].isVotedFor || current.seat == nil || isAbstaining,
       let header = window[sequence].proposedHeader,
       window[sequence].decidedDigest ?? header.digest == header.digest
     else { return false }

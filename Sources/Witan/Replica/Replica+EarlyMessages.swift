@@ -1,4 +1,4 @@
-/// Messages that arrive before they can be counted.
+/// Messages that arrive before they can be counted, or when they are no longer needed.
 extension Replica {
   /// The result for a message that can't be counted now: the reason, or nil if it is stored for
   /// later.
@@ -21,6 +21,18 @@ extension Replica {
         rejection: isStale ? .staleSequence : keepEarly(message, or: .aboveWindow))
     }
     return nil
+  }
+
+  /// Whether a vote only adds to a complete quorum, so that its signature needn't be checked. Where votes
+  /// differ, each may be evidence.
+  mutating func isRedundant(_ vote: SignedStatement) -> Bool {
+    let (statement, sequence) = (vote.statement, vote.statement.sequence)
+    guard statement.epoch == current.epoch, statement.view == view, phase == .active,
+      window.contains(sequence), window[sequence].lockDigest == statement.digest,
+      window[sequence].prepares.isUnanimous, window[sequence].commits.isUnanimous
+    else { return false }
+    return statement.kind == .prepare && window[sequence].isPrepared
+      || statement.kind == .commit && window[sequence].isDecided
   }
 
   mutating func keepEarly(

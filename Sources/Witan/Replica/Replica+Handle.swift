@@ -106,6 +106,7 @@ extension Replica {
   /// Performs the steps that may follow from any input: executes, proposes, and watches the leader.
   mutating func settle(into effects: inout Effects) {
     if rejoining != nil { endRejoining(into: &effects) }
+    if isAbstaining, isLeader { leave(for: view.next, because: nil, into: &effects) }
     executeNext(into: &effects)
     askForRequests(into: &effects)
     watchLeader()

@@ -22,6 +22,7 @@ extension Replica {
       stable = latest
     }
     window = SlotWindow(low: stable?.sequence ?? 0, size: parameters.window)
+    (preparing, forgotten) = (recovery.preparing, recovery.preparing)
     restoreView(recovery)
     restoreVotes(on: recovery.images.map(\.summary))
     for position in recovery.positions { restore(position) }
@@ -98,10 +99,8 @@ extension Replica {
     let latest = max(window[sequence].decision?.view ?? 0, lock?.view ?? 0)
     if latest > view { (view, phase) = (latest, .changingView) }
     guard window.contains(sequence) else { return }
-    if let proposal = offset.proposal, proposal.statement.epoch == current.epoch,
-      proposal.statement.view == votedView
-    {
-      self.setProposal(proposal.body.header, signature: proposal.signed.signature, .linked)
+    if case .prepared(let certificate)? = lock, certificate.view == votedView {
+      setProposal(certificate.header, signature: certificate.proposal, .linked)
     }
     window[sequence].lock = lock
     for digest in [window[sequence].proposedDigest, window[sequence].lockDigest] {
@@ -111,8 +110,7 @@ extension Replica {
     }
   }
 
-  /// After a restart, sends again what was or may have been sent: the same statements with the same
-  /// signatures.
+  /// After a restart, sends again the statements that the journal binds, with the same signatures.
   mutating func resume(into effects: inout Effects) {
     guard phase == .active else {
       if let viewChange = ownViewChange {
@@ -143,8 +141,7 @@ extension Replica {
     guard case .prepared(let certificate)? = window[sequence].lock, certificate.view == view,
       certificate.header.digest == digest, followsAnchored(certificate.header)
     else { return }
-    // `advance` sends the prepare, since the block is locked.
-    // It isn't validated again, also if an earlier slot ends the view first.
+    // The block isn't validated again, also if an earlier slot ends the view first.
     window[sequence].proposal?.state = .valid
     window[sequence].isPrepared = true
     window[sequence].isAnchored = true

@@ -100,6 +100,7 @@ public struct Block: Equatable, Sendable, Canonical {
   }
 
   public func encode(to writer: inout ByteWriter) {
+    if footprint > 4_096 { writer.reserve(footprint) }
     writer.write(header)
     writer.write(requests)
   }

@@ -6,9 +6,10 @@ public enum Journal {
   /// An entry of the journal. Large values are indirect, so that effects and lists of records are
   /// small.
   public enum Record: Equatable, Sendable {
-    /// A proposal that this replica accepted or made. Binds its prepare.
-    indirect case accepted(Sealed<Block>)
-    /// A block that was fetched because a new view proposes it again.
+    /// This replica prepares new blocks in this view. Those prepares have no records, so after a restart it
+    /// prepares none until the next view.
+    indirect case preparing(ViewID)
+    /// A block that is locked or decided, or that a new view proposes again.
     case block(Block)
     /// A view-change that the next `opened` record names, for replicas that ask for it.
     indirect case viewChange(ViewChange)
@@ -40,8 +41,25 @@ extension Journal.Record {
   public var isForAudits: Bool {
     switch self {
     case .viewChange, .opened, .leftView, .locked, .decided, .stable, .epoch: true
-    case .accepted, .block, .checkpoint, .rejoining: false
+    case .preparing, .block, .checkpoint, .rejoining: false
     }
+  }
+}
+
+/// A view of an epoch.
+public struct ViewID: Hashable, Sendable, Canonical {
+  public let epoch: Epoch
+  public let view: View
+
+  public init(_ view: View, in epoch: Epoch) { (self.epoch, self.view) = (epoch, view) }
+
+  public func encode(to writer: inout ByteWriter) {
+    writer.write(epoch)
+    writer.write(view)
+  }
+
+  public init(from reader: inout ByteReader) throws(Malformed) {
+    (epoch, view) = try (reader.read(), reader.read())
   }
 }
 
@@ -73,7 +91,7 @@ extension Journal.Record: Canonical {
   public func encode(to writer: inout ByteWriter) {
     writer.write(ByteWriter.formatVersion)
     switch self {
-    case .accepted(let proposal): writer.write(tag: 1, proposal)
+    case .preparing(let view): writer.write(tag: 12, view)
     case .block(let block): writer.write(tag: 2, block)
     case .opened(let newView): writer.write(tag: 3, newView)
     case .locked(let lock): writer.write(tag: 4, lock)
@@ -92,7 +110,6 @@ extension Journal.Record: Canonical {
   public init(from reader: inout ByteReader) throws(Malformed) {
     try reader.readVersion()
     switch try reader.readUInt8() {
-    case 1: self = .accepted(try Sealed(from: &reader))
     case 2: self = .block(try Block(from: &reader))
     case 3: self = .opened(try Sealed(from: &reader))
     case 4: self = .locked(try Lock(from: &reader))
@@ -103,6 +120,7 @@ extension Journal.Record: Canonical {
     case 9: self = .epoch(try EpochChange(from: &reader))
     case 10: self = .viewChange(try Sealed(from: &reader))
     case 11: self = .rejoining(try reader.readOptional("rejoining"))
+    case 12: self = .preparing(try reader.read())
     case let tag: throw .unknownTag(tag, of: "record")
     }
   }

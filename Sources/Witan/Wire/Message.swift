@@ -91,6 +91,16 @@ public indirect enum Message: Equatable, Sendable {
   }
 }
 
+extension SignedStatement {
+  /// The prepare or commit in a frame, unverified. Other frames aren't decoded.
+  init?(vote frame: [UInt8]) {
+    guard frame.count > 1, let kind = StatementKind(rawValue: frame[1]),
+      kind == .prepare || kind == .commit, let vote = try? Message(decoding: frame).signed
+    else { return nil }
+    self = vote
+  }
+}
+
 extension Message: Canonical {
   public func encode(to writer: inout ByteWriter) {
     writer.write(ByteWriter.formatVersion)

@@ -13,8 +13,8 @@ public struct Parameters: Hashable, Sendable, Canonical {
   public var blockRequestLimit: UInt32 = 256
   /// The maximum memory of a block's requests: the sum of their ``Request/footprint``s.
   public var blockByteLimit: UInt32 = 1 << 20
-  /// The maximum ``Request/footprint``.
-  public var requestByteLimit: UInt32 = 1 << 16
+  /// The maximum ``Request/footprint``. It also limits the calls of one client in a block.
+  public var requestByteLimit: UInt32 = 1 << 18
   /// The maximum size of a reply. Longer results are replaced by a refusal. An ``Application`` needs
   /// the default.
   public var replyByteLimit: UInt32 = 1 << 16

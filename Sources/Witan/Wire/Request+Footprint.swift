@@ -3,7 +3,7 @@ extension Request {
   ///
   /// All limits count this instead of the encoded size, because tiny operations take ten times as
   /// much in memory. It is part of the protocol, and the same on every platform.
-  public var footprint: Int { Self.footprint(of: operations) }
+  public var footprint: Int { storage.content.footprint }
 
   /// The footprint of a request with these operations.
   public static func footprint(of operations: [[UInt8]]) -> Int {

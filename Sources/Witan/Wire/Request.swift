@@ -9,13 +9,27 @@ public struct Request: Equatable, Sendable {
     @usableFromInline let operations: [[UInt8]]
     @usableFromInline var signature = Signature()
     @usableFromInline var digest = Digest.zero
+    /// The digest of everything but the signature. Ed25519 would hash the bytes again, and more slowly.
+    var bodyDigest = Digest.zero
+    var footprint = 0
 
     func signedBytes(chain: Digest) -> ByteWriter {
       var writer = ByteWriter()
       writer.write(raw: "witan/1r")
       writer.write(chain)
-      encode(to: &writer)
+      writer.write(bodyDigest)
       return writer
+    }
+
+    /// Sets the digests in one pass over the encoded body.
+    mutating func seal(_ body: UnsafeRawBufferPointer, _ sign: (Content) -> Signature) {
+      var hash = SHA256()
+      hash.update(body)
+      let prefix = hash
+      (bodyDigest, footprint) = (prefix.finish(), Request.footprint(of: operations))
+      signature = sign(self)
+      hash.update(signature)
+      digest = hash.finish()
     }
 
     /// Writes everything but the signature.
@@ -58,10 +72,11 @@ public struct Request: Equatable, Sendable {
   public init(
     number: UInt64, expiry: SequenceNumber, operations: [[UInt8]], signer: Signer, chain: Digest
   ) {
-    var content = Content(
-      client: signer.publicKey, number: number, expiry: expiry, operations: operations)
-    content.signature = content.signedBytes(chain: chain).withBytes { signer.sign($0) }
-    self.init(content)
+    self.init(
+      Content(client: signer.publicKey, number: number, expiry: expiry, operations: operations)
+    ) {
+      $0.signedBytes(chain: chain).withBytes { signer.sign($0) }
+    }
   }
 
   /// The signature isn't checked.
@@ -69,18 +84,16 @@ public struct Request: Equatable, Sendable {
     client: PublicKey, number: UInt64, expiry: SequenceNumber, operations: [[UInt8]],
     signature: Signature
   ) {
-    self.init(
-      Content(
-        client: client, number: number, expiry: expiry, operations: operations,
-        signature: signature))
+    self.init(Content(client: client, number: number, expiry: expiry, operations: operations)) {
+      _ in signature
+    }
   }
 
-  private init(_ content: Content) {
+  private init(_ content: Content, _ sign: (Content) -> Signature) {
     var content = content
     var writer = ByteWriter()
     content.encode(to: &writer)
-    writer.write(content.signature)
-    content.digest = writer.withBytes { SHA256.hash($0) }
+    writer.withBytes { content.seal($0, sign) }
     storage = Storage(content)
   }
 
@@ -120,12 +133,11 @@ extension Request: Canonical {
       guard !operation.isEmpty else { throw .invalid("empty operation") }
       operations.append(operation)
     }
-    let signature: Signature = try reader.readFixed()
     // The encoding is canonical, so that encoding it again would give the same bytes.
-    let digest = SHA256.hash(UnsafeRawBufferPointer(rebasing: reader.bytes[start..<reader.offset]))
-    storage = Storage(
-      Content(
-        client: client, number: number, expiry: expiry, operations: operations,
-        signature: signature, digest: digest))
+    let body = UnsafeRawBufferPointer(rebasing: reader.bytes[start..<reader.offset])
+    let signature: Signature = try reader.readFixed()
+    var content = Content(client: client, number: number, expiry: expiry, operations: operations)
+    content.seal(body) { _ in signature }
+    storage = Storage(content)
   }
 }

@@ -6,9 +6,9 @@ import WitanText
 
 /// A thread that waits for sockets, timers, and work from other threads.
 ///
-/// Other threads may call only ``submit(_:)`` and ``stop()``.
+/// Other threads may call only ``submit(_:)``, ``performIfIdle(_:)`` and ``stop()``.
 package final class EventLoop: @unchecked Sendable {
-  // Unchecked: everything but the submissions is only used on the loop's thread.
+  // Unchecked: everything but the submissions is only used with `turn` held.
 
   struct Readiness: OptionSet {
     let rawValue: UInt32
@@ -26,6 +26,8 @@ package final class EventLoop: @unchecked Sendable {
   /// Wakes the thread.
   private let bell: Int32
   private let submissions = Mutex(Submissions())
+  /// Held by the loop's thread unless it waits. The value is whether the loop runs.
+  private let turn = Mutex(false)
   private var watchers: [Int32: (Readiness) -> Void] = [:]
   private var timers: [UInt64: (due: Micros, body: () -> Void)] = [:]
   private var lastTimer: UInt64 = 0
@@ -42,7 +44,8 @@ package final class EventLoop: @unchecked Sendable {
         "can't wait for connections: \(String(cString: strerror(errno)))",
         remedy: "raise the number of open files with ulimit -n")
     }
-    control(EPOLL_CTL_ADD, bell, .readable)
+    // Edge-triggered, so that it needn't be read.
+    control(EPOLL_CTL_ADD, bell, Readiness(rawValue: EPOLLIN.rawValue | EPOLLET.rawValue))
   }
 
   deinit {
@@ -59,6 +62,18 @@ package final class EventLoop: @unchecked Sendable {
       return submissions.work.count == 1
     }
     if isFirst { eventfd_write(bell, 1) }
+  }
+
+  /// Runs work on the calling thread if the loop has nothing to do, which saves waking its thread. Returns
+  /// whether it did.
+  package func performIfIdle(_ work: () -> Void) -> Bool {
+    turn.withLockIfAvailable { isRunning in
+      guard isRunning, submissions.withLock(\.work.isEmpty) else { return false }
+      let before = earliest
+      work()
+      if earliest != before { eventfd_write(bell, 1) }
+      return true
+    } ?? false
   }
 
   /// Ends `run` after the submitted work.
@@ -123,26 +138,24 @@ package final class EventLoop: @unchecked Sendable {
   /// Serves everything until ``stop()`` is called.
   package func run() {
     var events = [epoll_event](repeating: epoll_event(), count: 256)
-    var isStopping = false
-    while !isStopping {
-      let count = epoll_wait(poll, &events, Int32(events.count), timeout)
-      for event in events.prefix(Int(max(0, count))) {
-        if event.data.fd == bell {
-          var number: eventfd_t = 0
-          eventfd_read(bell, &number)
-        } else {
-          // An earlier event of this turn may have closed the socket.
-          watchers[event.data.fd]?(Readiness(rawValue: event.events))
-        }
+    var wait: Int32? = 0
+    while let limit = wait {
+      let count = epoll_wait(poll, &events, Int32(events.count), limit)
+      wait = turn.withLock { isRunning in
+        isRunning = serve(events.prefix(Int(max(0, count))))
+        return isRunning ? timeout : nil
       }
-      let work = submissions.withLock { submissions in
-        isStopping = submissions.isStopping
-        defer { submissions.work = [] }
-        return submissions.work
-      }
-      for body in work { body() }
-      fireTimers()
-      turnEnded()
     }
+  }
+
+  /// One turn. Returns false after the last one.
+  private func serve(_ events: ArraySlice<epoll_event>) -> Bool {
+    // An earlier event of this turn may have closed the socket.
+    for event in events { watchers[event.data.fd]?(Readiness(rawValue: event.events)) }
+    let (work, isStopping) = submissions.withLock { (exchange(&$0.work, with: []), $0.isStopping) }
+    for body in work { body() }
+    fireTimers()
+    turnEnded()
+    return !isStopping
   }
 }

@@ -35,7 +35,7 @@ struct CampaignRecord: Hashable, Sendable {
     replicas = scenario.replicas
     drawn = scenario.features.map(\.rawValue) + scenario.cast
     do {
-      let trial = try Trial(of: scenario)
+      let trial = try Trial(of: scenario, endsIfUnsafe: scenario.isWithinFaultBound)
       reached = trial.reached.all.map(\.rawValue)
       (decided, events) = (trial.decided.rawValue, trial.events)
       isSafe = !trial.violations.contains { $0.kind.isSafety }

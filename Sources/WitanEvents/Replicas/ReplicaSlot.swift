@@ -94,11 +94,11 @@ public struct ReplicaSlot: Sendable {
     vote(Ballot(kind: .prepare, view: view, block: block), of: leader)
   }
 
-  /// After a restart, votes of others are lost; accepted proposals and locks are in the journal.
+  /// After a restart, votes and proposals are lost; locks and decisions are in the journal.
   /// Blocks after the state on disk are executed again.
   mutating func remember(isInState: Bool) {
     votes = [:]
-    if stage == .refused { stage = .proposed }
+    if stage == .refused || stage == .proposed { stage = .open }
     if stage == .executed, !isInState { stage = .decided }
   }
 }

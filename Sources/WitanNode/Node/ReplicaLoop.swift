@@ -33,6 +33,8 @@ final class ReplicaLoop<App: Replicated> {
   private var unchecked: [Unchecked] = []
   /// The number of frames that the checkers have.
   private var checking = 0
+  /// The number of frames that this thread may still check in this turn.
+  private var ownChecks = 0
   private var clients = ClientConnections()
   private var outgoing: [OutgoingFrame] = []
   private var connected: Set<ReplicaID> = []
@@ -197,14 +199,13 @@ final class ReplicaLoop<App: Replicated> {
   // MARK: Actions
 
   private func performActions() {
-    repeat {
-      while let action = host.next() { perform(action) }
-      if !outgoing.isEmpty {
-        metrics.sentFrames += UInt64(outgoing.count)
-        transport.send(outgoing)
-        outgoing.removeAll(keepingCapacity: true)
-      }
-    } while checkFrames()
+    ownChecks = 16
+    while let action = host.next() { perform(action) }
+    if !outgoing.isEmpty {
+      metrics.sentFrames += UInt64(outgoing.count)
+      transport.send(exchange(&outgoing, with: []))
+    }
+    if !unchecked.isEmpty { submitChecks(exchange(&unchecked, with: [])) }
     admitMembers()
     watchDisk()
     followSolver()
@@ -219,7 +220,7 @@ final class ReplicaLoop<App: Replicated> {
       (status.connected, status.isSplit) = (connected, replica.split != nil)
       (status.isFollowing, status.lacksState) = (replica.hasLostVotes, replica.lacksState)
       (status.hasSeat, status.isDiskHanging) = (
-        replica.hasSeat && replica.currentMembers.power(of: [replica.id]) > 0, isDiskHanging
+        replica.hasVotingPower, isDiskHanging
       )
       (status.waitingRequests, status.solverProblem) = (host.waitingRequests, responder?.problem)
       status.metrics = metrics
@@ -244,24 +245,23 @@ final class ReplicaLoop<App: Replicated> {
     admitted = verifier.latestEpoch
   }
 
-  /// Checks the signatures of the received frames. Returns true if that is already done.
-  private func checkFrames() -> Bool {
-    guard !unchecked.isEmpty else { return false }
-    let frames = unchecked
-    unchecked.removeAll(keepingCapacity: true)
-    // Waking two threads takes longer than a few signatures. But while the checkers are busy, the
-    // inbox may be full, and each frame that is checked here would be followed by another.
-    if checking == 0, frames.count <= 3, frames.allSatisfy({ $0.byteCount < 4_096 }) {
-      for frame in frames { handle(frame.checked()) }
-      return true
+  /// Waking two threads takes longer than a few signatures. And votes that are checked one after the other
+  /// reach their quorum before the last ones are checked.
+  private func check(_ frame: Unchecked) {
+    guard ownChecks > 0, frame.isVote || checking == 0 && frame.byteCount < 4_096 else {
+      return unchecked.append(frame)
     }
+    ownChecks -= 1 + frame.byteCount / 256
+    handle(frame.checked())
+  }
+
+  private func submitChecks(_ frames: [Unchecked]) {
     checking += frames.count
     let share = min(16, (frames.count + checkerCount - 1) / checkerCount)
     for start in stride(from: 0, to: frames.count, by: share) {
       let part = frames[start..<min(start + share, frames.count)]
       checkers.submit { [mailbox] in mailbox.append(.checked(part.map { $0.checked() })) }
     }
-    return false
   }
 
   private func perform(_ action: HostAction) {
@@ -294,14 +294,14 @@ final class ReplicaLoop<App: Replicated> {
     case .answer(let answer):
       let body = answer.body
       send(answer.encoded, for: .init(key: body.client, number: body.number, isQuery: true))
-    case .check(let frame): unchecked.append(frame)
+    case .check(let frame): check(frame)
     case .ask(let question): ask(question)
     case .report(let report): record(report)
     }
   }
 
   private func ask(_ question: Question) {
-    if let answer = host.detach(question) {
+    if case .query = question, let answer = host.detach(question) {
       return answerers.submit { [mailbox] in
         if let response = answer() { mailbox.append(.host(.response(response))) }
       }

@@ -8,8 +8,9 @@ import Witan
 ///
 /// The file in `/dev/shm`, which is in main memory, is named after the network and the replica. Its name has a
 /// random end, and only files of this user count: other users can neither plant nor prevent one.
-struct JournalMemory: Sendable {
+struct JournalMemory {
   private let path: String
+  private let file: File?
   var ends = Journal.Ends<Digest>()
 
   /// Nil unless the record names the journal's owner.
@@ -23,8 +24,8 @@ struct JournalMemory: Sendable {
         && status.st_mode == S_IFREG | 0o600 && status.st_nlink == 1
     }
     path = "/dev/shm/\(own ?? prefix + String(UInt64.random(in: 0 ... .max), radix: 16))"
-    if own == nil { _ = try? File(path, O_WRONLY | O_CREAT | O_EXCL) }
-    guard let bytes = try? File(path, O_RDONLY).contents(), bytes.count == 129 else { return }
+    file = try? File(path, O_RDWR | O_NOFOLLOW | (own == nil ? O_CREAT | O_EXCL : 0))
+    guard let bytes = try? file?.contents(), bytes.count == 129 else { return }
     let all = (0..<4).compactMap { Digest(bytes: Array(bytes[32 * $0..<32 * $0 + 32])) }
     (ends.present, ends.missing) = (
       all[..<2].filter { $0 != .zero }, bytes[128] == 0 ? nil : all[2...].filter { $0 != .zero }
@@ -38,14 +39,13 @@ struct JournalMemory: Sendable {
     ends.record(
       present, after: records.lazy.compactMap { try? Journal.Record(decoding: $0) },
       isWhole: isWhole)
-    let file = open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW)
-    guard file >= 0 else { return }
-    defer { close(file) }
+    var writer = ByteWriter()
+    for pair in [ends.present, ends.missing ?? []] {
+      for index in 0..<2 { writer.write(index < pair.count ? pair[index] : .zero) }
+    }
+    writer.write(ends.missing != nil)
     // A single call, which a killed process has either made or not.
-    let bytes =
-      [ends.present, ends.missing ?? []].flatMap { ($0 + [.zero, .zero]).prefix(2) }.flatMap(
-        \.bytes) + [ends.missing == nil ? 0 : 1]
-    _ = write(file, bytes, bytes.count)
+    try? file?.write(writer.bytes, at: 0)
   }
 
   /// Simulates a power failure.

@@ -69,6 +69,13 @@ final class Exchange: @unchecked Sendable {
     connections.closeAll()
   }
 
+  func sendAtOnce(_ frames: [OutgoingFrame]) {
+    send(frames)
+    connections.flush()
+    // Delivering may wait for the caller's own thread.
+    if !events.isEmpty { loop.submit {} }
+  }
+
   func send(_ frames: [OutgoingFrame]) {
     for frame in frames {
       switch frame.receiver {

@@ -40,6 +40,9 @@ public final class TCPTransport: Transport {
 
   public func send(_ frames: [OutgoingFrame]) {
     let exchange = exchange
+    // Waking the loop takes longer than sending a few votes.
+    let isSmall = frames.count <= 8 && frames.allSatisfy { $0.bytes.count < 16 << 10 }
+    if isSmall, loop.performIfIdle({ exchange.sendAtOnce(frames) }) { return }
     loop.submit { exchange.send(frames) }
   }
 

@@ -12,6 +12,12 @@ extension Scenario {
   /// If the catalogue has your own applications, the scenario runs one of them. It is then shorter,
   /// has at most 13 replicas and frequent checkpoints, and no floods, gossip or changes of members.
   public init(drawing draw: inout Draw, profile: Profile = .default, in catalogue: Catalogue) {
+    let isThinned = profile == .default && catalogue.applications.allSatisfy(\.isBuiltIn)
+    self.init(profile, catalogue, &draw)
+    while isThinned, draw.chance(1 - retention) { self = Scenario(profile, catalogue, &draw) }
+  }
+
+  private init(_ profile: Profile, _ catalogue: Catalogue, _ draw: inout Draw) {
     var draft = ScenarioDraft(profile, catalogue, &draw)
     guard profile != .forks else {
       draft.drawFork(&draw)

@@ -36,12 +36,13 @@ public struct Trial: Sendable {
   /// first such violation.
   package init(
     of scenario: Scenario, watchesPostures: Bool = false, demandsService: Bool = true,
-    seeking kind: Violation.Kind? = nil,
+    seeking kind: Violation.Kind? = nil, endsIfUnsafe: Bool = false,
     checkers: (CheckerContext) -> [any Checker] = { _ in [] }
   ) throws {
     var run = try Run(scenario, keepsLog: false)
     run.oracle.others = checkers(run.oracle.context)
     run.sought = kind
+    if endsIfUnsafe { run.nextLook = 0 }
     if watchesPostures { run.postures = PostureWatch() }
     run.milestones = MilestoneWatch(of: run.cluster)
     run.watchProgress(in: scenario)

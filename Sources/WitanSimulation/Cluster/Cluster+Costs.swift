@@ -32,6 +32,11 @@ extension Cluster {
 
   mutating func work(on position: UInt32, at index: Int) -> Micros {
     let content = packets.content(at: position)
+    if case .message(let message) = content, let vote = message.signed,
+      machines[index].host.engine.isRedundant(vote)
+    {
+      return 0
+    }
     return machines[index].processor.work(on: content, at: costs)
   }
 

@@ -159,7 +159,7 @@ extension Engine.Output {
   fileprivate var words: String {
     switch self {
     case .message(let message, _): "signs a \(message.signed?.statement.words ?? "message")"
-    case .record(.accepted(let proposal)): "accepts a \(proposal.statement.words)"
+    case .restart: "starts"
     case .record(.locked(let lock)):
       "locks block \(lock.header.digest.short) at \(lock.header.height) in view \(lock.view)"
     case .record(.decided(let proof)): "decides by a \(proof.statement.words)"

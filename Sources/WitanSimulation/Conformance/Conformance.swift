@@ -7,12 +7,13 @@ import WitanSpecification
 /// ```
 /// step                        actions
 /// --------------------------  ----------------------------------------------------------
-/// records a proposal          accept
+/// starts                      restart
+/// records that it prepares    begin
 /// records a lock              count-prepares, anchor…, lock; or decide, lock-decided
 /// records a decision          decide
 /// records a checkpoint        certify, forget, and enter if an epoch begins
 /// records a new-view          select, enter
-/// signs                       prepare, commit, attest, leave or announce
+/// signs                       accept and prepare; commit, attest, leave or announce
 /// lets a signature out        send-…
 /// loses its journal           lose-journal, the others' answer…, rejoin
 /// ```
@@ -56,6 +57,7 @@ package struct Conformance: Sendable {
 
   mutating func record(_ step: Engine.Output, of n: Int) {
     switch step {
+    case .restart: demand(.restart, n)
     case .start(let summary): adopt(summary, by: n)
     case .record(let record): self.record(record, of: n)
     case .message(.status(let status), let peer?)
@@ -75,7 +77,7 @@ package struct Conformance: Sendable {
 
   private mutating func record(_ record: Journal.Record, of n: Int) {
     switch record {
-    case .accepted(let proposal): demand(.accept, n, model.facts.number(proposal.body.header))
+    case .preparing: demand(.begin, n)
     case .locked(let lock):
       let (view, block) = (Facts.number(lock.view, in: lock.epoch), model.facts.number(lock.header))
       count(lock, by: n)
@@ -138,7 +140,10 @@ package struct Conformance: Sendable {
     guard !isForgotten(kind, subject), let send = Action.send[kind], !allows(send, n, view, subject)
     else { return }
     switch kind {
-    case .prepare: demand(.prepare, n, view, subject)
+    case .prepare:
+      if allows(.prepare, n, view, subject) { break }
+      demand(.accept, n, subject)
+      demand(.prepare, n, view, subject)
     case .commit: demand(.commit, n, view, subject)
     case .checkpoint: demand(.attest, n, view, subject)
     case .viewChange: demand(.leave, n, view, subject)

@@ -86,9 +86,9 @@ public struct Run: Sendable {
   /// Whether the checkers observe the run.
   public let isChecked: Bool
   /// The views that correct replicas entered after the first one of an epoch.
-  public private(set) var viewChanges: Set<EpochView> = []
+  public private(set) var viewChanges: Set<ViewID> = []
   /// The views that correct replicas asked for because they suspected the leader.
-  public private(set) var suspicions: Set<EpochView> = []
+  public private(set) var suspicions: Set<ViewID> = []
   /// The time from each block's proposal to its execution by a quorum of correct members.
   public private(set) var finalities: [Micros] = []
   /// The latencies of requests, and the times without progress.
@@ -125,13 +125,10 @@ public struct Run: Sendable {
   private var resting: [(client: Int, since: SequenceNumber)] = []
   /// The kind of violation that ends the run; nil if none does.
   var sought: Violation.Kind?
+  /// The number of events at which the run next looks for any violation of safety, if that ends it.
+  var nextLook: UInt64 = .max
   /// Whether that violation was found.
   private(set) var hasFound = false
-
-  public struct EpochView: Hashable, Sendable {
-    public let epoch: Epoch
-    public let view: View
-  }
 
   /// Creates a run until `blocks` blocks are decided. Without checks it only counts.
   public init(
@@ -254,6 +251,9 @@ public struct Run: Sendable {
       }
       if isChecked { oracle.inspectPeriodically(at: &cluster) }
       if let sought { hasFound = oracle.hasFound(sought) }
+      if cluster.events >= nextLook {
+        (hasFound, nextLook) = (!oracle.isSafe, cluster.events + 128)
+      }
       swap(&batch, &observations)
     }
   }
@@ -313,10 +313,10 @@ public struct Run: Sendable {
         seat.index < members.count ? members[seat].id : nil
       }
     case .suspected(let leader, let view, _):
-      suspicions.insert(EpochView(epoch: cluster.replica(at: observation.node).epoch, view: view))
+      suspicions.insert(ViewID(view, in: cluster.replica(at: observation.node).epoch))
       blame(leader) { $0.suspicions += 1 }
     case .enteredView(let epoch, let view, _) where view > 0:
-      viewChanges.insert(EpochView(epoch: epoch, view: view))
+      viewChanges.insert(ViewID(view, in: epoch))
     case .rejected(let rejection, _, let sender?) where rejection.provesFault:
       blame(sender) { $0.refusals += 1 }
     case .evidence(let proof):

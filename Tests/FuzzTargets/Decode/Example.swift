@@ -128,7 +128,8 @@ enum Example {
   static var records: [Journal.Record] {
     get throws(Malformed) {
       [
-        .accepted(proposal), .block(blocks[0]), .viewChange(leaving(3)), .opened(newView),
+        .preparing(ViewID(1, in: 0)), .block(blocks[0]), .viewChange(leaving(3)),
+        .opened(newView),
         .locked(locks[0]), .decided(decision.certificate), .leftView(leaving(0)),
         .checkpoint(try checkpoint), .stable(stable), .epoch(change),
       ]

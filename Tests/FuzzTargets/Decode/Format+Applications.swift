@@ -10,7 +10,8 @@ extension Format {
 
         KeyValueStore.values[[7]].question, Reading.events(after: .start).question,
         Reading.rows(range: KeyValueStore.values.all.range, limit: 2).question,
-        Reading.rows(range: KeyValueStore.values[[7]].range, limit: 1).operation,
+        KeyValueStore.values[[7]].operation,
+        Reading.question(for: [[7], [8]].map { KeyValueStore.values[$0].operation }),
       ]
     ) { (bytes) throws(Finding) in
       guard !bytes.isEmpty, var store = try? Deployed(KeyValueStore()),
@@ -22,7 +23,10 @@ extension Format {
       let reply = store.apply(request, in: Example.blocks[0].header)
       let answer = store.answer(bytes, for: PublicKey()) ?? []
       let results = (try? CallResult.all(in: reply + answer)) ?? []
-      try expect(results.count == 3, "results", "a call has no result")
+      // A question for several rows has any number of results.
+      let isShared = bytes.starts(with: Request.separateCalls)
+      try expect(
+        isShared ? results.count >= 2 : results.count == 3, "results", "a call has no result")
       let certified = try? store.certifiedAnswer(to: bytes, in: store.state)
       try expect(certified ?? answer == answer, "proof", "a certified read has another answer")
       return results.dropFirst().contains { $0 != .aborted(.malformed) }

@@ -99,10 +99,7 @@ struct JournalCase: DrawnCase {
         tree.summary(entry.height / 2 * 2, UInt8(entry.variant), epoch: 1), in: 0, by: [0, 1, 2])
       let viewChange = viewChange(entry, by: entry.seat, tree)
       switch entry.kind {
-      case 0:
-        return .accepted(
-          network.seal(
-            .prePrepare, block, view: entry.view, sequence: header.height, by: entry.seat))
+      case 0: return .preparing(ViewID(entry.view, in: 0))
       case 1: return .block(block)
       case 2: return .locked(.prepared(network.prepared(header, view: entry.view, by: [0, 1, 2])))
       case 3: return .decided(network.committed(header, view: entry.view, by: [0, 1, 2]))

@@ -9,7 +9,11 @@ struct ConformanceTests {
   /// Each of these makes a correct host break the named rule.
   private static let lapses: [String: @Sendable (inout Engine) -> Void] = [
     "": { _ in },
-    "prepare.proposed": { $0.effects.append(.send(.prepare($0.vote(.prepare)), to: nil)) },
+    "prepare.begun": {
+      $0.outputs.append(.restart)
+      $0.effects.append(.send(.prepare($0.vote(.prepare)), to: nil))
+    },
+    "accept.once": { $0.effects.append(.send(.prepare($0.vote(.prepare)), to: nil)) },
     "commit.locked": { $0.effects.append(.send(.commit($0.vote(.commit)), to: nil)) },
     "attest.executed": { $0.effects.append(.send(.checkpoint($0.vote(.checkpoint)), to: nil)) },
     "send-commit.durable": { $0.add(.act(.send(.commit($0.vote(.commit)), to: nil))) },

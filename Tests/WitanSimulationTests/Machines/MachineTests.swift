@@ -66,7 +66,7 @@ struct MachineTests {
     run.run(until: .seconds(10))
     #expect(
       run.violations.contains {
-        $0.node == 2 && $0.detail.contains("in a restart it would forget its")
+        $0.node == 2 && $0.detail.contains("in a restart it would forget")
       } == isLost)
   }
 

@@ -86,7 +86,8 @@ struct ReplicaBookTests {
     where replica.window.contains(sequence) && sequence > doubtful {
       let slot = replica.window[sequence]
       let stage = stage(
-        of: slot, at: sequence, executed: replica.executed, isLeader: replica.isLeader)
+        of: slot, at: sequence, executed: replica.executed,
+        isLeader: replica.members.leader(of: replica.votedView) == replica.current.seat)
       let sent = known[sequence]?.stage ?? .open
       compared.insert(stage)
       let place = "\(name) #\(sequence)"

@@ -180,13 +180,29 @@ struct DeploymentTests {
 
   @Test func `a request can read single rows, and nothing else`() throws {
     var notes = try Deployed(Notes())
-    let readings: [Reading] = [
-      .rows(range: Notes.open[1].range, limit: 1), .rows(range: Notes.open.all.range, limit: 1),
-      .events(after: nil), .query(bytes: [1]),
-    ]
-    let results = try CallResult.all(
-      in: notes.run([Request.separateCalls] + readings.map(\.operation)))
+    let others = [Reading.events(after: nil).question, ReservedKey.totals(), []]
+    let operations = [Notes.open[1].operation] + others.map { Request.separateCalls + $0 }
+    let results = try CallResult.all(in: notes.run([Request.separateCalls] + operations))
     #expect(results.map { $0 == .aborted(.malformed) } == [false, true, true, true])
+  }
+
+  @Test(arguments: [(0, Reading.rowLimit), (30_000, 2)])
+  func `a question reads as many rows as fit, each with its own permission`(size: Int, count: Int)
+    throws
+  {
+    var store = try Deployed(KeyValueStore())
+    let (row, value) = (KeyValueStore.values[[1]], [UInt8](repeating: 7, count: size))
+    let secret = Row<Int>("secret")
+    try store.start { ($0[row], $0[secret]) = (value, 1) }
+    func read(_ operations: [[UInt8]]) throws -> [CallResult] {
+      try CallResult.all(
+        in: store.answer(Reading.question(for: operations), for: PublicKey()) ?? [])
+    }
+    #expect(
+      try read([secret.operation, row.operation, KeyValueStore.values[[2]].operation]) == [
+        .aborted(.forbidden), CallResult(value), .success([]),
+      ])
+    #expect(try read(Array(repeating: row.operation, count: 600)).count == count)
   }
 
   @Test func `an event that is accepted can be delivered, however deep it is`() throws {

@@ -102,7 +102,10 @@ struct JournalAttackTests {
     if kind == .prepare {
       // It has one other commit too few.
       host = try cluster.restarted(
-        3, receiving: [0, 1].compactMap { cluster.last(.commit, by: $0) })
+        3,
+        receiving: [(.prePrepare, 0), (.prepare, 2), (.commit, 0), (.commit, 1)].compactMap {
+          cluster.last($0, by: $1)
+        })
       host.handle(
         .message(try host.verifier.verify(#require(cluster.last(.prepare, by: 1)))),
         at: cluster.moment)
@@ -250,7 +253,7 @@ extension ManualCluster {
   fileprivate func restarted(_ index: Int, receiving votes: [Message]) throws -> Host<ByteStore> {
     var cluster = self
     cluster.nodes[index].records.removeAll {
-      if case .accepted = $0 { false } else { $0.position == 4 }
+      $0.position == 4
     }
     cluster.crash(index)
     try cluster.restart(index)

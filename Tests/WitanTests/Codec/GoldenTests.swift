@@ -33,7 +33,7 @@ struct GoldenTests {
     let kinds = StatementKind.allCases.filter { $0 != .reply && $0 != .answer }
     #expect(tags == Set(kinds.map(\.rawValue) + [Message.requestTag]))
     let records = GoldenVector.all.filter { $0.name.hasPrefix("record-") }
-    #expect(Set(records.map { $0.bytes[1] }) == Set(1...10))
+    #expect(Set(records.map { $0.bytes[1] }) == Set(2...10).union([12]))
   }
 
   @Test("Each kind of statement signs different bytes")

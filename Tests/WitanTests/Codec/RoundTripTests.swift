@@ -100,7 +100,7 @@ struct RoundTripTests {
   @Test("Journal records")
   func records() {
     let makers: [@Sendable (inout Draw) -> Journal.Record?] = [
-      { .accepted($0.sealed(.prePrepare, $0.block())) },
+      { .preparing(ViewID(View($0.next()), in: Epoch($0.next()))) },
       { .block($0.block()) },
       { .viewChange($0.viewChange()) },
       { .opened($0.newView()) },

@@ -266,9 +266,9 @@ struct StateFaults {
     let first = try #require(
       cluster.nodes[0].records.lazy.compactMap { record -> Decision? in
         guard case .decided(let certificate) = record, certificate.sequence == 1 else { return nil }
-        for case .accepted(let proposal) in cluster.nodes[0].records
-        where proposal.body.digest == certificate.digest {
-          return Decision(certificate: certificate, block: proposal.body)
+        for case .block(let block) in cluster.nodes[0].records
+        where block.digest == certificate.digest {
+          return Decision(certificate: certificate, block: block)
         }
         return nil
       }.first)

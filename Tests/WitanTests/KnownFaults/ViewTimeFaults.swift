@@ -233,9 +233,13 @@ struct ViewTimeFaults {
     cluster.inFlight = []
     cluster.elapse(.seconds(5))
     #expect(cluster.views == [1, 1, 1, 1])
-    for index in 0...3 { try cluster.restart(index) }
+    for index in [0, 2, 3] { try cluster.restart(index) }
     #expect(cluster.views == [1, 1, 1, 1])
     #expect(cluster.correct.allSatisfy { cluster[$0].phase == .active })
+    // The leader can't propose any more, and hands over without a time-out.
+    try cluster.restart(1)
+    cluster.run()
+    #expect(cluster.views == [2, 2, 2, 2])
   }
 
   // Red if a timer that was set with a long view time-out isn't shortened.

@@ -75,7 +75,7 @@ struct PaperClaimTests {
     for node in cluster.nodes {
       let sequences = node.disk.compacted.compactMap { record -> SequenceNumber? in
         switch record {
-        case .accepted(let proposal): proposal.statement.sequence
+        case .block(let block): block.header.height
         case .locked(let lock): lock.header.height
         case .decided(let certificate): certificate.sequence
         default: nil

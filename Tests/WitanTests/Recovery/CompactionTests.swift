@@ -14,7 +14,7 @@ struct CompactionTests {
     // View 0 proposed one block. The next view proposed the other again, which was fetched and
     // locked.
     let records: [Journal.Record] = [
-      .accepted(network.proposal(proposed)), .block(locked),
+      .block(proposed), .block(locked),
       .locked(network.lock(locked, view: 1)),
     ]
     for count in 1...records.count {

@@ -92,6 +92,11 @@ struct SlowDiskTests {
     let proposal = try host.verifier.verify(cluster.propose(blocks[2], by: 0), from: 0)
     host.handle(.message(proposal), at: cluster.moment)
     while host.next() != nil {}
+    for voter in 1...2 {
+      let vote = Message.prepare(cluster.vote(.prepare, on: blocks[2], by: voter))
+      host.handle(.message(try host.verifier.verify(vote)), at: cluster.moment)
+    }
+    while host.next() != nil {}
     host.handle(.archived, at: cluster.moment)
     var order: [String] = []
     while let action = host.next() {
@@ -102,7 +107,7 @@ struct SlowDiskTests {
       case .rewrite:
         order.append("rewrite")
         host.handle(.written(journalSize: 1), at: cluster.moment)
-      case .send(.prepare(let vote), _) where vote.statement.sequence == 3: order.append("vote")
+      case .send(.commit(let vote), _) where vote.statement.sequence == 3: order.append("vote")
       default: break
       }
     }
@@ -125,7 +130,8 @@ struct SlowDiskTests {
       }
       return host.replica.view
     }
-    #expect(view(after: .alarm) == 0)
+    let proposal = try host.verifier.verify(cluster.propose(cluster.blocks(1...1)[0], by: 0))
+    #expect(view(after: .message(proposal)) == 0)
     #expect(view(after: .alarm, milliseconds: 3_000) == 0)
     #expect(view(after: .written(journalSize: 1)) == 0)
     #expect(view(after: .alarm, milliseconds: 1_900) == 0)
@@ -138,7 +144,7 @@ struct SlowDiskTests {
     let network = try Network()
     let block = network.blocks(1)[0]
     var journal: [Journal.Record] = [
-      .accepted(network.proposal(block)), .locked(network.lock(block)),
+      .block(block), .locked(network.lock(block)),
     ]
     var archive: [Journal.Record] = []
     var writer = JournalWriter(journal, window: 16)
@@ -205,7 +211,8 @@ struct SlowDiskTests {
       }
       return isSent
     }
-    // The leader's next proposal is being written when r3 asks for what it has missed.
+    // A record is being written when r3 asks for what it has missed.
+    host.engine.replica.preparing = nil
     _ = isSent(after: .request(try host.verifier.verify(cluster.request(2))))
     let status = try host.verifier.verify(
       cluster.status(isChangingView: true, view: 1, by: 3), from: 3)

@@ -251,7 +251,7 @@ extension GoldenVector {
         GoldenVector("record-" + name, "In the journal: " + about, record)
       }
       return [
-        record("accepted", "an accepted proposal", .accepted(network.proposal(blocks[0]))),
+        record("preparing", "the view of new prepares", .preparing(ViewID(2, in: 1))),
         record("block", "a block that was fetched", .block(blocks[0])),
         record("view-change", "what the view that opens rests on", .viewChange(viewChange)),
         record("opened", "what opened the view", .opened(newView)),

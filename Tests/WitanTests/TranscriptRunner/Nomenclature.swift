@@ -116,7 +116,7 @@ struct Nomenclature {
 
   mutating func add(_ record: Journal.Record) {
     switch record {
-    case .accepted(let proposal): add(proposal.body)
+    case .preparing: break
     case .block(let block): add(block)
     case .locked(let lock): add(lock)
     case .leftView(let viewChange), .viewChange(let viewChange): add(viewChange)

@@ -153,10 +153,7 @@ struct Notation {
 
   func record(_ record: Journal.Record) -> String {
     switch record {
-    case .accepted(let proposal):
-      let statement = proposal.statement
-      let name = names.name(of: statement.digest)
-      return "accepted v\(statement.view) n\(statement.sequence) \(name)"
+    case .preparing(let view): return "preparing v\(view.view)"
     case .block(let block): return "block \(names.name(of: block.digest))"
     case .viewChange(let change):
       let statement = change.statement
