@@ -141,10 +141,9 @@ let package = Package(
       name: "Benchmarks",
       dependencies: [
         "Witan", "WitanClient", "WitanEventFiles", "WitanEvents", "WitanLedger",
-        "WitanLedgerSimulation",
-        "WitanNode",
+        "WitanDraw", "WitanLedgerSimulation", "WitanNode", "WitanReport",
         "WitanNodeProofs", "WitanProofs", "WitanRollupSimulation", "WitanSimulation", "WitanText",
-      ], path: "Tests/Benchmarks"),
+      ], path: "Tests/Benchmarks", exclude: ["Peers/probe.c"]),
     .executableTarget(
       name: "Year", dependencies: ["Witan", "WitanNode", "WitanNodeProofs", "WitanProofs"],
       path: "Tests/Year"),

@@ -175,7 +175,7 @@ enum ApplicationBenchmarks {
     }
     let peers = Dictionary(uniqueKeysWithValues: zip(members.map(\.id), addresses))
     let outcome = ConditionLock<Result<Value, any Error>?>(nil)
-    return try NodeBenchmarks.inNewFolder { folder in
+    return try inNewFolder { folder in
       let nodes = try (0..<4).map { index in
         let path = "\(folder.path)/\(index)"
         try DataFolder.create(path)

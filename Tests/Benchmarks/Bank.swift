@@ -1,1 +1,171 @@
-../Examples/Bank/Sources/Bank/Bank.swift
+import WitanClient
+import WitanProofs
+
+/// A bank with private balances, escrows that expire, and spending rules that need a proof.
+struct Bank: Application {
+  enum Command: Codable {
+    /// Only the administrator may create money.
+    case mint(to: PublicKey, amount: UInt64)
+    case transfer(to: PublicKey, amount: UInt64)
+    /// Holds money until its payer releases it, or the time is over.
+    case escrow(to: PublicKey, amount: UInt64, for: Micros)
+    case release(id: UInt64)
+    /// Lets a payee take money whenever the rule holds. It must permit the `example` as a day's first amount.
+    case permit(payee: PublicKey, rule: String, example: UInt64)
+    case charge(payer: PublicKey, amount: UInt64)
+    case revoke(payee: PublicKey)
+  }
+
+  enum Reply: Codable, Equatable {
+    case done
+    case held(id: UInt64)
+  }
+
+  enum Denied: Codable, Equatable, Error {
+    case notAdministrator, invalidAmount, invalidDuration, noSuchEscrow, againstRule
+    case insufficient(balance: UInt64)
+  }
+
+  /// A payment that has arrived.
+  struct Event: Codable, Equatable {
+    enum Cause: String, Codable { case mint, transfer, release, refund, charge }
+
+    let cause: Cause
+    let from: PublicKey
+    let to: PublicKey
+    let amount: UInt64
+  }
+
+  struct Escrow: Codable, Equatable {
+    let payee: PublicKey
+    let amount: UInt64
+    let expiry: Micros
+  }
+
+  static let balances = Table<PublicKey, UInt64>("balances")
+  /// By payer and ID.
+  static let escrows = Table<Pair<PublicKey, UInt64>, Escrow>("escrows")
+  static let lastID = Row<UInt64>("last ID")
+  static let supply = Row<UInt64>("supply", .public)
+  static let administrator = Row<PublicKey>("administrator", .public)
+
+  let administrator: PublicKey
+
+  func start(in tx: inout Transaction) { tx[Self.administrator] = administrator }
+
+  func apply(_ command: Command, in tx: inout Transaction) throws(Denied) -> Reply {
+    switch command {
+    case .mint(let payee, let amount):
+      guard tx.sender == administrator else { throw .notAdministrator }
+      // No balance can overflow if the supply doesn't.
+      guard amount > 0, amount <= .max - tx[Self.supply, default: 0] else { throw .invalidAmount }
+      tx[Self.supply, default: 0] += amount
+      pay(amount, to: payee, .mint, in: &tx)
+    case .transfer(let payee, let amount):
+      try withdraw(amount, in: &tx)
+      pay(amount, to: payee, .transfer, in: &tx)
+    case .escrow(let payee, let amount, let duration):
+      guard duration >= .seconds(1), duration <= .days(365) else { throw .invalidDuration }
+      try withdraw(amount, in: &tx)
+      let (id, expiry) = (tx[Self.lastID, default: 0] + 1, tx.now + duration)
+      tx[Self.lastID] = id
+      tx[Self.escrows[Pair(tx.sender, id)]] = Escrow(payee: payee, amount: amount, expiry: expiry)
+      tx.wake(at: expiry, with: id)
+      return .held(id: id)
+    case .release(let id):
+      guard let escrow = close(id, in: &tx), tx.now < escrow.expiry else { throw .noSuchEscrow }
+      pay(escrow.amount, to: escrow.payee, .release, in: &tx)
+    case .permit(let payee, let rule, let example):
+      guard Mandate(rule: rule).permits(example) else { throw .againstRule }
+      tx[Self.mandates[Pair(tx.sender, payee)], default: Mandate()].rule = rule
+    case .charge(let payer, let amount): try charge(amount, to: payer, in: &tx)
+    case .revoke(let payee): tx[Self.mandates[Pair(tx.sender, payee)]]?.rule = nil
+    }
+    return .done
+  }
+
+  /// Refunds an escrow, unless it was released. The sender is its payer.
+  func wake(_ id: UInt64, in tx: inout Transaction) {
+    if let escrow = close(id, in: &tx) { pay(escrow.amount, to: tx.sender, .refund, in: &tx) }
+  }
+
+  func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool {
+    reader == administrator || rows.areWithin(Self.balances[reader])
+      || rows.areWithin(Self.escrows[first: reader])
+  }
+
+  func mayReceive(_ event: Event, by reader: PublicKey, in state: Snapshot) -> Bool {
+    [administrator, event.from, event.to].contains(reader)
+  }
+
+  private func withdraw(_ amount: UInt64, in tx: inout Transaction) throws(Denied) {
+    let balance = tx[Self.balances[tx.sender], default: 0]
+    guard amount > 0 else { throw .invalidAmount }
+    guard amount <= balance else { throw .insufficient(balance: balance) }
+    tx[Self.balances[tx.sender]] = balance - amount
+  }
+
+  private func pay(_ amount: UInt64, to: PublicKey, _ cause: Event.Cause, in tx: inout Transaction)
+  {
+    tx[Self.balances[to], default: 0] += amount
+    tx.emit(Event(cause: cause, from: tx.sender, to: to, amount: amount))
+  }
+
+  private func close(_ id: UInt64, in tx: inout Transaction) -> Escrow? {
+    let row = Self.escrows[Pair(tx.sender, id)]
+    defer { tx[row] = nil }
+    return tx[row]
+  }
+}
+
+extension Bank {
+  /// A customer's rule for one payee, who has taken `spent` on that `day`.
+  struct Mandate: Codable {
+    var rule: String?
+    var day: UInt64 = 0
+    var spent: UInt64 = 0
+
+    func permits(_ amount: UInt64) -> Bool {
+      guard amount > 0, let rule, let term = try? Bank.term(rule) else { return false }
+      return term.holds(["amount": amount, "spent": spent])
+    }
+  }
+
+  /// By payer and payee.
+  static let mandates = Table<Pair<PublicKey, PublicKey>, Mandate>("mandates")
+  /// No payee ever takes more in a day.
+  static let limit = 1_000
+
+  static func term(_ rule: String) throws -> Term {
+    try Term(condition: rule, over: ["amount", "spent"])
+  }
+
+  func claims(for command: Command) throws -> [Claim] {
+    guard case .permit(_, let text, _) = command else { return [] }
+    let (rule, amount, spent) = (try Self.term(text), Term.int("amount"), Term.int("spent"))
+    let claim = try Claim("the rule keeps the limit", budget: 100_000) {
+      Assume(spent >= 0 && spent <= Self.limit)
+      Assume(amount > 0 && rule)
+      Prove(spent + amount <= Self.limit)
+    }
+    return [claim]
+  }
+
+  /// Nothing here checks the limit.
+  private func charge(_ amount: UInt64, to payer: PublicKey, in tx: inout Transaction)
+    throws(Denied)
+  {
+    let row = Self.mandates[Pair(payer, tx.sender)]
+    let today = tx.now.rawValue / Micros.days(1).rawValue
+    var mandate = tx[row, default: Mandate()]
+    if mandate.day != today { (mandate.day, mandate.spent) = (today, 0) }
+    guard mandate.permits(amount) else { throw .againstRule }
+    // The payee may not learn the balance.
+    guard amount <= tx[Self.balances[payer], default: 0] else { throw .invalidAmount }
+    mandate.spent += amount
+    tx[row] = mandate
+    tx[Self.balances[payer], default: 0] -= amount
+    tx[Self.balances[tx.sender], default: 0] += amount
+    tx.emit(Event(cause: .charge, from: payer, to: tx.sender, amount: amount))
+  }
+}

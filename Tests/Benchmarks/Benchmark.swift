@@ -46,7 +46,6 @@ struct Benchmark: Sendable {
     }
   }
 
-  func matches(_ name: String) -> Bool { self.name == name || self.name.hasPrefix(name + ".") }
 }
 
 extension [Double] {

@@ -1,74 +1,101 @@
 import Foundation
 import WitanText
 
-/// `witan-bench [NAME…] [--json] [--list] [--page]`
+/// `witan-bench [NAME…] [--json] [--list] [--page FILE]`
 @main
 enum EntryPoint {
 
   private static let all =
     ProofBenchmarks.all + LedgerBenchmarks.all + SimulationBenchmarks.all + RollupBenchmarks.all
-    + EventBenchmarks.all + NodeBenchmarks.all + ApplicationBenchmarks.all + StateBenchmarks.all
+    + EventBenchmarks.all + ApplicationBenchmarks.all + StateBenchmarks.all
+
+  /// Measurements whose results are tables.
+  private static let studies:
+    [(name: String, summary: String, run: @Sendable () throws -> Section)] = [
+      (
+        "peers", "four nodes beside four members of etcd",
+        {
+          var comparison = try Comparison()
+          return try comparison.table()
+        }
+      ),
+      ("limits.costs", "processor time, signatures and syncs of a write", Limits.costs),
+      ("limits.syncs", "latency with slow disks", Limits.syncs),
+      ("limits.overload", "twice the load that a network can carry", Limits.overload),
+      ("limits.growth", "4 to 31 real nodes", Limits.growth),
+      (
+        "limits.simulated", "up to 1,000 simulated members on a wide-area network", Limits.simulated
+      ),
+    ]
 
   private static let help = """
     witan-bench: measure speed and memory
 
-    Usage: witan-bench [NAME…] [--json] [--list] [--page]
+    Usage: witan-bench [NAME…] [--json] [--list] [--page FILE]
 
     Runs the benchmarks with these names, or of these groups; by default all. Exits
-    with 1 if a goal is missed. The groups "node" and "state" need witan in the same
-    folder; "state" takes half an hour and 20 GB of disk.
-    --page prints the page "Performance" of the documentation instead.
+    with 1 if a goal is missed. "peers", "limits" and "state" need witan in the same
+    folder. "peers" also needs etcd, and takes ten minutes; "state" takes half an
+    hour and 20 GB of disk. "peers" and "limits" always print Markdown.
+    --page replaces the measured sections of the page "Performance and limits".
 
     Example:
-      swift build -c release && .build/release/witan-bench ledger node.latency
+      swift build -c release && .build/release/witan-bench ledger peers
     """
 
   static func main() {
-    let arguments = Array(CommandLine.arguments.dropFirst())
+    var arguments = Array(CommandLine.arguments.dropFirst())
 
     guard !arguments.contains("--help") else { return print(help) }
+    let page = arguments.firstIndex(of: "--page").map { index in
+      guard index + 1 < arguments.count, arguments[index + 1].hasSuffix(".md") else {
+        end("--page needs a Markdown file, like Performance.md", code: 2)
+      }
+      return arguments.remove(at: index + 1)
+    }
     let names = arguments.filter { !["--json", "--list", "--page"].contains($0) }
-    for name in names where !all.contains(where: { $0.matches(name) }) {
+    let known = studies.map { ($0.name, $0.summary) } + all.map { ($0.name, $0.summary) }
+    func isChosen(_ name: String, by names: [String]) -> Bool {
+      names.isEmpty || names.contains { name == $0 || name.hasPrefix($0 + ".") }
+    }
+    for name in names where !known.contains(where: { isChosen($0.0, by: [name]) }) {
       end("there is no benchmark \(name.quoted); see witan-bench --list", code: 2)
     }
-    let chosen = all.filter { names.isEmpty || names.contains(where: $0.matches) }
+    let chosen = all.filter { isChosen($0.name, by: names) }
     guard !arguments.contains("--list") else {
-      for benchmark in chosen { print(column(benchmark.name, 26) + benchmark.summary) }
+      for (name, summary) in known where isChosen(name, by: names) {
+        print(column(name, 26) + summary)
+      }
       return
     }
     #if DEBUG
       warn("this is a debug build, which is much slower; build with -c release")
     #endif
     do {
-      guard !arguments.contains("--page") else { return print(try page(of: chosen)) }
-      let met = try chosen.map { try run($0, printsJSON: arguments.contains("--json")) }
-      exit(met.contains(false) ? 1 : 0)
+      var met: [Bool?] = try studies.filter { isChosen($0.name, by: names) }.map { study in
+        let section = try study.run()
+        FileHandle.standardOutput.write(Data("\(section.markdown)\n".utf8))
+        try page.map(section.write)
+        return section.isMet
+      }
+      guard let page else {
+        met += try chosen.map { try run($0, printsJSON: arguments.contains("--json")) }
+        exit(met.contains(false) ? 1 : 0)
+      }
+      if !chosen.isEmpty { try section(of: chosen).write(to: page) }
     } catch { end("\(error)", code: 5) }
   }
 
-  private static func page(of benchmarks: [Benchmark]) throws -> String {
+  private static func section(of benchmarks: [Benchmark]) throws -> Section {
     let rows = try benchmarks.map {
       let (value, yardstick) = try $0.measure()
       warn("\($0.name): \(value) \(yardstick.map { "beside \($0)" } ?? "")")
       let ratio = yardstick.map { "\(Human.decimal(value / $0, places: 2)) × " } ?? ""
-      return
-        "| `\($0.name)` | \($0.summary) | \($0.unit.text(value)) | \(ratio)\($0.yardstick ?? "") |"
+      return ["`\($0.name)`", $0.summary, $0.unit.text(value), ratio + ($0.yardstick ?? "")]
     }
-    let processors = ProcessInfo.processInfo.activeProcessorCount
-    return """
-      # Performance
-
-      The results of `witan-bench` on a shared machine with \(processors) processors, in an optimised build.
-
-      ## Overview
-
-      `.ci/nightly bench` writes this page. Times on such a machine vary by a factor of two. The four nodes and their
-      clients share its processors, and use TLS and synced journals.
-
-      | benchmark | measures | result | which is |
-      |---|---|--:|---|
-      \(rows.joined(separator: "\n"))
-      """
+    var section = Section("Other benchmarks")
+    section.add(table: rows, "benchmark", "measures", "result", "which is")
+    return section
   }
 
   /// Prints the result, and returns whether the goal is met.
@@ -96,7 +123,7 @@ enum EntryPoint {
     text + String(repeating: " ", count: max(1, width - text.count))
   }
 
-  private static func warn(_ text: String) {
+  static func warn(_ text: String) {
     FileHandle.standardError.write(Data("witan-bench: \(text)\n".utf8))
   }
 

@@ -1,4 +1,5 @@
 import Foundation
+import WitanNode
 import WitanText
 
 /// Nodes in processes of their own, with TLS connections and synced disks, in a temporary folder.
@@ -9,17 +10,21 @@ final class LocalNetwork {
   let port = Int.random(in: 20_000...30_000)
   private var nodes: [Int: Process] = [:]
 
-  /// Starts four nodes, and waits until they are connected.
-  init() throws {
+  private var environment = ProcessInfo.processInfo.environment
+
+  /// Starts the nodes, and waits until they are connected. `prepare` gets the folder, and returns
+  /// variables for their environment.
+  init(members: Int = 4, prepare: (URL) throws -> [String: String] = { _ in [:] }) throws {
     try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
     let (cluster, table) = try launch(
-      "cluster --data . --port \(port)")
+      "cluster --data . --port \(port) --replicas \(members)")
     // The table is printed when the folder is complete.
     try require(!table.fileHandleForReading.availableData.isEmpty, "the cluster didn't start")
     try run("client --cluster . submit a b")
     cluster.interrupt()
     cluster.waitUntilExit()
-    for index in 0..<4 { try start(index) }
+    environment.merge(try prepare(folder)) { $1 }
+    for index in 0..<members { try start(index) }
     try run("client --cluster . submit a b")
   }
 
@@ -34,7 +39,7 @@ final class LocalNetwork {
     process.executableURL = own.deletingLastPathComponent().appending(path: "witan")
     process.arguments = line.split(separator: " ").map(String.init)
     (process.currentDirectoryURL, process.standardOutput) = (folder, output)
-    process.standardError = FileHandle.nullDevice
+    (process.standardError, process.environment) = (FileHandle.nullDevice, environment)
     do { try process.run() } catch {
       throw Diagnostic.environment("can't run witan", remedy: "build it: swift build -c release")
     }
@@ -103,12 +108,19 @@ final class LocalNetwork {
     }
   }
 
-  /// The memory of a node without mapped files, which the page cache holds.
-  func memory(of index: Int) -> Double {
+  /// The seconds of all nodes together.
+  var processorTime: Double {
+    nodes.values.reduce(0) {
+      $0 + Double(SystemClock.processorTime(of: $1.processIdentifier).rawValue) / 1e6
+    }
+  }
+
+  /// By default, the memory of a node without mapped files, which the page cache holds.
+  func memory(of index: Int, _ field: String = "RssAnon") -> Double {
     let path = "/proc/\(nodes[index]?.processIdentifier ?? 0)/status"
     let lines = ((try? String(contentsOfFile: path, encoding: .utf8)) ?? "").split(separator: "\n")
     return 1_024
-      * (lines.first { $0.hasPrefix("RssAnon") }.flatMap { Double($0.filter(\.isNumber)) } ?? .nan)
+      * (lines.first { $0.hasPrefix(field) }.flatMap { Double($0.filter(\.isNumber)) } ?? .nan)
   }
 
   /// The size of the files in a node's data folder.
@@ -119,4 +131,11 @@ final class LocalNetwork {
       $0 + Double((try? $1.resourceValues(forKeys: [.fileSizeKey]).fileSize) ?? 0)
     }
   }
+}
+
+func inNewFolder<Value>(_ body: (URL) throws -> Value) throws -> Value {
+  let folder = FileManager.default.temporaryDirectory.appending(path: "witan-\(UUID())")
+  try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+  defer { try? FileManager.default.removeItem(at: folder) }
+  return try body(folder)
 }

@@ -84,7 +84,7 @@ enum StateBenchmarks {
       }
       return ((times[0], times[1]), results.map { $0[0] })
     }
-    let single = try compare("--clients 1", with: 1, for: [4, 4], turns: 3)
+    let single = try compare("--clients 1", with: 1, for: [4, 4], turns: 7)
     let latencies = single.large.map { $0["latencyMillis"] }
     let wait: Pair = (
       (latencies.compactMap { $0?["max"]?.real }.max() ?? .nan) / 1e3,
@@ -118,7 +118,7 @@ enum StateBenchmarks {
       let (client, _) = try large.launch(
         "client --cluster . load --keys 10000000 \(options) \(bundles)")
       while client.isRunning {
-        memory = (0..<4).map(large.memory).reduce(memory, max)
+        memory = (0..<4).map { large.memory(of: $0) }.reduce(memory, max)
         Thread.sleep(forTimeInterval: 0.1)
       }
       try require(client.terminationStatus == 0, "the nodes executed nothing")
@@ -159,7 +159,7 @@ enum StateBenchmarks {
     try network.run("client --cluster . submit a b")
     let after = try network.awaitCaughtUp(0)["executedRequests"]?.unsigned ?? .max
     try require(after <= before + 2, "requests ran twice")
-    return (0..<4).map(network.memory).reduce(0, max)
+    return (0..<4).map { network.memory(of: $0) }.reduce(0, max)
   }
 
   /// The seconds until a write succeeds for which the restarted node is needed.

@@ -56,6 +56,22 @@ extension Chart {
       + canvas.markup + "</svg>"
   }
 
+  /// An SVG file with the title, the legend and the styles.
+  package var image: String {
+    var canvas = Canvas()
+    draw(on: &canvas)
+    canvas.text(title, 8, -12, "strong")
+    let signs = key.enumerated().map { index, entry in
+      canvas.text(entry.meaning, size.width + 48, 41 + 22 * Double(index))
+      return "<svg x=\"\(size.width)\" y=\"\(30 + 22 * index)\" height=\"14\">\(entry.svg)</svg>"
+    }
+    return """
+      <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 -32 \(size.width + 180) \(size.height + 36)" \
+      style="background:var(--paper)"><style>\(Page.asset("charts.css").markup)</style>\(canvas.markup)\(signs.joined())</svg>
+
+      """
+  }
+
   /// The chart with its caption and legend.
   package var figure: String {
     let note = note.isEmpty ? "" : "<p>\(self.note.markup)</p>"

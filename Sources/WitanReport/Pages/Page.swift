@@ -45,7 +45,7 @@ package struct Page: Sendable {
   }
 
   /// A file that reports share with the dashboard.
-  private static func asset(_ name: String) -> String {
+  static func asset(_ name: String) -> String {
     witan_asset(name).map { String(cString: $0) } ?? ""
   }
 

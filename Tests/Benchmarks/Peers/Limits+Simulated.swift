@@ -1,0 +1,83 @@
+import Witan
+import WitanReport
+import WitanSimulation
+import WitanText
+
+extension Limits {
+  /// 1 Gbit/s.
+  private static let bandwidth: UInt64 = 125_000_000
+  /// One operation of this size stands for a bundle of 256 writes.
+  private static let bundleBytes = 256 * 155
+
+  static func simulated() throws -> Section {
+    var section = Section("Up to 1,000 members, simulated")
+    let results = try [4, 7, 16, 31, 100, 300, 1_000].map { size in
+      let bundles = max(24, 8_000 / size)
+      return (
+        size: size, latency: try time(of: 1, bytes: 155, among: size),
+        rate: try Double(256 * bundles) / time(of: bundles, bytes: bundleBytes, among: size),
+        limit: 256 * Double(bandwidth) / Double(bundleBytes * (size - 1))
+      )
+    }
+    section.add(
+      """
+      Each member has four cores, 1 Gbit/s, and the costs `\(prices)`. Messages take 30 to 70 ms. A burst of bundles
+      arrives at once, and is timed until all members have executed it. Checkpoints cost nothing here, and `minimum-view-timeout` is a
+      minute. The last column is calculated: the leader sends each block to all others.
+      """)
+    let rows = results.map {
+      [Human.count($0.size), $0.latency.asTime, $0.rate.asCount, $0.limit.asCount]
+    }
+    section.add(
+      table: rows, "members", "a lone write", "writes a second in bundles",
+      "limit of the leader's link")
+    let lines = [
+      LineChart.Line(
+        name: "simulated", points: results.map { .init(x: Double($0.size), y: $0.rate) }),
+      LineChart.Line(
+        name: "the leader's link", points: results.map { .init(x: Double($0.size), y: $0.limit) }),
+    ]
+    section.add(
+      LineChart(
+        title: "Throughput against the members", x: Axis("members", .logarithmic),
+        y: Axis("writes a second", .logarithmic), lines: lines),
+      as: "throughput-by-members")
+    return section
+  }
+
+  private static var prices: Costs {
+    var costs = Costs.measured
+    costs.execute = costs.execute * 256
+    return costs
+  }
+
+  private static func time(of requests: Int, bytes: Int, among size: Int) throws -> Double {
+    var configuration = Cluster.Configuration(replicas: size, seed: 1)
+    configuration.conditions.quality.latency = .uniform(low: 30_000, high: 70_000)
+    (configuration.conditions.nodeBandwidth, configuration.conditions.queueLimit) = (
+      bandwidth, .max
+    )
+    (configuration.costs, configuration.watch) = (prices, [.reports])
+    configuration.parameters.batchDelay = Parameters().batchDelay
+    configuration.parameters.viewTimeout = .minutes(1)
+    configuration.parameters.minimumViewTimeout = .minutes(1)
+    var cluster = try Cluster(configuration)
+    var (sent, executed) = (0, 0)
+    var observations: [Observation] = []
+    while executed < requests * size {
+      try require(cluster.now < .minutes(1), "\(size) members don't execute the requests")
+      // Clients have room for this many at each replica.
+      while sent < min(requests, executed / size + 500) {
+        cluster.submit(.put(key: [1], value: [UInt8](repeating: 1, count: bytes)))
+        sent += 1
+        cluster.run(for: 100)
+      }
+      cluster.run(for: .milliseconds(1))
+      cluster.takeObservations(into: &observations)
+      for case .report(.executed(let execution)) in observations.map(\.event) {
+        executed += execution.block.requests.count
+      }
+    }
+    return Double(cluster.now.rawValue) / 1e6
+  }
+}

@@ -1,0 +1,118 @@
+import Foundation
+import WitanReport
+import WitanText
+
+/// Measurements of slow disks, overload and larger networks.
+enum Limits {
+  private static let lone = StoreLoad(callers: 1, keys: 8_192, seconds: 3)
+  private static let bundles = StoreLoad(
+    callers: 16, hasOwnKeys: true, bundle: 256, keys: 8_192, seconds: 4)
+
+  static func syncs() throws -> Section {
+    var section = Section("Slow disks")
+    let probe = try Probe()
+    let rows = try [4_000, 10_000].map { (delay: UInt64) in
+      let runs = try (0..<3).map { _ in
+        let (fast, slow) = try (probe.run(lone), probe.run(lone, delay: delay))
+        return (
+          sync: slow[.slept] / slow[.syncs] / 1e6,
+          latency: slow.tally.latency(0.5) - fast.tally.latency(0.5)
+        )
+      }
+      let (sync, latency) = (runs.map(\.sync).median, runs.map(\.latency).median)
+      return [
+        sync.asTime, latency.asTime, (latency / sync).asRatio,
+        section.judge(latency / sync, 0...2.1),
+      ]
+    }
+    section.add("A request waits for two syncs in sequence: those of its lock and of its decision.")
+    section.add(table: rows, "added to each sync", "added to one client's median", "ratio", "goal")
+    return section
+  }
+
+  static func costs() throws -> Section {
+    var section = Section("What a write costs")
+    let probe = try Probe()
+    try probe.network.load("--keys \(StoreLoad.million) --fill --clients 32 --bundle 256")
+    let loads: KeyValuePairs = [
+      "one client": lone,
+      "1,024 clients with their own keys": StoreLoad(hasOwnKeys: true, seconds: 6),
+      "1,024 tasks on one client": StoreLoad(seconds: 6),
+      "bundles of 256": StoreLoad(callers: 128, hasOwnKeys: true, bundle: 256),
+    ]
+    var rows: [[String]] = []
+    for var (name, load) in loads {
+      for keys in [8_192, StoreLoad.million] {
+        load.keys = keys
+        let costs = try probe.run(load)
+        let counts = [costs[.signatures], costs[.checks], costs[.syncs]].map(Human.number)
+        rows.append(
+          [name, Human.count(keys), costs.tally.perSecond.asCount, costs.seconds.asTime] + counts)
+        name = ""
+      }
+    }
+    section.add("For all four nodes together, in a state of a million keys:")
+    section.add(
+      table: rows, "load", "keys written", "a second", "processor time", "signatures", "checks",
+      "syncs")
+    return section
+  }
+
+  static func overload() throws -> Section {
+    var section = Section("Overload")
+    let network = try LocalNetwork()
+    let loads: KeyValuePairs = [
+      "single requests of 4,096 keys": StoreLoad(callers: 4_096, hasOwnKeys: true),
+      "bundles of 256, of 512 keys": StoreLoad(callers: 512, hasOwnKeys: true, bundle: 256),
+    ]
+    let rows = try loads.map { name, load in
+      var load = load
+      load.keys = 8_192
+      var bearable = load
+      bearable.callers /= 4
+      let capacity = try Double(network.run(bearable).timely) / load.seconds
+      load.rate = 2 * capacity
+      let carried = try Double(network.run(load).timely) / load.seconds
+      let memory = (0..<4).map { network.memory(of: $0, "VmHWM") }.max() ?? 0
+      return [
+        name, capacity.asCount, carried.asCount, (carried / capacity).asRatio,
+        section.judge(carried / capacity, 0.9 ... .infinity), memory.asBytes,
+      ]
+    }
+    section.add(
+      """
+      Requests arrive twice as fast as a quarter of these clients got replies. Each key has one request in progress and repeats
+      it; its other calls wait in the client.
+      """)
+    section.add(
+      table: rows, "load", "requests a second", "at twice the load", "ratio", "goal",
+      "a node's peak memory")
+    return section
+  }
+
+  static func growth() throws -> Section {
+    var section = Section("More members")
+    let sizes = [4, 7, 16, 31]
+    let results = try sizes.map { size in
+      let probe = try Probe(members: size)
+      return try [probe.run(lone), probe.run(bundles)]
+    }
+    section.add("Processor time and sent bytes of all nodes together, for one write to 8,192 keys:")
+    let rows = zip(sizes, results).map { size, costs in
+      ["\(size)"] + costs.flatMap { [$0.seconds.asTime, $0[.bytes].asBytes, $0[.checks].asCount] }
+    }
+    section.add(
+      table: rows, "members", "alone", "bytes", "checks", "in bundles of 256", "bytes", "checks")
+    let lines = ["alone", "in bundles of 256"].enumerated().map { index, name in
+      LineChart.Line(
+        name: name,
+        points: zip(sizes, results).map { .init(x: Double($0), y: 1e3 * $1[index].seconds) })
+    }
+    section.add(
+      LineChart(
+        title: "Processor time of a write against the members", x: Axis("members"),
+        y: Axis("ms", .logarithmic), lines: lines),
+      as: "cost-by-members")
+    return section
+  }
+}

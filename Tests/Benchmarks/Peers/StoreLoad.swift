@@ -1,0 +1,50 @@
+import Witan
+import WitanDraw
+import WitanNode
+
+/// Calls to a key-value store, in the same way for Witan and etcd. Keys are random, and values have 128 bytes.
+struct StoreLoad: Sendable {
+  /// The calls that ended.
+  struct Tally: Sendable {
+    var latencies: [Double] = []
+    /// The number of calls that ended before the load did.
+    var timely = 0
+    var perSecond = 0.0
+
+    /// The seconds that this share of the calls didn't exceed.
+    func latency(_ share: Double) -> Double {
+      latencies.isEmpty ? .nan : latencies.sorted()[Int(share * Double(latencies.count - 1))]
+    }
+
+    mutating func record(since start: Double, until end: Double) {
+      latencies.append(now - start)
+      if now < end { timely += 1 }
+    }
+  }
+
+  static let million = 1_000_000
+  static var now: Double { Double(SystemClock.uptime.rawValue) / 1e6 }
+
+  /// Each makes one call after the other, unless there is a rate.
+  var callers = 1_024
+  /// Whether each caller signs its own requests. Otherwise they are tasks on one client.
+  var hasOwnKeys = false
+  var bundle = 1
+  var isRead = false
+  /// Calls a second, whether or not earlier ones have ended. Their latency counts from when they were due.
+  var rate: Double?
+  var keys = million
+  var seconds = 10.0
+
+  /// As in `witan client load`.
+  static func key(_ number: Int) -> [UInt8] { Array("load \(number)".utf8) }
+
+  func key(_ draw: inout Draw) -> [UInt8] { Self.key(draw.integer(in: 0...keys - 1)) }
+
+  /// Writing the same value again would cost less.
+  static func value(_ draw: inout Draw) -> [UInt8] {
+    var value = [UInt8](repeating: 0x61, count: 128)
+    value.withUnsafeMutableBytes { $0.storeBytes(of: draw.choice(upTo: .max), as: UInt64.self) }
+    return value
+  }
+}
