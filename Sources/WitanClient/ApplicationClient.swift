@@ -183,7 +183,7 @@ public final class ApplicationClient<App: Application>: Sendable {
         [operation], in: calls, within: deadline - SystemClock.uptime)
       return results.first.map { ($0, reply.sequence) }
     } catch ClientFailure.notSent(let objection)
-      where objection == .forbidden || objection == .expired
+      where [.forbidden, .expired, .tooLarge].contains(objection)
     {
       throw ClientFailure.notSent(objection)
     } catch { return nil }

@@ -15,6 +15,8 @@ final class ClientEngine: @unchecked Sendable {
   private var completions: [UInt64: (Result<ClientReply, ClientFailure>) -> Void] = [:]
   /// The receipt of the bundle that finishes next.
   private var receipt: Receipt?
+  /// The present request, and when it went to the replicas that have neither replied nor disconnected since.
+  private var inTransit: (request: Digest, since: [ReplicaID: Micros]) = (.zero, [:])
 
   init(_ session: ClientSession, of key: PublicKey, over link: ClientLink) {
     (self.session, self.key, self.link) = (session, key, link)
@@ -45,7 +47,10 @@ final class ClientEngine: @unchecked Sendable {
     perform(effects)
   }
 
+  func recordDisconnected(_ replica: ReplicaID) { inTransit.since[replica] = nil }
+
   func handle(_ input: ClientSession.Input) {
+    if case .reply(let reply) = input { inTransit.since[reply.signer] = nil }
     var effects: [ClientSession.Effect] = []
     session.handle(input, at: SystemClock.uptime, into: &effects)
     perform(effects)
@@ -59,8 +64,8 @@ final class ClientEngine: @unchecked Sendable {
 
   private func perform(_ effect: ClientSession.Effect) {
     switch effect {
-    case .broadcast(let request): broadcast(.request(request))
-    case .askAll(let query): broadcast(.query(query))
+    case .broadcast(let request): broadcast(request)
+    case .askAll(let query): send(.query(query), to: replicas)
     case .ask(let query, let replica): send(.query(query), to: [replica])
     case .setTimer(let timer, let delay):
       if let old = timers[timer.purpose] { link.loop.cancel(old) }
@@ -82,7 +87,16 @@ final class ClientEngine: @unchecked Sendable {
   }
 
   /// The link may know later members than the session. Their answers make it follow.
-  private func broadcast(_ call: Call) { send(call, to: link.members.members.map(\.id)) }
+  private var replicas: [ReplicaID] { link.members.members.map(\.id) }
+
+  /// A connected replica loses a request only under overload, and an early repetition would add to that.
+  private func broadcast(_ request: Request) {
+    if inTransit.request != request.digest { inTransit = (request.digest, [:]) }
+    let now = SystemClock.uptime
+    let due = replicas.filter { inTransit.since[$0].map { now - $0 >= .seconds(2) } ?? true }
+    for replica in due { inTransit.since[replica] = now }
+    if !due.isEmpty { send(.request(request), to: due) }
+  }
 
   private func send(_ call: Call, to replicas: [ReplicaID]) {
     let frame = call.encoded

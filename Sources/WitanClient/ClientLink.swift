@@ -51,6 +51,7 @@ final class ClientLink: @unchecked Sendable {
     replicas.start { [unowned self] event in
       switch event {
       case .frame(let frame, .replica(let id)): receive(frame, from: id)
+      case .disconnected(let id, _): for engine in engines.values { engine.recordDisconnected(id) }
       case .connected(let id):
         // Otherwise the calls would wait for their next retransmission.
         for (key, frames) in unsent.removeValue(forKey: id) ?? [:] {

@@ -15,6 +15,9 @@ package struct CallQueue: Sendable {
   /// The calls that have neither ended nor been cancelled.
   private var open: Set<UInt64> = []
 
+  /// The number of calls in the next request. If replies are full, each call would be sent many times.
+  private var limit = Bounds.operations - 1
+
   package init() {}
 
   package var count: Int { open.count }
@@ -43,7 +46,7 @@ package struct CallQueue: Sendable {
         size += Request.footprint(of: call.operations) - Request.footprint(of: [])
         if let first = sent.first {
           guard !first.isAlone, !call.isAlone, size <= byteLimit,
-            sent.count + 1 < Bounds.operations
+            sent.count < limit
           else { break }
         }
         sent.append(call)
@@ -66,6 +69,7 @@ package struct CallQueue: Sendable {
       ended = zip(sent, results.indices).map { ($0.tag, results[$1...$1]) }
       if ended.count < sent.count { waiting = sent[ended.count...] + waiting }
     }
+    limit = min(Bounds.operations - 1, 2 * (ended.count < sent.count ? ended.count + 4 : limit))
     return ended.filter { open.remove($0.tag) != nil }
   }
 }

@@ -45,6 +45,8 @@ package struct Engine: Sendable {
   var mempool = Mempool()
   var sessions: SessionTable
   var queries = Queries()
+  /// The refusals since the last step. They share a signature, so that overload costs little.
+  var refusals: (bodies: [ReplyBody], sequence: SequenceNumber) = ([], 0)
   /// The limits of the next block.
   private var room = (count: 0, bytes: 0)
   /// The last sequence that may have been executed before this run, or before the state was
@@ -122,8 +124,9 @@ package struct Engine: Sendable {
   mutating func next() -> Step? {
     if job == .none, fetching != nil || !unsaved.isEmpty { beginJob() }
     if let step = gate.next() { return step }
-    if mempool.isCrowded {
+    if mempool.isCrowded || !refusals.bodies.isEmpty {
       shedOffers()
+      sendRefusals()
       if let step = gate.next() { return step }
     }
     if gate.hasWork,

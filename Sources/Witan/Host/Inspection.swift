@@ -89,9 +89,18 @@ extension Replica {
   fileprivate mutating func loss(
     inRestartFrom journal: Journal.Recovery, _ checkpoint: TrustedCheckpoint?
   ) -> String? {
-    let restored = Replica(
-      genesis: genesis, from: checkpoint, identity: id, signer: signer, others: keyring,
-      scheme: verifier.scheme, recovering: journal)
+    func restart(from checkpoint: TrustedCheckpoint?) -> Replica {
+      Replica(
+        genesis: genesis, from: checkpoint, identity: id, signer: signer, others: keyring,
+        scheme: verifier.scheme, recovering: journal)
+    }
+    // An operator may take the trusted checkpoint away.
+    if checkpoint != nil, let preparing, case let bare = restart(from: nil),
+      bare.epoch < preparing.epoch, !journal.hasVotes(beyond: bare)
+    {
+      return "its prepares, if it lacked its trusted checkpoint"
+    }
+    let restored = restart(from: checkpoint)
     if restored.rejoining != rejoining { return "that it has lost an earlier journal" }
     if restored.epoch != epoch { return "that epoch \(epoch) began" }
     if restored.window.low != window.low { return "the stable checkpoint at \(window.low)" }

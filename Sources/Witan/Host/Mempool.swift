@@ -39,6 +39,8 @@ struct Mempool: Sendable {
   private var validating = (count: 0, bytes: 0)
   /// The number of requests that could be proposed now.
   private(set) var ready = 0
+  /// The oldest request that was overdue in the last round.
+  private var firstOverdue: Digest?
 
   var count: Int { indexes.count }
   var bytes: Int { shares.bytes }
@@ -222,26 +224,30 @@ struct Mempool: Sendable {
 
   /// Finds requests that have waited for a proposal for at least `span`, oldest first. They are
   /// forwarded, and again after `again`, since they may have been lost or the leader may have
-  /// restarted. All members together forward no more than a leader can check.
+  /// restarted. All members together forward no more than a leader can check. While the
+  /// leader has no free slot, or works through the same queue, one request is enough.
   ///
   /// Requests for which `isVoid` returns true can't run any more, and are removed.
   mutating func overdue(
     at now: Micros, after span: Micros, again: Micros, among members: Int,
-    isVoid: (Request) -> Bool
+    isLeaderBusy: Bool = false, isVoid: (Request) -> Bool
   ) -> (overdue: OverdueRequests, void: [Digest]) {
     var overdue = OverdueRequests()
     var void: [Digest] = []
     var size = 0
+    let isMoving = firstOverdue.take().map { indexes[$0] == nil || isProposed($0) } ?? false
+    let most = isLeaderBusy || isMoving ? 1 : Self.forwardedAtOnce.count / members
     for index in entries.indices.dropFirst(head) {
       guard let entry = entries[index], entry.isReady, now - entry.since >= span else { continue }
       guard !isVoid(entry.request) else {
         void.append(entry.request.digest)
         continue
       }
+      firstOverdue = firstOverdue ?? entry.request.digest
       let isDue = entry.forwardedAt.map { now - $0 >= again } ?? true
       let hasRoom =
         overdue.requests.isEmpty
-        || (overdue.requests.count < Self.forwardedAtOnce.count / members
+        || (overdue.requests.count < most
           && size + entry.request.footprint <= Self.forwardedAtOnce.bytes / members)
       if isDue, hasRoom {
         size += entry.request.footprint

@@ -33,7 +33,7 @@ final class ReplicaLoop<App: Replicated> {
   private var unchecked: [Unchecked] = []
   /// The number of frames that the checkers have.
   private var checking = 0
-  /// The number of frames that this thread may still check in this turn.
+  /// The number of votes that this thread may still check in this turn. Other frames count as several.
   private var ownChecks = 0
   private var clients = ClientConnections()
   private var outgoing: [OutgoingFrame] = []
@@ -199,7 +199,7 @@ final class ReplicaLoop<App: Replicated> {
   // MARK: Actions
 
   private func performActions() {
-    ownChecks = 16
+    ownChecks = 64
     while let action = host.next() { perform(action) }
     if !outgoing.isEmpty {
       metrics.sentFrames += UInt64(outgoing.count)
@@ -251,7 +251,7 @@ final class ReplicaLoop<App: Replicated> {
     guard ownChecks > 0, frame.isVote || checking == 0 && frame.byteCount < 4_096 else {
       return unchecked.append(frame)
     }
-    ownChecks -= 1 + frame.byteCount / 256
+    ownChecks -= frame.isVote ? 1 : 8 + frame.byteCount / 128
     handle(frame.checked())
   }
 

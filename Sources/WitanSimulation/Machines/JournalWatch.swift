@@ -9,13 +9,14 @@ struct JournalWatch: Sendable {
 
   /// A write begins. Returns whether to compare now.
   ///
-  /// That costs as much as the journal has sequences, so that a long journal skips some writes of votes. What
+  /// That costs as much as the journal has sequences, so that most writes of votes are skipped. What
   /// those lose stays lost until a view ends or a checkpoint is taken, and these are always compared.
   mutating func begin(_ records: [Journal.Record], isWhole: Bool) -> Bool {
     if isWhole { journal = Journal.Recovery() }
     for record in records { journal.absorb(record) }
     let isDue =
-      isWhole || uncompared >= journal.sequenceCount / 4 || records.contains { $0.position == nil }
+      isWhole || uncompared >= 4 + journal.sequenceCount / 2
+      || records.contains { $0.position == nil }
     uncompared = isDue ? 0 : uncompared + 1
     return isDue
   }

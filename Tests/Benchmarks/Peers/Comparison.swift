@@ -7,7 +7,7 @@ struct Comparison {
     var load: StoreLoad
     /// The share of calls whose latency counts, or nil for the throughput.
     var percentile: Double?
-    let goal: ClosedRange<Double>?
+    let goal: ClosedRange<Double>
   }
 
   private let version: String
@@ -48,11 +48,15 @@ struct Comparison {
       """
       Four Witan nodes and four members of \(version) take turns, each with synced disks, TLS between members, and random ones
       of a million keys with values of 128 bytes. etcd's clients use gRPC to its leader without TLS, and it compacts nothing. Witan has its
-      default parameters and the shipped client, and its rates include the time until all writes are in a checkpoint. Medians of three runs:
+      default parameters and the shipped client, and its rates include the time until all writes are in a checkpoint. Its client packs the
+      calls of its tasks into shared requests and queries, and etcd's doesn't. Nothing is written during the reads. Medians of three runs:
       """)
     var cells: [[String]] = []
+    var chart: LineChart?
     for var row in Self.rows {
       row.load.rate? = highest / 2
+      // Transactions leave etcd with millions of revisions, and so come last.
+      if row.load.bundle > 1 { chart = try curves() }
       let runs = try (0..<3).map { _ in
         try [witan.run(row.load), etcd.run(row.load)].map {
           row.percentile.map($0.latency) ?? $0.perSecond
@@ -65,11 +69,11 @@ struct Comparison {
       }
       var line = [row.title] + medians.map { row.percentile == nil ? $0.asCount : $0.asTime }
       line += [ratios[1], ratios[0], ratios[2]].map(\.asRatio)
-      cells.append(line + [row.goal.map { section.judge(ratios[1], $0) } ?? ""])
+      cells.append(line + [section.judge(ratios[1], row.goal)])
       EntryPoint.warn(line.joined(separator: "  "))
     }
     section.add(table: cells, "load", "Witan", "etcd", "Witan ÷ etcd", "best", "worst", "goal")
-    section.add(try curves(), as: "latency-by-load")
+    if let chart { section.add(chart, as: "latency-by-load") }
     return section
   }
 

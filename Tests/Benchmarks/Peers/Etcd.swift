@@ -56,15 +56,10 @@ final class Etcd {
   }
 
   private func stop() {
-    signal(SIGCONT)
     while let member = members.popLast() {
       member.terminate()
       member.waitUntilExit()
     }
-  }
-
-  private func signal(_ number: Int32) {
-    for member in members { kill(member.processIdentifier, number) }
   }
 
   private func leaderPort() throws -> Int {
@@ -97,16 +92,14 @@ final class Etcd {
   }
 
   func run(_ load: StoreLoad) throws -> StoreLoad.Tally {
-    try run(load, calls: .max, key: load.key)
+    try run(load, calls: load.rate.map { Int($0 * load.seconds) } ?? .max, key: load.key)
   }
 
-  /// The members are suspended in between: their garbage collection would disturb Witan's turn.
   private func run(_ load: StoreLoad, calls limit: Int, key: (inout Draw) -> [UInt8]) throws
     -> StoreLoad.Tally
   {
-    signal(SIGCONT)
-    defer { signal(SIGSTOP) }
-    Thread.sleep(forTimeInterval: 1.5)
+    // Garbage collection would disturb Witan's turn.
+    defer { Thread.sleep(forTimeInterval: 1.5) }
     let (port, method) = (try leaderPort(), load.isRead ? "Range" : load.bundle > 1 ? "Txn" : "Put")
     let connections = try (0..<(load.hasOwnKeys ? (load.callers + 63) / 64 : 1)).map { _ in
       try GRPCConnection(port: port, method: "/etcdserverpb.KV/\(method)")
@@ -114,7 +107,9 @@ final class Etcd {
     var sockets = connections.map { pollfd(fd: $0.socket, events: Int16(POLLIN), revents: 0) }
     var (tally, draw, sent) = (StoreLoad.Tally(), Draw(seed: .random(in: 0 ... .max)), 0)
     let start = StoreLoad.now
-    var isSending: Bool { sent < limit && StoreLoad.now < start + load.seconds }
+    var isSending: Bool {
+      sent < limit && StoreLoad.now < start + load.seconds + (load.rate == nil ? 0 : 2)
+    }
     while isSending || tally.latencies.count < sent {
       while isSending, case let due = load.rate.map({ start + Double(sent) / $0 }),
         due.map({ $0 <= StoreLoad.now }) ?? true, sent - tally.latencies.count < load.callers
@@ -128,7 +123,7 @@ final class Etcd {
       for (socket, connection) in zip(sockets, connections) where socket.revents != 0 {
         for call in try connection.receive() {
           try require(call.replyBytes > (load.isRead ? 128 : 0), "a call to etcd failed")
-          tally.record(since: call.start, until: start + load.seconds)
+          tally.record(since: call.start, until: start + load.seconds, of: load.seconds)
         }
       }
     }

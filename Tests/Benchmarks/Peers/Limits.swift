@@ -67,12 +67,15 @@ enum Limits {
     ]
     let rows = try loads.map { name, load in
       var load = load
-      load.keys = 8_192
+      (load.keys, load.seconds) = (8_192, 12)
       var bearable = load
       bearable.callers /= 4
-      let capacity = try Double(network.run(bearable).timely) / load.seconds
-      load.rate = 2 * capacity
-      let carried = try Double(network.run(load).timely) / load.seconds
+      let runs = try (0..<3).map { _ in
+        let capacity = try network.run(bearable).steadyRate
+        load.rate = 2 * capacity
+        return (capacity, try network.run(load).steadyRate)
+      }
+      let (capacity, carried) = (runs.map(\.0).median, runs.map(\.1).median)
       let memory = (0..<4).map { network.memory(of: $0, "VmHWM") }.max() ?? 0
       return [
         name, capacity.asCount, carried.asCount, (carried / capacity).asRatio,
@@ -82,7 +85,7 @@ enum Limits {
     section.add(
       """
       Requests arrive twice as fast as a quarter of these clients got replies. Each key has one request in progress and repeats
-      it; its other calls wait in the client.
+      it; its other calls wait in the client. Medians of three runs:
       """)
     section.add(
       table: rows, "load", "requests a second", "at twice the load", "ratio", "goal",

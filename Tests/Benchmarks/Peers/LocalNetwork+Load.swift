@@ -24,6 +24,12 @@ extension LocalNetwork {
     try wait {
       for first in stride(from: 0, to: clients.count, by: ByteClient.sharingLimit) {
         _ = await clients[first].bytes.statuses(within: .seconds(10))
+        // A key's first request takes a probe.
+        try await withThrowingDiscardingTaskGroup { group in
+          for client in clients[first...].prefix(ByteClient.sharingLimit) {
+            group.addTask { try await client.submit(.put(key: [0], value: nil)) }
+          }
+        }
       }
       try await awaitSaved()
     }
@@ -70,16 +76,19 @@ extension StoreLoad {
   {
     let (end, seed) = (start + seconds, UInt64.random(in: 0...1 << 60))
     try await withThrowingDiscardingTaskGroup { group in
-      for number in 0..<(rate.map { Int($0 * seconds) } ?? callers) {
-        let due = rate.map { start + Double(number) / $0 }
-        while due ?? 0 > Self.now { try await Task.sleep(for: .milliseconds(1)) }
+      for number in 0..<callers {
         group.addTask {
-          var draw = Draw(seed: seed + UInt64(number))
-          repeat {
+          var (draw, due) = (
+            Draw(seed: seed + UInt64(number)), rate.map { start + Double(number) / $0 }
+          )
+          // An overloaded network would never get to the last calls.
+          while due ?? Self.now < end, Self.now < end + 2 {
+            if let due, due > Self.now { try await Task.sleep(for: .seconds(due - Self.now)) }
             let began = due ?? Self.now
             try await call(clients[number % clients.count], &draw)
-            tally.enter { $0.record(since: began, until: end) }
-          } while due == nil && Self.now < end
+            tally.enter { $0.record(since: began, until: end, of: seconds) }
+            due = rate.map { began + Double(callers) / $0 }
+          }
         }
       }
     }
@@ -93,11 +102,6 @@ extension StoreLoad {
     let puts = (0..<bundle).map { _ in
       KeyValueStore.Command.put(key: key(&draw), value: Self.value(&draw))
     }
-    if hasOwnKeys, rate != nil {
-      // Otherwise the waiting calls of a key would share a request, and the load would shrink.
-      _ = try await client.bytes.submit(puts.map { try CBOR.encode($0) })
-    } else {
-      try await client.submit(atomically: puts)
-    }
+    try await client.submit(atomically: puts)
   }
 }

@@ -7,8 +7,8 @@ struct StoreLoad: Sendable {
   /// The calls that ended.
   struct Tally: Sendable {
     var latencies: [Double] = []
-    /// The number of calls that ended before the load did.
-    var timely = 0
+    /// The calls a second that ended in the last two thirds of the load, when the queues have filled.
+    var steadyRate = 0.0
     var perSecond = 0.0
 
     /// The seconds that this share of the calls didn't exceed.
@@ -16,22 +16,22 @@ struct StoreLoad: Sendable {
       latencies.isEmpty ? .nan : latencies.sorted()[Int(share * Double(latencies.count - 1))]
     }
 
-    mutating func record(since start: Double, until end: Double) {
+    mutating func record(since start: Double, until end: Double, of seconds: Double) {
       latencies.append(now - start)
-      if now < end { timely += 1 }
+      if now < end, now > end - seconds / 1.5 { steadyRate += 1.5 / seconds }
     }
   }
 
   static let million = 1_000_000
   static var now: Double { Double(SystemClock.uptime.rawValue) / 1e6 }
 
-  /// Each makes one call after the other, unless there is a rate.
+  /// Each makes one call after the other.
   var callers = 1_024
   /// Whether each caller signs its own requests. Otherwise they are tasks on one client.
   var hasOwnKeys = false
   var bundle = 1
   var isRead = false
-  /// Calls a second, whether or not earlier ones have ended. Their latency counts from when they were due.
+  /// Calls a second, instead of as many as possible. Their latency counts from when they were due.
   var rate: Double?
   var keys = million
   var seconds = 10.0

@@ -155,5 +155,11 @@ struct MempoolTests {
     }
     let (overdue, void) = mempool.overdue(at: 9, after: 1, again: 1, among: 4) { _ in false }
     #expect(overdue.requests.count == 64 && void.isEmpty)
+    // While the leader works through the queue, and when it stops.
+    _ = mempool.recordProposed([overdue.requests[0].digest])
+    let counts = [10, 11].map { now in
+      mempool.overdue(at: now, after: 1, again: 1, among: 4) { _ in false }.overdue.requests.count
+    }
+    #expect(counts == [1, 64])
   }
 }

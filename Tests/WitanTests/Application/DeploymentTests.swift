@@ -178,6 +178,14 @@ struct DeploymentTests {
     }
   }
 
+  @Test func `after a full reply, the next request has few calls`() {
+    var queue = CallQueue()
+    for tag in UInt64(0)..<400 { queue.add([[1]], tag: tag) }
+    #expect(queue.nextRequest(byteLimit: .max)?.count == 401)
+    _ = queue.finish(reply: CallResult.success([]).encoded)
+    #expect(queue.nextRequest(byteLimit: .max)?.count == 11)
+  }
+
   @Test func `a request can read single rows, and nothing else`() throws {
     var notes = try Deployed(Notes())
     let others = [Reading.events(after: nil).question, ReservedKey.totals(), []]

@@ -52,14 +52,19 @@ struct RestartAttackTests {
     #expect(votes.allSatisfy { $0.statement.digest == first.digest })
   }
 
-  @Test("A replica that started from a trusted checkpoint of a later epoch needs it to restart")
-  func checkpointForgotten() throws {
+  @Test(
+    "A replica that started from a trusted checkpoint of a later epoch needs it to restart",
+    arguments: [false, true])
+  func checkpointForgotten(knowsMembers: Bool) throws {
     var cluster = try ManualCluster { ($0.epochLength, $0.window) = (4, 8) }
     cluster.crash(3)
     try cluster.reconfigure(to: cluster.reweighted([2, 2, 2, 2]))
     try cluster.execute(5...12)
     let trusted = try TrustedCheckpoint(
       try #require(cluster[1].stableCheckpoint), members: cluster[1].currentMembers)
+    if knowsMembers {
+      cluster.nodes[3].records.append(.epoch(try #require(cluster[1].change(to: 1))))
+    }
     // It votes, but gets no state.
     cluster.delivers = { $0.to != 3 || [.prePrepare, .prepare].contains($0.kind) }
     try cluster.restart(3, from: trusted)

@@ -44,6 +44,19 @@ struct CostTests {
     #expect(steps == ["check prepare", "check sync commit", "", "check", "check sync reply", ""])
   }
 
+  @Test func `refusals that arise together share a signature`() throws {
+    let cluster = try ManualCluster()
+    var (host, replies) = (cluster.nodes[1].host, [Reply]())
+    for client in UInt64(0)..<3 {
+      let expired = try host.verifier.verify(cluster.request(1, by: client, expiry: 0))
+      host.handle(.request(expired), at: cluster.moment)
+    }
+    while let action = host.next() {
+      if case .reply(let reply) = action { replies.append(try Reply(decoding: reply.encoded)) }
+    }
+    #expect(replies.count == 3 && replies.allSatisfy { $0.signed == replies[0].signed })
+  }
+
   @Test func `a late vote for another block is still evidence`() throws {
     let steps = try steps([
       (.prePrepare, 0, false), (.prepare, 1, false), (.prepare, 2, true), (.prepare, 2, false),
