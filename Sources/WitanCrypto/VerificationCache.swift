@@ -20,9 +20,10 @@ public final class VerificationCache: Sendable {
   /// digests.
   public func holds(_ question: Digest, or isSo: () -> Bool) -> Bool {
     let index = Int(question.withBytes { $0.loadUnaligned(as: UInt16.self) }) % capacity
-    if known.withLock({ $0[index] == question }) { return true }
+    // Threads that queue for this lock cost more than a rare repeated check.
+    if known.withLockIfAvailable({ $0[index] == question }) == true { return true }
     guard isSo() else { return false }
-    known.withLock { $0[index] = question }
+    known.withLockIfAvailable { $0[index] = question }
     return true
   }
 

@@ -5,18 +5,47 @@ extension ScenarioDraft {
   /// Replaces the scenario by faults that test a rule of the specification only in a certain order, which
   /// independent draws rarely produce.
   mutating func drawSequence(_ draw: inout Draw) {
-    guard profile == .default, !isCustom, draw.chance(0.12) else { return }
+    guard profile == .default, !isCustom, draw.chance(0.3) else { return }
     let drawn = exchange(&scenario, with: Scenario())
     (scenario.seed, scenario.sync, scenario.costs) = (drawn.seed, drawn.sync, drawn.costs)
     (scenario.blocks, scenario.viewTimeout) = (30, .milliseconds(200))
     scenario.quality.latency = .uniform(low: 5_000, high: 30_000)
     let time = Micros.milliseconds(draw.integer(in: 100...400))
-    switch draw.integer(in: 0...6) {
+    switch draw.integer(in: 0...12) {
     case 0: addRivalLocks(at: time + .milliseconds(700))
     case 1...3: addByzantineSuccessor(at: time)
+    case 4, 5: drawForger(at: time, &draw)
+    case 6:
+      add(
+        .operate(.rollBack, [draw.integer(in: 0...3)]), from: time, until: time + .milliseconds(700)
+      )
+    case 7, 8: addRivalProposals(at: time)
+    case 9:
+      let leaving = scenario.replaceQuorum(&draw)
+      scenario.adversaries = [AdversaryRole(FormerMember.name, machines: leaving)]
     default: drawRejoining(at: time, &draw)
     }
     scenario.faults.sort { $0.begins < $1.begins }
+  }
+
+  /// r3 can get missed decisions, or a whole state, only from a forger. That one's locks then count in a view change.
+  private mutating func drawForger(at time: Micros, _ draw: inout Draw) {
+    scenario.adversaries = [AdversaryRole("forged-certificates", machines: [2])]
+    if draw.chance(0.5) {
+      (scenario.checkpoint, scenario.window) = (2, 4)
+      add(.crash([3]), from: time, until: time + .milliseconds(900))
+    }
+    add(
+      .cut(from: [0, 1], to: [3]), from: time + .milliseconds(900),
+      until: time + .milliseconds(1_600))
+    add(.crash([0]), from: time + .milliseconds(1_800), until: time + .milliseconds(2_500))
+  }
+
+  /// A leader's twins propose different blocks, while several are being validated.
+  private mutating func addRivalProposals(at time: Micros) {
+    (scenario.clients, scenario.validationTime) = (3, .uniform(low: 0, high: 80_000))
+    scenario.adversaries = [Twin.name, "double-voter"].map { AdversaryRole($0, machines: [0]) }
+    scenario.adversaries[0].trigger.from = time
   }
 
   /// Only r0 locks the first block. View 1 decides another one, and view 2 needs r0's view-change.
@@ -40,7 +69,6 @@ extension ScenarioDraft {
     // The last block of view 1 is prepared, but not decided.
     scenario.adversaries.append(
       AdversaryRole(.omit([.commit]), machines: [2], trigger: .at(view: 1)))
-
   }
 
   /// r3 loses its journal. It then gets answers from before, too few answers, or too few view-changes.
