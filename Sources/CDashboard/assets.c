@@ -49,6 +49,18 @@ static const struct {
   {"scenarios.js", (const unsigned char[]){
 #embed "Assets/scenarios.js" suffix(, 0)
   }},
+  {"timeline.js", (const unsigned char[]){
+#embed "Assets/timeline.js" suffix(, 0)
+  }},
+  {"timeline-model.js", (const unsigned char[]){
+#embed "Assets/timeline-model.js" suffix(, 0)
+  }},
+  {"timeline-canvas.js", (const unsigned char[]){
+#embed "Assets/timeline-canvas.js" suffix(, 0)
+  }},
+  {"timeline.css", (const unsigned char[]){
+#embed "Assets/timeline.css" suffix(, 0)
+  }},
   {"watch.js", (const unsigned char[]){
 #embed "Assets/watch.js" suffix(, 0)
   }},

@@ -95,6 +95,11 @@ public enum EventKind: UInt8, Sendable, CaseIterable {
   case readAsked = 102
   case replySent = 103
   case askingEnded = 104
+  case misbehaved = 105
+  case violationFound = 106
+  case runJudged = 107
+  case scenarioRun = 108
+  case textPiece = 109
 }
 
 extension EventKind {
@@ -224,5 +229,10 @@ extension EventKind {
     Layout("READ_ASKED", value: "since", detail: "read"),
     Layout("REPLY_SENT", value: "number"),
     Layout("ASKING_ENDED", detail: "outcome"),
+    Layout("MISBEHAVED", detail: "act"),
+    Layout("VIOLATION_FOUND", value: "at_us", detail: "safety"),
+    Layout("RUN_JUDGED", value: "violations"),
+    Layout("SCENARIO_RUN"),
+    Layout("TEXT_PIECE", value: "bytes", detail: "count"),
   ]
 }

@@ -10,7 +10,7 @@ async function firstPage() {
   settings().catch(() => {})
   if (!await call('node_getStatus').then(() => false, isUnknownMethod)) return 'watch'
   if (!await call('rollup_getStatus').then(() => false, isUnknownMethod)) return 'watch'
-  return (await call('lab_getRuns').catch(() => [])).some(run => run.model == 'file') ? 'explore' : 'simulate'
+  return (await call('lab_getRuns').catch(() => [])).some(run => run.model == 'file') ? 'explore' : 'scenarios'
 }
 
 async function route() {

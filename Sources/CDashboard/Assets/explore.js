@@ -1,28 +1,9 @@
 // Explore: the report of a run or a file, and questions about its events.
 import { download, duration, fill, h, number, percent, remember } from './dom.js'
-import { chart, runName, showRun } from './report.js'
+import { runName, showRun } from './report.js'
 import { call, exported, settings, upload } from './rpc.js'
 import { slashable } from './watch.js'
-import { empty, problems, table, tiles } from './widgets.js'
-
-const field = (label, input) => h('label', {}, label, input)
-
-/** Inputs, and an answer that follows them. An answer that arrives after a later one is dropped. */
-function question(inputs, answer) {
-  const [place, problem] = [h('div.stack'), problems()]
-  let [latest, timer] = [0]
-  const ask = () => problem.guard(async () => {
-    const turn = ++latest
-    const content = await answer()
-    if (turn == latest) fill(place, content)
-  })
-  const oninput = () => {
-    clearTimeout(timer)
-    timer = setTimeout(ask, 150)
-  }
-  ask()
-  return Object.assign([inputs.length > 0 && h('div.card.row.fields', { oninput }, inputs), problem, place], { ask, guard: problem.guard })
-}
+import { empty, field, problems, question, table, tiles } from './widgets.js'
 
 const facts = pairs => tiles(pairs.map(([meaning, value]) => ({ meaning, value: typeof value == 'number' ? number(value) : value })))
 
@@ -56,14 +37,6 @@ function nodeView(run) {
     (run.cluster ? replicaView : validatorView)(await call('lab_getView', [run.id, +node.value, +time.value])))
 }
 
-function round(run) {
-  const block = h('input', { type: 'number', min: 1, value: 1 })
-  return question([field('Block', block)], async () => {
-    const diagram = await call('lab_getRound', [run.id, +block.value])
-    return diagram ? chart(diagram.chart) : h('p.notice', {}, `The events have no messages for block ${block.value}.`)
-  })
-}
-
 function events(run, kinds) {
   const size = 100
   let offset = 0
@@ -95,9 +68,7 @@ function events(run, kinds) {
 
 const tools = kinds => run => [
   { title: run.cluster ? "A replica's view" : "A validator's view", content: () => nodeView(run) },
-  run.cluster
-    ? { title: 'Consensus round', content: () => round(run) }
-    : { title: 'Slashable', content: () => question([], async () => slashable().show(await call('lab_getSlashable', [run.id]))) },
+  ...run.cluster ? [] : [{ title: 'Slashable', content: () => question([], async () => slashable().show(await call('lab_getSlashable', [run.id]))) }],
   { title: 'Events', content: () => events(run, kinds) },
 ]
 
@@ -105,7 +76,7 @@ export default async function (root, query) {
   const { kinds } = await settings()
   const [place, problem] = [h('div'), problems()]
   const choice = h('select', { 'aria-label': 'Run', onchange: () => open(+choice.value) })
-  const picker = h('input.hidden', { type: 'file', accept: '.sqlite', onchange: () =>
+  const picker = h('input.hidden', { type: 'file', accept: '.sqlite,.csv', onchange: () =>
     problem.guard(async () => picker.files[0] && open(await upload(picker.files[0]))) })
 
   async function open(id) {
@@ -119,8 +90,8 @@ export default async function (root, query) {
         'Open a file that witan rollup or witan simulate wrote with --events, or run a simulation here.',
         h('a.button.primary', { href: '#/simulate' }, 'Simulate')))
     }
-    remember('explore', { run: run.id })
-    showRun(place, run.id, tools(kinds))
+    if (!location.hash.startsWith(`#/explore?run=${run.id}&`)) remember('explore', { run: run.id })
+    showRun(place, run.id, { tools: tools(kinds) })
   }
 
   fill(root, h('div.page.stack', {}, h('div.row', {}, choice, h('label.button', {}, picker, 'Open a file of events')), problem, place))

@@ -1,10 +1,20 @@
-// Scenarios: a text with its errors, a timeline of its faults, and its run.
-import { capital, download, fill, h, number, remember, svg } from './dom.js'
-import { follow, showRun } from './report.js'
+// Scenarios: the timeline of a run, which one can break at its playhead, and its text.
+import { capital, download, fill, h, number, pause, remember } from './dom.js'
+import { follow, scenarioOf, showRun } from './report.js'
 import { call, settings } from './rpc.js'
-import { figure, problems, table, ticks } from './widgets.js'
+import { field, problems, table } from './widgets.js'
 
 const examples = {
+  'Leader crashes': `# The leader crashes
+blocks 40
+latency uniform:15ms..25ms
+
+1s..3s crash 0
+`,
+  'Healthy': `# Four correct replicas
+blocks 20
+latency uniform:15ms..25ms
+`,
   'Crash and partition': `# The leader crashes, then the network splits.
 replicas 4
 blocks 60
@@ -12,7 +22,6 @@ latency uniform:10ms..50ms
 
 1s..3s crash 0
 4s..6s partition 0,1 | 2,3
-7s..9s pause 2
 `,
   'Byzantine leader': `# The first leader signs two blocks for one sequence number.
 replicas 7
@@ -32,34 +41,20 @@ adversary equivocating-leader on 0,1
 `,
 }
 
-/** A lane for each replica, with a bar for each fault. Faults that overlap get rows of their own. */
-function timeline({ replicas, spans }) {
-  const kinds = [...new Set(spans.map(span => span.kind))]
-  const times = ticks(0, Math.max(1000, ...spans.map(span => (span.untilMillis ?? span.fromMillis + 500) * 1.05)) / 1000, 6)
-  const [left, right, row] = [34, 506, 24]
-  const x = millis => left + (right - left) * Math.min(1, (millis ?? Infinity) / 1000 / times.at(-1))
-  const marks = []
-  let top = 4
-  for (let replica = 0; replica < Math.min(replicas, 24); replica++) {
-    const ends = []
-    for (const span of spans.filter(span => span.replicas.includes(replica)).sort((a, b) => a.fromMillis - b.fromMillis)) {
-      const [from, width] = [x(span.fromMillis), Math.max(3, x(span.untilMillis) - x(span.fromMillis))]
-      const level = [...ends, 0].findIndex(end => end <= from)
-      const [y, colour] = [top + level * row + 4, `s${kinds.indexOf(span.kind) % 7}`]
-      ends[level] = from + width
-      marks.push(svg('g', {}, svg('title', {}, span.text),
-        svg('rect', { x: from, y, width, height: row - 3, rx: 3, class: `area ${colour}` }),
-        svg('rect', { x: from, y, width: 3, height: row - 3, class: `fill ${colour}` }),
-        width > 7 * span.kind.length + 8 && svg('text', { x: from + 7, y: y + 14, class: 'inside' }, span.kind)))
-    }
-    marks.push(svg('text', { x: left - 8, y: top + 19, 'text-anchor': 'end' }, `r${replica}`))
-    top += Math.max(1, ends.length) * row + 5
-    marks.push(svg('line', { x1: left, x2: right, y1: top, y2: top, class: 'grid' }))
-  }
-  const axis = times.map(time => [
-    svg('line', { x1: x(time * 1000), x2: x(time * 1000), y1: 4, y2: top, class: 'grid' }),
-    svg('text', { x: x(time * 1000), y: top + 17, 'text-anchor': 'middle' }, `${number(time)} s`)])
-  return figure(`Timeline of faults${replicas > 24 ? ', for the first 24 replicas' : ''}`, kinds, [524, top + 24], axis, marks)
+/** Raw delimiters that the text doesn't contain keep it from ending the literal. */
+function swiftTest(text) {
+  let fence = '#'
+  while (text.includes(`"${fence}`) || text.includes(`\\${fence}`)) fence += '#'
+  const lines = text.trim().replace(/^/gm, '    ')
+  return `import Testing\nimport WitanLedgerSimulation\nimport WitanSimulation\n\n@Test func scenario() throws {
+  let text = ${fence}"""\n${lines}\n    """${fence}\n  #expect(try Trial(of: Scenario(parsing: text)).violations == [])\n}\n`
+}
+
+/** A scenario with further lines, and with enough blocks after `height` for them to have an effect. */
+function extended(text, lines, height) {
+  const pattern = /^\s*?blocks +(\d+)/m
+  const blocks = `blocks ${Math.max(text.match(pattern)?.[1] ?? 20, height + 15)}`
+  return [...pattern.test(text) ? [text.replace(pattern, blocks).trimEnd()] : [text.trimEnd(), blocks], ...lines, ''].join('\n')
 }
 
 function reference({ faults, models }) {
@@ -76,11 +71,15 @@ function reference({ faults, models }) {
 
 export default async function (root, query) {
   const language = await settings()
-  const [lines, drawing, result, problem] = [h('div.lines', { 'aria-hidden': true }), h('div'), h('div'), problems()]
+  const [lines, result, problem] = [h('div.lines', { 'aria-hidden': true }), h('div'), problems()]
   const [mistake, note] = [h('p.notice.bad', { id: 'mistake', role: 'status' }), h('div.row', { role: 'status' })]
   const text = h('textarea', { 'aria-label': 'Scenario', 'aria-describedby': 'mistake', spellcheck: 'false', wrap: 'off' })
-  const [runButton, shrinkButton] = [h('button.primary', { onclick: run }, 'Run'), h('button', { onclick: shrink }, 'Shrink')]
-  let [timer, wrongLine] = []
+  const [runButton, shrinkButton] = [h('button.primary', { onclick: () => run() }, 'Run'), h('button', { onclick: shrink }, 'Shrink')]
+  const adversaries = language.models[0].settings.find(setting => setting.name == 'adversary').choices
+  const behaviour = h('select', {}, adversaries.map(name => h('option', { selected: name == 'equivocating-leader' }, name)))
+  const span = h('select', {}, [500, 2000, 10_000, ''].map(value => h('option', { value, selected: value == 2000 }, value ? `${value / 1000} s` : 'until the end')))
+  const stale = h('p.notice', { hidden: true }, 'The timeline is that of an earlier text. Press Run.')
+  let [timer, wrongLine, shown, latest] = []
 
   const numberLines = () => fill(lines, text.value.split('\n').map((_, index) => h(index + 1 == wrongLine ? 'div.bad' : 'div', {}, index + 1)))
 
@@ -89,24 +88,67 @@ export default async function (root, query) {
     const answer = await call('lab_checkScenario', [asked])
     if (asked != text.value || !root.isConnected) return
     const { error } = answer
-    remember('scenarios', { text: sessionStorage.scenario = asked })
+    stale.hidden = shown == null || asked == shown
     wrongLine = error?.line
     mistake.textContent = error ? `Line ${error.line}, column ${error.column}: ${error.problem}; ${error.remedy}` : ''
     text.ariaInvalid = runButton.disabled = shrinkButton.disabled = !!error
     numberLines()
     text.onscroll()
-    if (!error) fill(drawing, timeline(answer))
+    return !error
   })
 
-  function setText(value) {
+  async function setText(value, moment) {
     text.value = value
     fill(note)
-    return check()
+    if (await check()) await run(moment)
   }
 
-  async function run() {
-    const id = await problem.guard(() => call('lab_startRun', { model: 'scenario', text: text.value }))
-    if (id) showRun(result, id)
+  /** `moment` has the timeline's parameters for the address. */
+  async function run(moment = {}) {
+    const [asked, focus] = [text.value, document.activeElement]
+    if (latest) await call('lab_cancelRun', [latest]).catch(() => {})
+    const id = latest = await problem.guard(() => call('lab_startRun', { model: 'scenario', text: asked }))
+    if (!id) return
+    // The old timeline stays for a moment, so that a short run replaces it without a flicker.
+    const placeholder = root.appendChild(h('span'))
+    await Promise.race([follow(id, placeholder, () => {}), pause(1000)])
+    placeholder.remove()
+    if (id != latest || !root.isConnected) return
+    remember('scenarios', { ...moment, text: shown = sessionStorage.scenario = asked })
+    stale.hidden = shown == text.value
+    result.style.minHeight = `${result.offsetHeight}px`
+    await showRun(result, id, { breakers, editor })
+    result.style.minHeight = ''
+    const again = focus.isConnected ? focus : [...result.querySelectorAll('td > *')].find(control => control.ariaLabel == focus.ariaLabel)
+    if (document.activeElement == document.body) again?.focus({ preventScroll: true })
+  }
+
+  async function replace(value, news, moment) {
+    const before = text.value
+    await setText(value, moment)
+    fill(note, h('p.notice.grow', {}, news), h('button', { onclick: () => setText(before, moment) }, 'Undo'))
+  }
+
+  /** The controls that break a replica at the playhead. Runs are deterministic, so the past stays as it was. */
+  function breakers({ id, name }, history, playhead) {
+    const add = linesFor => {
+      const [at, millis] = [Math.round(playhead()), Math.ceil(playhead() / 1000)]
+      const lines = linesFor(`${millis}ms..${span.value && `${millis + +span.value}ms`}`, `${millis}ms`)
+      const height = Math.max(...[...history.lanes.values()].map(lane => history.stateOf(lane, at).block?.block ?? 0))
+      replace(extended(text.value, lines, height), `Added: ${lines.join('; ')}`, { at })
+    }
+    const others = [...history.lanes.values()].filter(lane => lane.id != id && lane.name == `r${lane.id}`)
+    const cut = h('select', { 'aria-label': `Cut a link of ${name}`, onchange: () => add(when => [`${when} cut ${id} -> ${cut.value}`, `${when} cut ${cut.value} -> ${id}`]) },
+      h('option', { hidden: true }, 'Cut link'), others.map(lane => h('option', { value: lane.id }, `to ${lane.name}`)), h('option', { value: others.map(lane => lane.id) }, 'to all'))
+    return name == `r${id}` && [
+      h('button', { 'aria-label': `Crash ${name}`, onclick: () => add(when => [`${when} crash ${id}`]) }, 'Crash'), cut,
+      h('button', { 'aria-label': `Make ${name} Byzantine`, onclick: () => add((_, from) => [`adversary ${behaviour.value} on ${id} from ${from}`]) }, 'Byzantine')]
+  }
+
+  async function copy() {
+    const code = swiftTest(text.value)
+    const isCopied = await navigator.clipboard?.writeText(code).then(() => true, () => false)
+    fill(note, h('p.soft', {}, isCopied ? 'Copied:' : 'Copy this:'), h('pre.grow', {}, code))
   }
 
   async function shrink() {
@@ -119,10 +161,7 @@ export default async function (root, query) {
       if (answer?.run.problem) throw new Error(answer.run.problem)
       return answer?.result
     })
-    if (!answer) return
-    await setText(answer.scenario)
-    fill(note, h('p.notice.good.grow', {}, `Shrunk from ${answer.before} to ${answer.statements} statements in ${number(answer.runs)} runs.`),
-      h('button', { onclick: () => setText(before) }, 'Undo'))
+    if (answer) await replace(answer.scenario, `Shrunk from ${answer.before} to ${answer.statements} statements in ${number(answer.runs)} runs.`)
   }
 
   text.onscroll = () => { lines.scrollTop = text.scrollTop }
@@ -133,15 +172,17 @@ export default async function (root, query) {
     timer = setTimeout(check, 150)
   }
   const picker = h('input.hidden', { type: 'file', onchange: async () => picker.files[0] && setText(await picker.files[0].text()) })
+  const editor = h('div.halves', {},
+    h('div.card.stack', {}, h('div.editor', {}, lines, text), mistake, stale,
+      h('div.row', {}, runButton, shrinkButton, h('span.grow'), h('label.button', {}, picker, 'Open'),
+        h('button', { onclick: () => download('run.scenario', text.value) }, 'Save'), h('button', { onclick: copy }, 'Copy as a Swift test')),
+      note, problem),
+    h('div.stack', {}, h('div.card.row.fields', {}, field('New crashes and cuts last', span), field('New Byzantine replicas play', behaviour)), reference(language)))
   fill(root, h('div.page.stack', {},
-    h('div.row', {}, h('h1.grow', {}, 'Write a scenario'),
-      Object.entries(examples).map(([title, example]) => h('button.chip', { onclick: () => setText(example) }, title))),
-    h('div.halves', {},
-      h('div.card.stack', {}, h('div.editor', {}, lines, text), mistake,
-        h('div.row', {}, runButton, shrinkButton, h('span.grow'), h('label.button', {}, picker, 'Open'),
-          h('button', { onclick: () => download('run.scenario', text.value) }, 'Save')),
-        note, problem),
-      h('div.stack', {}, drawing, reference(language))),
-    result))
-  await setText(query.get('text') ?? sessionStorage.scenario ?? Object.values(examples)[0])
+    h('div.row', {}, Object.entries(examples).map(([title, example]) => h('button.chip', { onclick: () => setText(example) }, title))), fill(result, editor)))
+  if (!query.has('run')) return setText(query.get('text') ?? sessionStorage.scenario ?? examples['Leader crashes'], Object.fromEntries(query))
+  // The scenario that witan dashboard was given.
+  shown = text.value = scenarioOf((await showRun(result, +query.get('run'), { breakers, editor }))?.report) ?? ''
+  if (root.isConnected) remember('scenarios', { text: shown })
+  await check()
 }

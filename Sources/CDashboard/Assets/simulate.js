@@ -28,7 +28,8 @@ const entries = text => text.split(text.includes(':') ? /,(?=[a-z])/ : ',')
 
 /** Moves the first number of a distribution, and scales the others with it. */
 function moved(text, stop) {
-  if (!text.includes(':') || !magnitude(text) || !magnitude(stop)) return stop
+  if (!text.includes(':')) return stop
+  if (!magnitude(text) || !magnitude(stop)) return `fixed:${stop}`
   const factor = magnitude(stop) / magnitude(text)
   return text.replace(/[\d.]+(us|ms|s|m)\b/g, time => `${Math.max(1, Math.round(magnitude(time) * factor))}ms`)
 }
@@ -177,6 +178,8 @@ export default async function (root, query) {
   }
 
   async function start(id) {
+    // The span and the playhead of another run mean nothing in this one.
+    history.replaceState(null, '', location.hash.split('&from=')[0])
     const shown = showRun(result, id)
     if (result.getBoundingClientRect().top < 0 || innerWidth <= 900) result.parentNode.scrollIntoView()
     await shown

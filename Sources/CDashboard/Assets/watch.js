@@ -1,7 +1,9 @@
 // Watch: the state of a live node, refreshed every second. Its answers are untrusted data.
 import { capital, duration, fill, h, number, pause, percent } from './dom.js'
 import { call, calls, isUnknownMethod } from './rpc.js'
-import { badge, digest, empty, lineChart, problems, state, table, tiles } from './widgets.js'
+import { parseRows } from './timeline-model.js'
+import { timeline } from './timeline.js'
+import { digest, empty, lineChart, problems, state, table, tiles } from './widgets.js'
 
 const seconds = 100
 const name = replica => replica == null ? '–' : `r${replica}`
@@ -26,7 +28,6 @@ function charts(samples) {
   const chart = (title, ...lines) => lineChart(title, 'seconds before now', lines, { from: -seconds })
   return [
     chart('Throughput per second', line('requests', sample => sample.requests), line('blocks', sample => sample.blocks)),
-    chart('Commit latency in ms', line('median', sample => sample.latencyMillis?.p50), line('99th percentile', sample => sample.latencyMillis?.p99)),
     chart('Mempool', line('waiting requests', sample => sample.waiting))]
 }
 
@@ -39,6 +40,40 @@ function figures(status, samples, peers) {
     ['waiting requests', number(status.waitingRequests)],
     ['peers connected', `${peers.filter(peer => peer.connected).length} of ${peers.length}`],
   ].map(([meaning, value]) => ({ meaning, value })))
+}
+
+/** The timeline of a node's events and of its members' standings, of which it keeps the latest. */
+function liveTimeline() {
+  const [element, standings] = [timeline(), new Map()]
+  let [rows, changes] = [[], []]
+  element.end = 0
+  element.add = ({ rows: text, end }, members, leader) => {
+    for (const { replica: actor, standing, sinceMillis } of members.filter(member => member.standing != (standings.get(member.replica) ?? 'voting'))) {
+      changes.push({ time: sinceMillis * 1000, actor, ...standing == 'voting' ? { kind: 'MACHINE_STARTED', words: 'votes again' } : { kind: 'MACHINE_DIED', words: standing } })
+      standings.set(actor, standing)
+    }
+    rows = rows.concat(parseRows(text)).filter(row => row.time > end - seconds * 1e6).slice(-60_000)
+    changes = changes.slice(-1000)
+    element.show({
+      isLive: true, end: element.end = end, start: rows[0]?.time ?? end - 1e7, leader: rows.some(row => row.kind == 'VIEW_ENTERED') ? null : leader,
+      lanes: members.slice(0, 64).map(member => ({ id: member.replica, name: name(member.replica), byzantine: member.convicted })),
+      rows: changes.concat(rows).sort((a, b) => a.time - b.time),
+    })
+  }
+  return element
+}
+
+const isSound = member => member.standing == 'voting' && !member.convicted
+const standing = member => [member.convicted && 'convicted', (member.standing != 'voting' || !member.convicted) && member.standing].filter(Boolean).join(' and ')
+
+/** The worst news about a network: its tone, its headline, and the members at fault. */
+function news(health, alerts) {
+  const firing = name => alerts.some(alert => alert.name == name && alert.firing)
+  const members = health.members.filter(member => !isSound(member)).map(member => `${name(member.replica)} is ${standing(member)}`).join('; ')
+  if (firing('split_state')) return ['bad', "Stopped: the members' states are split", members]
+  if (health.tolerated == null) return ['bad', 'Stopped: no quorum', members]
+  const tone = !health.tolerated || firing('no_progress') ? 'bad' : members || alerts.some(alert => alert.firing) ? 'doubtful' : 'good'
+  return [tone, capital(health.headline), members || `All ${health.members.length} members vote.`]
 }
 
 /** The page of a rollup's validator. */
@@ -61,23 +96,43 @@ export default async function (root) {
   }
   const [head, warnings, summary, plots, problem] = [h('div.row', {}, h('h1', {}, 'Watch')), h('div.stack', { role: 'status' }), h('div'), h('div.charts.live'), problems()]
   const plain = { tools: false }
-  const members = table('Validators', ['name', 'connection', 'voting power', 'address'], [], plain)
+  const members = table('Validators', ['name', 'standing', 'voting power', 'address'], [], plain)
   const rules = table('Alerts', ['alert', 'state'], [], plain)
   const rewards = table('Rewards', ['validator', 'stake', 'earned', 'slashed', 'accuracy'], [], { ...plain, none: "This network's application pays no rewards to its members." })
   const evidence = table('Evidence', ['validator', 'fault', 'proof'], [], { none: 'No member has been proven faulty.' })
   const blocks = table('Latest blocks', ['block', 'proposer', 'requests', 'signed by', 'digest'], [], { ...plain, none: 'No block since this node started.' })
   const mempool = table('Oldest waiting requests', ['digest', 'client', 'operations', 'bytes'], [], { ...plain, none: 'The mempool is empty.' })
-  fill(root, h('div.page.stack', {}, head, problem, warnings, summary, plots,
-    h('div.halves', {}, h('div.stack', {}, members, rewards, evidence, mempool), h('div.stack', {}, rules, blocks))))
+  evidence.classList.add('prose')
+  const [headline, lanes] = [h('div', { role: 'status' }), liveTimeline()]
+  const content = h('div.stack', {}, warnings, lanes, summary, plots,
+    h('div.halves', {}, h('div.stack', {}, members, rewards, evidence, mempool), h('div.stack', {}, rules, blocks)))
+  fill(root, h('div.page.stack', {}, head, headline, problem, content))
+  let answered = Date.now()
+
+  function announce(tone, title, detail) {
+    headline.className = `headline ${tone}`
+    content.classList.toggle('stale', title.startsWith('Unknown'))
+    if (headline.textContent != title + detail) fill(headline, h('h2', {}, title), h('p', {}, detail))
+  }
+
+  // A timer of its own: the call to a node that hangs never returns.
+  const watchdog = setInterval(() => {
+    if (!root.isConnected) clearInterval(watchdog)
+    if (Date.now() - answered > 3500) announce('bad', "Unknown: this node doesn't answer", `The data below is from ${new Date(answered).toLocaleTimeString('en-GB')}. Watch another member.`)
+  }, 500)
 
   async function refresh(turn) {
-    const [status, peers, validators, { samples }, alerts, headers, waiting] = await calls(
+    const [status, peers, validators, { samples }, alerts, headers, waiting, health, events] = await calls(
       ['node_getStatus'], ['node_getPeers'], ['node_getValidators'], ['node_getMetrics', [seconds + 1]], ['node_getAlerts'],
-      ['node_getBlocks', [6]], ['node_getMempool', [6]])
-    const firing = alerts.filter(alert => alert.firing)
+      ['node_getBlocks', [6]], ['node_getMempool', [6]], ['node_getHealth'], ['node_getTimeline', [lanes.end]])
+    if (!health.responsive) return
+    answered = Date.now()
+    announce(...news(health, alerts))
+    lanes.add(events, health.members, status.leader)
+    // The headline has the others.
+    const firing = alerts.filter(alert => alert.firing && !['no_tolerance', 'no_quorum'].includes(alert.name))
     fill(head, h('h1', {}, `${status.network}: ${name(status.replica)}`),
-      firing.length ? badge(`${firing.length} alert${firing.length > 1 ? 's' : ''}`, 'bad') : badge('healthy', 'good'),
-      !status.votes && badge("doesn't vote", 'bad'), h('span.grow'), h('span.soft', {}, `${status.application} · epoch ${status.epoch}`))
+      h('span.grow'), h('span.soft', {}, `${status.application} · epoch ${status.epoch}`))
     const texts = firing.map(alert => `${capital(alert.name.replaceAll('_', ' '))}: ${alert.problem}`)
     if (warnings.textContent != texts.join('')) fill(warnings, texts.map(text => h('p.notice.bad', {}, text)))
     fill(summary, figures(status, samples, peers))
@@ -85,7 +140,7 @@ export default async function (root) {
     const power = validators.reduce((sum, validator) => sum + validator.power, 0)
     members.update(validators.map(({ replica, name, address, power: own }) => [
       `${name}${replica == status.leader ? ' (leader)' : ''}`,
-      replica == status.replica ? state('this node') : status.connected.includes(replica) ? state('connected', 'good') : state('none', 'bad'),
+      health.members.filter(member => member.replica == replica).map(member => state(standing(member), isSound(member) ? 'good' : 'bad'))[0],
       share(own / power), digest(address)]))
     rules.update(alerts.map(alert => [
       { text: alert.name, element: h('span', { title: alert.rule }, capital(alert.name.replaceAll('_', ' '))) },

@@ -24,6 +24,25 @@ export function problems() {
   return element
 }
 
+export const field = (label, input) => h('label', {}, label, input)
+
+/** Inputs, and an answer that follows them. An answer that arrives after a later one is dropped. */
+export function question(inputs, answer) {
+  const [place, problem] = [h('div.stack'), problems()]
+  let [latest, timer] = [0]
+  const ask = () => problem.guard(async () => {
+    const turn = ++latest
+    const content = await answer()
+    if (turn == latest) fill(place, content)
+  })
+  const oninput = () => {
+    clearTimeout(timer)
+    timer = setTimeout(ask, 150)
+  }
+  ask()
+  return Object.assign([inputs.length > 0 && h('div.card.row.fields', { oninput }, inputs), problem, place], { ask, guard: problem.guard })
+}
+
 // Tables
 
 /** A cell is a text, a number, or { text, value, mono, alarm, element }. */
@@ -88,7 +107,7 @@ export function table(title, columns, given = [], { none = 'Nothing to show.', t
 // Charts of values that are already in the browser. Those of reports come from the service.
 
 /** Round values that cover a range. */
-export function ticks(low, high, count = 4) {
+function ticks(low, high, count = 4) {
   const rough = (high - low || 1) / count
   const unit = 10 ** Math.floor(Math.log10(rough))
   const step = unit * [1, 2, 5, 10].find(factor => factor * unit >= rough)
@@ -96,7 +115,7 @@ export function ticks(low, high, count = 4) {
   return Array.from({ length: last - first + 1 }, (_, index) => +((first + index) * step).toPrecision(12))
 }
 
-export function figure(title, names, [width, height], ...marks) {
+function figure(title, names, [width, height], ...marks) {
   const sign = index => svg('svg', { viewBox: '0 0 14 14', width: 14, 'aria-hidden': true },
     svg('rect', { x: 1, y: 1, width: 12, height: 12, rx: 2, class: `fill s${index % 7}` }))
   return h('figure', {}, h('figcaption', {}, h('h3', {}, title)),

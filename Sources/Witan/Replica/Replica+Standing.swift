@@ -21,13 +21,14 @@ extension Replica {
     return max(pacemaker.retransmission * Self.idleRounds, pacemaker.repetition) * UInt64(laps)
   }
 
-  /// The other members that have recently reported that they vote.
-  public var votingPeers: [ReplicaID] {
+  /// The standings that other members have recently reported.
+  package var peerStandings: [(peer: ReplicaID, standing: StatusBody.Standing)] {
     let silence = max(.seconds(5), statusInterval * 2)
-    return zip(members.members, standings).filter { _, last in
-      last.map { $0.standing == .voting && now - $0.at <= silence } ?? false
-    }.map(\.0.id)
+    return zip(members.members, standings).compactMap { member, last in
+      last.flatMap { now - $0.at <= silence ? (member.id, $0.standing) : nil }
+    }
   }
+
 }
 
 extension Membership {

@@ -57,7 +57,7 @@ enum CampaignCommand {
     discussion: [
       "Each scenario draws a cluster, a network, faults and adversaries from its seed. Seeds are "
         + "consecutive: --seed 17 --count 1 repeats a single scenario.",
-      "The first violation of each kind is shrunk and saved as a scenario for witan replay. Exits "
+      "The first violation of each kind is shrunk and saved as a scenario for witan dashboard and replay. Exits "
         + "with 3 if safety was violated, with 4 if only liveness was. The canary profile exceeds "
         + "the fault bound, and exits with 0 only if that leads to violations; the forks profile, "
         + "only if audits convict the guilty of each fork.",

@@ -72,7 +72,9 @@ struct SearchRun {
       Fact("abandonedCommits", .count(worst.abandonedCommits)),
       Fact("scenario", .string(scenario.description)),
       Fact("statements", .count(scenario.statements)),
-      Fact("file", .optional(file, JSON.string), file == nil ? nil : "saved as"),
+      Fact(
+        "file", .optional(file, JSON.string), file == nil ? nil : "open with",
+        file.map { "witan dashboard \($0.shellWord)" }),
       Fact("wallSeconds", .number(wall), "searched for", Human.time(nanoseconds: wall * 1e9)),
     ])
     return ExitCode(isSafe: worst.verdict?.kind.isSafety != true, isLive: worst.verdict == nil)

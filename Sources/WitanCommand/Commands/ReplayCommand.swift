@@ -78,7 +78,9 @@ enum ReplayCommand {
     let file = try options.events.map { try EventWriter(path: $0) }
     var recorder = RunRecorder(
       of: &run, scenario, traces: options.follows, keepsBook: true, in: file)
+    var report: RunReport?
     func show(_ run: Run) {
+      output.headline(run.headline(for: report?.findings ?? run.violations))
       let view = ReplicaView(
         book: recorder.book ?? ReplicaBook(), instant: run.cluster.now,
         inside: (run.cluster, scenario))
@@ -88,20 +90,20 @@ enum ReplayCommand {
       run.advance(scenario, until: instant) { recorder.record($0, nil) }
       show(run)
       guard options.follows else {
-        try recorder.finish(&run)
+        try recorder.finish(run)
         return .success
       }
       output.line()
     }
-    var code = ExitCode.success
+
     if let end = options.end {
       run.advance(scenario, until: end) { recorder.record($0, output) }
     } else {
       let outcome = run.complete(scenario, onObservations: { recorder.record($0, output) })
-      let judgement = Run.Judgement(of: run, scenario, outcome)
-      code = ExitCode(isSafe: judgement.isSafe, isLive: judgement.isLive)
+      report = RunReport(scenario: scenario, run: run, judgement: .init(of: run, scenario, outcome))
     }
-    let recording = Result { try recorder.finish(&run) }
+    let code = report?.exitCode ?? .success
+    let recording = Result { try recorder.finish(run, report) }
     if options.follows { output.line() }
     show(run)
     try output.save(despite: code) { try recording.get() }
@@ -130,6 +132,7 @@ extension ReplayCommand.Options {
       throw Diagnostic("--follow needs a scenario", remedy: "use witan events timeline", in: file)
     }
     guard try !EventsCommand.isOfReplicas(file) else {
+      try EventsCommand.printVerdict(in: file, output)
       return try EventReplay(path: file, output: output, machine: replica, instant: instant).show()
     }
     guard let replica else {

@@ -7,7 +7,7 @@ import WitanService
 /// `witan dashboard`: the dashboard without a node.
 struct DashboardCommand: Sendable {
   var service = ServiceOptions()
-  var events: String?
+  var file: String?
   var node: RPCClient?
 
   private static let usualAddress = Address(host: "127.0.0.1", port: 8700)
@@ -17,17 +17,18 @@ struct DashboardCommand: Sendable {
     discussion: [
       "Serves until it is interrupted. Simulations run as processes of witan, and give the same results as "
         + "the commands that the page shows. Their files are deleted at the end.",
-      "node_getSlashable answers from --rpc, or else from --events. Each node of witan cluster serves the same "
+      "node_getSlashable answers from --rpc, or else from FILE. Each node of witan cluster serves the same "
         + "pages by itself.",
     ],
     options: Self(),
     parameters: [
-      .option("events", \.events, .file, "events to explore"),
+      .operand(\.file, .file, isRequired: false, "a scenario, or events in a .sqlite or .csv file"),
       .option("rpc", \.node, .url, "a node to watch"),
     ] + ServiceOptions.parameters(default: "\(usualAddress)").map { $0.lifted(into: \.service) },
     examples: [
       Example("witan dashboard", "serves the pages at http://127.0.0.1:8700"),
-      Example("witan dashboard --events run.sqlite", "also opens a recording"),
+      Example("witan dashboard fork.scenario", "runs a scenario, and shows its timeline"),
+      Example("witan dashboard run.sqlite", "opens a recording"),
       Example("witan dashboard --rpc http://127.0.0.1:8600", "also watches a node"),
     ]
   ) { options, output in
@@ -40,7 +41,9 @@ struct DashboardCommand: Sendable {
     defer { lab.close() }
     let service = Service(try options.offer(of: lab), configuration)
     let server = try service.start()
-    let url = "http://\(server.address)" + (own.map { "/?token=\($0)" } ?? "")
+    let url =
+      "http://\(server.address)" + (own.map { "/?token=\($0)" } ?? "")
+      + (options.file == nil ? "" : "#/?run=1")
     output.line("The dashboard is at \(url) until Ctrl-C stops it.")
     output.record(["url": .string(url)])
     while signals.next() == SIGCHLD {}
@@ -51,8 +54,12 @@ struct DashboardCommand: Sendable {
   private func offer(of lab: Lab) throws -> Service.Offer {
     var offer = lab.offer
     offer.routes.append(lab.upload)
-    if let file = events {
-      try lab.open(file, named: String(file.split(separator: "/").last ?? ""))
+    var events: String?
+    if let file, (try? EventFormat(of: file)) != nil {
+      events = try lab.open(file, named: String(file.split(separator: "/").last ?? "")).events
+    } else if let file {
+      let text = try ScenarioRequest.read(file).description
+      try lab.start { (try Lab.plan("scenario", text: text, in: $0), nil) }
     }
     if let file = events, node == nil {
       offer.methods.append(

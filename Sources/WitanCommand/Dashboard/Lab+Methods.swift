@@ -8,7 +8,7 @@ import WitanService
 import WitanSimulation
 import WitanText
 
-/// The methods behind the pages Simulate, Explore and Scenarios.
+/// The methods behind the pages Timeline, Simulate and Explore.
 extension Lab {
   var offer: Service.Offer {
     var offer = Service.Offer()
@@ -32,12 +32,14 @@ extension Lab {
     RPCMethod(
       "lab_getSettings",
       "The simulations with their settings and presets, and the scenario language.",
-      returns: ["models": [.any], "faults": [.any], "kinds": [.text]], cost: .high
+      returns: ["models": [.any], "faults": [.any], "kinds": [.text], "slashing": [.any]],
+      cost: .high
     ) { _ in Self.settings }
   }
 
   private static let settings: JSON = [
-    "models": [LabModel.rollup.json, LabModel.cluster.json],
+    "models": [LabModel.cluster.json, LabModel.rollup.json, LabModel.fernet.json],
+    "slashing": .list(NamedModel.all) { SlashingCommand.facts(of: $0).json },
     "faults": .list(FaultForm.all) {
       ["name": .string($0.name), "example": .string($0.usage), "help": .string($0.help)]
     },
@@ -46,28 +48,21 @@ extension Lab {
 
   private var checkScenario: RPCMethod {
     let error: Schema = ["line": .count, "column": .count, "problem": .text, "remedy": .text]
-    let span: Schema = [
-      "text": .text, "kind": .text, "replicas": [.count], "fromMillis": .number,
-      "untilMillis": .optional(.number),
-    ]
     return RPCMethod(
       "lab_checkScenario",
-      "The first error of a scenario, or its faults and adversaries over time.",
+      "The first error of a scenario.",
       [.init("text", .text, "the scenario; see witan help scenario")],
-      returns: ["error": .optional(error), "replicas": .count, "spans": [span]]
+      returns: ["error": .optional(error)]
     ) { arguments in
       do throws(Diagnostic) {
-        let scenario = try Scenario(parsing: arguments.text("text"))
-        return [
-          "error": nil, "replicas": .count(scenario.replicas + scenario.reserve),
-          "spans": scenario.spans,
-        ]
+        _ = try Scenario(parsing: arguments.text("text"))
+        return ["error": nil]
       } catch {
         let found: JSON = [
           "line": .count(error.location?.line ?? 1), "column": .count(error.location?.column ?? 1),
           "problem": .string(error.problem), "remedy": .string(error.remedy),
         ]
-        return ["error": found, "replicas": 0, "spans": []]
+        return ["error": found]
       }
     }
   }
@@ -80,7 +75,8 @@ extension Lab {
         "lab_startRun", "Starts a simulation, and returns its number.",
         [
           .init(
-            "model", .text, "rollup or simulate, with settings; scenario or shrink, with a text"),
+            "model", .text,
+            "simulate, rollup or fernet, with settings; scenario or shrink, with a text"),
           .init("settings", .any, default: [:], "values by the names of lab_getSettings"),
           .init("text", .text, default: "", "a scenario"),
         ], returns: .count, cost: .high
@@ -102,7 +98,7 @@ extension Lab {
           "heights": .list(kept.reversed()) {
             [.millis(state.heights[$0].time), .unsigned(state.heights[$0].number)]
           },
-          "report": state.page ?? .optional(state.report, LabRun.page),
+          "report": state.page ?? .optional(state.report) { LabRun.page(of: $0, isFinal: false) },
         ]
       },
       RPCMethod(
@@ -125,20 +121,23 @@ extension Lab {
     switch arguments.text("model") {
     case "rollup": return try LabModel.rollup.plan(arguments["settings"])
     case "simulate": return try LabModel.cluster.plan(arguments["settings"])
-    case let model where model == "scenario" || model == "shrink":
-      let (scenario, file) = (
-        try Scenario(parsing: arguments.text("text")), "\(folder)/run.scenario"
-      )
-      try TextFile.write(arguments.text("text"), to: file)
-      return LabRun.Plan(
-        model: model, title: String(scenario.story.first?.prefix(80) ?? "Scenario"),
-        arguments: model == "shrink"
-          ? ["campaign", "shrink", file] : ["simulate", "--scenario", file],
-        length: model == "shrink" ? 0 : scenario.blocks)
+    case "fernet": return try LabModel.fernet.plan(arguments["settings"])
+    case "scenario", "shrink":
+      return try plan(arguments.text("model"), text: arguments.text("text"), in: folder)
     case let model:
       throw Diagnostic(
-        "\(model.quoted) isn't a model", remedy: "give rollup, simulate, scenario or shrink")
+        "\(model.quoted) isn't a model", remedy: "give simulate, rollup, fernet, scenario or shrink"
+      )
     }
+  }
+
+  static func plan(_ model: String, text: String, in folder: String) throws -> LabRun.Plan {
+    let (scenario, file) = (try Scenario(parsing: text), "\(folder)/run.scenario")
+    try TextFile.write(text, to: file)
+    return LabRun.Plan(
+      model: model, title: String(scenario.story.first?.prefix(80) ?? "Scenario"),
+      arguments: model == "shrink" ? ["campaign", "shrink", file] : ["replay", file],
+      length: model == "shrink" ? 0 : scenario.blocks)
   }
 
   // MARK: Events
@@ -161,16 +160,21 @@ extension Lab {
         ])
       },
       RPCMethod(
-        "lab_getRound", "The sequence diagram of a block of a PBFT cluster; null without one.",
-        [Self.id, .init("block", .count, "the block's number")],
-        returns: .optional(["chart": .text]),
-        cost: .high
+        "lab_getSlashing", "Applies the slashing models to a rollup's events again.",
+        [
+          Self.id, .init("node", .count, "the trusted validator"),
+          .init("numbers", .any, "each model's parameter, by its name"),
+        ],
+        returns: [.any], cost: .high
       ) { [self] arguments in
-        let (run, block) = (try run(arguments), SequenceNumber(arguments["block"].unsigned ?? 0))
-        let diagram = try (run.state.report as? ClusterReport)?.diagram(of: block) {
-          try run.read([$0])
+        let log = try EventLog(contentsOf: run(arguments).events)
+        let node = try InactivityCommand.trustedNode(
+          arguments.count("node"), among: log.listeners, of: "the run")
+        var section = SlashingSection(trusting: node) {
+          arguments["numbers"][$0]?.unsigned.map(Int.init(clamping:))
         }
-        return .optional(diagram) { Page.Block.chart($0).json }
+        section.add(contentsOf: log)
+        return .list(section.blocks, \.json)
       },
       RPCMethod(
         "lab_getSlashable", "The result of node_getSlashable at the end of a rollup's run.",
@@ -272,30 +276,5 @@ extension LabRun {
       "cluster": .bool(state.report is ClusterReport),
       "endMillis": .millis(state.end),
     ]
-  }
-}
-
-extension Scenario {
-  /// The faults and adversaries on a timeline. A momentary fault ends where it begins.
-  fileprivate var spans: JSON {
-    func span(_ text: String, _ kind: String, _ replicas: NodeSet, _ from: Micros, _ until: Micros?)
-      -> JSON
-    {
-      [
-        "text": .string(text), "kind": .string(kind),
-        "replicas": .list(Array(replicas.prefix(64)), JSON.count),
-        "fromMillis": .millis(from), "untilMillis": .optional(until, JSON.millis),
-      ]
-    }
-    let roles = adversaries.prefix(100).map {
-      span("\($0)", "Byzantine", $0.machines, $0.trigger.from, $0.trigger.until)
-    }
-    let planned = faults.prefix(100).map { fault in
-      span(
-        "\(fault)", String("\(fault.effect)".prefix { $0 != " " }), fault.effect.machines,
-        fault.begins,
-        fault.isMomentary ? fault.begins : fault.ends)
-    }
-    return .array(roles + planned)
   }
 }

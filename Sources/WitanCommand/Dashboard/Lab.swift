@@ -2,6 +2,7 @@ import Glibc
 import Synchronization
 import Witan
 import WitanEventFiles
+import WitanEvents
 import WitanNode
 import WitanService
 import WitanText
@@ -41,7 +42,7 @@ final class Lab: Sendable {
   func start(_ prepare: (String) throws -> (plan: LabRun.Plan, events: String?)) throws -> LabRun {
     let old = runs.dropLast(Self.limit.kept - 1)
     // The operator's own file stays.
-    for run in old where run.events.hasPrefix(run.folder) { delete(run) }
+    for run in old where run.id > 1 || run.plan.model != "file" { delete(run) }
     return try state.withLock { state in
       guard state.runs.count(where: { $0.run.state.phase == .running }) < Self.limit.running else {
         throw Diagnostic.environment(
@@ -68,13 +69,30 @@ final class Lab: Sendable {
   @discardableResult
   func open(_ path: String, named title: String, bytes: [UInt8]? = nil) throws -> LabRun {
     try start { folder in
-      let file = bytes == nil ? path : "\(folder)/events.sqlite"
-      if let bytes { try TextFile.write(bytes, to: file) }
+      let isText = path.hasSuffix(".csv")
+      let file = bytes == nil && !isText ? path : "\(folder)/events.sqlite"
+      if isText {
+        try Self.convert(bytes ?? TextFile.readBytes(path, limit: 1 << 30), named: title, to: file)
+      } else if let bytes {
+        try TextFile.write(bytes, to: file)
+      }
       do throws(Diagnostic) { _ = try EventReader(path: file).next() } catch {
         throw Diagnostic(error.problem, remedy: error.remedy, in: title)
       }
       return (LabRun.Plan(model: "file", title: title), file)
     }
+  }
+
+  private static func convert(_ csv: [UInt8], named title: String, to file: String) throws {
+    let rows = String(decoding: csv, as: UTF8.self).split(whereSeparator: \.isNewline)
+    let events = rows.dropFirst().compactMap(EventLines.event)
+    guard !events.isEmpty, events.count == rows.count - 1 else {
+      throw Diagnostic(
+        "it isn't a table of events", remedy: "give a file that Witan wrote", in: title)
+    }
+    let writer = try EventWriter(path: file)
+    writer.write(events[...])
+    try writer.finish()
   }
 
   func delete(_ run: LabRun) {

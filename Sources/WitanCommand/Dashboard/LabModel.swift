@@ -28,7 +28,7 @@ struct LabModel<Options: Sendable>: Sendable {
 
   /// The run for an object of settings. A repeatable setting has its values between spaces.
   func plan(_ settings: JSON) throws -> LabRun.Plan {
-    var (options, arguments) = (initial, [name])
+    var (options, arguments) = (initial, name == "fernet" ? ["rollup", name] : [name])
     for (key, value) in settings.members.map({ ($0.key, $0.value.string ?? $0.value.text) }) {
       guard let parameter = parameters.first(where: { $0.syntax.name == key }) else {
         throw Diagnostic("\(key.quoted) isn't a setting of \(name)", remedy: "leave it out")
@@ -58,7 +58,8 @@ struct LabModel<Options: Sendable>: Sendable {
   private func control(_ parameter: Parameter<Options>) -> JSON {
     let (syntax, usual) = (parameter.syntax, parameter.defaultText(initial))
     // A slider offers those round values that the setting accepts.
-    let stops = LabStops.of(syntax.placeholder).filter { text in
+    let hasTimes = syntax.placeholder == "H,L,B" && usual?.contains(":") == true
+    let stops = LabStops.of(hasTimes ? "DIST" : syntax.placeholder).filter { text in
       var options = initial
       return (try? parameter.apply(&options, text)) != nil
     }
@@ -83,7 +84,7 @@ private enum LabStops {
 
   static func of(_ placeholder: String) -> [String] {
     switch placeholder {
-    case "N", "N[:BURST]": counts.map(String.init)
+    case "N", "N[:BURST]", "TOKENS", "GWEI": counts.map(String.init)
     case "P", "H,L,B": (0...100).map { (Double($0) / 100).shortDescription }
     case "TIME", "DIST": times
     case "SIZE": [16, 64, 256].map { "\($0)KiB" } + [1, 4, 16, 64].map { "\($0)MiB" }
@@ -94,19 +95,32 @@ private enum LabStops {
 
 extension LabModel<RollupOptions> {
   static let rollup = LabModel(
-    "rollup", "Rollup validators", RollupOptions(),
+    "rollup", "Rollup", RollupOptions(),
     RollupOptions.parameters.filter { $0.syntax.name != "preset" },
     presets: [
       "Public network": [:],
       "Many lazy validators": ["honest": "0.6", "lazy": "0.35", "epochs": "16"],
       "Network split": ["partition": "120s..240s:0.4"],
       "Offline sequencers": ["offline-sequencers": "15", "epochs": "16"],
+      "Votes on payloads": ["validators": "24", "epochs": "60", "offline-sequencers": "4"],
+      "Payload models disagree": ["validators": "24", "epochs": "60"],
       "Fernet lottery": ["selection": "fernet", "validators": "48"],
     ]
   ) {
     let scenario = try $0.scenario()
     return scenario.epochs * scenario.slotsPerEpoch
   }
+}
+
+extension LabModel<FernetOptions> {
+  static let fernet = LabModel(
+    "fernet", "Fernet economy", FernetOptions(), FernetOptions.parameters,
+    presets: [
+      "Reliable agents": [:],
+      "Gas shock": ["propose": "profit", "post-bond": "profit", "gas-pattern": "shock"],
+      "Hidden blocks": ["reveal": "0.5", "uncles": "1"],
+    ]
+  ) { UInt64(try $0.scenario().timesteps) }
 }
 
 extension LabModel<SimulateOptions> {

@@ -11,7 +11,7 @@ import WitanText
 /// file of events. In its own process a simulation can be stopped at any time.
 final class LabRun: Sendable {
   struct Plan: Sendable {
-    /// `rollup`, `simulate`, `scenario`, `shrink` or `file`.
+    /// `rollup`, `simulate`, `fernet`, `scenario`, `shrink` or `file`.
     let model: String
     let title: String
     /// Empty for a file.
@@ -66,16 +66,17 @@ final class LabRun: Sendable {
       problem = "\(error)"
     }
     let wasCancelled = isCancelled.load(ordering: .relaxed)
-    let report = state.report.map { wasCancelled ? $0 : (try? completed($0)) ?? $0 }
-    let page = wasCancelled ? nil : report.map(Self.page)
+    let page =
+      plan.model == "fernet"
+      ? FernetCommand.page(of: state.result) : state.report.map { Self.page(of: $0) }
     shared.withLock { state in
-      (state.report, state.page, state.problem) = (report, page, problem)
+      (state.page, state.problem) = (page, problem)
       state.phase = wasCancelled ? .cancelled : problem == nil ? .done : .failed
     }
   }
 
   private func start() throws -> ChildProcess {
-    let recording = plan.model == "shrink" ? [] : ["--events", events]
+    let recording = ["shrink", "fernet"].contains(plan.model) ? [] : ["--events", events]
     // The process must end with this one, which enforces its limits.
     let process = try ChildProcess(
       ["--pdeathsig", "KILL", "/proc/\(getpid())/exe"] + plan.arguments + ["--json"] + recording,
@@ -146,15 +147,6 @@ final class LabRun: Sendable {
     shared.withLock { [state] in $0 = state }
   }
 
-  /// The report after its second pass.
-  private func completed(_ report: some EventReport) throws -> any EventReport {
-    var report = report
-    let filters = report.beginSecondPass()
-    guard !filters.isEmpty else { return report }
-    for event in try read(filters) { report.addInSecondPass(at: event) }
-    return report
-  }
-
   /// The events that match any filter.
   func read(_ filters: [EventFilter], skipping offset: Int = 0, limit: Int = 1 << 20) throws
     -> [Event]
@@ -168,7 +160,9 @@ final class LabRun: Sendable {
     return Array(found.prefix(limit))
   }
 
-  static func page(of report: any EventReport) -> JSON {
-    ["summary": .string(report.summary), "blocks": .list(report.blocks, \.json)]
+  /// The timeline is too large to be sent again and again while a run lasts.
+  static func page(of report: any EventReport, isFinal: Bool = true) -> JSON {
+    let blocks = report.blocks.filter { if case .timeline = $0 { isFinal } else { true } }
+    return ["summary": .string(report.summary), "blocks": .list(blocks, \.json)]
   }
 }

@@ -19,7 +19,7 @@ struct InactivityCommand: Sendable {
       "The list is based on what one trusted node received by gossip and from L1. It has every validator "
         + "that missed a duty since it was last active; the slasher decides whom to slash. No attestation "
         + "is due without exactly one valid block, and a proposal that the node received isn't missed.",
-      "--json prints the result of node_getSlashable, which witan dashboard --events serves.",
+      "--json prints the result of node_getSlashable, which witan dashboard serves.",
     ],
     options: Self(),
     parameters: [

@@ -57,7 +57,7 @@ struct SlashingCommand: Sendable {
     return .success
   }
 
-  private static func facts(of model: NamedModel) -> [Fact] {
+  static func facts(of model: NamedModel) -> [Fact] {
     let number: JSON = .optional(model.number) {
       [
         "unit": .string($0.unit), "usual": .count($0.usual),

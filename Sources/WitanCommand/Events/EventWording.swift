@@ -78,27 +78,14 @@ extension Event {
     return words.indices.contains(Int(detail)) ? words[Int(detail)] : nil
   }
 
-  private var meaningAmongReplicas: String? {
-    switch kind {
-    case .messageSent, .messageReceived, .messageLost: Self.words("message", UInt64(detail))
-    case .messageRefused: RefusalReason(rawValue: detail)?.words
-    case .leaderSuspected: SuspicionReason(rawValue: detail)?.words
-    case .machineDied: DownCause(rawValue: detail)?.words
-    case .faultPlanned: PlannedFaultKind(rawValue: detail)?.words
-    case .readAsked: ReadKind(rawValue: detail)?.words
-    case .askingEnded: AskingOutcome(rawValue: detail)?.words
-    case .verdictGiven: detail == 0 ? "wrong" : "right"
-    case .machinePresent: detail == 0 ? "" : "Byzantine"
-    default: nil
-    }
-  }
-
   var style: TextStyle? {
     switch kind {
     case .pendingBlock, .provenBlock, .finalisedBlock, .l1Finalized, .nodeOnline: .good
     case .nodeOffline, .callRefused, .slashed, .equivocationSeen, .l1Reorganised, .roundFailed: .bad
     case .executed, .machineStarted, .machineResumed, .checkpointStable, .stateInstalled: .good
-    case .machineDied, .machineHalted, .faultProved, .proposalRefused, .stateDiverged: .bad
+    case .machineDied, .machineHalted, .faultProved, .proposalRefused, .stateDiverged,
+      .violationFound:
+      .bad
     case .messageLost, .messageRefused, .leaderSuspected, .faultPlanned: .doubtful
     case .viewEntered, .epochEntered: .strong
     case .l1Submission: detail == 0 ? .good : .bad

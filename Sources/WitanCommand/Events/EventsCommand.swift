@@ -65,6 +65,7 @@ enum EventsCommand {
       guard let file = options.file else { return .usage }
       try options.check()
       try checkSubjects(options, in: file)
+      if !options.isExport { try printVerdict(in: file, output) }
       try run(EventsQuery(file: file, options: options, output: output))
       return .success
     }
@@ -87,6 +88,15 @@ enum EventsCommand {
       if events.contains(where: { $0.value == epoch }) { return }
     }
     throw Diagnostic("it has no epoch \(epoch)", remedy: "leave out --epoch to see all", in: file)
+  }
+
+  static func printVerdict(in file: String, _ output: Output) throws {
+    guard try isOfReplicas(file) else { return }
+    let reader = try EventReader(path: file, matching: [EventFilter(RunVerdict.sources)])
+    var verdict = RunVerdict()
+    while case let events = try reader.next(), !events.isEmpty { verdict.add(contentsOf: events) }
+    output.headline(verdict.headline)
+    if output.printsJSON, let text = verdict.headline { output.warning(text.onOneLine) }
   }
 
   /// Whether the file is of a PBFT cluster, and not of a network of validators.

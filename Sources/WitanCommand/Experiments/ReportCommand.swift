@@ -28,7 +28,7 @@ enum ReportCommand {
         "draws attestations, partitions and chains of a rollup"),
       Example(
         "witan simulate --events run.sqlite && witan report run.sqlite --out run.html",
-        "draws messages and view changes of a cluster"),
+        "draws the timeline of a cluster"),
       Example("witan report absence --out absence.html", "draws the charts of an experiment"),
     ]
   ) { options, output in
@@ -69,13 +69,6 @@ enum ReportCommand {
       count += events.count
       progress.update(count, detail: "events")
       events = try reader.next()
-    }
-    let details = story.beginSecondPass()
-    if !details.isEmpty {
-      let reader = try EventReader(path: path, matching: details)
-      while case let events = try reader.next(), !events.isEmpty {
-        for event in events { story.addInSecondPass(at: event) }
-      }
     }
     progress.finish()
     if let shortfall = reader.shortfall { output.warning(shortfall) }

@@ -71,6 +71,9 @@ final class Output {
     for facts in records { record(facts.json) }
   }
 
+  /// Opens a view of a run with its first violation.
+  func headline(_ text: String?) { if let text { line(paint(text.onOneLine, .bad) + "\n") } }
+
   func note(_ text: String) { printError("note: \(text)") }
 
   func warning(_ text: String) { printError("warning: \(text)") }

@@ -1,4 +1,5 @@
 import WitanEvents
+import WitanReport
 import WitanRollupSimulation
 import WitanText
 
@@ -44,7 +45,11 @@ enum FernetCommand {
     ]
   ) { options, output in
     var run = try FernetRun(try options.scenario())
+    var history: [JSON] = []
     while !output.isInterrupted(), let step = run.step() {
+      if step.end * 200 >= history.count * run.scenario.timesteps {
+        history.append(json(step, of: run))
+      }
       if options.traces { print(step, of: run, to: output) }
     }
     for (index, group) in run.figureGroups.enumerated() {
@@ -58,8 +63,22 @@ enum FernetCommand {
       output.table(table)
     }
     let figures = run.figures.values.map { Fact($0.figure.key, .optional($0.number, JSON.number)) }
-    output.record(([Fact("seed", .unsigned(run.scenario.seed))] + figures).json)
+    output.record(
+      ([Fact("seed", .unsigned(run.scenario.seed))] + figures + [Fact("history", .array(history))])
+        .json)
     return .success
+  }
+
+  /// The command's JSON as a page of the dashboard.
+  static func page(of result: JSON) -> JSON? {
+    guard result != .null, let groups = try? FernetRun(FernetScenario()).figureGroups else {
+      return nil
+    }
+    let blocks = groups.flatMap { name, values -> [Page.Block] in
+      let figures = values.map(\.figure).map { ($0.text(result[$0.key]?.real), $0.title) }
+      return [.heading(name.capitalised), .figures(figures)]
+    }
+    return ["blocks": .list(blocks, \.json)]
   }
 
   private static func print(_ step: FernetRun.Step, of run: FernetRun, to output: Output) {

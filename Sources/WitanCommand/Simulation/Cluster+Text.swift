@@ -9,14 +9,6 @@ extension Scenario {
 }
 
 extension Cluster {
-  /// `r1` for a replica, `r1′` for its twin, `c0` for a client.
-  func label(of node: Int) -> String {
-    let names = configuration.replicas + configuration.reserve
-    if node < names { return "\(name(of: node))" }
-    if node < machineCount { return "\(name(of: node))′" }
-    let client = node - machineCount
-    return client < configuration.clients ? "c\(client)" : "c?"
-  }
 
   /// The voting power as a number of replicas, or as a weight if the replicas' weights differ.
   func text(of power: VotingPower, roundedUp: Bool = false) -> String {

@@ -4,14 +4,12 @@ import WitanSimulation
 
 /// Turns the observations of a run into events for a file, a trace and a replica book.
 struct RunRecorder {
-  /// Nil if only a file wants events: the cluster then records them itself, which is faster.
+  /// For the trace and the book. The cluster records the events of a file itself, which is faster.
   private var recorder: ClusterRecorder?
   private let scenario: Scenario
   private var trace: Trace?
   private(set) var book: ReplicaBook?
   private let file: EventWriter?
-  /// Events are written in batches.
-  private var unwritten: [Event] = []
 
   /// Starts to record a run in which nothing has happened yet.
   init(
@@ -19,10 +17,8 @@ struct RunRecorder {
     in file: EventWriter? = nil
   ) {
     (self.file, self.scenario) = (file, scenario)
-    guard traces || keepsBook else {
-      run.cluster.record()
-      return
-    }
+    if file != nil { run.cluster.record() }
+    guard traces || keepsBook else { return }
     run.cluster.watch.formUnion(ClusterRecorder.watch)
     recorder = ClusterRecorder(of: run.cluster)
     if traces {
@@ -35,10 +31,8 @@ struct RunRecorder {
 
   /// Records observations, and prints their trace if there is an output.
   mutating func record(_ observations: [Observation], _ output: Output?) {
-    guard recorder != nil else {
-      for page in observations.lazy.compactMap(\.page) { write(page) }
-      return
-    }
+    for page in observations.lazy.compactMap(\.page) { file?.write(page[...]) }
+    guard recorder != nil else { return }
     var remarks: [Int: Trace.Remark] = [:]
     for observation in observations {
       let index = recorder?.events.count ?? 0
@@ -50,14 +44,12 @@ struct RunRecorder {
     distribute(remarks, output)
   }
 
-  mutating func finish(_ run: inout Run) throws {
-    if recorder == nil {
-      write(run.cluster.endRecord())
-    } else {
-      recorder?.finish(at: run.cluster.now)
-      distribute()
-    }
-    file?.write(unwritten[...])
+  /// Ends the file with a report's verdict, if the run has one.
+  mutating func finish(_ run: Run, _ report: RunReport? = nil) throws {
+    var last = report?.judgement.continuation ?? run
+    let found = report?.findings ?? run.violations
+    let isJudged = !found.isEmpty || report?.isInterrupted == false
+    file?.write(last.endRecord(of: scenario, violations: isJudged ? found : nil)[...])
     try file?.finish()
   }
 
@@ -65,15 +57,7 @@ struct RunRecorder {
     let events = recorder?.events ?? []
     trace?.record(events[...], remarks: remarks, output)
     if book != nil { for event in events { book?.record(event) } }
-    write(events)
     recorder?.removeAll()
   }
 
-  private mutating func write(_ events: [Event]) {
-    guard let file else { return }
-    unwritten += events
-    guard unwritten.count >= 8_192 else { return }
-    file.write(unwritten[...])
-    unwritten.removeAll(keepingCapacity: true)
-  }
 }

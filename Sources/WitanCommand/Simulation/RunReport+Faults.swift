@@ -48,10 +48,7 @@ extension RunReport {
     output.line(output.paint("Violations:", .strong))
     let limit = 12
     for violation in judgement.violations.prefix(limit) {
-      let sequence = violation.sequence == 0 ? "" : " in block #\(violation.sequence)"
-      let node = run.cluster.label(of: violation.node)
-      let head = "\(violation.kind.rawValue)\(sequence) at \(node), \(Human.time(violation.time))"
-      output.line("  \(output.paint(head, .bad)): \(violation.detail)")
+      output.line("  \(run.text(of: violation))")
     }
     let hidden = judgement.violations.count - limit
     if hidden > 0 { output.line("  and \(hidden) more") }

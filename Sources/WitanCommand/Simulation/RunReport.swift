@@ -10,7 +10,7 @@ struct RunReport {
   let scenario: Scenario
   let run: Run
   let judgement: Run.Judgement
-  let wallMillis: Double
+  var wallMillis = 0.0
   /// Whether the user ended the run, which leaves its liveness open.
   var isInterrupted = false
 
@@ -19,7 +19,19 @@ struct RunReport {
   private var outcome: Run.Outcome { judgement.outcome }
   private var finality: Percentiles? { Percentiles(run.finalities) }
 
+  /// The violations. A run that missed its goal has one even if no checker demanded progress.
+  var findings: [Violation] {
+    guard !outcome.isLive, !isInterrupted, judgement.violations.isEmpty else {
+      return judgement.violations
+    }
+    let detail = (["\(livenessProblem)."] + reasons.prefix(1)).joined(separator: " ")
+    return [
+      Violation(kind: .liveness, node: -1, sequence: 0, detail: detail, time: run.lastDecision ?? 0)
+    ]
+  }
+
   func print(to output: Output) {
+    output.headline(run.headline(for: findings))
     let (validators, faulty) = (validators, run.culprits.map(facts))
     output.table(facts.table)
     printReasons(to: output)
@@ -57,6 +69,7 @@ struct RunReport {
       isInterrupted
         ? Fact("live", nil, "live", "unknown: interrupted", .doubtful)
         : verdict("live", judgement.isLive, livenessProblem),
+      Fact("headline", .optional(run.headline(for: findings), JSON.string)),
       Fact("reasons", .strings(reasons)),
       Fact("views", .count(run.viewChanges.count + 1), "views", views),
       Fact("viewChanges", .count(run.viewChanges.count)),
@@ -102,7 +115,7 @@ struct RunReport {
         latency.map { "\($0.text), from request to reply" } ?? "none: no request was answered"),
       Fact(
         "finalityMillis", .percentiles(finality), "finality",
-        finality.map { "\($0.text), from proposal to decision" }
+        finality.map { "\($0.text), from proposal to execution by a quorum" }
           ?? "none: too few correct replicas executed a block"),
       Fact(
         "longestStallMillis", .millis(stall), "max stall",

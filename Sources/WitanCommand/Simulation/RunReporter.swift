@@ -37,13 +37,14 @@ struct RunReporter {
         log.update($0)
       }, unless: output.isInterrupted)
     log.finish()
-    let recording = Result { try recorder?.finish(&run) }
+
     let judgement = Run.Judgement(of: run, scenario, outcome)
     let wall = Double(Stopwatch.wall.nanoseconds - start) / 1e6
     if traces { output.line() }
     let report = RunReport(
       scenario: scenario, run: run, judgement: judgement, wallMillis: wall,
       isInterrupted: outcome.decidedAt == nil && output.isInterrupted())
+    let recording = Result { try recorder?.finish(run, report) }
     report.print(to: output)
     if let decidedAt = outcome.decidedAt,
       let idle = scenario.faults.first(where: { $0.begins >= decidedAt })

@@ -159,20 +159,6 @@ extension TraceEntry {
 }
 
 extension Event {
-  /// The reason for which a leader is suspected.
-  fileprivate var suspicion: String {
-    switch SuspicionReason(rawValue: detail) {
-    case .noProgress: "\(Suspicion.noProgress(waited: Micros(value)))"
-    case .refusedBlock: "its block was refused (code \(value))"
-    case .equivocated: "\(Suspicion.equivocated)"
-    case .broke:
-      "it broke the protocol: \(RefusalReason(rawValue: UInt8(clamping: value))?.words ?? "?")"
-    case .viewNeverOpened: "\(Suspicion.viewNeverOpened)"
-    case .joined: "\(Suspicion.joined)"
-    case .superseded: "\(Suspicion.superseded)"
-    case nil: "?"
-    }
-  }
 
   /// The refused message with the reason; nil if correct replicas send such messages too.
   fileprivate func refusal(_ reason: String?) -> String? {

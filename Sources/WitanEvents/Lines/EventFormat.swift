@@ -6,7 +6,7 @@ public enum EventFormat: String, CaseIterable, Sendable {
   case sqlite
   /// A JSON object per line, for `jq`. Witan only writes it.
   case jsonLines = "jsonl"
-  /// A table with fixed columns, for spreadsheets and data frames. Witan only writes it.
+  /// A table with fixed columns, for spreadsheets and data frames. Only the dashboard reads it.
   case csv
 
   public init(of path: String) throws(Diagnostic) {

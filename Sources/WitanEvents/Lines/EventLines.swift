@@ -15,6 +15,27 @@ package struct EventLines {
     text.hasPrefix(columns) || text.hasPrefix("{\"timestamp_ms\":")
   }
 
+  /// Parses a row of the CSV format.
+  package static func event(inRow row: Substring) -> Event? {
+    let cells = row.split(separator: ",", omittingEmptySubsequences: false)
+    func number<N: FixedWidthInteger>(_ index: Int, or nothing: N) -> N? {
+      cells[index].isEmpty ? nothing : N(cells[index])
+    }
+    guard cells.count == 8, let kind = kinds[cells[2]],
+      let time = Double(cells[0]).flatMap({ UInt64(exactly: ($0 * 1e3).rounded()) }),
+      let slot = number(1, or: UInt32.max), let actor = number(3, or: -1),
+      let subject = number(4, or: -1),
+      let value = number(5, or: UInt64(0)), let detail = number(6, or: UInt8(0)),
+      let hops = number(7, or: UInt16(0))
+    else { return nil }
+    return Event(
+      kind, at: Micros(time), slot: slot, actor: NodeID(actor), subject: NodeID(subject),
+      value: value, detail: detail, hops: hops)
+  }
+
+  private static let kinds = Dictionary(
+    uniqueKeysWithValues: EventKind.allCases.map { ($0.name[...], $0) })
+
   package func text(of events: some Sequence<Event>) -> String {
     var text = ""
     for event in events {

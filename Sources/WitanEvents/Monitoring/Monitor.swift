@@ -172,9 +172,7 @@ public struct Monitor: Sendable {
     guard let index = proving, incidents[index].witness == event.actor,
       incidents[index].proof.count < ReplicaRecorder.proofLimit
     else { return }
-    incidents[index].proof += (0..<UInt64(min(event.detail, 8))).map {
-      UInt8(truncatingIfNeeded: event.value >> (8 * $0))
-    }
+    incidents[index].proof += event.piece
   }
 
   // MARK: Ledger

@@ -1,4 +1,5 @@
 import Witan
+import WitanText
 
 extension StatementKind {
   /// The name in traces and reports: `pre-prepare`.
@@ -35,6 +36,45 @@ extension Statement {
 }
 
 extension Event {
+  /// The name of the value in `detail`, for an event of a replica.
+  package var meaningAmongReplicas: String? {
+    switch kind {
+    case .messageSent, .messageReceived, .messageLost:
+      StatementKind(rawValue: detail)?.name ?? "request"
+    case .messageRefused: RefusalReason(rawValue: detail)?.words
+    case .leaderSuspected: SuspicionReason(rawValue: detail)?.words
+    case .machineDied: DownCause(rawValue: detail)?.words
+    case .faultPlanned: PlannedFaultKind(rawValue: detail)?.words
+    case .readAsked: ReadKind(rawValue: detail)?.words
+    case .askingEnded: AskingOutcome(rawValue: detail)?.words
+    case .misbehaved: ByzantineAct(rawValue: detail)?.words
+    case .verdictGiven: detail == 0 ? "wrong" : "right"
+    case .machinePresent: detail == 0 ? "" : "Byzantine"
+    default: nil
+    }
+  }
+
+  /// The part of an event that its numbers don't explain.
+  var shortWords: String {
+    if kind == .leaderSuspected { return suspicion }
+    return kind == .faultProved ? faultDescription : meaningAmongReplicas ?? ""
+  }
+
+  /// The reason for which a leader is suspected.
+  package var suspicion: String {
+    switch SuspicionReason(rawValue: detail) {
+    case .noProgress: "nothing was executed for \(Human.time(Micros(value)))"
+    case .refusedBlock: "its block was refused (code \(value))"
+    case .equivocated: "\(Suspicion.equivocated)"
+    case .broke:
+      "it broke the protocol: \(RefusalReason(rawValue: UInt8(clamping: value))?.words ?? "?")"
+    case .viewNeverOpened: "\(Suspicion.viewNeverOpened)"
+    case .joined: "\(Suspicion.joined)"
+    case .superseded: "\(Suspicion.superseded)"
+    case nil: "?"
+    }
+  }
+
   /// A description of a proved fault that follows the culprit's name.
   package var faultDescription: String {
     let location = "\(sequence.map { " at #\($0)" } ?? "") in view \(hops)"

@@ -15,7 +15,7 @@ public struct ReplicaRecorder: Sendable {
   /// The time of the events to record.
   public var now: Micros = 0
   /// Recorded events in order.
-  public private(set) var events: [Event] = []
+  public package(set) var events: [Event] = []
   /// The first epoch whose members aren't recorded.
   private var nextEpoch: Epoch = 0
   /// The last recorded gauges of each replica.
@@ -240,10 +240,21 @@ public struct ReplicaRecorder: Sendable {
     }
     let proof = proof()
     guard proof.count <= Self.proofLimit else { return }
-    for start in stride(from: 0, to: proof.count, by: 8) {
-      let piece = proof[start..<min(start + 8, proof.count)]
+    record(.evidencePiece, proof, actor, culprit)
+  }
+
+  /// Records a text that belongs to the last event.
+  package mutating func record(text: String) {
+    record(.textPiece, Array(text.utf8), .noNode, .noNode)
+  }
+
+  private mutating func record(
+    _ kind: EventKind, _ bytes: [UInt8], _ actor: NodeID, _ subject: NodeID
+  ) {
+    for start in stride(from: 0, to: bytes.count, by: 8) {
+      let piece = bytes[start...].prefix(8)
       record(
-        .evidencePiece, actor: actor, subject: culprit,
+        kind, actor: actor, subject: subject,
         value: piece.reversed().reduce(0) { $0 << 8 | UInt64($1) }, detail: UInt8(piece.count))
     }
   }
@@ -273,6 +284,9 @@ extension NodeID {
 }
 
 extension Event {
+  /// The bytes in a piece of evidence or text.
+  var piece: [UInt8] { (0..<min(detail, 8)).map { UInt8(truncatingIfNeeded: value >> (8 * $0)) } }
+
   /// A sequence number as the slot of an event. Its low 32 bits last for fifty days at a thousand
   /// blocks per second.
   @inlinable

@@ -89,6 +89,11 @@ public enum PlannedFaultKind: UInt8, Sendable, CaseIterable {
   case rollBack = 21
 }
 
+/// A Byzantine replica's deviation from the protocol. The numbers are part of the file format.
+public enum ByzantineAct: UInt8, Sendable, CaseIterable {
+  case forgesMessages, withholdsMessages, delaysMessages, ignoresMessages, misjudgesBlocks
+}
+
 /// The result of a client's request or read. The numbers are part of the file format.
 public enum AskingOutcome: UInt8, Sendable, CaseIterable {
   /// Executed at the event's sequence number.

@@ -42,8 +42,8 @@ extension EventKinds {
 
   public static let ofReplicas = EventKinds(EventKind.allCases.filter(\.isOfReplicas))
 
-  /// All kinds but messages.
-  public static let actions = all.subtracting(arrivals)
+  /// All kinds but messages and pieces of text.
+  public static let actions = all.subtracting(arrivals).subtracting([.textPiece])
 
   /// Events that all nodes know of: time, assignments and L1.
   public static let known: EventKinds = [

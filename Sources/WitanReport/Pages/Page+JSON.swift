@@ -11,6 +11,7 @@ extension Page.Block {
     case .figures(let figures):
       ["figures": .list(figures) { ["value": .string($0.value), "meaning": .string($0.meaning)] }]
     case .chart(let chart): ["chart": .string(chart.figure)]
+    case .timeline(let data): ["timeline": data.json]
     case .table(let table):
       ["columns": .strings(table.columns), "rows": .list(table.rows) { .list($0, \.json) }]
     }

@@ -1,4 +1,5 @@
 import CDashboard
+import WitanEvents
 
 /// An HTML page without external resources.
 package struct Page: Sendable {
@@ -12,6 +13,7 @@ package struct Page: Sendable {
     case figures([(value: String, meaning: String)])
     /// Narrow charts are placed side by side.
     case chart(any Chart)
+    case timeline(ClusterTimeline)
     case table(DataTable)
     case code(String)
 
@@ -33,13 +35,13 @@ package struct Page: Sendable {
     <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width">
     <title>\(title.markup)</title>
     <style>
-    \(Self.asset("charts.css"))\(Self.css)</style></head><body>
+    \(Self.asset("charts.css"))\(Self.css)\(hasTimeline ? Self.asset("timeline.css") : "")</style></head><body>
     <header><h1>\(title.markup)</h1><p>\(summary.markup)</p>\(contents)</header>
     <main>
     \(body)</main>
     <script type="module">
     \(Self.asset("charts.js"))animate(document)
-    \(Self.script)</script></body></html>
+    \(Self.script)\(hasTimeline ? Self.timelineScript : "")</script></body></html>
 
     """
   }
@@ -48,6 +50,19 @@ package struct Page: Sendable {
   static func asset(_ name: String) -> String {
     witan_asset(name).map { String(cString: $0) } ?? ""
   }
+
+  private var hasTimeline: Bool {
+    blocks.contains { if case .timeline = $0 { true } else { false } }
+  }
+
+  /// The dashboard's modules as one.
+  private static let timelineScript =
+    ["dom", "timeline-model", "timeline-canvas", "timeline"].flatMap {
+      asset("\($0).js").split(separator: "\n")
+    }
+    .filter { !$0.hasPrefix("import ") }.joined(separator: "\n")
+    + "\nconst place = document.querySelector('[data-timeline]')"
+    + "\nplace.replaceWith(timeline().show(JSON.parse(place.dataset.timeline)))\n"
 
   private var contents: String {
     let headings: [String] = blocks.compactMap {
@@ -84,6 +99,8 @@ package struct Page: Sendable {
       }
       return "<dl class=\"figures\">\(tiles.joined())</dl>"
     case .chart(let chart): return chart.figure
+    case .timeline(let data):
+      return "<p data-timeline=\"\(data.json.text.markup)\">The timeline needs JavaScript.</p>"
     case .table(let table): return table.html
     case .code(let text): return "<pre>\(text.markup)</pre>"
     }

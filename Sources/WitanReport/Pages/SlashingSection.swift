@@ -3,11 +3,21 @@ import WitanText
 import Witan
 
 /// The comparison of slashing models.
-struct SlashingSection: EventView {
-  private var trial = SlashingTrial(
-    NamedModel.all.map { ($0.name, $0.model()) }, trusting: NodeID(0))
+package struct SlashingSection: EventView {
+  private var trial: SlashingTrial
 
-  mutating func add(_ event: Event) { trial.add(event) }
+  /// `number` returns the parameter of a model, or nil for its default.
+  package init(trusting node: NodeID = NodeID(0), number: (String) -> Int? = { _ in nil }) {
+    let models = NamedModel.all.map { model in
+      let given = model.number.map {
+        min(max(number(model.name) ?? $0.usual, $0.range.lowerBound), $0.range.upperBound)
+      }
+      return (model.name + (given.map { ":\($0)" } ?? ""), model.model(given))
+    }
+    trial = SlashingTrial(models, trusting: node)
+  }
+
+  package mutating func add(_ event: Event) { trial.add(event) }
 
   /// The models that slash honest validators; nil if there is none.
   var alarm: Page.Block? {
@@ -25,11 +35,11 @@ struct SlashingSection: EventView {
     )
   }
 
-  var blocks: [Page.Block] {
+  package var blocks: [Page.Block] {
     let outcomes = trial.outcomes
     var blocks: [Page.Block] = [
       .text(
-        "Models use the view of validator 0, or votes. A validator is faulty if the simulation made it "
+        "Models use the view of validator \(trial.node), or votes. A validator is faulty if the simulation made it "
           + "lazy, Byzantine, absent or an offender. witan events slashing has more options."),
       .table(table(outcomes)),
     ]
@@ -51,7 +61,8 @@ struct SlashingSection: EventView {
     LineChart(
       title: title, note: "Models without a line slash none.", x: Axis("seconds since the start"),
       y: Axis("validators"),
-      lines: outcomes.filter { !slashed($0).isEmpty }.map { outcome in
+      // The same models in both charts, so that each keeps its colour.
+      lines: outcomes.filter { !($0.wronglySlashed + $0.rightlySlashed).isEmpty }.map { outcome in
         let times = slashed(outcome).map(\.slashedAt)
         let points = Set(times + [0, trial.end]).sorted().map { time in
           LineChart.Point(x: time.inSeconds, y: Double(times.count { $0 <= time }))

@@ -1,4 +1,5 @@
 import Witan
+import WitanEvents
 import WitanNode
 import WitanText
 
@@ -16,8 +17,8 @@ struct NodeHealth: Sendable {
   struct Inspection: Sendable {
     let members: Membership
     let evidence: [Evidence]
-    /// The other members that have recently reported that they vote.
-    var votingPeers: [ReplicaID] = []
+    var peers: [(peer: ReplicaID, standing: StatusBody.Standing)] = []
+    var convicted: [ReplicaID] = []
     var split: StateSplit?
     var isMigrationAborted = false
     /// Those of the application.
@@ -35,6 +36,8 @@ struct NodeHealth: Sendable {
   /// The last time at which a block was executed, or no request waited.
   private var progressed: Micros = 0
   private var evidenceArrived: Micros?
+  /// The times at which the members took their present standings.
+  private var changed: [ReplicaID: Micros] = [:]
 
   private static let stallLimit: Micros = .seconds(10)
 
@@ -52,8 +55,12 @@ struct NodeHealth: Sendable {
     if let new, new.evidence.contains(where: { !inspection.evidence.contains($0) }) {
       evidenceArrived = now
     }
+    let before = inspection.members.members.map { ($0.id, standing(of: $0.id)) }
     (self.now, self.status, self.disk, isResponsive) = (now, status, disk, new != nil)
     inspection = new ?? inspection
+    for (id, old) in before where old != standing(of: id) || changed[id] == nil {
+      changed[id] = now
+    }
   }
 
   /// The reason why clients shouldn't use this node now, or nil if they may.
@@ -105,13 +112,42 @@ struct NodeHealth: Sendable {
     return "requests wait, and no block was executed for \(Human.time(now - progressed))"
   }
 
-  private var voting: [ReplicaID] {
-    inspection.votingPeers.filter(status.connected.contains)
-      + [status.replica].compactMap { status.votes ? $0 : nil }
+  /// `voting`, `rejoining`, `lacking state` or `missing`.
+  private func standing(of member: ReplicaID) -> String {
+    guard member != status.replica else {
+      return status.votes
+        ? "voting"
+        : status.isFollowing ? "rejoining" : status.lacksState ? "lacking state" : "missing"
+    }
+    let reported = inspection.peers.first { $0.peer == member && status.connected.contains(member) }
+    return reported?.standing.words ?? "missing"
   }
 
-  /// The number of further members that may fail, or nil without a quorum.
-  var toleratedFailures: Int? { inspection.members.toleratedFailures(among: voting) }
+  private var voting: [ReplicaID] {
+    inspection.members.members.map(\.id).filter { standing(of: $0) == "voting" }
+  }
+
+  /// The number of further members that may fail, or nil without a quorum. Convicted members have failed already.
+  var toleratedFailures: Int? {
+    guard inspection.members.toleratedFailures(among: voting) != nil else { return nil }
+    return inspection.members.toleratedFailures(
+      among: voting.filter { !inspection.convicted.contains($0) }) ?? 0
+  }
+
+  var json: JSON {
+    let members = JSON.list(inspection.members.members.map(\.id)) {
+      [
+        "replica": .count($0.rawValue), "standing": .string(standing(of: $0)),
+        "sinceMillis": .millis(changed[$0] ?? now),
+        "convicted": .bool(inspection.convicted.contains($0)),
+      ]
+    }
+    return [
+      "headline": .string(Human.tolerance(toleratedFailures)),
+      "tolerated": .optional(toleratedFailures, JSON.count),
+      "responsive": .bool(isResponsive), "members": members,
+    ]
+  }
 
   private var missingQuorum: String? { toleratedFailures == nil ? absence : nil }
 

@@ -7,7 +7,36 @@ import WitanText
 extension NodeService {
   var nodeMethods: [RPCMethod] { [getStatus, getPeers, getValidators, getEvidence] }
 
-  var monitoringMethods: [RPCMethod] { [getMetrics, getAlerts, getEvents] }
+  var monitoringMethods: [RPCMethod] { [getHealth, getMetrics, getAlerts, getEvents, getTimeline] }
+
+  private var getHealth: RPCMethod {
+    let member: Schema = [
+      "replica": .count, "standing": .text, "sinceMillis": .number, "convicted": .flag,
+    ]
+    return RPCMethod(
+      "node_getHealth",
+      "The further failures that the network tolerates, and each member's standing.",
+      returns: [
+        "headline": .text, "tolerated": .optional(.count), "responsive": .flag, "members": [member],
+      ]
+    ) { [self] _ in health.json }
+  }
+
+  private var getTimeline: RPCMethod {
+    RPCMethod(
+      "node_getTimeline", "The latest events, as the dashboard draws them. Times are microseconds.",
+      [.init("after", .count, default: 0, "the end of the last result")],
+      returns: ["rows": .text, "end": .count], cost: .high
+    ) { [self] arguments in
+      let (after, end) = (Micros(arguments["after"].unsigned ?? 0), recorder.now)
+      var timeline = ClusterTimeline()
+      timeline.add(
+        contentsOf: history {
+          $0.events.suffix(16_384).filter { $0.time > after && $0.time <= end }
+        })
+      return ["rows": .string(timeline.rows), "end": .unsigned(end.rawValue)]
+    }
+  }
 
   private var getStatus: RPCMethod {
     let genesis = configuration.genesis

@@ -16,7 +16,7 @@ public final class NodeService<App: Replicated>: Sendable {
   let configuration: NodeConfiguration
   let hooks: ServiceHooks<App>
   private let http: ServiceConfiguration
-  private let recorder: NodeRecorder
+  let recorder: NodeRecorder
   private let past: Mutex<NodeHistory>
   private let checked: Mutex<NodeHealth>
   private let bound = Mutex<Address?>(nil)
@@ -108,9 +108,15 @@ public final class NodeService<App: Replicated>: Sendable {
     let needsState = !hooks.alerts.isEmpty || !hooks.gauges.isEmpty
     let found = node.inspect { host in
       let replica = host.replica
+      // A member whose key was replaced is trusted again.
+      let convicted = replica.gatheredEvidence.filter { proof in
+        let key = host.verifier.members(of: proof.epoch)?.members.first { $0.id == proof.culprit }?
+          .key
+        return replica.currentMembers.members.contains { $0.key == key }
+      }
       let inspection = NodeHealth.Inspection(
         members: replica.currentMembers, evidence: replica.gatheredEvidence,
-        votingPeers: replica.votingPeers, split: replica.split,
+        peers: replica.peerStandings, convicted: convicted.map(\.culprit), split: replica.split,
         isMigrationAborted: host.governance.isMigrationAborted)
       return (inspection, needsState ? host.application : nil)
     }

@@ -17,6 +17,9 @@ public struct MisbehaviourCounts: Hashable, Sendable {
 
   public var isEmpty: Bool { self == MisbehaviourCounts() }
 
+  /// In the order of `ByzantineAct`.
+  var byAct: [UInt64] { [fabricated, withheld, delayed, ignored, misjudged] }
+
   /// Counts the actions taken in place of a message.
   mutating func record(
     _ acts: [AdversaryContext.Act], insteadOf message: Message, for audience: Audience,

@@ -10,11 +10,15 @@ extension Run {
     package let outcome: Outcome
     /// The violations, by time.
     package let violations: [Violation]
+    /// The copy, if the first violation came only after the run's end. A recording then continues with it.
+    package let continuation: Run?
 
     /// Judges a run after ``Run/complete(_:onDecision:onObservations:)``.
     package init(of run: Run, _ scenario: Scenario, _ outcome: Outcome) {
       self.outcome = outcome
+      let earlier = run.violations
       var run = run
+      run.recorded = []
       let hasTimedOut =
         outcome.decidedAt == nil && run.cluster.now >= scenario.limit && run.violations.isEmpty
       if hasTimedOut { _ = run.settle(.frozen) }
@@ -25,6 +29,7 @@ extension Run {
         run.serveOnceMore()
       }
       violations = run.violations
+      continuation = earlier.isEmpty && !violations.isEmpty ? run : nil
     }
 
     /// Whether no safety property was violated.

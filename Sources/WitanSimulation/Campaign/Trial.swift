@@ -23,6 +23,9 @@ public struct Trial: Sendable {
   /// The additional checkers after the run.
   public let checkers: [any Checker]
 
+  /// The run with all its events, if they were requested.
+  package let recordedRun: Run?
+
   public init(of scenario: Scenario) throws {
     try self.init(of: scenario, watchesPostures: false)
   }
@@ -36,12 +39,16 @@ public struct Trial: Sendable {
   /// first such violation.
   package init(
     of scenario: Scenario, watchesPostures: Bool = false, demandsService: Bool = true,
-    seeking kind: Violation.Kind? = nil, endsIfUnsafe: Bool = false,
+    seeking kind: Violation.Kind? = nil, endsIfUnsafe: Bool = false, isRecorded: Bool = false,
     checkers: (CheckerContext) -> [any Checker] = { _ in [] }
   ) throws {
     var run = try Run(scenario, keepsLog: false)
     run.oracle.others = checkers(run.oracle.context)
     run.sought = kind
+    if isRecorded {
+      run.cluster.record()
+      run.recorded = []
+    }
     if endsIfUnsafe { run.nextLook = 0 }
     if watchesPostures { run.postures = PostureWatch() }
     run.milestones = MilestoneWatch(of: run.cluster)
@@ -67,6 +74,7 @@ public struct Trial: Sendable {
     postures = run.postures?.postures ?? []
     events = run.cluster.events
     span = run.cluster.now
+    recordedRun = isRecorded ? run : nil
   }
 
   private static func settle(_ run: inout Run, _ scenario: Scenario) {
@@ -80,5 +88,5 @@ public struct Trial: Sendable {
   }
 
   /// The first safety violation, or else the first violation.
-  public var verdict: Violation? { violations.first { $0.kind.isSafety } ?? violations.first }
+  public var verdict: Violation? { violations.safetyFirst.first }
 }

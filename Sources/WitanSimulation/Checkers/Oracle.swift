@@ -183,7 +183,7 @@ public struct Oracle: Sendable {
         .invariant, at: observation, detail: "it can't start: its own journal is unreadable")
     case .unfit: state.observe(observation)
     case .sent, .delivered, .lost, .died, .diskFull, .paused, .resumed, .planned, .requested,
-      .fired, .stands, .accounted, .parted, .written:
+      .fired, .stands, .accounted, .parted, .written, .misbehaved:
       break
     }
   }

@@ -1,4 +1,5 @@
 import Witan
+import WitanEvents
 
 /// Adversaries in a cluster.
 extension Cluster {
@@ -71,6 +72,19 @@ extension Cluster {
     return misbehaviour
   }
 
+  /// The counts of a machine's misbehaviour. Each increase is observed.
+  private subscript(countsOf index: Int) -> MisbehaviourCounts {
+    get { machines[index].misbehaviour }
+    set {
+      let old = exchange(&machines[index].misbehaviour, with: newValue)
+      guard observed.contains(.figures), old != newValue else { return }
+      for (act, counts) in zip(ByzantineAct.allCases, zip(old.byAct, newValue.byAct))
+      where counts.0 != counts.1 {
+        emit(.figures, index, .misbehaved(act))
+      }
+    }
+  }
+
   // MARK: Interception
 
   /// Passes a message of the replica to its adversary.
@@ -81,7 +95,7 @@ extension Cluster {
     }
     let own = machines[index].id
     let others = homes.indices.lazy.map { ReplicaID(UInt32($0)) }.filter { $0 != own }
-    machines[index].misbehaviour.record(
+    self[countsOf: index].record(
       acts, insteadOf: message, for: Audience(receiver), among: others)
   }
 
@@ -89,8 +103,8 @@ extension Cluster {
   mutating func dishonest(_ reply: Reply, at index: Int) -> Reply? {
     var sent: Reply? = reply
     let acts = act(at: index) { sent = $0.replaceReply(reply, &$1) }
-    machines[index].misbehaviour.record(acts)
-    machines[index].misbehaviour.record(sent: sent?.signed, insteadOf: reply.signed)
+    self[countsOf: index].record(acts)
+    self[countsOf: index].record(sent: sent?.signed, insteadOf: reply.signed)
     return sent
   }
 
@@ -98,8 +112,8 @@ extension Cluster {
   mutating func dishonest(_ answer: Answer, at index: Int) -> Answer? {
     var sent: Answer? = answer
     let acts = act(at: index) { sent = $0.replaceAnswer(answer, &$1) }
-    machines[index].misbehaviour.record(acts)
-    machines[index].misbehaviour.record(sent: sent?.signed, insteadOf: answer.signed)
+    self[countsOf: index].record(acts)
+    self[countsOf: index].record(sent: sent?.signed, insteadOf: answer.signed)
     return sent
   }
 
@@ -116,8 +130,8 @@ extension Cluster {
       context.state = state
       given = adversary.answer(question, honestly: answer, &context)
     }
-    machines[index].misbehaviour.record(acts)
-    machines[index].misbehaviour.record(answer: given, insteadOf: answer)
+    self[countsOf: index].record(acts)
+    self[countsOf: index].record(answer: given, insteadOf: answer)
     return given
   }
 
@@ -129,8 +143,8 @@ extension Cluster {
       context.coalition.remember(message)
       isHeard = adversary.receives(message, &context)
     }
-    machines[index].misbehaviour.record(acts)
-    if !isHeard { machines[index].misbehaviour.ignored += 1 }
+    self[countsOf: index].record(acts)
+    if !isHeard { self[countsOf: index].ignored += 1 }
     return isHeard && machines[index].isUp
   }
 
@@ -141,7 +155,7 @@ extension Cluster {
       _ = restart(event.node)
     } else {
       let acts = act(at: event.node) { $0.wake(&$1) }
-      machines[event.node].misbehaviour.record(acts)
+      self[countsOf: event.node].record(acts)
     }
   }
 

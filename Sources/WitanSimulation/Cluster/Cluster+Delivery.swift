@@ -95,10 +95,9 @@ extension Cluster {
 
   /// Delivers a packet with a flipped bit.
   private mutating func damage(_ index: UInt32, bit: UInt64, for target: Int, at arrival: Micros) {
-    guard case .message(let message) = packets.content(at: index) else {
-      // Damaged messages from and to clients are lost.
-      return emitLoss(index, to: target)
-    }
+    emitLoss(index, to: target)
+    // Damaged messages from and to clients don't arrive at all.
+    guard case .message(let message) = packets.content(at: index) else { return }
     var bytes = message.encoded
     let flipped = bit % UInt64(bytes.count * 8)
     bytes[Int(flipped / 8)] ^= 1 << UInt8(flipped % 8)
@@ -177,6 +176,8 @@ extension Cluster {
       watchVote(message.value, at: index)
       return usesInbox ? queueFrame(position, at: index) : deliver(message, at: index)
     }
+    // A message that fails verification never reaches the replica.
+    emitLoss(position, to: index)
     guard !usesInbox else { return queueFrame(position, at: index) }
     switch packets.opinion(at: position) {
     case .request(let request)?:

@@ -287,10 +287,10 @@ public struct Cluster: Sendable {
   }
 
   /// Stops recording, and returns the events since the last page.
-  public mutating func endRecord() -> [Event] {
+  public mutating func endRecord(with verdict: [Event] = []) -> [Event] {
     guard isRecording, var last = account.recorder else { return [] }
     isRecording = false
-    last.finish(at: now)
+    last.finish(at: now, with: verdict)
     _ = account.takeEvents()
     if !configuration.keepsLog {
       account.recorder = nil

@@ -26,12 +26,14 @@ public struct ClusterRecorder: Sendable {
 
   private var replicas = ReplicaRecorder()
   private let clients: [PublicKey: NodeID]
-  private var faults: [(kind: PlannedFaultKind, machines: UInt64)] = []
+  private var faults: [Fault.Effect] = []
+  private let attackers: NodeSet
   private var taken = 0
 
   /// Creates a recorder that starts with the present state of the cluster.
   public init(of cluster: Cluster) {
     let count = cluster.machineCount
+    attackers = cluster.faulty
     clients = Dictionary(
       cluster.clients.enumerated().map { ($1.signer.publicKey, NodeID(count + $0)) },
       uniquingKeysWith: { first, _ in first })
@@ -39,7 +41,6 @@ public struct ClusterRecorder: Sendable {
     replicas.now = cluster.now
     replicas.record(.simulationStart, value: UInt64(count))
     replicas.began(cluster.genesis, powerOfOne: cluster.powerOfOne)
-    let attackers = cluster.faulty
     for machine in 0..<count {
       let party = NodeID(machine)
       replicas.present(
@@ -51,9 +52,7 @@ public struct ClusterRecorder: Sendable {
   }
 
   /// Adds a planned fault, whose beginning and end can then be recorded.
-  mutating func add(_ fault: Fault) {
-    faults.append((PlannedFaultKind(fault.effect), fault.effect.machines.mask))
-  }
+  mutating func add(_ fault: Fault) { faults.append(fault.effect) }
 
   /// The recorded events that weren't removed, in order.
   public var events: [Event] { replicas.events }
@@ -71,7 +70,8 @@ public struct ClusterRecorder: Sendable {
   var hasPage: Bool { replicas.events.count >= Self.pageSize }
 
   /// Records the end of the simulation.
-  public mutating func finish(at time: Micros) {
+  public mutating func finish(at time: Micros, with last: [Event] = []) {
+    replicas.events += last
     replicas.now = time
     replicas.record(.simulationEnd, value: UInt64(taken + replicas.events.count))
   }
@@ -96,6 +96,11 @@ public struct ClusterRecorder: Sendable {
       replicas.received(message, by: actor, from: NodeID(sender))
     case .sent(let message, let receiver): replicas.sent(message, by: actor, to: receiver)
     case .lost(let message, let sender): replicas.lost(message, by: actor, from: NodeID(sender))
+    // Evidence that only a Byzantine replica holds convicts no member.
+    case .report(.evidence) where attackers.contains(observation.node),
+      .denounced where attackers.contains(observation.node):
+      break
+    case .misbehaved(let act): replicas.record(.misbehaved, actor: actor, detail: act.rawValue)
     case .report(let report): replicas.record(report, by: actor)
     case .stands(let gauges): replicas.record(gauges, by: actor)
     case .requested(let request):
@@ -140,8 +145,10 @@ public struct ClusterRecorder: Sendable {
     case .planned(let index, let begins):
       guard faults.indices.contains(index) else { return }
       replicas.record(
-        .faultPlanned, value: faults[index].machines, detail: faults[index].kind.rawValue,
+        .faultPlanned, value: faults[index].machines.mask,
+        detail: PlannedFaultKind(faults[index]).rawValue,
         hops: begins ? 1 : 0)
+      replicas.record(text: "\(faults[index])")
     case .parted(let parts):
       let count = (parts.max() ?? 0) + 1
       for (machine, part) in parts.enumerated() {

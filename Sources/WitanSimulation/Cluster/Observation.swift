@@ -68,6 +68,8 @@ public struct Observation: Sendable {
     indirect case accounted(BlockAccount)
     /// The partition of the machines changed: the part of each machine.
     indirect case parted([Int])
+    /// A machine's adversary deviated from the protocol.
+    case misbehaved(ByzantineAct)
     /// A page of recorded events.
     case written([WitanEvents.Event])
   }

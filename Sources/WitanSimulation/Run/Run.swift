@@ -123,6 +123,8 @@ public struct Run: Sendable {
   var isAsking = true
   /// The pausing clients, and the last block when their pause began.
   private var resting: [(client: Int, since: SequenceNumber)] = []
+  /// The recorded pages; nil if the caller takes them from the observations.
+  var recorded: [Event]?
   /// The kind of violation that ends the run; nil if none does.
   var sought: Violation.Kind?
   /// The number of events at which the run next looks for any violation of safety, if that ends it.
@@ -270,6 +272,7 @@ public struct Run: Sendable {
 
   private mutating func record(_ observation: Observation, _ onDecision: (DecidedBlock) -> Void) {
     switch observation.event {
+    case .written(let page): recorded? += page
     case .asked: waits.recordRequest(of: observation.node, at: observation.time)
     case .finished(let finished):
       waits.recordEnd(of: observation.node, at: observation.time)
@@ -308,6 +311,7 @@ public struct Run: Sendable {
     case .decided(let certificate, let header):
       guard pending[header.height]?.digest == nil, header.height > decidedFinally else { return }
       pending[header.height, default: Progress()].digest = header.digest
+      waits.recordDecision(at: observation.time)
       pending[header.height]?.view = certificate.view
       pending[header.height]?.voters = certificate.commits.seats.compactMap { seat in
         seat.index < members.count ? members[seat].id : nil
@@ -359,7 +363,7 @@ public struct Run: Sendable {
     pending[sequence]?.power += members[seat].power
     guard let progress = pending[sequence], isFinal(progress) else { return }
     (decidedFinally, lastDecision) = (sequence, observation.time)
-    waits.recordDecision(at: observation.time)
+
     if sequence >= target, targetDecidedAt == nil { targetDecidedAt = observation.time }
     pending[sequence] = nil
     wakeRested()

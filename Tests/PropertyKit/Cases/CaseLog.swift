@@ -106,6 +106,9 @@ extension Draw {
 
 /// Reports of libraries that build on PropertyKit.
 extension Draw {
+  /// Whether this run of the case is the one that a report describes.
+  package var isExplaining: Bool { log?.isExplaining ?? false }
+
   /// Adds a line to the drawn values.
   package func show(_ text: @autoclosure () -> String) { log?.drew(text()) }
 

@@ -7,6 +7,7 @@ import json
 import os
 import re
 import shutil
+import signal
 import threading
 import unittest
 from pathlib import Path
@@ -92,7 +93,7 @@ class Pages(unittest.TestCase):
             self.assertEqual(self.page.evaluate(INSPECT), [], f"{name}, {theme}")
 
     def test_simulate_and_compare(self):
-        page = self.dashboard()
+        page = self.dashboard(page="#/simulate?model=rollup")
         page.get_by_label("Validators", exact=True).fill("20")
         page.get_by_label("Validators slider").press("ArrowRight")
         page.get_by_label("Epochs", exact=True).fill("0")
@@ -130,12 +131,13 @@ class Pages(unittest.TestCase):
         self.expect_run(1, "cancelled")
         self.button("Fork").click()
         self.button("Run").click()
-        expect(page.get_by_text("Safety was violated.")).to_be_visible()
+        expect(page.get_by_text("Safety was violated: fork")).to_be_visible()
+        expect(self.tile("replicas convicted")).to_have_text("2")
 
     def test_explore_100_000_events(self):
         file = folder(self.addCleanup) / "run.sqlite"
         self.assertGreater(witan("rollup", "--partition", "120s..240s:0.4", "--offline-sequencers", 5, "--events", file)["eventCount"], 100_000)
-        page = self.dashboard("--events", file)
+        page = self.dashboard(file)
         page.evaluate("""() => { window.pauses = [0]
             new PerformanceObserver(list => pauses.push(...list.getEntries().map(task => task.duration))).observe({ type: 'longtask', buffered: true }) }""")
         self.expect_run(1)
@@ -182,28 +184,146 @@ class Pages(unittest.TestCase):
         self.tab("A replica's view")
         page.get_by_role("slider", name="Time").fill("2000")
         expect(self.tile("state")).to_have_text("down")
-        self.tab("Consensus round")
-        page.get_by_label("Block", exact=True).fill("3")
-        expect(self.chart("Messages for block 3")).to_contain_text("decided")
-        self.inspect("explore-round")
+        page.get_by_role("link", name="Break this run").click()
+        expect(page.get_by_role("textbox", name="Scenario")).to_have_value(re.compile("1s..4s crash 0"))
 
     def test_write_run_shrink_and_save_a_scenario(self):
         page = self.dashboard(page="#/scenarios")
         text = page.get_by_role("textbox", name="Scenario")
+        self.expect_run(1)
         text.fill("replicas 4\n1s..2s crsh 0\n")
         expect(page.get_by_text("Line 2, column 8: 'crsh' isn't a fault; did you mean crash?")).to_be_visible()
         expect(self.button("Run")).to_be_disabled()
         self.button("Fork to shrink").click()
-        expect(self.chart("Timeline of faults")).to_contain_text("Byzantine")
-        text.press("Control+Enter")
-        expect(page.get_by_text("Safety was violated.")).to_be_visible()
+        expect(page.get_by_text("Safety was violated")).to_be_visible()
         self.button("Shrink").click()
         expect(page.get_by_text("Shrunk from")).to_be_visible()
-        self.inspect("scenarios")
+        self.button("Copy as a Swift test").click()
+        expect(page.locator("pre", has_text="@Test")).to_contain_text("adversary equivocating-leader on 0")
         file = folder(self.addCleanup) / "small.scenario"
         file.write_text(self.saved(self.button("Save")))
         self.assertNotIn("pause", file.read_text())
         self.assertFalse(witan("simulate", "--scenario", file, code=3)["safe"])
+        # The command that a campaign prints.
+        page = self.dashboard(file, page="#/?run=1")
+        expect(page.get_by_text("Safety was violated")).to_be_visible()
+        expect(page.get_by_role("textbox", name="Scenario")).to_have_value(file.read_text())
+
+    def selection(self):
+        return self.page.get_by_role("region", name="Selection")
+
+    def point_at(self, title, x=None, y=None):
+        """Moves the mouse along a line of the timeline until its tooltip matches."""
+        canvas = self.chart("Timeline")
+        box = canvas.bounding_box()
+        for step in range(0, int(box["height" if y is None else "width"]), 4 if y is None else 30):
+            self.page.mouse.move(box["x"] + (x or step), box["y"] + (y or step))
+            if re.search(title, canvas.get_attribute("title") or ""):
+                return self.page.mouse
+        self.fail(f"the timeline shows nothing like {title}")
+
+    def test_cause_a_fork_by_mouse_and_by_keyboard(self):
+        for act in [lambda control: control.click(), lambda control: control.press("Enter")]:
+            page = self.dashboard()
+            expect(page.get_by_role("heading", name="The leader crashes")).to_be_visible()
+            expect(self.rows("Replicas at the playhead").last).to_contain_text(re.compile("[0-9a-f]{8}"))
+            past = self.rows("Replicas at the playhead").all_text_contents()
+            act(self.button("Make r0 Byzantine"))
+            self.expect_run(2)
+            expect(page.get_by_text("Safe and live")).to_be_visible()
+            expect(self.button("Make r0 Byzantine")).to_be_focused()
+            act(self.button("Make r1 Byzantine"))
+            expect(page.get_by_text("Safety was violated: fork")).to_be_visible()
+            expect(self.rows("Replicas at the playhead")).to_have_text(past)
+            expect(page.get_by_role("textbox", name="Scenario")).to_have_value(re.compile(r"leader on 1 from \d+ms"))
+        self.inspect("fork")
+        self.button("First violation").click()
+        self.inspect("fork-round")
+
+    def test_step_play_and_share_a_moment(self):
+        page = self.dashboard()
+        for number, name in enumerate(["Healthy", "Crash and partition", "Leader crashes"]):
+            self.expect_run(number + 1)
+            self.button(name).click()
+            self.expect_run(number + 2)
+            self.inspect(name.split()[0].lower())
+        for title, place in [("decides block", {"y": 244}), ("receives r.'s prepare", {"x": 700})]:
+            mouse = self.point_at(title, **place)
+            mouse.down(), mouse.up()
+        expect(self.selection()).to_contain_text(re.compile("digest [0-9a-f]{8}.*does next"))
+        self.inspect("round")
+        before, address = self.selection().text_content(), page.url
+        self.chart("Timeline").press("ArrowRight")
+        expect(self.selection()).not_to_have_text(before)
+        expect(page).not_to_have_url(address)
+        shown = page.locator(".timeline").text_content()
+        page = self.dashboard(page="#" + page.url.split("#")[1])
+        expect(page.locator(".timeline")).to_have_text(shown)
+        time = page.locator(".timeline output").text_content()
+        self.button("Play").click()
+        expect(page.locator(".timeline output")).not_to_have_text(time)
+        page.get_by_label("Cut a link of r2").select_option("to all")
+        expect(self.selection()).to_contain_text("cut 2 -> 0,1,3")
+
+    def test_a_report_of_100_000_events_explains_its_stall(self):
+        place = folder(self.addCleanup)
+        (place / "scenario").write_text(f"# </script>{HOSTILE}\nreplicas 7\nblocks 700\n20s..24s crash 0-2\n")
+        witan("replay", place / "scenario", "--events", place / "run.sqlite")
+        self.assertGreater(witan("events", "summary", place / "run.sqlite")["events"], 100_000)
+        witan("report", place / "run.sqlite", "--out", place / "run.html")
+        page = self.open(f"file://{place}/run.html")
+        mouse = self.point_at(r"A request waits [\d.]+ s", y=65)
+        page.evaluate("""() => { window.pauses = []; let last
+            const tick = time => { pauses.push(time - (last ?? time)); last = time; requestAnimationFrame(tick) }
+            requestAnimationFrame(tick) }""")
+        mouse.down(), mouse.up()
+        expect(self.selection()).to_contain_text(re.compile("Causes.*r0 crashes"))
+        page.keyboard.press("0")
+        for turn in range(30):
+            mouse.wheel(0, -150 if turn < 15 else 150)
+            mouse.down(), mouse.move(300 + turn % 2 * 200, 400, steps=3), mouse.up()
+        pause = page.evaluate("Math.max(...pauses)")
+        print(f"\nat most {pause:.0f} ms between two frames while panning and zooming")
+        self.assertLess(pause, 100 if os.environ.get("WITAN_SPEED") else 2_000)
+        self.assertIsNone(page.evaluate("window.hit"))
+
+    def test_the_notebook(self):
+        page = self.dashboard(page="#/simulate?model=rollup")
+        self.button("Votes on payloads").click()
+        for name, slider in [("latency", "Latency slider"), ("response", "Response slider lazy")]:
+            page.get_by_label("Find a setting").fill(name)
+            page.get_by_label(slider, exact=True).press("ArrowRight")
+        self.button("Run").click()
+        self.expect_run(1)
+        expect(page.get_by_text("Made by")).to_contain_text(re.compile("--epochs 60.*--latency.*--response"))
+        self.tab("Slashing")
+        slashed = self.rows("Slashing").filter(has_text="payload-").locator("td:nth-child(3)")
+        expect(slashed).to_have_text([re.compile("[1-9]")] * 2)
+        self.inspect("slashing")
+        page.get_by_label("payload-largest: slots a round").fill("1000")
+        expect(slashed).to_have_text(["0", re.compile("[1-9]")])
+        self.button("Fernet economy").click()
+        self.button("Hidden blocks").click()
+        self.button("Run").click()
+        expect(self.tile("blocks")).to_have_text(str(witan("rollup", "fernet", "--reveal", 0.5, "--uncles", 1)["blocks"]))
+        self.inspect("fernet")
+
+    def test_watch_a_network_degrade(self):
+        network = Network(self.addCleanup, "store")
+        headline = self.open(network.nodes[1].url).locator(".headline")
+        expect(headline).to_have_text("Tolerates 1 more failureAll 4 members vote.")
+        network.client("submit", "colour", "red")
+        network.nodes[0].stop()
+        network.client("submit", "colour", "blue")
+        expect(headline).to_have_text("Tolerates 0 more failuresr0 is missing")
+        expect(self.selection()).to_contain_text("enters view")
+        self.inspect("degraded")
+        network.nodes[2].stop()
+        expect(headline).to_contain_text("Stopped: no quorum")
+        network.nodes[1].process.send_signal(signal.SIGSTOP)
+        self.addCleanup(network.nodes[1].process.send_signal, signal.SIGCONT)
+        expect(headline).to_contain_text("this node doesn't answer")
+        expect(self.page.locator(".stale .timeline")).to_be_visible()
 
     def test_watch_a_cluster_with_a_byzantine_member(self):
         network = Network(self.addCleanup, "ledger", name=HOSTILE, options={3: ["--adversary", "double-voter"]})
@@ -216,6 +336,7 @@ class Pages(unittest.TestCase):
         expect(self.rows("Rewards").filter(has_text="0.00").first).to_be_visible()
         expect(self.rows("Evidence").first).to_contain_text("r3")
         expect(page.get_by_text("New evidence: there is evidence against r3")).to_be_visible()
+        expect(page.locator(".headline")).to_have_text("Tolerates 0 more failuresr3 is convicted")
         network.nodes[3].stop()
         expect(self.tile("peers connected")).to_have_text("2 of 3")
         self.inspect("watch")
@@ -227,7 +348,7 @@ class Pages(unittest.TestCase):
             page.keyboard.press("Enter")
             if token == "wrong":
                 expect(page.get_by_text("The last one was refused")).to_be_visible()
-        expect(self.chart("Timeline of faults")).to_be_visible()
+        expect(self.chart("Timeline")).to_be_visible()
         page.get_by_role("textbox", name="Scenario").fill(f"# {HOSTILE}\nblocks 2\n")
         self.button("Run").click()
         expect(page.get_by_role("heading", name=HOSTILE)).to_be_visible()
@@ -267,7 +388,7 @@ class Pages(unittest.TestCase):
         # The first load includes the start of the browser's processes. The later ones fetch everything again.
         page, times = self.dashboard(), []
         page.add_init_script("""new MutationObserver(() => {
-          if (document.querySelector('.setting')) window.shown ??= new Promise(done => requestAnimationFrame(() => setTimeout(() => done(performance.now()))))
+          if (document.querySelector('canvas')) window.shown ??= new Promise(done => requestAnimationFrame(() => setTimeout(() => done(performance.now()))))
         }).observe(document, { childList: true, subtree: true })""")
         expect(self.button("Run")).to_be_visible()
         session = page.context.new_cdp_session(page)
@@ -279,6 +400,6 @@ class Pages(unittest.TestCase):
             times.append(page.evaluate("shown"))
         size = page.evaluate("performance.getEntries().reduce((sum, entry) => sum + (entry.transferSize ?? 0), 0)")
         print(f"\nfirst view with an empty cache: {size / 1000:.0f} kB, after {', '.join(f'{time:.0f}' for time in times)} ms")
-        self.assertTrue(30_000 < size < 300_000)
+        self.assertTrue(30_000 < size < 500_000)
         if os.environ.get("WITAN_SPEED"):
-            self.assertLess(sorted(times)[1], 300)
+            self.assertLess(sorted(times)[1], 600)

@@ -64,7 +64,7 @@ class Ledger(unittest.TestCase):
         check_description(self, self.node, {
             "lab_checkScenario": ["1s..2s crash 0"], "lab_startRun": ["scenario", {}, "blocks 1"], "lab_getRun": runs[:1],
             "lab_cancelRun": runs[:1], "lab_deleteRun": [runs[1] + 1], "lab_getEvents": runs[:1], "lab_getView": [runs[0], 1, 100],
-            "lab_getRound": [runs[0], 1], "lab_getSlashable": runs[1:]})
+            "lab_getSlashing": [runs[1], 0, {"streak": 2}], "lab_getSlashable": runs[1:]})
         for settings in [{"events": "/tmp/a.sqlite"}, {"scenario": "/etc/passwd"}, {"loss": "--events"}]:
             self.assertEqual(self.node.answer("lab_startRun", "simulate", settings, token=Network.token)["error"]["code"], -32602)
 
@@ -181,7 +181,7 @@ class Slashing(unittest.TestCase):
     def test_a_recording_answers_as_the_command_does(self):
         file = folder(self.addCleanup) / "run.sqlite"
         witan("rollup", "--validators", 16, "--offline-sequencers", 2, "--epochs", 4, "--events", file)
-        answer = Server(self.addCleanup, "dashboard", "--events", file).call("node_getSlashable")
+        answer = Server(self.addCleanup, "dashboard", file).call("node_getSlashable")
         self.assertEqual(answer, witan("events", "inactivity", file))
         self.assertGreaterEqual(len(answer["validators"]), 2)
 

@@ -32,15 +32,8 @@ enum ChartSample {
       .init(lane: 0, from: 0, until: 4, kind: 0, tip: "long"), .init(lane: 1, from: 5, kind: 1),
       .init(lane: 7, from: 0, kind: 0),
     ])
-  static let sequence = SequenceDiagram(
-    title: "talk", unit: "ms", actors: ["r0", "r1", "r2"], kinds: ["prepare", "commit"],
-    messages: [
-      .init(from: 0, to: 1, sent: 0, arrived: 10, kind: 0),
-      .init(from: 0, to: 2, sent: 0, arrived: nil, kind: 0),
-      .init(from: 1, to: 0, sent: 10, arrived: 19, kind: 1),
-    ], marks: [.init(who: 0, time: 20, text: "decided")])
 
-  static let all: [any Chart] = [line, histogram, heat, network, timeline, sequence]
+  static let all: [any Chart] = [line, histogram, heat, network, timeline]
 }
 
 struct ChartTests {
@@ -118,14 +111,10 @@ struct ChartTests {
     #expect(chart.data.first { $0.name == "moments" }?.value == "before|000000\nafter|00011-")
   }
 
-  @Test func `lane charts and sequence diagrams show all entries`() {
+  @Test func `lane charts show all entries`() {
     #expect(count("class=\"fill s0\"", in: ChartSample.timeline) == 1)
     #expect(count("class=\"fill s1\"", in: ChartSample.timeline) == 1)
-    let sequence = ChartSample.sequence
-    #expect(count("class=\"line s0 thin\"", in: sequence) == 1)
-    #expect(count("class=\"line s0 lost\"", in: sequence) == 1)
-    #expect(count("class=\"line s1 thin\"", in: sequence) == 1)
-    #expect(sequence.svg.contains(">decided<"))
+
   }
 
   @Test func `the layout places linked nodes close together and separates partitions`() {

@@ -40,8 +40,6 @@ struct ClusterReportTests {
   private func story(_ events: [Event]) -> ClusterReport {
     var story = ClusterReport()
     story.add(contentsOf: events)
-    let details = story.beginSecondPass()
-    for event in events where details.contains(event) { story.addInSecondPass(at: event) }
     return story
   }
 
@@ -51,47 +49,23 @@ struct ClusterReportTests {
     return page.html
   }
 
-  @Test func `the diagram of a decision has an arrow for each received message`() throws {
-    let page = html(story(events(replicas: 4, blocks: 5)))
-    #expect(page.contains("4 replicas decided 5 blocks with "))
-    let drawing = try #require(page.components(separatedBy: "<h3>Messages for block ").last)
-    let figure = drawing.components(separatedBy: "</figure>")[0]
-    #expect(figure.components(separatedBy: "class=\"line s0 thin\"").count - 1 == 11)
-    #expect(figure.components(separatedBy: "class=\"line s0 lost\"").count - 1 == 1)
-    #expect(figure.components(separatedBy: ">decided</text>").count - 1 == 4)
+  @Test func `the timeline relates each arrival to its sending`() {
+    var timeline = ClusterTimeline()
+    timeline.add(contentsOf: events(replicas: 4, blocks: 5))
+    #expect(
+      timeline.messages.counts[Int(StatementKind.prepare.rawValue)]
+        == .init(sent: 60, received: 55, lost: 5))
+    #expect(timeline.rows.contains("\n91000 MESSAGE_LOST 1 0 2 0 0 81000 prepare\n"))
   }
 
-  @Test func `the report of a large run stays small`() {
-    let page = html(story(events(replicas: 30, blocks: 500)))
-    #expect(page.utf8.count < 400_000)
-    #expect(page.contains("Each point is the median of 3 blocks."))
-    #expect(page.contains("Shows 10 of 30 replicas."))
-  }
-
-  @Test func `a view change lasts from the first suspicion to the first decision`() {
-    var course = ViewTimeline()
-    func event(_ kind: EventKind, _ time: Micros, _ actor: Int, value: UInt64 = 0, hops: UInt16 = 0)
-    {
-      course.add(
-        Event(kind, at: time, actor: NodeID(actor), subject: NodeID(1), value: value, hops: hops))
+  @Test func `a long timeline omits details in its middle, but no crash`() {
+    var timeline = ClusterTimeline()
+    for time in 1...125_000 as ClosedRange<UInt64> {
+      timeline.add(Event(time == 62_000 ? .machineDied : .timerFired, at: Micros(time)))
     }
-    for machine in 0..<3 { event(.machinePresent, 0, machine) }
-    event(.leaderSuspected, 100, 0, hops: 1)
-    event(.leaderSuspected, 120, 2, hops: 1)
-    event(.viewAwaited, 120, 2, value: 1)
-    event(.viewEntered, 200, 2, value: 1)
-    event(.decided, 300, 2, hops: 1)
-    event(.decided, 400, 0, hops: 1)
-    let change = course.changes.first
-    #expect(course.changes.count == 1)
-    #expect((change?.start, change?.opened, change?.decided) == (100, 200, 300))
-    var roster = ReplicaRoster()
-    for machine in 0..<3 {
-      roster.record(Event(.machinePresent, at: 0, actor: NodeID(machine), subject: NodeID(machine)))
-    }
-    // The third replica left its view, waited, and entered the next one.
-    let stays = course.chart(roster).entries.filter { $0.lane == 2 }
-    #expect(stays.sorted { $0.from < $1.from }.map(\.kind) == [0, 1, 2])
+    let json = timeline.json
+    #expect(json["gaps"]?.text == "[null,null,[60000,65001]]")
+    #expect(json["rows"]?.string?.utf8.count { $0 == 10 } == 120_000)
   }
 
   @Test func `the resolution of the mempool chart decreases with time`() {

@@ -233,9 +233,14 @@ final class ApplicationAttacker<App: Application>: Sendable {
       former: former.map { accelerated($0) },
       clients: clients, steps: steps,
       tables: prefixes.sorted { $0.lexicographicallyPrecedes($1) }.map(RowRange.init(prefix:)))
-    let trial = try Trial(of: Scenario(parsing: text, in: catalogue(workload))) {
+    try draw.trial(of: Scenario(parsing: text, in: catalogue(workload))) {
       [AgreedOrder(context: $0)]
+    } judge: {
+      try judge($0, of: workload, draw)
     }
+  }
+
+  private func judge(_ trial: Trial, of workload: StepWorkload<App>, _ draw: Draw) throws {
     // The application alone explains a violation better than the checkers.
     var run = try CheckedRun(
       make, former, clients, checks, draw, repetitions: trial.verdict == nil ? 0 : 16)

@@ -171,14 +171,15 @@ struct Attacker<App: Replicated>: Sendable {
     }
     draw.show("scenario, whose clients repeat these operations:" + indented(text, by: 2))
     draw.begin(activity: "in a cluster, where Byzantine replicas send arbitrary operations too")
-    let trial = try Trial(of: Scenario(parsing: text, in: catalogue(operations))) { context in
+    try draw.trial(of: Scenario(parsing: text, in: catalogue(operations))) { context in
       [AgreedOrder(context: context)] + settings.checkers.map { $0(context) }
+    } judge: { trial in
+      // The application alone explains a violation better than the checkers.
+      inspection.blocks = (trial.checkers.first as? AgreedOrder)?.blocks ?? []
+      try inspection.check(repetitions: trial.verdict == nil ? 0 : 16)
+      guard let violation = trial.verdict else { return }
+      throw Failure(check: violation.kind.rawValue, violation.description + violation.kind.advice)
     }
-    // The application alone explains a violation better than the checkers.
-    inspection.blocks = (trial.checkers.first as? AgreedOrder)?.blocks ?? []
-    try inspection.check(repetitions: trial.verdict == nil ? 0 : 16)
-    guard let violation = trial.verdict else { return }
-    throw Failure(check: violation.kind.rawValue, violation.description + violation.kind.advice)
   }
 
   private func indented(_ text: String, by count: Int) -> String {

@@ -1,0 +1,99 @@
+import Witan
+import WitanText
+
+/// The data that `timeline.js` draws, for a simulated cluster or a live one.
+package struct ClusterTimeline: EventView {
+  private struct Row: Sendable {
+    let number: Int
+    var event: Event
+    /// The time at which a message was sent.
+    var since: Micros?
+  }
+
+  /// The first and the last rows of a kind, if there are too many.
+  private struct Excerpt: Sendable {
+    var first: [Row] = []
+    var last = History<Row>(limit: 60_000)
+
+    mutating func append(_ row: Row) {
+      first.count < last.limit ? first.append(row) : last.append(row)
+    }
+
+    var gap: JSON {
+      guard last.total > last.limit, let from = first.last, let to = last.first else { return nil }
+      return [.unsigned(from.event.time.rawValue), .unsigned(to.event.time.rawValue)]
+    }
+  }
+
+  package private(set) var verdict = RunVerdict()
+  package private(set) var messages = MessageTracker()
+  /// Faults and views, blocks and requests, and messages. The frequent kinds don't displace the rare ones.
+  private var excerpts = [Excerpt(), Excerpt(), Excerpt()]
+  /// The texts of planned faults, by their rows.
+  private var texts: [Int: [UInt8]] = [:]
+  private var (count, end) = (0, Micros(0))
+  private var firstLeader: NodeID?
+
+  private static let laneLimit = 64
+
+  package init() {}
+
+  package mutating func add(_ event: Event) {
+    verdict.add(event)
+    guard event.kind != .textPiece else {
+      return texts[count]?.append(contentsOf: event.piece) ?? ()
+    }
+    (count, end) = (count + 1, event.time)
+    var row = Row(number: count, event: event)
+    if let sent = messages.add(event) { (row.event.subject, row.since) = (sent.actor, sent.time) }
+    if event.kind == .memberSeated { firstLeader = firstLeader ?? event.subject }
+    if event.kind == .faultPlanned { texts[count] = [] }
+    let isHidden =
+      event.actor.rawValue >= Self.laneLimit && event.actor.rawValue < messages.roster.end
+    if !isHidden, let tier = Self.tiers[event.kind] { excerpts[tier].append(row) }
+  }
+
+  private static let tiers: [EventKind: Int] = [
+    .machineStarted: 0, .machineDied: 0, .machineHalted: 0, .machineResumed: 0, .machineParted: 0,
+    .faultPlanned: 0, .epochEntered: 0, .viewEntered: 0, .viewAwaited: 0, .leaderSuspected: 0,
+    .faultProved: 0, .transferStarted: 0, .stateInstalled: 0, .stateRestored: 0, .stateDiverged: 0,
+    .proposalRefused: 0, .decided: 1, .requestSent: 1, .askingEnded: 1, .checkpointStable: 1,
+    .misbehaved: 2, .messageSent: 2, .messageReceived: 2, .messageLost: 2, .messageRefused: 2,
+    .requestReceived: 2, .timerFired: 2, .proposalAccepted: 2, .prepared: 2, .executed: 2,
+    .mempoolChanged: 2,
+  ]
+
+  /// A line for each row: time, kind, actor, subject, block, view or count, value, sending time, words.
+  package var rows: String {
+    excerpts.flatMap { $0.first + $0.last }.sorted { $0.number < $1.number }.map { row in
+      let event = row.event
+      let value = event.kind.layout.value == "digest" ? event.value >> 32 : event.value
+      let words = texts[row.number].map { String(decoding: $0, as: UTF8.self).onOneLine }
+      return "\(event.time.rawValue) \(event.kind.name) \(event.actor) \(event.subject) "
+        + "\(event.sequence ?? 0) \(event.hops) \(value) \((row.since ?? event.time).rawValue) "
+        + (words ?? event.shortWords)
+    }.joined(separator: "\n")
+  }
+
+  package var json: JSON {
+    let roster = messages.roster
+    let lanes = JSON.list(Array(roster.machines.prefix(Self.laneLimit))) {
+      [
+        "id": .count($0.rawValue), "name": .string(roster.label(of: $0)),
+        "byzantine": .bool(roster.isByzantine($0)),
+      ]
+    }
+    let violations = JSON.list(verdict.violations) {
+      [
+        "time": .unsigned($0.event.value), "actor": .count($0.event.actor.rawValue),
+        "block": .unsigned($0.event.sequence?.rawValue ?? 0), "words": .string($0.text),
+      ]
+    }
+    return [
+      "lanes": lanes, "machines": .count(roster.machines.count), "end": .unsigned(end.rawValue),
+      "leader": .optional(firstLeader) { .count($0.rawValue) }, "violations": violations,
+      "scenario": .optional(verdict.scenario, JSON.string), "gaps": .list(excerpts, \.gap),
+      "rows": .string(rows),
+    ]
+  }
+}

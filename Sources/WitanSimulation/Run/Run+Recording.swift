@@ -1,0 +1,55 @@
+import Witan
+import WitanEvents
+import WitanText
+
+extension Run {
+  /// Stops recording. Returns the remaining events, followed by the audit's evidence, the verdict and the
+  /// scenario. `violations` is nil for a run that wasn't judged.
+  package mutating func endRecord(of scenario: Scenario, violations: [Violation]?) -> [Event] {
+    processObservations()
+    var verdict = ReplicaRecorder()
+    verdict.now = cluster.now
+    for proof in proofs.dropFirst(evidence.count) { verdict.record(.evidence(proof), by: .noNode) }
+    for found in violations?.safetyFirst ?? [] {
+      verdict.record(
+        .violationFound, slot: found.sequence == 0 ? nil : found.sequence,
+        actor: NodeID(found.node),
+        value: found.time.rawValue, detail: found.kind.isSafety ? 1 : 0)
+      verdict.record(text: text(of: found))
+    }
+    if let violations { verdict.record(.runJudged, value: UInt64(violations.count)) }
+    verdict.record(.scenarioRun)
+    verdict.record(text: scenario.description)
+    return (recorded ?? []) + cluster.endRecord(with: verdict.events)
+  }
+
+  /// For example `fork in block #7 at r2, 120 ms: …`.
+  package func text(of violation: Violation) -> String {
+    let block = violation.sequence == 0 ? "" : " in block #\(violation.sequence)"
+    let node = violation.node < 0 ? "" : "\(cluster.label(of: violation.node)), "
+    let kind = violation.kind.isSafety ? violation.kind.rawValue : "stall"
+    return "\(kind)\(block) at \(node)\(Human.time(violation.time)): \(violation.detail)"
+  }
+
+  /// The sentence with which each view of the run opens; nil without violations.
+  package func headline(for violations: [Violation]) -> String? {
+    violations.safetyFirst.first.map {
+      RunVerdict.headline(text(of: $0), isSafety: $0.kind.isSafety)
+    }
+  }
+}
+
+extension [Violation] {
+  var safetyFirst: Self { filter(\.kind.isSafety) + filter { !$0.kind.isSafety } }
+}
+
+extension Cluster {
+  /// `r1` for a replica, `r1′` for its twin, `c0` for a client.
+  package func label(of node: Int) -> String {
+    let names = configuration.replicas + configuration.reserve
+    if node < names { return "\(name(of: node))" }
+    if node < machineCount { return "\(name(of: node))′" }
+    let client = node - machineCount
+    return client < configuration.clients ? "c\(client)" : "c?"
+  }
+}

@@ -1,0 +1,32 @@
+import Foundation
+import WitanEvents
+
+extension Draw {
+  /// Runs a scenario and passes the result to `judge`. If that throws, the report names the command that shows the run.
+  func trial(
+    of scenario: Scenario, checkers: (CheckerContext) -> [any Checker],
+    judge: (Trial) throws -> Void
+  ) throws {
+    let trial = try Trial(of: scenario, isRecorded: isExplaining, checkers: checkers)
+    do { try judge(trial) } catch {
+      guard var run = trial.recordedRun else { throw error }
+      // The application's own checks come after the run.
+      let own = Violation(
+        kind: .invariant, node: -1, sequence: 0, detail: "\(error)", time: trial.span)
+      let events = run.endRecord(
+        of: scenario, violations: trial.violations.isEmpty ? [own] : trial.violations)
+      if let file = try? save(events) { record("timeline: swift run witan dashboard \(file)") }
+      throw error
+    }
+  }
+
+  /// `witan` can't run the user's application, and tests shouldn't need SQLite. So the events go to a text file.
+  private func save(_ events: [WitanEvents.Event]) throws -> String {
+    let (lines, folder) = (EventLines(.csv), ".build/property-failures")
+    let text = (lines.header ?? "") + lines.text(of: events)
+    let file = "\(folder)/\(SHA256.hash(text.utf8Bytes).short).csv"
+    try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
+    try text.write(toFile: file, atomically: true, encoding: .utf8)
+    return file
+  }
+}
