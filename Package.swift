@@ -49,6 +49,7 @@ let package = Package(
     .systemLibrary(name: "CTransport"),
     .systemLibrary(name: "CZ3"),
     .target(name: "CLMDB"),
+    .target(name: "CSystem"),
     .target(name: "WitanText"),
     .target(name: "WitanDraw"),
     .target(name: "WitanSpecification"),
@@ -64,9 +65,10 @@ let package = Package(
         "Witan", "WitanCrypto", "WitanDraw", "WitanLedger", "WitanNetwork", "WitanProofs",
       ]),
     .target(name: "WitanNetwork", dependencies: ["Witan", "WitanCrypto", "WitanDraw"]),
-    .target(name: "WitanEvents", dependencies: ["Witan", "WitanCrypto", "WitanText"]),
+    .target(name: "WitanEvents", dependencies: ["CSystem", "Witan", "WitanCrypto", "WitanText"]),
     .target(
-      name: "WitanEventFiles", dependencies: ["CSQLite", "Witan", "WitanEvents", "WitanText"]),
+      name: "WitanEventFiles",
+      dependencies: ["CSystem", "CSQLite", "Witan", "WitanEvents", "WitanText"]),
     .target(
       name: "WitanReport",
       dependencies: ["CDashboard", "Witan", "WitanDraw", "WitanEvents", "WitanText"]),
@@ -89,11 +91,12 @@ let package = Package(
         "WitanProofs", "WitanRollup", "WitanSimulation", "WitanText",
       ]),
     .target(
-      name: "WitanClient", dependencies: ["CTransport", "Witan", "WitanCrypto", "WitanText"]),
+      name: "WitanClient",
+      dependencies: ["CSystem", "CTransport", "Witan", "WitanCrypto", "WitanText"]),
     .target(
       name: "WitanNode",
       dependencies: [
-        "CLMDB", "Witan", "WitanClient", "WitanCrypto", "WitanText",
+        "CSystem", "CLMDB", "Witan", "WitanClient", "WitanCrypto", "WitanText",
         .product(name: "Logging", package: "swift-log", condition: .when(traits: ["Logging"])),
         .product(name: "Metrics", package: "swift-metrics", condition: .when(traits: ["Metrics"])),
         .product(
@@ -103,12 +106,12 @@ let package = Package(
     .target(name: "CProofWorker"),
     .target(
       name: "WitanNodeProofs",
-      dependencies: ["CProofWorker", "Witan", "WitanCrypto", "WitanNode", "WitanProofs"]),
+      dependencies: ["CSystem", "CProofWorker", "Witan", "WitanCrypto", "WitanNode", "WitanProofs"]),
     .target(name: "CDashboard", exclude: ["Assets"]),
     .target(
       name: "WitanService",
       dependencies: [
-        "CDashboard", "CMicroHTTPD", "Witan", "WitanCrypto", "WitanEvents", "WitanNode",
+        "CSystem", "CDashboard", "CMicroHTTPD", "Witan", "WitanCrypto", "WitanEvents", "WitanNode",
         "WitanText",
       ]),
     // Without package access, these two can only use what any other application can.
@@ -130,7 +133,8 @@ let package = Package(
     .executableTarget(
       name: "WitanCommand",
       dependencies: [
-        "Witan", "WitanClient", "WitanCrypto", "WitanDraw", "WitanEventFiles", "WitanEvents",
+        "CSystem", "Witan", "WitanClient", "WitanCrypto", "WitanDraw", "WitanEventFiles",
+        "WitanEvents",
         "WitanLedger", "WitanLedgerNode", "WitanLedgerSimulation",
         "WitanNetwork", "WitanNode", "WitanNodeProofs", "WitanProofs",
         "WitanReport", "WitanRollup", "WitanRollupNode", "WitanRollupSimulation", "WitanService",
@@ -166,7 +170,7 @@ let package = Package(
       ], path: "Tests/WitanLedgerTesting"),
     .target(
       name: "WitanNodeTesting",
-      dependencies: ["CInterception", "PropertyKit", "Witan", "WitanNode"],
+      dependencies: ["CSystem", "CInterception", "PropertyKit", "Witan", "WitanNode"],
       path: "Tests/WitanNodeTesting"),
     .target(
       name: "FuzzTargets",
@@ -242,7 +246,8 @@ let package = Package(
     .testTarget(
       name: "WitanNodeTests",
       dependencies: [
-        "Sweeps", "CTransport", "PropertyKit", "WitanNode", "Witan", "WitanCommand", "WitanCrypto",
+        "CSystem", "Sweeps", "CTransport", "PropertyKit", "WitanNode", "Witan", "WitanCommand",
+        "WitanCrypto",
         "WitanDraw",
         "WitanClient", "WitanLedger", "WitanNodeProofs", "WitanProofs",
       ]),

@@ -197,6 +197,14 @@ int witan_lmdb_set(MDB_txn *txn, const void *key, const void *value, size_t size
 
 int witan_lmdb_commit(MDB_txn *txn) {
   int code;
+#ifdef __APPLE__
+  int file = -1;
+  mdb_env_get_fd(mdb_txn_env(txn), &file);
+#endif
   GUARD(code, mdb_txn_commit(txn));
+#ifdef __APPLE__
+  // LMDB's own sync may leave the data in the drive's cache.
+  if (!code && fcntl(file, F_FULLFSYNC)) code = errno;
+#endif
   return code;
 }

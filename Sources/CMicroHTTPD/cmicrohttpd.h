@@ -5,7 +5,7 @@
 #include <microhttpd.h>
 
 // Swift can't call variadic functions.
-static inline const struct sockaddr *witan_client_address(struct MHD_Connection *connection) {
+static inline const void *witan_client_address(struct MHD_Connection *connection) {
   const union MHD_ConnectionInfo *info = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
   return info ? info->client_addr : NULL;
 }

@@ -2,12 +2,7 @@
 #include "CProofWorker.h"
 
 #include <dlfcn.h>
-#include <sched.h>
-#include <stdint.h>
 #include <string.h>
-#include <sys/resource.h>
-#include <sys/syscall.h>
-#include <unistd.h>
 
 // In ProofWorker.swift.
 _Noreturn void witan_serve_claims(void);
@@ -21,17 +16,4 @@ __attribute__((constructor)) static void take_over(int count, char **arguments) 
 const char *witan_solver_library(void) {
   Dl_info found;
   return dladdr(dlsym(RTLD_NEXT, "Z3_get_version"), &found) ? found.dli_fname : NULL;
-}
-
-void witan_lower_priority(int process) {
-  int niceness = getpriority(PRIO_PROCESS, 0) + 10;
-  // Since Linux 6.12, a thread that wakes up preempts one with a longer time slice.
-  struct {
-    uint32_t size, policy;
-    uint64_t flags;
-    int32_t niceness;
-    uint32_t priority;
-    uint64_t slice_nanoseconds, deadline, period;
-  } batch = {sizeof batch, SCHED_BATCH, .niceness = niceness, .slice_nanoseconds = 100000000};
-  if (syscall(SYS_sched_setattr, process, &batch, 0)) setpriority(PRIO_PROCESS, process, niceness);
 }

@@ -7,5 +7,3 @@
 #include <openssl/evp.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
-#include <sys/epoll.h>
-#include <sys/eventfd.h>

@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Synchronization
 import Witan
 import WitanNode
@@ -9,7 +9,7 @@ import WitanProofs
 final class Lane: Sendable {
   /// The part that other threads access.
   private struct State {
-    var worker: pid_t?
+    var worker: Int32?
     var isClosed = false
   }
 
@@ -25,7 +25,7 @@ final class Lane: Sendable {
   init(_ isolation: ProofPool.Isolation) { self.isolation = isolation }
 
   /// The current worker process.
-  var worker: pid_t? { state.withLock { $0.worker } }
+  var worker: Int32? { state.withLock { $0.worker } }
 
   /// Judges claims until the queue is closed.
   func serve(_ queue: JobQueue) {
@@ -67,7 +67,7 @@ final class Lane: Sendable {
   func close() {
     state.withLock { state in
       state.isClosed = true
-      if let worker = state.worker { kill(worker, SIGKILL) }
+      if let worker = state.worker { witan_kill(worker, WITAN_SIGKILL) }
     }
   }
 
@@ -95,7 +95,7 @@ final class Lane: Sendable {
         last = reason
         // Another attempt would take as much time again.
         if reason == .timedOut { return MeasuredRuling(Ruling(.rejected(reason))) }
-        if reason == .crashed(signal: SIGKILL) { foreign += 1 } else { own += 1 }
+        if reason == .crashed(signal: WITAN_SIGKILL) { foreign += 1 } else { own += 1 }
       case nil: own += 1
       }
     }
@@ -117,7 +117,7 @@ final class Lane: Sendable {
     let id = worker?.id
     return state.withLock { state in
       state.worker = id
-      if state.isClosed, let id { kill(id, SIGKILL) }
+      if state.isClosed, let id { witan_kill(id, WITAN_SIGKILL) }
       return !state.isClosed
     }
   }

@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Synchronization
 import Witan
 import WitanNode
@@ -16,7 +16,7 @@ public final class PendingRulings: Adjudicator {
   /// The question that is being answered.
   private struct Session {
     /// The thread that answers. Other threads don't affect the question.
-    var thread: pthread_t?
+    var thread: UInt?
     /// Rulings for this question only.
     var rulings: [Claim: Ruling] = [:]
     /// Whether the question is about an offer, so that no vote depends on it.
@@ -46,6 +46,12 @@ public final class PendingRulings: Adjudicator {
       }
       libraries[solver] = library
     }
+    if !witan_can_filter_calls() {
+      configuration.log(
+        .warning,
+        "the sandbox for claims is weaker on this system: the solver has resource limits, but no filter of system calls"
+      )
+    }
     self.init(ProofPool(.workers(SolverVersion.none)), libraries: libraries, log: configuration.log)
   }
 
@@ -67,7 +73,7 @@ public final class PendingRulings: Adjudicator {
   /// evidence against anyone.
   public func rulings(on claims: [Claim]) -> [Ruling] {
     session.withLock { session in
-      guard session.thread == pthread_self() else {
+      guard session.thread == witan_thread_self() else {
         return pool.knownRulings(on: claims).map { $0 ?? Self.unknown }
       }
       let known = pool.knownRulings(on: claims, isOffer: session.isOffer)
@@ -88,7 +94,7 @@ public final class PendingRulings: Adjudicator {
     knowing rulings: [Claim: Ruling], isOffer: Bool, _ body: () -> Answer
   ) -> (answer: Answer, missing: [Claim]) {
     session.withLock {
-      $0 = Session(thread: pthread_self(), rulings: rulings, isOffer: isOffer)
+      $0 = Session(thread: witan_thread_self(), rulings: rulings, isOffer: isOffer)
     }
     let answer = Claim.$adjudicator.withValue(self, operation: body)
     let missing = session.withLock { session in

@@ -1,5 +1,5 @@
 import CProofWorker
-import Glibc
+import CSystem
 import Synchronization
 import Witan
 import WitanNode
@@ -29,7 +29,7 @@ public final class ProofPool: Adjudicator {
         solver.map { "\(ProofWorker.solverVariable)=\($0)" }, library.map { "LD_PRELOAD=\($0)" },
       ]
       return .processes(
-        executable: "/proc/self/exe", arguments: [WITAN_WORKER_ARGUMENT],
+        executable: String(cString: witan_executable()), arguments: [WITAN_WORKER_ARGUMENT],
         environment: variables.compactMap(\.self))
     }
   }
@@ -49,7 +49,7 @@ public final class ProofPool: Adjudicator {
 
   /// A pool with one lane for each core by default.
   public init(_ isolation: Isolation = .workers(), lanes: Int? = nil, cached: Int = 65_536) {
-    let count = lanes ?? sysconf(Int32(_SC_NPROCESSORS_ONLN))
+    let count = lanes ?? witan_processors()
     self.lanes = (0..<max(1, count)).map { _ in Lane(isolation) }
     memory = RulingCache(limit: cached)
     offerMemory = RulingCache(limit: cached)
@@ -121,7 +121,7 @@ public final class ProofPool: Adjudicator {
   }
 
   /// The current worker processes.
-  var workers: [pid_t] { lanes.compactMap(\.worker) }
+  var workers: [Int32] { lanes.compactMap(\.worker) }
 
   private func hear(
     _ claims: [Claim], isOffer: Bool = false,

@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 import WitanNode
 import WitanProofs
@@ -38,11 +38,10 @@ enum ProofWorker {
   /// Serves the socket on standard input until it is closed.
   static func serve() -> Never {
 
-    let socket = takeOverSocket()
+    let socket = witan_take_standard_input()
     // Each solver context begins by filling two tables of 8 MiB. If their memory were returned to
     // the kernel, mapping and zeroing it again would take several times as long.
-    FreedMemory.keep()
-    FreedMemory.useOneArena()
+    witan_keep_freed_memory(true)
     SolverContext.limitMemory(megabytes: Limit.solverMegabytes)
     // Load and initialise everything before the restrictions apply.
     if let trial { _ = Judge().ruling(on: trial) }
@@ -53,15 +52,16 @@ enum ProofWorker {
       isConfined.wait { $0 ? () : nil }
       answer(on: socket, unless: mismatch)
     }
-    Confinement.apply(addressBytes: Limit.addressBytes)
+    witan_confine(Limit.addressBytes)
     isConfined.enter { $0 = true }
     thread?.join()
-    exit(1)
+    witan_exit(1)
   }
 
   /// A node's worker proves its version. Returns the reason if it can't.
   private static func prepareForNode() -> String? {
-    guard let needed = getenv(solverVariable).map({ SolverVersion(String(cString: $0)) ?? .none })
+    guard
+      let needed = witan_getenv(solverVariable).map({ SolverVersion(String(cString: $0)) ?? .none })
     else { return nil }
     do { try needed.verify() } catch { return error.description }
     return nil
@@ -69,39 +69,31 @@ enum ProofWorker {
 
   private static func answer(on socket: Int32, unless mismatch: String?) -> Never {
     // A filter of system calls applies to one thread.
-    Confinement.apply(addressBytes: Limit.addressBytes)
+    witan_confine(Limit.addressBytes)
     var judge = PreparedJudge()
     while let bytes = try? WorkerFrame.receive(from: socket),
       let command = try? WorkerCommand(decoding: bytes)
     {
       switch command {
       case .answer(let question):
-        Confinement.limitProcessor(
-          seconds: Limit.processorSeconds(for: question.claim, isOffer: question.isOffer))
+        witan_limit_processor(
+          Limit.processorSeconds(for: question.claim, isOffer: question.isOffer))
         let measuredRuling =
           mismatch.map { MeasuredRuling(Ruling(.rejected(.unavailable($0)))) }
           ?? question.answer(by: &judge)
-        guard (try? WorkerFrame.send(measuredRuling, to: socket)) != nil else { exit(0) }
+        guard (try? WorkerFrame.send(measuredRuling, to: socket)) != nil else { witan_exit(0) }
         // The solver's state is undefined after it ran out of memory.
-        if measuredRuling.ruling.outcome == .rejected(.outOfMemory) { exit(0) }
+        if measuredRuling.ruling.outcome == .rejected(.outOfMemory) { witan_exit(0) }
       case .prepare:
         // Preparation doesn't count towards the next claim.
-        Confinement.limitProcessor(seconds: Limit.preparationSeconds)
+        witan_limit_processor(Limit.preparationSeconds)
         judge.prepare()
       case .rest:
         judge.rest()
         FreedMemory.giveBack()
       }
     }
-    exit(0)
+    witan_exit(0)
   }
 
-  /// Moves the socket to another descriptor and discards everything that libraries print.
-  private static func takeOverSocket() -> Int32 {
-    let socket = fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 3)
-    let nowhere = open("/dev/null", O_RDWR)
-    for standard in [STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO] { dup2(nowhere, standard) }
-    if nowhere > STDERR_FILENO { close(nowhere) }
-    return socket
-  }
 }

@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 import WitanNode
 import WitanProofs
@@ -74,8 +74,7 @@ enum WorkerFrame {
     let bytes = writer.bytes
     let sent = transfer(bytes.count) { offset in
       bytes[offset...].withUnsafeBytes {
-        // A dead worker must not end this process with SIGPIPE.
-        Glibc.send(socket, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL))
+        witan_send(socket, $0.baseAddress, $0.count)
       }
     }
     guard sent == bytes.count else { throw .closed }
@@ -96,12 +95,11 @@ enum WorkerFrame {
   ) throws(Failure) -> [UInt8] {
     var bytes = [UInt8](repeating: 0, count: count)
     let received = try transfer(count) { (offset) throws(Failure) in
-      var interest = pollfd(fd: socket, events: Int16(POLLIN), revents: 0)
-      while let isWorthWaiting, case let ready = poll(&interest, 1, 10_000), ready <= 0 {
+      while let isWorthWaiting, case let ready = witan_await_input(socket, 10_000), ready <= 0 {
         guard ready < 0 || isWorthWaiting() else { throw .timedOut }
       }
       return bytes[offset...].withUnsafeMutableBytes {
-        Glibc.read(socket, $0.baseAddress, $0.count)
+        witan_read(socket, $0.baseAddress, $0.count)
       }
     }
     guard received == count else { throw .closed }

@@ -1,5 +1,4 @@
-import CProofWorker
-import Glibc
+import CSystem
 import Witan
 import WitanNode
 import WitanProofs
@@ -12,7 +11,7 @@ struct WorkerProcess: ~Copyable {
     let environment: [String]
   }
 
-  let id: pid_t
+  let id: Int32
   private let socket: Int32
   /// The number of claims that it has judged.
   private(set) var count = 0
@@ -20,38 +19,15 @@ struct WorkerProcess: ~Copyable {
   /// Nil if the system refuses to start a process.
   init?(_ launch: Launch) {
     var ends: [Int32] = [-1, -1]
-    // Other child processes must not inherit either end.
-    let kind = Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
-    guard socketpair(AF_UNIX, kind, 0, &ends) == 0 else { return nil }
-    defer { close(ends[1]) }
-    var actions = posix_spawn_file_actions_t()
-    posix_spawn_file_actions_init(&actions)
-    defer { posix_spawn_file_actions_destroy(&actions) }
-    posix_spawn_file_actions_adddup2(&actions, ends[1], STDIN_FILENO)
-    // Its own process group, so that only this process handles terminal interrupts.
-    var attributes = posix_spawnattr_t()
-    posix_spawnattr_init(&attributes)
-    defer { posix_spawnattr_destroy(&attributes) }
-    // Default signal handling: a worker would inherit an ignored SIGXCPU, and its processor time
-    // would never run out.
-    var (all, none) = (sigset_t(), sigset_t())
-    sigfillset(&all)
-    sigemptyset(&none)
-    posix_spawnattr_setsigdefault(&attributes, &all)
-    posix_spawnattr_setsigmask(&attributes, &none)
-    let flags = POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK
-    posix_spawnattr_setflags(&attributes, Int16(flags))
-    var words: [UnsafeMutablePointer<CChar>?] = ([launch.executable] + launch.arguments).map {
-      strdup($0)
-    }
-    words.append(nil)
-    defer { for word in words { free(word) } }
-    var environment: [UnsafeMutablePointer<CChar>?] = launch.environment.map { strdup($0) } + [nil]
-    defer { for variable in environment { free(variable) } }
-    var id: pid_t = 0
-    guard posix_spawn(&id, launch.executable, &actions, &attributes, &words, &environment) == 0
-    else {
-      close(ends[0])
+    guard witan_socketpair(&ends) == 0 else { return nil }
+    defer { witan_close(ends[1]) }
+    let id = witan_spawn(
+      launch.executable, ([launch.executable] + launch.arguments).joined(separator: "\0"),
+      1 + launch.arguments.count,
+      launch.environment.joined(separator: "\0"), launch.environment.count, ends[1], "/dev/null",
+      nil)
+    guard id > 0 else {
+      witan_close(ends[0])
       return nil
     }
     // A node's own work comes first, also while its worker loads the solver.
@@ -63,10 +39,9 @@ struct WorkerProcess: ~Copyable {
   }
 
   deinit {
-    close(socket)
-    kill(id, SIGKILL)
-    var status: Int32 = 0
-    while waitpid(id, &status, 0) < 0, errno == EINTR {}
+    witan_close(socket)
+    witan_kill(id, WITAN_SIGKILL)
+    witan_reap(id, true)
   }
 
   enum Outcome {
@@ -104,11 +79,7 @@ struct WorkerProcess: ~Copyable {
 
   /// Only used after the worker has closed its socket, so waiting is short.
   private var causeOfDeath: Ruling.Rejection {
-    var info = siginfo_t()
-    // WNOWAIT leaves the process to be reaped by `deinit`.
-    guard waitid(P_PID, id_t(id), &info, WEXITED | WNOWAIT) == 0 else { return .crashed(signal: 0) }
-    let status = info._sifields._sigchld.si_status
-    guard info.si_code != CLD_EXITED else { return .crashed(signal: 0) }
-    return status == SIGXCPU ? .timedOut : .crashed(signal: status)
+    let signal = witan_fatal_signal(id)
+    return signal == WITAN_SIGXCPU ? .timedOut : .crashed(signal: signal)
   }
 }

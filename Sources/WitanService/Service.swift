@@ -1,5 +1,5 @@
 import CDashboard
-import Glibc
+import CSystem
 import Synchronization
 import Witan
 import WitanEvents

@@ -1,4 +1,4 @@
-import Glibc
+import Foundation
 import Witan
 import WitanNode
 import WitanNodeProofs

@@ -3,19 +3,23 @@
 
 #include <dlfcn.h>
 #include <fcntl.h>
-#include <sys/syscall.h>
 #include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
 
 static _Thread_local int64_t frozen;
 static bool (*_Atomic sync_observer)(int, int64_t, int64_t);
-static int (*real_clock_gettime)(clockid_t, struct timespec *);
 
-// The C library's function is much faster than the system call.
-__attribute__((constructor)) static void find_clock(void) {
-  real_clock_gettime = dlsym(RTLD_NEXT, "clock_gettime");
-}
+// The C library's function of this name.
+#define REAL(name)                                  \
+  ({                                                \
+    static void *_Atomic found;                     \
+    if (!found) found = dlsym(RTLD_NEXT, #name);    \
+    (__typeof__(&name))(void *)found;               \
+  })
+
+// A signal handler may read the clock, and can't look it up.
+__attribute__((constructor)) static void find_clock(void) { clock_gettime(CLOCK_MONOTONIC, &(struct timespec){0}); }
 
 void witan_freeze_clocks(int64_t nanoseconds) { frozen = nanoseconds; }
 
@@ -26,8 +30,7 @@ int clock_gettime(clockid_t clock, struct timespec *now) {
     *now = (struct timespec){frozen / 1000000000, frozen % 1000000000};
     return 0;
   }
-  if (real_clock_gettime) return real_clock_gettime(clock, now);
-  return (int)syscall(SYS_clock_gettime, clock, now);
+  return REAL(clock_gettime)(clock, now);
 }
 
 int gettimeofday(struct timeval *restrict now, void *restrict zone) {
@@ -47,17 +50,17 @@ time_t time(time_t *now) {
 
 void witan_observe_syncs(bool (*observer)(int, int64_t, int64_t)) { sync_observer = observer; }
 
-static int observed_sync(long call, int descriptor) {
+static int observed_sync(int (*call)(int), int descriptor) {
   bool (*observer)(int, int64_t, int64_t) = sync_observer;
-  return observer && observer(descriptor, 0, -1) ? 0 : (int)syscall(call, descriptor);
+  return observer && observer(descriptor, 0, -1) ? 0 : call(descriptor);
 }
 
-int fsync(int descriptor) { return observed_sync(SYS_fsync, descriptor); }
+int fsync(int descriptor) { return observed_sync(REAL(fsync), descriptor); }
 
-int fdatasync(int descriptor) { return observed_sync(SYS_fdatasync, descriptor); }
+int fdatasync(int descriptor) { return observed_sync(REAL(fdatasync), descriptor); }
 
 ssize_t pwrite(int descriptor, const void *bytes, size_t count, off_t offset) {
-  ssize_t written = syscall(SYS_pwrite64, descriptor, bytes, count, offset);
+  ssize_t written = REAL(pwrite)(descriptor, bytes, count, offset);
   bool (*observer)(int, int64_t, int64_t) = sync_observer;
   if (observer && written > 0 && fcntl(descriptor, F_GETFL) & O_DSYNC) {
     observer(descriptor, offset, written);
@@ -65,6 +68,8 @@ ssize_t pwrite(int descriptor, const void *bytes, size_t count, off_t offset) {
   return written;
 }
 
+#ifdef __GLIBC__
 ssize_t pwrite64(int descriptor, const void *bytes, size_t count, off64_t offset) {
   return pwrite(descriptor, bytes, count, offset);
 }
+#endif

@@ -1,4 +1,4 @@
-import Glibc
+import Foundation
 import Sweeps
 import Testing
 import Witan

@@ -1,4 +1,4 @@
-import Glibc
+import Foundation
 import Synchronization
 import Testing
 import Witan
@@ -89,7 +89,7 @@ final class ProcessCluster {
 
   /// Suspends a node, or lets it continue.
   func signal(_ signal: Int32, to index: Int) {
-    if let id = processes[index]?.id { Glibc.kill(id, signal) }
+    if let id = processes[index]?.id { Foundation.kill(id, signal) }
   }
 
   func kill(_ index: Int) {

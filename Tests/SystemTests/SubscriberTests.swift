@@ -31,7 +31,7 @@ extension ProcessTests {
           "client", "--cluster", cluster.folder.path, "watch", "--after",
           String(seen.last?[0] ?? "0@0"),
         ],
-        executable: #require(ProcessCluster.witan), log: log)
+        executable: #require(ProcessCluster.witan) as String, log: log)
       func lines() throws -> [[Substring]] {
         try TextFile.read(log, limit: 1 << 24).split(
           separator: "\n", omittingEmptySubsequences: false

@@ -1,4 +1,5 @@
-import Glibc
+import CSystem
+import Foundation
 import Synchronization
 import Testing
 import Witan
@@ -200,18 +201,13 @@ private struct TransportCheck {
   }
 
   private static func freeAddresses(_ count: Int) throws -> [Address] {
-    let type = Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue)
-    let sockets = (0..<count).map { _ in socket(AF_INET, type, 0) }
-    defer { for socket in sockets { close(socket) } }
-    return try sockets.map { socket in
-      var address = sockaddr()
-      address.sa_family = sa_family_t(AF_INET)
-      var size = socklen_t(MemoryLayout<sockaddr>.size)
-      try expect(
-        bind(socket, &address, size) == 0 && getsockname(socket, &address, &size) == 0,
-        "there is no free port")
-      return Address(
-        host: "127.0.0.1", port: unsafeBitCast(address, to: sockaddr_in.self).sin_port.bigEndian)
+    let listeners = try (0..<count).map { _ in
+      try Address(host: "127.0.0.1", port: 0).resolved().listen()
+    }
+    return listeners.map { socket, port in
+      witan_shutdown(socket)
+      witan_close(socket)
+      return Address(host: "127.0.0.1", port: port)
     }
   }
 }

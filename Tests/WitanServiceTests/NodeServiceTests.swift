@@ -1,4 +1,4 @@
-import Glibc
+import Foundation
 import Testing
 import Witan
 import WitanEvents

@@ -1,5 +1,5 @@
 import FuzzTargets
-import Glibc
+import Foundation
 
 extension Harness {
   /// Runs a command, if there is one, and ends the process.

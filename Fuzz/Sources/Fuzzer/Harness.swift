@@ -1,6 +1,6 @@
 import CCounters
 import FuzzTargets
-import Glibc
+import Foundation
 import WitanDraw
 
 /// Connects libFuzzer to a target.

@@ -1,5 +1,5 @@
 import FuzzTargets
-import Glibc
+import Foundation
 
 /// Prints the figures of a search: after the first input, and then at growing intervals.
 struct Progress {

@@ -5,6 +5,3 @@
 
 /// The file from which this process has loaded Z3, or NULL.
 const char *witan_solver_library(void);
-
-/// Makes a worker give way to the node's own threads.
-void witan_lower_priority(int process);

@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 
 extension KeyFile {
@@ -51,16 +51,16 @@ extension KeyFile.Failure: CustomStringConvertible {
     case .mismatched(let path):
       "\(path) holds a seed and a public key that don't belong together; restore it from a copy"
     case .system(let step, let path, let code):
-      "can't \(step) \(path): \(String(cString: strerror(code)))\(Self.advice(code, step, path))"
+      "can't \(step) \(path): \(String(cString: witan_strerror(code)))\(Self.advice(code, step, path))"
     }
   }
 
   private static func advice(_ code: Int32, _ step: String, _ path: String) -> String {
     switch code {
-    case ENOENT where step == "create": "; create its folder first"
-    case ENOENT: "; make one with witan keygen --out \(quoted(path))"
-    case EACCES: "; run as the user whose key it is"
-    case ENOSPC: "; free some space on its disk"
+    case WITAN_ENOENT where step == "create": "; create its folder first"
+    case WITAN_ENOENT: "; make one with witan keygen --out \(quoted(path))"
+    case WITAN_EACCES: "; run as the user whose key it is"
+    case WITAN_ENOSPC: "; free some space on its disk"
     default: ""
     }
   }

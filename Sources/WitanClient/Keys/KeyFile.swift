@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 
 /// A secret key in a file that only its owner can read.
@@ -18,39 +18,41 @@ public enum KeyFile {
   /// Existing files are never overwritten, not even through a symbolic link: a lost key is a lost
   /// replica.
   public static func write(_ secret: Ed25519.SecretKey, to path: String) throws(Failure) {
-    let file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0o600)
+    let file = witan_open(
+      path, WITAN_O_WRONLY | WITAN_O_CREAT | WITAN_O_EXCL | WITAN_O_NOFOLLOW, 0o600)
     guard file >= 0 else {
-      throw errno == EEXIST ? .exists(path: path) : .system("create", path: path, code: errno)
+      throw witan_errno() == WITAN_EEXIST
+        ? .exists(path: path) : .system("create", path: path, code: witan_errno())
     }
     do throws(Failure) {
       // The umask restricts the mode given to `open`, but not this one.
-      guard fchmod(file, 0o600) == 0 else {
-        throw .system("protect", path: path, code: errno)
+      guard witan_fchmod(file, 0o600) == 0 else {
+        throw .system("protect", path: path, code: witan_errno())
       }
       try write(Array(text(of: secret).utf8), to: file, at: path)
-      guard fsync(file) == 0 else { throw .system("sync", path: path, code: errno) }
+      guard witan_fsync(file) == 0 else { throw .system("sync", path: path, code: witan_errno()) }
     } catch {
       // Remove the incomplete file, so that the next attempt doesn't fail.
-      close(file)
-      unlink(path)
+      witan_close(file)
+      witan_unlink(path)
       throw error
     }
-    guard close(file) == 0 else { throw .system("close", path: path, code: errno) }
+    guard witan_close(file) == 0 else { throw .system("close", path: path, code: witan_errno()) }
     try syncFolder(of: path)
   }
 
   /// Reads a key. Refuses a file that other users can access.
   public static func read(from path: String) throws(Failure) -> Ed25519.SecretKey {
     // Non-blocking, so that pipes and devices are refused instead of waited for.
-    let file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)
-    guard file >= 0 else { throw .system("open", path: path, code: errno) }
-    defer { close(file) }
+    let file = witan_open(path, WITAN_O_RDONLY | WITAN_O_NONBLOCK, 0)
+    guard file >= 0 else { throw .system("open", path: path, code: witan_errno()) }
+    defer { witan_close(file) }
     // Examine the open file: the path may refer to another one by now.
-    var status = stat()
-    guard fstat(file, &status) == 0 else { throw .system("examine", path: path, code: errno) }
-    guard status.st_mode & S_IFMT == S_IFREG else { throw .notRegular(path: path) }
-    guard status.st_mode & 0o077 == 0 else {
-      throw .exposed(path: path, mode: status.st_mode & 0o7777)
+    let status = witan_fstat(file)
+    guard status.exists else { throw .system("examine", path: path, code: witan_errno()) }
+    guard status.isRegular else { throw .notRegular(path: path) }
+    guard status.mode & 0o077 == 0 else {
+      throw .exposed(path: path, mode: status.mode)
     }
     let bytes = try contents(of: file, at: path)
     return try parse(bytes, at: path)
@@ -58,10 +60,10 @@ public enum KeyFile {
 
   private static func write(_ bytes: [UInt8], to file: Int32, at path: String) throws(Failure) {
     let written = transfer(bytes.count) { offset in
-      bytes[offset...].withUnsafeBytes { Glibc.write(file, $0.baseAddress, $0.count) }
+      bytes[offset...].withUnsafeBytes { witan_write(file, $0.baseAddress, $0.count) }
     }
     guard written == bytes.count else {
-      throw .system("write", path: path, code: written == nil ? errno : EIO)
+      throw .system("write", path: path, code: written == nil ? witan_errno() : WITAN_EIO)
     }
   }
 
@@ -69,9 +71,9 @@ public enum KeyFile {
   private static func contents(of file: Int32, at path: String) throws(Failure) -> [UInt8] {
     var bytes = [UInt8](repeating: 0, count: 4096)
     let count = transfer(bytes.count) { offset in
-      bytes[offset...].withUnsafeMutableBytes { Glibc.read(file, $0.baseAddress, $0.count) }
+      bytes[offset...].withUnsafeMutableBytes { witan_read(file, $0.baseAddress, $0.count) }
     }
-    guard let count else { throw .system("read", path: path, code: errno) }
+    guard let count else { throw .system("read", path: path, code: witan_errno()) }
     return Array(bytes[..<count])
   }
 
@@ -83,9 +85,9 @@ public enum KeyFile {
     case path.startIndex: folder = "/"
     case .some(let slash): folder = String(path[..<slash])
     }
-    let file = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-    guard file >= 0 else { throw .system("open", path: folder, code: errno) }
-    defer { close(file) }
-    guard fsync(file) == 0 else { throw .system("sync", path: folder, code: errno) }
+    let file = witan_open(folder, WITAN_O_RDONLY | WITAN_O_DIRECTORY, 0)
+    guard file >= 0 else { throw .system("open", path: folder, code: witan_errno()) }
+    defer { witan_close(file) }
+    guard witan_fsync(file) == 0 else { throw .system("sync", path: folder, code: witan_errno()) }
   }
 }

@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 
 /// A monotonic clock.
@@ -7,11 +7,7 @@ package enum Stopwatch: Sendable {
   /// The processor time of the calling thread, which other load doesn't affect.
   case thread
 
-  package var nanoseconds: UInt64 {
-    var time = timespec()
-    clock_gettime(self == .wall ? CLOCK_MONOTONIC : CLOCK_THREAD_CPUTIME_ID, &time)
-    return UInt64(time.tv_sec) * 1_000_000_000 + UInt64(time.tv_nsec)
-  }
+  package var nanoseconds: UInt64 { self == .wall ? witan_uptime() : witan_thread_time() }
 
   /// The duration of `body` in seconds.
   package func seconds(of body: () throws -> Void) rethrows -> Double {

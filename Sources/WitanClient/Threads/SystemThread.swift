@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 import WitanText
 
@@ -10,45 +10,35 @@ package struct SystemThread: Sendable {
     init(_ run: @escaping @Sendable () -> Void) { self.run = run }
   }
 
-  private let id: pthread_t
+  private let id: UInt
 
   /// The number of threads that can run at the same time.
-  package static var processors: Int { max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN))) }
+  package static var processors: Int { max(1, witan_processors()) }
 
   /// Untouched pages of the stack cost nothing.
   package init(
     stackBytes: Int = 16 << 20, _ body: @escaping @Sendable () -> Void
   ) throws(Diagnostic) {
-    var attributes = pthread_attr_t()
-    pthread_attr_init(&attributes)
-    defer { pthread_attr_destroy(&attributes) }
-    pthread_attr_setstacksize(&attributes, stackBytes)
-    var thread = pthread_t()
+    var thread: UInt = 0
     let context = Unmanaged.passRetained(Body(body))
-    let code = pthread_create(
-      &thread, &attributes,
+    let code = witan_thread_start(
+      &thread, stackBytes,
       { context in
-        if let context { Unmanaged<Body>.fromOpaque(context).takeRetainedValue().run() }
+        Unmanaged<Body>.fromOpaque(context).takeRetainedValue().run()
         return nil
       }, context.toOpaque())
     guard code == 0 else {
       context.release()
       throw Diagnostic.environment(
-        "can't start a thread: \(String(cString: strerror(code)))",
+        "can't start a thread: \(String(cString: witan_strerror(code)))",
         remedy: "end other programs, or raise the limit with ulimit -u")
     }
     id = thread
   }
 
   /// Waits until the thread ends. On the thread itself, returns at once.
-  package func join() {
-    if pthread_equal(id, pthread_self()) != 0 {
-      pthread_detach(id)
-    } else {
-      pthread_join(id, nil)
-    }
-  }
+  package func join() { id == witan_thread_self() ? detach() : witan_thread_join(id) }
 
   /// Lets the thread end by itself.
-  package func detach() { pthread_detach(id) }
+  package func detach() { witan_thread_detach(id) }
 }

@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 
 /// Repeats a system call until it has transferred all bytes, or returns 0 at the end of the data.
@@ -12,7 +12,7 @@ package func transfer<Failure: Error>(
   while done < total {
     let count = try call(done)
     if count == 0 { break }
-    if count > 0 { done += count } else if errno != EINTR { return nil }
+    if count > 0 { done += count } else if witan_errno() != WITAN_EINTR { return nil }
   }
   return done
 }

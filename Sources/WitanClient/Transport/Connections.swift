@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 
 /// A channel with its socket.
@@ -53,7 +53,6 @@ package final class Connections {
   private static let silentSeconds: Int32 = 15
   /// The number of times that a socket is read in one turn, so that no connection delays others.
   private static let readsPerTurn = 4
-  private static let sendFlags = Int32(MSG_NOSIGNAL)
 
   /// Call ``flush()`` at the end of each turn.
   package init(on loop: EventLoop) { self.loop = loop }
@@ -73,18 +72,12 @@ package final class Connections {
     loop.watch(socket, for: .readable) { [unowned self] _ in
       // Bounded, so that a flood of connections doesn't delay others.
       for _ in 0..<64 {
-        var accepted: Int32 = -1
-        guard
-          let peer = SocketAddress({
-            accepted = Glibc.accept(socket, $0, $1)
-            return accepted
-          })
-        else {
-          if errno == EMFILE || errno == ENFILE { pauseListening() }
+        var peer = SocketAddress()
+        let accepted = witan_accept(socket, &peer.raw)
+        guard accepted >= 0 else {
+          if witan_errno() == WITAN_EMFILE || witan_errno() == WITAN_ENFILE { pauseListening() }
           return
         }
-        _ = fcntl(accepted, F_SETFL, O_NONBLOCK)
-        _ = fcntl(accepted, F_SETFD, FD_CLOEXEC)
         accept(accepted, peer)
       }
     }
@@ -101,30 +94,13 @@ package final class Connections {
     }
   }
 
-  /// The number of files and sockets that this process may open. Raises it as far as the system
-  /// allows.
-  package static func raiseDescriptorLimit() -> Int {
-    var limit = rlimit()
-    let kind = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)
-    guard getrlimit(kind, &limit) == 0 else { return 1_024 }
-    var raised = rlimit(rlim_cur: limit.rlim_max, rlim_max: limit.rlim_max)
-    if setrlimit(kind, &raised) == 0 { limit = raised }
-    return Int(clamping: limit.rlim_cur)
-  }
-
   /// Starts to connect. The channel's handshake follows.
   func connect(
     to address: SocketAddress, _ channel: Channel,
     _ handle: @escaping (Connection, Event) -> Void
   ) throws(ConnectionFailure) -> Connection {
-    let kind = Int32(SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue)
-    let socket = Glibc.socket(address.family, kind, 0)
+    let socket = witan_connect(address.raw, 0)
     guard socket >= 0 else { throw Self.lastFailure }
-    guard address.use({ Glibc.connect(socket, $0, $1) }) == 0 || errno == EINPROGRESS else {
-      let failure = Self.lastFailure
-      Glibc.close(socket)
-      throw failure
-    }
     return add(socket, channel, origin: address.origin, handle)
   }
 
@@ -134,12 +110,7 @@ package final class Connections {
     _ socket: Int32, _ channel: Channel, origin: UInt64,
     _ handle: @escaping (Connection, Event) -> Void
   ) -> Connection {
-    setOption(Int32(IPPROTO_TCP), TCP_NODELAY, of: socket)
-    // Without these, TCP needs a quarter of an hour to notice that the other machine is gone.
-    setOption(SOL_SOCKET, SO_KEEPALIVE, of: socket)
-    setOption(Int32(IPPROTO_TCP), TCP_KEEPIDLE, of: socket, to: Self.silentSeconds / 3)
-    setOption(Int32(IPPROTO_TCP), TCP_KEEPINTVL, of: socket, to: Self.silentSeconds / 3)
-    setOption(Int32(IPPROTO_TCP), TCP_USER_TIMEOUT, of: socket, to: Self.silentSeconds * 1_000)
+    witan_tune(socket, Self.silentSeconds)
     lastNumber += 1
     let connection = Connection(
       number: lastNumber, socket: socket, channel: channel, origin: origin, handle)
@@ -156,13 +127,8 @@ package final class Connections {
     return connection
   }
 
-  private func setOption(_ level: Int32, _ name: Int32, of socket: Int32, to value: Int32 = 1) {
-    var value = value
-    setsockopt(socket, level, name, &value, socklen_t(MemoryLayout<Int32>.size))
-  }
-
-  private static var lastFailure: ConnectionFailure {
-    ConnectionFailure(String(cString: strerror(errno)))
+  static var lastFailure: ConnectionFailure {
+    ConnectionFailure(String(cString: witan_strerror(witan_errno())))
   }
 
   // MARK: Closing
@@ -181,7 +147,7 @@ package final class Connections {
     connection.isClosed = true
     loop.cancel(connection.handshakeTimer)
     loop.forget(connection.socket)
-    Glibc.close(connection.socket)
+    witan_close(connection.socket)
     all[connection.number] = nil
     connection.handle(connection, .closed(reason))
     connection.handle = { _, _ in }
@@ -191,8 +157,8 @@ package final class Connections {
     if let listener {
       loop.forget(listener)
       // Frees the port even if a child process that is just starting has a copy of the socket.
-      shutdown(listener, Int32(SHUT_RDWR))
-      Glibc.close(listener)
+      witan_shutdown(listener)
+      witan_close(listener)
     }
     listener = nil
     for number in all.keys.sorted() {
@@ -204,9 +170,11 @@ package final class Connections {
 
   private func read(_ connection: Connection) {
     for _ in 0..<Self.readsPerTurn where !connection.isClosed {
-      let count = recv(connection.socket, buffer.baseAddress, 64 << 10, 0)
+      let count = witan_read(connection.socket, buffer.baseAddress, 64 << 10)
       guard count > 0 else {
-        guard count == 0 || (errno != EAGAIN && errno != EINTR) else { return }
+        guard count == 0 || (witan_errno() != WITAN_EAGAIN && witan_errno() != WITAN_EINTR) else {
+          return
+        }
         let reason =
           count == 0 ? ConnectionFailure("the other side closed it") : Self.lastFailure
         return discard(connection, reason)
@@ -279,12 +247,12 @@ package final class Connections {
         let count = connection.channel.output(into: buffer)
         guard count > 0 else { break }
         let sent = max(
-          0, Glibc.send(connection.socket, buffer.baseAddress, count, Self.sendFlags))
+          0, witan_send(connection.socket, buffer.baseAddress, count))
         // An error is reported by the next read.
         if sent < count { connection.unsent = ArraySlice(buffer[sent..<count]) }
       } else {
         let sent = connection.unsent.withUnsafeBytes {
-          Glibc.send(connection.socket, $0.baseAddress, $0.count, Self.sendFlags)
+          witan_send(connection.socket, $0.baseAddress, $0.count)
         }
         if sent > 0 { connection.unsent = connection.unsent.dropFirst(sent) }
       }

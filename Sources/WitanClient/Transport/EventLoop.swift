@@ -1,5 +1,4 @@
-import CTransport
-import Glibc
+import CSystem
 import Synchronization
 import Witan
 import WitanText
@@ -11,10 +10,10 @@ package final class EventLoop: @unchecked Sendable {
   // Unchecked: everything but the submissions is only used with `turn` held.
 
   struct Readiness: OptionSet {
-    let rawValue: UInt32
+    let rawValue: Int32
 
-    static let readable = Readiness(rawValue: EPOLLIN.rawValue)
-    static let writable = Readiness(rawValue: EPOLLOUT.rawValue)
+    static let readable = Readiness(rawValue: WITAN_READABLE)
+    static let writable = Readiness(rawValue: WITAN_WRITABLE)
   }
 
   private struct Submissions {
@@ -22,9 +21,7 @@ package final class EventLoop: @unchecked Sendable {
     var isStopping = false
   }
 
-  private let poll: Int32
-  /// Wakes the thread.
-  private let bell: Int32
+  private let poller: OpaquePointer
   private let submissions = Mutex(Submissions())
   /// Held by the loop's thread unless it waits. The value is whether the loop runs.
   private let turn = Mutex(false)
@@ -37,21 +34,15 @@ package final class EventLoop: @unchecked Sendable {
   package var turnEnded: () -> Void = {}
 
   package init() throws(Diagnostic) {
-    poll = epoll_create1(Int32(EPOLL_CLOEXEC))
-    bell = eventfd(0, Int32(EFD_NONBLOCK | EFD_CLOEXEC))
-    guard poll >= 0, bell >= 0 else {
+    guard let poller = witan_poller_create() else {
       throw Diagnostic.environment(
-        "can't wait for connections: \(String(cString: strerror(errno)))",
+        "can't wait for connections: \(String(cString: witan_strerror(witan_errno())))",
         remedy: "raise the number of open files with ulimit -n")
     }
-    // Edge-triggered, so that it needn't be read.
-    control(EPOLL_CTL_ADD, bell, Readiness(rawValue: EPOLLIN.rawValue | EPOLLET.rawValue))
+    self.poller = poller
   }
 
-  deinit {
-    close(poll)
-    close(bell)
-  }
+  deinit { witan_poller_destroy(poller) }
 
   // MARK: Other threads
 
@@ -61,7 +52,7 @@ package final class EventLoop: @unchecked Sendable {
       submissions.work.append(work)
       return submissions.work.count == 1
     }
-    if isFirst { eventfd_write(bell, 1) }
+    if isFirst { witan_poller_wake(poller) }
   }
 
   /// Runs work on the calling thread if the loop has nothing to do, which saves waking its thread. Returns
@@ -71,7 +62,7 @@ package final class EventLoop: @unchecked Sendable {
       guard isRunning, submissions.withLock(\.work.isEmpty) else { return false }
       let before = earliest
       work()
-      if earliest != before { eventfd_write(bell, 1) }
+      if earliest != before { witan_poller_wake(poller) }
       return true
     } ?? false
   }
@@ -79,31 +70,26 @@ package final class EventLoop: @unchecked Sendable {
   /// Ends `run` after the submitted work.
   package func stop() {
     submissions.withLock { $0.isStopping = true }
-    eventfd_write(bell, 1)
+    witan_poller_wake(poller)
   }
 
   // MARK: Sockets
-
-  private func control(_ operation: Int32, _ descriptor: Int32, _ interest: Readiness) {
-    var event = epoll_event(events: interest.rawValue, data: epoll_data_t(fd: descriptor))
-    epoll_ctl(poll, operation, descriptor, &event)
-  }
 
   func watch(
     _ descriptor: Int32, for interest: Readiness, _ watcher: @escaping (Readiness) -> Void
   ) {
     watchers[descriptor] = watcher
-    control(EPOLL_CTL_ADD, descriptor, interest)
+    change(descriptor, to: interest)
   }
 
   func change(_ descriptor: Int32, to interest: Readiness) {
-    control(EPOLL_CTL_MOD, descriptor, interest)
+    witan_poller_watch(poller, descriptor, interest.rawValue)
   }
 
   /// Call this before the socket is closed.
   func forget(_ descriptor: Int32) {
     watchers[descriptor] = nil
-    control(EPOLL_CTL_DEL, descriptor, [])
+    witan_poller_forget(poller, descriptor)
   }
 
   // MARK: Timers
@@ -137,21 +123,21 @@ package final class EventLoop: @unchecked Sendable {
 
   /// Serves everything until ``stop()`` is called.
   package func run() {
-    var events = [epoll_event](repeating: epoll_event(), count: 256)
+    var events = [witan_event](repeating: witan_event(), count: 256)
     var wait: Int32? = 0
     while let limit = wait {
-      let count = epoll_wait(poll, &events, Int32(events.count), limit)
+      let count = witan_poller_wait(poller, &events, events.count, limit)
       wait = turn.withLock { isRunning in
-        isRunning = serve(events.prefix(Int(max(0, count))))
+        isRunning = serve(events.prefix(count))
         return isRunning ? timeout : nil
       }
     }
   }
 
   /// One turn. Returns false after the last one.
-  private func serve(_ events: ArraySlice<epoll_event>) -> Bool {
+  private func serve(_ events: ArraySlice<witan_event>) -> Bool {
     // An earlier event of this turn may have closed the socket.
-    for event in events { watchers[event.data.fd]?(Readiness(rawValue: event.events)) }
+    for event in events { watchers[event.socket]?(Readiness(rawValue: event.readiness)) }
     let (work, isStopping) = submissions.withLock { (exchange(&$0.work, with: []), $0.isStopping) }
     for body in work { body() }
     fireTimers()

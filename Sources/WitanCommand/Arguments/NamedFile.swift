@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import WitanText
 
 /// A file or folder named on the command line.
@@ -26,8 +26,7 @@ struct NamedFile: Hashable, Sendable {
 
   /// The device and inode of a regular file. Devices such as a terminal can be read and written.
   private static func identity(of path: String) -> [UInt64]? {
-    var status = stat()
-    guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return nil }
-    return [UInt64(status.st_dev), UInt64(status.st_ino)]
+    let status = witan_stat(path)
+    return status.isRegular ? [status.device, status.inode] : nil
   }
 }

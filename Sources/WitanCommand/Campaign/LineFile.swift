@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import WitanEvents
 import WitanText
 
@@ -12,16 +12,17 @@ final class LineFile {
   /// Creates the file if it is writable and doesn't exist.
   init(_ path: String, isWritable: Bool) throws {
     (self.path, self.isWritable) = (path, isWritable)
-    descriptor = open(path, (isWritable ? O_RDWR | O_CREAT : O_RDONLY) | O_CLOEXEC, 0o666)
+    descriptor = witan_open(
+      path, (isWritable ? WITAN_O_RDWR | WITAN_O_CREAT : WITAN_O_RDONLY), 0o666)
     sink = DescriptorSink(descriptor, named: path.quotedPath)
-    guard descriptor >= 0 else { throw Diagnostic(path, cannot: "open", code: errno) }
+    guard descriptor >= 0 else { throw Diagnostic(path, cannot: "open", code: witan_errno()) }
     guard !isWritable || Descriptor.claim(descriptor) else { throw Diagnostic(busy: path) }
   }
 
   deinit {
     guard descriptor >= 0 else { return }
     Descriptor.release(descriptor)
-    close(descriptor)
+    witan_close(descriptor)
   }
 
   /// Reads all complete lines, numbered from one. `take` returns false for a damaged line.
@@ -33,11 +34,11 @@ final class LineFile {
     var piece = [UInt8](repeating: 0, count: 1 << 18)
     var (number, offset) = (0, 0)
     while true {
-      let count = piece.withUnsafeMutableBytes { Glibc.read(descriptor, $0.baseAddress, $0.count) }
+      let count = piece.withUnsafeMutableBytes { witan_read(descriptor, $0.baseAddress, $0.count) }
       guard count != 0 else { break }
       guard count > 0 else {
-        if errno == EINTR { continue }
-        throw Diagnostic(path, cannot: "read", code: errno)
+        if witan_errno() == WITAN_EINTR { continue }
+        throw Diagnostic(path, cannot: "read", code: witan_errno())
       }
       buffer += piece[..<count]
       var start = 0
@@ -60,8 +61,8 @@ final class LineFile {
       offset = buffer.count
     }
     guard isWritable else { return }
-    guard ftruncate(descriptor, offset) == 0, lseek(descriptor, offset, SEEK_SET) == offset else {
-      throw Diagnostic(path, cannot: "write", code: errno)
+    guard witan_truncate(descriptor, offset) == 0 else {
+      throw Diagnostic(path, cannot: "write", code: witan_errno())
     }
     if isFirstIncomplete { try append("") }
   }

@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 import WitanEvents
 import WitanNode
@@ -46,7 +46,7 @@ struct DashboardCommand: Sendable {
       + (options.file == nil ? "" : "#/?run=1")
     output.line("The dashboard is at \(url) until Ctrl-C stops it.")
     output.record(["url": .string(url)])
-    while signals.next() == SIGCHLD {}
+    while signals.next() == WITAN_SIGCHLD {}
     withExtendedLifetime(server) {}
     return .success
   }

@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 import WitanEventFiles
 import WitanEvents
@@ -236,8 +236,8 @@ extension Lab {
         request.query[name].flatMap { $0.isEmpty ? nil : ["--\(name)", $0] } ?? []
       }
       _ = try ask(["events", run.events, "export", "--out", file] + options)
-      let descriptor = Glibc.open(file, O_RDONLY | O_CLOEXEC)
-      let size = UInt64(clamping: lseek(descriptor, 0, SEEK_END))
+      let descriptor = witan_open(file, WITAN_O_RDONLY, 0)
+      let size = UInt64(clamping: witan_fstat(descriptor).size)
       return HTTPResponse(
         .file(descriptor: descriptor, size: size), type: "application/octet-stream"
       )

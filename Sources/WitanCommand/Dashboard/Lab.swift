@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Synchronization
 import Witan
 import WitanEventFiles
@@ -48,7 +48,7 @@ final class Lab: Sendable {
         throw Diagnostic.environment(
           "\(Self.limit.running) runs are in progress", remedy: "wait for one, or cancel it")
       }
-      let temporary = getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
+      let temporary = witan_getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
       let parent = try state.folder ?? TextFile.makeFolder(below: temporary)
       state.folder = parent
       let folder = try TextFile.makeFolder(below: parent)

@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Synchronization
 import Witan
 import WitanEventFiles
@@ -79,10 +79,10 @@ final class LabRun: Sendable {
     let recording = ["shrink", "fernet"].contains(plan.model) ? [] : ["--events", events]
     // The process must end with this one, which enforces its limits.
     let process = try ChildProcess(
-      ["--pdeathsig", "KILL", "/proc/\(getpid())/exe"] + plan.arguments + ["--json"] + recording,
-      executable: "/usr/bin/setpriv", log: "\(folder)/log", output: "\(folder)/result")
+      plan.arguments + ["--json"] + recording,
+      name: ChildProcess.dependent, log: "\(folder)/log", output: "\(folder)/result")
     // A node on the same machine comes first.
-    setpriority(__priority_which_t(PRIO_PROCESS.rawValue), id_t(process.id), 10)
+    witan_lower_priority(process.id)
     return process
   }
 
@@ -99,17 +99,15 @@ final class LabRun: Sendable {
       } else if isOver {
         return try process.map(finish) ?? ()
       } else {
-        usleep(20_000)
+        witan_usleep(20_000)
       }
     }
   }
 
   private func checkSize(of process: ChildProcess) throws(Diagnostic) {
-    var file = stat()
-    let usage = (try? TextFile.read("/proc/\(process.id)/statm", limit: 256)) ?? ""
-    let pages = usage.split(separator: " ").dropFirst().first.flatMap { Int($0) } ?? 0
-    let size = stat(events, &file) == 0 ? Int(file.st_size) : 0
-    guard max(size, pages * Int(getpagesize())) > Self.byteLimit else { return }
+    guard max(witan_stat(events).size, witan_resident_bytes(process.id)) > Self.byteLimit else {
+      return
+    }
     throw Diagnostic(
       "the run needs more than \(Human.bytes(Self.byteLimit))",
       remedy: "make it smaller, or run its command in a terminal")

@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 import WitanNode
 import WitanService
@@ -51,8 +51,8 @@ struct ServiceOptions: Sendable {
         "it isn't a token of at least 16 characters",
         remedy: "create one with: (umask 077; openssl rand -hex 32 > FILE)", in: file)
     }
-    var status = stat()
-    guard stat(file, &status) == 0, status.st_mode & 0o077 == 0 else {
+    let status = witan_stat(file)
+    guard status.exists, status.mode & 0o077 == 0 else {
       throw Diagnostic(
         "other users can read or change it", remedy: "call chmod 600 on it", in: file)
     }

@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import WitanEventFiles
 import WitanEvents
 import WitanText
@@ -25,7 +25,7 @@ extension EventsQuery {
         guard options.follows, !reader.isOver else { break }
         writer?.flush()
         output.flush()
-        usleep(100_000)
+        witan_usleep(100_000)
       }
       events = try reader.next()
     }

@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import WitanEventFiles
 import WitanEvents
 import WitanText
@@ -25,7 +25,7 @@ extension EventsQuery {
       guard events.isEmpty else { continue }
       guard options.follows, !reader.isOver else { break }
       output.flush()
-      usleep(100_000)
+      witan_usleep(100_000)
     }
     page.finish(output)
     if let shortfall = reader.shortfall, !page.isCut { output.warning(shortfall) }

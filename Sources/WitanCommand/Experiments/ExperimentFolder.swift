@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import WitanEventFiles
 import WitanEvents
 import WitanReport
@@ -40,7 +40,7 @@ struct ExperimentFolder {
 
   private func file(_ part: Part) -> String { "\(path)/\(part.rawValue)" }
 
-  private func has(_ part: Part) -> Bool { access(file(part), F_OK) == 0 }
+  private func has(_ part: Part) -> Bool { witan_exists(file(part)) }
 
   /// Writes all files but the journal.
   func save(_ report: ExperimentReport) throws {
@@ -52,7 +52,7 @@ struct ExperimentFolder {
     }
     try TextFile.write(tables.csv, to: file(.table))
     let database = file(.database)
-    unlink(database)
+    witan_unlink(database)
     do throws(Diagnostic) {
       try tables.write(to: try SQLite(path: database, isReadOnly: false))
     } catch {

@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 import WitanNode
 import WitanText
@@ -53,7 +53,7 @@ struct ClusterCommand: Sendable {
     let folder = try options.folder(path)
     var signals = Signals()
     // The nodes must be stopped even if nothing reads the output any more.
-    signal(SIGPIPE, SIG_IGN)
+    witan_ignore_broken_pipes()
     var nodes: [(program: ClusterFolder.Program, process: ChildProcess)] = []
     // Also if one of them can't start.
     defer { for node in nodes { node.process.stop() } }
@@ -75,7 +75,7 @@ struct ClusterCommand: Sendable {
     output.line()
     output.line("Try: \(try suggestion(for: folder))")
     output.line("Ctrl-C stops the nodes.")
-    while signals.next() == SIGCHLD {
+    while signals.next() == WITAN_SIGCHLD {
       for index in nodes.indices.reversed() {
         guard let code = nodes[index].process.exitCode else { continue }
         let program = nodes.remove(at: index).program

@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 import WitanNode
 import WitanText
@@ -33,7 +33,7 @@ struct ClusterFolder: Sendable {
     }
   }
 
-  static func exists(_ path: String) -> Bool { access("\(path)/genesis", F_OK) == 0 }
+  static func exists(_ path: String) -> Bool { witan_exists("\(path)/genesis") }
 
   /// Creates keys, a genesis and configurations.
   init(
@@ -90,9 +90,9 @@ struct ClusterFolder: Sendable {
   /// The file with the bearer token of all nodes. It is created if it is missing.
   func tokenFile() throws -> String {
     let file = "\(path)/token"
-    let descriptor = open(file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
+    let descriptor = witan_open(file, WITAN_O_WRONLY | WITAN_O_CREAT | WITAN_O_EXCL, 0o600)
     guard descriptor >= 0 else { return file }
-    close(descriptor)
+    witan_close(descriptor)
     try TextFile.write("\(KeygenCommand.newKey().publicKey.hex)\n", to: file)
     return file
   }
@@ -130,7 +130,7 @@ struct ClusterFolder: Sendable {
     guard let indices = try? NodeApplication.rollup(of: genesis).validators.indices else {
       return nodes
     }
-    let provers = (0..<64).filter { access("\(path)/p\($0)", F_OK) == 0 }.map {
+    let provers = (0..<64).filter { witan_exists("\(path)/p\($0)") }.map {
       program("p\($0)", 200 + $0, at: "", ["rollup", "prover"])
     }
     let addresses = indices.map { "127.0.0.1:\(port + 100 + $0)" }

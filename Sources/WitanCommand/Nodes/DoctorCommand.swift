@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 import WitanNode
 import WitanNodeProofs
@@ -56,16 +56,14 @@ enum DoctorCommand {
   }
 
   private static func descriptors() -> Finding {
-    var limit = rlimit()
-    getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit)
-    let count = Int(clamping: limit.rlim_max)
+    let count = witan_raise_file_limit()
     return Finding(
       subject: "connections", text: "up to \(Human.count(count)) files and connections",
       remedy: count < 5_000 ? "raise the hard limit (ulimit -Hn) to 5,000 or more" : nil)
   }
 
   private static func memory() -> Finding {
-    access("/dev/shm", W_OK) == 0
+    witan_is_writable("/dev/shm")
       ? Finding(subject: "rollback", text: "a journal that is replaced by an old copy is noticed")
       : Finding(
         subject: "rollback", text: "can't write to /dev/shm",
@@ -76,16 +74,14 @@ enum DoctorCommand {
     let subject = "disk"
     // The data folder may not exist yet.
     let parent: String = folder.lastIndex(of: "/").map { String(folder[..<$0]) } ?? "."
-    let existing = access(folder, F_OK) == 0 ? folder : parent.isEmpty ? "/" : parent
-    var space = statvfs()
-    guard statvfs(existing, &space) == 0,
-      let times = try? DiskProbe.syncTimes(in: existing, count: 50)
+    let existing = witan_exists(folder) ? folder : parent.isEmpty ? "/" : parent
+    guard let times = try? DiskProbe.syncTimes(in: existing, count: 50)
     else {
       return Finding(
         subject: subject, text: "can't write to \(existing.quotedPath)",
         remedy: "check its permissions, or give another --data")
     }
-    let free = UInt64(space.f_bavail) * UInt64(space.f_frsize)
+    let free = witan_disk_space(existing).free
     let time = times.sorted()[times.count / 2]
     let text = "a sync takes \(Human.time(nanoseconds: time)); \(Human.bytes(free)) free"
     let remedy: String? =
@@ -115,7 +111,7 @@ enum DoctorCommand {
             ? "give a member's --key, or --replica if it joined later" : nil))
     }
     if let folder = options.data {
-      let hasJournal = access("\(folder)/journal", F_OK) == 0
+      let hasJournal = witan_exists("\(folder)/journal")
       findings.append(
         Finding(
           subject: "journal", text: hasJournal ? "it exists" : "there is none",

@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 import WitanNode
 import WitanProofs
@@ -103,7 +103,7 @@ struct GenesisCommand: Sendable {
         name: name, members: members, parameters: parameters,
         applicationRoot: NodeApplication.root(members, founding),
         application: founding?.encoded ?? [],
-        timestamp: Micros(UInt64(time(nil)) * 1_000_000), administrators: administrators,
+        timestamp: .seconds(witan_time_of_day() / 1_000_000_000), administrators: administrators,
         clients: clients)
     } catch {
       throw Diagnostic(

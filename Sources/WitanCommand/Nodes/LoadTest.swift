@@ -1,4 +1,3 @@
-import Glibc
 import Witan
 import WitanDraw
 import WitanNode

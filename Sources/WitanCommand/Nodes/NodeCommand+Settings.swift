@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import WitanText
 
 /// The settings of a node from several places. Options come first, then variables of the
@@ -25,7 +25,7 @@ extension NodeCommand.Options {
       let variable = "WITAN_" + name.uppercased().replacing("-", with: "_")
       if parameter.defaultText(options) != nil {
         options.sources[name] = .option
-      } else if let text = getenv(variable).map({ String(cString: $0) }), !text.isEmpty {
+      } else if let text = witan_getenv(variable).map({ String(cString: $0) }), !text.isEmpty {
         try parameter.parse(text, into: &options, calling: "\(variable)=\(text)")
         options.sources[name] = .environment
       } else if let file = config, let (line, text) = lines[name] {

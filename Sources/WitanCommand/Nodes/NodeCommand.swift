@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 import WitanLedgerNode
 import WitanNode
@@ -128,7 +128,7 @@ enum NodeCommand {
     }
     var signals = Signals()
     // A node outlives the reader of its log.
-    signal(SIGPIPE, SIG_IGN)
+    witan_ignore_broken_pipes()
     let http = try options.service.http.map(options.service.configuration)
     let running = configuration
     switch try NodeApplication(of: running.genesis) {

@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 import WitanNode
 import WitanText
@@ -208,7 +208,7 @@ enum RecoveryCommands {
     }
     try TextFile.create(out)
     var isWritten = false
-    defer { if !isWritten { unlink(out) } }
+    defer { if !isWritten { witan_unlink(out) } }
     let successor = try folder.recover(succession, with: application, members: members) {
       $0.apply(options.settings)
     }

@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 import WitanNode
 
@@ -6,43 +6,29 @@ import WitanNode
 ///
 /// Create this before any thread starts: threads inherit that the signals are blocked.
 struct Signals {
-  private var set = sigset_t()
-
-  init() {
-    sigemptyset(&set)
-    for signal in [SIGINT, SIGTERM, SIGCHLD] { sigaddset(&set, signal) }
-    // A blocked signal would arrive although nohup has had it ignored.
-    var action = sigaction()
-    sigaction(SIGHUP, nil, &action)
-    if action.__sigaction_handler.sa_handler == nil { sigaddset(&set, SIGHUP) }
-    pthread_sigmask(SIG_BLOCK, &set, nil)
-  }
+  init() { witan_block_signals() }
 
   /// Waits for the next signal.
-  mutating func next() -> Int32 {
-    var signal: Int32 = 0
-    while sigwait(&set, &signal) != 0 {}
-    return signal
-  }
+  mutating func next() -> Int32 { witan_next_signal() }
 
   /// Runs an operation until it ends, or until a signal cancels it. A second signal ends the process
   /// at once.
   mutating func run<Value: Sendable>(
     _ body: @escaping @Sendable () async throws -> Value
   ) throws -> Value {
-    let waiter = pthread_self()
+    let waiter = witan_thread_self()
     let outcome = ConditionLock<Result<Value, any Error>?>(nil)
     let task = Task {
       let result: Result<Value, any Error>
       do { result = .success(try await body()) } catch { result = .failure(error) }
       outcome.enter { $0 = result }
-      pthread_kill(waiter, SIGCHLD)
+      witan_signal_thread(waiter, WITAN_SIGCHLD)
     }
     while true {
       let signal = next()
       if let result = outcome.enter({ $0 }) { return try result.get() }
-      guard signal != SIGCHLD else { continue }
-      guard !task.isCancelled else { exit(128 + signal) }
+      guard signal != WITAN_SIGCHLD else { continue }
+      guard !task.isCancelled else { witan_exit(128 + signal) }
       task.cancel()
     }
   }

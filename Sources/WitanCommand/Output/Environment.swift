@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 import WitanClient
 
@@ -19,20 +19,20 @@ struct Environment {
 
   /// The environment of this process.
   static func ofProcess() -> Environment {
-    func variable(_ name: String) -> String? { getenv(name).map { String(cString: $0) } }
+    func variable(_ name: String) -> String? { witan_getenv(name).map { String(cString: $0) } }
     return Environment(
-      output: DescriptorSink(STDOUT_FILENO, named: "standard output"),
-      errors: DescriptorSink(STDERR_FILENO, named: "standard error"),
-      outputIsTerminal: isatty(STDOUT_FILENO) == 1, errorsAreTerminal: isatty(STDERR_FILENO) == 1,
+      output: DescriptorSink(WITAN_STDOUT, named: "standard output"),
+      errors: DescriptorSink(WITAN_STDERR, named: "standard error"),
+      outputIsTerminal: witan_is_terminal(WITAN_STDOUT),
+      errorsAreTerminal: witan_is_terminal(WITAN_STDERR),
       refusesColor: variable("NO_COLOR")?.isEmpty == false || variable("TERM") == "dumb",
       columns: variable("COLUMNS").flatMap { Int($0) } ?? terminalWidth,
       isInterrupted: { Interrupt.poll() }, now: { Stopwatch.wall.nanoseconds })
   }
 
   private static var terminalWidth: Int? {
-    var size = winsize()
-    return ioctl(STDOUT_FILENO, UInt(TIOCGWINSZ), &size) == 0 && size.ws_col > 0
-      ? Int(size.ws_col) : nil
+    let width = witan_terminal_width(WITAN_STDOUT)
+    return width > 0 ? width : nil
   }
 
   var prefersColor: Bool { outputIsTerminal && !refusesColor }

@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import WitanEvents
 import WitanText
 
@@ -44,7 +44,7 @@ final class DescriptorSink: TextSink {
       let code = pending.withUnsafeBytes({ Descriptor.write($0, to: descriptor) })
     else { return }
     failure = Diagnostic.environment(
-      "can't write to \(name): \(String(cString: strerror(code)))",
+      "can't write to \(name): \(String(cString: witan_strerror(code)))",
       remedy: "check the disk or pipe, and try again")
   }
 }

@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Synchronization
 import Witan
 import WitanClient
@@ -13,21 +13,14 @@ enum Interrupt {
 
   private static let handler: Void = {
     _ = hasArrived
-    let previous = signal(SIGINT) { _ in Interrupt.receive() }
-    // A shell starts background jobs with the signal ignored.
-    if previous != nil { signal(SIGINT, previous) }
+    witan_catch_interrupt { _ in Interrupt.receive() }
   }()
 
   private static func receive() {
     let now = Stopwatch.wall.nanoseconds
     let (isFirst, first) = arrival.compareExchange(expected: 0, desired: now, ordering: .relaxed)
     // `timeout` sends the signal twice: to the process, and to its group.
-    if !isFirst, now > first + 300_000_000 { end() }
-  }
-
-  private static func end() {
-    signal(SIGINT, SIG_DFL)
-    raise(SIGINT)
+    if !isFirst, now > first + 300_000_000 { witan_end_by_interrupt() }
   }
 
   /// Whether the signal has arrived. It is caught from the first call on.
@@ -41,6 +34,6 @@ enum Interrupt {
     guard hasArrived else { return }
     errors.write("witan: interrupted; the results are incomplete\n")
     errors.flush()
-    end()
+    witan_end_by_interrupt()
   }
 }

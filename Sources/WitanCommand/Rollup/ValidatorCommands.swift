@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 import WitanNodeProofs
 import WitanRollup
@@ -48,7 +48,7 @@ enum ValidatorCommands {
       throw Diagnostic("--key is missing", remedy: "give the validator's key file")
     }
     var (signals, configuration) = (Signals(), options.node)
-    signal(SIGPIPE, SIG_IGN)
+    witan_ignore_broken_pipes()
     for peer in options.peers ?? [] { configuration.peers[peer.replica] = peer.address }
     for index in configuration.provers.indices {
       configuration.provers[index].token = try options.service.tokenFile.map(ServiceOptions.token)

@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import WitanEvents
 import WitanText
 
@@ -13,17 +13,17 @@ enum TextFile {
   }
 
   static func readBytes(_ path: String, limit: Int) throws -> [UInt8] {
-    let file = open(path, O_RDONLY | O_CLOEXEC)
+    let file = witan_open(path, WITAN_O_RDONLY, 0)
     guard file >= 0 else { throw failure("open", path) }
-    defer { close(file) }
+    defer { witan_close(file) }
     var bytes: [UInt8] = []
     var piece = [UInt8](repeating: 0, count: 1 << 16)
     while true {
-      let count = piece.withUnsafeMutableBytes { Glibc.read(file, $0.baseAddress, $0.count) }
+      let count = piece.withUnsafeMutableBytes { witan_read(file, $0.baseAddress, $0.count) }
       if count == 0 { return bytes }
       if count > 0 {
         bytes += piece[..<count]
-      } else if errno != EINTR {
+      } else if witan_errno() != WITAN_EINTR {
         throw failure("read", path)
       }
       guard bytes.count <= limit else {
@@ -39,45 +39,42 @@ enum TextFile {
 
   /// Replaces the contents of a file. If that fails, the old contents stay.
   static func write(_ bytes: [UInt8], to path: String) throws {
-    var status = stat()
-    let exists = stat(path, &status) == 0
-    if exists, status.st_mode & S_IFMT == S_IFREG {
-      return try replace(path, status, with: bytes)
-    }
+    let status = witan_stat(path)
+    if status.isRegular { return try replace(path, status, with: bytes) }
     // A new file, a device or a pipe.
-    let file = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o666)
+    let file = witan_open(path, WITAN_O_WRONLY | WITAN_O_CREAT | WITAN_O_TRUNC, 0o666)
     guard file >= 0 else { throw failure("create", path) }
     do { try fill(file, with: bytes, path) } catch {
-      if !exists { unlink(path) }
+      if !status.exists { witan_unlink(path) }
       throw error
     }
   }
 
   /// Creates an empty file. Throws if there is one already.
   static func create(_ path: String) throws {
-    let file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o666)
+    let file = witan_open(path, WITAN_O_WRONLY | WITAN_O_CREAT | WITAN_O_EXCL, 0o666)
     guard file >= 0 else { throw failure("create", path) }
-    close(file)
+    witan_close(file)
   }
 
   /// Writes a temporary file in the same folder, and renames it.
-  private static func replace(_ path: String, _ old: stat, with bytes: [UInt8]) throws {
+  private static func replace(_ path: String, _ old: witan_status, with bytes: [UInt8]) throws {
     // Replaces the target of a symbolic link, and respects a read-only file.
-    guard access(path, W_OK) == 0, let target = realpath(path, nil) else {
+    guard witan_is_writable(path), let target = witan_realpath(path) else {
       throw failure("write", path)
     }
-    defer { free(target) }
+    defer { witan_free(target) }
     var name = Array((String(cString: target) + ".XXXXXX").utf8CString)
-    let file = mkstemp(&name)
+    let file = witan_mkstemp(&name)
     guard file >= 0 else { throw failure("create a file beside", path) }
     do {
       // Changing the owner may clear bits of the mode, and fails unless root does it.
-      fchown(file, old.st_uid, old.st_gid)
-      fchmod(file, old.st_mode & 0o7777)
+      witan_fchown(file, old.user, old.group)
+      witan_fchmod(file, old.mode)
       try fill(file, with: bytes, path, isSynced: true)
-      guard rename(name, target) == 0 else { throw failure("replace", path) }
+      guard witan_rename(name, target) == 0 else { throw failure("replace", path) }
     } catch {
-      unlink(name)
+      witan_unlink(name)
       throw error
     }
   }
@@ -87,21 +84,23 @@ enum TextFile {
     _ file: Int32, with bytes: [UInt8], _ path: String, isSynced: Bool = false
   ) throws {
     var code = bytes.withUnsafeBytes { Descriptor.write($0, to: file) }
-    if code == nil, isSynced, fsync(file) != 0 { code = errno }
-    if close(file) != 0 { code = code ?? errno }
+    if code == nil, isSynced, witan_fsync(file) != 0 { code = witan_errno() }
+    if witan_close(file) != 0 { code = code ?? witan_errno() }
     if let code { throw Diagnostic(path, cannot: "write", code: code) }
   }
 
   /// Creates a folder unless it exists, and checks that it is writable.
   static func makeFolder(_ path: String) throws {
-    guard mkdir(path, 0o777) == 0 || errno == EEXIST else { throw failure("create", path) }
-    guard access("\(path)/", W_OK | X_OK) == 0 else { throw failure("write to", path) }
+    guard witan_mkdir(path, 0o777) == 0 || witan_errno() == WITAN_EEXIST else {
+      throw failure("create", path)
+    }
+    guard witan_is_writable("\(path)/.") else { throw failure("write to", path) }
   }
 
   /// Creates a folder with a new name below `parent`, and returns its path.
   static func makeFolder(below parent: String) throws -> String {
     var template = Array("\(parent)/witan-XXXXXX".utf8CString)
-    guard mkdtemp(&template) != nil else {
+    guard witan_mkdtemp(&template) != nil else {
       throw Diagnostic.environment(
         "can't create a folder in \(parent)", remedy: "check its permissions")
     }
@@ -113,19 +112,15 @@ enum TextFile {
     try? ChildProcess(["-rf", path], executable: "/bin/rm", log: "/dev/null").wait()
   }
 
-  static func isFolder(_ path: String) -> Bool {
-    var status = stat()
-    return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
-  }
+  static func isFolder(_ path: String) -> Bool { witan_stat(path).isFolder }
 
   /// Whether a path names the standard output, like /dev/stdout.
   static func isStandardOutput(_ path: String) -> Bool {
-    var (named, own) = (stat(), stat())
-    return stat(path, &named) == 0 && fstat(STDOUT_FILENO, &own) == 0
-      && (named.st_dev, named.st_ino) == (own.st_dev, own.st_ino)
+    let (named, own) = (witan_stat(path), witan_fstat(WITAN_STDOUT))
+    return named.exists && (named.device, named.inode) == (own.device, own.inode)
   }
 
   private static func failure(_ verb: String, _ path: String) -> Diagnostic {
-    Diagnostic(path, cannot: verb, code: errno)
+    Diagnostic(path, cannot: verb, code: witan_errno())
   }
 }

@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import WitanEvents
 import WitanText
 
@@ -13,12 +13,12 @@ final class ClaimedFile {
     var (descriptor, size) = try Self.claim(path)
     if size > 0 {
       let old = descriptor
-      defer { close(old) }
+      defer { witan_close(old) }
       try check()
-      let target = realpath(path, nil)
-      defer { free(target) }
-      guard let target, unlink(target) == 0 else {
-        throw Diagnostic(path, cannot: "replace", code: errno)
+      let target = witan_realpath(path)
+      defer { witan_free(target) }
+      guard let target, witan_unlink(target) == 0 else {
+        throw Diagnostic(path, cannot: "replace", code: witan_errno())
       }
       (descriptor, size) = try Self.claim(path)
     }
@@ -27,23 +27,22 @@ final class ClaimedFile {
 
   deinit {
     Descriptor.release(descriptor)
-    close(descriptor)
+    witan_close(descriptor)
   }
 
   /// Devices and pipes aren't locked.
   private static func claim(_ path: String) throws(Diagnostic) -> (descriptor: Int32, size: Int) {
-    var (named, own) = (stat(), stat())
-    let isFile = stat(path, &named) != 0 || named.st_mode & S_IFMT == S_IFREG
-    let descriptor = open(path, (isFile ? O_RDWR : O_WRONLY) | O_CREAT | O_CLOEXEC, 0o666)
-    guard descriptor >= 0 else { throw Diagnostic(path, cannot: "create", code: errno) }
+    let isFile = witan_stat(path).isRegular || !witan_exists(path)
+    let descriptor = witan_open(
+      path, (isFile ? WITAN_O_RDWR : WITAN_O_WRONLY) | WITAN_O_CREAT, 0o666)
+    guard descriptor >= 0 else { throw Diagnostic(path, cannot: "create", code: witan_errno()) }
     guard isFile else { return (descriptor, 0) }
     // Another writer may have replaced the file before it was locked.
-    guard Descriptor.claim(descriptor), fstat(descriptor, &own) == 0, stat(path, &named) == 0,
-      own.st_ino == named.st_ino
+    guard Descriptor.claim(descriptor), witan_fstat(descriptor).inode == witan_stat(path).inode
     else {
-      close(descriptor)
+      witan_close(descriptor)
       throw Diagnostic(busy: path)
     }
-    return (descriptor, own.st_size)
+    return (descriptor, witan_fstat(descriptor).size)
   }
 }

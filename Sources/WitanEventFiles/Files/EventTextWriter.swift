@@ -1,6 +1,6 @@
+import CSystem
 import WitanEvents
 import WitanText
-import Glibc
 
 final class EventTextWriter: EventTarget {
   private let file: ClaimedFile
@@ -28,8 +28,8 @@ final class EventTextWriter: EventTarget {
   func finish() throws(Diagnostic) {
     try flush()
     // Network file systems report failed writes when any copy of a descriptor is closed.
-    guard close(dup(file.descriptor)) == 0 else {
-      throw Diagnostic(file.path, cannot: "close", code: errno)
+    guard witan_close(witan_dup(file.descriptor)) == 0 else {
+      throw Diagnostic(file.path, cannot: "close", code: witan_errno())
     }
   }
 }

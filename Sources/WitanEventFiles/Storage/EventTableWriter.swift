@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import WitanEvents
 import WitanText
 
@@ -16,7 +16,7 @@ final class EventTableWriter: EventTarget {
 
   init(_ file: ClaimedFile, command: String?) throws(Diagnostic) {
     self.file = file
-    for ending in ["-wal", "-shm", "-journal"] { unlink(file.path + ending) }
+    for ending in ["-wal", "-shm", "-journal"] { witan_unlink(file.path + ending) }
     database = try SQLite(path: file.path, isReadOnly: false)
     try EventSchema.prepare(database, command: command)
   }

@@ -1,5 +1,5 @@
 import CSQLite
-import Glibc
+import CSystem
 import WitanEvents
 import WitanText
 
@@ -75,7 +75,7 @@ package final class SQLite: @unchecked Sendable {
     let code = methods.xRead(file, &bytes, Int32(count), 0)
     let isShort = code == SQLITE_IOERR | 2 << 8
     guard code == SQLITE_OK || isShort else {
-      throw Diagnostic(path, cannot: "read", code: errno)
+      throw Diagnostic(path, cannot: "read", code: witan_errno())
     }
     return bytes
   }

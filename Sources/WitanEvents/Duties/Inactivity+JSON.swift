@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import WitanText
 import Witan
 
@@ -61,11 +61,8 @@ extension Inactivity {
 extension Micros {
   /// The time as a date after 1970: `1970-01-01T00:02:24Z`.
   package var date: String {
-    var seconds = time_t(rawValue / 1_000_000)
-    var parts = tm()
-    gmtime_r(&seconds, &parts)
-    var text = [CChar](repeating: 0, count: 32)
-    let count = strftime(&text, 32, "%Y-%m-%dT%H:%M:%SZ", &parts)
-    return String(decoding: text[..<count].map { UInt8($0) }, as: UTF8.self)
+    String(unsafeUninitializedCapacity: 32) {
+      witan_format_date(rawValue / 1_000_000, $0.baseAddress)
+    }
   }
 }

@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import WitanText
 
 extension Diagnostic {
@@ -18,10 +18,9 @@ extension Diagnostic {
 
   /// A failed system call. A wrong path is an input error; a full disk isn't.
   package init(_ file: String, cannot verb: String, code: Int32) {
-    let isInput = [EEXIST, ENOENT, ENOTDIR, EISDIR, EACCES, EPERM, ENAMETOOLONG, ELOOP].contains(
-      code)
+    let isInput = witan_is_path_error(code)
     self.init(
-      file, problem: "can't \(verb) it: \(String(cString: strerror(code)))",
+      file, problem: "can't \(verb) it: \(String(cString: witan_strerror(code)))",
       remedy: isInput ? "check the path" : "check the disk, and try again",
       cause: isInput ? .input : .environment)
   }

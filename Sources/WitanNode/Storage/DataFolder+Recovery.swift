@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 import WitanText
 
@@ -31,15 +31,16 @@ extension DataFolder {
 
   /// Whether a node runs on the folder.
   package var isInUse: Bool {
-    guard let lock = try? File("\(path)/lock", O_RDONLY) else { return false }
-    return withExtendedLifetime(lock) { flock(lock.descriptor, LOCK_SH | LOCK_NB) != 0 }
+    guard let lock = try? File("\(path)/lock", WITAN_O_RDONLY) else { return false }
+    return withExtendedLifetime(lock) { !witan_lock_file(lock.descriptor, false) }
   }
 
   /// The records up to the first damage, or a write in progress.
   private func journal(_ name: String) throws -> (records: [[UInt8]], isWhole: Bool) {
     var records: [[UInt8]] = []
     do {
-      _ = try RecordFile(reading: File("\(path)/\(name)", O_RDONLY), isReadOnly: true) { batch, _ in
+      _ = try RecordFile(reading: File("\(path)/\(name)", WITAN_O_RDONLY), isReadOnly: true) {
+        batch, _ in
         records += batch
       }
     } catch let error as Diagnostic where error.cause == .damage { return (records, false) }
@@ -57,9 +58,9 @@ extension DataFolder {
       let state = Journal.Recovery(records.compactMap { try? Journal.Record(decoding: $0) })
         .foundation?.summary
       guard isWhole, let state else { continue }
-      for name in [copy, "\(copy)-lock"] { unlink(name) }
+      for name in [copy, "\(copy)-lock"] { witan_unlink(name) }
       try PageDatabase("\(path)/state", isReadOnly: true).copy(
-        to: File(copy, O_WRONLY | O_CREAT | O_EXCL))
+        to: File(copy, WITAN_O_WRONLY | WITAN_O_CREAT | WITAN_O_EXCL))
       let pages = try PageDatabase(copy, isReadOnly: true)
       let roots = [state.applicationRoot, state.systemRoot]
       guard roots.allSatisfy({ (try? StateMap.visit($0, in: pages) { _ in }) != nil }) else {

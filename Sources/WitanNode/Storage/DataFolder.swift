@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Synchronization
 import Witan
 import WitanText
@@ -46,11 +46,12 @@ public final class DataFolder: NodeStorage {
 
   /// Creates the folder if it is missing. Throws if other users could change its files.
   static func prepare(_ path: String) throws {
-    var status = stat()
-    guard mkdir(path, 0o700) == 0 || errno == EEXIST, stat(path, &status) == 0 else {
+    guard witan_mkdir(path, 0o700) == 0 || witan_errno() == WITAN_EEXIST,
+      case let status = witan_stat(path), status.exists
+    else {
       throw File.failure("create", path)
     }
-    guard status.st_uid == geteuid(), status.st_mode & 0o022 == 0 else {
+    guard status.isOwn, status.mode & 0o022 == 0 else {
       throw Diagnostic.environment(
         "other users can write to \(path.quotedPath)",
         remedy: "run the node as the folder's owner, and call chmod 700 on it")
@@ -64,18 +65,18 @@ public final class DataFolder: NodeStorage {
   public func open() throws -> [[UInt8]]? {
     try Self.prepare(path)
     return try state.withLock { state in
-      let lock = try File(file("lock"), O_RDWR | O_CREAT)
-      guard flock(lock.descriptor, LOCK_EX | LOCK_NB) == 0 else {
+      let lock = try File(file("lock"), WITAN_O_RDWR | WITAN_O_CREAT)
+      guard witan_lock_file(lock.descriptor, true) else {
         throw Diagnostic.environment(
           "another process uses \(path.quotedPath)", remedy: "stop it, or choose another folder")
       }
       state.lock = lock
       try pages.withLock { $0 = try PageFile(file("state")) }
-      guard access(file("journal"), F_OK) == 0 else { return nil }
+      guard witan_exists(file("journal")) else { return nil }
       var records: [[UInt8]] = []
       var ends: Set<Digest> = []
       do {
-        let journal = try RecordFile(reading: File(file("journal"), O_RDWR)) {
+        let journal = try RecordFile(reading: File(file("journal"), WITAN_O_RDWR)) {
           records += $0
           ends.insert($1)
         }
@@ -92,7 +93,7 @@ public final class DataFolder: NodeStorage {
     pages.withLock { $0.take() }?.close()
     state.withLock { state in
       // A child process that is just starting has a copy of the descriptor, and would keep the lock.
-      if let lock = state.lock { flock(lock.descriptor, LOCK_UN) }
+      if let lock = state.lock { witan_unlock_file(lock.descriptor) }
       state = State()
     }
   }
@@ -157,9 +158,8 @@ public final class DataFolder: NodeStorage {
       let today = SystemClock.timeOfDay.rawValue / Self.day.rawValue
       var room = archiveBytes - Self.archivePartBytes
       for part in parts.sorted(by: { $0.number > $1.number }) {
-        var status = stat()
-        if stat(part.path, &status) == 0 { room -= status.st_size }
-        if part.day < today || room < 0 { unlink(part.path) }
+        room -= witan_stat(part.path).size
+        if part.day < today || room < 0 { witan_unlink(part.path) }
       }
       let number = UInt64(parts.map(\.number).max() ?? 0) + 1
       var part: RecordFile?
@@ -175,7 +175,7 @@ public final class DataFolder: NodeStorage {
   public func readAuditRecords(_ take: (Journal.Record) -> Void) throws -> [Diagnostic] {
     try (archiveParts().map(\.path) + [file("journal")]).compactMap { name in
       do {
-        _ = try RecordFile(reading: File(name, O_RDONLY), isReadOnly: true) { batch, _ in
+        _ = try RecordFile(reading: File(name, WITAN_O_RDONLY), isReadOnly: true) { batch, _ in
           for bytes in batch {
             if let record = try? Journal.Record(decoding: bytes) { take(record) }
           }
@@ -190,7 +190,7 @@ public final class DataFolder: NodeStorage {
   public func page(_ digest: Digest) -> Page? { pages.withLock(\.self)?.page(digest) }
 
   public func write(_ added: [Page], deleting deleted: [Digest]) throws {
-    guard let pages = pages.withLock(\.self) else { throw File.failure("write", path, EBADF) }
+    guard let pages = pages.withLock(\.self) else { throw File.failure("write", path, WITAN_EBADF) }
     try pages.write(added, deleting: deleted)
   }
 

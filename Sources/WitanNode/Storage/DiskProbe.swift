@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 import WitanText
 
@@ -8,20 +8,20 @@ package enum DiskProbe {
   /// already has its size, as a journal does.
   package static func syncTimes(in folder: String, count: Int) throws -> [Double] {
     var name = Array("\(folder)/witan-probe-XXXXXX".utf8CString)
-    let file = mkstemp(&name)
+    let file = witan_mkstemp(&name)
     guard file >= 0 else {
       throw Diagnostic.environment(
         "can't write to \(folder.quotedPath)", remedy: "check its permissions")
     }
-    defer { close(file) }
-    unlink(name)
+    defer { witan_close(file) }
+    witan_unlink(name)
     let block = [UInt8](repeating: 1, count: count * 1_024)
-    _ = write(file, block, block.count)
-    fsync(file)
+    witan_write(file, block, block.count)
+    witan_fsync(file)
     return (0..<count).map { round in
       Stopwatch.wall.seconds {
-        _ = pwrite(file, block, 1_024, round * 1_024)
-        fdatasync(file)
+        _ = witan_pwrite(file, block, 1_024, round * 1_024)
+        witan_fdatasync(file)
       } * 1e9
     }
   }

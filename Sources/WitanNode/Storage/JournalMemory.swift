@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 
 /// The end of a journal, as this machine remembers it until it is switched off.
@@ -19,12 +19,12 @@ struct JournalMemory {
     let prefix = "witan-\(SHA256.hash(first).hex.prefix(32))-"
     let names = ((try? File.names(in: "/dev/shm")) ?? []).filter { $0.hasPrefix(prefix) }
     let own = names.first { name in
-      var status = stat()
-      return lstat("/dev/shm/\(name)", &status) == 0 && status.st_uid == geteuid()
-        && status.st_mode == S_IFREG | 0o600 && status.st_nlink == 1
+      let status = witan_lstat("/dev/shm/\(name)")
+      return status.isOwn && status.isRegular && status.mode == 0o600 && status.links == 1
     }
     path = "/dev/shm/\(own ?? prefix + String(UInt64.random(in: 0 ... .max), radix: 16))"
-    file = try? File(path, O_RDWR | O_NOFOLLOW | (own == nil ? O_CREAT | O_EXCL : 0))
+    file = try? File(
+      path, WITAN_O_RDWR | WITAN_O_NOFOLLOW | (own == nil ? WITAN_O_CREAT | WITAN_O_EXCL : 0))
     guard let bytes = try? file?.contents(), bytes.count == 129 else { return }
     let all = (0..<4).compactMap { Digest(bytes: Array(bytes[32 * $0..<32 * $0 + 32])) }
     (ends.present, ends.missing) = (
@@ -49,6 +49,6 @@ struct JournalMemory {
   }
 
   /// Simulates a power failure.
-  func forget() { unlink(path) }
+  func forget() { witan_unlink(path) }
 
 }

@@ -1,5 +1,5 @@
 import CLMDB
-import Glibc
+import CSystem
 import Witan
 import WitanText
 
@@ -28,38 +28,42 @@ final class PageDatabase: PageStore, @unchecked Sendable {
 
   /// The bytes that are available on the file's disk.
   var room: UInt {
-    var disk = statvfs()
-    return statvfs(folder, &disk) == 0 ? disk.f_bavail * disk.f_frsize : .max
+    let disk = witan_disk_space(folder)
+    return disk.total > 0 ? UInt(disk.free) : .max
   }
 
   /// The number of pages, the bytes that they take, and the bytes of the whole file.
   var usage: witan_lmdb_usage { withExtendedLifetime(self) { witan_lmdb_measure(handle) } }
 
-  private var file: (descriptor: Int32, status: stat)? {
-    var (descriptor, status) = (Int32(-1), stat())
+  private var file: (descriptor: Int32, status: witan_status)? {
+    var descriptor: Int32 = -1
     mdb_env_get_fd(handle, &descriptor)
-    return fstat(descriptor, &status) == 0 ? (descriptor, status) : nil
+    let status = witan_fstat(descriptor)
+    return status.exists ? (descriptor, status) : nil
   }
 
   /// Frees the space of a file that can't be closed. Returns false unless it was deleted.
   func releaseIfDeleted() -> Bool {
-    file.map { $0.status.st_nlink == 0 && ftruncate($0.descriptor, 0) == 0 } ?? false
+    file.map { $0.status.links == 0 && witan_truncate($0.descriptor, 0) == 0 } ?? false
   }
 
   /// Whether the file was deleted or replaced: a restart wouldn't find what is written to it.
   func isGone(from path: String) -> Bool {
-    var named = stat()
     // The folder may have been renamed, with the file in it.
-    return (stat(path, &named) != 0 || file?.status.st_ino != named.st_ino)
-      && access(folder, F_OK) == 0
+    file?.status.inode != witan_stat(path).inode
+      && witan_exists(folder)
   }
 
   /// LMDB's own errors are negative. All but a full map mean that the file is damaged.
   private func check(_ code: Int32, _ step: String) throws {
     guard code != 0 else { return }
     // Without space, LMDB crashes on a new lock file, and reports a partial write as an I/O error.
-    if room < 1 << 20, code == EIO || handle == nil { throw File.failure(step, path, ENOSPC) }
-    if code > 0 || code == MDB_MAP_FULL { throw File.failure(step, path, code > 0 ? code : EFBIG) }
+    if room < 1 << 20, code == WITAN_EIO || handle == nil {
+      throw File.failure(step, path, WITAN_ENOSPC)
+    }
+    if code > 0 || code == MDB_MAP_FULL {
+      throw File.failure(step, path, code > 0 ? code : WITAN_EFBIG)
+    }
     // LMDB may have stopped in the middle of a change, and can't even close the file then.
     if handle != nil { _ = Unmanaged.passRetained(self) }
     throw StateFault.storeLost
@@ -68,13 +72,13 @@ final class PageDatabase: PageStore, @unchecked Sendable {
   /// Writes a snapshot, while other processes continue to write.
   func copy(to target: File) throws {
     let code = withExtendedLifetime(self) { mdb_env_copyfd2(handle, target.descriptor, 0) }
-    guard code == 0 else { throw File.failure("write", target.path, code > 0 ? code : EIO) }
+    guard code == 0 else { throw File.failure("write", target.path, code > 0 ? code : WITAN_EIO) }
     try target.sync()
   }
 
   func page(_ digest: Digest) -> Page? {
     var (value, size): (UnsafeMutableRawPointer?, Int) = (nil, 0)
-    defer { withExtendedLifetime(self) { free(value) } }
+    defer { withExtendedLifetime(self) { witan_free(value) } }
     let code = digest.withBytes {
       witan_lmdb_get(handle, $0.baseAddress, Page.byteLimit, &value, &size)
     }

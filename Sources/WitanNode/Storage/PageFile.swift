@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Synchronization
 import Witan
 import WitanText
@@ -38,12 +38,11 @@ public final class PageFile: PageStore {
     throws
   {
     // The file may be a link to another disk.
-    var status = stat()
-    let isLink = lstat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFLNK
+    let isLink = witan_lstat(path).isLink
     // A link can be resolved only if its target exists.
-    if isLink, !isReadOnly { _ = try? File(path, O_RDWR | O_CREAT) }
-    let target = realpath(path, nil)
-    defer { free(target) }
+    if isLink, !isReadOnly { _ = try? File(path, WITAN_O_RDWR | WITAN_O_CREAT) }
+    let target = witan_realpath(path)
+    defer { witan_free(target) }
     let path = target.flatMap { isLink ? String(cString: $0) : nil } ?? path
     (self.path, compactionDelay) = (path, delay)
     guard !isReadOnly else {
@@ -80,7 +79,7 @@ public final class PageFile: PageStore {
   private func moveAside() throws {
     if let former = database.withLock({ $0.take() }) { damaged.withLock { $0.append(former) } }
     try File.moveAside(path, as: "damaged")
-    unlink("\(path)-lock")
+    witan_unlink("\(path)-lock")
   }
 
   public func page(_ digest: Digest) -> Page? { database.withLock(\.self)?.page(digest) }
@@ -119,7 +118,7 @@ public final class PageFile: PageStore {
   }
 
   private func isDeleted(_ source: PageDatabase) -> Bool {
-    access(path, F_OK) != 0 && source.isGone(from: path)
+    !witan_exists(path) && source.isGone(from: path)
   }
 
   /// Returns whether there is more to copy.
@@ -157,9 +156,9 @@ public final class PageFile: PageStore {
       compaction = .copying(to: copy, after: last)
       guard pages.isEmpty else { return try copy.write(pages, deleting: []) }
       guard copy.usage.count == usage.count, !copy.isGone(from: copyPath),
-        rename(copyPath, path) == 0
+        witan_rename(copyPath, path) == 0
       else { throw StateFault.storeLost }
-      rename("\(copyPath)-lock", "\(path)-lock")
+      witan_rename("\(copyPath)-lock", "\(path)-lock")
       database.withLock { $0 = copy }
       compaction = .idle
       do { try File.syncFolder(copy.folder) } catch { compaction = .failed(error) }
@@ -168,7 +167,7 @@ public final class PageFile: PageStore {
 
   private func end(_ compaction: inout Compaction) {
     compaction = .idle
-    unlink(copyPath)
-    unlink("\(copyPath)-lock")
+    witan_unlink(copyPath)
+    witan_unlink("\(copyPath)-lock")
   }
 }

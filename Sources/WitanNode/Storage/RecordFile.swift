@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 import WitanText
 
@@ -137,7 +137,7 @@ final class RecordFile {
   private func reserve(_ end: Int) throws {
     guard end > reserved else { return }
     let target = (end + Self.step - 1) / Self.step * Self.step
-    let code = posix_fallocate(file.descriptor, reserved, target - reserved)
+    let code = witan_reserve(file.descriptor, reserved, target - reserved)
     guard code == 0 else { throw File.failure("extend", file.path, code) }
     // Written space is faster to sync than space that was only reserved.
     try file.write([UInt8](repeating: 0, count: target - end), at: end)
@@ -191,7 +191,7 @@ final class RecordFile {
   private func isBlank(_ bytes: ArraySlice<UInt8>) -> Bool {
     bytes.withUnsafeBytes { bytes in
       guard let start = bytes.baseAddress else { return true }
-      return bytes[0] == 0 && memcmp(start, start + 1, bytes.count - 1) == 0
+      return witan_is_zero(start, bytes.count)
     }
   }
 

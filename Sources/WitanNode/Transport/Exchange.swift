@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 import WitanText
 
@@ -34,7 +34,7 @@ final class Exchange: @unchecked Sendable {
     clientFrameBytes =
       InboxRoom(members: genesis.members.count, parameters: genesis.parameters).clientFrameBytes
     // Clients leave enough descriptors for members, files and handshakes.
-    let spare = Connections.raiseDescriptorLimit() - GuestLimits.handshakes - 512
+    let spare = witan_raise_file_limit() - GuestLimits.handshakes - 512
     guests = GuestLimits(connections: min(clientLimit, max(64, spare)))
   }
 
@@ -108,7 +108,7 @@ final class Exchange: @unchecked Sendable {
       let channel = try? Channel(
         context, role, queueLimit: 0, frameLimit: limit)
     else {
-      close(socket)
+      witan_close(socket)
       return
     }
     let connection = connections.add(socket, channel, origin: peer.origin) {

@@ -1,5 +1,5 @@
 import CMicroHTTPD
-import Glibc
+import CSystem
 import Synchronization
 import Witan
 import WitanNode
@@ -29,7 +29,7 @@ package final class HTTPServer {
         let counts = Dictionary(open.map { ($0.origin, 1) }, uniquingKeysWith: +)
         let most = counts.values.max()
         guard let index = open.firstIndex(where: { counts[$0.origin] == most }) else { return }
-        shutdown(open.remove(at: index).socket, Int32(SHUT_RDWR))
+        witan_shutdown(open.remove(at: index).socket)
       }
     }
 
@@ -113,11 +113,7 @@ package final class HTTPServer {
   deinit { withExtendedLifetime(context) { MHD_stop_daemon(daemon) } }
 
   fileprivate static func origin(of connection: OpaquePointer) -> UInt64 {
-    guard let address = witan_client_address(connection) else { return 0 }
-    let size =
-      address.pointee.sa_family == AF_INET
-      ? MemoryLayout<sockaddr_in>.size : MemoryLayout<sockaddr_in6>.size
-    return SocketAddress(address, socklen_t(size)).origin
+    witan_client_address(connection).map { witan_origin($0) } ?? 0
   }
 
   private static func begin(

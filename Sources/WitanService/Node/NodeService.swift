@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Synchronization
 import Witan
 import WitanEvents
@@ -127,11 +127,8 @@ public final class NodeService<App: Replicated>: Sendable {
       }
       inspection?.gauges = hooks.gauges.compactMap { try? ($0.name, $0.help, $0.value(state)) }
     }
-    var space = statvfs()
-    let isFolder = (configuration.storage as? DataFolder).map { statvfs($0.path, &space) == 0 }
-    let unit = UInt64(space.f_frsize)
-    let disk =
-      isFolder == true ? (UInt64(space.f_bavail) * unit, UInt64(space.f_blocks) * unit) : nil
+    let space = (configuration.storage as? DataFolder).map { witan_disk_space($0.path) }
+    let disk = space.flatMap { $0.total > 0 ? ($0.free, $0.total) : nil }
     checked.withLock { $0.update(at: now, node.status, inspection, disk: disk) }
   }
 

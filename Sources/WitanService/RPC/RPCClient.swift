@@ -1,4 +1,4 @@
-import Glibc
+import CSystem
 import Witan
 import WitanNode
 import WitanText
@@ -59,20 +59,20 @@ public struct RPCClient: Sendable, CustomStringConvertible {
   /// Returns the body of the response. With HTTP/1.0 it ends where the connection does.
   private func post(_ body: String) throws(Diagnostic) -> String {
     let socket = try connect()
-    defer { close(socket) }
+    defer { witan_close(socket) }
     let head = [
       "POST \(path) HTTP/1.0", "Host: \(address)", "Content-Type: application/json",
       "Content-Length: \(body.utf8.count)", token.map { "Authorization: Bearer \($0)" },
     ]
     let request = Array(
       (head.compactMap(\.self).joined(separator: "\r\n") + "\r\n\r\n" + body).utf8)
-    guard send(socket, request, request.count, Int32(MSG_NOSIGNAL)) == request.count else {
-      throw failure(String(cString: strerror(errno)))
+    guard witan_send(socket, request, request.count) == request.count else {
+      throw failure(String(cString: witan_strerror(witan_errno())))
     }
     var response: [UInt8] = []
     var buffer = [UInt8](repeating: 0, count: 1 << 16)
     let deadline = SystemClock.uptime + Self.timeout
-    while case let count = recv(socket, &buffer, buffer.count, 0), count != 0 {
+    while case let count = witan_read(socket, &buffer, buffer.count), count != 0 {
       guard count > 0, SystemClock.uptime < deadline else { throw failure("it doesn't answer") }
       guard response.count < Self.answerLimit else { throw failure("its answer is too long") }
       response += buffer[..<count]
@@ -86,15 +86,8 @@ public struct RPCClient: Sendable, CustomStringConvertible {
   private func connect() throws(Diagnostic) -> Int32 {
     let peer: SocketAddress
     do { peer = try address.resolved() } catch { throw failure("\(error)") }
-    let socket = socket(peer.family, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
-    var limit = timeval(tv_sec: Int(Self.timeout.rawValue / 1_000_000), tv_usec: 0)
-    for option in [SO_SNDTIMEO, SO_RCVTIMEO] {
-      setsockopt(socket, SOL_SOCKET, option, &limit, socklen_t(MemoryLayout<timeval>.size))
-    }
-    guard peer.use({ Glibc.connect(socket, $0, $1) }) == 0 else {
-      defer { close(socket) }
-      throw failure(String(cString: strerror(errno)))
-    }
+    let socket = witan_connect(peer.raw, Int32(Self.timeout.rawValue / 1_000_000))
+    guard socket >= 0 else { throw failure(String(cString: witan_strerror(witan_errno()))) }
     return socket
   }
 }

@@ -1,4 +1,4 @@
-import Glibc
+import Foundation
 
 /// Concurrent calls of one gRPC method, over HTTP/2 on loopback (RFC 9113). It costs little, so that the
 /// processors are left to the server.
@@ -10,7 +10,7 @@ final class GRPCConnection {
   private static let (endStream, acknowledgement, endHeaders): (UInt8, UInt8, UInt8) = (1, 1, 4)
   private static let frameLimit = 1 << 14
 
-  let socket = Glibc.socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
+  let socket = Foundation.socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
   private let headers: KeyValuePairs<String, String>
   private var input: [UInt8] = []
   private var output = Array("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".utf8)

@@ -1,4 +1,5 @@
-import Glibc
+import CSystem
+import Foundation
 import Synchronization
 import Testing
 import Witan
@@ -46,15 +47,14 @@ final class LocalNetwork: Sendable {
 
   /// The system would give a port that isn't in use yet to another test, too.
   private static func freePort() throws -> UInt16 {
-    let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
-    defer { close(descriptor) }
-    // The child process of another test may have a copy of the socket for a moment.
-    var yes: Int32 = 1
-    setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &yes, socklen_t(MemoryLayout<Int32>.size))
     while true {
       let port = UInt16(2_000 + ports.add(1, ordering: .relaxed).newValue % 5_000)
       let address = try Address(host: "127.0.0.1", port: port).resolved()
-      if address.use({ bind(descriptor, $0, $1) }) == 0 { return port }
+      guard let socket = try? address.listen().socket else { continue }
+      // The child process of another test may have a copy of the socket for a moment.
+      witan_shutdown(socket)
+      witan_close(socket)
+      return port
     }
   }
 

@@ -1,3 +1,4 @@
+import CSystem
 import Foundation
 import PropertyKit
 import Testing
@@ -17,10 +18,14 @@ import WitanProofs
       let leaked = open(path, O_RDWR | O_CREAT, 0o600)
       unlink(path)
       signal(SIGXFSZ, SIG_IGN)
-      Confinement.apply(addressBytes: 64 << 30)
+      let isFiltered = witan_can_filter_calls()
+      witan_confine(64 << 30)
       let opened = open("/etc/hostname", O_RDONLY)
       let made = creat("/tmp/witan-confinement-made", 0o600)
-      let connected = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
+      var ends: [Int32] = [0, 0]
+      let connected = witan_socketpair(&ends)
+      // Limits alone leave other calls possible, and the node must know that.
+      guard witan_exists("/") != isFiltered else { exit(2) }
       let written = write(leaked, "x", 1)
       exit(opened < 0 && made < 0 && connected < 0 && written < 0 ? 0 : 1)
     }
@@ -28,7 +33,7 @@ import WitanProofs
 
   @Test func `memory is limited`() async {
     await #expect(processExitsWith: .success) {
-      Confinement.apply(addressBytes: 2 << 30)
+      witan_confine(2 << 30)
       let room = mmap(nil, 4 << 30, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0)
       exit(room == MAP_FAILED ? 0 : 1)
     }
@@ -36,7 +41,7 @@ import WitanProofs
 
   @Test func `processor time is limited`() async {
     await #expect(processExitsWith: .signal(SIGXCPU)) {
-      Confinement.limitProcessor(seconds: 0)
+      witan_limit_processor(0)
       while true {}
     }
   }
@@ -49,7 +54,7 @@ import WitanProofs
         "(set-logic QF_BV)(declare-const a (_ BitVec 8))(assert (not (= (bvadd a a) (bvmul a #x02))))",
       ].map { try Claim("c", script: Array($0.utf8)) }
       let outside = Judge().rulings(on: claims)
-      Confinement.apply(addressBytes: 64 << 30)
+      witan_confine(64 << 30)
       exit(Judge().rulings(on: claims) == outside ? 0 : 1)
     }
   }

@@ -1,4 +1,4 @@
-import Glibc
+import Foundation
 import PropertyKit
 import Testing
 import Witan

@@ -1,4 +1,4 @@
-import Glibc
+import Foundation
 
 /// Limits, invariants, models and commuting operations.
 extension Inspection {

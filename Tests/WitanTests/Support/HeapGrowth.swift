@@ -1,4 +1,4 @@
-import Glibc
+import Foundation
 
 /// The peak heap size of a process.
 ///
