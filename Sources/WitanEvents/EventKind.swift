@@ -225,7 +225,7 @@ extension EventKind {
     Layout("FAULT_PROVED", value: "digest", detail: "fault", hops: "view"),
     Layout("EVIDENCE_PIECE", value: "bytes", detail: "count"),
     Layout("VERDICT_GIVEN", value: "claim", detail: "right"),
-    Layout("REQUEST_SENT", value: "number", hops: "operations"),
+    Layout("REQUEST_SENT", value: "number", detail: "unawaited", hops: "operations"),
     Layout("READ_ASKED", value: "since", detail: "read"),
     Layout("REPLY_SENT", value: "number"),
     Layout("ASKING_ENDED", detail: "outcome"),

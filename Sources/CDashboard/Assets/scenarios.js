@@ -50,11 +50,12 @@ function swiftTest(text) {
   let text = ${fence}"""\n${lines}\n    """${fence}\n  #expect(try Trial(of: Scenario(parsing: text)).violations == [])\n}\n`
 }
 
-/** A scenario with further lines, and with enough blocks after `height` for them to have an effect. */
+/** A scenario with further lines, and with enough blocks after `height` for an effect, unless its clients have stopped by then. */
 function extended(text, lines, height) {
   const pattern = /^\s*?blocks +(\d+)/m
-  const blocks = `blocks ${Math.max(text.match(pattern)?.[1] ?? 20, height + 15)}`
-  return [...pattern.test(text) ? [text.replace(pattern, blocks).trimEnd()] : [text.trimEnd(), blocks], ...lines, ''].join('\n')
+  const old = +(text.match(pattern)?.[1] ?? 20)
+  const blocks = `blocks ${height < old ? Math.max(old, height + 15) : old}`
+  return [...pattern.test(text) ? [text.replace(pattern, blocks).trimEnd()] : [text.trimEnd(), blocks], ...lines.filter(line => !text.split('\n').includes(line)), ''].join('\n')
 }
 
 function reference({ faults, models }) {
@@ -75,7 +76,7 @@ export default async function (root, query) {
   const [mistake, note] = [h('p.notice.bad', { id: 'mistake', role: 'status' }), h('div.row', { role: 'status' })]
   const text = h('textarea', { 'aria-label': 'Scenario', 'aria-describedby': 'mistake', spellcheck: 'false', wrap: 'off' })
   const [runButton, shrinkButton] = [h('button.primary', { onclick: () => run() }, 'Run'), h('button', { onclick: shrink }, 'Shrink')]
-  const adversaries = language.models[0].settings.find(setting => setting.name == 'adversary').choices
+  const adversaries = language.models[0].settings.find(setting => setting.name == 'adversary').choices.filter(name => name != 'twins')
   const behaviour = h('select', {}, adversaries.map(name => h('option', { selected: name == 'equivocating-leader' }, name)))
   const span = h('select', {}, [500, 2000, 10_000, ''].map(value => h('option', { value, selected: value == 2000 }, value ? `${value / 1000} s` : 'until the end')))
   const stale = h('p.notice', { hidden: true }, 'The timeline is that of an earlier text. Press Run.')
@@ -132,7 +133,7 @@ export default async function (root, query) {
   /** The controls that break a replica at the playhead. Runs are deterministic, so the past stays as it was. */
   function breakers({ id, name }, history, playhead) {
     const add = linesFor => {
-      const [at, millis] = [Math.round(playhead()), Math.ceil(playhead() / 1000)]
+      const [at, millis] = [Math.round(playhead()), Math.floor(playhead() / 1000) + 1]
       const lines = linesFor(`${millis}ms..${span.value && `${millis + +span.value}ms`}`, `${millis}ms`)
       const height = Math.max(...[...history.lanes.values()].map(lane => history.stateOf(lane, at).block?.block ?? 0))
       replace(extended(text.value, lines, height), `Added: ${lines.join('; ')}`, { at })
@@ -140,9 +141,15 @@ export default async function (root, query) {
     const others = [...history.lanes.values()].filter(lane => lane.id != id && lane.name == `r${lane.id}`)
     const cut = h('select', { 'aria-label': `Cut a link of ${name}`, onchange: () => add(when => [`${when} cut ${id} -> ${cut.value}`, `${when} cut ${cut.value} -> ${id}`]) },
       h('option', { hidden: true }, 'Cut link'), others.map(lane => h('option', { value: lane.id }, `to ${lane.name}`)), h('option', { value: others.map(lane => lane.id) }, 'to all'))
+    // In a closed list, an arrow key would choose at once.
+    cut.onkeydown = event => {
+      if (!event.key.startsWith('Arrow')) return
+      event.preventDefault()
+      cut.showPicker?.()
+    }
     return name == `r${id}` && [
       h('button', { 'aria-label': `Crash ${name}`, onclick: () => add(when => [`${when} crash ${id}`]) }, 'Crash'), cut,
-      h('button', { 'aria-label': `Make ${name} Byzantine`, onclick: () => add((_, from) => [`adversary ${behaviour.value} on ${id} from ${from}`]) }, 'Byzantine')]
+      h('button', { 'aria-label': `Make ${name} Byzantine`, onclick: () => add((_, from) => [`adversary ${behaviour.value} on ${id} corrupted at ${from}`]) }, 'Byzantine')]
   }
 
   async function copy() {

@@ -169,7 +169,7 @@ export default async function (root, query) {
         chosen[target.checked ? 'add' : 'delete'](run.id)
         compare()
       } }) },
-      runName(run), { text: Object.entries(run.settings).map(pair => pair.join(' ')).join(', ') || 'defaults', mono: true },
+      runName(run), { text: Object.entries(run.settings).map(pair => pair.join(' ')).join(', ') || (models.some(model => model.name == run.model) ? 'defaults' : '–'), mono: true },
       state(run.state, tones[run.state]),
       { element: h('span.row', {},
         h('button', { 'aria-label': `Show run ${run.id}`, onclick: () => start(run.id) }, 'Show'),
@@ -203,6 +203,12 @@ export default async function (root, query) {
     'Choose a preset or change any setting, then press Run. Results appear while the simulation runs, and the same settings always give the same results.',
     "The address of this page has all settings, so you can share it. Tick two or more runs to compare them."))
   fill(root, layout)
-  const latest = (await listRuns()).find(run => run.model != 'file')
-  if (latest) showRun(result, latest.id).then(() => problem.guard(listRuns))
+  let id = (await listRuns()).find(run => run.model == (query.get('model') ?? models[0].name))?.id
+  // A link to a moment needs the run of its own settings.
+  if (query.has('at')) {
+    const { model, from, to, at, pick, ...given } = Object.fromEntries(query)
+    remember('simulate', query)
+    id = await problem.guard(() => call('lab_startRun', { model, settings: given }))
+  }
+  if (id) showRun(result, id).then(() => problem.guard(listRuns))
 }

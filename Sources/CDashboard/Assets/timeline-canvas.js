@@ -164,7 +164,7 @@ export class Drawing {
     for (const span of this.#shown(lane.spans)) {
       const [left, right] = this.#ends(span)
       const side = [this.s2, this.s3, this.s0, this.s1][span.row.value % 4]
-      const [colour, alpha, reach, offset] = { down: [this.soft, .4, .6, 0], change: [this.s1, .4, .34, 0], side: [side, .17, 1, .66], leader: [this.s0, .16, .46, -.7] }[span.type]
+      const [colour, alpha, reach, offset] = { down: [['rejoining', 'lacking state'].includes(span.label) ? this.s3 : this.soft, .4, .6, 0], change: [this.s1, .4, .34, 0], side: [side, .17, 1, .66], leader: [this.s0, .16, .46, -.7] }[span.type]
       this.#box(left, y - half * reach, right, y + half * reach, colour, alpha, span.type != 'leader' && span.row, 5)
       if (offset == 0 || this.lane > 40) this.#label(span.label, left + 6, y + half * offset, this.ink, right - left + ({ leader: 20, down: 60 }[span.type] ?? -8))
     }
@@ -206,8 +206,10 @@ export class Drawing {
       const width = Math.max(2, Math.min(this.blockWidth ?? 34, next ? this.x(next.time) - x - 1 : 34))
       // A rival also leaves the line, for readers who can't tell the colours apart.
       const middle = y + (isRival ? half : 0)
-      this.#box(drawn = x, middle - half, x + width, middle + half, blockColour(row, this.history), lane.byzantine ? .45 : 1, row)
-      if (width > 7 * `${row.block}`.length + 2) this.#text(row.block, x + width / 2, middle + 1, '#fff', 'center')
+      this.#box(drawn = x, middle - half, x + width, middle + half, blockColour(row, this.history), row.time >= lane.faultySince ? .45 : 1, row)
+      // Blocks that are decided together share a box.
+      const text = `${row.block}${next == blocks[index + 1] ? '' : '+'}`
+      if (width > 7 * text.length + 1) this.#text(text, x + width / 2, middle + 1, '#fff', 'center')
     }
   }
 

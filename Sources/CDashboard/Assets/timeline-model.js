@@ -37,7 +37,7 @@ const phrases = {
   VIEW_AWAITED: row => `waits for view ${row.value}`,
   LEADER_SUSPECTED: (row, name) => `suspects the leader ${name(row.subject)}: ${row.words}`,
   FAULT_PROVED: (row, name) => `${isNaN(row.actor) ? 'An audit ' : ''}proves that ${name(row.subject)} ${row.words}`,
-  MISBEHAVED: row => `is Byzantine, and ${row.words}`,
+  MISBEHAVED: row => row.words == 'is corrupted' ? 'turns Byzantine' : `is Byzantine, and ${row.words}`,
   TRANSFER_STARTED: row => `fetches the state after block ${row.block}`,
   STATE_INSTALLED: row => `installs the state after block ${row.block}`,
   STATE_RESTORED: row => `loads the state after block ${row.block}`,
@@ -69,11 +69,13 @@ export class History {
   constructor({ lanes, rows, leader, violations = [], start = 0, end, gaps = [], isLive = false }) {
     Object.assign(this, { start, end: Math.max(end, start + 1), isLive, gaps: gaps.filter(Boolean) })
     this.rows = typeof rows == 'string' ? parseRows(rows) : rows
-    this.lanes = new Map(lanes.map((lane, index) => [lane.id, { ...lane, index, spans: [], blocks: [], marks: [], heights: [], views: [], pools: [] }]))
+    this.lanes = new Map(lanes.map((lane, index) => [lane.id, { ...lane, index, faultySince: lane.byzantine ? 0 : Infinity, spans: [], blocks: [], marks: [], heights: [], views: [], pools: [] }]))
     for (const actor of this.lanes.keys()) this.#add({ time: start, kind: 'VIEW_ENTERED', actor, subject: leader ?? NaN, value: 0 })
     for (const row of this.rows) this.#add(row)
-    for (const lane of [...this.lanes.values()].filter(lane => !lane.byzantine).reverse()) {
-      for (const row of lane.blocks.toReversed()) if (row.kind == 'DECIDED') this.decisions.set(row.block, row.value)
+    // The replica that the first violation names comes last, so that its branch is the rival.
+    const isNamed = lane => lane.id == violations[0]?.actor
+    for (const lane of [...this.lanes.values()].reverse().sort((a, b) => isNamed(b) - isNamed(a))) {
+      for (const row of lane.blocks.toReversed()) if (row.kind == 'DECIDED' && row.time < lane.faultySince) this.decisions.set(row.block, row.value)
     }
     // A node also accepts decided blocks again, and skips some.
     if (isLive) this.waits = this.waits.filter(wait => wait.block)
@@ -97,12 +99,14 @@ export class History {
   #add(row) {
     const lane = this.lanes.get(row.actor)
     if (row.kind == 'FAULT_PLANNED' && !/^(crash|pause) /.test(row.words)) {
-      this.#span(row.words, row, row.view && this.faults, { label: row.words })
-      if (/^(flip|damage|restart-clients|reconfigure|set)\b/.test(row.words)) this.#span(row.words, row)
+      const isMomentary = /^(flip|damage|restart-clients|reconfigure|set)\b/.test(row.words)
+      if (row.view) this.faults.push({ label: row.words, time: row.time, until: isMomentary ? row.time : this.end, row })
+      else Object.assign(this.faults.find(fault => fault.label == row.words && fault.until == this.end) ?? {}, { until: row.time })
     }
+    if (lane && row.words == 'is corrupted') lane.faultySince = row.time
     // A node knows only the time from a proposal to its decision.
     const [first, last, key] = this.isLive ? ['PROPOSAL_ACCEPTED', 'DECIDED', row.block] : ['REQUEST_SENT', 'ASKING_ENDED', row.actor]
-    if (row.kind == first && !this.#open.get(key)) this.#span(key, row, this.waits, { kind: 'WAIT', words: 'Still no result after' })
+    if (row.kind == first && !row.words && !this.#open.get(key)) this.#span(key, row, this.waits, { kind: 'WAIT', words: 'Still no result after' })
     if (row.kind == last) Object.assign(this.#span(key, row) ?? {}, { block: row.block, words: this.isLive ? `Block ${row.block} takes` : 'A request waits' })
     if (row.kind == 'FAULT_PROVED') this.lanes.get(row.subject)?.marks.push(row)
     if (lane) this.#addTo(lane, row)
@@ -146,7 +150,7 @@ export class History {
     const latest = rows => rows[after(rows, time) - 1]
     const spans = lane.spans.filter(span => span.time <= time && (time < span.until || span.until == this.end))
     const marks = new Set(between(lane.marks, 0, time).map(row => row.kind))
-    const words = spans.map(span => span.label).concat(marks.has('FAULT_PROVED') ? 'convicted' : marks.has('MISBEHAVED') ? 'Byzantine' : [])
+    const words = spans.map(span => span.label).concat(marks.has('FAULT_PROVED') ? 'convicted' : marks.has('MISBEHAVED') || time >= lane.faultySince ? 'Byzantine' : [])
     return { words: words.join(', ') || 'follows', view: latest(lane.views)?.value, block: latest(this.isLive ? lane.blocks : lane.heights), waiting: latest(lane.pools)?.value ?? 0 }
   }
 
@@ -162,7 +166,7 @@ export class History {
     const lasting = this.faults.concat([...this.lanes.values()].flatMap(lane => lane.spans.filter(span => span.type == 'down')))
     const inside = between(this.rows, from, to)
     const rows = lasting.filter(span => span.time < from && span.until > from).map(span => span.row).concat(inside.filter(row => troubles.has(row.kind) && (row.kind != 'VIEW_ENTERED' || row.value > 0)))
-    const topic = row => row.kind == 'VIEW_ENTERED' ? row.value : row.kind == 'LEADER_SUSPECTED' ? `${row.view}` : row.kind == 'FAULT_PROVED' ? `by ${row.subject}` : this.describe(row)
+    const topic = row => row.kind + ({ VIEW_ENTERED: row.value, LEADER_SUSPECTED: row.view, FAULT_PROVED: row.subject, MISBEHAVED: row.actor + row.words }[row.kind] ?? row.time + this.describe(row))
     return rows.length ? [...Map.groupBy(rows, topic).values()].map(group => group[0]) : inside.filter(row => row.kind == 'MESSAGE_LOST')
   }
 

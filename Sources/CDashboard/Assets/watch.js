@@ -47,9 +47,13 @@ function liveTimeline() {
   const [element, standings] = [timeline(), new Map()]
   let [rows, changes] = [[], []]
   element.end = 0
-  element.add = ({ rows: text, end }, members, leader) => {
+  element.add = ({ rows: text, end }, members, { leader, replica }) => {
+    if (element.end && end - element.end > 3.5e6) {
+      changes.push({ time: element.end, actor: replica, kind: 'MACHINE_DIED', words: 'not seen' }, { time: end, actor: replica, kind: 'MACHINE_STARTED', words: 'is seen again' })
+      standings.delete(replica)
+    }
     for (const { replica: actor, standing, sinceMillis } of members.filter(member => member.standing != (standings.get(member.replica) ?? 'voting'))) {
-      changes.push({ time: sinceMillis * 1000, actor, ...standing == 'voting' ? { kind: 'MACHINE_STARTED', words: 'votes again' } : { kind: 'MACHINE_DIED', words: standing } })
+      changes.push({ time: Math.max(sinceMillis * 1000, changes.findLast(row => row.actor == actor)?.time ?? 0), actor, ...standing == 'voting' ? { kind: 'MACHINE_STARTED', words: 'votes again' } : { kind: 'MACHINE_DIED', words: standing } })
       standings.set(actor, standing)
     }
     rows = rows.concat(parseRows(text)).filter(row => row.time > end - seconds * 1e6).slice(-60_000)
@@ -128,7 +132,7 @@ export default async function (root) {
     if (!health.responsive) return
     answered = Date.now()
     announce(...news(health, alerts))
-    lanes.add(events, health.members, status.leader)
+    lanes.add(events, health.members, status)
     // The headline has the others.
     const firing = alerts.filter(alert => alert.firing && !['no_tolerance', 'no_quorum'].includes(alert.name))
     fill(head, h('h1', {}, `${status.network}: ${name(status.replica)}`),

@@ -107,8 +107,12 @@ struct CampaignRun {
       let path = folder == "." ? name : "\(folder)/\(name)"
       let text = summary.shrunk[kind]?.scenario ?? failure.scenario
       let options = "--profile \(plan.profile.rawValue)\(plan.isFree ? " --free" : "")"
+      // Shrinking changes the replica and the time of the violation.
+      let again = try? Trial(of: Scenario(parsing: text), seeking: kind).violations.first {
+        $0.kind == kind
+      }
       let story = """
-        # \(failure.detail.split(separator: "\n").joined(separator: " "))
+        # \((again.map(\.description) ?? failure.detail).split(separator: "\n").joined(separator: " "))
         # Found by witan campaign \(options) --seed \(failure.seed) --count 1
 
         """

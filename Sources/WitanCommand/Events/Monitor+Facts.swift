@@ -11,7 +11,7 @@ extension Monitor {
     return [
       Fact("atMillis", .millis(now)),
       .text(
-        "replicas", "\(machines.count)\(down > 0 ? ", \(down) of them down" : "")",
+        "replicas", "\(roster.replicaCount)\(down > 0 ? ", \(down) of them down" : "")",
         down > 0 ? .doubtful : nil),
       Fact(
         "decided", .unsigned(rounds.total), "decided",

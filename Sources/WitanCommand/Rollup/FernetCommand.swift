@@ -75,7 +75,9 @@ enum FernetCommand {
       return nil
     }
     let blocks = groups.flatMap { name, values -> [Page.Block] in
-      let figures = values.map(\.figure).map { ($0.text(result[$0.key]?.real), $0.title) }
+      let figures = values.map(\.figure).map {
+        ($0.text(result[$0.key]?.real), $0.title + ($0.unit == "L1 blocks" ? ", in L1 blocks" : ""))
+      }
       return [.heading(name.capitalised), .figures(figures)]
     }
     return ["blocks": .list(blocks, \.json)]

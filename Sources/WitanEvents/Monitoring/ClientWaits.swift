@@ -33,6 +33,11 @@ public struct ClientWaits: Sendable {
 
   public var latencies: [Micros] { requests.map(\.latency) }
 
+  /// Includes requests without a reply so far.
+  package func longestWait(until now: Micros) -> Micros {
+    (latencies + pending.values.map { now - $0 }).max() ?? 0
+  }
+
   /// The longest time in which a client waited and no block was decided.
   public func longestStall(until now: Micros) -> Micros {
     max(longest, (pending.isEmpty ? lastEnd : now) - stalledSince)

@@ -17,7 +17,7 @@ public struct Monitor: Sendable {
     .machinePresent, .machineStarted, .machineResumed, .machineDied, .machineHalted,
     .mempoolChanged, .faultProved, .evidencePiece, .verdictGiven, .rewardPaid, .slashed,
     .epochEntered, .proposalAccepted, .decided, .decisionSigned, .executed, .claimsProved,
-    .leaderSuspected, .messageRefused, .simulationEnd,
+    .leaderSuspected, .messageRefused, .simulationEnd, .misbehaved,
   ]
 
   public let limits: Limits
@@ -99,6 +99,7 @@ public struct Monitor: Sendable {
     case .machineDied, .machineHalted: machines[event.actor] = false
     case .mempoolChanged:
       mempools[event.actor] = Mempool(requests: event.value, permille: event.hops)
+    case .misbehaved: roster.record(event)
     case .faultProved: proved(event)
     case .evidencePiece: addPiece(event)
     case .verdictGiven, .rewardPaid, .slashed: recordLedger(event)

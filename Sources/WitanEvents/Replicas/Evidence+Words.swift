@@ -48,6 +48,7 @@ extension Event {
     case .readAsked: ReadKind(rawValue: detail)?.words
     case .askingEnded: AskingOutcome(rawValue: detail)?.words
     case .misbehaved: ByzantineAct(rawValue: detail)?.words
+    case .requestSent: detail == 0 ? "" : "no client waits"
     case .verdictGiven: detail == 0 ? "wrong" : "right"
     case .machinePresent: detail == 0 ? "" : "Byzantine"
     default: nil

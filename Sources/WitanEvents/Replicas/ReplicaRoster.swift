@@ -5,7 +5,7 @@ import Witan
 public struct ReplicaRoster: Sendable {
   struct Entry: Sendable {
     let name: ReplicaID
-    let isByzantine: Bool
+    var isByzantine: Bool
   }
 
   private var entries: [NodeID: Entry] = [:]
@@ -15,6 +15,9 @@ public struct ReplicaRoster: Sendable {
   public init() {}
 
   public var machines: [NodeID] { entries.keys.sorted() }
+
+  /// Twins count once.
+  package var replicaCount: Int { Set(entries.values.map(\.name)).count }
 
   public var hasByzantineMachines: Bool { entries.values.contains(where: \.isByzantine) }
 
@@ -30,6 +33,9 @@ public struct ReplicaRoster: Sendable {
   }
 
   public mutating func record(_ event: Event) {
+    if event.kind == .misbehaved, event.detail == ByzantineAct.isCorrupted.rawValue {
+      entries[event.actor]?.isByzantine = true
+    }
     guard event.kind == .machinePresent, event.actor != .noNode else { return }
     entries[event.actor] = Entry(name: event.subject.replica, isByzantine: event.detail != 0)
     end = max(end, Int(event.actor.rawValue) + 1)

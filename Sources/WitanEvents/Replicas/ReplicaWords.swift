@@ -92,6 +92,8 @@ public enum PlannedFaultKind: UInt8, Sendable, CaseIterable {
 /// A Byzantine replica's deviation from the protocol. The numbers are part of the file format.
 public enum ByzantineAct: UInt8, Sendable, CaseIterable {
   case forgesMessages, withholdsMessages, delaysMessages, ignoresMessages, misjudgesBlocks
+  /// It was correct until now.
+  case isCorrupted
 }
 
 /// The result of a client's request or read. The numbers are part of the file format.

@@ -25,7 +25,8 @@ package struct ClusterReport: EventReport {
     events += 1
     timeline.add(event)
     switch event.kind {
-    case .requestSent: waits.recordRequest(of: Int(event.actor.rawValue), at: event.time)
+    case .requestSent where event.detail == 0:
+      waits.recordRequest(of: Int(event.actor.rawValue), at: event.time)
     case .askingEnded: waits.recordEnd(of: Int(event.actor.rawValue), at: event.time)
     default:
       let rounds = monitor.rounds.total
@@ -39,7 +40,7 @@ package struct ClusterReport: EventReport {
   package let title = "PBFT cluster"
 
   package var summary: String {
-    "\(monitor.machines.count) replicas decided \(Human.count(monitor.rounds.total)) blocks with "
+    "\(monitor.roster.replicaCount) replicas decided \(Human.count(monitor.rounds.total)) blocks with "
       + "\(Human.count(monitor.totals.requests)) requests and \(Human.count(monitor.totals.claims)) claims in "
       + "\(Human.time(monitor.now)); \(Human.count(events)) events."
   }
@@ -71,7 +72,7 @@ package struct ClusterReport: EventReport {
     }
     return [
       (Human.time(waits.longestStall(until: monitor.now)), "longest time without a decision"),
-      (quantile(100, of: latencies), "longest wait of a client"),
+      (Human.time(waits.longestWait(until: monitor.now)), "longest wait of a client"),
       (quantile(50, of: latencies), "median from request to reply"),
       (quantile(50, of: spans), "median from proposal to decision"),
       (Human.count(monitor.failures), "leaders suspected"),

@@ -30,6 +30,8 @@ public struct AdversaryRole: Hashable, Sendable {
   public var target: Target?
   /// Adversaries with the same number share their keys and messages.
   public var coalition: Int
+  /// Until this time the machines are correct in every respect, and no adversary knows their keys.
+  public var corruptedAt: Micros = 0
 
   public init(
     _ adversary: String, machines: NodeSet, trigger: Trigger = .always, victims: NodeSet? = nil,

@@ -26,7 +26,15 @@ extension Cluster {
 
   /// Gives each machine the strategy that consists of its roles, in the coalition of the first.
   public mutating func cast(_ roles: [AdversaryRole]) {
-    let roles = roles.filter { $0.trigger.chance > 0 && $0.behaviour != nil }
+    for role in roles where role.corruptedAt > now {
+      laterRoles.append(role)
+      queue.schedule(
+        .adversary, node: 0, number: Self.restartNumber + UInt32(laterRoles.count),
+        at: role.corruptedAt)
+    }
+    let roles = roles.filter {
+      $0.corruptedAt <= now && $0.trigger.chance > 0 && $0.behaviour != nil
+    }
     var done: NodeSet = []
     for role in roles {
       for name in role.machines where homes.indices.contains(name) && !done.contains(name) {
@@ -36,6 +44,11 @@ extension Cluster {
         }
         // Both twins have the same adversary.
         for machine in homes[name] {
+          let rules =
+            (role.corruptedAt > 0 ? [machines[machine].adversary].compactMap(\.self) : []) + rules
+          if now > 0, machines[machine].isHonest {
+            emit(.figures, machine, .misbehaved(.isCorrupted))
+          }
           corrupt(
             machine, with: rules.count == 1 ? rules[0] : Strategy(rules), coalition: role.coalition)
         }
@@ -148,8 +161,11 @@ extension Cluster {
     return isHeard && machines[index].isUp
   }
 
-  /// Wakes an adversary, or restarts a machine that it crashed.
+  /// Wakes an adversary, restarts a machine that it crashed, or casts a later role.
   mutating func wakeAdversary(_ event: ScheduledEvent) {
+    if event.number > Self.restartNumber {
+      return cast(laterRoles[Int(event.number - Self.restartNumber) - 1])
+    }
     if isPaused(event.node, for: event) { return }
     if event.number == Self.restartNumber {
       _ = restart(event.node)

@@ -60,6 +60,8 @@ public struct Cluster: Sendable {
   /// Whether there are observations other than mere records.
   private(set) var hasNews = false
   var coalitions: [Coalition] = []
+  /// The roles that begin after the start.
+  var laterRoles: [AdversaryRole] = []
   /// The number of times that the set of faulty machines changed.
   var corruptions = 0 { didSet { if conformance != nil { exempt(faulty) } } }
   /// Nil unless the hosts are checked against the specification.

@@ -27,7 +27,7 @@ public struct ClusterRecorder: Sendable {
   private var replicas = ReplicaRecorder()
   private let clients: [PublicKey: NodeID]
   private var faults: [Fault.Effect] = []
-  private let attackers: NodeSet
+  private var attackers: NodeSet
   private var taken = 0
 
   /// Creates a recorder that starts with the present state of the cluster.
@@ -100,7 +100,9 @@ public struct ClusterRecorder: Sendable {
     case .report(.evidence) where attackers.contains(observation.node),
       .denounced where attackers.contains(observation.node):
       break
-    case .misbehaved(let act): replicas.record(.misbehaved, actor: actor, detail: act.rawValue)
+    case .misbehaved(let act):
+      if act == .isCorrupted { attackers.insert(observation.node) }
+      replicas.record(.misbehaved, actor: actor, detail: act.rawValue)
     case .report(let report): replicas.record(report, by: actor)
     case .stands(let gauges): replicas.record(gauges, by: actor)
     case .requested(let request):
@@ -166,7 +168,8 @@ public struct ClusterRecorder: Sendable {
         value: reply.body.number)
     case .asked(let request):
       replicas.record(
-        .requestSent, actor: actor, value: request.number, hops: request.operations.count)
+        .requestSent, actor: actor, value: request.number,
+        detail: clients[request.client] == actor ? 0 : 1, hops: request.operations.count)
     case .called(.read(_, _, let read)):
       var since: SequenceNumber = 0
       if case .certified(let sequence) = read { since = sequence }

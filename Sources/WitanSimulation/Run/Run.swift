@@ -273,7 +273,8 @@ public struct Run: Sendable {
   private mutating func record(_ observation: Observation, _ onDecision: (DecidedBlock) -> Void) {
     switch observation.event {
     case .written(let page): recorded? += page
-    case .asked: waits.recordRequest(of: observation.node, at: observation.time)
+    case .asked where observation.node < cluster.machineCount + cluster.clients.count:
+      waits.recordRequest(of: observation.node, at: observation.time)
     case .finished(let finished):
       waits.recordEnd(of: observation.node, at: observation.time)
       guard isAsking else { return }

@@ -5,6 +5,7 @@ import Witan
 extension AdversaryRole: CustomStringConvertible {
   public var description: String {
     var parts = ["adversary \(tactic?.description ?? adversary) on \(machines)"]
+    if corruptedAt > 0 { parts.append("corrupted at \(corruptedAt)") }
     if let phase = trigger.phase { parts.append("while \(phase.rawValue)") }
     if let views = trigger.views { parts.append("in view \(Self.text(views))") }
     if let sequences = trigger.sequences { parts.append("at sequence \(Self.text(sequences))") }
@@ -59,6 +60,9 @@ extension AdversaryRole: CustomStringConvertible {
       try words.expect("sequence")
       let range = try words.range("a sequence")
       trigger.sequences = SequenceNumber(range.lowerBound)...SequenceNumber(range.upperBound)
+    } else if adversary != Twin.name, words.take("corrupted") {
+      try words.expect("at")
+      corruptedAt = try words.value("a time", as: ValueKind.duration())
     } else if words.take("from") {
       trigger.from = try words.value("a time", as: ValueKind.duration())
     } else if words.take("until") {

@@ -235,7 +235,7 @@ class Pages(unittest.TestCase):
             act(self.button("Make r1 Byzantine"))
             expect(page.get_by_text("Safety was violated: fork")).to_be_visible()
             expect(self.rows("Replicas at the playhead")).to_have_text(past)
-            expect(page.get_by_role("textbox", name="Scenario")).to_have_value(re.compile(r"leader on 1 from \d+ms"))
+            expect(page.get_by_role("textbox", name="Scenario")).to_have_value(re.compile(r"leader on 1 corrupted at \d+ms"))
         self.inspect("fork")
         self.button("First violation").click()
         self.inspect("fork-round")

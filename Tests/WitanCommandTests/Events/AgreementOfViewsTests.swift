@@ -33,6 +33,25 @@ struct AgreementOfViewsTests {
     #expect(try headline(of: "blocks 4\n\(faults)")?.hasPrefix(start) == true)
   }
 
+  @Test(arguments: [
+    "adversary equivocating-leader on 3 corrupted at 300ms", "300ms..1s crash 3",
+    "300ms.. cut 3 -> 0",
+  ])
+  func `a line that is added at the playhead leaves the past as it was`(line: String) throws {
+    let text = "blocks 5\nlimit 3s\ncosts measured\nadversary equivocating-leader on 0,1\n"
+    func digests(at time: Micros) throws -> Set<Digest> {
+      try Set(
+        [text, text + line].map { text in
+          var run = try Run(Scenario(parsing: text))
+          run.pass(until: time)
+          return run.cluster.account.digest
+        })
+    }
+    #expect(
+      try digests(at: .milliseconds(299)).count == 1 && digests(at: .milliseconds(400)).count == 2)
+    #expect(try headline(of: text + line)?.contains("fork in block #1") == true)
+  }
+
   /// Compares all views, and returns their first violation.
   private func headline(of text: String) throws -> String? {
     let folder = try TemporaryFolder()
