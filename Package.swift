@@ -1,29 +1,46 @@
-// swift-tools-version: 6.2
+// swift-tools-version: 6.3
 import PackageDescription
+
+/// On Linux the libraries are in the usual places, and SwiftPM would warn about missing ones that a user's
+/// targets don't need. The headers name the package to install instead.
+func system(_ name: String, pkgConfig: String, brew formula: String) -> Target {
+  #if os(macOS)
+    .systemLibrary(name: name, pkgConfig: pkgConfig, providers: [.brew([formula])])
+  #else
+    .systemLibrary(name: name)
+  #endif
+}
 
 /// A target's dependencies say exactly what it may import; nothing imports upwards.
 let package = Package(
   name: "Witan",
+  platforms: [.macOS(.v15)],
   products: [
-    .library(name: "Witan", targets: ["Witan", "WitanCrypto", "WitanState"]),
-    .library(name: "WitanProofs", targets: ["WitanProofs"]),
-    .library(name: "WitanLedger", targets: ["WitanLedger"]),
-    .library(name: "WitanRollup", targets: ["WitanRollup"]),
-    .library(name: "WitanEvents", targets: ["WitanEvents", "WitanEventFiles"]),
+    // For those who write an application, or call one.
     .library(name: "WitanClient", targets: ["WitanClient"]),
+    // For those who run it.
     .library(name: "WitanNode", targets: ["WitanNode"]),
-    .library(name: "WitanNodeProofs", targets: ["WitanNodeProofs"]),
+    // For operators who want JSON-RPC, metrics and the dashboard on their nodes.
     .library(name: "WitanService", targets: ["WitanService"]),
-    .library(name: "WitanLedgerNode", targets: ["WitanLedgerNode"]),
-    .library(name: "WitanRollupNode", targets: ["WitanRollupNode"]),
-    .library(name: "WitanSimulation", targets: ["WitanSimulation", "WitanDraw"]),
-    .library(name: "WitanLedgerSimulation", targets: ["WitanLedgerSimulation"]),
-    .library(name: "WitanRollupSimulation", targets: ["WitanRollupSimulation"]),
-    .library(name: "WitanLedgerTesting", targets: ["WitanLedgerTesting"]),
-    .library(name: "PropertyKit", targets: ["PropertyKit"]),
+    // For applications whose commands need proofs.
+    .library(name: "WitanProofs", targets: ["WitanProofs", "WitanNodeProofs"]),
+    // For an application's tests.
     .library(name: "WitanTesting", targets: ["WitanTesting"]),
+    // For embedders with their own network and disk.
+    .library(name: "Witan", targets: ["Witan"]),
+    // For the tests of a storage or transport of one's own.
     .library(name: "WitanNodeTesting", targets: ["WitanNodeTesting"]),
-    .library(name: "FuzzTargets", targets: ["FuzzTargets", "WitanDraw"]),
+    // For researchers who program the ledger, the rollup, their simulators, or queries of events.
+    .library(
+      name: "WitanStudies",
+      targets: [
+        "WitanEventFiles", "WitanLedgerNode", "WitanLedgerTesting", "WitanRollupNode",
+        "WitanRollupSimulation",
+      ]),
+    // For property tests of any Swift code.
+    .library(name: "PropertyKit", targets: ["PropertyKit"]),
+    // For those who add a target for libFuzzer.
+    .library(name: "FuzzTargets", targets: ["FuzzTargets"]),
     .executable(name: "witan", targets: ["WitanCommand"]),
     .executable(name: "witan-bench", targets: ["Benchmarks"]),
   ],
@@ -40,16 +57,18 @@ let package = Package(
     .package(url: "https://github.com/swift-server/swift-service-lifecycle.git", from: "2.5.0"),
   ],
   targets: [
-    // No pkgConfig: SwiftPM would warn about missing libraries that a user's targets don't need.
-    // The headers name the package to install instead.
-    .systemLibrary(name: "CCrypto"),
-    .systemLibrary(name: "CMicroHTTPD"),
-    .systemLibrary(name: "CSodium"),
+    system("CCrypto", pkgConfig: "libcrypto", brew: "openssl@3"),
+    system("CLMDBLibrary", pkgConfig: "lmdb", brew: "lmdb"),
+    system("CMicroHTTPD", pkgConfig: "libmicrohttpd", brew: "libmicrohttpd"),
+    system("CSodium", pkgConfig: "libsodium", brew: "libsodium"),
+    system("CTransport", pkgConfig: "openssl", brew: "openssl@3"),
+    system("CZ3", pkgConfig: "z3", brew: "z3"),
     .systemLibrary(name: "CSQLite"),
-    .systemLibrary(name: "CTransport"),
-    .systemLibrary(name: "CZ3"),
-    .target(name: "CLMDB"),
-    .target(name: "CSystem"),
+    .target(name: "CLMDB", dependencies: ["CLMDBLibrary"]),
+    // The variable selects the form for other systems on Linux, too.
+    .target(
+      name: "CSystem",
+      cSettings: Context.environment["WITAN_POSIX"].map { _ in [.define("WITAN_POSIX")] }),
     .target(name: "WitanText"),
     .target(name: "WitanDraw"),
     .target(name: "WitanSpecification"),
@@ -275,7 +294,8 @@ let package = Package(
         "WitanText",
       ],
       exclude: [
-        "applications.py", "claims.py", "client.py", "runbook.sh", "Faults", "Fixtures", "Service",
+        "applications.py", "claims.py", "client.py", "runbook.sh", "Faults", "Fixtures", "Samples",
+        "Service",
       ]),
     .testTarget(
       name: "PropertyTests",

@@ -19,7 +19,7 @@ public final class ByteClient: Sendable {
   /// Connections are opened with the first call.
   ///
   /// Two clients must not use the same `key` at the same time. To verify certified reads, pass the
-  /// application's ``Replicated/check(query:answer:proof:under:)``. `log` reports why a request
+  /// application's `Replicated.check(query:answer:proof:under:)`. `log` reports why a request
   /// waits.
   public convenience init(
     genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil, peers: [ReplicaID: Address],

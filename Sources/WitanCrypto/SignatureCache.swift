@@ -5,17 +5,17 @@ import Synchronization
 ///
 /// Only byte-identical signatures are skipped. That a quorum is known to have signed a statement
 /// doesn't make another set of signatures over it valid.
-public final class SignatureCache<Statement: Hashable & Sendable>: Sendable {
+package final class SignatureCache<Statement: Hashable & Sendable>: Sendable {
   /// Each signer's verified signature, by statement.
   private let known = Mutex<[Statement: [Signature?]]>([:])
   private let limit: Int
 
   /// Creates a cache for at most `limit` statements.
-  public init(limit: Int) { self.limit = limit }
+  package init(limit: Int) { self.limit = limit }
 
   /// Returns the first signer whose signature `check` rejects, or nil if all are valid. Signers are
   /// numbered below `count`.
-  public func firstFault(
+  package func firstFault(
     in signatures: some Sequence<(signer: Int, signature: Signature)>, over statement: Statement,
     among count: Int, check: (Int, Signature) -> Bool
   ) -> Int? {

@@ -16,10 +16,10 @@ extension ClaimJudge {
 
 /// Trusts the status that a claim's script declares in `(set-info :status …)`, and derives the
 /// difficulty from the claim's digest. It replaces Z3 where claims only need an outcome.
-public struct SimulatedAdjudicator: Adjudicator {
-  public init() {}
+package struct SimulatedAdjudicator: Adjudicator {
+  package init() {}
 
-  public func rulings(on claims: [Claim]) -> [Ruling] { claims.map(ruling) }
+  package func rulings(on claims: [Claim]) -> [Ruling] { claims.map(ruling) }
 
   private func ruling(on claim: Claim) -> Ruling {
     let script: Script

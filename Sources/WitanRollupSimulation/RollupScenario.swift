@@ -180,15 +180,15 @@ public enum ValidatorProfile: UInt8, CaseIterable, Sendable {
 }
 
 /// A named set of defaults.
-public enum RollupCluster: String, CaseIterable, Sendable {
+package enum RollupCluster: String, CaseIterable, Sendable {
   /// A few honest validators on one machine.
   case local
   /// A network of honest validators across a continent.
   case sprtn
-  /// A public network with validators of all profiles.
+  /// A package network with validators of all profiles.
   case devnet
 
-  public var scenario: RollupScenario {
+  package var scenario: RollupScenario {
     var scenario = RollupScenario()
     switch self {
     case .local:

@@ -5,10 +5,10 @@ import WitanNode
 /// The additions of an application to its node's service.
 ///
 /// ```swift
-/// var hooks = ServiceHooks<Guestbook>()
-/// hooks.gauges = [.init("guestbook_bytes", "The size of the text.") { UInt64($0.text.count) }]
+/// var hooks = ServiceHooks<Notebook>()
+/// hooks.gauges = [.init("notebook_bytes", "The size of the text.") { UInt64($0.text.count) }]
 /// hooks.methods = { service in
-///   let size = RPCMethod("guestbook_getSize", "The size of the text.", returns: .count) { _ in
+///   let size = RPCMethod("notebook_getSize", "The size of the text.", returns: .count) { _ in
 ///     .count(try service.inspect { $0.application.text.count })
 ///   }
 ///   return [size]

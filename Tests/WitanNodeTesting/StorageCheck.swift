@@ -4,7 +4,7 @@ import Testing
 import Witan
 @_exported import WitanNode
 
-/// Tests a ``NodeStorage`` with random calls and simulated power failures, and records an issue for the
+/// Tests a `NodeStorage` with random calls and simulated power failures, and records an issue for the
 /// first failure.
 ///
 /// ```swift

@@ -15,7 +15,7 @@ public struct TransportSetup: Sendable {
   public let peers: [ReplicaID: Address]
 }
 
-/// Tests a ``Transport`` between three replicas with random frames, restarts and impostors, and
+/// Tests a `Transport` between three replicas with random frames, restarts and impostors, and
 /// records an issue for the first failure. Connections of clients aren't tested.
 ///
 /// - Parameter time-out: The time within which a repeated frame must arrive, and `send` must return.

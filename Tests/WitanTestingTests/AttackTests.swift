@@ -1,3 +1,4 @@
+import Foundation
 import Testing
 import WitanTesting
 
@@ -93,7 +94,7 @@ private struct Log: StateMachine {
     }
   }
 
-  @Test func `own adversaries and checkers run in a scenario`() async {
+  @Test func `own adversaries and checkers run in a scenario`() async throws {
     struct Mute: Adversary {
       func send(_ message: Message, to audience: Audience, _ context: inout AdversaryContext) {}
     }
@@ -104,6 +105,8 @@ private struct Log: StateMachine {
         scenario: "blocks 1\nadversary mute on 0")
     }
     #expect(text.contains("the list is empty") && text.contains("      adversary mute on 0\n"))
+    let file = try #require(text.firstMatch(of: /swift run witan dashboard (\S+)/)).1
+    #expect(try String(contentsOfFile: String(file), encoding: .utf8).contains("VIOLATION_FOUND"))
   }
 
   @Test(.cases(2)) func `conditions change the scenarios`() async throws {

@@ -1,17 +1,17 @@
 /// The first place at which the states of two replicas differ.
-public struct StateDifference: Equatable, Sendable {
+package struct StateDifference: Equatable, Sendable {
   /// The first checkpoint that both have with different states.
-  public let checkpoint: SequenceNumber
+  package let checkpoint: SequenceNumber
   /// The first block with different writes or results, if both journals show it.
-  public let block: SequenceNumber?
+  package let block: SequenceNumber?
   /// The first key with different values. It is the engine's if the application's states are equal.
-  public let key: [UInt8]
-  public let isApplications: Bool
+  package let key: [UInt8]
+  package let isApplications: Bool
   /// Its two values; nil where it is absent.
-  public let values: [[UInt8]?]
+  package let values: [[UInt8]?]
 
   /// Nil if all checkpoints that both have are equal. Throws if a page is missing.
-  public init?(_ one: Succession.Source, _ other: Succession.Source) throws {
+  package init?(_ one: Succession.Source, _ other: Succession.Source) throws {
     let (first, second) = (Journal.Recovery(one.records), Journal.Recovery(other.records))
     func latest(_ journal: Journal.Recovery, _ sequence: SequenceNumber) -> CheckpointRecord? {
       journal.images.last { $0.summary.sequence == sequence }

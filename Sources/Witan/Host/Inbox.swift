@@ -11,7 +11,7 @@
 ///
 /// Each member has its own lane, all other replicas share one, and each client with waiting frames
 /// has one.
-/// - A lane is limited in frames and bytes (``InboxRoom``), so that a flood displaces only its own
+/// - A lane is limited in frames and bytes (`InboxRoom`), so that a flood displaces only its own
 ///   frames.
 /// - Lanes take turns by bytes, which is roughly the cost of verification: one signature per
 ///   hundred bytes.
@@ -101,7 +101,7 @@ public struct Inbox<Frame: Sendable>: Sendable {
   /// The maximum debt of a lane.
   private static var debtLimit: Int { 1 << 18 }
 
-  public private(set) var room: InboxRoom
+  package private(set) var room: InboxRoom
   private let parameters: Parameters
   private var members: Membership
   private var peers: FairQueue<Entry>

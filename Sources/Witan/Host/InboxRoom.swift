@@ -1,9 +1,9 @@
 /// The limits of an ``Inbox``, derived from what correct senders send. Sizes include the overhead
 /// of each frame.
-public struct InboxRoom: Hashable, Sendable {
+package struct InboxRoom: Hashable, Sendable {
   /// The memory for a frame besides its bytes: its place in the queue, and an array header on the
   /// heap.
-  public static let overhead = 96
+  package static let overhead = 96
   /// Only frames above this size may use the overflow area.
   static let overflowMinimum = 4_096
   /// The size assumed for a small frame: a vote has 126 bytes, a status some more.
@@ -15,28 +15,28 @@ public struct InboxRoom: Hashable, Sendable {
   /// The number of frames of one replica. A correct one sends two votes for each slot of a window,
   /// again on request, and a few checkpoints, answers and questions. Beyond 1,024 slots, a burst of
   /// a whole window doesn't fit: dropped votes are sent again.
-  public let replicaFrames: Int
+  package let replicaFrames: Int
   /// The bytes of one replica in its own room: small frames and one full block. With very many
   /// replicas, blocks have to use the overflow area.
-  public let replicaBytes: Int
+  package let replicaBytes: Int
   /// The number of frames in the overflow area, which all replicas share for large frames: a
   /// leader's blocks in flight, answers to replicas that catch up, view-changes and new-views.
   /// Enough for the blocks of four leaders.
-  public let overflowFrames = 4 * Int(Proposer.depth)
+  package let overflowFrames = 4 * Int(Proposer.depth)
   /// The bytes in the overflow area: two frames of the maximum size.
-  public let overflowBytes = 2 * (Bounds.frameBytes + overhead)
+  package let overflowBytes = 2 * (Bounds.frameBytes + overhead)
   /// The number of frames of all clients: as many as one core checks in a quarter of a second. A
   /// client that had to wait longer would repeat its request anyway.
-  public let clientFrames = 4_096
+  package let clientFrames = 4_096
   /// The bytes of all clients: thirty-two of the largest queries.
-  public let clientBytes = 32 << 20
+  package let clientBytes = 32 << 20
   /// The longest valid frame of a client: the largest request, with a length for each operation, or
   /// the largest query.
-  public let clientFrameBytes: Int
+  package let clientFrameBytes: Int
   /// The total limit.
-  public let bytes: Int
+  package let bytes: Int
 
-  public init(members: Int, parameters: Parameters) {
+  package init(members: Int, parameters: Parameters) {
     let slots = Int(min(parameters.window, 1_024))
     replicaFrames = 4 * slots + 64
     let small = replicaFrames * Self.smallFrame

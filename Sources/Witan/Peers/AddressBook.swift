@@ -3,8 +3,8 @@
 /// A node or client sends its ``question`` to any member, which answers with all records that it
 /// has. Each record is signed by the member that it describes, so a Byzantine member can withhold
 /// addresses, but not change them. The book keeps one record per member: the newest.
-public struct AddressBook<Address: Hashable & Canonical>: Sendable {
-  public typealias Record = SignedAddress<Address>
+package struct AddressBook<Address: Hashable & Canonical>: Sendable {
+  package typealias Record = SignedAddress<Address>
 
   package struct Message: Canonical {
     package let isQuestion: Bool
@@ -35,24 +35,24 @@ public struct AddressBook<Address: Hashable & Canonical>: Sendable {
   private var known: [PublicKey: Record] = [:]
   private var own: (record: Record, signer: Signer)?
 
-  public init(network: Digest, members: [PublicKey], scheme: SignatureScheme = .ed25519) {
+  package init(network: Digest, members: [PublicKey], scheme: SignatureScheme = .ed25519) {
     (self.network, self.members, self.scheme) = (network, members, scheme)
   }
 
   /// The latest known address of another member.
-  public subscript(key: PublicKey) -> Address? { known[key]?.address }
+  package subscript(key: PublicKey) -> Address? { known[key]?.address }
 
   /// The records of the other members, as far as they are known.
-  public var records: [Record] { members.compactMap { known[$0] } }
+  package var records: [Record] { members.compactMap { known[$0] } }
 
   /// Whether a node asks a member in this round: in each one while it misses any member, and
   /// otherwise in every 61st, to learn of members that have moved.
-  public static func asks(inRound round: Int, isAnyMissing: Bool) -> Bool {
+  package static func asks(inRound round: Int, isAnyMissing: Bool) -> Bool {
     isAnyMissing || round.isMultiple(of: 61)
   }
 
   /// Changes the members, and forgets the addresses of former ones.
-  public mutating func admit(_ members: [PublicKey]) {
+  package mutating func admit(_ members: [PublicKey]) {
     self.members = members
     let present = Set(members)
     known = known.filter { present.contains($0.key) }
@@ -60,17 +60,17 @@ public struct AddressBook<Address: Hashable & Canonical>: Sendable {
 
   /// Signs this node's address. `sequence` should be higher than in earlier runs: use the time of
   /// day.
-  public mutating func announce(_ address: Address, by signer: Signer, sequence: UInt64) {
+  package mutating func announce(_ address: Address, by signer: Signer, sequence: UInt64) {
     let record = Record(
       signedBy: signer, network: network, address: address, sequence: sequence)
     own = (record, signer)
   }
 
   /// A frame that asks for all addresses, and contains this node's.
-  public var question: [UInt8] { Message(isQuestion: true, own.map { [$0.record] } ?? []).encoded }
+  package var question: [UInt8] { Message(isQuestion: true, own.map { [$0.record] } ?? []).encoded }
 
   /// Whether a frame is meant for ``receive(_:)``. These begin with `witan/1a`.
-  public static func handles(_ frame: [UInt8]) -> Bool {
+  package static func handles(_ frame: [UInt8]) -> Bool {
     frame.withUnsafeBytes { bytes in
       var reader = ByteReader(bytes)
       return (try? reader.readUInt64()) == Record.domain
@@ -80,7 +80,7 @@ public struct AddressBook<Address: Hashable & Canonical>: Sendable {
   /// Stores the records of a frame. Returns the answer if it is a question.
   ///
   /// A frame costs at most one signature check per member, and ends at its first forged record.
-  public mutating func receive(_ frame: [UInt8]) -> [UInt8]? {
+  package mutating func receive(_ frame: [UInt8]) -> [UInt8]? {
     guard let message = try? Message(decoding: frame) else { return nil }
     var unseen = Set(members)
     for record in message.records where unseen.remove(record.subject) != nil && isNew(record) {

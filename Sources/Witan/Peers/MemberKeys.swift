@@ -7,9 +7,9 @@
 ///   ends as soon as its successor has one.
 /// - A node that dials a peer accepts a key that it doesn't know, but only to ask for changes of
 ///   members. Those are certified, so their sender needn't be trusted.
-public struct MemberKeys: Sendable {
+package struct MemberKeys: Sendable {
   /// The relation of a key to a replica.
-  public enum Standing: Sendable {
+  package enum Standing: Sendable {
     /// The key of a member, or of one that the latest epoch has removed: that one serves the state.
     case current
     /// The member's key in the epoch before.
@@ -18,24 +18,24 @@ public struct MemberKeys: Sendable {
     case unknown
 
     /// Whether a message may be sent to the key. `kind` is nil for other frames.
-    public func allowsSending(_ kind: StatementKind?) -> Bool {
+    package func allowsSending(_ kind: StatementKind?) -> Bool {
       self != .unknown || kind == .status || kind == .fetchState
     }
 
     /// Whether a message is accepted from the key.
-    public func allowsReceiving(_ kind: StatementKind?) -> Bool {
+    package func allowsReceiving(_ kind: StatementKind?) -> Bool {
       self != .unknown || kind == .manifest
     }
   }
 
   /// The members of the latest known epoch.
-  public private(set) var members: [Member] = []
+  package private(set) var members: [Member] = []
   private var owners: [PublicKey: (id: ReplicaID, standing: Standing)] = [:]
 
-  public init(_ members: [Member]) { admit(members) }
+  package init(_ members: [Member]) { admit(members) }
 
   /// Moves on to the members of a later epoch.
-  public mutating func admit(_ next: [Member]) {
+  package mutating func admit(_ next: [Member]) {
     guard next != members else { return }
     let staying = Set(next.map(\.id))
     owners = [:]
@@ -48,7 +48,7 @@ public struct MemberKeys: Sendable {
 
   /// The replica for which a key may connect, or nil if it is refused. `dialled` is the replica that
   /// this node tried to reach, or nil if the other side opened the connection.
-  public func owner(
+  package func owner(
     of key: PublicKey, dialled: ReplicaID? = nil
   ) -> (id: ReplicaID, standing: Standing)? {
     if let owner = owners[key] { return owner.id == dialled ?? owner.id ? owner : nil }
@@ -56,7 +56,7 @@ public struct MemberKeys: Sendable {
   }
 
   /// The current key of a replica.
-  public func key(of replica: ReplicaID) -> PublicKey? {
+  package func key(of replica: ReplicaID) -> PublicKey? {
     // any order: a replica has one current key
     owners.first { $0.value == (replica, .current) }?.key
   }

@@ -30,7 +30,7 @@ enum Input: Sendable {
 }
 
 /// The purpose of a timer. There is at most one timer for each.
-public enum Timer: UInt8, CaseIterable, Sendable {
+package enum Timer: UInt8, CaseIterable, Sendable {
   /// The leader hasn't made progress in time.
   case progress
   /// The next leader hasn't opened its view in time.

@@ -22,15 +22,15 @@
 ///
 /// A block may be locked above one that it doesn't follow, if its own ancestor was superseded. Such
 /// a block wasn't decided, and isn't selected.
-public struct Selection: Equatable, Sendable {
+package struct Selection: Equatable, Sendable {
   /// The sequence of the checkpoint that the view begins from.
-  public let base: SequenceNumber
+  package let base: SequenceNumber
   /// That checkpoint's certificate, or nil for the genesis.
-  public let certificate: CheckpointCertificate?
+  package let certificate: CheckpointCertificate?
   /// The blocks to propose again, without gaps from the checkpoint on.
-  public let headers: [BlockHeader]
+  package let headers: [BlockHeader]
 
-  public init(of viewChanges: [ViewChange], chain: Digest) {
+  package init(of viewChanges: [ViewChange], chain: Digest) {
     var best: CheckpointCertificate?
     for case let stable? in viewChanges.map(\.body.stable)
     where stable.sequence > best?.sequence ?? 0 {

@@ -27,6 +27,7 @@ enum ScenarioLanguage {
     ("… from 1s until 3s", "only in this time"),
     ("… with chance 0.5", "with this probability"),
     ("… towards 1,2", "only towards these replicas, or the leader, backups or laggards"),
+    ("… corrupted at 2s", "the replicas are correct in every respect until then"),
     ("… in coalition 1", "together with the adversaries of the same number"),
   ]
 

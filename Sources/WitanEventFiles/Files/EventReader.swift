@@ -98,7 +98,7 @@ public final class EventReader {
 }
 
 extension EventLog {
-  /// Reads all events of a `.sqlite` file. If some are missing, ``shortfall``
+  /// Reads all events of a `.sqlite` file. If some are missing, `shortfall`
   /// says so.
   public init(contentsOf path: String) throws(Diagnostic) {
     self.init()

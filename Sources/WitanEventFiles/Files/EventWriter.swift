@@ -2,7 +2,7 @@ import WitanEvents
 import WitanText
 import Witan
 
-/// Writes events to a file in any ``EventFormat``.
+/// Writes events to a file in any `EventFormat`.
 ///
 /// ```swift
 /// let writer = try EventWriter(path: "run.sqlite")

@@ -60,7 +60,7 @@ public struct Economy: Equatable, Sendable, CanonicalAsCBOR {
 
   public init() {}
 
-  /// The trusting period for a ``LightClient`` of this ledger: two thirds of the unstake delay,
+  /// The trusting period for a `LightClient` of this ledger: two thirds of the unstake delay,
   /// which leaves time to prove fraud before the stake is returned.
   public var trustingPeriod: Micros { unstakeDelay / 3 * 2 }
 
@@ -102,10 +102,10 @@ public struct Economy: Equatable, Sendable, CanonicalAsCBOR {
 }
 
 /// Division of a reward by weight.
-public enum RewardShares {
+package enum RewardShares {
   /// Splits a sum in proportion to weights. The shares add up to the sum, and each is within one
   /// unit of its exact value, because rounding errors carry over to the next share.
-  public static func split(_ sum: Amount, by weights: [UInt64]) -> [Amount] {
+  package static func split(_ sum: Amount, by weights: [UInt64]) -> [Amount] {
     let total = weights.reduce(UInt128(0)) { $0 + UInt128($1) }
     guard total > 0 else { return weights.map { _ in 0 } }
     var shares: [Amount] = []

@@ -18,7 +18,7 @@ public struct Amount: Hashable, Comparable, Sendable, CodableAsBytes, Expressibl
   /// Units per token.
   public static let token: UInt64 = 1_000_000
 
-  /// The maximum total supply. Sums of stakes fit into a ``VotingPower``.
+  /// The maximum total supply. Sums of stakes fit into a `VotingPower`.
   public static let limit = Amount(1 << 61)
 
   /// An amount of whole tokens, clamped to ``limit``.

@@ -20,7 +20,7 @@ public enum StateKey: Hashable, Sendable {
   case ringTag(ring: Digest, tag: PublicKey)
   /// A proved claim, by its digest.
   case proof(Digest)
-  /// A ``Spend`` of a proved claim, by its digest.
+  /// A `Spend` of a proved claim, by its digest.
   case spend(Digest)
   /// A client's deposit, by ``LedgerOperation/commitment(by:)``.
   case deposit(PublicKey, commitment: Digest)

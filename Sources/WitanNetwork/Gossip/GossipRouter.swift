@@ -5,7 +5,7 @@ import WitanDraw
 ///
 /// Messages are forwarded at once to the *mesh* of their topic, a few neighbours, and only
 /// announced to some of the others, which can request them. Neighbours that send invalid messages
-/// are banned. Peer scoring and peer exchange are left out: ``Discovery`` finds peers.
+/// are banned. Peer scoring and peer exchange are left out: `Discovery` finds peers.
 ///
 /// | input | effect |
 /// |---|---|

@@ -19,7 +19,7 @@ public struct NodeStatus: Sendable {
   /// The number of requests that wait to be executed.
   public internal(set) var waitingRequests = 0
   /// Whether the replica only follows, because its journal was lost.
-  public internal(set) var isFollowing = false
+  public internal(set) var isRejoining = false
   /// Whether the disk is full. The node doesn't vote then.
   public internal(set) var isDiskFull = false
   /// Whether a write to the journal has taken more than five seconds so far.

@@ -218,7 +218,7 @@ final class ReplicaLoop<App: Replicated> {
       status.executed = replica.executed
       status.stable = replica.stableSequence
       (status.connected, status.isSplit) = (connected, replica.split != nil)
-      (status.isFollowing, status.lacksState) = (replica.hasLostVotes, replica.lacksState)
+      (status.isRejoining, status.lacksState) = (replica.hasLostVotes, replica.lacksState)
       (status.hasSeat, status.isDiskHanging) = (
         replica.hasVotingPower, isDiskHanging
       )

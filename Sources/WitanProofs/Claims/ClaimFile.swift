@@ -14,19 +14,19 @@ import Witan
 ///
 /// The header is optional. Without it, the script's assertions are claimed to contradict each
 /// other.
-public struct ClaimFile: Hashable, Sendable {
-  public let claim: Claim
+package struct ClaimFile: Hashable, Sendable {
+  package let claim: Claim
   /// The signed claim, if the file contains signatures.
-  public let signed: SignedClaim?
+  package let signed: SignedClaim?
   /// Whether the file claims satisfiability without a witness.
-  public let lacksWitness: Bool
+  package let lacksWitness: Bool
   /// The number of lines in the header.
-  public let lines: Int
+  package let lines: Int
 
   static let keywordPrefix = ":witan-"
 
   /// The reason why a file isn't a valid claim.
-  public enum Fault: Error, Hashable, Sendable, CustomStringConvertible {
+  package enum Fault: Error, Hashable, Sendable, CustomStringConvertible {
     /// The script isn't accepted.
     case script(ScriptRefusal)
     /// The header is invalid.
@@ -34,7 +34,7 @@ public struct ClaimFile: Hashable, Sendable {
     /// The claim exceeds a limit.
     case claim(Malformed)
 
-    public var description: String {
+    package var description: String {
       switch self {
       case .script(let refusal): refusal.description
       case .header(let problem): problem
@@ -43,16 +43,16 @@ public struct ClaimFile: Hashable, Sendable {
     }
 
     /// The line with the error, if known.
-    public var line: Int? { if case .script(let refusal) = self { refusal.line } else { nil } }
+    package var line: Int? { if case .script(let refusal) = self { refusal.line } else { nil } }
   }
 
   /// The texts of a file's claims: one for each `check-sat`, after `push` and `pop`.
-  public static func parts(of bytes: [UInt8]) throws(Fault) -> [[UInt8]] {
+  package static func parts(of bytes: [UInt8]) throws(Fault) -> [[UInt8]] {
     do { return try Script.checks(in: bytes) } catch { throw .script(error) }
   }
 
   /// Reads a file; `title` and `budget` are defaults for files without them.
-  public init(
+  package init(
     _ bytes: [UInt8], title: String, budget: UInt32 = Claim.defaultBudget
   ) throws(Fault) {
     let header: ClaimHeader
@@ -81,7 +81,7 @@ public struct ClaimFile: Hashable, Sendable {
   }
 
   /// Formats a claim as a file, with its signatures if there are any.
-  public static func text(of claim: Claim, _ signed: SignedClaim? = nil) -> [UInt8] {
+  package static func text(of claim: Claim, _ signed: SignedClaim? = nil) -> [UInt8] {
     var lines: [String] = []
     func say(_ key: String, _ value: String) {
       lines.append("(set-info \(keywordPrefix)\(key) \(value))")

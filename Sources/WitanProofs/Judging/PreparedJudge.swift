@@ -4,22 +4,22 @@
 /// other, so rulings are the same; only the latency improves.
 ///
 /// Use each instance on one thread only.
-public struct PreparedJudge: ~Copyable {
+package struct PreparedJudge: ~Copyable {
   private var context: SolverContext?
 
-  public init() {}
+  package init() {}
 
-  public mutating func ruling(on claim: Claim) -> Ruling {
+  package mutating func ruling(on claim: Claim) -> Ruling {
     Judge().ruling(on: claim, in: &context)
   }
 
   /// Creates the next context. Errors are ignored, because the next claim tries again.
-  public mutating func prepare() {
+  package mutating func prepare() {
     if context == nil { context = try? SolverContext() }
   }
 
   /// Releases the prepared context, which takes 17 MiB.
-  public mutating func rest() { context = nil }
+  package mutating func rest() { context = nil }
 }
 
 extension SolverContext? {

@@ -5,7 +5,7 @@ import Witan
 ///
 /// By default only reproducible rulings are cached, so that claims which failed because of the
 /// machine are tried again.
-public final class RulingCache: Sendable {
+package final class RulingCache: Sendable {
   private struct Contents {
     var rulings: [Digest: Ruling] = [:]
     /// Keys in insertion order, as a ring buffer.
@@ -17,13 +17,13 @@ public final class RulingCache: Sendable {
   private let limit: Int
 
   /// Creates a cache for at most `limit` rulings; the oldest are dropped first.
-  public init(limit: Int = 65_536) {
+  package init(limit: Int = 65_536) {
     self.limit = max(1, limit)
 
   }
 
   /// Returns a ruling for each claim; `judge` is called once with all claims that aren't cached.
-  public func rulings(on claims: [Claim], by judge: ([Claim]) -> [Ruling]) -> [Ruling] {
+  package func rulings(on claims: [Claim], by judge: ([Claim]) -> [Ruling]) -> [Ruling] {
     var rulings = known(claims)
     let open = rulings.indices.filter { rulings[$0] == nil }
     if !open.isEmpty {
@@ -36,13 +36,13 @@ public final class RulingCache: Sendable {
   }
 
   /// The cached rulings; nil for unknown claims.
-  public func known(_ claims: [Claim]) -> [Ruling?] {
+  package func known(_ claims: [Claim]) -> [Ruling?] {
     let keys = claims.map(\.digest)
     return contents.withLock { contents in keys.map { contents.rulings[$0] } }
   }
 
   /// Caches all reproducible rulings, or those that another condition selects.
-  public func keep(
+  package func keep(
     _ rulings: [Ruling], on claims: [Claim], where isKept: (Ruling) -> Bool = \.isReproducible
   ) {
     for (ruling, claim) in zip(rulings, claims) where isKept(ruling) {

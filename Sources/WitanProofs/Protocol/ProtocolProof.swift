@@ -1,24 +1,24 @@
 import WitanSpecification
 
 /// A property of the protocol that was checked by the solver.
-public struct ProtocolProof: Hashable, Sendable {
+package struct ProtocolProof: Hashable, Sendable {
   /// The property in words.
-  public let statement: String
+  package let statement: String
   /// The sizes and weights for which it was checked.
-  public let scope: String
+  package let scope: String
   /// The expected result: `unsat` for a proof, `sat` for an example.
-  public let expected: Satisfiability
+  package let expected: Satisfiability
   /// The solver's result.
-  public let found: Satisfiability
+  package let found: Satisfiability
   /// The assumptions of the proof, or the steps of the example.
-  public let details: [String]
+  package let details: [String]
   /// The work, in units of Z3's resource counter.
-  public let resources: UInt64
+  package let resources: UInt64
 
-  public var isProved: Bool { found == expected }
+  package var isProved: Bool { found == expected }
 
   /// Proves the quorum rule and the specification, and finds a state for each action in which it can happen.
-  public static func all() throws(SolverFault) -> [ProtocolProof] {
+  package static func all() throws(SolverFault) -> [ProtocolProof] {
     try QuorumProofs.all() + [safety(), possibility(of: Action.allCases)]
   }
 

@@ -71,7 +71,7 @@ public struct EpochStatement: Hashable, Sendable {
   }
 }
 
-/// A proof of an epoch: a ``ProofBlock`` that claims the conservation of value for its blocks.
+/// A proof of an epoch: a `ProofBlock` that claims the conservation of value for its blocks.
 ///
 /// It refers to the archive of the last block, so it can't be reused for other blocks with the same
 /// amounts. The contract refuses it if the adjudicator finds a reproducible fault.

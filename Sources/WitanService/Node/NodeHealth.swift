@@ -67,7 +67,7 @@ struct NodeHealth: Sendable {
   var obstacle: String? {
     if !isResponsive { return "the replica doesn't run" }
     if status.isDiskFull { return "the disk is full" }
-    if status.isFollowing { return "the replica lost its journal, and doesn't vote yet" }
+    if status.isRejoining { return "the replica lost its journal, and doesn't vote yet" }
     if status.isDiskHanging { return "the disk doesn't complete a write" }
     if !status.hasSeat { return "the replica isn't a voting member, or has another key" }
     return missingState ?? inspection.split?.description ?? missingQuorum ?? stall
@@ -117,7 +117,7 @@ struct NodeHealth: Sendable {
     guard member != status.replica else {
       return status.votes
         ? "voting"
-        : status.isFollowing ? "rejoining" : status.lacksState ? "lacking state" : "missing"
+        : status.isRejoining ? "rejoining" : status.lacksState ? "lacking state" : "missing"
     }
     let reported = inspection.peers.first { $0.peer == member && status.connected.contains(member) }
     return reported?.standing.words ?? "missing"

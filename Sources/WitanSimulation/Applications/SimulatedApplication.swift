@@ -5,7 +5,7 @@ import WitanDraw
 ///
 /// ```swift
 /// var scenario = Scenario()
-/// scenario.application = SimulatedApplication("guestbook", Guestbook()) { draw in
+/// scenario.application = SimulatedApplication("notebook", Notebook()) { draw in
 ///   [draw.integer(in: 97...122)]
 /// }
 /// ```

@@ -96,6 +96,6 @@ public enum Milestone: String, CaseIterable, Sendable {
 public typealias Milestones = Set<Milestone>
 
 extension Set where Element == Milestone {
-  /// Its members, in the order of ``Milestone/allCases``.
+  /// Its members, in the order of `Milestone.allCases`.
   public var all: [Milestone] { Milestone.allCases.filter { contains($0) } }
 }

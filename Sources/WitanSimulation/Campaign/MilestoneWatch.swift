@@ -1,7 +1,7 @@
 import Witan
 
 /// Collects the milestones that the correct machines of a run reach.
-public struct MilestoneWatch: Sendable {
+package struct MilestoneWatch: Sendable {
   private struct Position: Sendable {
     var executed: SequenceNumber = 0
     /// The view that it asked for; nil in an open view.
@@ -12,7 +12,7 @@ public struct MilestoneWatch: Sendable {
     var epoch: Epoch = 0
   }
 
-  public private(set) var reached = Milestones()
+  package private(set) var reached = Milestones()
   private var positions: [Position]
   private var proposedIn: [Digest: View] = [:]
   private var members: Membership

@@ -19,16 +19,16 @@ import WitanDraw
 ///   another round.
 /// * The leader of a round. Leaders follow from views, and views from the previous rounds.
 /// * Scenarios that only swap two twins, which run the same code with the same key.
-public struct TwinsSpace: Sendable {
-  public let replicas: Int
-  public let rounds: Int
-  public let twins: Int
+package struct TwinsSpace: Sendable {
+  package let replicas: Int
+  package let rounds: Int
+  package let twins: Int
   /// The possible choices of twins.
   private let identities: [[Int]]
   /// The number of partitions in a round: the first machine is on one side, each other on either.
   private let placements: UInt64
   /// The number of indices, including scenarios that only swap twins.
-  public let indexCount: UInt64
+  package let indexCount: UInt64
   private let stride: UInt64
 
   static let round = Micros.milliseconds(600)
@@ -39,7 +39,7 @@ public struct TwinsSpace: Sendable {
   private static let limit: UInt64 = 1 << 48
 
   /// Creates the space; nil if it is empty or too large to count.
-  public init?(replicas: Int, rounds: Int, twins: Int = 1) {
+  package init?(replicas: Int, rounds: Int, twins: Int = 1) {
     guard replicas > 0, rounds > 0, twins > 0, twins <= replicas, replicas + twins <= 48 else {
       return nil
     }
@@ -64,7 +64,7 @@ public struct TwinsSpace: Sendable {
   /// that stay the same. Those have both machines of each swapped pair on one side; if all replicas
   /// are swapped, also those with the pairs on different sides, since that only exchanges the
   /// sides.
-  public var count: UInt64 {
+  package var count: UInt64 {
     let exchanges: UInt64 = 1 << UInt64(twins)
     var sum: UInt64 = 0
     for exchange in 0..<exchanges {
@@ -78,7 +78,7 @@ public struct TwinsSpace: Sendable {
   /// The scenario at an index; nil if it equals that of another index with twins swapped.
   ///
   /// Consecutive indices give dissimilar scenarios, so that the first few are a sample of all.
-  public func scenario(at index: UInt64) -> Scenario? {
+  package func scenario(at index: UInt64) -> Scenario? {
     var number = indexCount.dividingFullWidth((index % indexCount).multipliedFullWidth(by: stride))
       .remainder
     var draw = Draw(seed: number)

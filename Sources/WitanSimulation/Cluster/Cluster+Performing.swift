@@ -251,7 +251,7 @@ extension Cluster {
     if let timer = machines[index].host.engine.replica.nextTimer,
       timer.due <= machines[index].clock.monotonic(at: now)
     {
-      emit(.deliveries, index, .fired(timer.kind))
+      emit(.deliveries, index, .fired(timer.kind.rawValue))
     }
     handle(.alarm, at: index)
   }

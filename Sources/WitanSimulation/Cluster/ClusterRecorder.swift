@@ -109,7 +109,7 @@ public struct ClusterRecorder: Sendable {
       replicas.record(
         .requestReceived, actor: actor, subject: clients[request.client] ?? .noNode,
         value: request.number)
-    case .fired(let timer): replicas.record(.timerFired, actor: actor, detail: timer.rawValue)
+    case .fired(let timer): replicas.record(.timerFired, actor: actor, detail: timer)
     // The replica's reports cover blocks, pages contain events already, and lost state,
     // receipts, answers and waiting writes concern checkers only.
     case .validated, .executed, .written, .lapsed, .flawed, .presented, .answered, .diskFull,

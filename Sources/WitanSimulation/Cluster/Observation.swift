@@ -60,8 +60,8 @@ public struct Observation: Sendable {
     case planned(Int, begins: Bool)
     /// A running machine received a client's request.
     case requested(Request)
-    /// A replica's timer fired.
-    case fired(Timer)
+    /// A replica's timer of this kind fired.
+    case fired(UInt8)
     /// The pending requests or the awaited view of a replica changed.
     case stands(ReplicaGauges)
     /// A ledger's result for a block, reported by the first correct machine.

@@ -80,7 +80,7 @@ extension Run {
       noProgressReason: settlement.noProgressReason, diagnosis: settlement.diagnosis)
   }
 
-  /// Runs a scenario up to a time, as ``complete(_:onDecision:onObservations:)`` would.
+  /// Runs a scenario up to a time, as ``complete(_:onDecision:onObservations:unless:)`` would.
   public mutating func advance(
     _ scenario: Scenario, until instant: Micros,
     onObservations: ([Observation]) -> Void = { _ in }

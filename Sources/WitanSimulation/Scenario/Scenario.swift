@@ -42,7 +42,7 @@ public struct Scenario: Hashable, Sendable {
   public enum Delivery: String, CaseIterable, Sendable {
     /// In the order of arrival. Each is verified once for all receivers, which is faster.
     case direct
-    /// As bytes through the host's ``Inbox``, with several checks at once, as on a node.
+    /// As bytes through the host's `Inbox`, with several checks at once, as on a node.
     case inbox
   }
 

@@ -2,28 +2,28 @@ import Witan
 
 /// A machine's clocks, which may run fast or slow. Timers use the monotonic clock; the time of day
 /// can also be set.
-public struct LocalClock: Equatable, Sendable {
+package struct LocalClock: Equatable, Sendable {
   /// The deviation of its speed, in millionths.
-  public private(set) var drift: Int64 = 0
+  package private(set) var drift: Int64 = 0
   /// The offset of the time of day, in microseconds.
-  public private(set) var offset: Int64 = 0
+  package private(set) var offset: Int64 = 0
   private var since: Micros = 0
   private var base: UInt64 = 0
 
   /// The maximum drift: half the speed.
-  public static let driftLimit: Int64 = 500_000
+  package static let driftLimit: Int64 = 500_000
 
   /// A correct clock.
-  public init() {}
+  package init() {}
 
   /// The monotonic clock at a virtual time.
-  public func monotonic(at now: Micros) -> Micros {
+  package func monotonic(at now: Micros) -> Micros {
     guard drift != 0 || base != since.rawValue else { return now }
     return Micros(base) + Self.scaled(now - since, by: 1_000_000 + drift, of: 1_000_000)
   }
 
   /// The time of day at a virtual time.
-  public func timeOfDay(at now: Micros) -> Micros {
+  package func timeOfDay(at now: Micros) -> Micros {
     let steady = monotonic(at: now)
     return offset >= 0
       ? steady + Micros(UInt64(offset)) : steady - Micros(offset.magnitude)
@@ -36,18 +36,18 @@ public struct LocalClock: Equatable, Sendable {
 
   /// The virtual duration of a span on this clock. It is rounded up: on a fast clock a timer of one
   /// microsecond would otherwise fire again and again at the same virtual time.
-  public func span(_ local: Micros) -> Micros {
+  package func span(_ local: Micros) -> Micros {
     guard drift != 0, local > 0 else { return local }
     return Self.scaled(local - 1, by: 1_000_000, of: 1_000_000 + drift) + 1
   }
 
-  public mutating func set(drift: Int64, at now: Micros) {
+  package mutating func set(drift: Int64, at now: Micros) {
     base = monotonic(at: now).rawValue
     since = now
     self.drift = min(max(drift, -Self.driftLimit), Self.driftLimit)
   }
 
-  public mutating func step(by micros: Int64) {
+  package mutating func step(by micros: Int64) {
     offset = offset.addingReportingOverflow(micros).partialValue
   }
 

@@ -1,15 +1,16 @@
-// swift-tools-version: 6.2
+// swift-tools-version: 6.3
 import PackageDescription
 
 let package = Package(
   name: "Bank",
+  platforms: [.macOS(.v15)],
   products: [.executable(name: "bank", targets: ["Bank"])],
   dependencies: [.package(name: "Witan", path: "../../..", traits: ["Optimised"])],
   targets: [
     .executableTarget(
       name: "Bank",
       dependencies: [
-        .product(name: "WitanNodeProofs", package: "Witan"),
+        .product(name: "WitanProofs", package: "Witan"),
         .product(name: "WitanService", package: "Witan"),
       ]),
     .testTarget(

@@ -12,7 +12,7 @@ import WitanDraw
 /// ```
 ///
 /// All values shrink without further code, since the choices are shrunk. Combine generators with
-/// ``map(_:)``, ``flatMap(_:)`` and ``filter(_:)``, or write a function that draws:
+/// ``map(_:)``, ``flatMap(_:)`` and ``filter(limit:_:)``, or write a function that draws:
 ///
 /// ```swift
 /// let ranges = Generator { draw in

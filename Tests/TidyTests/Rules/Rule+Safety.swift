@@ -7,6 +7,14 @@ extension Rule {
     }
   }
 
+  static let portable = Rule("only CSystem depends on the platform") { file in
+    let foreign =
+      ["import Glibc", "import Darwin"] + (file.module == nil ? [] : ["import Foundation"])
+    return file.codeLines.enumerated().filter { foreign.contains(String($0.element)) }.map {
+      Finding(path: file.path, line: $0.offset + 1, problem: "add a function to CSystem instead")
+    }
+  }
+
   /// A signature or digest of one kind must never be valid as another kind.
   static let domainTags = Rule("each domain tag belongs to one purpose") { repository in
     var owners: [Substring: String] = [:]

@@ -4,7 +4,7 @@ import Testing
 /// behaviour. Records an issue for the first failure.
 ///
 /// ```swift
-/// try await attack(Guestbook()) { draw in try draw(.strings(count: 0...40)).utf8Bytes }
+/// try await attack(Notebook()) { draw in try draw(.strings(count: 0...40)).utf8Bytes }
 /// ```
 ///
 /// - Parameters:

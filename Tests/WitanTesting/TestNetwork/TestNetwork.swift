@@ -31,7 +31,7 @@ public final class TestNetwork {
     public var nodes: Int
     /// The number of Byzantine nodes: the last ones.
     public var byzantine: Int
-    /// Their adversaries in turn, by name: see ``Adversaries``.
+    /// Their adversaries in turn, by name: see `Adversaries`.
     public var adversaries = ["false-neighbour", "equivocating-leader", "double-voter"]
     /// The number of bootstrap nodes.
     public var bootstrap = 2

@@ -22,6 +22,20 @@ struct GoldenTests {
     #expect(vector.isAccepted?(recorded) ?? true)
   }
 
+  @Test func `the messages and records of released versions can still be read`() throws {
+    let samples = GoldenVector.folder.appending(path: "../../SystemTests/Samples").standardized
+    for version in try FileManager.default.contentsOfDirectory(atPath: samples.path) {
+      let text = try String(
+        contentsOf: samples.appending(path: "\(version)/values.txt"), encoding: .utf8)
+      for words in text.split(separator: "\n").map({ $0.split(separator: " ") }) {
+        let vector = try #require(GoldenVector.all.first { $0.name == words[0] })
+        let bytes = try #require(Hex.decode(String(words[1])))
+        #expect(
+          vector.isValue(bytes) && vector.isAccepted?(bytes) ?? true, "\(words[0]) of \(version)")
+      }
+    }
+  }
+
   @Test("Every message, record and lock has a golden vector, and every file a value")
   func complete() throws {
     let files = try FileManager.default.contentsOfDirectory(atPath: GoldenVector.folder.path)

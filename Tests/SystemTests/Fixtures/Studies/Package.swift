@@ -9,8 +9,7 @@ let package = Package(
     .executableTarget(
       name: "Study",
       dependencies: [
-        .product(name: "WitanLedgerTesting", package: "Witan"),
-        .product(name: "WitanRollupSimulation", package: "Witan"),
+        .product(name: "WitanStudies", package: "Witan")
       ])
   ]
 )
