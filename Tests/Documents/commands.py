@@ -25,10 +25,10 @@ PAGES = {
     "Nodes": ("", {"KEY0,KEY1,KEY2,KEY3|KEY": "node.key", r"0\.0\.0\.0|c\.example": "127.0.0.1", "0=a.example.*|…": "0=127.0.0.1:7600",
                    "(witan client .*) checkpoint data": r"\1 --peers 0=127.0.0.1:7600 submit colour blue; sleep 1; \g<0>"}),
     "Registry": ("witan cluster --data net --application ledger", {}),
-    "Strategies": (f"ln -s '{top}'/Sources/*/*.docc/Attacks .; echo 'replicas 4' >my-cluster.scenario", {"10m": "2s", "500": "3"}),
+    "Strategies": (f"ln -s '{top}/Sources' .; echo 'replicas 4' >my-cluster.scenario", {"10m": "2s", "500": "3"}),
     "Tutorial": ("", {"^swift build.*": "", "^(.*)# refused": r"if \1; then false; fi", "^(.* watch).*": r"timeout 8 \1 || [ $? = 124 ]",
                       "& done": "& done; sleep 2"}),
-    "WitanLedgerNode": ("", {"witan cluster --data bad": r"stop; \g<0>"}),
+    "WitanLedgerNode": ("", {"witan ledger show net": r"sleep 1; \g<0>", "witan cluster --data bad": r"stop; \g<0>"}),
     "WitanRollupNode": ("for key in R{0..3} V{0..3} OWNER; do witan keygen --out $key; done; cp V1 v1.key", {
         r"10\.0\.0\.": "127.0.1.", "--http 8700": "--http 8900", ".*stress --cluster.*": "stop", "campaign rollup": r"\g<0> --count 5"}),
     "WitanService": ("witan cluster --data net", {}),

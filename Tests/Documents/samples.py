@@ -38,6 +38,10 @@ def samples():
     return sorted({(place, str(path), code) for place, path, text in texts for code in re.findall(r"```swift\n(.*?)```", text, re.S)})
 
 
+def essence(code):
+    return " ".join(re.sub(r"///.*", "", code).split())
+
+
 def wrapped(place, code):
     if re.search(r"^(import|@Test|@_cdecl)", code, re.M):
         return code
@@ -50,12 +54,13 @@ def wrapped(place, code):
 
 os.chdir(Path(__file__).resolve().parents[2])
 subprocess.run([".ci/symbols"], check=True)
-compiled = "\n".join(" ".join(file.read_text().split()) for file in Path("Tests").rglob("*.swift") if ".build" not in file.parts)
+files = [file for file in Path("Tests").rglob("*.swift") if ".build" not in file.parts]
+compiled = "\n".join(essence(file.read_text()) for file in files)
 folder, found = Path(".build/samples"), samples()
 shutil.rmtree(folder, ignore_errors=True)
 folder.mkdir()
 for number, (place, path, code) in enumerate(found):
-    if " ".join(code.split()) not in compiled:
+    if essence(code) not in compiled:
         imports = "".join(f"import {module}\n" for module in MODULES)
         (folder / f"{Path(path).stem}-{number}.swift").write_text(f"// {path}\n{imports}{wrapped(place, code)}")
 maps = [*Path("Sources").glob("C*/**/module.modulemap"), *Path(".build/debug").glob("C*.build/module.modulemap")]

@@ -82,6 +82,7 @@ each start r0 r1 r2 r3
 check 'all nodes restarted'
 rm --recursive backup
 eval "$(commands 'Back up')"
+{ witan node run --config r0/config --data backup --listen 127.0.0.1:0 2>&1 || true; } | grep 'it is a backup'
 each stop r0 r1 r2 r3
 for node in r0 r1 r2 r3; do rm --recursive $node/data && mv $node/copy $node/data; done
 each start r0 r1 r2 r3
@@ -90,6 +91,10 @@ eval "$(commands 'The quorum is lost')"
 check 'older copies were restored'
 
 follow 'Replace a member'
+doctor() { witan node doctor --config r0/config "$@" || true; }
+doctor | grep '^r4  *fine'
+doctor --key r1/key --replica 1 | grep '^journal  *problem'
+doctor --key admin.key --replica 0 | grep '^key  *problem'
 [[ $followed -eq $(grep --count '^```sh' "$page") && -z $(grep 'proven to be faulty' r?/log || true) ]]
 each stop r0 r1 r2 r4
 rm --recursive "$PWD"

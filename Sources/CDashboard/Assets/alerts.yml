@@ -12,3 +12,8 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.name }} at {{ $labels.instance }}: see node_getAlerts and the runbook."}
+      - alert: WitanDown
+        expr: absent(witan_ready)
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "No node of Witan answers."}

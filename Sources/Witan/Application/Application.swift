@@ -134,7 +134,8 @@ public enum Aborted: Error, Hashable, Codable, CustomStringConvertible {
   public var description: String {
     let limit = "can't be encoded, or exceeds \(Bounds.rowBytes) bytes"
     return switch self {
-    case .malformed: "the replicas can't decode it; use the application and version that they run"
+    case .malformed:
+      "the replicas can't decode it; use the revision that they run, or approve the next"
     case .unproved(let reason): reason
     case .forbidden:
       "this key may not read these rows; allow it in mayRead, or make the table public"

@@ -65,7 +65,9 @@ extension NetworkChange: CustomStringConvertible {
     }
     func setting(_ name: String, _ value: UInt64) -> String {
       name == "solver"
-        ? "solver=\(SolverVersion(rawValue: UInt32(clamping: value)))" : "\(name)=\(value)"
+        ? "solver=\(SolverVersion(rawValue: UInt32(clamping: value)))"
+        : Parameters.fields.contains { $0.name == name && $0.unit == .microseconds }
+          ? "\(name)=\(Micros(value))" : "\(name)=\(value)"
     }
     return switch self {
     case .add(let member): "add \(text(member))"

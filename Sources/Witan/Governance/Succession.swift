@@ -40,6 +40,8 @@ public struct Succession {
   public var blocks: [Block] = []
   /// The last block that is known to be decided. Later ones may be, too.
   public let lastKnown: SequenceNumber
+  /// The last members that the sources know. An old backup may name keys that were replaced since.
+  package let members: [Member]
 
   /// The last block that is kept.
   public var lastKept: SequenceNumber { blocks.last?.header.height ?? checkpoint?.sequence ?? 0 }
@@ -75,6 +77,7 @@ public struct Succession {
     }
     certified.sort { $0.sequence > $1.sequence }
     (self.genesis, self.pages, epoch) = (genesis, pages, verifier.latestEpoch)
+    members = verifier.members(of: epoch)?.members ?? []
     lastKnown = max(known, certified.first?.sequence ?? 0)
     checkpoint = certified.first { state in
       state.roots.allSatisfy { (try? StateMap.visit($0, in: pages) { _ in }) != nil }

@@ -83,6 +83,10 @@ struct SlotWindow: Sendable {
     let oldEnd = end
     low = sequence
     floor = Self.floor(below: low, size: size)
+    // The ring may be larger than two windows: its spare slots must not keep their blocks.
+    for index in 1..<ring.count where ring[index].sequence <= floor {
+      ring[index].reuse(for: floor)
+    }
     renew(after: max(floor, oldEnd))
     // Slots below the window need no storage for votes: the new slots take it over.
     var entered = max(floor, oldEnd).next

@@ -42,9 +42,9 @@ struct ShrinkCommand: Sendable {
       let isLate = trial.decided.rawValue < scenario.blocks
       throw Diagnostic(
         isLate
-          ? "it only decides \(trial.decided) of \(scenario.blocks) blocks in time, which isn't a violation"
+          ? "it only decides \(trial.decided) of \(scenario.blocks) blocks in time, but its faults or its limit explain that"
           : "it doesn't fail",
-        remedy: "give a scenario that violates safety or liveness", in: file)
+        remedy: "give a scenario that violates safety, or stalls despite a quorum", in: file)
     }
     let kind = options.kind ?? scenario.namedViolation ?? verdict.kind
     let kinds = trial.violations.map(\.kind)

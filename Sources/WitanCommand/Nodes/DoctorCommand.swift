@@ -88,7 +88,7 @@ enum DoctorCommand {
       if free < 1 << 30 {
         "make space: a node without any doesn't vote"
       } else if time > 20e6 {
-        "use a faster disk: each request waits for four syncs"
+        "use a faster disk: each request waits for two syncs"
       } else { nil }
     return Finding(subject: subject, text: text, remedy: remedy)
   }
@@ -98,45 +98,54 @@ enum DoctorCommand {
   private static func node(_ options: NodeCommand.Options) throws -> [Finding] {
     guard let path = options.genesis else { return [] }
     let genesis = try Genesis(file: path)
+    let key = try options.key.map { try KeyFile.read($0, remedy: "give the replica's key file") }
+    var (members, statuses): ([Member], [ReplicaID: JSON]) = (genesis.members.members, [:])
+    if let peers = options.peers, let key = key ?? .random() {
+      let client = try ByteClient(
+        genesis: genesis, from: options.checkpoint.map { try TrustedCheckpoint(file: $0) },
+        peers: peers.addresses, key: key)
+      statuses = try ClientOptions().wait { await client.statuses(within: .seconds(2)) }
+      members = client.members.members
+    }
+    let owner = members.first { $0.key == key?.publicKey }?.id
+    let replica = options.replica.map { ReplicaID($0) } ?? owner
     var findings: [Finding] = []
-    var key = Ed25519.SecretKey.random()
-    if let path = options.key {
-      key = try KeyFile.read(path, remedy: "give the replica's key file")
-      let member = genesis.members.members.first { $0.key == key?.publicKey }
+    if key != nil {
+      let isNewcomer = owner == nil && !members.contains { $0.id == replica }
       findings.append(
         Finding(
-          subject: "key",
-          text: member.map { "it belongs to \($0.id)" } ?? "the genesis has no member with it",
-          remedy: member == nil && options.replica == nil
-            ? "give a member's --key, or --replica if it joined later" : nil))
+          subject: "key", text: owner.map { "it belongs to \($0)" } ?? "no known member has it",
+          remedy: replica != nil && (replica == owner || isNewcomer)
+            ? nil : "give a member's --key and --replica, unless its key is being replaced"))
     }
     if let folder = options.data {
-      let hasJournal = witan_exists("\(folder)/journal")
       findings.append(
-        Finding(
-          subject: "journal", text: hasJournal ? "it exists" : "there is none",
-          remedy: hasJournal
-            ? nil : "for a new key call witan node init; otherwise it follows first"
-        ))
+        journal(in: folder, of: replica.map { .init(genesis: genesis.digest, replica: $0) }))
     }
-    guard let key, let peers = options.peers else { return findings }
-    let client = try ByteClient(
-      genesis: genesis, from: options.checkpoint.map { try TrustedCheckpoint(file: $0) },
-      peers: peers.addresses, key: key)
-    let statuses = try ClientOptions().wait { await client.statuses(within: .seconds(2)) }
-    return findings
-      + peers.map { peer in
-        if let problem = statuses[peer.replica]?["solverProblem"]?.string {
-          return Finding(
-            subject: "\(peer.replica)", text: "it judges no claims: \(problem.harmless)",
-            remedy: "correct its --solvers, and restart it")
-        }
-        let block = statuses[peer.replica]?["executed"]?.text
-        return Finding(
-          subject: "\(peer.replica)",
-          text: block.map { "it answers at \(peer.address), and is at block \($0)" }
-            ?? "no answer from \(peer.address)",
-          remedy: block == nil ? "check that it runs there and has the same genesis" : nil)
-      }
+    return findings + (options.peers == nil ? [] : members.map { peer($0.id, statuses[$0.id]) })
+  }
+
+  private static func journal(in folder: String, of owner: Journal.Owner?) -> Finding {
+    guard witan_exists("\(folder)/journal") else {
+      return Finding(
+        subject: "journal", text: "there is none",
+        remedy: "for a new key call witan node init; otherwise it follows first")
+    }
+    do { _ = try owner?.records(in: DataFolder(folder).journal("journal").records) } catch {
+      return Finding(subject: "journal", text: "\(error)", remedy: "give this node's own --data")
+    }
+    return Finding(subject: "journal", text: "it exists")
+  }
+
+  private static func peer(_ id: ReplicaID, _ status: JSON?) -> Finding {
+    if let problem = status?["solverProblem"]?.string {
+      return Finding(
+        subject: "\(id)", text: "it judges no claims: \(problem.harmless)",
+        remedy: "correct its --solvers, and restart it")
+    }
+    let block = status?["executed"]?.text
+    return Finding(
+      subject: "\(id)", text: block.map { "it is at block \($0)" } ?? "it doesn't answer",
+      remedy: block == nil ? "check --peers, and that it runs with the same genesis" : nil)
   }
 }

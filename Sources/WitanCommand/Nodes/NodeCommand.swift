@@ -126,6 +126,11 @@ enum NodeCommand {
       configuration.transport = ByzantineTransport(
         try configuration.makeTransport(), adversary, configuration)
     }
+    // Otherwise the first error would advise another port.
+    if let folder = options.data, DataFolder(folder).isInUse {
+      throw Diagnostic.environment(
+        "another process uses \(folder.quotedPath)", remedy: "stop it first")
+    }
     var signals = Signals()
     // A node outlives the reader of its log.
     witan_ignore_broken_pipes()

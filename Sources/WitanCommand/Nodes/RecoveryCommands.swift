@@ -165,6 +165,7 @@ enum RecoveryCommands {
           + "any later block that only other nodes had",
         known > kept ? .bad : nil),
     ]
+    var members = succession.members
     if let out = options.out, let data = options.data {
       if let running = folders.first(where: { DataFolder($0).isInUse }) {
         throw Diagnostic("its node is running", remedy: "stop all nodes first", in: running)
@@ -174,9 +175,10 @@ enum RecoveryCommands {
         [
           Fact("network", .string(successor.digest.hex), "successor"),
           Fact("file", .string(out), "genesis"),
-        ] + successor.members.members.map { .text("member \($0.id)", $0.key.hex) }
+        ]
+      members = successor.members.members
     }
-    output.show(facts)
+    output.show(facts + members.map { .text("member \($0.id)", $0.key.hex) })
     return .success
   }
 

@@ -172,7 +172,7 @@ struct ReplicaView {
     let names = voters.count > 8 || voters.isEmpty ? "" : ":" + voters.map { " \($0)" }.joined()
     guard let seating = book.seating(of: epoch) else { return "\(voters.count)\(names)" }
     let votes = book.votes(seating.power(of: voters))
-    return "\(votes) of \(book.votes(seating.quorum.threshold))\(names)"
+    return "\(votes) of \(book.votes(seating.neededPower))\(names)"
   }
 }
 

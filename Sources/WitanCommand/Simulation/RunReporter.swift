@@ -24,12 +24,7 @@ struct RunReporter {
       recorder = RunRecorder(of: &run, scenario, traces: traces, in: file)
     }
     var log = BlockLog(blocks: scenario.blocks, isShown: !traces, output: output)
-    if case .tooManyFaulty(let power, let bound) = run.noProgressReason {
-      let (faulty, tolerated) = (run.cluster.text(of: power), run.cluster.text(of: bound))
-      output.warning(
-        "safety and liveness aren't guaranteed (faulty replicas: \(faulty), tolerated: \(tolerated))"
-      )
-    }
+
     let outcome = run.complete(
       scenario, onDecision: { log.record($0) },
       onObservations: {
@@ -37,6 +32,12 @@ struct RunReporter {
         log.update($0)
       }, unless: output.isInterrupted)
     log.finish()
+    if case .tooManyFaulty(let power, let bound) = run.noProgressReason {
+      let (faulty, tolerated) = (run.cluster.text(of: power), run.cluster.text(of: bound))
+      output.warning(
+        "safety and liveness aren't guaranteed (faulty replicas: \(faulty), tolerated: \(tolerated))"
+      )
+    }
 
     let judgement = Run.Judgement(of: run, scenario, outcome)
     let wall = Double(Stopwatch.wall.nanoseconds - start) / 1e6
@@ -47,11 +48,12 @@ struct RunReporter {
     let recording = Result { try recorder?.finish(run, report) }
     report.print(to: output)
     if let decidedAt = outcome.decidedAt,
-      let idle = scenario.faults.first(where: { $0.begins >= decidedAt })
+      let idle = scenario.faults.first(where: { $0.begins >= decidedAt })?.description
+        ?? scenario.adversaries.first(where: { $0.corruptedAt > decidedAt })?.description
     {
       output.note(
         "all \(scenario.blocks) blocks were decided by \(Human.time(decidedAt)), before \(idle); "
-          + "give more --blocks to see its effect")
+          + "ask for more blocks to see its effect")
     }
     try output.save(despite: report.exitCode) { try recording.get() }
     return report.exitCode

@@ -71,6 +71,7 @@ public struct Seating: Sendable {
   public var members: [ReplicaID] { lineUp.sorted { $0.seat < $1.seat }.map(\.name) }
 
   public var quorum: Quorum { Quorum(total: total) }
+  package var neededPower: VotingPower { quorum.leastSum(of: Array(powers.values)) }
 
   public func power(of voters: [ReplicaID]) -> VotingPower {
     voters.reduce(0) { $0 + (powers[$1] ?? 0) }
@@ -89,6 +90,16 @@ public struct Seating: Sendable {
     guard powers.updateValue(power, forKey: event.subject.replica) == nil else { return }
     lineUp.append((event.hops, event.subject.replica))
     total += power
+  }
+}
+
+extension Quorum {
+  /// The threshold, rounded up to whole members if all have the same power.
+  package func leastSum(of powers: [VotingPower]) -> VotingPower {
+    guard Set(powers).count == 1, let one = powers.first?.rawValue, one > 0 else {
+      return threshold
+    }
+    return VotingPower(threshold.rawValue &+ (one - threshold.rawValue % one) % one)
   }
 }
 

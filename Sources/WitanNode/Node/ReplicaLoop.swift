@@ -38,6 +38,8 @@ final class ReplicaLoop<App: Replicated> {
   private var clients = ClientConnections()
   private var outgoing: [OutgoingFrame] = []
   private var connected: Set<ReplicaID> = []
+  /// Limits the log's lines about connections.
+  private var connectionLines = Allowance(burst: 64, perSecond: 1)
   /// Questions that the node answers on this thread. A single machine gets an eighth of them.
   private var questions = Allowance(burst: 1_024, perSecond: 2_048)
   private var metrics = NodeMetrics()
@@ -179,10 +181,12 @@ final class ReplicaLoop<App: Replicated> {
     case .clientLeft(let connection): clients.remove(connection)
     case .connected(let id):
       connected.insert(id)
-      log(.info, "\(id) is connected")
+      if connectionLines.take(at: SystemClock.uptime) { log(.info, "\(id) is connected") }
     case .disconnected(let id, let reason):
       connected.remove(id)
-      log(.notice, "lost the connection to \(id): \(reason)")
+      if connectionLines.take(at: SystemClock.uptime) {
+        log(.notice, "lost the connection to \(id): \(reason)")
+      }
     case .unreachable(let id, let address, let reason):
       log(.warning, "can't reach \(id) at \(address): \(reason)")
     case .dropped(let id, let count):

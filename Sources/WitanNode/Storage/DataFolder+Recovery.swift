@@ -4,8 +4,8 @@ import WitanText
 
 /// Backups, and the data of a successor network.
 extension DataFolder {
-  /// The name of a backup's journal. A node that starts on a backup must not take it for its own.
-  private static let backupName = "journal.backup"
+  /// The name of a backup's journal.
+  static let backupName = "journal.backup"
 
   /// The blocks and pages in the folder or backup, as far as they can be read. Another process may run
   /// the node. Journals that were moved aside count if `isComplete` is set.
@@ -36,7 +36,7 @@ extension DataFolder {
   }
 
   /// The records up to the first damage, or a write in progress.
-  private func journal(_ name: String) throws -> (records: [[UInt8]], isWhole: Bool) {
+  package func journal(_ name: String) throws -> (records: [[UInt8]], isWhole: Bool) {
     var records: [[UInt8]] = []
     do {
       _ = try RecordFile(reading: File("\(path)/\(name)", WITAN_O_RDONLY), isReadOnly: true) {
@@ -50,6 +50,9 @@ extension DataFolder {
   /// Copies the latest certified state and the blocks after it to a new folder, and returns the sequence of
   /// that state. Another process may run the node.
   public func backUp(to target: String) throws -> SequenceNumber {
+    guard try File.names(in: path).contains("journal") else {
+      throw Diagnostic("it has no journal", remedy: "give a node's data folder", in: path)
+    }
     try Self.prepareEmpty(target)
     let copy = "\(target)/state"
     // The node may collect the state between reading the journal and taking the snapshot.

@@ -64,6 +64,11 @@ public final class DataFolder: NodeStorage {
 
   public func open() throws -> [[UInt8]]? {
     try Self.prepare(path)
+    guard !witan_exists(file(Self.backupName)) else {
+      throw Diagnostic(
+        "it is a backup, which only witan node recover uses",
+        remedy: "give an empty folder, and the node fetches the state from the others", in: path)
+    }
     return try state.withLock { state in
       let lock = try File(file("lock"), WITAN_O_RDWR | WITAN_O_CREAT)
       guard witan_lock_file(lock.descriptor, true) else {

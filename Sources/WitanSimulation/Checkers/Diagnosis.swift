@@ -1,4 +1,5 @@
 import Witan
+import WitanEvents
 
 /// An explanation of what a cluster waits for, derived from the state of all replicas.
 public struct Diagnosis: Sendable, CustomStringConvertible {
@@ -31,10 +32,10 @@ private struct Inspection {
 
   /// Whether the connected members are a quorum.
   var power: String? {
-    let quorum = connections.members.quorum
-    let lack = VotingPower(
-      quorum.threshold.rawValue - min(quorum.threshold, connections.power).rawValue)
-    let (have, need) = (cluster.weight(of: connections.power), cluster.weight(of: quorum.threshold))
+    let threshold = connections.members.quorum.leastSum(
+      of: connections.members.members.map(\.power))
+    let lack = VotingPower(threshold.rawValue - min(threshold, connections.power).rawValue)
+    let (have, need) = (cluster.weight(of: connections.power), cluster.weight(of: threshold))
     if connections.hasQuorum {
       return "A quorum of correct members hear each other (\(have) of the \(need) needed)."
     }

@@ -13,7 +13,9 @@ struct Connections: Sendable {
     let faulty = cluster.faulty
     var members = cluster.genesis.members
     var epoch: Epoch = 0
-    for node in cluster.machines.indices where !faulty.contains(node) {
+    // If all that know of an epoch are down, a quorum of the one before must certify its end again.
+    for node in cluster.machines.indices where !faulty.contains(node) && cluster.machines[node].isUp
+    {
       guard cluster.machines[node].host.engine.replica.epoch > epoch else { continue }
       epoch = cluster.machines[node].host.engine.replica.epoch
       members = cluster.machines[node].host.engine.replica.currentMembers

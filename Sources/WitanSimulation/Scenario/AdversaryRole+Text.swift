@@ -60,7 +60,9 @@ extension AdversaryRole: CustomStringConvertible {
       try words.expect("sequence")
       let range = try words.range("a sequence")
       trigger.sequences = SequenceNumber(range.lowerBound)...SequenceNumber(range.upperBound)
-    } else if adversary != Twin.name, words.take("corrupted") {
+    } else if adversary == Twin.name, words.peek == "corrupted" {
+      throw words.error("twins are faulty from the start", remedy: "choose another adversary")
+    } else if words.take("corrupted") {
       try words.expect("at")
       corruptedAt = try words.value("a time", as: ValueKind.duration())
     } else if words.take("from") {
@@ -80,7 +82,8 @@ extension AdversaryRole: CustomStringConvertible {
       throw words.error(
         "\((words.peek ?? "").quoted) isn't a condition of an adversary",
         remedy:
-          "give while, in view, at sequence, from, until, with chance, towards or in coalition")
+          "give while, in view, at sequence, from, until, corrupted at, with chance, towards or in coalition"
+      )
     }
   }
 }

@@ -267,7 +267,7 @@ class Pages(unittest.TestCase):
 
     def test_a_report_of_100_000_events_explains_its_stall(self):
         place = folder(self.addCleanup)
-        (place / "scenario").write_text(f"# </script>{HOSTILE}\nreplicas 7\nblocks 700\n20s..24s crash 0-2\n")
+        (place / "scenario").write_text(f"# </script>{HOSTILE}\nreplicas 7\nblocks 700\nlimit 2m\n20s..24s crash 0-2\n")
         witan("replay", place / "scenario", "--events", place / "run.sqlite")
         self.assertGreater(witan("events", "summary", place / "run.sqlite")["events"], 100_000)
         witan("report", place / "run.sqlite", "--out", place / "run.html")
@@ -318,6 +318,12 @@ class Pages(unittest.TestCase):
         expect(headline).to_have_text("Tolerates 0 more failuresr0 is missing")
         expect(self.selection()).to_contain_text("enters view")
         self.inspect("degraded")
+        # The store can't split, so the node's answer is changed on its way.
+        def split(route):
+            route.fulfill(body=re.sub(r'("name":"split_state"[^}]*"firing":)false', r"\1true", route.fetch().text()))
+        self.page.route("**", split)
+        expect(headline).to_contain_text("Stopped: the members' states are split")
+        self.page.unroute_all(behavior="wait")
         network.nodes[2].stop()
         expect(headline).to_contain_text("Stopped: no quorum")
         network.nodes[1].process.send_signal(signal.SIGSTOP)
@@ -388,7 +394,9 @@ class Pages(unittest.TestCase):
         # The first load includes the start of the browser's processes. The later ones fetch everything again.
         page, times = self.dashboard(), []
         page.add_init_script("""new MutationObserver(() => {
-          if (document.querySelector('canvas')) window.shown ??= new Promise(done => requestAnimationFrame(() => setTimeout(() => done(performance.now()))))
+          const painted = () => new Promise(done => requestAnimationFrame(() => setTimeout(() => done(performance.now()))))
+          if (document.querySelector('textarea')) window.shown ??= painted()
+          if (document.querySelector('canvas')) window.drawn ??= painted()
         }).observe(document, { childList: true, subtree: true })""")
         expect(self.button("Run")).to_be_visible()
         session = page.context.new_cdp_session(page)
@@ -396,10 +404,12 @@ class Pages(unittest.TestCase):
             session.send("Network.clearBrowserCache")
             page.goto(page.url.split("#")[0])
             page.wait_for_timeout(1_000)
-            expect(self.button("Run")).to_be_visible()
-            times.append(page.evaluate("shown"))
-        size = page.evaluate("performance.getEntries().reduce((sum, entry) => sum + (entry.transferSize ?? 0), 0)")
-        print(f"\nfirst view with an empty cache: {size / 1000:.0f} kB, after {', '.join(f'{time:.0f}' for time in times)} ms")
-        self.assertTrue(30_000 < size < 500_000)
+            expect(self.chart("Timeline")).to_be_visible()
+            times.append(page.evaluate("Promise.all([shown, drawn])"))
+        shown, drawn = (sorted(column)[1] for column in zip(*times))
+        files, run = page.evaluate("""[false, true].map(isCall => performance.getEntries()
+          .filter(entry => (entry.initiatorType == 'fetch') == isCall).reduce((sum, entry) => sum + (entry.transferSize ?? 0), 0) / 1000)""")
+        print(f"\nwith an empty cache: the page has {files:.0f} kB and takes {shown:.0f} ms, its first run {run:.0f} kB and {drawn:.0f} ms")
+        self.assertTrue(30 < files < 200 and run < 600)
         if os.environ.get("WITAN_SPEED"):
-            self.assertLess(sorted(times)[1], 600)
+            self.assertTrue(shown < 600 and drawn < 1_500)

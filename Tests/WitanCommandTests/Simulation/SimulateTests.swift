@@ -216,7 +216,7 @@ struct SimulateTests {
     let idle = Session(line: "simulate --blocks 2 --crash 1@5s..6s")
     #expect(idle.code == .success)
     #expect(idle.errors.contains("note: all 2 blocks were decided by "))
-    #expect(idle.errors.contains("before 5s..6s crash 1; give more --blocks"))
+    #expect(idle.errors.contains("before 5s..6s crash 1; ask for more blocks"))
   }
 
   @Test func `all adversaries can be listed`() {

@@ -138,7 +138,7 @@ struct ScenarioTextTests {
     ),
     (
       "adversary silent on 1 never",
-      "line 1, column 23: 'never' isn't a condition of an adversary; give while, in view, at sequence, from, until, with chance, towards or in coalition"
+      "line 1, column 23: 'never' isn't a condition of an adversary; give while, in view, at sequence, from, until, corrupted at, with chance, towards or in coalition"
     ),
     ("weights 1,2", "line 1, column 1: there are 2 weights for 4 replicas; give one for each"),
     (

@@ -68,7 +68,7 @@ final class ApplicationAttacker<App: Application>: Sendable {
       }
     } else {
       report.fail(
-        "never succeeded, and so wasn't tested: \(idle.joined(separator: ", ")). Add the client that may "
+        "never succeeded, and so wasn't tested: \(idle.joined(separator: ", ")). Run more cases, add the client that may "
           + "send it, choose its arguments in a closure, or pass `.mayNeverSucceed(\"\(idle[0])\")`"
       )
     }

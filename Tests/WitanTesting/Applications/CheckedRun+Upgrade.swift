@@ -60,7 +60,8 @@ extension CheckedRun {
       guard let step = try? Sandbox(old, continuing: state).randomStep(&choices) else { return }
       try compare(
         state.block(of: [CBOR.encode(step.command)], by: step.sender), with: old, in: state,
-        "\(text(step.command)) of \(text(step.sender))")
+        "\(text(step.command)) of \(text(step.sender)), a random command of the earlier one that was tried between the steps"
+      )
     }
   }
 
