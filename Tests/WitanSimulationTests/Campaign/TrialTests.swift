@@ -12,6 +12,26 @@ struct TrialTests {
     try Trial(of: Scenario(parsing: text))
   }
 
+  // The only member with the certificate is outdated and ends, and its vote is lost.
+  @Test func `an epoch that no running member knows demands no progress`() throws {
+    let trial = try trial(
+      """
+      replicas 3
+      reserve 1
+      validation-time uniform:0us..120ms
+      latency fixed:2ms
+      checkpoint 1
+      epoch 3
+      0us install 2
+      0us reconfigure 1*
+      18ms set revision 2
+      3ms install 0
+      301ms.. crash 2
+      193ms reconfigure 0 1 3
+      """)
+    #expect(trial.verdict == nil && trial.decided == 6)
+  }
+
   @Test func `a cluster without faults decides and comes to rest`() throws {
     let trial = try trial("")
     #expect(trial.verdict == nil)
