@@ -121,6 +121,10 @@ extension Cluster {
     guard let rule = conformance?.broken.take(), machines[index].host.engine.isTraced else {
       return
     }
+    // A replica infers this quorum from f + 1 members, which is sound only within the fault bound.
+    if rule == "leave.after-quorum", case .tooManyFaulty = NoProgressReason(for: self) {
+      return exempt([index])
+    }
     let detail = "\(machines[index].id) breaks the rule \(rule): it \(step())"
     emit(.reports, index, .lapsed(detail, kind: .conformance))
     exempt([index])
