@@ -39,8 +39,9 @@ struct Mempool: Sendable {
   private var validating = (count: 0, bytes: 0)
   /// The number of requests that could be proposed now.
   private(set) var ready = 0
-  /// The oldest request that was overdue in the last round.
-  private var firstOverdue: Digest?
+  /// An overdue request of the last round, too far back for the single ones that members forward to reach it. If it
+  /// has been proposed since, the leader works through the same queue.
+  private var marker: Digest?
 
   var count: Int { indexes.count }
   var bytes: Int { shares.bytes }
@@ -234,8 +235,8 @@ struct Mempool: Sendable {
   ) -> (overdue: OverdueRequests, void: [Digest]) {
     var overdue = OverdueRequests()
     var void: [Digest] = []
-    var size = 0
-    let isMoving = firstOverdue.take().map { indexes[$0] == nil || isProposed($0) } ?? false
+    var (size, unforwarded) = (0, 0)
+    let isMoving = marker.take().map { indexes[$0] == nil || isProposed($0) } ?? false
     let most = isLeaderBusy || isMoving ? 1 : Self.forwardedAtOnce.count / members
     for index in entries.indices.dropFirst(head) {
       guard let entry = entries[index], entry.isReady, now - entry.since >= span else { continue }
@@ -243,7 +244,6 @@ struct Mempool: Sendable {
         void.append(entry.request.digest)
         continue
       }
-      firstOverdue = firstOverdue ?? entry.request.digest
       let isDue = entry.forwardedAt.map { now - $0 >= again } ?? true
       let hasRoom =
         overdue.requests.isEmpty
@@ -254,7 +254,11 @@ struct Mempool: Sendable {
         overdue.requests.append(entry.request)
         entries[index]?.forwardedAt = now
       }
-      guard entries[index]?.forwardedAt != nil else { continue }
+      guard entries[index]?.forwardedAt != nil else {
+        unforwarded += 1
+        if unforwarded <= 2 * members { marker = entry.request.digest }
+        continue
+      }
       overdue.isOverdue = true
       overdue.validationTime = max(overdue.validationTime, entry.validationTime ?? 0)
     }

@@ -65,7 +65,7 @@ struct CampaignTests {
     #expect(session.output.contains("forks found, as expected"))
     let names = try FileManager.default.contentsOfDirectory(atPath: path("."))
     let name = try #require(names.first { $0.contains("fork") })
-    #expect(session.output.contains("witan replay"))
+    #expect(session.output.contains("witan dashboard"))
     #expect(Session("replay", path(name)).code == .safety)
     let text = try folder.text(name)
     #expect(text.split(separator: "\n").filter { !$0.hasPrefix("#") }.count <= 5)

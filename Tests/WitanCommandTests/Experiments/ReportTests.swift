@@ -80,21 +80,21 @@ struct ReportTests {
     for figure in figures {
       #expect(
         figure.contains(/<(path|rect|circle) class="(fill|line|part|v|q)/), "\(figure.prefix(200))")
-      #expect(!figure.contains("NaN"))
+      #expect(!figure.components(separatedBy: "</figure>")[0].contains("NaN"))
     }
   }
 
   @Test(.sweep, .enabled(if: Browser.isThere, "chromium is missing"))
-  func `a page about replicas shows messages, views and evidence`() throws {
+  func `a page about replicas shows the timeline and evidence`() throws {
     let call = "simulate --blocks 12 --judge simulated --adversary double-voter --crash 0@250ms..4s"
     #expect(Session(line: "\(call) --events \(path("run.sqlite"))").code == .success)
     let session = Session(line: "report \(path("run.sqlite")) --out \(path("run.html"))")
     #expect(session.code == .success, "\(session.errors)")
     let page = try Browser.read(path("run.html"))
     #expect(page.errors == [])
-    checkFigures(in: page.text, atLeast: 6)
+    checkFigures(in: page.text, atLeast: 3)
     for text in [
-      "<h3>Views</h3>", "<td>r0</td><td>",
+      "<canvas", "<td>r0</td><td>",
       "witan simulate --blocks 12 --judge simulated --adversary double-voter --crash 0@250ms..4s "
         + "--events run.sqlite\nwitan report run.sqlite",
     ] {

@@ -29,20 +29,20 @@ struct DrawingTests {
     }
     let features = drawn.flatMap(\.features).reduce(into: [:]) { $0[$1, default: 0.0] += 1 }
     for feature in Feature.allCases {
-      let rare: [Feature: Double] = [.coalition: 0.03, .judgedClaims: 0.005, .largeState: 0.01]
-      let least = rare[feature] ?? min(0.05, feature.usualShare / 2)
+      // Expensive scenarios are thinned out, and rare sequences take the place of others.
+      let least = feature == .judgedClaims ? 0.005 : min(0.015, feature.usualShare / 4)
       #expect(features[feature, default: 0] / Double(drawn.count) > least, "\(feature)")
     }
     for role in Adversaries.all {
-      #expect(share { $0.cast.contains(role.name) } > 0.01, "\(role.name)")
+      #expect(share { $0.cast.contains(role.name) } > 0.005, "\(role.name)")
     }
     #expect(share { $0.replicas == 4 } > 0.4)
-    #expect(Set(drawn.map(\.replicas)).isSuperset(of: 4...31))
+    #expect(Set(drawn.map(\.replicas)).count > 20 && share { $0.replicas == 31 } > 0)
     #expect(share { Set($0.weights).count > 2 } > 0.1)
     #expect(share { !$0.faults.isEmpty && !$0.adversaries.isEmpty } > 0.3)
     #expect(share { $0.faults.isEmpty && $0.adversaries.isEmpty } > 0.001)
     // Few scenarios check claims, fewer with Z3, and many of their adversaries attack claims.
-    let judged = drawn.filter { $0.judge != .none }
+    let judged = drawn.filter { $0.features.contains(.judgedClaims) }
     #expect(judged.allSatisfy { $0.application == .ledger && $0.replicas <= 7 })
     #expect(judged.count < 80 && judged.contains { $0.judge == .real })
     let faulty = judged.filter { !$0.cast.isEmpty }

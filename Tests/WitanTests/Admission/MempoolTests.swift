@@ -155,11 +155,12 @@ struct MempoolTests {
     }
     let (overdue, void) = mempool.overdue(at: 9, after: 1, again: 1, among: 4) { _ in false }
     #expect(overdue.requests.count == 64 && void.isEmpty)
-    // While the leader works through the queue, and when it stops.
-    _ = mempool.recordProposed([overdue.requests[0].digest])
-    let counts = [10, 11].map { now in
-      mempool.overdue(at: now, after: 1, again: 1, among: 4) { _ in false }.overdue.requests.count
+    // The leader proposes what this member and the others forwarded, then works through the queue, then stops.
+    let counts = [67, 200, 200].map { (proposed: UInt64) in
+      _ = mempool.recordProposed((0..<proposed).map { request($0, of: $0).digest })
+      return mempool.overdue(at: 10, after: 1, again: 1, among: 4) { _ in false }.overdue.requests
+        .count
     }
-    #expect(counts == [1, 64])
+    #expect(counts == [64, 1, 64])
   }
 }
