@@ -28,4 +28,15 @@ struct SlotWindowTests {
     window.advance(to: SequenceNumber(.max))
     #expect(window.sequences.isEmpty)
   }
+
+  /// Two windows of three need a ring of eight, which has two spare slots.
+  @Test("F32: spare slots keep no blocks")
+  func spareSlots() throws {
+    let network = try Network()
+    var window = SlotWindow(low: 3, size: 3)
+    for sequence in [4, 5, 6] as [SequenceNumber] { window[sequence].keep(network.block(sequence)) }
+    #expect(window.blocks.count == 3)
+    window.advance(to: 9)
+    #expect(window.blocks.isEmpty)
+  }
 }
