@@ -21,6 +21,12 @@ extension ProtocolProofTests {
     }
   }
 
+  @Test func `proofs name only invariants that exist`() {
+    let invariants = networkInvariants + memberInvariants + consequences
+    let names = Set(invariants.flatMap { [$0.name, "\($0.name)!"] })
+    #expect(invariants.flatMap(\.basis).filter { !names.contains(String($0)) } == [])
+  }
+
   @Test func `the simulator can evaluate each rule and update`() {
     #expect(!isEvaluable(all(h, accepted(n, h) === genesis), binding: [n]))
     #expect(!isEvaluable(accepted(n, H) === genesis, binding: [n]))
