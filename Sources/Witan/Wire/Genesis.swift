@@ -151,20 +151,20 @@ public enum ImpossibleGenesis: Error, Hashable, Sendable, CustomStringConvertibl
 extension ImpossibleGenesis.Rule: CustomStringConvertible {
   public var description: String {
     switch self {
-    case .checkpointInterval: "checkpointInterval must be from 1 to 65536 sequences"
+    case .checkpointInterval: "checkpoint-interval must be from 1 to 65536 sequences"
     case .window: "window must be at least two checkpoint intervals and at most 65536"
-    case .epochLength: "epochLength must be a multiple of checkpointInterval, or 0 for never"
-    case .blockRequestLimit: "blockRequestLimit must be from 1 to 65536"
-    case .blockByteLimit: "blockByteLimit must be from 1 to \(Bounds.blockBytes) bytes"
+    case .epochLength: "epoch-length must be a multiple of checkpoint-interval, or 0 for never"
+    case .blockRequestLimit: "block-request-limit must be from 1 to 65536"
+    case .blockByteLimit: "block-byte-limit must be from 1 to \(Bounds.blockBytes) bytes"
     case .requestByteLimit:
-      "requestByteLimit must be from \(Request.footprint(of: [[0]])) to blockByteLimit"
-    case .replyByteLimit: "replyByteLimit must be from 1 to 65536 bytes"
-    case .sessionLimit: "sessionLimit must be at least 1"
-    case .sessionHorizon: "sessionHorizon must be from window to 2^40 sequences"
+      "request-byte-limit must be from \(Request.footprint(of: [[0]])) to block-byte-limit"
+    case .replyByteLimit: "reply-byte-limit must be from 1 to 65536 bytes"
+    case .sessionLimit: "session-limit must be at least 1"
+    case .sessionHorizon: "session-horizon must be from window to 2^40 sequences"
     case .viewTimeout:
-      "viewTimeout must be at least minimumViewTimeout (itself above 0) and at most maximumViewTimeout, and that at most a day"
-    case .revision: "revision and protocolVersion must be at least 1"
-    case .batchDelay: "batchDelay must be at most minimumViewTimeout"
+      "view-timeout must be at least minimum-view-timeout (itself above 0) and at most maximum-view-timeout, and that at most a day"
+    case .revision: "revision and protocol-version must be at least 1"
+    case .batchDelay: "batch-delay must be at most minimum-view-timeout"
     }
   }
 }

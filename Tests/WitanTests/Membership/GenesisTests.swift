@@ -71,7 +71,7 @@ struct GenesisTests {
 
   @Test("Each parameter must be within its range (OSDI §4.3)")
   func ranges() {
-    let interval = "checkpointInterval must be from 1 to 65536 sequences"
+    let interval = "checkpoint-interval must be from 1 to 65536 sequences"
     expect(interval) { $0.checkpointInterval = 0 }
     expect(interval) { $0.checkpointInterval = 65_537 }
     expect(interval) { $0.checkpointInterval = .max }
@@ -80,40 +80,42 @@ struct GenesisTests {
     expect(window) { $0.window = 127 }
     expect(window) { $0.window = 0 }
     expect(window) { $0.window = 65_537 }
-    let epoch = "epochLength must be a multiple of checkpointInterval, or 0 for never"
+    let epoch = "epoch-length must be a multiple of checkpoint-interval, or 0 for never"
     expect(nil) { $0.epochLength = 640 }
     expect(epoch) { $0.epochLength = 1 }
     expect(epoch) { $0.epochLength = .max }
 
-    let requests = "blockRequestLimit must be from 1 to 65536"
+    let requests = "block-request-limit must be from 1 to 65536"
     expect(requests) { $0.blockRequestLimit = 0 }
     expect(requests) { $0.blockRequestLimit = 65_537 }
-    let bytes = "blockByteLimit must be from 1 to 8388608 bytes"
+    let bytes = "block-byte-limit must be from 1 to 8388608 bytes"
     expect(bytes) { $0.blockByteLimit = 0 }
     expect(bytes) { $0.blockByteLimit = 8_388_609 }
-    let request = "requestByteLimit must be from 321 to blockByteLimit"
+    let request = "request-byte-limit must be from 321 to block-byte-limit"
     expect(request) { $0.requestByteLimit = 320 }
     expect(request) { $0.blockByteLimit = 65_535 }
-    let reply = "replyByteLimit must be from 1 to 65536 bytes"
+    let reply = "reply-byte-limit must be from 1 to 65536 bytes"
     expect(reply) { $0.replyByteLimit = 0 }
     expect(reply) { $0.replyByteLimit = 65_537 }
 
-    expect("sessionLimit must be at least 1") { $0.sessionLimit = 0 }
+    expect("session-limit must be at least 1") { $0.sessionLimit = 0 }
     expect(nil) { ($0.sessionLimit, $0.replyByteLimit) = (.max, 65_536) }
-    let horizon = "sessionHorizon must be from window to 2^40 sequences"
+    let horizon = "session-horizon must be from window to 2^40 sequences"
     expect(horizon) { $0.sessionHorizon = 127 }
     expect(nil) { $0.sessionHorizon = 128 }
     expect(horizon) { $0.sessionHorizon = 1 << 40 + 1 }
 
     let viewTimeout =
-      "viewTimeout must be at least minimumViewTimeout (itself above 0) and at most maximumViewTimeout, "
+      "view-timeout must be at least minimum-view-timeout (itself above 0) and at most maximum-view-timeout, "
       + "and that at most a day"
     expect(viewTimeout) { ($0.minimumViewTimeout, $0.batchDelay) = (0, 0) }
     expect(viewTimeout) { $0.viewTimeout = .milliseconds(199) }
     expect(viewTimeout) { $0.viewTimeout = .seconds(121) }
     expect(viewTimeout) { $0.maximumViewTimeout = .seconds(86_401) }
     expect(viewTimeout) { $0.maximumViewTimeout = Micros(.max) }
-    expect("batchDelay must be at most minimumViewTimeout") { $0.batchDelay = .milliseconds(201) }
+    expect("batch-delay must be at most minimum-view-timeout") {
+      $0.batchDelay = .milliseconds(201)
+    }
   }
 
   @Test("An encoded genesis is refused for the same reasons, or for a name that isn't UTF-8")
