@@ -4,26 +4,27 @@ import Synchronization
 /// verified bytes. A hit costs one hash instead of elliptic-curve arithmetic.
 ///
 /// Replicas and checkers that share a process verify the same bytes many times. A new entry replaces
-/// the old one in its slot. Failures aren't cached.
+/// the older of the two in its slot. Failures aren't cached.
 public final class VerificationCache: Sendable {
   /// Digests of verified questions; the first 16 bits select the slot.
-  private let known: Mutex<[Digest]>
-  private let capacity: Int
+  private let known: Mutex<[(newer: Digest, older: Digest)]>
+  private let slots: Int
 
-  /// Creates an empty cache with a capacity between 1 and 65,536 entries.
+  /// Creates an empty cache with a capacity between 2 and 65,536 entries.
   public init(capacity: Int = 1 << 12) {
-    self.capacity = max(1, min(capacity, 1 << 16))
-    known = Mutex(Array(repeating: .zero, count: self.capacity))
+    slots = max(2, min(capacity, 1 << 16)) / 2
+    known = Mutex(Array(repeating: (.zero, .zero), count: slots))
   }
 
   /// Whether `question` is cached or `isSo` returns true. Different questions must have different
   /// digests.
   public func holds(_ question: Digest, or isSo: () -> Bool) -> Bool {
-    let index = Int(question.withBytes { $0.loadUnaligned(as: UInt16.self) }) % capacity
+    let index = Int(question.withBytes { $0.loadUnaligned(as: UInt16.self) }) % slots
     // Threads that queue for this lock cost more than a rare repeated check.
-    if known.withLockIfAvailable({ $0[index] == question }) == true { return true }
+    let slot = known.withLockIfAvailable { $0[index] }
+    if slot?.newer == question || slot?.older == question { return true }
     guard isSo() else { return false }
-    known.withLockIfAvailable { $0[index] = question }
+    known.withLockIfAvailable { $0[index] = (question, $0[index].newer) }
     return true
   }
 

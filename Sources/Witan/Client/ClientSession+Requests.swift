@@ -121,8 +121,10 @@ extension ClientSession {
     case .probing: effects.append(.broadcast(probe))
     case .requesting(let outstanding):
       effects.append(.broadcast(outstanding.request))
-      // Replicas ignore it if a later epoch has a lower limit.
-      if repetitions > 1, outstanding.request.footprint > Governance.leastByteLimit {
+      // Replicas ignore it if a later epoch has a lower limit. Asking sooner would add to an overload.
+      if repetitions > 1, now - sentAt > options.probeInterval,
+        outstanding.request.footprint > Governance.leastByteLimit
+      {
         followEpochs(asking: members[Seat(Int(repetitions) % members.count)].id, into: &effects)
       }
     }

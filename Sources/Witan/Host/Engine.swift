@@ -45,6 +45,7 @@ package struct Engine: Sendable {
   var mempool = Mempool()
   var sessions: SessionTable
   var queries = Queries()
+  var recentReplies = RecentReplies()
   /// The refusals since the last step. They share a signature, so that overload costs little.
   var refusals: (bodies: [ReplyBody], sequence: SequenceNumber) = ([], 0)
   /// The limits of the next block.

@@ -50,6 +50,7 @@ extension Engine {
     return ResourceUsage(counts: [
       .init("waiting requests", mempool.count, atMost: UInt64(Mempool.countLimit)),
       .init("bytes of waiting requests", mempool.bytes, atMost: UInt64(Mempool.byteLimit)),
+      .init("bytes of replies", recentReplies.bytes, atMost: UInt64(RecentReplies.byteLimit)),
       .init("early messages", early.count, atMost: peers * 3 * parameters.window),
       .init("bytes of one peer's early messages", early.byteCount, atMost: UInt64(early.byteBound)),
       .init("sessions", Int(clamping: sessions.count), atMost: sessionBound),

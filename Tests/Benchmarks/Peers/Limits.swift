@@ -60,7 +60,7 @@ enum Limits {
 
   static func overload() throws -> Section {
     var section = Section("Overload")
-    let network = try LocalNetwork()
+    let probe = try Probe()
     let loads: KeyValuePairs = [
       "single requests of 4,096 keys": StoreLoad(callers: 4_096, hasOwnKeys: true),
       "bundles of 256, of 512 keys": StoreLoad(callers: 512, hasOwnKeys: true, bundle: 256),
@@ -71,25 +71,32 @@ enum Limits {
       var bearable = load
       bearable.callers /= 4
       let runs = try (0..<3).map { _ in
-        let capacity = try network.run(bearable).steadyRate
-        load.rate = 2 * capacity
-        return (capacity, try network.run(load).steadyRate)
+        let normal = try probe.run(bearable)
+        load.rate = 2 * normal.tally.steadyRate
+        return [normal, try probe.run(load)]
       }
-      let (capacity, carried) = (runs.map(\.0).median, runs.map(\.1).median)
-      let memory = (0..<4).map { network.memory(of: $0, "VmHWM") }.max() ?? 0
+      func medians(_ value: (Probe.Costs) -> Double) -> [Double] {
+        (0...1).map { side in runs.map { value($0[side]) }.median }
+      }
+      let rates = medians(\.tally.steadyRate)
+      let (capacity, carried) = (rates[0], rates[1])
+      let counts = [Probe.Counter.signatures, .checks, .syncs].map { counter in
+        medians { $0[counter] * Double(load.bundle) }.map(\.asRatio).joined(separator: " → ")
+      }
+      let memory = (0..<4).map { probe.network.memory(of: $0, "VmHWM") }.max() ?? 0
       return [
         name, capacity.asCount, carried.asCount, (carried / capacity).asRatio,
         section.judge(carried / capacity, 0.9 ... .infinity), memory.asBytes,
-      ]
+      ] + counts
     }
     section.add(
       """
       Requests arrive twice as fast as a quarter of these clients got replies. Each key has one request in progress and repeats
-      it; its other calls wait in the client. Medians of three runs:
+      it; its other calls wait in the client. Counts are for one request on all nodes, before and during the overload. Medians of three runs:
       """)
     section.add(
       table: rows, "load", "requests a second", "at twice the load", "ratio", "goal",
-      "a node's peak memory")
+      "a node's peak memory", "signatures", "checks", "syncs")
     return section
   }
 

@@ -140,6 +140,14 @@ struct ClientRequestTests {
     #expect(client.effects.isEmpty, "an outdated timer has no effect")
   }
 
+  @Test func `a large request causes a query for new limits only after seconds`() throws {
+    var client = try ClientHarness()
+    client.synchronize(at: 1)
+    client.handle(.submit(tag: 1, operations: [Array(repeating: 1, count: 5_000)]))
+    for _ in 0..<20 where client.query == nil { client.fire() }
+    #expect(client.now > .seconds(5) && client.now < .seconds(10))
+  }
+
   @Test("Pauses don't grow while more members answer")
   func repetitionUnderLoss() throws {
     var client = try ClientHarness(10)

@@ -107,6 +107,25 @@ struct BlockFaults {
     }
   }
 
+  @Test func `a request that its block has overtaken needs no new signature`() throws {
+    var cluster = try ManualCluster(faulty: [0])
+    let requests = (1...3).map { cluster.request(1, by: $0) }
+    cluster.broadcast(cluster.propose(cluster.block(1, requests), by: 0))
+    cluster.run()
+    let first = exchange(&cluster.nodes[1].replies, with: [])
+    for request in requests { try cluster.submit(request, to: [1]) }
+    try #require(first.count == 3 && cluster.nodes[1].replies == first)
+
+    var (recent, body) = (cluster.nodes[1].host.engine.recentReplies, first[0].body)
+    #expect(recent.reply(with: body, at: 1, in: 1) == nil)
+    #expect(recent.reply(with: body, at: 2, in: 0) == nil)
+    body.outcome = .result(Array(repeating: 0, count: Bounds.replyBytes))
+    #expect(recent.reply(with: body, at: 1, in: 0) == nil)
+    let large = Reply(signed: first[0].signed, body: body, index: 0, count: 1, path: [])
+    for _ in 0..<3 { recent.add(Array(repeating: large, count: 50)) }
+    #expect((100 * Bounds.replyBytes...RecentReplies.byteLimit).contains(recent.bytes))
+  }
+
   // Red if a prepare is sent before a verdict or despite a negative one.
   @Test("F14: an invalid block is never prepared, and its leader is replaced")
   func f14ValidationComesFirst() throws {
