@@ -140,9 +140,12 @@ extension ClientSession {
   // MARK: Answers
 
   mutating func receive(_ answer: Answer, into effects: inout [Effect]) {
-    guard answer.body.client == signer.publicKey,
-      let index = reads.firstIndex(where: { $0.query.number == answer.body.number })
-    else { return }
+    guard answer.body.client == signer.publicKey else { return }
+    guard let index = reads.firstIndex(where: { $0.query.number == answer.body.number }) else {
+      // All answers are late if the network has become slower: only replies of the present members adapt the pacing.
+      if followLineage(of: answer, into: &effects) { enteredEpoch(into: &effects) }
+      return
+    }
     switch reads[index].kind {
     case .fast(let operation, let agreement, let tally):
       count(answer, readAt: index, operation, agreement, tally, into: &effects)
@@ -332,16 +335,21 @@ extension ClientSession {
     ask(replica, at: reads.count - 1, into: &effects)
   }
 
-  private mutating func receiveLineage(
-    _ answer: Answer, readAt index: Int, into effects: inout [Effect]
-  ) {
+  /// Returns whether it led to a later epoch.
+  private mutating func followLineage(of answer: Answer, into effects: inout [Effect]) -> Bool {
     let known = light.epoch
     do throws(LightClient.Fault) {
       try light.follow(answer.body.lineage)
     } catch {
       effects.append(.report(answer.signer, error))
     }
-    guard light.epoch > known else {
+    return light.epoch > known
+  }
+
+  private mutating func receiveLineage(
+    _ answer: Answer, readAt index: Int, into effects: inout [Effect]
+  ) {
+    guard followLineage(of: answer, into: &effects) else {
       if answer.signer == reads[index].asked { askNext(at: index, into: &effects) }
       return
     }

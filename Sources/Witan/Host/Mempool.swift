@@ -73,12 +73,21 @@ struct Mempool: Sendable {
   }
 
   /// Removes the latest of those requests, if they are too many.
-  mutating func makeRoom() -> Request? {
-    guard isCrowded,
-      case let last?? = entries.last(where: { $0 != nil && $0?.validationTime == nil })
+  mutating func makeRoom() -> Request? { isCrowded ? removeLastPending { _ in true } : nil }
+
+  /// Removes the latest of its client's pending requests, if a new one has no room.
+  mutating func makeRoom(for request: Request) -> Request? {
+    guard validating.count > 0, indexes[request.digest] == nil,
+      shares.refusal(of: request.footprint, for: request.client) != nil
     else { return nil }
-    remove(last.request.digest)
-    return last.request
+    return removeLastPending { $0.client == request.client }
+  }
+
+  private mutating func removeLastPending(where matches: (Request) -> Bool) -> Request? {
+    let last = entries.last { $0.map { $0.validationTime == nil && matches($0.request) } ?? false }
+    guard let request = last??.request else { return nil }
+    remove(request.digest)
+    return request
   }
 
   /// Records that the application has admitted a request. Returns false if it isn't waiting for

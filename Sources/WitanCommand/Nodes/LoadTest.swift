@@ -175,7 +175,6 @@ struct LoadTest: Sendable {
         tally.operations += operations.count
         tally.latencies.append(Stopwatch.wall.nanoseconds - start)
       } catch {
-        guard !Task.isCancelled else { break }
         tally.errors += 1
         tally.firstError = tally.firstError ?? error
         // Nothing else would come of it.

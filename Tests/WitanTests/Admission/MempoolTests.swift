@@ -66,6 +66,19 @@ struct MempoolTests {
     #expect(mempool.makeRoom() == nil && mempool[quick.digest] != nil)
   }
 
+  @Test(arguments: [false, true])
+  func `a forwarded request displaces only pending ones of its client`(isAdmitted: Bool) throws {
+    var engine = try ManualCluster().nodes[0].host.engine
+    let count = fill(&engine.mempool, by: 1, bytes: 60_000, isAdmitted: isAdmitted)
+    let (other, next) = (request(1, of: 2), request(UInt64(count), of: 1, bytes: 60_000))
+    engine.receive(other, isForwarded: false)
+    engine.receive(next, isForwarded: false)
+    #expect(engine.mempool[next.digest] == nil)
+    engine.receive(next, isForwarded: true)
+    #expect((engine.mempool[next.digest] == nil) == isAdmitted)
+    #expect(engine.mempool[other.digest] != nil && engine.mempool.count == count + 1)
+  }
+
   @Test(arguments: [8, 60_000])
   func `many flooding clients don't exceed the limits`(bytes: Int) {
     var mempool = Mempool()

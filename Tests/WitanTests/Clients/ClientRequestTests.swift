@@ -365,6 +365,19 @@ struct ClientRequestTests {
     #expect(client.finished[1] == .executed([7], at: 102))
   }
 
+  @Test func `a lineage counts even if its query has timed out`() throws {
+    var client = try ClientHarness.submitting(after: 100)
+    let request = client.request
+    client.receive(.result([7]), to: request, at: 102, from: [0], epoch: 1)
+    let query = try #require(client.query).query
+    for _ in 0..<5 { client.fire() }
+    try #require(client.session.unfinished == 1)
+    let change = try client.network.renewal(in: 1, at: 128)
+    client.receive(
+      .refused(.unprovable), to: query, at: 128, from: [0], lineage: [change], epoch: 1)
+    #expect(client.session.light.epoch == 1 && client.request == request)
+  }
+
   @Test("A forged lineage is reported and has no effect")
   func forgedLineage() throws {
     let network = try Network(4)
