@@ -83,7 +83,8 @@ public enum NoProgressReason: Hashable, Sendable, CustomStringConvertible {
   public init?(for cluster: Cluster) {
     let connections = Connections(in: cluster)
     let quorum = connections.members.quorum
-    let lying = connections.members.power(of: Set(cluster.faulty.map(cluster.name(of:))))
+    let liars = Array(cluster.faulty) + cluster.discredited
+    let lying = connections.members.power(of: Set(liars.map(cluster.name(of:))))
     // Members that lost their journal count as faulty until they vote again.
     let voters = connections.core.filter {
       !cluster.replica(at: $0).hasLostVotes && cluster.machines[$0].program.bug == nil

@@ -118,6 +118,10 @@ public struct Oracle: Sendable {
 
   /// Exempts machines that became faulty.
   mutating func recordCorruptions(in cluster: inout Cluster) {
+    if let nodes = certificates.discredited.take() {
+      cluster.discredited = nodes
+      accountability.context.distrust(nodes)
+    }
     guard cluster.corruptions != corruptions else { return }
     corruptions = cluster.corruptions
     distrust(cluster.faulty)
@@ -159,8 +163,10 @@ public struct Oracle: Sendable {
     progress?.observe(observation)
     switch observation.event {
     case .sent(.manifest, _): certificates.observe(observation)
-    case .sent(.checkpoint, _), .replied, .answered, .presented, .clientRestarted, .reached,
-      .flawed:
+    case .sent(.checkpoint, _), .replied, .answered, .presented, .clientRestarted, .reached:
+      state.observe(observation)
+    case .flawed:
+      certificates.observe(observation)
       state.observe(observation)
     case .executed(let execution): observe(execution, observation)
     case .validated, .asked: validity.observe(observation)

@@ -31,7 +31,15 @@ extension Cluster {
     case .bug:
       emit(.reports, index, .flawed)
       restart(index) { $0.program.bug = cause }
-    case .rollBack: machines[index].copies[cause] = machines[index].disk
+    case .rollBack:
+      var copy = machines[index].disk
+      // An older copy may be admitted until the replica votes again.
+      if replica(at: index).hasLostVotes {
+        let original = exchange(&copy.number, with: 1 << 31 | UInt32(truncatingIfNeeded: cause))
+        let member = Int(name(of: index).rawValue)
+        conformance?.copy(journal: original, as: copy.number, of: member)
+      }
+      machines[index].copies[cause] = copy
     case .wipe:
       machines[index].copies[cause] = machines[index].disk
       restart(index) { $0.mount(.missing) }

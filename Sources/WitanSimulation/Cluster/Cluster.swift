@@ -64,6 +64,8 @@ public struct Cluster: Sendable {
   var laterRoles: [AdversaryRole] = []
   /// The number of times that the set of faulty machines changed.
   var corruptions = 0 { didSet { if conformance != nil { exempt(faulty) } } }
+  /// The machines whose bugs have let two states be certified.
+  var discredited = NodeSet()
   /// Nil unless the hosts are checked against the specification.
   var conformance: Conformance?
   /// The gossip routers; nil in a full mesh.

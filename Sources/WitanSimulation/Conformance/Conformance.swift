@@ -29,7 +29,7 @@ package struct Conformance: Sendable {
   var model: Interpreter
   /// The first rule that was broken, until the cluster reports it.
   var broken: String?
-  /// The journal that each member uses, and the states of those that it has lost since it could last vote.
+  /// The journal that each member uses, and the states of those that it has lost since it last voted.
   private var journals: [(number: UInt32, lost: [UInt32: [Interpreter.Table]])]
   private var gathered: [ViewChange] = []
   /// The last block of the highest checkpoint.
@@ -139,6 +139,9 @@ package struct Conformance: Sendable {
   private mutating func sign(_ kind: Statements, _ n: Int, _ view: Int, _ subject: Int) {
     guard !isForgotten(kind, subject), let send = Action.send[kind], !allows(send, n, view, subject)
     else { return }
+    if !journals[n].lost.isEmpty, model.value(named: "isRejoining", of: n) == 0 {
+      journals[n].lost = [:]
+    }
     switch kind {
     case .prepare:
       if allows(.prepare, n, view, subject) { break }
@@ -282,7 +285,6 @@ package struct Conformance: Sendable {
   mutating func use(journal number: UInt32, by n: Int) {
     guard number != journals[n].number else { return }
     let former = exchange(&journals[n].number, with: number)
-    if model.value(named: "isRejoining", of: n) == 0 { journals[n].lost = [:] }
     journals[n].lost[former] = model.tables
     guard let tables = journals[n].lost.removeValue(forKey: number) else {
       return demand(.loseJournal, n)
@@ -290,6 +292,10 @@ package struct Conformance: Sendable {
     for place in model.places(of: n, where: { $0.place == .memory }) {
       model.tables[place] = tables[place]
     }
+  }
+
+  mutating func copy(journal number: UInt32, as copy: UInt32, of n: Int) {
+    journals[n].lost[copy] = number == journals[n].number ? model.tables : journals[n].lost[number]
   }
 
   /// Tries each known state, with the latest view of its epoch that the member has passed.

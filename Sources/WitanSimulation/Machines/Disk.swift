@@ -50,7 +50,7 @@ struct Disk: Sendable {
   var stalled: [ScheduledEvent] = []
 
   /// Distinguishes the journal from those that the machine has lost.
-  private(set) var number: UInt32 = 0
+  var number: UInt32 = 0
   /// The host's steps that aren't checked yet, and the numbers of those that are synced, that a crash has left
   /// on the disk, and that the write in progress completes.
   var steps: [Engine.Output] = []

@@ -59,8 +59,12 @@ extension Run {
   private func recoveryFault() throws -> String? {
     // A Byzantine member may have kept the certificate of a state that corrected programs have replaced. The
     // remedy for such a conflict is to leave it out.
-    let honest = cluster.machines.indices.filter { !cluster.faulty.contains($0) }.map {
+    var honest = cluster.machines.indices.filter { !cluster.faulty.contains($0) }.map {
       cluster.machines[$0]
+    }
+    if !cluster.discredited.isEmpty, let latest = cluster.mostAdvanced(of: cluster.machines.indices)
+    {
+      honest = [cluster.machines[latest]]
     }
     func plan(from machines: [Machine]) throws -> Succession {
       try Succession(
