@@ -23,7 +23,7 @@ struct StateFaults {
     #expect(cluster.nodes[1].host.waitingRequests == 0)
   }
 
-  // Red if `quorumDigest` needs only f + 1 votes, or adds votes for different states.
+  // Red if `CheckpointBook.quorum` needs only f + 1 votes, or adds votes for different states.
   @Test("F33: a checkpoint becomes stable by a quorum's votes for the replica's own state")
   func f33AQuorumForOneState() throws {
     var cluster = try ManualCluster(7, faulty: [0, 1, 2, 3, 4, 5])

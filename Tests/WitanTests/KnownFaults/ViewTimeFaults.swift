@@ -6,7 +6,7 @@ import WitanCrypto
 /// F21, F22 and F26–F29: timers and views. Each test names the changes to the core that turn it
 /// red.
 struct ViewTimeFaults {
-  // Red if `statusTimerFired` doesn't repeat the view-change.
+  // Red if `endRound` doesn't repeat the view-change.
   @Test("F21: lost view-changes and new-views are sent again", arguments: [2, 4, 6])
   func f21LostViewChanges(losses: Int) throws {
     var cluster = try ManualCluster(faulty: [0])
@@ -266,7 +266,15 @@ struct ViewTimeFaults {
     #expect(cluster[3].phase == .active && cluster[3].view == 0)
   }
 
-  // Red if `noteTurn` doesn't shorten a long status timer.
+  @Test func `F19: a restarted leader hands over without a time-out`() throws {
+    var cluster = try ManualCluster()
+    try cluster.execute(1)
+    try cluster.restart(0)
+    cluster.run()
+    #expect(cluster[0].view == 1)
+  }
+
+  // Red if `recordRoundProgress` doesn't shorten a long status timer.
   @Test("F21: pauses between status messages end with new decisions")
   func f21PausesEnd() throws {
     var cluster = try ManualCluster(faulty: [0, 1, 2])

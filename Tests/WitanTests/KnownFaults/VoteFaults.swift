@@ -175,7 +175,7 @@ struct VoteFaults {
     #expect(cluster[3].executed == 1)
   }
 
-  // Red if `linkWaiting` isn't called when a predecessor is decided elsewhere.
+  // Red if `link` isn't called when a predecessor is decided elsewhere.
   @Test("F9: a waiting proposal is accepted once its predecessor is decided")
   func f9AWaitingProposalIsTakenUp() throws {
     var cluster = try ManualCluster()
@@ -227,7 +227,7 @@ struct VoteFaults {
     }
   }
 
-  // Red if `decideIfCommitted` also requests the block.
+  // Red if `decide` also requests the block.
   @Test("F10, OSDI §4.4: a block that a new view proposes again is fetched once if missing")
   func f10MissingBlocksAreAskedForOnce() throws {
     var cluster = try ManualCluster(7, faulty: [0, 1, 2, 3, 4, 5])
