@@ -54,7 +54,8 @@ class Ledger(unittest.TestCase):
         net = Cluster(self, "--application ledger --adversary double-voter", 4)
         (net.folder / "claim.smt2").write_text("(assert false)")
         net.run("ledger prove claim.smt2")
-        wait_for(lambda: net.run("ledger show")["members"] == [0, 1, 2], 240)
+        # An idle network gives no occasion for further offences.
+        wait_for(lambda: net.run("ledger transfer net/r0/key 1") and net.run("ledger show")["members"] == [0, 1, 2], 240)
         for shown in net.run("ledger show"), net.run("ledger show net/r0/data", network=""):
             *correct, culprit = shown["validators"]
             self.assertTrue(all(each["stake"] == 10_000 * TOKEN and each["earned"] > 0 for each in correct))

@@ -273,7 +273,7 @@ def registry(network):
     goal(first.returncode == second.returncode == again == 0 < cost, f"a claim costs {cost:.3f} tokens, and {again:.3f} if repeated")
     budget = "(set-info :witan-budget {})".format
     for name, unfit, reason in [
-            ("is too large", "(assert false)" * 20_000, "request-byte-limit"), ("is too slow", budget(1_000) + slow(15), ""),
+            ("is too large", "(assert false)".ljust(1 << 18), "request-byte-limit"), ("is too slow", budget(1_000) + slow(15), ""),
             ("exceeds its budget", budget(100) + typical(), ""), ("has too high a budget", budget(10**9) + typical(), "claim-budget")]:
         result, cost = prove(saved(unfit))
         goal("wasn't sent" in result.stderr and reason in result.stderr and cost == 0, f"a claim that {name} costs {cost:.3f}")
