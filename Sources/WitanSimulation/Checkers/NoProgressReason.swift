@@ -83,15 +83,15 @@ public enum NoProgressReason: Hashable, Sendable, CustomStringConvertible {
   public init?(for cluster: Cluster) {
     let connections = Connections(in: cluster)
     let quorum = connections.members.quorum
-    let liars = Array(cluster.faulty) + cluster.discredited
-    let lying = connections.members.power(of: Set(liars.map(cluster.name(of:))))
+    let faulty = Array(cluster.faulty) + cluster.discredited
+    let power = connections.members.power(of: Set(faulty.map(cluster.name(of:))))
     // Members that lost their journal count as faulty until they vote again.
     let voters = connections.core.filter {
       !cluster.replica(at: $0).hasLostVotes && cluster.machines[$0].program.bug == nil
     }
     let voting = connections.members.power(of: voters.map(cluster.name(of:)))
-    if lying > quorum.faultBound {
-      self = .tooManyFaulty(lying, bound: quorum.faultBound)
+    if power > quorum.faultBound {
+      self = .tooManyFaulty(power, bound: quorum.faultBound)
     } else if !quorum.isReached(by: voting) {
       self = .noQuorum(connected: voting, needed: quorum.threshold)
     } else {
