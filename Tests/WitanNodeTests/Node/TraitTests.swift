@@ -10,7 +10,7 @@
   struct TraitTests {
     private static let lines = Mutex<[String]>([])
 
-    private struct Log: Logging.LogFunction {
+    private struct Log: LogHandler {
       var metadata = Logger.Metadata()
       var logLevel = Logger.Level.info
 
