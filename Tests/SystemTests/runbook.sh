@@ -30,21 +30,24 @@ check() {
   echo "$SECONDS s: $1" >&2
   SECONDS=0
 }
-commands() { sed --quiet "/^## $1/,/^## /p" "$page" | sed --quiet '/^```sh/,/^```/{/^```/!p}'; }
+section() { sed --quiet "/^## $1/,/^## /p" "$page"; }
+commands() { section "$1" | sed --quiet '/^```sh/,/^```/{/^```/!p}'; }
 follow() {
   eval "$(commands "$1")"
-  followed=$((followed + 1))
+  followed=$((followed + $(section "$1" | grep --count '^```sh')))
   check "$1"
 }
 has_no_quorum() { until witan client $net status | grep 'no quorum'; do sleep 1; done; }
 exec >output
 
 timeout 2 witan cluster --data . || true
+[[ $(witan node backup r0/data backup 2>&1 || true) == *'no certified state'* && ! -e backup ]]
 rm --recursive r?/data
 each start r0 r1 r2 r3
 eval "$(commands 'Look first')"
 has_no_quorum
 follow "A new network doesn't start"
+witan client $net submit colour blue --receipt receipt
 witan client $net load --keys 100000 --fill --bundle 256
 for section in 'Look first' 'Back up' 'Install another program' 'Change a parameter' 'States have split' 'A key is lost'; do
   follow "$section"
@@ -73,7 +76,16 @@ each stop r2 r3
 rm --recursive r2/data r3/data
 each start r2 r3
 has_no_quorum
+# An operator's shell continues after an error. If a source is missing, all data must stay in place.
+mv backup misplaced
+eval "$(commands 'The quorum is lost')" 2>&1 || true
+[[ ! -e r0/data.old ]]
+mv misplaced backup
+each start r0 r1 r2 r3
+has_no_quorum
 follow 'The quorum is lost'
+[[ $(witan client --genesis genesis verify receipt || true) == *"earlier network"* ]]
+witan client --genesis genesis.~1~ verify receipt
 
 # All nodes return to older copies, and only a backup has the last write.
 each stop r0 r1 r2 r3

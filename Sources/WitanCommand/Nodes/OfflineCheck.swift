@@ -55,9 +55,11 @@ struct OfflineCheck {
   private let archives: [String]
   private let output: Output
   private let start: LightClient
+  private let trustsCheckpoint: Bool
 
   private init(_ own: Options, _ options: ClientOptions, _ output: Output) throws {
     (paths, archives, self.output) = (own.paths, own.archives ?? [], output)
+    trustsCheckpoint = options.checkpoint != nil
     // Proofs don't expire, although their signers may have left since.
     start = try LightClient(
       genesis: options.genesisAlone(),
@@ -135,7 +137,9 @@ struct OfflineCheck {
           if client.epoch > verifier.latestEpoch { verifier = client.verifier }
         } catch LightClient.Fault.forgotten(let epoch) where epoch < start.epoch {
           reason =
-            "it is older than the checkpoint; to trust former members, leave out --trust"
+            trustsCheckpoint
+            ? "it is older than the checkpoint; to trust former members, leave out --trust"
+            : "it is older than the genesis; give that of the earlier network"
         } catch { reason = "\(error)" }
         let row: [Fact] = [Fact("file", .string(path), name), .verdict("valid", reason == nil)]
         return row + facts(proof) + [Fact("fault", .optional(reason, JSON.string), "reason")]

@@ -53,7 +53,6 @@ extension DataFolder {
     guard try File.names(in: path).contains("journal") else {
       throw Diagnostic("it has no journal", remedy: "give a node's data folder", in: path)
     }
-    try Self.prepareEmpty(target)
     let copy = "\(target)/state"
     // The node may collect the state between reading the journal and taking the snapshot.
     for _ in 0..<8 {
@@ -61,12 +60,13 @@ extension DataFolder {
       let state = Journal.Recovery(records.compactMap { try? Journal.Record(decoding: $0) })
         .foundation?.summary
       guard isWhole, let state else { continue }
-      for name in [copy, "\(copy)-lock"] { witan_unlink(name) }
+      try Self.prepareEmpty(target)
       try PageDatabase("\(path)/state", isReadOnly: true).copy(
         to: File(copy, WITAN_O_WRONLY | WITAN_O_CREAT | WITAN_O_EXCL))
       let pages = try PageDatabase(copy, isReadOnly: true)
       let roots = [state.applicationRoot, state.systemRoot]
       guard roots.allSatisfy({ (try? StateMap.visit($0, in: pages) { _ in }) != nil }) else {
+        for name in [copy, "\(copy)-lock"] { witan_unlink(name) }
         continue
       }
       try File.replace("\(target)/\(Self.backupName)", in: target) {
@@ -76,7 +76,7 @@ extension DataFolder {
     }
     throw Diagnostic.environment(
       "\(path.quotedPath) is damaged, or has no certified state",
-      remedy: "wait until the node has one, or back up another")
+      remedy: "try again some seconds after the first request, or back up another node")
   }
 
   /// Fills this folder, which must be new, for any one member of a successor network, and returns that

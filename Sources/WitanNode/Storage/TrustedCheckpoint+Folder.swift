@@ -27,7 +27,7 @@ extension TrustedCheckpoint {
         ?? Diagnostic(
           "it has no stable checkpoint of this network",
           remedy: latest == nil
-            ? "wait for \(genesis.parameters.checkpointInterval) blocks, or give another folder"
+            ? "try again some seconds after the first request, or give another folder"
             : "give the --trust from which its node started, or another folder",
           in: folder)
     }
