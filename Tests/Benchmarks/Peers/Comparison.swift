@@ -49,7 +49,8 @@ struct Comparison {
       Four Witan nodes and four members of \(version) take turns, each with synced disks, TLS between members, and random ones
       of a million keys with values of 128 bytes. etcd's clients use gRPC to its leader without TLS, and it compacts nothing. Witan has its
       default parameters and the shipped client, and its rates include the time until all writes are in a checkpoint. Its client packs the
-      calls of its tasks into shared requests and queries, and etcd's doesn't. Nothing is written during the reads. Medians of three runs:
+      calls of its tasks into shared requests and queries, and etcd's doesn't. Nothing is written during the reads.
+      Medians of three runs; each run has a ratio of its own, so their median isn't the ratio of the first two columns:
       """)
     var cells: [[String]] = []
     var chart: LineChart?
