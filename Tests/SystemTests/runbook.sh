@@ -92,6 +92,9 @@ each stop r0 r1 r2 r3
 for node in r0 r1 r2 r3; do cp --archive $node/data $node/copy; done
 each start r0 r1 r2 r3
 check 'all nodes restarted'
+# The other three may have acknowledged it.
+last_block() { witan node inspect "$1/data" | sed --quiet 's/^last block *//p'; }
+for node in r1 r2; do until (($(last_block r0) >= $(last_block $node))); do sleep 1; done; done
 rm --recursive backup
 eval "$(commands 'Back up')"
 { witan node run --config r0/config --data backup --listen 127.0.0.1:0 2>&1 || true; } | grep 'it is a backup'
