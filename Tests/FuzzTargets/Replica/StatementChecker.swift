@@ -43,10 +43,12 @@ struct StatementChecker {
   /// Records that the application found a block valid.
   mutating func approve(_ digest: Digest) { approved.insert(digest) }
 
-  /// Records a journal entry: a lock or a decision proves that others found a block valid.
+  /// Records a journal entry: a lock or a decision proves that others found a block valid. This
+  /// includes the locks that a view begins with.
   mutating func record(_ record: Journal.Record) {
     switch record {
     case .locked(let lock): approved.insert(lock.header.digest)
+    case .viewChange(let viewChange): approved.formUnion(viewChange.body.locks.map(\.header.digest))
     case .decided(let certificate): approved.insert(certificate.digest)
     default: break
     }
