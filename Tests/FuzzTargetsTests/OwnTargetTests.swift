@@ -13,20 +13,13 @@ struct TillCase: DrawnCase {
 
   /// Only draws the case: mutators draw far more cases than are run.
   init?(drawing draw: inout Draw) {
-    var steps: [Step] = []
-    // A choice before each step, so that the smallest choice ends the list.
-    while steps.count < 100, draw.chance(0.9) {
-      // Mutators remove, duplicate and move spans as a whole.
-      steps.append(
-        draw.span("step") { draw in
-          switch draw.integer(in: 0...4) {
-          case 0, 1: .put(draw.integer(in: 0...1_000))
-          case 2, 3: .take(draw.integer(in: 0...1_000))
-          default: .restart
-          }
-        })
+    steps = draw.steps(about: 10, atMost: 100) { draw in
+      switch draw.integer(in: 0...4) {
+      case 0, 1: .put(draw.integer(in: 0...1_000))
+      case 2, 3: .take(draw.integer(in: 0...1_000))
+      default: .restart
+      }
     }
-    self.steps = steps
   }
 
   /// Printed with a finding.
@@ -119,5 +112,27 @@ struct OwnTargetTests {
     // Five deposits of up to 1,000 exceed twelve bits, and a restart loses the rest.
     #expect((6...12).contains(lines.count))
     #expect(lines.last == "restart")
+  }
+
+  @Test("Shrinking removes needless steps, however many choices they have")
+  func needlessSteps() {
+    struct Rows: DrawnCase {
+      let rows: [[UInt64]]
+
+      init(drawing draw: inout Draw) {
+        rows = draw.steps(about: 10, atMost: 100) { draw in
+          (0..<4).map { _ in draw.choice(upTo: 9) }
+        }
+      }
+
+      var description: String { "\(rows)" }
+
+      func check(_ trace: inout StateTrace) throws(Finding) {
+        if rows.contains([2, 3, 4, 5]) { throw Finding("row", description) }
+      }
+    }
+    let target = FuzzTarget("Rows", "Rows of digits.", drawing: Rows.self)
+    let needless = [UInt8](repeating: 1, count: 50)
+    #expect(target.shrunk(needless + [1, 2, 3, 4, 5] + needless, budget: 100) == [1, 2, 3, 4, 5])
   }
 }

@@ -46,11 +46,13 @@ extension Harness {
     guard case .found(let finding) = target.run(bytes) else { exit(3) }
     // At most 100 seconds of processor time.
     let runs = 100_000_000 / max(clock() - start, 1)
-    guard let small = target.shrunk(bytes, budget: min(2_000, runs)) else {
+    guard let small = target.shrunk(bytes, budget: min(2_000, runs)),
+      case .found(let smallest) = target.run(small)
+    else {
       print(finding)
       exit(1)
     }
-    print("\(bytes.count) bytes became \(small.count): \(finding)\n")
+    print("\(bytes.count) bytes became \(small.count): \(smallest)\n")
     print(target.description(of: small) ?? "")
     write(small, to: out)
   }

@@ -39,11 +39,7 @@ struct ChannelCase: DrawnCase {
   init?(drawing draw: inout Draw) {
     purpose = [.votes, .bulk, .client][draw.integer(in: 0...2)]
     key = Key(rawValue: draw.integer(in: 0...2)) ?? .none
-    var steps: [Step] = []
-    while steps.count < 24, draw.choice(upTo: 15) != 0 {
-      steps.append(draw.span("step", Self.step))
-    }
-    self.steps = steps
+    steps = draw.steps(about: 15, atMost: 24, Self.step)
   }
 
   private static func step(_ draw: inout Draw) -> Step {

@@ -23,12 +23,8 @@ struct InboxCase: DrawnCase {
   }
 
   init?(drawing draw: inout Draw) {
-    var steps: [Step] = []
-    while steps.count < 64, draw.choice(upTo: 31) != 0 {
-      steps.append(draw.span("step", Self.step))
-    }
+    steps = draw.steps(about: 31, atMost: 64, Self.step)
     guard !steps.isEmpty else { return nil }
-    self.steps = steps
   }
 
   private static func step(_ draw: inout Draw) -> Step {

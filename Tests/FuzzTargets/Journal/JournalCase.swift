@@ -25,18 +25,13 @@ struct JournalCase: DrawnCase {
 
   init?(drawing draw: inout Draw) {
     interval = draw.integer(in: 1...2)
-    var entries: [Entry] = []
-    while entries.count < 64, draw.choice(upTo: 15) != 0 {
-      entries.append(
-        draw.span("entry") { draw in
-          Entry(
-            kind: draw.choice(upTo: 12), height: draw.integer(in: 1...8),
-            variant: draw.integer(in: 0...2), view: View(draw.integer(in: 0...4)),
-            seat: draw.integer(in: 0...3), locks: draw.integer(in: 0...3))
-        })
+    entries = draw.steps(about: 15, atMost: 64) { draw in
+      Entry(
+        kind: draw.choice(upTo: 12), height: draw.integer(in: 1...8),
+        variant: draw.integer(in: 0...2), view: View(draw.integer(in: 0...4)),
+        seat: draw.integer(in: 0...3), locks: draw.integer(in: 0...3))
     }
     guard !entries.isEmpty else { return nil }
-    self.entries = entries
   }
 
   var description: String {

@@ -23,12 +23,8 @@ struct ReplicaCase: DrawnCase {
     parameters.sessionLimit = draw.integer(in: 1...4)
     parameters.sessionHorizon = parameters.window * draw.integer(in: 1...4)
     self.parameters = parameters
-    var steps: [ReplicaStep] = []
-    while steps.count < 120, draw.choice(upTo: 63) != 0 {
-      steps.append(draw.span("step") { ReplicaStep(drawing: &$0) })
-    }
+    steps = draw.steps(about: 63, atMost: 120, ReplicaStep.init)
     guard !steps.isEmpty else { return nil }
-    self.steps = steps
   }
 
   var description: String {
