@@ -196,13 +196,16 @@ def stall(network):
         return max(waits), time.monotonic() - start
     honest, attackers = network.user(), [network.user() for _ in NODES]
     requests = [user.prepare([slow() for _ in range(scaled(10))], scaled(10), 1_000)[0] for user in attackers]
-    print(f"  a slow claim takes {json.loads(witan('judge', '--json', saved(slow())).stdout)['wallMillis']:.0f} ms")
+    solving = json.loads(witan("judge", "--json", saved(slow())).stdout)["wallMillis"] / 1e3
+    print(f"  a slow claim takes {solving * 1e3:.0f} ms")
     honest.transfer()
     attacked, duration = measure("attack", lambda: together(lambda node: attackers[node].send(requests[node], [node]), NODES))
     # One node may still be judging what the quorum has decided.
     time.sleep(5 * SCALE)
     control, _ = measure("control", lambda: time.sleep(duration))
-    goal(attacked <= 2 * control, f"the longest wait is {attacked / control:.1f} times the control's; the goal is at most 2")
+    # Any busy processes cause short delays. A transfer that waited for a solver would take longer.
+    goal(attacked <= 2 * control, f"the longest wait is {attacked / control:.1f} times the control's; the goal is at most 2",
+         is_known=attacked <= solving / 3)
 
 def rate(network):
     def turn(bits, count):
