@@ -40,6 +40,27 @@ struct ReadFaults {
     #expect(try cluster.ask(cluster.query([1]), at: 3)?.body.outcome == .refused(.notServing))
   }
 
+  // Red if a restarted replica counts its decisions from its last saved state.
+  @Test("F48: after a restart, a replica doesn't answer from below its earlier replies")
+  func f48GapInTheJournal() throws {
+    var cluster = try ManualCluster()
+    try cluster.execute(1...4)
+    let saved = cluster.nodes[3].records
+    try cluster.execute(5...25)
+    let stable = try #require(cluster[3].stableCheckpoint)
+    // After slow saves, a journal has an old state, and only the records near its stable checkpoint.
+    let recent = cluster.nodes[3].records.filter { $0.position ?? 0 > stable.sequence }
+    cluster.nodes[3].records = saved + [.stable(stable)] + recent
+    cluster.nodes[3].worker.store.undelete()
+    cluster.withhold(.execute, at: [3])
+    try cluster.restart(3)
+    cluster.elapse { $0[3].executed == 24 }
+    try #require(cluster[3].executed == 24)
+    #expect(try cluster.ask(cluster.query([1]), at: 3)?.body.outcome != .result([1]))
+    cluster.answerWithheld()
+    #expect(try cluster.ask(cluster.query([1]), at: 3)?.body.outcome == .result([1]))
+  }
+
   // Red if a query is answered from a proposed, prepared or decided block.
   @Test("F48: a fast read returns executed state only")
   func f48OnlyExecutedState() throws {

@@ -29,12 +29,14 @@ struct PacemakerTests {
   }
 
   @Test(
-    "The time-out follows the slowest round trip that a quorum needs",
+    "The time-out follows the longest round trip that more than f members have reached",
     arguments: [
       ([], 2_000, 100), ([40, 40, 40], 2_000, 100), ([0, 0, 0, 0], 200, 50),
       ([40, 40, 40, 40, 40, 40], 520, 80),
       // Two faulty members can neither lengthen it nor shorten it below the correct ones.
       ([40, 9_000, 40, 9_000, 40, 40], 520, 80), ([0, 0, 40, 40, 40, 40], 520, 80),
+      // Nor can they lengthen it while two correct members haven't answered yet.
+      ([40, 9_000, 40, 9_000], 520, 80),
       ([2_000, 2_000, 2_000, 2_000], 16_200, 4_000),
       ([90_000, 90_000, 90_000, 90_000], 120_000, 60_000),
     ] as [([UInt64], UInt64, UInt64)])
