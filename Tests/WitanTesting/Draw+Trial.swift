@@ -9,7 +9,8 @@ extension Draw {
   ) throws {
     let trial = try Trial(of: scenario, isRecorded: isExplaining, checkers: checkers)
     do { try judge(trial) } catch {
-      guard var run = trial.recordedRun else { throw error }
+      guard isExplaining else { throw error }
+      var run = trial.run
       // The application's own checks come after the run.
       let own = Violation(
         kind: .invariant, node: -1, sequence: 0, detail: "\(error)", time: trial.span)

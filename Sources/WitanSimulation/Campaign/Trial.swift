@@ -23,8 +23,10 @@ public struct Trial: Sendable {
   /// The additional checkers after the run.
   public let checkers: [any Checker]
 
-  /// The run with all its events, if they were requested.
-  package let recordedRun: Run?
+  /// The blocks that were decided until the clients stopped, in order.
+  public let blocks: [Run.DecidedBlock]
+  /// The run as it ended.
+  package let run: Run
 
   public init(of scenario: Scenario) throws {
     try self.init(of: scenario, watchesPostures: false)
@@ -53,7 +55,9 @@ public struct Trial: Sendable {
     if watchesPostures { run.postures = PostureWatch() }
     run.milestones = MilestoneWatch(of: run.cluster)
     run.watchProgress(in: scenario)
-    run.run(until: scenario.limit)
+    var blocks: [Run.DecidedBlock] = []
+    run.run(until: scenario.limit, onDecision: { blocks.append($0) })
+    self.blocks = blocks
     decided = run.decided
     run.stopAsking()
     run.pass(until: max(run.cluster.now, min(scenario.lastChange, scenario.limit)))
@@ -74,7 +78,7 @@ public struct Trial: Sendable {
     postures = run.postures?.postures ?? []
     events = run.cluster.events
     span = run.cluster.now
-    recordedRun = isRecorded ? run : nil
+    self.run = run
   }
 
   private static func settle(_ run: inout Run, _ scenario: Scenario) {

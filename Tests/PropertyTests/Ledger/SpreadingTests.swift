@@ -26,15 +26,11 @@ struct SpreadingTests {
       }
       scenario.seed = 1 + draw.choice(upTo: 999_999)
       draw.record(scenario.description)
-      let result = try ScenarioResult(scenario)
-      #expect(result.violations.map(\.description) == [])
-      #expect(result.isLive && result.decided >= SequenceNumber(scenario.blocks))
-      // Equal heights have equal states, and no correct replica is behind by more than a window.
-      let most = result.ends.map(\.executed).max() ?? 0
-      for end in result.ends {
-        #expect(end.executed.advanced(by: scenario.window) >= most)
-        #expect(Set(result.ends.filter { $0.executed == end.executed }.map(\.root)).count == 1)
-      }
+      let trial = try Trial(of: scenario)
+      #expect(trial.violations.map(\.description) == [])
+      #expect(trial.decided >= SequenceNumber(scenario.blocks))
+      // The checkers have compared the states at each height. Here all replicas have reached the last.
+      #expect(trial.reached.contains(.settled))
     }
   }
 }

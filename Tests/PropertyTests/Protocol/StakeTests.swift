@@ -35,9 +35,9 @@ struct StakeTests {
       scenario.seed = 1 + draw.choice(upTo: 999_999)
       draw.record(scenario.description)
       draw.cover(atLeast: 0.5, "most members lie", when: purses > honest)
-      let result = try ScenarioResult(scenario)
-      #expect(result.violations.map(\.description) == [])
-      #expect(result.isLive)
+      let trial = try Trial(of: scenario)
+      #expect(trial.violations.map(\.description) == [])
+      #expect(trial.decided >= SequenceNumber(scenario.blocks))
     }
   }
 }

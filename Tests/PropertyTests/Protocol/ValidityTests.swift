@@ -8,10 +8,11 @@ struct ValidityTests {
   @Test(.cases(100)) func `P7 conflicting verifications are settled by a quorum`() {
     property { draw in
       let scenario = try draw("scenario", .falseVoters(weighing: 0.1...0.33))
-      let result = try ScenarioResult(scenario)
-      draw.cover(atLeast: 0.2, "something was found invalid", when: result.refusals > 0)
-      #expect(result.violations.map(\.description) == [])
-      #expect(result.isLive && result.decided >= SequenceNumber(scenario.blocks))
+      let trial = try Trial(of: scenario)
+      draw.cover(
+        atLeast: 0.2, "something was found invalid", when: trial.reached.contains(.blockRefused))
+      #expect(trial.violations.map(\.description) == [])
+      #expect(trial.decided >= SequenceNumber(scenario.blocks))
     }
   }
 
@@ -21,11 +22,11 @@ struct ValidityTests {
       var scenario = try draw("scenario", .falseVoters(weighing: 0.34...0.51))
       // The first view and the beginning of the second. Without a quorum, only probes follow.
       (scenario.viewTimeout, scenario.limit) = (.milliseconds(200), .milliseconds(350))
-      let result = try ScenarioResult(scenario)
+      let (trial, history) = try History.trial(of: scenario)
       draw.cover(
         atLeast: 0.2, "an attacker voted for what others found invalid",
-        when: result.falseApprovals > 0)
-      #expect(result.violations([.invalid, .unvouched]) == [])
+        when: !history.refused.isDisjoint(with: history.approvedByFaulty))
+      #expect(!trial.violations.contains { [.invalid, .unvouched].contains($0.kind) })
     }
   }
 }

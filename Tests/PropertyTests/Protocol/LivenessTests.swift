@@ -1,10 +1,25 @@
 import PropertyKit
 import Testing
 import Witan
+import WitanLedgerSimulation
 import WitanSimulation
 
-/// Consensus while links, machines and leaders fail.
-struct ResilienceTests {
+/// What must happen in the end, while links, machines and leaders fail.
+struct LivenessTests {
+  @Test(.cases(100)) func `P9 P13 all requests are executed, and correct members converge`() {
+    property { draw in
+      let trial = try Trial(of: draw("scenario", .scenarios()))
+      // A trial demands that, unless its faults have destroyed the quorum.
+      #expect(trial.violations.map(\.description) == [])
+      draw.cover(atLeast: 0.8, "nothing was left to do", when: trial.reached.contains(.settled))
+    }
+  }
+
+  @Test func `no progress is demanded after half of the disks were lost`() throws {
+    let trial = try Trial(of: Scenario(parsing: "replicas 6\n100ms.. wipe 0,1,2"))
+    #expect(trial.violations.isEmpty && trial.reached.contains(.excused))
+  }
+
   @Test(.cases(100)) func `P10 a view whose leader is too slow is left for the next leader's`() {
     property { draw in
       var scenario = Scenario()
@@ -18,15 +33,15 @@ struct ResilienceTests {
       let dead = draw.integer(in: 1...(scenario.replicas - 1) / 3)
       scenario.faults = (0..<dead).map { Fault(.crash([$0]), from: 0) }
       draw.record(scenario.description)
-      let result = try ScenarioResult(scenario)
+      let (trial, history) = try History.trial(of: scenario)
       let leaders = Set((0..<dead).map { ReplicaID(UInt32($0)) })
-      #expect(result.violations.map(\.description) == [])
-      #expect(result.decided >= SequenceNumber(scenario.blocks))
-      #expect(result.suspicions.contains { leaders.contains($0.leader) })
-      for block in result.blocks {
+      #expect(trial.violations.map(\.description) == [])
+      #expect(trial.decided >= SequenceNumber(scenario.blocks))
+      #expect(!history.suspected.isDisjoint(with: leaders))
+      for block in trial.blocks {
         #expect(block.view >= View(UInt64(dead)) && !leaders.contains(block.proposer))
       }
-      for (view, leader) in result.entered {
+      for (view, leader) in history.entered {
         #expect(UInt64(leader.rawValue) == view.rawValue % UInt64(scenario.replicas))
       }
     }
@@ -75,13 +90,13 @@ struct ResilienceTests {
       draw.record(scenario.description)
       let quorum = Quorum(total: VotingPower(UInt64(scenario.replicas)))
       try assume(!quorum.isReached(by: VotingPower(UInt64(scenario.replicas - dead.count))))
-      let result = try ScenarioResult(scenario)
-      #expect(result.violations.map(\.description) == [])
-      #expect(!result.isLive && result.noProgressReason != nil)
+      let trial = try Trial(of: scenario)
+      #expect(trial.violations.map(\.description) == [])
+      #expect(trial.reached.contains(.excused))
       // Blocks with commits on their way may still be executed.
-      let late = result.blocks.filter { $0.time > begins + .milliseconds(200) }
+      let late = trial.blocks.filter { $0.time > begins + .milliseconds(200) }
       #expect(late.isEmpty)
-      #expect(!result.blocks.isEmpty)
+      #expect(!trial.blocks.isEmpty)
     }
   }
 }
