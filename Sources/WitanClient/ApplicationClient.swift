@@ -29,6 +29,7 @@ public final class ApplicationClient<App: Application>: Sendable {
     options: ClientSession.Options = ClientSession.Options(),
     log: @escaping LogFunction = { _, _ in }
   ) throws {
+    try genesis.require(application: App.name)
     let bytes = try ByteClient(
       genesis: genesis, from: checkpoint, peers: peers, key: key, options: options, log: log,
       proving: Deployed<App>.check)

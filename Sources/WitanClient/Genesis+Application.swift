@@ -18,7 +18,15 @@ extension Genesis {
     if parameters.solver == .none { parameters.solver = try App.Obligation.solver }
     try self.init(
       name: name, members: keys.enumerated().map { Member(id: ReplicaID(UInt32($0)), key: $1) },
-      parameters: parameters, applicationRoot: Deployed(application).root,
+      parameters: parameters, applicationName: App.name,
+      applicationRoot: Deployed(application).root,
       timestamp: SystemClock.timeOfDay, administrators: administrators, clients: clients)
+  }
+
+  /// Throws an error for an operator unless the network runs the application with this name.
+  package func require(application name: String) throws(Diagnostic) {
+    do { try expect(application: name) } catch {
+      throw Diagnostic("\(error)", remedy: "use the network's own program, or another genesis")
+    }
   }
 }

@@ -20,7 +20,7 @@ struct LedgerWorkload: Workload {
     if configuration.judging != .none { parameters.solver = SolverVersion.supported[0] }
     let genesis = try Genesis(
       name: "simulation", members: ledgerGenesis.members, parameters: parameters,
-      applicationRoot: ledger.root,
+      applicationName: ledger.applicationName, applicationRoot: ledger.root,
       administrators: configuration.administrators)
     ledger.network = Ledger.Network(genesis: genesis, scheme: scheme)
     ledger.leavesTransitions = configuration.leavesTransitions

@@ -169,7 +169,8 @@ enum ApplicationBenchmarks {
     FreedMemory.keep()
     let members = try (0..<4).map { Member(id: ReplicaID(UInt32($0)), key: try key($0).publicKey) }
     let genesis = try Genesis(
-      name: "bench \(UUID())", members: members, applicationRoot: application.root)
+      name: "bench \(UUID())", members: members, applicationName: application.applicationName,
+      applicationRoot: application.root)
     let addresses = (UInt16.random(in: 20_000...30_000)...).prefix(4).map {
       Address(host: "127.0.0.1", port: $0)
     }

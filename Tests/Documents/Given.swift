@@ -6,6 +6,7 @@ import WitanDraw
 struct Order: Codable {}
 
 struct Shop: Application {
+  static let name = "shop"
   static let prices = Table<String, UInt64>("prices", .public)
 
   func apply(_ order: Order, in tx: inout Transaction) -> Done { Done() }

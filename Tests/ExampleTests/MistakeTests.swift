@@ -5,6 +5,8 @@ import WitanTesting
 
 /// The bank with one planted mistake.
 private struct FlawedBank: Application {
+  static let name = "bank"
+
   /// The raw value is a part of the expected explanation.
   enum Flaw: String, CaseIterable {
     case setOrder = "rows of 'payees'; it depends on the order of a `Set`"

@@ -2,6 +2,7 @@ import Testing
 import WitanTesting
 
 struct Shop: Application {
+  static let name = "shop"
   enum Command: Codable { case price(item: UInt8, euros: UInt16), discount(item: UInt8) }
   static let revision = 2
   static let prices = Table<UInt8, Int>("prices", .public)
@@ -23,6 +24,7 @@ struct Shop: Application {
 }
 
 private struct FirstShop: Application {
+  static let name = "shop"
   enum Command: Codable { case price(item: UInt8, euros: UInt16) }
 
   func apply(_ command: Command, in tx: inout Transaction) -> Done {
@@ -32,6 +34,7 @@ private struct FirstShop: Application {
 }
 
 private struct FlawedShop: Application {
+  static let name = "shop"
   /// Each with a part of its report.
   enum Flaw: String, CaseIterable {
     case earlyRule = "they get different rows of 'prices'"

@@ -49,7 +49,8 @@ final class ProcessCluster {
     adjust(&parameters)
     let genesis = try Genesis(
       name: new.genesis.name, members: new.genesis.members.members,
-      parameters: parameters, applicationRoot: new.genesis.applicationRoot,
+      parameters: parameters, applicationName: new.genesis.applicationName,
+      applicationRoot: new.genesis.applicationRoot,
       timestamp: new.genesis.timestamp - age, administrators: new.genesis.administrators)
     try TextFile.write(genesis.encoded, to: "\(new.path)/genesis")
     folder = try ClusterFolder(new.path)

@@ -1,3 +1,4 @@
+import Foundation
 import Testing
 import Witan
 
@@ -17,6 +18,25 @@ struct ProtocolVectorTests {
       digits.append(contentsOf: line.dropFirst(2))
     }
     return try #require(Hex.decode(digits))
+  }
+
+  /// After a change of the formats, `WITAN_RECORD=1` writes new vectors into the page.
+  @Test("A member produces them")
+  func produced() throws {
+    let vectors = try LoneMember.vectors()
+    guard getenv("WITAN_RECORD") != nil else {
+      for (name, bytes) in vectors { #expect(try vector(name) == bytes, "\(name)") }
+      return
+    }
+    var text = try TextFile.read(page, limit: 1 << 20).components(separatedBy: "genesis:\n  ")[0]
+    for (name, bytes) in vectors {
+      text += "\(name):\n"
+      for start in stride(from: 0, to: bytes.count, by: 56) {
+        text += "  \(Hex.encode(Array(bytes[start...].prefix(56))))\n"
+      }
+    }
+    try TextFile.write(text + "```\n", to: page)
+    Issue.record("the vectors were recorded: run again without WITAN_RECORD")
   }
 
   @Test("The library encodes the same calls, and verifies the responses")

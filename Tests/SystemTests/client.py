@@ -284,7 +284,8 @@ class Session:
         self.seed, self.key, self.network, reader = seed, sign(seed, b"")[0], sha256(genesis), Reader(genesis)
         require(reader.number(1) == 1, "unknown version of the genesis")
         self.name, self.members, self.parameters = reader.text(), read_membership(reader), read_parameters(reader)
-        _root, _application, _time = reader.digest(), reader.text(), reader.number()
+        require(reader.text() == b"store", "the network runs another application than the store")
+        _root, _data, _time = reader.digest(), reader.text(), reader.number()
         self.administrators = reader.list(Reader.digest)
         self.permitted = reader.optional(lambda reader: reader.list(Reader.digest))
         # The summary with which the latest known epoch began.

@@ -24,7 +24,9 @@ struct NodeServiceTests {
     var start = LedgerGenesis()
     start.balances = [(keys[1].publicKey, .tokens(100))]
     let ledger = try Ledger(start)
-    let genesis = try Genesis(name: "one", members: [members[0]], applicationRoot: ledger.root)
+    let genesis = try Genesis(
+      name: "one", members: [members[0]], applicationName: ledger.applicationName,
+      applicationRoot: ledger.root)
     let folder = "/tmp/witan-\(keys[0].publicKey.hex)"
     try DataFolder.create(folder)
     defer { for name in ["/journal", "/lock", ""] { remove(folder + name) } }

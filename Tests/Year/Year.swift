@@ -60,7 +60,8 @@ import WitanNode
       to: Genesis(
         name: "year \(UUID())",
         members: (0..<4).map { Member(id: ReplicaID($0), key: key("r\($0)").publicKey) },
-        applicationRoot: Program().root, administrators: [key("operator").publicKey]))
+        applicationName: Program().applicationName, applicationRoot: Program().root,
+        administrators: [key("operator").publicKey]))
   }
 
   // MARK: The year

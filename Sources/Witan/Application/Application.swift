@@ -2,6 +2,7 @@
 ///
 /// ```swift
 /// struct Counters: Application {
+///   static let name = "counters"
 ///   static let counts = Table<String, Int>("counts", .public)
 ///
 ///   func apply(_ name: String, in tx: inout Transaction) -> Int {
@@ -11,7 +12,7 @@
 /// }
 /// ```
 ///
-/// Only `apply` is required. Every replica runs these functions, some of them again after a crash:
+/// Only `name` and `apply` are required. Every replica runs these functions, some of them again after a crash:
 /// they must depend on their arguments alone, have no side effects, and trap on no input.
 /// See <doc:Tutorial> and <doc:Applications>.
 public protocol Application: Sendable {
@@ -29,6 +30,10 @@ public protocol Application: Sendable {
   associatedtype Obligation: Provable = Never
 
   typealias Transaction = ApplicationTransaction<Self>
+
+  /// The name under which a genesis knows this application. Keep it in all revisions: nodes, clients
+  /// and recovery refuse a network whose application has another name.
+  static var name: String { get }
 
   /// Writes the first state, which the genesis names. Time, block and sender are zero.
   func start(in tx: inout Transaction)

@@ -27,6 +27,7 @@ public struct Deployed<App: Application>: Deployment {
 }
 
 extension Deployment {
+  public var applicationName: String { App.name }
   public var snapshot: Snapshot { Snapshot(state) }
 
   /// Writes the first state.

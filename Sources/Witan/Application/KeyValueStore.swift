@@ -1,5 +1,7 @@
 /// The application of `witan node`: values by key, which all clients can read and write.
 public struct KeyValueStore: Application {
+  public static let name = "store"
+
   public enum Command: Hashable, Sendable {
     /// Sets a value, or deletes it. Reads nothing, and so never waits for the disk.
     case put(key: [UInt8], value: [UInt8]?)

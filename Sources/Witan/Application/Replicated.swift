@@ -7,6 +7,9 @@ public protocol Replicated: Sendable {
   /// The order in which requests are proposed. By default clients take turns.
   associatedtype Queue: RequestQueue = ClientTurns
 
+  /// The name that must equal ``Genesis/applicationName``. By default both are empty.
+  var applicationName: String { get }
+
   /// An empty queue.
   var queue: Queue { get }
 
@@ -88,6 +91,8 @@ public protocol Replicated: Sendable {
 }
 
 extension Replicated {
+  public var applicationName: String { "" }
+
   public mutating func begin(_ requests: [Request], in header: BlockHeader) {}
 
   public mutating func end(_ header: BlockHeader) {}

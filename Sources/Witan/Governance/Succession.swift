@@ -161,6 +161,12 @@ public struct Succession {
     }
   }
 
+  /// Throws if the kept blocks belong to another application, which would refuse their requests and so
+  /// drop commands that were acknowledged. A certified state alone is copied without an application.
+  package func check(_ application: some Replicated) throws(OtherApplication) {
+    if !blocks.isEmpty { try genesis.expect(application: application.applicationName) }
+  }
+
   /// Executes the kept blocks with the present application, and returns the successor's genesis with the
   /// journal from which a replica starts. `save` gets all pages of the state.
   ///
@@ -170,6 +176,7 @@ public struct Succession {
     with application: some Replicated, members: [Member]? = nil, at timeOfDay: Micros,
     adjusting adjust: (inout Parameters) -> Void = { _ in }, saving save: (Page) throws -> Void
   ) throws -> (genesis: Genesis, journal: [Journal.Record]) {
+    try check(application)
     let reader = PageReader(pages, isHosted: true)
     var hosted = HostedApplication(application)
     hosted.update { $0.reader = reader }
@@ -201,9 +208,10 @@ public struct Succession {
     }
     var successor = try Genesis(
       name: genesis.name, members: members ?? governance.voters,
-      parameters: parameters, applicationRoot: genesis.applicationRoot,
-      application: genesis.application, timestamp: timestamp,
-      administrators: governance.administrators, clients: governance.isRestricted ? [] : nil)
+      parameters: parameters, applicationName: genesis.applicationName,
+      applicationRoot: genesis.applicationRoot, applicationData: genesis.applicationData,
+      timestamp: timestamp, administrators: governance.administrators,
+      clients: governance.isRestricted ? [] : nil)
     sessions.governance.succeed(with: successor)
     sessions.saveGovernance()
     sessions.flush()

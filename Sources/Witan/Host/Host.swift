@@ -70,6 +70,7 @@ public struct Host<App: Replicated>: Sendable {
     journal records: [Journal.Record] = [], hasLostVotes: Bool = false, nonce: UInt64? = nil,
     pages: any PageSource = MemoryPages(), at now: Moment, application: App
   ) throws {
+    try genesis.expect(application: application.applicationName)
     if hasLostVotes,
       LightClient(genesis: genesis, from: checkpoint, timeOfDay: now.timeOfDay).isExpired
     {

@@ -8,10 +8,12 @@ public struct Genesis: Hashable, Sendable, Canonical {
   /// The members of the first epoch.
   public let members: Membership
   public let parameters: Parameters
+  /// The name of the application that the network runs. Nodes, clients and recovery refuse any other.
+  public let applicationName: String
   /// The root of the application's first state.
   public let applicationRoot: Digest
   /// Application data that all replicas must agree on, for example the version of a solver.
-  public let application: [UInt8]
+  public let applicationData: [UInt8]
   /// The minimum timestamp of the first block.
   public let timestamp: Micros
   /// The keys of which a majority can make a ``NetworkChange``. A quorum of members always can.
@@ -27,15 +29,17 @@ public struct Genesis: Hashable, Sendable, Canonical {
   /// Throws if no network can start with these values.
   public init(
     name: String, members: [Member], parameters: Parameters = Parameters(),
-    applicationRoot: Digest = .zero, application: [UInt8] = [], timestamp: Micros = 0,
-    administrators: [PublicKey] = [], clients: [PublicKey]? = nil
+    applicationName: String = "", applicationRoot: Digest = .zero, applicationData: [UInt8] = [],
+    timestamp: Micros = 0, administrators: [PublicKey] = [], clients: [PublicKey]? = nil
   ) throws(ImpossibleGenesis) {
     let membership: Membership
     do { membership = try Membership(members) } catch { throw .membership(error) }
     if let fault = parameters.fault { throw fault }
-    guard name.utf8.count <= 256 else { throw .longName(name.utf8.count) }
-    guard application.count <= Bounds.genesisBytes else {
-      throw .longApplicationData(application.count)
+    for name in [name, applicationName] where name.utf8.count > 256 {
+      throw .longName(name.utf8.count)
+    }
+    guard applicationData.count <= Bounds.genesisBytes else {
+      throw .longApplicationData(applicationData.count)
     }
     guard administrators.count <= Bounds.administrators, clients?.count ?? 0 <= Bounds.clients,
       Set(administrators).count == administrators.count
@@ -45,7 +49,8 @@ public struct Genesis: Hashable, Sendable, Canonical {
     self.members = membership
     self.parameters = parameters
     self.applicationRoot = applicationRoot
-    self.application = application
+    self.applicationName = applicationName
+    self.applicationData = applicationData
     self.timestamp = timestamp
     digest = encodedDigest
   }
@@ -71,8 +76,9 @@ public struct Genesis: Hashable, Sendable, Canonical {
     writer.write(bytes: Array(name.utf8))
     writer.write(members)
     writer.write(parameters)
+    writer.write(bytes: Array(applicationName.utf8))
     writer.write(applicationRoot)
-    writer.write(bytes: application)
+    writer.write(bytes: applicationData)
     writer.write(timestamp)
     writer.write(administrators)
     writer.write(clients != nil)
@@ -84,18 +90,16 @@ public struct Genesis: Hashable, Sendable, Canonical {
   /// Throws if no network can start with these values.
   public init(from reader: inout ByteReader) throws(Malformed) {
     try reader.readVersion()
-    let nameBytes = try reader.readBytes("bytes of a genesis' name", limit: 256)
-    guard let name = String(validating: nameBytes, as: UTF8.self) else {
-      throw .invalid("genesis' name")
-    }
+    let name = try Self.readName(from: &reader)
     let members = try Membership(from: &reader)
     // The first members lead in the order of their IDs.
     guard members.credits.min() == Membership.creditLimit, members.parameters == nil else {
       throw .notCanonical("membership")
     }
     let parameters = try Parameters(from: &reader)
+    let applicationName = try Self.readName(from: &reader)
     let root: Digest = try reader.readFixed()
-    let application = try reader.readBytes(
+    let applicationData = try reader.readBytes(
       "bytes of application data", limit: Bounds.genesisBytes)
     let timestamp = try Micros(from: &reader)
     let administrators: [PublicKey] = try reader.readArray(
@@ -105,9 +109,10 @@ public struct Genesis: Hashable, Sendable, Canonical {
       ? reader.readArray("clients", limit: Bounds.clients, minimumSize: 32) : nil
     do throws(ImpossibleGenesis) {
       try self.init(
-        name: name, members: members.members, parameters: parameters, applicationRoot: root,
-        application: application, timestamp: timestamp, administrators: administrators,
-        clients: clients)
+        name: name, members: members.members, parameters: parameters,
+        applicationName: applicationName,
+        applicationRoot: root, applicationData: applicationData, timestamp: timestamp,
+        administrators: administrators, clients: clients)
     } catch { throw .impossible(error) }
     guard let network: Digest = try reader.readOptional("predecessor") else { return }
     succeed(network, from: try reader.read())
@@ -115,13 +120,40 @@ public struct Genesis: Hashable, Sendable, Canonical {
       throw .invalid("genesis' state")
     }
   }
+
+  private static func readName(from reader: inout ByteReader) throws(Malformed) -> String {
+    let bytes = try reader.readBytes("bytes of a genesis' name", limit: 256)
+    guard let name = String(validating: bytes, as: UTF8.self) else {
+      throw .invalid("genesis' name")
+    }
+    return name
+  }
+
+  /// Throws unless the network runs the application with this name. The root of the first state can't
+  /// tell: it is the same for all applications that begin without data.
+  package func expect(application name: String) throws(OtherApplication) {
+    guard name == applicationName else {
+      throw OtherApplication(expected: applicationName, given: name)
+    }
+  }
+}
+
+/// A host or a recovery was given another application than the one that the genesis names.
+public struct OtherApplication: Error, Hashable, CustomStringConvertible {
+  /// The name in the genesis.
+  public let expected: String
+  public let given: String
+
+  public var description: String {
+    "the network runs the application \(expected.debugDescription), not \(given.debugDescription)"
+  }
 }
 
 /// The reason why a genesis isn't valid.
 public enum ImpossibleGenesis: Error, Hashable, Sendable, CustomStringConvertible {
   case membership(ImpossibleMembership)
   case parameter(Rule)
-  /// The name exceeds 256 bytes.
+  /// The name of the network or of its application exceeds 256 bytes.
   case longName(Int)
   /// The application data exceeds `Bounds.genesisBytes`.
   case longApplicationData(Int)

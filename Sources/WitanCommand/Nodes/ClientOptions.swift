@@ -57,9 +57,11 @@ struct ClientOptions: Sendable {
 
   /// Refuses a network that runs another application.
   func expect(_ needed: NodeApplication) throws {
-    guard let running = try? NodeApplication(of: genesisAlone()), running != needed else { return }
+    guard let running = try? genesisAlone().applicationName, running != needed.rawValue else {
+      return
+    }
     throw Diagnostic(
-      "this needs a \(needed), and the network runs a \(running)",
+      "this needs a \(needed), and the network runs \(running.quoted)",
       remedy: "create one with --application \(needed)")
   }
 
@@ -78,16 +80,22 @@ struct ClientOptions: Sendable {
   }
 
   func client<App>(of _: App.Type = KeyValueStore.self) throws -> ApplicationClient<App> {
+    try network().0.require(application: App.name)
+    // `wait` ends a call, with a better message.
+    return ApplicationClient(try byteClient(), timeout: .days(7))
+  }
+
+  /// A client for the calls that are the same in the networks of all applications.
+  func byteClient() throws -> ByteClient {
     let (genesis, peers) = try network()
     var settings = ClientSession.Options()
     // The user of a cluster on this machine has all its keys.
     if cluster != nil { settings.trustingPeriod = Micros(.max) }
     if let trustDays { settings.trustingPeriod = .seconds(trustDays * 86_400) }
-    // `wait` ends a call, with a better message.
-    return try ApplicationClient(
+    return try ByteClient(
       genesis: genesis, from: checkpoint.map { try TrustedCheckpoint(file: $0) }, peers: peers,
-      key: secret(), timeout: .days(7), options: settings,
-      log: { if $0 >= .warning { Log.print($0, $1) } })
+      key: secret(), options: settings,
+      log: { if $0 >= .warning { Log.print($0, $1) } }, proving: Deployed<KeyValueStore>.check)
   }
 
   /// Waits for an asynchronous operation. A signal or the time-out cancels it.

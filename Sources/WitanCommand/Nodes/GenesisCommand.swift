@@ -101,8 +101,9 @@ struct GenesisCommand: Sendable {
       if application != .store, parameters.solver == .none { parameters.solver = try Claim.solver }
       return try Genesis(
         name: name, members: members, parameters: parameters,
+        applicationName: application.rawValue,
         applicationRoot: NodeApplication.root(members, founding),
-        application: founding?.encoded ?? [],
+        applicationData: founding?.encoded ?? [],
         timestamp: .seconds(witan_time_of_day() / 1_000_000_000), administrators: administrators,
         clients: clients)
     } catch {

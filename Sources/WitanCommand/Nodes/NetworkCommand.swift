@@ -109,7 +109,7 @@ enum NetworkCommand {
   private static func client(_ options: ClientOptions) throws -> ByteClient {
     var options = options
     options.key = options.key ?? options.cluster.map { "\($0)/admin.key" }
-    return try options.client().bytes
+    return try options.byteClient()
   }
 
   private static func change(

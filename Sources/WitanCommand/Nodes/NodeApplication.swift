@@ -26,13 +26,12 @@ enum NodeApplication: String, CaseIterable, Sendable {
   var power: VotingPower { self == .ledger ? VotingPower(Amount.tokens(10_000).units) : 1 }
 
   init(of genesis: Genesis) throws(Diagnostic) {
-    let founding = try? Founding(decoding: genesis.application)
-    self = founding?.application ?? .store
-    guard founding != nil || (try? Self.root([], nil)) == genesis.applicationRoot else {
+    guard let known = Self(rawValue: genesis.applicationName) else {
       throw Diagnostic(
-        "the genesis names an application that witan doesn't have",
+        "the network runs the application \(genesis.applicationName.quoted), which witan doesn't have",
         remedy: "run the program that created it")
     }
+    self = known
   }
 
   static func root(_ members: [Member], _ founding: Founding?) throws -> Digest {
@@ -44,11 +43,11 @@ enum NodeApplication: String, CaseIterable, Sendable {
   }
 
   static func ledger(of genesis: Genesis) throws -> Ledger {
-    try ledger(genesis.members.members, Founding(decoding: genesis.application))
+    try ledger(genesis.members.members, Founding(decoding: genesis.applicationData))
   }
 
   static func rollup(of genesis: Genesis) throws -> RollupGenesis {
-    if case .rollup(let rollup) = try? Founding(decoding: genesis.application) { return rollup }
+    if case .rollup(let rollup) = try? Founding(decoding: genesis.applicationData) { return rollup }
     throw Diagnostic(
       "the network isn't the L1 of a rollup", remedy: "create one with --application rollup")
   }

@@ -191,7 +191,7 @@ enum RecoveryCommands {
     if kind == nil {
       guard succession.blocks.allSatisfy(\.requests.isEmpty) else {
         throw Diagnostic(
-          "only the network's own program can execute the blocks after the certified state",
+          "only the program of \(genesis.applicationName.quoted) can execute the blocks after the certified state",
           remedy: "call DataFolder.recover in it, or drop them with --certified-only")
       }
       succession.blocks = []

@@ -110,6 +110,8 @@ struct AccountNonce: Hashable, Sendable {
 extension Ledger {
   /// The ledger's commands and table. Its client is an `ApplicationClient<Ledger.Rules>`.
   public struct Rules: Application {
+    public static let name = "ledger"
+
     public static let records = Table<StateKey, Record>("r", .public)
     /// A refused operation pays nothing for the signatures that it had verified.
     public static let sharesRequests = false

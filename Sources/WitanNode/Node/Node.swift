@@ -20,6 +20,7 @@ public final class Node<App: Replicated>: Sendable {
   /// Throws if the configuration can't work. `application` is in its first state, as named by the
   /// genesis.
   public init(_ application: App, _ configuration: NodeConfiguration) throws(Diagnostic) {
+    try configuration.genesis.require(application: application.applicationName)
     let identity = try configuration.id
     guard
       configuration.genesis.mayLackFirstState(application)

@@ -85,6 +85,7 @@ extension DataFolder {
     _ succession: Succession, with application: some Replicated, members: [Member]? = nil,
     adjusting adjust: (inout Parameters) -> Void = { _ in }
   ) throws -> Genesis {
+    try succession.check(application)
     try Self.prepareEmpty(path)
     let store = try PageDatabase("\(path)/state")
     var (batch, bytes): ([Page], Int) = ([], 0)

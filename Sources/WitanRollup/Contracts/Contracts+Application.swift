@@ -3,6 +3,8 @@ import WitanLedger
 
 /// The calls and tables of the contracts. Their client is an `ApplicationClient<L1>`.
 public struct L1: Application {
+  public static let name = "rollup"
+
   public static let clock = Row<L1Block>("clock", .public)
   public static let head = Row<ChainHead>("head", .public)
   public static let treasury = Row<Treasury>("treasury", .public)

@@ -17,6 +17,8 @@ public struct ReplicatedApplication: Replicated {
     hasAccounts = machine is any AccountingApplication
   }
 
+  public var applicationName: String { machine.applicationName }
+
   /// The key-value store; nil for another application.
   public var store: ByteStore? { simulatedStore?.store }
 

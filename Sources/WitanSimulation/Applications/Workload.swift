@@ -41,7 +41,8 @@ extension Cluster.Configuration {
   package func genesis(of application: some Replicated, members: [Member]) throws -> Genesis {
     try Genesis(
       name: "simulation", members: members, parameters: parameters,
-      applicationRoot: application.root, administrators: administrators)
+      applicationName: application.applicationName, applicationRoot: application.root,
+      administrators: administrators)
   }
 }
 

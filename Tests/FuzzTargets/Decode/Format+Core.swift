@@ -19,7 +19,8 @@ extension Format {
       Genesis.self,
       examples: [
         try Genesis(
-          name: "network", members: TestNetwork.four.members.members, application: [1, 2],
+          name: "network", members: TestNetwork.four.members.members, applicationName: "store",
+          applicationData: [1, 2],
           timestamp: 1)
       ]),
     Format(Parameters.self, examples: [Parameters()]),

@@ -37,7 +37,8 @@ struct LedgerFixture {
     }
     ledger = try Ledger(ledgerGenesis)
     let genesis = try Genesis(
-      name: "commonwealth", members: ledgerGenesis.members, applicationRoot: ledger.root)
+      name: "commonwealth", members: ledgerGenesis.members, applicationName: ledger.applicationName,
+      applicationRoot: ledger.root)
     ledger.network = Ledger.Network(genesis: genesis, scheme: .simulated(Self.authority))
     ledger.leavesTransitions = true
     first = ledger

@@ -51,7 +51,7 @@ struct ClaimApplication {
     var ledger = try Ledger(ledgerGenesis)
     genesis = try Genesis(
       name: "courthouse", members: ledgerGenesis.members, parameters: parameters,
-      applicationRoot: ledger.root)
+      applicationName: ledger.applicationName, applicationRoot: ledger.root)
     let network = Ledger.Network(
       genesis: genesis, scheme: .simulated(authority), adjudicator: adjudicator, blockBudget: 20_000
     )

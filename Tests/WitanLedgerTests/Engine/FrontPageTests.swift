@@ -60,7 +60,7 @@ struct FrontPageTests {
     parameters.window = 4
     let genesis = try Genesis(
       name: "one", members: ledgerGenesis.members, parameters: parameters,
-      applicationRoot: ledger.root)
+      applicationName: ledger.applicationName, applicationRoot: ledger.root)
     ledger.network = Ledger.Network(genesis: genesis, scheme: scheme)
     let now = Moment(uptime: 1, timeOfDay: 1)
     var host = try Host(

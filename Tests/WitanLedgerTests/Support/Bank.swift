@@ -36,7 +36,7 @@ struct Bank {
     genesisRoot = ledger.root
     let genesis = try Genesis(
       name: "bank", members: ledgerGenesis.members, parameters: parameters,
-      applicationRoot: ledger.root)
+      applicationName: ledger.applicationName, applicationRoot: ledger.root)
     ledger.network = Ledger.Network(genesis: genesis, scheme: .simulated(authority))
     ledger.leavesTransitions = true
   }
@@ -56,7 +56,7 @@ struct Bank {
     parameters.solver = .linked
     let genesis = try Genesis(
       name: "bank", members: network.genesis.members.members, parameters: parameters,
-      applicationRoot: ledger.root)
+      applicationName: ledger.applicationName, applicationRoot: ledger.root)
     bank.ledger.network = Ledger.Network(
       genesis: genesis, scheme: network.scheme, adjudicator: adjudicator)
     return bank

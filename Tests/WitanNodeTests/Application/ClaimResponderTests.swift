@@ -25,7 +25,8 @@ import WitanProofs
     }
     first = try Ledger(ledgerGenesis)
     genesis = try Genesis(
-      name: "aside", members: ledgerGenesis.members, applicationRoot: first.root)
+      name: "aside", members: ledgerGenesis.members, applicationName: first.applicationName,
+      applicationRoot: first.root)
   }
 
   private func ledger(_ adjudicator: some Adjudicator) throws -> Ledger {

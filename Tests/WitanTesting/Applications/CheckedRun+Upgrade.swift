@@ -66,9 +66,12 @@ extension CheckedRun {
   }
 
   private func compareConstants<Old: Application>(with old: Old) throws {
-    guard make().keptEvents == old.keptEvents, App.sharesRequests == Old.sharesRequests else {
+    guard App.name == Old.name, make().keptEvents == old.keptEvents,
+      App.sharesRequests == Old.sharesRequests
+    else {
       throw Failure(
-        check: "upgrade", "`keptEvents` and `sharesRequests` can't change in a running network")
+        check: "upgrade",
+        "`name`, `keptEvents` and `sharesRequests` can't change in a running network")
     }
     guard try Deployed(make(), revision: Old.revision).root == Deployed(old).root else {
       throw Failure(

@@ -5,6 +5,7 @@ import Testing
 
 /// Writes, emits and sets an alarm with each command.
 private struct Notes: Application {
+  static let name = "notes"
   struct Command: Codable {
     var id: UInt64
     var size = 0
@@ -215,6 +216,7 @@ struct DeploymentTests {
 
   @Test func `an event that is accepted can be delivered, however deep it is`() throws {
     struct Deep: Application {
+      static let name = "deep"
       indirect enum Event: Codable, Sendable { case leaf, node(Event) }
       func apply(_ command: Done, in tx: inout Transaction) -> Done { command }
       func mayReceive(_ event: Event, by reader: PublicKey, in state: Snapshot) -> Bool { true }

@@ -21,7 +21,7 @@ struct GenesisTests {
     do throws(ImpossibleGenesis) {
       _ = try Genesis(
         name: name, members: members ?? [member(0)], parameters: parameters,
-        application: application)
+        applicationData: application)
       return nil
     } catch {
       return error.description
@@ -162,7 +162,8 @@ struct GenesisTests {
       Genesis(name: "a", members: [member(0), member(1, power: 2)]),
       Genesis(name: "a", members: members, parameters: parameters),
       Genesis(name: "a", members: members, applicationRoot: SHA256.hash([])),
-      Genesis(name: "a", members: members, application: [0]),
+      Genesis(name: "a", members: members, applicationData: [0]),
+      Genesis(name: "a", members: members, applicationName: "a"),
       Genesis(name: "a", members: members, timestamp: 1),
     ]
     #expect(Set(all.map(\.digest)).count == all.count)

@@ -22,7 +22,7 @@ extension Network {
         power: VotingPower($1))
     }
     let genesis = try Genesis(
-      name: name, members: members, parameters: parameters, application: [7, 7],
+      name: name, members: members, parameters: parameters, applicationData: [7, 7],
       timestamp: timestamp)
     self.init(authority: authority, genesis: genesis)
   }

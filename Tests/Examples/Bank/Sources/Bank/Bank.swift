@@ -3,6 +3,8 @@ import WitanProofs
 
 /// A bank with private balances, escrows that expire, and spending rules that need a proof.
 struct Bank: Application {
+  static let name = "bank"
+
   enum Command: Codable {
     /// Only the administrator may create money.
     case mint(to: PublicKey, amount: UInt64)

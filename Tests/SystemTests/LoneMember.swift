@@ -1,0 +1,78 @@
+import Testing
+import Witan
+
+/// The only member of a store, in virtual time. It produces the test vectors of the wire protocol.
+struct LoneMember {
+  private var host: Host<Deployed<KeyValueStore>>
+  private var worker = StateWorker(MemoryPages())
+  private var now = Micros.seconds(1)
+
+  static func vectors() throws -> KeyValuePairs<String, [UInt8]> {
+    let seed = Array<UInt8>(0..<32)
+    let client = Signer(try #require(Ed25519.SecretKey(seed: seed)))
+    let signer = Signer(try #require(Ed25519.SecretKey(seed: seed.reversed())))
+    let store = try Deployed(KeyValueStore())
+    let genesis = try Genesis(
+      name: "cluster", members: [Member(id: 0, key: signer.publicKey)],
+      applicationName: KeyValueStore.name, applicationRoot: store.root,
+      administrators: [client.publicKey])
+    func request(_ number: UInt64, _ operation: [UInt8]) -> Call {
+      .request(
+        Request(
+          number: number, expiry: 1_000, operations: [operation], signer: client,
+          chain: genesis.digest))
+    }
+
+    let key = Array("colour".utf8)
+    let write = request(
+      1, try CBOR.encode(KeyValueStore.Command.swap(key: key, value: Array("blue".utf8))))
+    let read = Call.query(
+      Query(
+        number: 2, mode: .certified(since: 1), content: KeyValueStore.values[key].question,
+        signer: client, chain: genesis.digest))
+    let heavier = NetworkChange.members([Member(id: 0, key: signer.publicKey, power: 2)])
+
+    var member = try LoneMember(genesis, signer, store)
+    let reply = try member.respond(to: write)
+    let answer = try member.respond(to: read)
+    _ = try member.respond(to: request(3, heavier.operation))
+    let change = try #require(member.host.change(to: 1))
+    return [
+      "genesis": genesis.encoded, "seed": seed, "request": write.encoded, "reply": reply,
+      "query": read.encoded, "answer": answer, "change": change.encoded,
+    ]
+  }
+
+  private init(_ genesis: Genesis, _ signer: Signer, _ store: Deployed<KeyValueStore>) throws {
+    host = try Host(
+      genesis: genesis, identity: 0, signer: signer, pages: worker.pages,
+      at: Moment(uptime: 0, timeOfDay: 0), application: store)
+  }
+
+  /// Returns the response to a call, after ten seconds have passed.
+  private mutating func respond(to call: Call) throws -> [UInt8] {
+    var response: [UInt8] = []
+    handle(.frame(call.encoded, from: .client(1)))
+    for _ in 0..<1_000 {
+      while let action = host.next() {
+        switch action {
+        case .write, .rewrite: handle(.written(journalSize: 0))
+        case .archive: handle(.archived)
+        case .work(let job, _): handle(.worked(try worker.perform(job)))
+        case .read(let request): handle(request.read())
+        case .check(let frame): handle(.checked(frame.checked()))
+        case .reply(let reply): response = reply.encoded
+        case .answer(let answer): response = answer.encoded
+        case .send, .ask, .report: break
+        }
+      }
+      now = now + .milliseconds(10)
+      handle(.alarm)
+    }
+    return response
+  }
+
+  private mutating func handle(_ event: HostEvent) {
+    host.handle(event, at: Moment(uptime: now, timeOfDay: now))
+  }
+}
