@@ -1,0 +1,66 @@
+#!/usr/bin/env python3
+"""Runs the shell commands of each page in order, in an empty folder.
+
+usage: .ci/checks/documents/commands.py WITAN [PAGE…]     a PAGE is a name like Nodes
+"""
+import os
+import re
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+top = Path(__file__).resolve().parents[3]
+# These build or install something, and have checks of their own in .ci/run and .ci/nightly.
+ELSEWHERE = r"^(\.ci/|Fuzz/run|.*swift test|pip install|witan_ray\.py).*"
+# runbook.sh causes the incidents for its page, and .ci/checks/external builds the tutorial's program first.
+OWN_CHECK = ["Runbook", "Tutorial"]
+
+# Each page's preparation, and replacements for its placeholders and long runs.
+PAGES = {
+    "Dashboard": ("echo 'blocks 2' >fork.scenario; witan simulate --events run.sqlite", {r"  +#.*": "; stop"}),
+    "Economics": (f"ln -s '{top}/Tests' .", {}),
+    "Experiments": (f"for name in night absence; do cp '{top}'/Tests/*/Experiments/Files/absence.json $name.json; done", {}),
+    "ManyMachines": ("mkdir parts", {r"(witan campaign --count) 100000(.*) #.*": r"for INDEX in {1..64}; do \1 64\2; done"}),
+    "Nodes": ("", {"KEY0,KEY1,KEY2,KEY3|KEY": "node.key", r"0\.0\.0\.0|c\.example": "127.0.0.1", "0=a.example.*|…": "0=127.0.0.1:7600",
+                   "(witan client .*) checkpoint data": r"\1 --peers 0=127.0.0.1:7600 submit colour blue; sleep 1; \g<0>"}),
+    "Registry": ("witan cluster --data net --application ledger", {}),
+    "Strategies": (f"ln -s '{top}/Sources' .; echo 'replicas 4' >my-cluster.scenario", {"10m": "2s", "500": "3"}),
+    "Tutorial": ("", {"^swift build.*": "", "^(.*)# refused": r"if \1; then false; fi", "^(.* watch).*": r"timeout 8 \1 || [ $? = 124 ]",
+                      "& done": "& done; sleep 2"}),
+    "WitanLedgerNode": ("", {"witan ledger show net": r"sleep 1; \g<0>", "witan cluster --data bad": r"stop; \g<0>"}),
+    "WitanRollupNode": ("for key in R{0..3} V{0..3} OWNER; do witan keygen --out $key; done; cp V1 v1.key", {
+        r"10\.0\.0\.": "127.0.1.", "--http 8700": "--http 8900", ".*stress --cluster.*": "stop", "campaign rollup": r"\g<0> --count 5"}),
+    "WitanService": ("witan cluster --data net", {}),
+}
+
+# A command that serves is for another terminal. It must still run after it has had time to start.
+PRELUDE = """
+stop() { kill $(jobs -p) 2>/dev/null || true; wait; }
+trap stop EXIT
+curl() { command curl --fail "$@"; }
+witan() {
+  case "$*" in
+    cluster* | dashboard* | "node run"* | "rollup prover"* | "rollup validator"*) env witan "$@" & sleep 3; kill -0 $! ;;
+    *) command witan "$@" ;;
+  esac
+}
+"""
+
+if len(sys.argv) < 2:
+    sys.exit(__doc__)
+os.environ["PATH"] = f"{Path(sys.argv[1]).resolve().parent}:{os.environ['PATH']}"
+failures = 0
+for page in [top / "README.md", *sorted(top.glob("[ST]*/*/*.docc/*.md"))]:
+    script = "".join(re.findall(r"^```sh\n(.*?)^```", page.read_text(), re.S | re.M))
+    preparation, replacements = PAGES.get(page.stem, ("", {}))
+    for pattern, new in {ELSEWHERE: "", "swift run (-c release )?": "", " &$": "", **replacements}.items():
+        script = re.sub(pattern, new, script, flags=re.M)
+    if not script.strip() or (page.stem not in sys.argv[2:] if sys.argv[2:] else page.stem in OWN_CHECK):
+        continue
+    with tempfile.TemporaryDirectory() as folder:
+        done = subprocess.run(["timeout", "600", "bash", "-exo", "pipefail", "-c", f"{PRELUDE}{preparation}\n{script}"], cwd=folder,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    print(f"{page.name}: FAILED\n{done.stdout[-1500:]}" if done.returncode else f"{page.name}: passed", flush=True)
+    failures += done.returncode != 0
+sys.exit(failures)

@@ -1,1 +1,0 @@
-../Examples/Bank/Tests/BankTests/BankTests.swift

@@ -1,0 +1,1 @@
+../Bank/Sources/Bank/Bank.swift

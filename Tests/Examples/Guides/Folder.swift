@@ -1,0 +1,1 @@
+../Bank/Sources/Bank/Folder.swift

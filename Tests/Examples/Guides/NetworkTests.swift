@@ -1,0 +1,1 @@
+../Bank/Tests/BankTests/NetworkTests.swift

@@ -1,0 +1,12 @@
+// swift-tools-version: 6.1
+import PackageDescription
+
+/// A user's package that needs only WitanTesting. `.ci/checks/external` tests it.
+let package = Package(
+  name: "Applications",
+  dependencies: [.package(name: "Witan", path: "../../../..", traits: ["Optimised"])],
+  targets: [
+    .testTarget(
+      name: "ApplicationsTests", dependencies: [.product(name: "WitanTesting", package: "Witan")])
+  ]
+)

@@ -1,0 +1,1 @@
+../../../Integration/UserPackages/Applications/Tests/ApplicationsTests/Applications.swift

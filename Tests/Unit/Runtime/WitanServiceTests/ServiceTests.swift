@@ -1,0 +1,121 @@
+import Testing
+import Witan
+import WitanEvents
+import WitanNode
+import WitanText
+
+@testable import WitanService
+
+/// The rules of a service, without sockets. `.ci/checks/service` tests real nodes and the pages.
+struct ServiceTests {
+  private static let token = "0123456789abcdef"
+
+  private func service(
+    _ change: (inout ServiceConfiguration, inout Service.Offer) -> Void = { _, _ in }
+  ) -> Service {
+    var (configuration, offer) = (ServiceConfiguration(), Service.Offer())
+    offer.methods = [
+      RPCMethod(
+        "add", "", [.init("a", .integer(0...9), ""), .init("b", .count, default: 1, "")],
+        returns: .count
+      ) { .count($0.count("a") + $0.count("b")) },
+      RPCMethod("change", "", returns: .flag, needsToken: true) { _ in true },
+    ]
+    change(&configuration, &offer)
+    return Service(offer, configuration)
+  }
+
+  /// The result of a call, or the code of its error.
+  private func call(
+    _ service: Service, _ method: String, _ parameters: String = "[]", token: String? = nil
+  ) throws -> String {
+    var request = HTTPRequest(method: "POST", path: "/")
+    request.authorization = token.map { "Bearer \($0)" }
+    request.body = Array(#"{"method": "\#(method)", "params": \#(parameters)}"#.utf8)
+    guard case .bytes(let bytes) = service.respond(to: request).body else { return "" }
+    let answer = try JSON(parsing: String(decoding: bytes, as: UTF8.self))
+    return (answer["error"]?["code"] ?? answer).text
+  }
+
+  private func status(_ service: Service, _ change: (inout HTTPRequest) -> Void = { _ in })
+    -> UInt32
+  {
+    var request = HTTPRequest(method: "GET", path: "/", host: "127.0.0.1:8600")
+    change(&request)
+    do { _ = try service.admit(request) } catch { return error.status }
+    return service.respond(to: request).status
+  }
+
+  @Test func `parameters are given by position or by name, and are checked`() throws {
+    let service = service()
+    for (given, answer) in [
+      ("[2]", "3"), ("[2, 5]", "7"), ("[2, null]", "3"), (#"{"b": 4, "a": 1}"#, "5"),
+    ] {
+      #expect(try call(service, "add", given) == answer)
+    }
+    for given in ["[]", "[10]", "[-1]", "[1.5]", #"["1"]"#, "[1, 2, 3]", #"{"a": 1, "c": 1}"#, "7"]
+    {
+      #expect(try call(service, "add", given) == "-32602", "\(given)")
+    }
+  }
+
+  @Test func `a method that changes state needs the token`() throws {
+    let guarded = service { configuration, _ in configuration.token = Self.token }
+    #expect(try call(guarded, "change", token: Self.token) == "true")
+    for token in [nil, "", Self.token + "0"] {
+      #expect(try call(guarded, "change", token: token) == "-32001")
+    }
+    #expect(try call(service(), "change", token: Self.token) == "-32001")
+  }
+
+  @Test func `pages of other sites and rebound names are refused`() {
+    let plain = service()
+    #expect(status(plain) { $0.origin = "http://127.0.0.1:8600" } == 200)
+    #expect(status(plain) { $0.host = "localhost:9" } == 200)
+    let open = service { configuration, _ in
+      (configuration.address, configuration.hosts) = (
+        Address(host: "0.0.0.0", port: 1), ["own.example"]
+      )
+    }
+    #expect(
+      ["own.example:1", "rebound.example:1"].map { host in status(open) { $0.host = host } } == [
+        200, 403,
+      ])
+    #expect(status(plain) { $0.origin = "http://127.0.0.1:8601" } == 403)
+    #expect(status(plain) { ($0.host, $0.origin) = ("evil.example", "http://evil.example") } == 403)
+    #expect(status(plain) { ($0.site, $0.path) = ("cross-site", "/openrpc.json") } == 403)
+    // A link to the dashboard works.
+    #expect(status(plain) { $0.site = "cross-site" } == 200)
+    let listing = service { configuration, _ in configuration.origins = ["https://a.example"] }
+    #expect(status(listing) { ($0.host, $0.origin) = ("a.example", "https://a.example") } == 200)
+  }
+
+  @Test func `each machine has its own rate, and a call uses its cost`() throws {
+    let service = service { configuration, _ in configuration.rate = 1 }
+    #expect(try call(service, "add", "[1]") == "2")
+    #expect(try call(service, "add", "[1]") == "-32005")
+    #expect(status(service) == 429)
+    #expect(status(service) { $0.sender = 1 } == 200)
+  }
+
+  @Test func `only embedded files are served, and large bodies aren't read`() {
+    let service = service()
+    for path in ["/app.js", "/charts.js", "/grafana.json", "/openrpc.json"] {
+      #expect(status(service) { $0.path = path } == 200)
+    }
+    for path in ["/../Package.swift", "/assets.c", "", "/."] {
+      #expect(status(service) { $0.path = path } == 404)
+    }
+    #expect(status(service) { $0.length = 1 << 20 + 1 } == 413)
+  }
+
+  @Test func `a schema accepts exactly its members`() {
+    let schema: Schema = ["key": .hex(bytes: 1), "list": [.optional(.count)]]
+    #expect(schema.accepts(["list": [1, nil], "key": "0xff"]))
+    let wrong: [JSON] = [
+      ["key": "ff"], ["key": "ffff", "list": []], ["key": "ff", "list": [true]],
+      ["key": "ff", "list": [], "more": 1],
+    ]
+    for value in wrong { #expect(!schema.accepts(value), "\(value.text)") }
+  }
+}

@@ -1,1 +1,0 @@
-../SystemTests/Fixtures/Applications/Tests/ApplicationsTests/Applications.swift
