@@ -38,9 +38,9 @@ let package = Package(
         "WitanRollupSimulation",
       ]),
     // For property tests of any Swift code.
-    .library(name: "PropertyKit", targets: ["PropertyKit"]),
+    .library(name: "WitanPropertyKit", targets: ["WitanPropertyKit"]),
     // For those who add a target for libFuzzer.
-    .library(name: "FuzzTargets", targets: ["FuzzTargets"]),
+    .library(name: "WitanFuzzTargets", targets: ["WitanFuzzTargets"]),
     .executable(name: "witan", targets: ["WitanCommand"]),
     .executable(name: "witan-bench", targets: ["Benchmarks"]),
   ],
@@ -57,44 +57,45 @@ let package = Package(
     .package(url: "https://github.com/swift-server/swift-service-lifecycle.git", from: "2.5.0"),
   ],
   targets: [
-    system("CCrypto", pkgConfig: "libcrypto", brew: "openssl@3"),
-    system("CLMDBLibrary", pkgConfig: "lmdb", brew: "lmdb"),
-    system("CMicroHTTPD", pkgConfig: "libmicrohttpd", brew: "libmicrohttpd"),
-    system("CSodium", pkgConfig: "libsodium", brew: "libsodium"),
-    system("CTransport", pkgConfig: "openssl", brew: "openssl@3"),
-    system("CZ3", pkgConfig: "z3", brew: "z3"),
-    .systemLibrary(name: "CSQLite"),
-    .target(name: "CLMDB", dependencies: ["CLMDBLibrary"]),
+    system("CWitanCrypto", pkgConfig: "libcrypto", brew: "openssl@3"),
+    system("CWitanLMDBLibrary", pkgConfig: "lmdb", brew: "lmdb"),
+    system("CWitanHTTP", pkgConfig: "libmicrohttpd", brew: "libmicrohttpd"),
+    system("CWitanSodium", pkgConfig: "libsodium", brew: "libsodium"),
+    system("CWitanTLS", pkgConfig: "openssl", brew: "openssl@3"),
+    system("CWitanZ3", pkgConfig: "z3", brew: "z3"),
+    .systemLibrary(name: "CWitanSQLite"),
+    .target(name: "CWitanLMDB", dependencies: ["CWitanLMDBLibrary"]),
     // The variable selects the form for other systems on Linux, too.
     .target(
-      name: "CSystem",
+      name: "CWitanSystem",
       cSettings: Context.environment["WITAN_POSIX"].map { _ in [.define("WITAN_POSIX")] }),
     .target(name: "WitanText"),
     .target(name: "WitanDraw"),
     .target(name: "WitanSpecification"),
-    .target(name: "WitanCrypto", dependencies: ["CCrypto", "CSodium"]),
-    .target(name: "WitanState", dependencies: ["CCrypto", "WitanCrypto"]),
+    .target(name: "WitanCrypto", dependencies: ["CWitanCrypto", "CWitanSodium"]),
+    .target(name: "WitanState", dependencies: ["CWitanCrypto", "WitanCrypto"]),
     .target(name: "Witan", dependencies: ["WitanCrypto", "WitanState"]),
     .target(
-      name: "WitanProofs", dependencies: ["CZ3", "Witan", "WitanCrypto", "WitanSpecification"]),
+      name: "WitanProofs", dependencies: ["CWitanZ3", "Witan", "WitanCrypto", "WitanSpecification"]),
     .target(name: "WitanLedger", dependencies: ["Witan", "WitanCrypto", "WitanProofs"]),
     .target(
       name: "WitanRollup",
       dependencies: [
-        "Witan", "WitanCrypto", "WitanDraw", "WitanLedger", "WitanNetwork", "WitanProofs",
+        "Witan", "WitanCrypto", "WitanDraw", "WitanLedger", "WitanGossip", "WitanProofs",
       ]),
-    .target(name: "WitanNetwork", dependencies: ["Witan", "WitanCrypto", "WitanDraw"]),
-    .target(name: "WitanEvents", dependencies: ["CSystem", "Witan", "WitanCrypto", "WitanText"]),
+    .target(name: "WitanGossip", dependencies: ["Witan", "WitanCrypto", "WitanDraw"]),
+    .target(
+      name: "WitanEvents", dependencies: ["CWitanSystem", "Witan", "WitanCrypto", "WitanText"]),
     .target(
       name: "WitanEventFiles",
-      dependencies: ["CSystem", "CSQLite", "Witan", "WitanEvents", "WitanText"]),
+      dependencies: ["CWitanSystem", "CWitanSQLite", "Witan", "WitanEvents", "WitanText"]),
     .target(
       name: "WitanReport",
-      dependencies: ["CDashboard", "Witan", "WitanDraw", "WitanEvents", "WitanText"]),
+      dependencies: ["WitanDashboard", "Witan", "WitanDraw", "WitanEvents", "WitanText"]),
     .target(
       name: "WitanSimulation",
       dependencies: [
-        "Witan", "WitanCrypto", "WitanDraw", "WitanEvents", "WitanNetwork", "WitanSpecification",
+        "Witan", "WitanCrypto", "WitanDraw", "WitanEvents", "WitanGossip", "WitanSpecification",
         "WitanText",
       ]),
     .target(
@@ -106,31 +107,34 @@ let package = Package(
     .target(
       name: "WitanRollupSimulation",
       dependencies: [
-        "Witan", "WitanCrypto", "WitanDraw", "WitanEvents", "WitanLedger", "WitanNetwork",
+        "Witan", "WitanCrypto", "WitanDraw", "WitanEvents", "WitanLedger", "WitanGossip",
         "WitanProofs", "WitanRollup", "WitanSimulation", "WitanText",
       ]),
     .target(
       name: "WitanClient",
-      dependencies: ["CSystem", "CTransport", "Witan", "WitanCrypto", "WitanText"]),
+      dependencies: ["CWitanSystem", "CWitanTLS", "Witan", "WitanCrypto", "WitanText"]),
     .target(
       name: "WitanNode",
       dependencies: [
-        "CSystem", "CLMDB", "Witan", "WitanClient", "WitanCrypto", "WitanText",
+        "CWitanSystem", "CWitanLMDB", "Witan", "WitanClient", "WitanCrypto", "WitanText",
         .product(name: "Logging", package: "swift-log", condition: .when(traits: ["Logging"])),
         .product(name: "Metrics", package: "swift-metrics", condition: .when(traits: ["Metrics"])),
         .product(
           name: "ServiceLifecycle", package: "swift-service-lifecycle",
           condition: .when(traits: ["ServiceLifecycle"])),
       ]),
-    .target(name: "CProofWorker"),
+    .target(name: "CWitanProofWorker"),
     .target(
       name: "WitanNodeProofs",
-      dependencies: ["CSystem", "CProofWorker", "Witan", "WitanCrypto", "WitanNode", "WitanProofs"]),
-    .target(name: "CDashboard", exclude: ["Assets"]),
+      dependencies: [
+        "CWitanSystem", "CWitanProofWorker", "Witan", "WitanCrypto", "WitanNode", "WitanProofs",
+      ]),
+    .target(name: "WitanDashboard", exclude: ["Assets"]),
     .target(
       name: "WitanService",
       dependencies: [
-        "CSystem", "CDashboard", "CMicroHTTPD", "Witan", "WitanCrypto", "WitanEvents", "WitanNode",
+        "CWitanSystem", "WitanDashboard", "CWitanHTTP", "Witan", "WitanCrypto", "WitanEvents",
+        "WitanNode",
         "WitanText",
       ]),
     // Without package access, these two can only use what any other application can.
@@ -152,10 +156,10 @@ let package = Package(
     .executableTarget(
       name: "WitanCommand",
       dependencies: [
-        "CSystem", "Witan", "WitanClient", "WitanCrypto", "WitanDraw", "WitanEventFiles",
+        "CWitanSystem", "Witan", "WitanClient", "WitanCrypto", "WitanDraw", "WitanEventFiles",
         "WitanEvents",
         "WitanLedger", "WitanLedgerNode", "WitanLedgerSimulation",
-        "WitanNetwork", "WitanNode", "WitanNodeProofs", "WitanProofs",
+        "WitanGossip", "WitanNode", "WitanNodeProofs", "WitanProofs",
         "WitanReport", "WitanRollup", "WitanRollupNode", "WitanRollupSimulation", "WitanService",
         "WitanSimulation", "WitanSpecification",
         "WitanText",
@@ -170,102 +174,114 @@ let package = Package(
     .executableTarget(
       name: "Year", dependencies: ["Witan", "WitanNode", "WitanNodeProofs", "WitanProofs"],
       path: "Tests/Integration/Year"),
-    .target(name: "Sweeps", path: "Tests/Kit/Sweeps"),
-    .target(name: "Shrinking", dependencies: ["WitanDraw"], path: "Tests/Kit/Shrinking"),
+    .target(name: "WitanTestSupport", path: "Tests/Kit/WitanTestSupport"),
+    .target(name: "WitanShrinking", dependencies: ["WitanDraw"], path: "Tests/Kit/WitanShrinking"),
     .target(
-      name: "PropertyKit", dependencies: ["Shrinking", "WitanDraw"], path: "Tests/Kit/PropertyKit"),
-    .target(name: "CInterception", path: "Tests/Kit/CInterception"),
+      name: "WitanPropertyKit", dependencies: ["WitanShrinking", "WitanDraw"],
+      path: "Tests/Kit/WitanPropertyKit"),
+    .target(name: "CWitanInterception", path: "Tests/Kit/CWitanInterception"),
     .target(
       name: "WitanTesting",
       dependencies: [
-        "CInterception", "PropertyKit", "Witan", "WitanDraw", "WitanEvents", "WitanNetwork",
+        "CWitanInterception", "WitanPropertyKit", "Witan", "WitanDraw", "WitanEvents",
+        "WitanGossip",
         "WitanSimulation", "WitanText",
       ], path: "Tests/Kit/WitanTesting"),
     .target(
       name: "WitanLedgerTesting",
       dependencies: [
-        "PropertyKit", "Witan", "WitanDraw", "WitanLedger", "WitanLedgerSimulation", "WitanNetwork",
+        "WitanPropertyKit", "Witan", "WitanDraw", "WitanLedger", "WitanLedgerSimulation",
+        "WitanGossip",
         "WitanProofs", "WitanSimulation",
       ], path: "Tests/Kit/WitanLedgerTesting"),
     .target(
       name: "WitanNodeTesting",
-      dependencies: ["CSystem", "CInterception", "PropertyKit", "Witan", "WitanNode"],
+      dependencies: [
+        "CWitanSystem", "CWitanInterception", "WitanPropertyKit", "Witan", "WitanNode",
+      ],
       path: "Tests/Kit/WitanNodeTesting"),
     .target(
-      name: "FuzzTargets",
+      name: "WitanFuzzTargets",
       dependencies: [
-        "CTransport", "Shrinking", "Witan", "WitanClient", "WitanCrypto", "WitanDraw",
-        "WitanEvents", "WitanLedger", "WitanLedgerSimulation", "WitanNetwork", "WitanNode",
+        "CWitanTLS", "WitanShrinking", "Witan", "WitanClient", "WitanCrypto", "WitanDraw",
+        "WitanEvents", "WitanLedger", "WitanLedgerSimulation", "WitanGossip", "WitanNode",
         "WitanProofs", "WitanRollup", "WitanService",
         "WitanSimulation", "WitanText",
       ],
-      path: "Tests/Kit/FuzzTargets"),
+      path: "Tests/Kit/WitanFuzzTargets"),
     .testTarget(name: "WitanTextTests", dependencies: ["Witan", "WitanEvents", "WitanText"]),
-    .testTarget(name: "WitanDrawTests", dependencies: ["Shrinking", "WitanDraw"]),
-    .testTarget(name: "PropertyKitTests", dependencies: ["PropertyKit", "WitanDraw"]),
+    .testTarget(name: "WitanDrawTests", dependencies: ["WitanShrinking", "WitanDraw"]),
+    .testTarget(name: "WitanPropertyKitTests", dependencies: ["WitanPropertyKit", "WitanDraw"]),
     .testTarget(name: "WitanTestingTests", dependencies: ["WitanNodeTesting", "WitanTesting"]),
     .testTarget(
-      name: "ExampleTests",
-      dependencies: ["Sweeps", "WitanNodeProofs", "WitanProofs", "WitanService", "WitanTesting"],
+      name: "WitanExampleTests",
+      dependencies: [
+        "WitanTestSupport", "WitanNodeProofs", "WitanProofs", "WitanService", "WitanTesting",
+      ],
       packageAccess: false),
-    .testTarget(name: "WitanCryptoTests", dependencies: ["WitanCrypto", "CSodium"]),
+    .testTarget(name: "WitanCryptoTests", dependencies: ["WitanCrypto", "CWitanSodium"]),
     .testTarget(
       name: "WitanStateTests",
-      dependencies: ["PropertyKit", "WitanCrypto", "WitanDraw", "WitanState"]),
+      dependencies: ["WitanPropertyKit", "WitanCrypto", "WitanDraw", "WitanState"]),
     .testTarget(
       name: "WitanTests",
-      dependencies: ["Sweeps", "PropertyKit", "Witan", "WitanCrypto", "WitanDraw"],
+      dependencies: ["WitanTestSupport", "WitanPropertyKit", "Witan", "WitanCrypto", "WitanDraw"],
       resources: [.copy("Transcripts"), .copy("Golden")]),
     .testTarget(
       name: "WitanProofsTests",
       dependencies: [
-        "WitanSpecification", "PropertyKit", "Sweeps", "WitanProofs", "Witan", "WitanCrypto",
+        "WitanSpecification", "WitanPropertyKit", "WitanTestSupport", "WitanProofs", "Witan",
+        "WitanCrypto",
         "WitanDraw",
       ]),
     .testTarget(
       name: "WitanLedgerTests",
       dependencies: [
-        "PropertyKit", "Sweeps", "Witan", "WitanCrypto", "WitanDraw", "WitanLedger", "WitanProofs",
+        "WitanPropertyKit", "WitanTestSupport", "Witan", "WitanCrypto", "WitanDraw", "WitanLedger",
+        "WitanProofs",
       ]),
     .testTarget(
       name: "WitanRollupTests",
       dependencies: [
-        "PropertyKit", "Sweeps", "Witan", "WitanCrypto", "WitanDraw", "WitanLedger", "WitanProofs",
+        "WitanPropertyKit", "WitanTestSupport", "Witan", "WitanCrypto", "WitanDraw", "WitanLedger",
+        "WitanProofs",
         "WitanRollup",
       ]),
     .testTarget(
-      name: "WitanNetworkTests",
-      dependencies: ["Sweeps", "Witan", "WitanCrypto", "WitanDraw", "WitanNetwork"]),
+      name: "WitanGossipTests",
+      dependencies: ["WitanTestSupport", "Witan", "WitanCrypto", "WitanDraw", "WitanGossip"]),
     .testTarget(
       name: "WitanEventsTests",
       dependencies: [
-        "PropertyKit", "WitanEventFiles", "WitanEvents", "Witan", "WitanCrypto", "WitanDraw",
+        "WitanPropertyKit", "WitanEventFiles", "WitanEvents", "Witan", "WitanCrypto", "WitanDraw",
         "WitanText",
       ]),
     .testTarget(
       name: "WitanReportTests",
       dependencies: [
-        "PropertyKit", "Witan", "WitanDraw", "WitanEvents", "WitanReport", "WitanText",
+        "WitanPropertyKit", "Witan", "WitanDraw", "WitanEvents", "WitanReport", "WitanText",
       ]),
     .testTarget(
       name: "WitanSimulationTests",
       dependencies: [
         "WitanSpecification",
-        "Sweeps", "WitanSimulation", "Witan", "WitanCrypto", "WitanDraw", "WitanEvents",
+        "WitanTestSupport", "WitanSimulation", "Witan", "WitanCrypto", "WitanDraw", "WitanEvents",
         "WitanLedger",
-        "WitanLedgerSimulation", "WitanNetwork", "WitanProofs", "WitanTesting", "WitanText",
+        "WitanLedgerSimulation", "WitanGossip", "WitanProofs", "WitanTesting", "WitanText",
       ],
       exclude: ["Campaign/Found"], resources: [.copy("Stories")]),
     .testTarget(
       name: "WitanRollupSimulationTests",
       dependencies: [
-        "Sweeps", "Witan", "WitanCrypto", "WitanDraw", "WitanEvents", "WitanLedger", "WitanNetwork",
+        "WitanTestSupport", "Witan", "WitanCrypto", "WitanDraw", "WitanEvents", "WitanLedger",
+        "WitanGossip",
         "WitanProofs", "WitanReport", "WitanRollup", "WitanRollupSimulation", "WitanSimulation",
       ]),
     .testTarget(
       name: "WitanNodeTests",
       dependencies: [
-        "CSystem", "Sweeps", "CTransport", "PropertyKit", "WitanNode", "Witan", "WitanCommand",
+        "CWitanSystem", "WitanTestSupport", "CWitanTLS", "WitanPropertyKit", "WitanNode", "Witan",
+        "WitanCommand",
         "WitanCrypto",
         "WitanDraw",
         "WitanClient", "WitanLedger", "WitanNodeProofs", "WitanProofs",
@@ -273,35 +289,37 @@ let package = Package(
     .testTarget(
       name: "WitanServiceTests",
       dependencies: [
-        "PropertyKit", "WitanDraw", "WitanEvents", "WitanLedger", "WitanLedgerNode", "WitanNode",
+        "WitanPropertyKit", "WitanDraw", "WitanEvents", "WitanLedger", "WitanLedgerNode",
+        "WitanNode",
         "WitanService", "WitanText",
       ]),
     .testTarget(
       name: "WitanCommandTests",
       dependencies: [
-        "Sweeps", "WitanCommand", "Witan", "WitanCrypto", "WitanDraw", "WitanEventFiles",
+        "WitanTestSupport", "WitanCommand", "Witan", "WitanCrypto", "WitanDraw", "WitanEventFiles",
         "WitanEvents",
-        "WitanNetwork", "WitanNode", "WitanReport", "WitanRollup", "WitanRollupSimulation",
+        "WitanGossip", "WitanNode", "WitanReport", "WitanRollup", "WitanRollupSimulation",
         "WitanLedgerSimulation", "WitanSimulation", "WitanText",
       ]),
     .testTarget(
       name: "SystemTests",
       dependencies: [
-        "Sweeps", "Witan", "WitanCommand", "WitanCrypto", "WitanDraw", "WitanLedgerSimulation",
+        "WitanTestSupport", "Witan", "WitanCommand", "WitanCrypto", "WitanDraw",
+        "WitanLedgerSimulation",
         "WitanNode",
         "WitanSimulation",
         "WitanText",
       ]),
     .testTarget(
-      name: "PropertyTests",
+      name: "WitanPropertyTests",
       dependencies: [
-        "PropertyKit", "WitanSimulation", "Witan", "WitanCrypto", "WitanDraw", "WitanEvents",
+        "WitanPropertyKit", "WitanSimulation", "Witan", "WitanCrypto", "WitanDraw", "WitanEvents",
         "WitanLedger", "WitanLedgerTesting", "WitanLedgerSimulation", "WitanProofs",
       ]),
     .testTarget(
-      name: "FuzzTargetsTests",
-      dependencies: ["FuzzTargets", "PropertyKit", "Witan", "WitanCrypto", "WitanDraw"]),
-    .testTarget(name: "TidyTests"),
+      name: "WitanFuzzTargetsTests",
+      dependencies: ["WitanFuzzTargets", "WitanPropertyKit", "Witan", "WitanCrypto", "WitanDraw"]),
+    .testTarget(name: "WitanTidyTests"),
   ],
   swiftLanguageModes: [.v6]
 )
@@ -311,16 +329,16 @@ let paths = [
   "WitanTextTests": "Tests/Unit/Support/WitanTextTests",
   "WitanDraw": "Sources/Support/WitanDraw",
   "WitanDrawTests": "Tests/Unit/Support/WitanDrawTests",
-  "CCrypto": "Sources/Support/C/CCrypto",
-  "CLMDB": "Sources/Support/C/CLMDB",
-  "CLMDBLibrary": "Sources/Support/C/CLMDBLibrary",
-  "CMicroHTTPD": "Sources/Support/C/CMicroHTTPD",
-  "CProofWorker": "Sources/Support/C/CProofWorker",
-  "CSQLite": "Sources/Support/C/CSQLite",
-  "CSodium": "Sources/Support/C/CSodium",
-  "CSystem": "Sources/Support/C/CSystem",
-  "CTransport": "Sources/Support/C/CTransport",
-  "CZ3": "Sources/Support/C/CZ3",
+  "CWitanCrypto": "Sources/Support/C/CWitanCrypto",
+  "CWitanLMDB": "Sources/Support/C/CWitanLMDB",
+  "CWitanLMDBLibrary": "Sources/Support/C/CWitanLMDBLibrary",
+  "CWitanHTTP": "Sources/Support/C/CWitanHTTP",
+  "CWitanProofWorker": "Sources/Support/C/CWitanProofWorker",
+  "CWitanSQLite": "Sources/Support/C/CWitanSQLite",
+  "CWitanSodium": "Sources/Support/C/CWitanSodium",
+  "CWitanSystem": "Sources/Support/C/CWitanSystem",
+  "CWitanTLS": "Sources/Support/C/CWitanTLS",
+  "CWitanZ3": "Sources/Support/C/CWitanZ3",
   "Witan": "Sources/Engine/Witan",
   "WitanTests": "Tests/Unit/Engine/WitanTests",
   "WitanCrypto": "Sources/Engine/WitanCrypto",
@@ -330,8 +348,8 @@ let paths = [
   "WitanProofs": "Sources/Engine/WitanProofs",
   "WitanProofsTests": "Tests/Unit/Engine/WitanProofsTests",
   "WitanSpecification": "Sources/Engine/WitanSpecification",
-  "WitanNetwork": "Sources/Engine/WitanNetwork",
-  "WitanNetworkTests": "Tests/Unit/Engine/WitanNetworkTests",
+  "WitanGossip": "Sources/Engine/WitanGossip",
+  "WitanGossipTests": "Tests/Unit/Engine/WitanGossipTests",
   "WitanClient": "Sources/Runtime/WitanClient",
   "WitanNode": "Sources/Runtime/WitanNode",
   "WitanNodeTests": "Tests/Unit/Runtime/WitanNodeTests",
@@ -340,7 +358,7 @@ let paths = [
   "WitanEventsTests": "Tests/Unit/Runtime/WitanEventsTests",
   "WitanService": "Sources/Runtime/WitanService",
   "WitanServiceTests": "Tests/Unit/Runtime/WitanServiceTests",
-  "CDashboard": "Sources/Runtime/CDashboard",
+  "WitanDashboard": "Sources/Runtime/WitanDashboard",
   "WitanSimulation": "Sources/Simulation/WitanSimulation",
   "WitanSimulationTests": "Tests/Unit/Simulation/WitanSimulationTests",
   "WitanEventFiles": "Sources/Simulation/WitanEventFiles",
@@ -357,20 +375,20 @@ let paths = [
   "WitanRollupSimulationTests": "Tests/Integration/StudyTests",
   "WitanCommand": "Sources/Command/WitanCommand",
   "WitanCommandTests": "Tests/Integration/CommandTests",
-  "PropertyKit": "Tests/Kit/PropertyKit",
-  "Shrinking": "Tests/Kit/Shrinking",
-  "Sweeps": "Tests/Kit/Sweeps",
-  "CInterception": "Tests/Kit/CInterception",
+  "WitanPropertyKit": "Tests/Kit/WitanPropertyKit",
+  "WitanShrinking": "Tests/Kit/WitanShrinking",
+  "WitanTestSupport": "Tests/Kit/WitanTestSupport",
+  "CWitanInterception": "Tests/Kit/CWitanInterception",
   "WitanTesting": "Tests/Kit/WitanTesting",
   "WitanLedgerTesting": "Tests/Kit/WitanLedgerTesting",
   "WitanNodeTesting": "Tests/Kit/WitanNodeTesting",
-  "FuzzTargets": "Tests/Kit/FuzzTargets",
-  "PropertyKitTests": "Tests/Unit/Kit/PropertyKitTests",
+  "WitanFuzzTargets": "Tests/Kit/WitanFuzzTargets",
+  "WitanPropertyKitTests": "Tests/Unit/Kit/WitanPropertyKitTests",
   "WitanTestingTests": "Tests/Unit/Kit/WitanTestingTests",
-  "FuzzTargetsTests": "Tests/Unit/Kit/FuzzTargetsTests",
-  "TidyTests": "Tests/Unit/TidyTests",
-  "PropertyTests": "Tests/Properties",
-  "ExampleTests": "Tests/Examples/Guides",
+  "WitanFuzzTargetsTests": "Tests/Unit/Kit/WitanFuzzTargetsTests",
+  "WitanTidyTests": "Tests/Unit/WitanTidyTests",
+  "WitanPropertyTests": "Tests/Properties",
+  "WitanExampleTests": "Tests/Examples/Guides",
   "SystemTests": "Tests/Integration/ProcessTests",
   "Benchmarks": "Tests/Integration/Benchmarks",
   "Year": "Tests/Integration/Year",
@@ -388,7 +406,7 @@ let wholeModule = [
 ]
 // Unoptimised, these take twelve times as long for an attack.
 let simulated = [
-  "Witan", "WitanCrypto", "WitanDraw", "WitanNetwork", "WitanSimulation", "WitanState",
+  "Witan", "WitanCrypto", "WitanDraw", "WitanGossip", "WitanSimulation", "WitanState",
 ]
 for target in package.targets where wanted == nil && target.type != .system {
   target.swiftSettings = [.unsafeFlags(wholeModule, .when(configuration: .debug))]

@@ -14,7 +14,7 @@ let package = Package(
     .target(name: "CCounters"),
     .executableTarget(
       name: "Fuzzer",
-      dependencies: ["CCounters", .product(name: "FuzzTargets", package: "Witan")]),
+      dependencies: ["CCounters", .product(name: "WitanFuzzTargets", package: "Witan")]),
   ],
   swiftLanguageModes: [.v6]
 )

@@ -1,11 +1,11 @@
 // The types that the documents' samples take for granted.
-import FuzzTargets
+import WitanFuzzTargets
 import Witan
 import WitanDraw
 
 struct Order: Codable {}
 
-struct Shop: Application {
+struct Shop: ReplicatedApplication {
   static let name = "shop"
   static let prices = Table<String, UInt64>("prices", .public)
 

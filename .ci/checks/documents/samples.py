@@ -25,7 +25,7 @@ GIVEN = {
     "from@Dice": "UInt64", "to@Dice": "UInt64", "message@Dice": "UInt64",
     "admin@Sandbox": "TestClient", "ada@Sandbox": "TestClient", "admin@WitanTesting": "TestClient", "ada@WitanTesting": "TestClient",
 }
-MODULES = """Foundation FuzzTargets Testing WitanEventFiles WitanEvents WitanLedger WitanLedgerNode WitanNetwork WitanNodeProofs
+MODULES = """Foundation WitanFuzzTargets Testing WitanEventFiles WitanEvents WitanLedger WitanLedgerNode WitanGossip WitanNodeProofs
     WitanNodeTesting WitanProofs WitanRollupSimulation WitanService WitanTesting""".split()
 
 

@@ -1,4 +1,4 @@
-import FuzzTargets
+import WitanFuzzTargets
 import Foundation
 
 extension Harness {

@@ -1,5 +1,5 @@
 import CCounters
-import FuzzTargets
+import WitanFuzzTargets
 import Foundation
 import WitanDraw
 

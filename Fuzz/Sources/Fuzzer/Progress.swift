@@ -1,4 +1,4 @@
-import FuzzTargets
+import WitanFuzzTargets
 import Foundation
 
 /// Prints the figures of a search: after the first input, and then at growing intervals.

@@ -1,4 +1,4 @@
-import CSodium
+import CWitanSodium
 
 /// Ed25519 (RFC 8032) from libsodium, with strict verification: all replicas judge a signature
 /// alike, and only its signer can turn one valid signature into another.

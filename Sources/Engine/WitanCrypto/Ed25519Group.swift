@@ -1,4 +1,4 @@
-import CSodium
+import CWitanSodium
 
 /// A number modulo the order of Ed25519's group.
 @frozen

@@ -1,4 +1,4 @@
-import CCrypto
+import CWitanCrypto
 
 /// Incremental SHA-256 (FIPS 180-4) on libcrypto's low-level API: no provider look-up, no heap
 /// allocation, and hardware instructions where available.

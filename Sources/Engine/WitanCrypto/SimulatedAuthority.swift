@@ -1,4 +1,4 @@
-import CSodium
+import CWitanSodium
 
 /// The simulator's signature scheme: deterministic, tens of nanoseconds per signature, and
 /// unforgeable without the signer or the authority.

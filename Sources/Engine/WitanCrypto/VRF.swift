@@ -1,4 +1,4 @@
-import CSodium
+import CWitanSodium
 
 /// A verifiable random function. The holder of a key computes an output for any input. It looks
 /// random until it is revealed, and anyone can then verify it. A key has exactly one output per

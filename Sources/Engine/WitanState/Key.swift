@@ -1,4 +1,4 @@
-import CCrypto
+import CWitanCrypto
 
 /// Keys are compared byte by byte, and a key comes before all that extend it.
 typealias Key = ArraySlice<UInt8>

@@ -1,7 +1,7 @@
 import Synchronization
 import Witan
 
-/// A client of an `Application`. It trusts no single replica, and none can block it.
+/// A client of a `ReplicatedApplication`. It trusts no single replica, and none can block it.
 ///
 /// ```swift
 /// let client = try ApplicationClient<Bank>(genesis: genesis, peers: peers, key: key)
@@ -12,7 +12,7 @@ import Witan
 ///
 /// Use one client from any number of tasks: their calls share requests. Calls throw the application's
 /// own error, `Aborted`, or ``ClientFailure``. <doc:Calls> explains order, time-outs and cancellation.
-public final class ApplicationClient<App: Application>: Sendable {
+public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
   /// The client underneath, which knows the members.
   public let bytes: ByteClient
   private let requests: SharedRequests

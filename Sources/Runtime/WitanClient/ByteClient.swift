@@ -3,7 +3,7 @@ import Witan
 import WitanText
 
 /// A client of an application that works with plain bytes. It trusts no single replica, and none can
-/// block it. For an `Application`, use ``ApplicationClient``.
+/// block it. For a `ReplicatedApplication`, use ``ApplicationClient``.
 ///
 /// ```swift
 /// let client = try ByteClient(genesis: genesis, peers: peers, key: key)

@@ -1,7 +1,7 @@
 // The types that an application and its clients need. `import Witan` gives the rest.
 @_exported import enum Witan.Aborted
 @_exported import enum Witan.Access
-@_exported import protocol Witan.Application
+@_exported import protocol Witan.ReplicatedApplication
 @_exported import enum Witan.Approval
 @_exported import enum Witan.CBOR
 @_exported import struct Witan.Deployed

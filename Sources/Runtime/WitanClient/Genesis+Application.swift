@@ -8,7 +8,7 @@ extension Genesis {
   ///
   /// Create it once, and give `encoded` to all nodes and clients. 3f + 1 members tolerate f faulty ones.
   /// It begins with the application's latest revision.
-  public init<App: Application>(
+  public init<App: ReplicatedApplication>(
     name: String, members keys: [PublicKey], running application: App,
     administrators: [PublicKey] = [], clients: [PublicKey]? = nil,
     parameters: NetworkParameters = NetworkParameters()

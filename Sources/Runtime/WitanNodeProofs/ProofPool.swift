@@ -1,5 +1,5 @@
-import CProofWorker
-import CSystem
+import CWitanProofWorker
+import CWitanSystem
 import Synchronization
 import Witan
 import WitanNode

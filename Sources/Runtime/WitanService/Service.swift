@@ -1,5 +1,5 @@
-import CDashboard
-import CSystem
+import WitanDashboard
+import CWitanSystem
 import Synchronization
 import Witan
 import WitanEvents

@@ -1,7 +1,7 @@
 import WitanNode
 
 /// Clients sign once, and all can read and follow the book.
-struct Guestbook: Application {
+struct Guestbook: ReplicatedApplication {
   static let name = "guestbook"
   enum Denied: Codable, Error { case signedAlready }
   static let lines = Table<PublicKey, String>("lines", .public)

@@ -1,10 +1,10 @@
 import Foundation
-import Sweeps
+import WitanTestSupport
 import Testing
 import WitanTesting
 
 /// The bank with one planted mistake.
-private struct FlawedBank: Application {
+private struct FlawedBank: ReplicatedApplication {
   static let name = "bank"
 
   /// The raw value is a part of the expected explanation.

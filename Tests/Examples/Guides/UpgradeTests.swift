@@ -1,7 +1,7 @@
 import Testing
 import WitanTesting
 
-struct Shop: Application {
+struct Shop: ReplicatedApplication {
   static let name = "shop"
   enum Command: Codable { case price(item: UInt8, euros: UInt16), discount(item: UInt8) }
   static let revision = 2
@@ -23,7 +23,7 @@ struct Shop: Application {
   }
 }
 
-private struct FirstShop: Application {
+private struct FirstShop: ReplicatedApplication {
   static let name = "shop"
   enum Command: Codable { case price(item: UInt8, euros: UInt16) }
 
@@ -33,7 +33,7 @@ private struct FirstShop: Application {
   }
 }
 
-private struct FlawedShop: Application {
+private struct FlawedShop: ReplicatedApplication {
   static let name = "shop"
   /// Each with a part of its report.
   enum Flaw: String, CaseIterable {

@@ -5,7 +5,7 @@ import WitanNode
 @testable import WitanCommand
 
 /// Its first state has the same root as that of the store.
-private struct Counter: Application {
+private struct Counter: ReplicatedApplication {
   static let name = "counter"
   static let counts = Table<String, Int>("counts", .public)
 

@@ -1,6 +1,6 @@
 import WitanText
 @testable import WitanRollupSimulation
-import Sweeps
+import WitanTestSupport
 import Testing
 import Witan
 import WitanDraw

@@ -1,5 +1,5 @@
 @testable import WitanRollupSimulation
-import Sweeps
+import WitanTestSupport
 import Testing
 import Witan
 import WitanDraw

@@ -1,6 +1,6 @@
-@testable import WitanNetwork
+@testable import WitanGossip
 @testable import WitanRollupSimulation
-import Sweeps
+import WitanTestSupport
 import Testing
 import Witan
 import WitanDraw

@@ -1,9 +1,9 @@
-@_exported import PropertyKit
+@_exported import WitanPropertyKit
 import Witan
 import WitanDraw
 import WitanLedger
 import WitanLedgerSimulation
-import WitanNetwork
+import WitanGossip
 import WitanProofs
 import WitanSimulation
 

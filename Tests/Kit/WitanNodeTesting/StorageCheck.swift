@@ -1,5 +1,5 @@
 import Foundation
-@_exported import PropertyKit
+@_exported import WitanPropertyKit
 import Testing
 import Witan
 @_exported import WitanNode

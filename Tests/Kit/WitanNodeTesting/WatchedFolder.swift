@@ -1,4 +1,4 @@
-import CInterception
+import CWitanInterception
 import Foundation
 import Synchronization
 

@@ -3,7 +3,7 @@ import WitanEvents
 import WitanLedger
 import WitanSimulation
 
-extension ReplicatedApplication {
+extension AnyReplicated {
   /// The ledger; nil for another application.
   public var ledger: Ledger? { machine as? Ledger }
 }

@@ -1,4 +1,4 @@
-import CSystem
+import CWitanSystem
 import WitanText
 
 /// A file or folder named on the command line.

@@ -1,4 +1,4 @@
-import CSystem
+import CWitanSystem
 import WitanText
 
 /// A child process that runs `witan`.

@@ -1,4 +1,4 @@
-import CSystem
+import CWitanSystem
 import Witan
 import WitanNode
 import WitanService

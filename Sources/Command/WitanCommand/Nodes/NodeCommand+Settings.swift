@@ -1,4 +1,4 @@
-import CSystem
+import CWitanSystem
 import WitanText
 
 /// The settings of a node from several places. Options come first, then variables of the

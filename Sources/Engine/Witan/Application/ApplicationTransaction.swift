@@ -1,6 +1,6 @@
 /// The reads and writes of one command. They take effect together, or not at all. Within an
-/// ``Application`` its name is `Transaction`.
-public struct ApplicationTransaction<App: Application> {
+/// ``ReplicatedApplication`` its name is `Transaction`.
+public struct ApplicationTransaction<App: ReplicatedApplication> {
   /// The key that signed the command.
   public internal(set) var sender: PublicKey
   /// The block's timestamp, in microseconds since 1970. It never goes back.
@@ -68,7 +68,7 @@ public struct ApplicationTransaction<App: Application> {
     if keepsEvents { encodedEvents.append(encode(event)) }
   }
 
-  /// Has ``Application/wake(_:in:)`` called once, in the first later block at or after a time. An idle
+  /// Has ``ReplicatedApplication/wake(_:in:)`` called once, in the first later block at or after a time. An idle
   /// network makes a block for it.
   public mutating func wake(at time: Micros, with alarm: App.Alarm) {
     alarms.append(PendingAlarm(time: time, sender: sender, value: encode(alarm)))

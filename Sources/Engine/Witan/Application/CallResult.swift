@@ -1,4 +1,4 @@
-/// The result of one command or read of an ``Application``. A reply has one for each operation that
+/// The result of one command or read of a ``ReplicatedApplication``. A reply has one for each operation that
 /// was attempted.
 public enum CallResult: Hashable, Canonical {
   /// The reply or answer, as ``CBOR``.
@@ -63,7 +63,7 @@ public enum CallResult: Hashable, Canonical {
   }
 }
 
-/// A client's question to an ``Application``.
+/// A client's question to a ``ReplicatedApplication``.
 package enum Reading: Codable, Sendable {
   /// The answer is a `RowList`.
   case rows(range: RowRange, limit: Int)
@@ -112,6 +112,6 @@ extension Request {
   /// begins with this byte.
   package static let separateCalls: [UInt8] = [0xFF]
 
-  /// The operations that are commands of an ``Application``, and not reads.
+  /// The operations that are commands of a ``ReplicatedApplication``, and not reads.
   public var commands: [[UInt8]] { operations.filter { $0.first != Self.separateCalls[0] } }
 }

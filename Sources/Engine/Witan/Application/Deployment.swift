@@ -1,14 +1,14 @@
-/// An ``Application`` together with its state, as a host runs it.
+/// A ``ReplicatedApplication`` together with its state, as a host runs it.
 ///
 /// ``Deployed`` does this for any application. Adopt the protocol to also decide on whole requests and
-/// blocks, with the requirements of ``Replicated``, as the ledger does. See ``Application/sharesRequests``.
+/// blocks, with the requirements of ``Replicated``, as the ledger does. See ``ReplicatedApplication/sharesRequests``.
 public protocol Deployment: MapApplication {
-  associatedtype App: Application
+  associatedtype App: ReplicatedApplication
   var application: App { get }
 }
 
-/// An ``Application`` with its state, and nothing else.
-public struct Deployed<App: Application>: Deployment {
+/// A ``ReplicatedApplication`` with its state, and nothing else.
+public struct Deployed<App: ReplicatedApplication>: Deployment {
   public let application: App
   public var state = StateMap()
 
@@ -225,7 +225,7 @@ extension Deployment {
   }
 }
 
-extension Application {
+extension ReplicatedApplication {
   fileprivate static func isShared(_ request: Request) -> Bool {
     sharesRequests && request.operations.first == Request.separateCalls
   }

@@ -1,5 +1,5 @@
 /// The application of `witan node`: values by key, which all clients can read and write.
-public struct KeyValueStore: Application {
+public struct KeyValueStore: ReplicatedApplication {
   public static let name = "store"
 
   public enum Command: Hashable, Sendable {

@@ -1,7 +1,7 @@
 /// An application that a ``Host`` can run. Its state depends only on the executed requests and
 /// their order.
 ///
-/// Most applications adopt ``Application`` instead. To work with plain bytes, adopt ``MapApplication``,
+/// Most applications adopt ``ReplicatedApplication`` instead. To work with plain bytes, adopt ``MapApplication``,
 /// or ``StateMachine`` for a small state.
 public protocol Replicated: Sendable {
   /// The order in which requests are proposed. By default clients take turns.

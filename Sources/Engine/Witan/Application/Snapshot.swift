@@ -1,4 +1,4 @@
-/// The tables of an ``Application`` at one moment.
+/// The tables of a ``ReplicatedApplication`` at one moment.
 ///
 /// Reads don't throw. A row that can't be read is absent, and the command or query that read it ends
 /// with ``Aborted``, whatever it returns.

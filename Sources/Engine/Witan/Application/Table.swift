@@ -6,7 +6,7 @@ public enum Access: UInt8, Sendable {
   case `private` = 0x80
 }
 
-/// The name and the types of an ordered map in an ``Application``'s state.
+/// The name and the types of an ordered map in a ``ReplicatedApplication``'s state.
 ///
 /// A table holds no data. Its subscripts name rows, which a transaction, a ``Snapshot`` or a client
 /// reads: `tx[balances[ada]]`. Name and access together identify it, and must not change.

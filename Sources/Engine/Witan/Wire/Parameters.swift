@@ -15,7 +15,7 @@ public struct Parameters: Hashable, Sendable, Canonical {
   public var blockByteLimit: UInt32 = 1 << 20
   /// The maximum ``Request/footprint``. It also limits the calls of one client in a block.
   public var requestByteLimit: UInt32 = 1 << 18
-  /// The maximum size of a reply. Longer results are replaced by a refusal. An ``Application`` needs
+  /// The maximum size of a reply. Longer results are replaced by a refusal. A ``ReplicatedApplication`` needs
   /// the default.
   public var replyByteLimit: UInt32 = 1 << 16
   /// The number of client sessions beyond which the one that was idle longest is evicted. Sessions
@@ -36,7 +36,7 @@ public struct Parameters: Hashable, Sendable, Canonical {
   /// a proof, and its events are delivered. With 0, these wait for the checkpoint interval, and a
   /// rejoining member waits for load.
   public var certificationDelay: Micros = .milliseconds(250)
-  /// The size of an ``Application``'s rows beyond which commands can't add to them. 0 means no limit.
+  /// The size of a ``ReplicatedApplication``'s rows beyond which commands can't add to them. 0 means no limit.
   public var storageQuota: UInt64 = 0
   /// The revision of the application that is in effect.
   public var revision: UInt32 = 1
@@ -44,7 +44,7 @@ public struct Parameters: Hashable, Sendable, Canonical {
   public var protocolVersion: UInt32 = 1
   /// The solver that judges claims. Other versions may rule differently.
   public var solver = SolverVersion.none
-  /// The maximum budget of a claim, in the solver's own steps. An ``Application``'s request shares it
+  /// The maximum budget of a claim, in the solver's own steps. A ``ReplicatedApplication``'s request shares it
   /// between its claims.
   public var claimBudget: UInt32 = 10_000_000
 

@@ -1,4 +1,4 @@
-import CZ3
+import CWitanZ3
 import Witan
 
 extension Script {

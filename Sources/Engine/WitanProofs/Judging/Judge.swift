@@ -1,4 +1,4 @@
-import CZ3
+import CWitanZ3
 import Witan
 
 /// A source of rulings on claims: in this process, in worker processes, or cached.

@@ -1,4 +1,4 @@
-import CZ3
+import CWitanZ3
 
 /// An assignment that satisfies a solver's assertions.
 public struct Model: ~Copyable {

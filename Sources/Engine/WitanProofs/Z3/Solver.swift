@@ -1,4 +1,4 @@
-import CZ3
+import CWitanZ3
 
 /// The result of a check.
 public enum Satisfiability: Hashable, Sendable {

@@ -1,4 +1,4 @@
-import CZ3
+import CWitanZ3
 
 /// An isolated Z3 context.
 ///

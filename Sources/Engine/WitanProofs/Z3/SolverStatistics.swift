@@ -1,4 +1,4 @@
-import CZ3
+import CWitanZ3
 
 /// A solver's statistics. Only the resource counter is reproducible.
 enum SolverStatistics {

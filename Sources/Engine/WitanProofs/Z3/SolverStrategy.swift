@@ -1,4 +1,4 @@
-import CZ3
+import CWitanZ3
 
 /// A decision procedure that is bounded by the resource counter alone.
 ///

@@ -1,4 +1,4 @@
-import CZ3
+import CWitanZ3
 import Witan
 
 /// The versions of Z3 that networks can use, and how to recognise them.

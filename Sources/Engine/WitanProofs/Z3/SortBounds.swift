@@ -1,4 +1,4 @@
-import CZ3
+import CWitanZ3
 
 /// Refuses constant arrays about which Z3 proves false claims.
 struct SortBounds {

@@ -1,4 +1,4 @@
-import CSystem
+import CWitanSystem
 import Witan
 
 /// A secret key in a file that only its owner can read.

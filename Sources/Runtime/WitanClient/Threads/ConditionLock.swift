@@ -1,4 +1,4 @@
-import CSystem
+import CWitanSystem
 import Witan
 
 /// A value behind a lock, with threads that wait for a condition.

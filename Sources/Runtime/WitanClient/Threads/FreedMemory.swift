@@ -1,4 +1,4 @@
-import CSystem
+import CWitanSystem
 import Witan
 
 /// Settings of the allocator for freed memory.

@@ -1,4 +1,4 @@
-import CSystem
+import CWitanSystem
 import Witan
 
 /// The clocks of this machine.

@@ -1,4 +1,4 @@
-import CSystem
+import CWitanSystem
 import Witan
 
 /// Repeats a system call until it has transferred all bytes, or returns 0 at the end of the data.

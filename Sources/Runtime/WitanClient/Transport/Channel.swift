@@ -1,4 +1,4 @@
-import CTransport
+import CWitanTLS
 import Witan
 
 /// One end of a TLS connection, without its socket.

@@ -1,4 +1,4 @@
-import CSystem
+import CWitanSystem
 
 package enum Descriptor {
   /// Writes all bytes; returns the error number of a failure.

@@ -4,7 +4,7 @@ import WitanText
 extension Node where App: Deployment {
   /// Has no side effects. Throws if the configuration can't work, or the genesis is of another
   /// application.
-  public convenience init<Rules: Application>(
+  public convenience init<Rules: ReplicatedApplication>(
     _ application: Rules, _ configuration: NodeConfiguration
   ) throws
   where App == Deployed<Rules> {

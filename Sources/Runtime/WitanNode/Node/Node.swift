@@ -142,7 +142,7 @@ public final class Node<App: Replicated>: Sendable {
   }
 
   /// A copy of the application in its latest executed state, or nil if the node doesn't run. Blocks for
-  /// up to two seconds. An `Application` has ``read(_:)`` instead.
+  /// up to two seconds. A `ReplicatedApplication` has ``read(_:)`` instead.
   public var latest: App? { inspect { $0.application } }
 
   /// Passes a request to this replica and to all others, as its client would.

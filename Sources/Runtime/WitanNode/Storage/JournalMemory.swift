@@ -1,4 +1,4 @@
-import CSystem
+import CWitanSystem
 import Witan
 
 /// The end of a journal, as this machine remembers it until it is switched off.

@@ -1,5 +1,5 @@
-import CLMDB
-import CSystem
+import CWitanLMDB
+import CWitanSystem
 import Witan
 import WitanText
 

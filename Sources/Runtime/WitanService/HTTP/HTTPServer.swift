@@ -1,5 +1,5 @@
-import CMicroHTTPD
-import CSystem
+import CWitanHTTP
+import CWitanSystem
 import Synchronization
 import Witan
 import WitanNode

@@ -1,4 +1,4 @@
-import CSystem
+import CWitanSystem
 import Synchronization
 import Witan
 import WitanEvents
@@ -186,7 +186,7 @@ public final class NodeService<App: Replicated>: Sendable {
 
 extension NodeService where App: Deployment {
   /// Has no side effects. Throws if the node's configuration can't work.
-  public convenience init<Rules: Application>(
+  public convenience init<Rules: ReplicatedApplication>(
     _ application: Rules, _ configuration: NodeConfiguration, _ http: ServiceConfiguration,
     hooks: ServiceHooks<App> = ServiceHooks(name: "\(Rules.self)")
   ) throws where App == Deployed<Rules> {

@@ -1,5 +1,5 @@
-import CSQLite
-import CSystem
+import CWitanSQLite
+import CWitanSystem
 import WitanEvents
 import WitanText
 

@@ -1,4 +1,4 @@
-import CDashboard
+import WitanDashboard
 import WitanEvents
 
 /// An HTML page without external resources.

@@ -53,7 +53,7 @@ public struct AdversaryContext: Sendable {
   /// Whether the application asks clients for a deposit.
   public let needsDeposit: Bool
   /// The application's state, after a block with a checkpoint.
-  var state: ReplicatedApplication?
+  var state: AnyReplicated?
   /// The victims that the role names, if any.
   public internal(set) var victims: NodeSet?
   /// The last term in which it served, if it acts after its retirement.

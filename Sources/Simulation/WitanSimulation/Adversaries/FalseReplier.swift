@@ -7,7 +7,7 @@ struct FalseReplier: Adversary {
   /// The state at a checkpoint, with its certificate once there is one.
   private struct Past {
     let sequence: SequenceNumber
-    let state: ReplicatedApplication
+    let state: AnyReplicated
     var certificate: CheckpointCertificate?
 
     /// The answer and proof that a correct replica gave for this state.

@@ -7,7 +7,7 @@ public struct CheckerContext: Sendable {
   /// The replica ID of each machine.
   public let names: [ReplicaID]
   /// The application in its first state.
-  public let application: ReplicatedApplication
+  public let application: AnyReplicated
   /// The keys of the correct clients.
   public let clients: [PublicKey]
   /// The machines that are exempt from checks: once a machine was Byzantine, its earlier and later
@@ -17,7 +17,7 @@ public struct CheckerContext: Sendable {
 
   public init(
     genesis: Genesis, scheme: SignatureScheme, names: [ReplicaID], clients: [PublicKey] = [],
-    application: ReplicatedApplication = .init(SimulatedStore()), faulty: NodeSet = []
+    application: AnyReplicated = .init(SimulatedStore()), faulty: NodeSet = []
   ) {
     self.genesis = genesis
     self.scheme = scheme

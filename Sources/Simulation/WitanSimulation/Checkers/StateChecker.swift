@@ -22,14 +22,14 @@ public struct StateChecker: Checker {
   public var context: CheckerContext
   public private(set) var findings = Findings()
   /// The application after all agreed blocks.
-  public private(set) var reference: ReplicatedApplication
+  public private(set) var reference: AnyReplicated
   /// The state transitions of a ledger, if it records them.
   package private(set) var transitions: [any Sendable] = []
   /// The last sequence number that the reference application executed.
   public private(set) var frontier: SequenceNumber = 0
   private var roots: [SequenceNumber: Digest]
   /// The states of the latest checkpoints, oldest first.
-  private var states: [(sequence: SequenceNumber, application: ReplicatedApplication)] = []
+  private var states: [(sequence: SequenceNumber, application: AnyReplicated)] = []
   /// The digest of each checkpoint's summary, as the first correct machine signed it.
   private var summaries: [SequenceNumber: Digest] = [:]
   private var questions: [CallName: Question] = [:]
@@ -61,7 +61,7 @@ public struct StateChecker: Checker {
   }
 
   /// The state of a checkpoint, while it is kept.
-  public func state(at sequence: SequenceNumber) -> ReplicatedApplication? {
+  public func state(at sequence: SequenceNumber) -> AnyReplicated? {
     states.last { $0.sequence == sequence }?.application
   }
 

@@ -135,7 +135,7 @@ extension Cluster {
     _ answer: Response?, to question: Question, at index: Int
   ) -> Response? {
     var given = answer
-    var state: ReplicatedApplication?
+    var state: AnyReplicated?
     if case .execute(let execution) = question, execution.isCheckpoint {
       state = machines[index].host.application
     }

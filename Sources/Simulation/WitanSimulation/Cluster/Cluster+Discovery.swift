@@ -1,6 +1,6 @@
 import Witan
 import WitanDraw
-import WitanNetwork
+import WitanGossip
 import WitanText
 
 /// Peer discovery and churn.

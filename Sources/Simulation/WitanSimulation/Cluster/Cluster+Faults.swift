@@ -252,7 +252,7 @@ extension Machine {
       return switch error {
       case is Outdated: .outdatedProgram
       case Journal.Owner.Failure.otherReplica: .foreignJournal
-      case Host<ReplicatedApplication>.Failure.outdatedStart: .outdatedStart
+      case Host<AnyReplicated>.Failure.outdatedStart: .outdatedStart
       default: .journalUnreadable
       }
     }

@@ -1,6 +1,6 @@
 import Witan
 import WitanDraw
-import WitanNetwork
+import WitanGossip
 
 /// Broadcasts over gossip, and followers.
 extension Cluster {

@@ -1,5 +1,5 @@
 import Witan
-import WitanNetwork
+import WitanGossip
 
 /// Signed messages between nodes, for users of `TestNetwork`.
 extension Cluster {

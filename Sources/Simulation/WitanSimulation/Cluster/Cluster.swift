@@ -1,7 +1,7 @@
 import Witan
 import WitanDraw
 import WitanEvents
-import WitanNetwork
+import WitanGossip
 
 /// A cluster of shipped replicas on a simulated network: one thread, virtual time, one seed.
 ///
@@ -25,7 +25,7 @@ public struct Cluster: Sendable {
   /// The number of packets of one sender that may wait for a machine's cores.
   let queueLimit: Int
   /// The application in its first state.
-  package let application: ReplicatedApplication
+  package let application: AnyReplicated
   package var machines = Machines()
   /// The machines of each replica.
   private(set) var homes: [[Int]]
@@ -123,7 +123,7 @@ public struct Cluster: Sendable {
     let former = configuration.application.workload.predecessor(of: application.machine)
       .flatMap {
         configuration.successor == nil
-          ? ReplicatedApplication($0, exclusive: configuration.exclusive) : nil
+          ? AnyReplicated($0, exclusive: configuration.exclusive) : nil
       }
     let twins = Self.twins(configuration).filter { $0 < names }
     homes = (0..<names).map { [$0] }
@@ -163,7 +163,7 @@ public struct Cluster: Sendable {
   private static func beginning(
     _ configuration: Configuration, _ signers: [Signer], _ administrator: PublicKey,
     scheme: SignatureScheme
-  ) throws -> (Genesis, ReplicatedApplication) {
+  ) throws -> (Genesis, AnyReplicated) {
     var configuration = configuration
     configuration.administrators = [administrator]
     let members = signers.prefix(configuration.replicas).enumerated().map { index, signer in
@@ -176,7 +176,7 @@ public struct Cluster: Sendable {
       configuration, members: members, clients: clients.map(\.publicKey), scheme: scheme)
     return (
       configuration.successor ?? genesis,
-      ReplicatedApplication(application, exclusive: configuration.exclusive)
+      AnyReplicated(application, exclusive: configuration.exclusive)
     )
   }
 

@@ -1,5 +1,5 @@
 import Witan
-import WitanNetwork
+import WitanGossip
 
 /// A message published over gossip, shared by all nodes that relay it.
 final class GossipPayload: Sendable {

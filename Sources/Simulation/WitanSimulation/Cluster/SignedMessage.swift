@@ -1,5 +1,5 @@
 import Witan
-import WitanNetwork
+import WitanGossip
 
 /// A signed application message between nodes, on a topic or to one node.
 public struct SignedMessage: Hashable, Sendable, Canonical {

@@ -20,10 +20,10 @@ package struct Machine: Sendable {
   var laterSigners: [Signer] = []
   /// The checkpoint from which it started without a journal; every later start needs it, too.
   var trusted: TrustedCheckpoint?
-  package var host: Host<ReplicatedApplication>
+  package var host: Host<AnyReplicated>
   /// The installed application and its latest revision, in their first state.
-  var program: ReplicatedApplication
-  let latestProgram: ReplicatedApplication
+  var program: AnyReplicated
+  let latestProgram: AnyReplicated
   /// Whether it is down because of its program.
   var isOutdated = false
   var disk = Disk()
@@ -84,7 +84,7 @@ package struct Machine: Sendable {
 
   init(
     id: ReplicaID, signer: Signer, genesis: Genesis, scheme: SignatureScheme,
-    application: ReplicatedApplication, beginningWith former: ReplicatedApplication? = nil,
+    application: AnyReplicated, beginningWith former: AnyReplicated? = nil,
     diskDraw: Draw
   ) throws {
     self.id = id

@@ -1,6 +1,6 @@
 import Witan
 import WitanDraw
-import WitanNetwork
+import WitanGossip
 
 /// The signed address of a simulated machine.
 public typealias PeerRecord = SignedAddress<NodeIndex>

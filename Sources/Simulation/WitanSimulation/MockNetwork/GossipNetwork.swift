@@ -1,4 +1,4 @@
-import WitanNetwork
+import WitanGossip
 import Witan
 import WitanDraw
 

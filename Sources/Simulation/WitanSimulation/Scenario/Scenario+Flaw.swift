@@ -1,5 +1,5 @@
 import Witan
-import WitanNetwork
+import WitanGossip
 import WitanText
 
 /// Contradictions between the statements of a scenario.

@@ -1,5 +1,5 @@
 @testable import WitanText
-import Sweeps
+import WitanTestSupport
 import Testing
 
 @testable import WitanCommand

@@ -1,5 +1,5 @@
 import Foundation
-import Sweeps
+import WitanTestSupport
 import Testing
 
 @testable import WitanCommand

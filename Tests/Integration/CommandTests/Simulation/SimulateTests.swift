@@ -1,6 +1,6 @@
 @testable import WitanText
 import Foundation
-import Sweeps
+import WitanTestSupport
 import Testing
 import WitanLedgerSimulation
 

@@ -6,11 +6,11 @@ import WitanText
 ///
 /// The choices of a case are a seed for queries, the bytes of a scenario's text, if it has one, and those of each step. So
 /// steps can be shrunk as values, and a token stays valid when the test's closure changes.
-final class ApplicationAttacker<App: Application>: Sendable {
+final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
   typealias Chooser = @Sendable (inout Draw, Sandbox<App>) throws -> Step<App>
 
   private let make: @Sendable () -> App
-  private let former: (any Application)?
+  private let former: (any ReplicatedApplication)?
   private let clients: [TestClient]
   private let checks: Checks<App>
   private let location: SourceLocation
@@ -23,7 +23,8 @@ final class ApplicationAttacker<App: Application>: Sendable {
   private static var kinds: [String] { EnumCases<App.Command>()?.names ?? ["\(App.Command.self)"] }
 
   init(
-    _ make: @escaping @Sendable () -> App, _ former: (any Application)?, _ clients: [TestClient],
+    _ make: @escaping @Sendable () -> App, _ former: (any ReplicatedApplication)?,
+    _ clients: [TestClient],
     _ list: [Check<App>],
     at location: SourceLocation
   ) throws(Diagnostic) {
@@ -225,7 +226,7 @@ final class ApplicationAttacker<App: Application>: Sendable {
     let first = try CheckedRun(make, former, clients, checks, draw, repetitions: 0).state.deployed
       .state
     let span = state.now - Sandbox<App>.beginning
-    func accelerated(_ old: some Application) -> any Replicated {
+    func accelerated(_ old: some ReplicatedApplication) -> any Replicated {
       Accelerated(old, first, through: span)
     }
     let workload = StepWorkload(

@@ -16,9 +16,9 @@ import Testing
 ///   - former: An earlier revision. Each run then begins with it, demands that both programs behave
 ///     alike, and upgrades. The checks apply from then on.
 ///   - step: Chooses the next step in a state. By default that is ``Sandbox/randomStep(_:)``.
-public func attack<App: Application>(
+public func attack<App: ReplicatedApplication>(
   _ application: @autoclosure @escaping @Sendable () -> App,
-  upgradingFrom former: (any Application)? = nil,
+  upgradingFrom former: (any ReplicatedApplication)? = nil,
   clients: [TestClient] = ["ada", "bob", "eve"], _ checks: Check<App>...,
   sourceLocation: SourceLocation = #_sourceLocation,
   step: @escaping @Sendable (inout Draw, Sandbox<App>) throws -> Step<App> = {
@@ -32,9 +32,9 @@ public func attack<App: Application>(
 }
 
 /// Runs fixed steps under all checks, without a cluster. The report of a failure lists its steps.
-public func attack<App: Application>(
+public func attack<App: ReplicatedApplication>(
   _ application: @autoclosure @escaping @Sendable () -> App,
-  upgradingFrom former: (any Application)? = nil,
+  upgradingFrom former: (any ReplicatedApplication)? = nil,
   clients: [TestClient] = ["ada", "bob", "eve"], _ checks: Check<App>..., steps: [Step<App>],
   sourceLocation: SourceLocation = #_sourceLocation
 ) async throws {
@@ -43,9 +43,9 @@ public func attack<App: Application>(
 }
 
 /// Runs an attack, and returns a report instead of recording an issue.
-public func examineAttack<App: Application>(
+public func examineAttack<App: ReplicatedApplication>(
   _ application: @autoclosure @escaping @Sendable () -> App,
-  upgradingFrom former: (any Application)? = nil,
+  upgradingFrom former: (any ReplicatedApplication)? = nil,
   clients: [TestClient] = ["ada", "bob", "eve"], _ checks: Check<App>...,
   sourceLocation: SourceLocation = #_sourceLocation,
   step: @escaping @Sendable (inout Draw, Sandbox<App>) throws -> Step<App> = {
@@ -79,7 +79,7 @@ public struct TestClient: Hashable, Sendable, ExpressibleByStringLiteral, Custom
 }
 
 /// A command of a client, after some time has passed.
-public struct Step<App: Application>: Codable, Sendable {
+public struct Step<App: ReplicatedApplication>: Codable, Sendable {
   public var sender: PublicKey
   public var command: App.Command
   /// The alarms within this time are handled first.

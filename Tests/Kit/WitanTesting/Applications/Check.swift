@@ -1,5 +1,5 @@
 /// A promise of an application, which an attack tries to break.
-public struct Check<App: Application>: Sendable {
+public struct Check<App: ReplicatedApplication>: Sendable {
   let add: @Sendable (inout Checks<App>) -> Void
 
   /// A condition that holds in the first state, after each command and alarm, and after each wait.
@@ -82,7 +82,7 @@ public struct Check<App: Application>: Sendable {
   }
 }
 
-struct Checks<App: Application>: Sendable {
+struct Checks<App: ReplicatedApplication>: Sendable {
   var invariants: [(name: String, holds: @Sendable (Sandbox<App>) -> Bool)] = []
   var rules: [(name: String, holds: @Sendable (Step<App>, Sandbox<App>, Sandbox<App>) -> Bool)] = []
   /// By the prefix of the table. The arguments are the reader, and the bytes of key and value.

@@ -25,7 +25,7 @@ extension CheckedRun {
   }
 
   /// Executes a block with both programs, on copies of a state.
-  func compare<Old: Application>(
+  func compare<Old: ReplicatedApplication>(
     _ block: ExecutedBlock, with old: Old, in state: Sandbox<App>,
     _ subject: @autoclosure () -> String
   ) throws {
@@ -54,7 +54,7 @@ extension CheckedRun {
   }
 
   /// The steps have only commands that the new program can encode.
-  func compareCommand<Old: Application>(of old: Old, seed: UInt64) throws {
+  func compareCommand<Old: ReplicatedApplication>(of old: Old, seed: UInt64) throws {
     var choices = Draw(seed: seed)
     for _ in 0..<4 {
       guard let step = try? Sandbox(old, continuing: state).randomStep(&choices) else { return }
@@ -65,7 +65,7 @@ extension CheckedRun {
     }
   }
 
-  private func compareConstants<Old: Application>(with old: Old) throws {
+  private func compareConstants<Old: ReplicatedApplication>(with old: Old) throws {
     guard App.name == Old.name, make().keptEvents == old.keptEvents,
       App.sharesRequests == Old.sharesRequests
     else {
@@ -80,7 +80,7 @@ extension CheckedRun {
     }
   }
 
-  private func compareReads<Old: Application>(with old: Old, seed: UInt64) throws {
+  private func compareReads<Old: ReplicatedApplication>(with old: Old, seed: UInt64) throws {
     var choices = Draw(seed: seed)
     let other = Sandbox(old, continuing: state)
     var reads: [(String, Reading)] = [("the events", .events(after: .start))]

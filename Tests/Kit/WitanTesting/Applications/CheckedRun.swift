@@ -1,4 +1,4 @@
-import CInterception
+import CWitanInterception
 
 /// The results and changes of a block.
 struct BlockEffect: Equatable {
@@ -16,14 +16,14 @@ struct BlockEffect: Equatable {
 }
 
 /// Runs an application alone, and checks each block.
-struct CheckedRun<App: Application> {
+struct CheckedRun<App: ReplicatedApplication> {
 
   let make: @Sendable () -> App
   let checks: Checks<App>
   let draw: Draw
   var state: Sandbox<App>
   /// The earlier revision, until the upgrade.
-  var former: (any Application)?
+  var former: (any ReplicatedApplication)?
   /// The number of times that each block with changes is repeated.
   let repetitions: Int
   /// A digest of all effects.
@@ -32,12 +32,13 @@ struct CheckedRun<App: Application> {
   private(set) var alarms = 0
 
   init(
-    _ make: @escaping @Sendable () -> App, _ former: (any Application)?, _ clients: [TestClient],
+    _ make: @escaping @Sendable () -> App, _ former: (any ReplicatedApplication)?,
+    _ clients: [TestClient],
     _ checks: Checks<App>,
     _ draw: Draw, repetitions: Int
   ) throws {
     (self.make, self.checks, self.draw, self.repetitions) = (make, checks, draw, repetitions)
-    func installed(on old: some Application) throws -> Sandbox<App> {
+    func installed(on old: some ReplicatedApplication) throws -> Sandbox<App> {
       Sandbox(make(), continuing: try Sandbox(old, clients: clients))
     }
     (state, self.former) = (

@@ -6,7 +6,7 @@
 /// try bank.wait(.days(30))
 /// #expect(bank[Bank.balances[ada.key]] == 5)
 /// ```
-public struct Sandbox<App: Application>: Sendable {
+public struct Sandbox<App: ReplicatedApplication>: Sendable {
   /// The clients of the attack.
   public let clients: [TestClient]
   /// The time of day. It begins in 2030.
@@ -26,7 +26,7 @@ public struct Sandbox<App: Application>: Sendable {
   }
 
   /// Installs another program on a state, whose revision stays in effect until ``upgrade()``.
-  public init(_ application: App, continuing other: Sandbox<some Application>) {
+  public init(_ application: App, continuing other: Sandbox<some ReplicatedApplication>) {
     deployed = Deployed(application, state: other.deployed.state)
     (clients, now, height, known) = (other.clients, other.now, other.height, other.known)
     events = other.events.compactMap { try? CBOR.decode(from: CBOR.encode($0)) }

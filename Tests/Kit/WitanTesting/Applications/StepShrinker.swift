@@ -1,5 +1,5 @@
 /// Removes steps, and lowers the numbers in the remaining ones, while a failure stays.
-struct StepShrinker<App: Application> {
+struct StepShrinker<App: ReplicatedApplication> {
   private(set) var best: [Step<App>]
   let fails: ([Step<App>]) -> Bool
 

@@ -1,5 +1,5 @@
 /// Clients that each repeat their own steps in a cluster, and read tables and events in between.
-struct StepWorkload<App: Application>: Workload {
+struct StepWorkload<App: ReplicatedApplication>: Workload {
   let isBuiltIn = false
   let application: Accelerated<App>
   let former: (any Replicated)?
@@ -61,7 +61,7 @@ struct StepWorkload<App: Application>: Workload {
 
 /// An application for which the time of all steps, however long, passes in a cluster's first seconds.
 /// Its members stay, since only the cluster's machines can be members.
-struct Accelerated<App: Application>: Deployment {
+struct Accelerated<App: ReplicatedApplication>: Deployment {
   let application: App
   var state: StateMap
   private let factor: UInt64

@@ -1,4 +1,4 @@
-import CInterception
+import CWitanInterception
 
 /// Runs an application alone through the same blocks several times. Each run differs from the first
 /// in one respect, so that different output names its own cause.

@@ -1,6 +1,6 @@
 import Witan
 import WitanDraw
-import WitanNetwork
+import WitanGossip
 import WitanSimulation
 
 /// Creates a simulated network for a test, whose last nodes are Byzantine.

@@ -1,6 +1,6 @@
 import Witan
 import WitanDraw
-import WitanNetwork
+import WitanGossip
 import WitanSimulation
 
 /// A handle for a node of a ``TestNetwork``.

@@ -1,4 +1,4 @@
-import CSodium
+import CWitanSodium
 import Testing
 
 @testable import WitanCrypto

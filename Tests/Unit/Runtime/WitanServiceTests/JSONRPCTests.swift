@@ -1,6 +1,6 @@
 @testable import Witan
 @testable import WitanText
-import PropertyKit
+import WitanPropertyKit
 import Testing
 import WitanDraw
 

@@ -1,4 +1,4 @@
-import Shrinking
+import WitanShrinking
 import Testing
 import WitanDraw
 

@@ -109,7 +109,7 @@ struct AccountNonce: Hashable, Sendable {
 
 extension Ledger {
   /// The ledger's commands and table. Its client is an `ApplicationClient<Ledger.Rules>`.
-  public struct Rules: Application {
+  public struct Rules: ReplicatedApplication {
     public static let name = "ledger"
 
     public static let records = Table<StateKey, Record>("r", .public)

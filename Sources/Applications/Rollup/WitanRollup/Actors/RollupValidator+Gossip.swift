@@ -1,5 +1,5 @@
 import Witan
-import WitanNetwork
+import WitanGossip
 
 /// A frame is a byte with its kind, and its content. There is one topic.
 extension RollupValidator {

@@ -2,7 +2,7 @@ import Witan
 import WitanLedger
 
 /// The calls and tables of the contracts. Their client is an `ApplicationClient<L1>`.
-public struct L1: Application {
+public struct L1: ReplicatedApplication {
   public static let name = "rollup"
 
   public static let clock = Row<L1Block>("clock", .public)

@@ -2,7 +2,7 @@ import WitanClient
 import WitanProofs
 
 /// A bank with private balances, escrows that expire, and spending rules that need a proof.
-struct Bank: Application {
+struct Bank: ReplicatedApplication {
   static let name = "bank"
 
   enum Command: Codable {

@@ -1,4 +1,4 @@
-import PropertyKit
+import WitanPropertyKit
 import Testing
 import Witan
 import WitanCrypto

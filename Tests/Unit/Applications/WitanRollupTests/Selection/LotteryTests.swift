@@ -1,5 +1,5 @@
-import PropertyKit
-import Sweeps
+import WitanPropertyKit
+import WitanTestSupport
 import Testing
 import Witan
 import WitanCrypto

@@ -1,5 +1,5 @@
 import Foundation
-import PropertyKit
+import WitanPropertyKit
 import Testing
 import Witan
 

@@ -1,10 +1,10 @@
-import PropertyKit
+import WitanPropertyKit
 import Testing
 
 @testable import Witan
 
 /// Writes, emits and sets an alarm with each command.
-private struct Notes: Application {
+private struct Notes: ReplicatedApplication {
   static let name = "notes"
   struct Command: Codable {
     var id: UInt64
@@ -215,7 +215,7 @@ struct DeploymentTests {
   }
 
   @Test func `an event that is accepted can be delivered, however deep it is`() throws {
-    struct Deep: Application {
+    struct Deep: ReplicatedApplication {
       static let name = "deep"
       indirect enum Event: Codable, Sendable { case leaf, node(Event) }
       func apply(_ command: Done, in tx: inout Transaction) -> Done { command }

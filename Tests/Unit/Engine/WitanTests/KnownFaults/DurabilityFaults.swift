@@ -1,4 +1,4 @@
-import Sweeps
+import WitanTestSupport
 import Testing
 import WitanCrypto
 

@@ -1,5 +1,5 @@
 @testable import WitanText
-import PropertyKit
+import WitanPropertyKit
 import Testing
 import Witan
 import WitanDraw

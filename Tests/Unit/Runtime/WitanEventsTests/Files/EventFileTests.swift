@@ -1,6 +1,6 @@
 @testable import WitanText
 import Foundation
-import PropertyKit
+import WitanPropertyKit
 import Testing
 import Witan
 @testable import WitanEventFiles

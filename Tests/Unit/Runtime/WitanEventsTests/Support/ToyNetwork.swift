@@ -1,5 +1,5 @@
 import WitanDraw
-import PropertyKit
+import WitanPropertyKit
 import Witan
 import WitanEvents
 

@@ -1,6 +1,6 @@
-import CSystem
+import CWitanSystem
 import Foundation
-import PropertyKit
+import WitanPropertyKit
 import Testing
 import Witan
 import WitanProofs

@@ -1,6 +1,6 @@
 import Foundation
-import PropertyKit
-import Sweeps
+import WitanPropertyKit
+import WitanTestSupport
 import Synchronization
 import Testing
 import Witan

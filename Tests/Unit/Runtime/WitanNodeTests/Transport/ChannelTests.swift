@@ -1,4 +1,4 @@
-import CTransport
+import CWitanTLS
 import Testing
 import Witan
 import WitanCrypto

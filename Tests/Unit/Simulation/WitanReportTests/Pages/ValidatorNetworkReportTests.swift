@@ -1,5 +1,5 @@
 @testable import WitanReport
-import PropertyKit
+import WitanPropertyKit
 import Testing
 import Witan
 

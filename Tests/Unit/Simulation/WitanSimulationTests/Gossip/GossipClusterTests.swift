@@ -1,5 +1,5 @@
-import WitanNetwork
-import Sweeps
+import WitanGossip
+import WitanTestSupport
 import Testing
 import Witan
 import WitanDraw

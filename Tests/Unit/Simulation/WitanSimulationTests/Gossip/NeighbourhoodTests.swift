@@ -1,6 +1,6 @@
 import WitanLedgerSimulation
-import WitanNetwork
-import Sweeps
+import WitanGossip
+import WitanTestSupport
 import Testing
 import Witan
 import WitanDraw

@@ -1,2 +1,0 @@
-// Reports of properties contain tokens of choices, and users can shrink cases of their own.
-@_exported import Shrinking

@@ -1,0 +1,119 @@
+import WitanShrinking
+import Witan
+import WitanCrypto
+import WitanDraw
+import WitanEvents
+import WitanLedger
+import WitanLedgerSimulation
+import WitanProofs
+import WitanSimulation
+import WitanText
+
+extension Format {
+  /// Gossip messages.
+  static let notes: [Format] = [Format(SignedMessage.self, examples: [try Example.note])]
+
+  static let texts: [Format] = [
+    .text("Scenario", example: Example.scenario) {
+      try? Scenario(parsing: $0)
+    } writing: {
+      $0.description
+    },
+    .text("Choices", example: Choices([0, 1, 128, .max]).token) {
+      Choices(token: $0)
+    } writing: {
+      $0.token
+    },
+    Format(
+      "ClaimFile", examples: [ClaimFile.text(of: try Example.claim.claim, try Example.claim)]
+    ) { (bytes) throws(Finding) in
+      guard let file = try? ClaimFile(bytes, title: "") else { return false }
+      let written = ClaimFile.text(of: file.claim, file.signed)
+      guard let again = try? ClaimFile(written, title: "") else {
+        throw Finding(
+          "round trip", "a claim file can't be parsed: \(String(decoding: written, as: UTF8.self))")
+      }
+      try expect(again.claim == file.claim, "round trip", "a claim file parses to another claim")
+      try expect(again.signed == file.signed, "round trip", "a claim file has another signature")
+      return true
+    },
+  ]
+
+  // MARK: States
+
+  static let states: [Format] = [
+    Format(Page.self, examples: TestNetwork.state.pages + [try Example.innerPage]) {
+      (page) throws(Finding) in StateProof([page]).readAndChange()
+    },
+    Format(StateChunk.self, examples: [Example.chunk]),
+  ]
+
+  // MARK: JSON
+
+  static let json: [Format] = [
+    .text("JSON", example: #"{"a":[1,-2.5,true,null],"b":"\u00e9\n","c":{}}"#) {
+      // Numbers like 1e3 are normalised when they are written first.
+      (try? JSON(parsing: $0)).flatMap { try? JSON(parsing: $0.text) }
+    } writing: {
+      $0.text
+    }
+  ]
+}
+
+extension Example {
+  /// A gossip message. Only nodes create them, so this one is decoded.
+  static var note: SignedMessage {
+    get throws(Malformed) {
+      var writer = ByteWriter()
+      writer.write(UInt32(1))
+      writer.write(UInt64(2))
+      writer.write(true)
+      writer.write(UInt16(3))
+      writer.write(bytes: [4, 5, 6])
+      writer.write(Signature())
+      return try SignedMessage(decoding: writer.finish())
+    }
+  }
+
+  static let scenario = """
+    # Weights change during equivocation.
+    reserve 1
+    weights 1,2,1,1
+    latency uniform:5ms..30ms
+    loss 0.1
+    gst 5s
+    checkpoint 4
+    window 8
+    epoch 8
+    adversary equivocating-leader on 1 in view 0-2 from 1s with chance 0.5 towards 2-3
+    100ms reconfigure 0 1 2 4:2
+    1s crash 0 after 7 actions
+    2s..3s partition 0,1 | 2,3
+    2s..4s link 0 -> 1 latency fixed:1s loss 0.5
+
+    """
+
+  /// A page above leaves.
+  static var innerPage: Page? {
+    get throws {
+      var (state, top): (StateMap, Page?) = (StateMap(), nil)
+      for key in UInt8(0)..<8 { try state.set([7, key], to: Array(repeating: key, count: 1_000)) }
+      _ = try state.save { top = $0 }
+      return top
+    }
+  }
+}
+
+extension StateProof {
+  /// Uses the pages under their own root, which an attacker can choose. That must not trap.
+  func readAndChange() {
+    var state = PageTree(self).state
+    var (entries, keys): (StateMap.Cursor, [[UInt8]]) = (state.entries(), [[], [7], [255]])
+    while keys.count < 8, let entry = try? entries.next() { keys.append(entry.key) }
+    for key in keys {
+      _ = try? state.value(of: key)
+      try? state.set(key, to: key.count.isMultiple(of: 2) ? nil : Array(repeating: 1, count: 900))
+      try? state.commit()
+    }
+  }
+}

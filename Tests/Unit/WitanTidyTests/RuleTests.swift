@@ -1,0 +1,109 @@
+import Testing
+
+/// Each rule reports violations, and accepts similar code that is right.
+struct RuleTests {
+  private func findings(_ rule: Rule, _ text: String, at path: String) -> [String] {
+    rule.check(Repository(SourceFile(path, text))).map(\.description)
+  }
+
+  @Test func `T13 a domain tag with two purposes is found`() {
+    let path = "Sources/Engine/Witan/A.swift"
+    #expect(findings(.domainTags, "f(\"witan/1a\")\ng(\"witan/1a\")", at: path).count == 1)
+    #expect(findings(.domainTags, "f(\"witan/1a\")\ng(\"witan/1A\")", at: path) == [])
+  }
+
+  @Test func `an import that makes a pure module impure is found`() {
+    let path = "Sources/Engine/Witan/A.swift"
+    for text in [
+      "import Foundation", "import Glibc", "@preconcurrency import Dispatch", "import WitanNode",
+      "public import struct WitanSimulation.Cluster", "  import CWitanSodium",
+      "@_spi(Inside) import Synchronization",
+    ] {
+      #expect(findings(.layers, text, at: path).count == 1, "\(text)")
+    }
+    for text in ["import WitanCrypto", "// import Foundation", "let text = \"import Glibc\""] {
+      #expect(findings(.layers, text, at: path) == [], "\(text)")
+    }
+    #expect(
+      findings(.layers, "import Foundation", at: "Sources/Command/WitanCommand/A.swift") == [])
+    #expect(
+      findings(.layers, "import Foundation", at: "Tests/Unit/Engine/WitanTests/A.swift") == [])
+  }
+
+  @Test func `a fatal error is found`() {
+    let text = "fatalError(\"no\")"
+    #expect(findings(.noFatalErrors, text, at: "Sources/Engine/Witan/A.swift").count == 1)
+    #expect(findings(.noFatalErrors, "// \(text)", at: "Sources/Engine/Witan/A.swift") == [])
+    #expect(findings(.noFatalErrors, text, at: "Tests/Unit/Engine/WitanTests/A.swift") == [])
+  }
+
+  @Test func `mutants that don't apply or lack a description are found`() {
+    let code = SourceFile("Sources/Engine/Witan/A.swift", "func a() {\n  b()\n  c()\n}\n")
+    let good = """
+      S F6: a is done without b
+
+      --- a/Sources/Engine/Witan/A.swift
+      +++ b/Sources/Engine/Witan/A.swift
+      @@ -1,3 +1,2 @@
+       func a() {
+      -  b()
+         c()
+
+      """
+    func problems(_ patch: String) -> [String] {
+      Rule.mutants.check(Repository(code, SourceFile("Tests/Mutants/no-b.patch", patch)))
+        .map(\.problem)
+    }
+    #expect(problems(good) == [])
+    #expect(
+      problems(good.replacing("-  b()", with: "-  d()")) == [
+        "hunk 1 matches 0 places of Sources/Engine/Witan/A.swift, not one"
+      ])
+    #expect(
+      problems(good.replacing("S F6: a", with: "a")) == [
+        "the first line should contain class and fault, such as S F1: what goes wrong"
+      ])
+    #expect(problems(good.replacing("A.swift", with: "B.swift")).count == 1)
+    #expect(
+      problems(good.replacing("-  b()", with: "   b()")) == [
+        "hunk 1 matches 1 places of Sources/Engine/Witan/A.swift, not one",
+        "should change 1 to 12 lines",
+      ])
+  }
+
+  @Test func `iterating in hash order is found`() {
+    let path = "Sources/Engine/Witan/A.swift"
+    let declarations = """
+      var votes: [ReplicaID: [Vote]] = [:]
+      let seen: Set<Digest> = []
+      var made = [Int: String]()
+      var list: [Vote] = []
+
+      """
+    for loop in [
+      "for (id, vote) in votes {", "for vote in self.votes.values {", "for id in seen where id {",
+      "for key in made.keys {", "seen.forEach { use($0) }", "votes.values.forEach(use)",
+    ] {
+      #expect(findings(.noHashOrder, declarations + loop, at: path).count == 1, "\(loop)")
+      let outside = "Sources/Runtime/WitanNode/A.swift"
+      #expect(findings(.noHashOrder, declarations + loop, at: outside) == [])
+    }
+    for loop in [
+      "for vote in list {", "for id in votes.keys.sorted() {", "list.forEach(use)",
+      "for id in seen { // any order: only the sum counts", "for vote in votes[id] {",
+      "// any order: each is looked at alone\nfor id in seen {",
+    ] {
+      #expect(findings(.noHashOrder, declarations + loop, at: path) == [], "\(loop)")
+    }
+  }
+
+  @Test func `comments and the contents of literals aren't code`() {
+    let cases = [
+      ("a // b", "a "), (#"f("a { b // c") {"#, #"f(") {"#), (#"f("\"{") {"#, #"f(") {"#),
+      ("\"\"\"\n } \"\n\"\"\" c", "\n\n c"), ("\"open\nnext", "\"\nnext"),
+    ]
+    for (source, code) in cases {
+      #expect(SourceFile("A.swift", source).codeLines.joined(separator: "\n") == code)
+    }
+  }
+}
