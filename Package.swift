@@ -1,6 +1,177 @@
 // swift-tools-version: 6.3
 import PackageDescription
 
+// Each folder of Sources is a layer, which imports only from itself and the layers before it. A target
+// can also import the dependencies of its dependencies. All names contain "Witan", because they must be
+// unique among all packages of a user.
+
+let libraries = folder("Sources/Support/C") {
+  system("CWitanCrypto", pkgConfig: "libcrypto", brew: "openssl@3")
+  system("CWitanHTTP", pkgConfig: "libmicrohttpd", brew: "libmicrohttpd")
+  system("CWitanLMDBLibrary", pkgConfig: "lmdb", brew: "lmdb")
+  system("CWitanSodium", pkgConfig: "libsodium", brew: "libsodium")
+  system("CWitanSQLite", pkgConfig: "sqlite3", brew: "sqlite")
+  system("CWitanTLS", pkgConfig: "openssl", brew: "openssl@3")
+  system("CWitanZ3", pkgConfig: "z3", brew: "z3")
+  module("CWitanLMDB", uses: "CWitanLMDBLibrary")
+  module("CWitanProofWorker")
+  module("CWitanSystem")
+}
+
+let support = folder("Sources/Support") {
+  module("WitanText")
+  module("WitanDraw").optimisable
+}
+
+let engine = folder("Sources/Engine") {
+  module("WitanCrypto", uses: "CWitanCrypto", "CWitanSodium").optimisable
+  module("WitanState", uses: "WitanCrypto").optimisable
+  module("Witan", uses: "WitanState").optimisable
+  module("WitanSpecification")
+  module("WitanProofs", uses: "Witan", "WitanSpecification", "CWitanZ3")
+  module("WitanGossip", uses: "Witan", "WitanDraw").optimisable
+}
+
+let runtime = folder("Sources/Runtime") {
+  module("WitanSystem", uses: "Witan", "WitanText", "CWitanSystem", "CWitanTLS")
+  module("WitanClient", uses: "WitanSystem")
+  module("WitanNode", uses: "WitanClient", "CWitanLMDB")
+  module("WitanNodeProofs", uses: "WitanNode", "WitanProofs", "CWitanProofWorker")
+  module("WitanEvents", uses: "Witan", "WitanText", "CWitanSystem")
+  module("WitanDashboard").excluding("Assets")
+  module("WitanService", uses: "WitanNode", "WitanEvents", "WitanDashboard", "CWitanHTTP")
+  module("WitanProgram", uses: "WitanService", "WitanNodeProofs")
+}
+
+let simulation = folder("Sources/Simulation") {
+  module("WitanSimulation", uses: "WitanEvents", "WitanGossip", "WitanSpecification").optimisable
+  module("WitanEventFiles", uses: "WitanEvents", "WitanSystem", "CWitanSQLite")
+  module("WitanReport", uses: "WitanEvents", "WitanDraw", "WitanDashboard")
+  module(
+    "WitanLaboratory", uses: "WitanSimulation", "WitanEventFiles", "WitanReport", "WitanProgram")
+}
+
+let store = folder("Sources/Applications/Store") {
+  module("WitanStore", uses: "Witan").onPublicAPI
+  module("WitanStoreCommands", uses: "WitanStore", "WitanProgram", "WitanDraw")
+}
+
+let ledger = folder("Sources/Applications/Ledger") {
+  module("WitanLedger", uses: "WitanProofs")
+  module("WitanLedgerNode", uses: "WitanLedger", "WitanNodeProofs", "WitanService").onPublicAPI
+  module("WitanLedgerSimulation", uses: "WitanLedger", "WitanSimulation")
+  module("WitanLedgerCommands", uses: "WitanLedgerNode", "WitanLedgerSimulation", "WitanLaboratory")
+}
+
+let rollup = folder("Sources/Applications/Rollup") {
+  module("WitanRollup", uses: "WitanLedger", "WitanGossip")
+  module("WitanRollupEvents", uses: "WitanRollup", "WitanEvents")
+  module("WitanRollupNode", uses: "WitanRollupEvents", "WitanNodeProofs", "WitanService")
+    .onPublicAPI
+  module(
+    "WitanRollupSimulation", uses: "WitanRollupEvents", "WitanSimulation", "WitanEventFiles",
+    "WitanReport")
+  module(
+    "WitanRollupCommands", uses: "WitanRollupNode", "WitanRollupSimulation", "WitanLedgerCommands")
+}
+
+let command = folder("Sources/Command") {
+  module("WitanCommand", uses: "WitanStoreCommands", "WitanLedgerCommands", "WitanRollupCommands")
+  Target.executableTarget(name: "WitanMain", dependencies: ["WitanCommand"])
+}
+
+let kit = folder("Tests/Kit") {
+  module("CWitanInterception")
+  module("WitanShrinking", uses: "WitanDraw")
+  module("WitanPropertyKit", uses: "WitanShrinking")
+  module("WitanTesting", uses: "WitanPropertyKit", "WitanSimulation", "CWitanInterception")
+  module("WitanLedgerTesting", uses: "WitanPropertyKit", "WitanLedgerSimulation")
+  module(
+    "WitanFuzzTargets", uses: "WitanShrinking", "WitanStore",
+    "WitanLedgerSimulation",
+    "WitanRollupNode")
+  module("WitanTestSupport", uses: "WitanPropertyKit")
+}
+
+// Real processes, the command, long studies and benchmarks are in the package Tests/Integration.
+let tests: [Target] = [
+  test("Properties", named: "WitanPropertyTests", uses: "WitanLedgerTesting"),
+  test(
+    "Examples/Guides", named: "WitanExampleTests", uses: "WitanTesting", "WitanService",
+    "WitanNodeProofs",
+    "WitanStore"
+  ).onPublicAPI,
+  test("Unit/Support/WitanTextTests", uses: "WitanEvents"),
+  test("Unit/Support/WitanDrawTests"),
+  test("Unit/Engine/WitanCryptoTests", uses: "WitanCrypto"),
+  test("Unit/Engine/WitanStateTests", uses: "WitanState"),
+  test("Unit/Engine/WitanTests", uses: "WitanStore").excluding("Golden", "Transcripts"),
+  test("Unit/Engine/WitanProofsTests", uses: "WitanProofs"),
+  test("Unit/Engine/WitanGossipTests", uses: "WitanGossip"),
+  test("Unit/Runtime/WitanNodeTests", uses: "WitanNodeProofs", "WitanLedger", "CWitanInterception"),
+  test("Unit/Runtime/WitanEventsTests", uses: "WitanRollupSimulation"),
+  test("Unit/Runtime/WitanServiceTests", uses: "WitanLedgerNode"),
+  test("Unit/Simulation/WitanSimulationTests", uses: "WitanTesting", "WitanLedgerSimulation")
+    .excluding("Campaign/Found", "Stories"),
+  test("Unit/Simulation/WitanReportTests", uses: "WitanReport"),
+  test("Unit/Applications/WitanLedgerTests", uses: "WitanLedger"),
+  test("Unit/Applications/WitanRollupTests", uses: "WitanRollupSimulation"),
+  test("Unit/Applications/WitanRollupEventsTests", uses: "WitanRollupSimulation"),
+  test("Unit/Kit/WitanPropertyKitTests"),
+  test("Unit/Kit/WitanTestingTests", uses: "WitanTesting"),
+  test("Unit/Kit/WitanFuzzTargetsTests", uses: "WitanFuzzTargets"),
+  test("Unit/WitanTidyTests"),
+]
+
+let package = Package(
+  name: "Witan",
+  platforms: [.macOS(.v15)],
+  // Sources/Documentation/Start/Modules.md says which product is for whom.
+  products: [
+    .library(name: "Witan", targets: ["Witan"]),
+    .library(name: "WitanClient", targets: ["WitanClient"]),
+    .library(name: "WitanNode", targets: ["WitanNode"]),
+    .library(name: "WitanService", targets: ["WitanService"]),
+    .library(name: "WitanProofs", targets: ["WitanProofs", "WitanNodeProofs"]),
+    .library(name: "WitanApplications", targets: ["WitanCommand", "WitanLedgerTesting"]),
+    .library(name: "WitanTesting", targets: ["WitanTesting"]),
+    .library(name: "WitanPropertyKit", targets: ["WitanPropertyKit"]),
+    .library(name: "WitanFuzzTargets", targets: ["WitanFuzzTargets"]),
+    .executable(name: "witan", targets: ["WitanMain"]),
+  ],
+  traits: [
+    .trait(name: "Optimised", description: "The engine and simulator are fast in debug builds.")
+  ],
+  targets: Array(
+    [libraries, support, engine, runtime, simulation, store, ledger, rollup, command, kit, tests]
+      .joined()),
+  swiftLanguageModes: [.v6]
+)
+
+// MARK: - Helpers
+
+@resultBuilder enum Targets {
+  static func buildBlock(_ targets: Target...) -> [Target] { targets }
+}
+
+func folder(_ path: String, @Targets _ contents: () -> [Target]) -> [Target] {
+  let targets = contents()
+  for target in targets { target.path = "\(path)/\(target.name)" }
+  return targets
+}
+
+func module(_ name: String, uses dependencies: Target.Dependency...) -> Target {
+  .target(name: name, dependencies: dependencies)
+}
+
+func test(_ path: String, named name: String? = nil, uses dependencies: Target.Dependency...)
+  -> Target
+{
+  .testTarget(
+    name: name ?? String(path.split(separator: "/").last ?? ""),
+    dependencies: dependencies + ["WitanTestSupport"], path: "Tests/\(path)")
+}
+
 /// On Linux the libraries are in the usual places, and SwiftPM would warn about missing ones that a user's
 /// targets don't need. The headers name the package to install instead.
 func system(_ name: String, pkgConfig: String, brew formula: String) -> Target {
@@ -11,425 +182,22 @@ func system(_ name: String, pkgConfig: String, brew formula: String) -> Target {
   #endif
 }
 
-/// A target's dependencies say exactly what it may import; nothing imports upwards.
-let package = Package(
-  name: "Witan",
-  platforms: [.macOS(.v15)],
-  products: [
-    // For those who write an application, or call one.
-    .library(name: "WitanClient", targets: ["WitanClient"]),
-    // For those who run it.
-    .library(name: "WitanNode", targets: ["WitanNode"]),
-    // For operators who want JSON-RPC, metrics and the dashboard on their nodes.
-    .library(name: "WitanService", targets: ["WitanService"]),
-    // For applications whose commands need proofs.
-    .library(name: "WitanProofs", targets: ["WitanProofs", "WitanNodeProofs"]),
-    // For an application's tests.
-    .library(name: "WitanTesting", targets: ["WitanTesting"]),
-    // For embedders with their own network and disk.
-    .library(name: "Witan", targets: ["Witan"]),
-    // For the tests of a storage or transport of one's own.
-    .library(name: "WitanNodeTesting", targets: ["WitanNodeTesting"]),
-    // For researchers who program the ledger, the rollup, their simulators, or queries of events.
-    .library(
-      name: "WitanStudies",
-      targets: [
-        "WitanEventFiles", "WitanLedgerNode", "WitanLedgerTesting", "WitanRollupNode",
-        "WitanRollupSimulation",
-      ]),
-    // For property tests of any Swift code.
-    .library(name: "WitanPropertyKit", targets: ["WitanPropertyKit"]),
-    // For those who add a target for libFuzzer.
-    .library(name: "WitanFuzzTargets", targets: ["WitanFuzzTargets"]),
-    .executable(name: "witan", targets: ["WitanCommand"]),
-    .executable(name: "witan-bench", targets: ["Benchmarks"]),
-  ],
-  traits: [
-    .trait(name: "Optimised", description: "The engine and simulator are fast in debug builds."),
-    .trait(name: "Logging", description: "Nodes log to a Logger of swift-log."),
-    .trait(name: "Metrics", description: "Nodes report their counters to swift-metrics."),
-    .trait(name: "ServiceLifecycle", description: "A node is a Service with a graceful shutdown."),
-  ],
-  // Each is fetched only if its trait is enabled.
-  dependencies: [
-    .package(url: "https://github.com/apple/swift-log.git", from: "1.5.0"),
-    .package(url: "https://github.com/apple/swift-metrics.git", from: "2.4.0"),
-    .package(url: "https://github.com/swift-server/swift-service-lifecycle.git", from: "2.5.0"),
-  ],
-  targets: [
-    system("CWitanCrypto", pkgConfig: "libcrypto", brew: "openssl@3"),
-    system("CWitanLMDBLibrary", pkgConfig: "lmdb", brew: "lmdb"),
-    system("CWitanHTTP", pkgConfig: "libmicrohttpd", brew: "libmicrohttpd"),
-    system("CWitanSodium", pkgConfig: "libsodium", brew: "libsodium"),
-    system("CWitanTLS", pkgConfig: "openssl", brew: "openssl@3"),
-    system("CWitanZ3", pkgConfig: "z3", brew: "z3"),
-    .systemLibrary(name: "CWitanSQLite"),
-    .target(name: "CWitanLMDB", dependencies: ["CWitanLMDBLibrary"]),
-    // The variable selects the form for other systems on Linux, too.
-    .target(
-      name: "CWitanSystem",
-      cSettings: Context.environment["WITAN_POSIX"].map { _ in [.define("WITAN_POSIX")] }),
-    .target(name: "WitanText"),
-    .target(name: "WitanDraw"),
-    .target(name: "WitanSpecification"),
-    .target(name: "WitanCrypto", dependencies: ["CWitanCrypto", "CWitanSodium"]),
-    .target(name: "WitanState", dependencies: ["CWitanCrypto", "WitanCrypto"]),
-    .target(name: "Witan", dependencies: ["WitanCrypto", "WitanState"]),
-    .target(
-      name: "WitanProofs", dependencies: ["CWitanZ3", "Witan", "WitanCrypto", "WitanSpecification"]),
-    .target(name: "WitanLedger", dependencies: ["Witan", "WitanCrypto", "WitanProofs"]),
-    .target(
-      name: "WitanRollup",
-      dependencies: [
-        "Witan", "WitanCrypto", "WitanDraw", "WitanLedger", "WitanGossip", "WitanProofs",
-      ]),
-    .target(name: "WitanGossip", dependencies: ["Witan", "WitanCrypto", "WitanDraw"]),
-    .target(
-      name: "WitanEvents", dependencies: ["CWitanSystem", "Witan", "WitanCrypto", "WitanText"]),
-    .target(
-      name: "WitanEventFiles",
-      dependencies: ["CWitanSystem", "CWitanSQLite", "Witan", "WitanEvents", "WitanText"]),
-    .target(
-      name: "WitanReport",
-      dependencies: ["WitanDashboard", "Witan", "WitanDraw", "WitanEvents", "WitanText"]),
-    .target(
-      name: "WitanSimulation",
-      dependencies: [
-        "Witan", "WitanCrypto", "WitanDraw", "WitanEvents", "WitanGossip", "WitanSpecification",
-        "WitanText",
-      ]),
-    .target(
-      name: "WitanLedgerSimulation",
-      dependencies: [
-        "Witan", "WitanCrypto", "WitanDraw", "WitanEvents", "WitanLedger", "WitanProofs",
-        "WitanSimulation", "WitanText",
-      ]),
-    .target(
-      name: "WitanRollupSimulation",
-      dependencies: [
-        "Witan", "WitanCrypto", "WitanDraw", "WitanEvents", "WitanLedger", "WitanGossip",
-        "WitanProofs", "WitanRollup", "WitanSimulation", "WitanText",
-      ]),
-    .target(
-      name: "WitanClient",
-      dependencies: ["CWitanSystem", "CWitanTLS", "Witan", "WitanCrypto", "WitanText"]),
-    .target(
-      name: "WitanNode",
-      dependencies: [
-        "CWitanSystem", "CWitanLMDB", "Witan", "WitanClient", "WitanCrypto", "WitanText",
-        .product(name: "Logging", package: "swift-log", condition: .when(traits: ["Logging"])),
-        .product(name: "Metrics", package: "swift-metrics", condition: .when(traits: ["Metrics"])),
-        .product(
-          name: "ServiceLifecycle", package: "swift-service-lifecycle",
-          condition: .when(traits: ["ServiceLifecycle"])),
-      ]),
-    .target(name: "CWitanProofWorker"),
-    .target(
-      name: "WitanNodeProofs",
-      dependencies: [
-        "CWitanSystem", "CWitanProofWorker", "Witan", "WitanCrypto", "WitanNode", "WitanProofs",
-      ]),
-    .target(name: "WitanDashboard", exclude: ["Assets"]),
-    .target(
-      name: "WitanService",
-      dependencies: [
-        "CWitanSystem", "WitanDashboard", "CWitanHTTP", "Witan", "WitanCrypto", "WitanEvents",
-        "WitanNode",
-        "WitanText",
-      ]),
-    // Without package access, these two can only use what any other application can.
-    .target(
-      name: "WitanLedgerNode",
-      dependencies: [
-        "Witan", "WitanEvents", "WitanLedger", "WitanNode", "WitanNodeProofs", "WitanProofs",
-        "WitanService",
-        "WitanText",
-      ],
-      packageAccess: false),
-    .target(
-      name: "WitanRollupNode",
-      dependencies: [
-        "Witan", "WitanEvents", "WitanLedger", "WitanNode", "WitanNodeProofs", "WitanProofs",
-        "WitanRollup", "WitanService", "WitanText",
-      ],
-      packageAccess: false),
-    .executableTarget(
-      name: "WitanCommand",
-      dependencies: [
-        "CWitanSystem", "Witan", "WitanClient", "WitanCrypto", "WitanDraw", "WitanEventFiles",
-        "WitanEvents",
-        "WitanLedger", "WitanLedgerNode", "WitanLedgerSimulation",
-        "WitanGossip", "WitanNode", "WitanNodeProofs", "WitanProofs",
-        "WitanReport", "WitanRollup", "WitanRollupNode", "WitanRollupSimulation", "WitanService",
-        "WitanSimulation", "WitanSpecification",
-        "WitanText",
-      ]),
-    .executableTarget(
-      name: "Benchmarks",
-      dependencies: [
-        "Witan", "WitanClient", "WitanEventFiles", "WitanEvents", "WitanLedger",
-        "WitanDraw", "WitanLedgerSimulation", "WitanNode", "WitanReport",
-        "WitanNodeProofs", "WitanProofs", "WitanRollupSimulation", "WitanSimulation", "WitanText",
-      ], path: "Tests/Integration/Benchmarks", exclude: ["Peers/probe.c"]),
-    .executableTarget(
-      name: "Year", dependencies: ["Witan", "WitanNode", "WitanNodeProofs", "WitanProofs"],
-      path: "Tests/Integration/Year"),
-    .target(name: "WitanTestSupport", path: "Tests/Kit/WitanTestSupport"),
-    .target(name: "WitanShrinking", dependencies: ["WitanDraw"], path: "Tests/Kit/WitanShrinking"),
-    .target(
-      name: "WitanPropertyKit", dependencies: ["WitanShrinking", "WitanDraw"],
-      path: "Tests/Kit/WitanPropertyKit"),
-    .target(name: "CWitanInterception", path: "Tests/Kit/CWitanInterception"),
-    .target(
-      name: "WitanTesting",
-      dependencies: [
-        "CWitanInterception", "WitanPropertyKit", "Witan", "WitanDraw", "WitanEvents",
-        "WitanGossip",
-        "WitanSimulation", "WitanText",
-      ], path: "Tests/Kit/WitanTesting"),
-    .target(
-      name: "WitanLedgerTesting",
-      dependencies: [
-        "WitanPropertyKit", "Witan", "WitanDraw", "WitanLedger", "WitanLedgerSimulation",
-        "WitanGossip",
-        "WitanProofs", "WitanSimulation",
-      ], path: "Tests/Kit/WitanLedgerTesting"),
-    .target(
-      name: "WitanNodeTesting",
-      dependencies: [
-        "CWitanSystem", "CWitanInterception", "WitanPropertyKit", "Witan", "WitanNode",
-      ],
-      path: "Tests/Kit/WitanNodeTesting"),
-    .target(
-      name: "WitanFuzzTargets",
-      dependencies: [
-        "CWitanTLS", "WitanShrinking", "Witan", "WitanClient", "WitanCrypto", "WitanDraw",
-        "WitanEvents", "WitanLedger", "WitanLedgerSimulation", "WitanGossip", "WitanNode",
-        "WitanProofs", "WitanRollup", "WitanService",
-        "WitanSimulation", "WitanText",
-      ],
-      path: "Tests/Kit/WitanFuzzTargets"),
-    .testTarget(name: "WitanTextTests", dependencies: ["Witan", "WitanEvents", "WitanText"]),
-    .testTarget(name: "WitanDrawTests", dependencies: ["WitanShrinking", "WitanDraw"]),
-    .testTarget(name: "WitanPropertyKitTests", dependencies: ["WitanPropertyKit", "WitanDraw"]),
-    .testTarget(name: "WitanTestingTests", dependencies: ["WitanNodeTesting", "WitanTesting"]),
-    .testTarget(
-      name: "WitanExampleTests",
-      dependencies: [
-        "WitanTestSupport", "WitanNodeProofs", "WitanProofs", "WitanService", "WitanTesting",
-      ],
-      packageAccess: false),
-    .testTarget(name: "WitanCryptoTests", dependencies: ["WitanCrypto", "CWitanSodium"]),
-    .testTarget(
-      name: "WitanStateTests",
-      dependencies: ["WitanPropertyKit", "WitanCrypto", "WitanDraw", "WitanState"]),
-    .testTarget(
-      name: "WitanTests",
-      dependencies: ["WitanTestSupport", "WitanPropertyKit", "Witan", "WitanCrypto", "WitanDraw"],
-      resources: [.copy("Transcripts"), .copy("Golden")]),
-    .testTarget(
-      name: "WitanProofsTests",
-      dependencies: [
-        "WitanSpecification", "WitanPropertyKit", "WitanTestSupport", "WitanProofs", "Witan",
-        "WitanCrypto",
-        "WitanDraw",
-      ]),
-    .testTarget(
-      name: "WitanLedgerTests",
-      dependencies: [
-        "WitanPropertyKit", "WitanTestSupport", "Witan", "WitanCrypto", "WitanDraw", "WitanLedger",
-        "WitanProofs",
-      ]),
-    .testTarget(
-      name: "WitanRollupTests",
-      dependencies: [
-        "WitanPropertyKit", "WitanTestSupport", "Witan", "WitanCrypto", "WitanDraw", "WitanLedger",
-        "WitanProofs",
-        "WitanRollup",
-      ]),
-    .testTarget(
-      name: "WitanGossipTests",
-      dependencies: ["WitanTestSupport", "Witan", "WitanCrypto", "WitanDraw", "WitanGossip"]),
-    .testTarget(
-      name: "WitanEventsTests",
-      dependencies: [
-        "WitanPropertyKit", "WitanEventFiles", "WitanEvents", "Witan", "WitanCrypto", "WitanDraw",
-        "WitanText",
-      ]),
-    .testTarget(
-      name: "WitanReportTests",
-      dependencies: [
-        "WitanPropertyKit", "Witan", "WitanDraw", "WitanEvents", "WitanReport", "WitanText",
-      ]),
-    .testTarget(
-      name: "WitanSimulationTests",
-      dependencies: [
-        "WitanSpecification",
-        "WitanTestSupport", "WitanSimulation", "Witan", "WitanCrypto", "WitanDraw", "WitanEvents",
-        "WitanLedger",
-        "WitanLedgerSimulation", "WitanGossip", "WitanProofs", "WitanTesting", "WitanText",
-      ],
-      exclude: ["Campaign/Found"], resources: [.copy("Stories")]),
-    .testTarget(
-      name: "WitanRollupSimulationTests",
-      dependencies: [
-        "WitanTestSupport", "Witan", "WitanCrypto", "WitanDraw", "WitanEvents", "WitanLedger",
-        "WitanGossip",
-        "WitanProofs", "WitanReport", "WitanRollup", "WitanRollupSimulation", "WitanSimulation",
-      ]),
-    .testTarget(
-      name: "WitanNodeTests",
-      dependencies: [
-        "CWitanSystem", "WitanTestSupport", "CWitanTLS", "WitanPropertyKit", "WitanNode", "Witan",
-        "WitanCommand",
-        "WitanCrypto",
-        "WitanDraw",
-        "WitanClient", "WitanLedger", "WitanNodeProofs", "WitanProofs",
-      ]),
-    .testTarget(
-      name: "WitanServiceTests",
-      dependencies: [
-        "WitanPropertyKit", "WitanDraw", "WitanEvents", "WitanLedger", "WitanLedgerNode",
-        "WitanNode",
-        "WitanService", "WitanText",
-      ]),
-    .testTarget(
-      name: "WitanCommandTests",
-      dependencies: [
-        "WitanTestSupport", "WitanCommand", "Witan", "WitanCrypto", "WitanDraw", "WitanEventFiles",
-        "WitanEvents",
-        "WitanGossip", "WitanNode", "WitanReport", "WitanRollup", "WitanRollupSimulation",
-        "WitanLedgerSimulation", "WitanSimulation", "WitanText",
-      ]),
-    .testTarget(
-      name: "SystemTests",
-      dependencies: [
-        "WitanTestSupport", "Witan", "WitanCommand", "WitanCrypto", "WitanDraw",
-        "WitanLedgerSimulation",
-        "WitanNode",
-        "WitanSimulation",
-        "WitanText",
-      ]),
-    .testTarget(
-      name: "WitanPropertyTests",
-      dependencies: [
-        "WitanPropertyKit", "WitanSimulation", "Witan", "WitanCrypto", "WitanDraw", "WitanEvents",
-        "WitanLedger", "WitanLedgerTesting", "WitanLedgerSimulation", "WitanProofs",
-      ]),
-    .testTarget(
-      name: "WitanFuzzTargetsTests",
-      dependencies: ["WitanFuzzTargets", "WitanPropertyKit", "Witan", "WitanCrypto", "WitanDraw"]),
-    .testTarget(name: "WitanTidyTests"),
-  ],
-  swiftLanguageModes: [.v6]
-)
-
-let paths = [
-  "WitanText": "Sources/Support/WitanText",
-  "WitanTextTests": "Tests/Unit/Support/WitanTextTests",
-  "WitanDraw": "Sources/Support/WitanDraw",
-  "WitanDrawTests": "Tests/Unit/Support/WitanDrawTests",
-  "CWitanCrypto": "Sources/Support/C/CWitanCrypto",
-  "CWitanLMDB": "Sources/Support/C/CWitanLMDB",
-  "CWitanLMDBLibrary": "Sources/Support/C/CWitanLMDBLibrary",
-  "CWitanHTTP": "Sources/Support/C/CWitanHTTP",
-  "CWitanProofWorker": "Sources/Support/C/CWitanProofWorker",
-  "CWitanSQLite": "Sources/Support/C/CWitanSQLite",
-  "CWitanSodium": "Sources/Support/C/CWitanSodium",
-  "CWitanSystem": "Sources/Support/C/CWitanSystem",
-  "CWitanTLS": "Sources/Support/C/CWitanTLS",
-  "CWitanZ3": "Sources/Support/C/CWitanZ3",
-  "Witan": "Sources/Engine/Witan",
-  "WitanTests": "Tests/Unit/Engine/WitanTests",
-  "WitanCrypto": "Sources/Engine/WitanCrypto",
-  "WitanCryptoTests": "Tests/Unit/Engine/WitanCryptoTests",
-  "WitanState": "Sources/Engine/WitanState",
-  "WitanStateTests": "Tests/Unit/Engine/WitanStateTests",
-  "WitanProofs": "Sources/Engine/WitanProofs",
-  "WitanProofsTests": "Tests/Unit/Engine/WitanProofsTests",
-  "WitanSpecification": "Sources/Engine/WitanSpecification",
-  "WitanGossip": "Sources/Engine/WitanGossip",
-  "WitanGossipTests": "Tests/Unit/Engine/WitanGossipTests",
-  "WitanClient": "Sources/Runtime/WitanClient",
-  "WitanNode": "Sources/Runtime/WitanNode",
-  "WitanNodeTests": "Tests/Unit/Runtime/WitanNodeTests",
-  "WitanNodeProofs": "Sources/Runtime/WitanNodeProofs",
-  "WitanEvents": "Sources/Runtime/WitanEvents",
-  "WitanEventsTests": "Tests/Unit/Runtime/WitanEventsTests",
-  "WitanService": "Sources/Runtime/WitanService",
-  "WitanServiceTests": "Tests/Unit/Runtime/WitanServiceTests",
-  "WitanDashboard": "Sources/Runtime/WitanDashboard",
-  "WitanSimulation": "Sources/Simulation/WitanSimulation",
-  "WitanSimulationTests": "Tests/Unit/Simulation/WitanSimulationTests",
-  "WitanEventFiles": "Sources/Simulation/WitanEventFiles",
-  "WitanReport": "Sources/Simulation/WitanReport",
-  "WitanReportTests": "Tests/Unit/Simulation/WitanReportTests",
-  "WitanLedger": "Sources/Applications/Ledger/WitanLedger",
-  "WitanLedgerTests": "Tests/Unit/Applications/WitanLedgerTests",
-  "WitanLedgerNode": "Sources/Applications/Ledger/WitanLedgerNode",
-  "WitanLedgerSimulation": "Sources/Applications/Ledger/WitanLedgerSimulation",
-  "WitanRollup": "Sources/Applications/Rollup/WitanRollup",
-  "WitanRollupTests": "Tests/Unit/Applications/WitanRollupTests",
-  "WitanRollupNode": "Sources/Applications/Rollup/WitanRollupNode",
-  "WitanRollupSimulation": "Sources/Applications/Rollup/WitanRollupSimulation",
-  "WitanRollupSimulationTests": "Tests/Integration/StudyTests",
-  "WitanCommand": "Sources/Command/WitanCommand",
-  "WitanCommandTests": "Tests/Integration/CommandTests",
-  "WitanPropertyKit": "Tests/Kit/WitanPropertyKit",
-  "WitanShrinking": "Tests/Kit/WitanShrinking",
-  "WitanTestSupport": "Tests/Kit/WitanTestSupport",
-  "CWitanInterception": "Tests/Kit/CWitanInterception",
-  "WitanTesting": "Tests/Kit/WitanTesting",
-  "WitanLedgerTesting": "Tests/Kit/WitanLedgerTesting",
-  "WitanNodeTesting": "Tests/Kit/WitanNodeTesting",
-  "WitanFuzzTargets": "Tests/Kit/WitanFuzzTargets",
-  "WitanPropertyKitTests": "Tests/Unit/Kit/WitanPropertyKitTests",
-  "WitanTestingTests": "Tests/Unit/Kit/WitanTestingTests",
-  "WitanFuzzTargetsTests": "Tests/Unit/Kit/WitanFuzzTargetsTests",
-  "WitanTidyTests": "Tests/Unit/WitanTidyTests",
-  "WitanPropertyTests": "Tests/Properties",
-  "WitanExampleTests": "Tests/Examples/Guides",
-  "SystemTests": "Tests/Integration/ProcessTests",
-  "Benchmarks": "Tests/Integration/Benchmarks",
-  "Year": "Tests/Integration/Year",
-]
-for target in package.targets { target.path = paths[target.name] }
-
-// `.ci/test` names test targets here, so that only they and their dependencies are built.
-let wanted = Context.environment["WITAN_TEST_TARGETS"]?.split(separator: ",").map(String.init)
-
-// A module compiles a third faster as a whole; the compiler then remarks that the build isn't
-// incremental. `.ci/test` compiles file by file, which is faster after a small change.
-let wholeModule = [
-  "-whole-module-optimization", "-disable-batch-mode", "-no-emit-module-separately-wmo",
-  "-num-threads", "4", "-index-ignore-system-modules",
-]
-// Unoptimised, these take twelve times as long for an attack.
-let simulated = [
-  "Witan", "WitanCrypto", "WitanDraw", "WitanGossip", "WitanSimulation", "WitanState",
-]
-for target in package.targets where wanted == nil && target.type != .system {
-  target.swiftSettings = [.unsafeFlags(wholeModule, .when(configuration: .debug))]
-  // Files then share the code that copies large values, which saves another eighth.
-  if target.type == .test {
-    target.swiftSettings?.append(
-      .unsafeFlags(
-        ["-Xfrontend", "-enable-single-module-llvm-emission"], .when(configuration: .debug)))
+extension Target {
+  /// An attack spends its time in these modules, and takes twelve times as long without the trait.
+  var optimisable: Target {
+    swiftSettings = [.unsafeFlags(["-O"], .when(traits: ["Optimised"]))]
+    return self
   }
-  if simulated.contains(target.name) {
-    target.swiftSettings?.append(.unsafeFlags(["-O"], .when(traits: ["Optimised"])))
-  }
-}
 
-if let wanted {
-  var needed = Set(wanted)
-  // Each pass adds one level of dependencies.
-  for _ in package.targets {
-    for target in package.targets where needed.contains(target.name) {
-      for case .byNameItem(let name, _) in target.dependencies { needed.insert(name) }
-    }
+  /// Such a target can use only what a user's package can.
+  var onPublicAPI: Target {
+    isTest
+      ? .testTarget(name: name, dependencies: dependencies, path: path, packageAccess: false)
+      : .target(name: name, dependencies: dependencies, packageAccess: false)
   }
-  package.targets.removeAll { !needed.contains($0.name) }
-  package.products = []
-  if !needed.contains("WitanNode") { package.dependencies = [] }
+
+  func excluding(_ paths: String...) -> Target {
+    exclude = paths
+    return self
+  }
 }

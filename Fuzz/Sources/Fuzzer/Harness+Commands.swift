@@ -1,5 +1,5 @@
-import WitanFuzzTargets
 import Foundation
+import WitanFuzzTargets
 
 extension Harness {
   /// Runs a command, if there is one, and ends the process.

@@ -1,7 +1,7 @@
 import CCounters
-import WitanFuzzTargets
 import Foundation
 import WitanDraw
+import WitanFuzzTargets
 
 /// Connects libFuzzer to a target.
 ///

@@ -1,5 +1,5 @@
-import WitanFuzzTargets
 import Foundation
+import WitanFuzzTargets
 
 /// Prints the figures of a search: after the first input, and then at growing intervals.
 struct Progress {

@@ -1,7 +1,9 @@
+// Addresses and key files.
+@_exported import WitanSystem
+
 // The types that an application and its clients need. `import Witan` gives the rest.
 @_exported import enum Witan.Aborted
 @_exported import enum Witan.Access
-@_exported import protocol Witan.ReplicatedApplication
 @_exported import enum Witan.Approval
 @_exported import enum Witan.CBOR
 @_exported import struct Witan.Deployed
@@ -16,6 +18,7 @@
 @_exported import protocol Witan.OrderedKey
 @_exported import struct Witan.Pair
 @_exported import struct Witan.ReplicaID
+@_exported import protocol Witan.ReplicatedApplication
 @_exported import struct Witan.Row
 @_exported import struct Witan.RowRange
 @_exported import struct Witan.Rows

@@ -1,7 +1,7 @@
-import WitanDashboard
 import CWitanSystem
 import Synchronization
 import Witan
+import WitanDashboard
 import WitanEvents
 import WitanNode
 import WitanText
@@ -56,7 +56,7 @@ package final class Service: Sendable {
   package init(_ offer: Offer, _ configuration: ServiceConfiguration) {
     var offer = offer
     let document: JSON = [
-      "openrpc": "1.3.2", "info": ["title": "Witan", "version": "0.1.0"],
+      "openrpc": "1.3.2", "info": ["title": "Witan", "version": .string(witanVersion)],
       "methods": .array(offer.methods.map(\.description)),
     ]
     offer.methods.append(

@@ -72,3 +72,13 @@ extension Diagnostic.Location: CustomStringConvertible {
       .joined(separator: ":")
   }
 }
+
+extension Diagnostic {
+  /// A problem with a file, or with one of its lines.
+  package init(
+    _ file: String, line: Int? = nil, problem: String, remedy: String, cause: Cause = .input
+  ) {
+    self.init(problem, remedy: remedy, at: Location(file: file, line: line))
+    self.cause = cause
+  }
+}

@@ -1,6 +1,7 @@
 import Foundation
-import WitanTestSupport
 import Testing
+import WitanStore
+import WitanTestSupport
 import WitanTesting
 
 /// The bank with one planted mistake.
@@ -194,10 +195,11 @@ private struct MistakeTests {
   @Test func `fixed steps repeat a failure`() async throws {
     let steps: [Step<FlawedBank>] = [Step(by: ada, .mint(to: ada.key, amount: 1))]
     try await attack(FlawedBank(flaw: nil), clients: [ada], FlawedBank.checks, steps: steps)
-    await withKnownIssue {
+    let text = await issues {
       try await attack(
         FlawedBank(flaw: .anyoneMints), clients: [ada], FlawedBank.checks, steps: steps)
     }
+    #expect(text.contains("mint"))
   }
 
   @Test(.cases(8)) func `the key-value store passes`() async throws {

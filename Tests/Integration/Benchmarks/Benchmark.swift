@@ -55,8 +55,3 @@ extension [Double] {
     return isEmpty ? 0 : (ordered[(count - 1) / 2] + ordered[count / 2]) / 2
   }
 }
-
-/// Throws unless a benchmark did what it measures.
-func require(_ condition: Bool, _ problem: String) throws(Diagnostic) {
-  if !condition { throw .environment(problem, remedy: "please report this bug") }
-}

@@ -1,8 +1,10 @@
 import Foundation
+import Harness
 import Witan
 import WitanEventFiles
 import WitanEvents
 import WitanNode
+import WitanRollupEvents
 import WitanRollupSimulation
 
 /// Benchmarks of recorded events.

@@ -1,4 +1,5 @@
 import Foundation
+import Harness
 import Witan
 import WitanNode
 import WitanNodeProofs

@@ -1,4 +1,5 @@
 import Foundation
+import Harness
 import Witan
 import WitanClient
 
@@ -8,12 +9,9 @@ struct RequestFlood {
   private let genesis: Genesis
   private var peers: [ReplicaID: Address] = [:]
 
-  init(_ network: LocalNetwork) throws {
-    genesis = try Genesis(
-      decoding: Array(Data(contentsOf: network.folder.appending(path: "genesis"))))
-    for (index, member) in genesis.members.members.enumerated() {
-      peers[member.id] = Address(host: "127.0.0.1", port: UInt16(network.port + index))
-    }
+  init(_ network: ProcessCluster) throws {
+    genesis = network.folder.genesis
+    peers = network.folder.addresses
   }
 
   func requestOfNewKey(expiry: SequenceNumber) -> Request? {

@@ -1,3 +1,4 @@
+import Harness
 import Witan
 import WitanNode
 import WitanSimulation

@@ -1,4 +1,5 @@
 import Foundation
+import Harness
 import Witan
 import WitanClient
 import WitanText
@@ -51,20 +52,20 @@ enum StateBenchmarks {
 
   private static let bundles = "--clients 32 --bundle 256"
 
-  private static func filled(_ keys: Int) throws -> LocalNetwork {
-    let network = try LocalNetwork()
+  private static func filled(_ keys: Int) throws -> ProcessCluster {
+    let network = try ProcessCluster.connected()
     try network.load("--keys \(keys) --fill \(bundles)")
     return network
   }
 
   /// Lets the checkpoints after a heavy load finish, and their blocks leave the journal.
-  private static func settle(_ network: LocalNetwork) throws {
+  private static func settle(_ network: ProcessCluster) throws {
     try network.load("--clients 1 --keys 300 --fill")
     for index in 1..<4 { try network.awaitCaughtUp(index) }
   }
 
   private static let million = Result {
-    let (large, small) = try (filled(1_000_000), LocalNetwork())
+    let (large, small) = try (filled(1_000_000), ProcessCluster.connected())
     try settle(large)
     let sizeBefore = try large.diskSize(of: 0)
 
@@ -91,7 +92,7 @@ enum StateBenchmarks {
       latencies.compactMap { $0?["p50"]?.real }.median / 1e3
     )
 
-    large.stop(3)
+    large.kill(3)
     var changes: UInt64 = 0
     while changes < 1_000 {
       changes +=
@@ -112,16 +113,16 @@ enum StateBenchmarks {
   }
 
   private static let tenMillion = Result {
-    let large = try LocalNetwork()
+    let large = try ProcessCluster.connected()
     var memory = 0.0
     for options in ["--fill", "--for 20s"] {
-      let (client, _) = try large.launch(
+      let client = try large.launch(
         "client --cluster . load --keys 10000000 \(options) \(bundles)")
-      while client.isRunning {
+      while client.exitCode == nil {
         memory = (0..<4).map { large.memory(of: $0) }.reduce(memory, max)
         Thread.sleep(forTimeInterval: 0.1)
       }
-      try require(client.terminationStatus == 0, "the nodes executed nothing")
+      try require(client.exitCode == 0, "the nodes executed nothing")
     }
 
     let small = try filled(1_000)
@@ -129,9 +130,9 @@ enum StateBenchmarks {
     let restarts = try (0..<5).map { _ in try [large, small].map(restartTime) }
     let restart: Pair = (restarts.map { $0[0] }.median, restarts.map { $0[1] }.median)
 
-    let (client, _) = try large.launch(
+    let client = try large.launch(
       "client --cluster . load --keys 10000000 --clients 4 --bundle 16 --for 1000s")
-    defer { client.terminate() }
+    defer { client.stop() }
     let began = Date()
     try large.addMember()
     try large.awaitCaughtUp(4)
@@ -140,7 +141,7 @@ enum StateBenchmarks {
 
   /// Fails unless an old and a new client are served afterwards, and no repeated request runs again.
   private static func sessions() throws -> Double {
-    let network = try LocalNetwork()
+    let network = try ProcessCluster.connected()
     let oldClient = "client --cluster . --key old submit a b"
     try network.run("keygen --out old")
     try network.run(oldClient)
@@ -163,10 +164,10 @@ enum StateBenchmarks {
   }
 
   /// The seconds until a write succeeds for which the restarted node is needed.
-  private static func restartTime(_ network: LocalNetwork) throws -> Double {
+  private static func restartTime(_ network: ProcessCluster) throws -> Double {
     let leader = Int(try network.status(of: 0)?["leader"]?.unsigned ?? 0)
     let (restarted, absent) = ((leader + 1) % 4, (leader + 2) % 4)
-    for index in [restarted, absent] { network.stop(index) }
+    for index in [restarted, absent] { network.kill(index) }
     let began = Date()
     try network.start(restarted)
     try network.run("client --cluster . submit a b")

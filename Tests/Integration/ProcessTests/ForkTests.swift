@@ -1,22 +1,24 @@
+import Harness
 import Testing
 import Witan
 import WitanNode
 
 @testable import WitanCommand
+@testable import WitanProgram
+@testable import WitanSystem
 
 /// r0 and r1 are Byzantine. They decide one block with r2, and another one with r3.
 final class ForkTests {
-  private let folder: ClusterFolder
+  private let cluster: ProcessCluster
+  private var folder: ClusterFolder { cluster.folder }
   private let signers: [Signer]
   private var chain: Digest { folder.genesis.digest }
 
   init() throws {
-    folder = try ClusterFolder(below: "/tmp", replicas: 4, port: 1)
-    let path = folder.path
+    cluster = try ProcessCluster(stopped: 4)
+    let path = cluster.folder.path
     signers = try (0..<4).map { Signer(try KeyFile.read(from: "\(path)/r\($0)/key")) }
   }
-
-  deinit { folder.delete() }
 
   /// Returns the path of a certified block.
   private func decide(with correct: Int, in view: View) throws -> String {

@@ -1,14 +1,16 @@
 import Foundation
-import WitanTestSupport
+import Harness
+import TestSupport
 import Testing
 import Witan
 import WitanDraw
 
-@testable import WitanCommand
 @testable import WitanClient
+@testable import WitanCommand
 @testable import WitanNode
+@testable import WitanSystem
 
-extension ProcessTests {
+extension Processes {
   @Suite(
     "Nodes in processes of their own", .timeLimit(.minutes(10)))
   struct KillTests {
@@ -112,7 +114,7 @@ extension ProcessTests {
         try cluster.run(
           "/usr/bin/python3",
           [
-            "\(ProcessCluster.sources)/../../../Sources/Runtime/PythonClient/client.py",
+            URL(inRepository: "Sources/Runtime/PythonClient/client.py").path,
             "\(cluster.folder.path)/genesis", "colour",
             value,
           ] + addresses,

@@ -1,5 +1,6 @@
 import Testing
 import Witan
+import WitanStore
 
 /// The only member of a store, in virtual time. It produces the test vectors of the wire protocol.
 struct LoneMember {

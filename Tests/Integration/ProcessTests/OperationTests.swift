@@ -1,15 +1,18 @@
 import Foundation
-import WitanTestSupport
+import Harness
+import TestSupport
 import Testing
 import Witan
 import WitanCrypto
 import WitanText
 
-@testable import WitanCommand
 @testable import WitanClient
+@testable import WitanCommand
 @testable import WitanNode
+@testable import WitanProgram
+@testable import WitanSystem
 
-extension ProcessTests {
+extension Processes {
   @Suite("Operating a network", .timeLimit(.minutes(20)))
   struct OperationTests {
     // Red if a stopped node's clients or neighbours wait for it.
@@ -69,7 +72,7 @@ extension ProcessTests {
 
     @Test("A checkpoint replaces a genesis that is too old, and receipts don't expire")
     func oldGenesis() async throws {
-      let cluster = try ProcessCluster(1, epochLength: 64, age: .seconds(15 * 86_400))
+      let cluster = try ProcessCluster(1, age: .days(15)) { $0.epochLength = 64 }
       let (folder, peer) = (cluster.folder.path, cluster.folder.peers[0].address)
       let remote = ["client", "--genesis", "\(folder)/genesis", "--peers", "0=\(peer)"]
       let submit = remote + ["submit", "a", "b"]
@@ -104,7 +107,7 @@ extension ProcessTests {
       cluster.stop(0)
       let arguments = ["cluster", "--data", cluster.folder.path]
       let command = try ChildProcess(
-        ["--default-signal=HUP", try #require(ProcessCluster.witan)] + arguments,
+        ["--default-signal=HUP", ProcessCluster.witan] + arguments,
         executable: "/usr/bin/env", log: "/dev/null")
       defer { command.stop() }
       try await cluster.expectService(1)
@@ -158,7 +161,10 @@ extension ProcessTests {
       let (library, file) = ("\(cluster.folder.path)/clock.so", "\(cluster.folder.path)/offset")
       try cluster.run(
         "/usr/bin/env",
-        ["clang", "-shared", "-fPIC", "\(ProcessCluster.sources)/../Faults/clock.c", "-o", library])
+        [
+          "clang", "-shared", "-fPIC", URL(inRepository: "Tests/Integration/Faults/clock.c").path,
+          "-o", library,
+        ])
       let offset = try File(file, O_RDWR | O_CREAT)
       func step(to seconds: Int64) throws {
         try offset.write(UInt64(bitPattern: seconds).encoded, at: 0)
@@ -190,7 +196,8 @@ extension ProcessTests {
       try await cluster.expectService()
       let arguments =
         [
-          "\(ProcessCluster.sources)/../Faults/stranger.py", cluster.folder.genesis.digest.hex,
+          URL(inRepository: "Tests/Integration/Faults/stranger.py").path,
+          cluster.folder.genesis.digest.hex,
           "\(cluster.folder.peers[0].address.port)",
         ]
         + (ProcessCluster.isLong ? ["1000000", "10000"] : ["20000", "600"])

@@ -1,8 +1,11 @@
 import Testing
 import Witan
 import WitanNode
+import WitanStore
 
 @testable import WitanCommand
+@testable import WitanProgram
+@testable import WitanSystem
 
 /// Its first state has the same root as that of the store.
 private struct Counter: ReplicatedApplication {

@@ -1,10 +1,13 @@
 import Foundation
+import Harness
+import TestSupport
 import Testing
 import Witan
 import WitanDraw
 
 @testable import WitanCommand
 @testable import WitanNode
+@testable import WitanSystem
 
 /// Emulates power failures of a cluster's nodes, with `Faults/power.c`.
 ///
@@ -17,7 +20,7 @@ struct PowerSupply {
   /// Restarts the nodes with the library.
   init(for cluster: ProcessCluster) throws {
     self.cluster = cluster
-    let source = "\(ProcessCluster.sources)/../Faults/power.c"
+    let source = URL(inRepository: "Tests/Integration/Faults/power.c").path
     try cluster.run("/usr/bin/env", ["clang", "-shared", "-fPIC", source, "-o", library])
     for index in cluster.folder.peers.indices {
       cluster.stop(index)

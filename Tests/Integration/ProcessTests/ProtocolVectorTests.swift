@@ -1,13 +1,17 @@
 import Foundation
+import Harness
+import TestSupport
 import Testing
 import Witan
+import WitanStore
 
 @testable import WitanCommand
+@testable import WitanSystem
 
 @Suite("The test vectors of Protocol.md")
 struct ProtocolVectorTests {
   private let page =
-    "\(ProcessCluster.sources)/../../../Sources/Documentation/Reference/Protocol.md"
+    URL(inRepository: "Sources/Documentation/Reference/Protocol.md").path
 
   /// The bytes in the indented lines after `name:`.
   private func vector(_ name: String) throws -> [UInt8] {
@@ -75,7 +79,7 @@ struct ProtocolVectorTests {
   func python() throws {
     let process = try ChildProcess(
       [
-        "\(ProcessCluster.sources)/../../../Sources/Runtime/PythonClient/client.py", "vectors",
+        URL(inRepository: "Sources/Runtime/PythonClient/client.py").path, "vectors",
         page,
       ], executable: "/usr/bin/python3",
       log: "/dev/null")

@@ -1,14 +1,18 @@
 import Foundation
+import TestSupport
 import Testing
 import Witan
+import WitanStore
 
 @testable import WitanCommand
 @testable import WitanNode
+@testable import WitanProgram
+@testable import WitanSystem
 
 /// Each folder of `Samples` has the files of a released version: a store with one member, after six writes. The
 /// first four are in its state, and the others only in its journal.
 struct SampleTests {
-  private static let folder = "\(ProcessCluster.sources)/../Samples"
+  private static let folder = URL(inRepository: "Tests/Integration/Samples").path
 
   @Test(arguments: try FileManager.default.contentsOfDirectory(atPath: folder))
   func `a node starts from the files of a released version`(version: String) async throws {

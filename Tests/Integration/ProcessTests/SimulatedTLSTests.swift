@@ -4,6 +4,7 @@ import WitanDraw
 import WitanLedgerSimulation
 import WitanNode
 import WitanSimulation
+import WitanSystem
 
 /// The simulator over the nodes' connections.
 struct SimulatedTLSTests {

@@ -1,15 +1,19 @@
 import Foundation
-import WitanTestSupport
+import Harness
+import TestSupport
 import Testing
 import Witan
 import WitanDraw
+import WitanStore
 import WitanText
 
 @testable import WitanClient
 @testable import WitanCommand
 @testable import WitanNode
+@testable import WitanProgram
+@testable import WitanSystem
 
-extension ProcessTests {
+extension Processes {
   @Suite("A state of many pages", .timeLimit(.minutes(20)))
   struct StateTests {
     @Test("The command fills the store, lists its keys and deletes them")

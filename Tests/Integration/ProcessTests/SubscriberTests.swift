@@ -1,11 +1,13 @@
+import Harness
 import Testing
 import Witan
 import WitanDraw
 
 @testable import WitanClient
 @testable import WitanCommand
+@testable import WitanSystem
 
-extension ProcessTests {
+extension Processes {
   @Test(
     "A subscriber that is killed while nodes restart sees each event exactly once",
     .timeLimit(.minutes(10)))
@@ -31,7 +33,7 @@ extension ProcessTests {
           "client", "--cluster", cluster.folder.path, "watch", "--after",
           String(seen.last?[0] ?? "0@0"),
         ],
-        executable: #require(ProcessCluster.witan) as String, log: log)
+        executable: ProcessCluster.witan, log: log)
       func lines() throws -> [[Substring]] {
         try TextFile.read(log, limit: 1 << 24).split(
           separator: "\n", omittingEmptySubsequences: false

@@ -1,8 +1,10 @@
 import Testing
 import Witan
 import WitanNode
+import WitanStore
 
 @testable import WitanCommand
+@testable import WitanSystem
 
 /// Clients that replace one value, each with values of its own. Each write returns the value before
 /// it, so that all writes form a chain if and only if none was lost or executed twice.

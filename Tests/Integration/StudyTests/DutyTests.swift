@@ -1,9 +1,10 @@
-@testable import WitanRollupSimulation
 import Testing
 import Witan
 import WitanRollup
 
 @testable import WitanEvents
+@testable import WitanRollupEvents
+@testable import WitanRollupSimulation
 @testable import WitanSimulation
 
 /// Duties and slashing models with events of simulated runs.

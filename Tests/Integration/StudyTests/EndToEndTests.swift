@@ -1,12 +1,12 @@
-import WitanText
-@testable import WitanRollupSimulation
-import WitanTestSupport
+import TestSupport
 import Testing
 import Witan
 import WitanDraw
 import WitanEvents
 import WitanRollup
+import WitanText
 
+@testable import WitanRollupSimulation
 @testable import WitanSimulation
 
 /// A finished run with its events.

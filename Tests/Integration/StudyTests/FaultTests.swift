@@ -1,4 +1,4 @@
-import WitanTestSupport
+import TestSupport
 import Testing
 import Witan
 import WitanDraw

@@ -1,11 +1,11 @@
-@testable import WitanRollupSimulation
-import WitanTestSupport
+import TestSupport
 import Testing
 import Witan
 import WitanDraw
 import WitanEvents
 import WitanRollup
 
+@testable import WitanRollupSimulation
 @testable import WitanSimulation
 
 struct L1Tests {

@@ -1,10 +1,10 @@
-@testable import WitanGossip
-@testable import WitanRollupSimulation
-import WitanTestSupport
+import TestSupport
 import Testing
 import Witan
 import WitanDraw
 
+@testable import WitanGossip
+@testable import WitanRollupSimulation
 @testable import WitanSimulation
 
 struct PropagationTests {

@@ -1,10 +1,10 @@
-@testable import WitanRollupSimulation
 import Testing
 import Witan
 import WitanDraw
 import WitanEvents
 import WitanRollup
 
+@testable import WitanRollupSimulation
 @testable import WitanSimulation
 
 /// B5 to B12: rounds with a lottery, bonds and races.

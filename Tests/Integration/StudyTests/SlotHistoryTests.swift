@@ -1,8 +1,8 @@
-@testable import WitanReport
-@testable import WitanRollupSimulation
 import Testing
 import WitanEvents
 
+@testable import WitanReport
+@testable import WitanRollupSimulation
 @testable import WitanSimulation
 
 /// The history that follows from events matches the simulation.

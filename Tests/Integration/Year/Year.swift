@@ -1,78 +1,58 @@
 import Foundation
+import Harness
 import Witan
 import WitanNode
+import WitanProgram
 
 /// A year in ten minutes: the example bank on real nodes, under load, through all that operators do.
-/// It uses the public API and the `witan` beside this program, and fails at the first broken promise.
+/// It fails at the first broken promise. With arguments, this program is one of the bank's nodes.
 @main @MainActor final class Year {
-  private struct Machine {
-    var key: String
-    var data: String
-    var process: Process?
-  }
-
-  private nonisolated static let peers = Dictionary(
-    uniqueKeysWithValues: (0..<8 as Range<UInt16>).map {
-      (ReplicaID(UInt32($0)), Address(host: "127.0.0.1", port: 7850 + $0))
-    })
-  private static let program = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath()
-
-  private let (began, customers) = (ContinuousClock.now, Customers())
-  private var machines: [UInt32: Machine] = [:]
-  private var (revision, minted, accounts): (Int, UInt64, UInt64) = (1, 0, 0)
+  private let began = ContinuousClock.now
+  private let customers = Customers()
+  private let cluster: ProcessCluster
+  private var members = Array(0..<4)
+  private var revision = 1
+  private var minted: UInt64 = 0
+  private var accounts: UInt64 = 0
   private var admin: ApplicationClient<Bank>
   private var load: Task<Void, Never>?
 
   static func main() async {
-    let words = CommandLine.arguments
-    do {
-      guard words.count == 4 else { return try await Year().run() }
-      // The pipe closes when the parent ends.
-      Thread.detachNewThread { if readLine() == nil { exit(0) } }
-      let id = ReplicaID(UInt32(words[1]) ?? 0)
-      var configuration = try NodeConfiguration(
-        genesis: genesis(), key: key(words[2]), folder: words[3],
-        listeningAt: peers[id] ?? Address(""), peers: peers)
-      configuration.identity = id
-      configuration.log = {
-        if $0 > .debug { FileHandle.standardError.write(Data("\(Date()) \($1)\n".utf8)) }
-      }
-      try await Node(Program(), configuration).run()
-    } catch { fail("\(error)") }
-  }
-
-  private static func genesis() throws -> Genesis {
-    try Genesis(decoding: Array(Data(contentsOf: URL(filePath: "genesis"))))
-  }
-
-  private static func connect(to genesis: Genesis) throws -> ApplicationClient<Bank> {
-    try Data(genesis.encoded).write(to: URL(filePath: "genesis"))
-    return try ApplicationClient(
-      genesis: genesis, peers: peers, key: key("admin"), timeout: .minutes(3))
+    guard CommandLine.arguments.count == 1 else {
+      Program(
+        name: "Year", summary: "the example bank", version: "",
+        commands: [NodeCommand.command(of: [Release.self])]
+      ).main()
+    }
+    do { try await Year().run() } catch { fail("\(error)") }
   }
 
   private init() throws {
-    let folder = "\(NSTemporaryDirectory())/witan-year-\(getpid())"
-    guard mkdir(folder, 0o700) == 0, chdir(folder) == 0 else { fail("can't create \(folder)") }
-    print("The data and logs are in \(folder).")
-    try KeyFile.write(key("operator"), to: "operator.key")
-    admin = try Self.connect(
-      to: Genesis(
-        name: "year \(UUID())",
-        members: (0..<4).map { Member(id: ReplicaID($0), key: key("r\($0)").publicKey) },
-        applicationName: Program().applicationName, applicationRoot: Program().root,
-        administrators: [key("operator").publicKey]))
+    cluster = try ProcessCluster(stopped: 4, program: "/proc/self/exe") {
+      try $0.genesis(of: Release.self) { _ in try Release() }
+    }
+    print("The data and logs are in \(cluster.folder.path).")
+    admin = try Self.connect(to: cluster.folder.genesis, in: cluster)
+  }
+
+  private static func connect(to genesis: Genesis, in cluster: ProcessCluster) throws
+    -> ApplicationClient<Bank>
+  {
+    let peers = (0..<8).map { (ReplicaID(UInt32($0)), cluster.address(of: $0)) }
+    return try ApplicationClient(
+      genesis: genesis, peers: Dictionary(uniqueKeysWithValues: peers), key: key("admin"),
+      timeout: .minutes(3))
   }
 
   // MARK: The year
 
   private func run() async throws {
-    for id in 0..<4 as Range<UInt32> { try create(id) }
+    for id in 0..<4 { try start(id) }
     try await mint((0..<4).map { key("payer \($0)").publicKey })
     load = Task { [customers, admin] in await customers.run(admin) }
     try await grow()
     try await upgrade()
-    for id in 0..<4 as Range<UInt32> { try await replace(id, by: id + 4) }
+    for id in 0..<4 { try await replace(id, by: id + 4) }
     try await grow()
     try await upgrade()
     // More epochs than one manifest holds.
@@ -80,8 +60,8 @@ import WitanNode
       try network("set batch-delay=\(delay)ms")
       try network("show --wait")
     }
-    try witan("node backup data4 backup")
-    for id in machines.keys.sorted() { try await replaceKey(of: id) }
+    try cluster.run("node backup r4/data backup")
+    for id in members { try await replaceKey(of: id) }
     try await split()
     try await loseOneDisk()
     try await loseTwoDisks()
@@ -95,8 +75,6 @@ import WitanNode
     print(
       "\(count) accounts have all the money; \(customers.payments) payments and \(customers.reads.load(ordering: .relaxed)) reads were linearisable."
     )
-    for id in machines.keys { stop(id) }
-    try FileManager.default.removeItem(atPath: FileManager.default.currentDirectoryPath)
   }
 
   private func mint(_ owners: [PublicKey]) async throws {
@@ -117,7 +95,7 @@ import WitanNode
   private func upgrade() async throws {
     revision += 1
     try network("upgrade --revision \(revision)")
-    let ids = machines.keys.sorted()
+    let ids = members
     for id in ids.dropFirst() {
       guard try await admin.bytes.governance().parameters.revision < revision else {
         fail("no quorum runs the revision")
@@ -126,25 +104,28 @@ import WitanNode
       try await expect("r\(id) votes") { await self.votes(id) }
     }
     try await expect("the late member stops") {
-      try self.log(of: ids[0]).contains("runs revision \(self.revision)")
+      try self.cluster.log(of: ids[0]).contains("runs revision \(self.revision)")
     }
     try start(ids[0])
     try await expectHealth("upgraded to revision \(revision)")
   }
 
-  private func replace(_ old: UInt32, by new: UInt32) async throws {
-    try network("add \(new) \(key("r\(new)").publicKey.hex)")
+  private func replace(_ old: Int, by new: Int) async throws {
+    try cluster.prepare(new, knowing: members[2])
+    try network("add \(new) r\(new)/key")
     try network("remove \(old)")
-    try create(new)
+    members.append(new)
+    try start(new)
     try network("show --wait")
-    stop(old)
-    machines[old] = nil
+    cluster.kill(old)
+    members.removeAll { $0 == old }
     try await expectHealth("replaced r\(old) by r\(new)")
   }
 
-  private func replaceKey(of id: UInt32) async throws {
-    machines[id]?.key = "second r\(id)"
-    try network("replace \(id) \(key("second r\(id)").publicKey.hex)")
+  private func replaceKey(of id: Int) async throws {
+    try FileManager.default.removeItem(atPath: "\(cluster.folder.path)/r\(id)/key")
+    try cluster.run("keygen --out r\(id)/key")
+    try network("replace \(id) r\(id)/key")
     try network("show --wait")
     try start(id)
     try await expectHealth("replaced the key of r\(id)")
@@ -152,21 +133,21 @@ import WitanNode
 
   private func split() async throws {
     let block = try await admin.read(Bank.migrations.all).block.rawValue + 500
-    for id: UInt32 in [4, 5] { try start(id, bug: block) }
+    for id in [4, 5] { try start(id, bug: block) }
     try await expect("all report the split") {
-      try self.machines.keys.allSatisfy { try self.log(of: $0).contains("r4,r5 | r6,r7") }
+      try self.members.allSatisfy { try self.cluster.log(of: $0).contains("r4,r5 | r6,r7") }
     }
-    let found = try witan("node inspect data4 data6 --json", exitingWith: 1)
+    let found = try cluster.run("node inspect r4/data r6/data", exitingWith: 1).map(\.text).joined()
     guard ["\"block\":\(block)", "balances", key("lucky").publicKey.hex].allSatisfy(found.contains)
     else { fail("the bug is in block \(block): \(found)") }
-    for id: UInt32 in [4, 5] { try start(id) }
+    for id in [4, 5] { try start(id) }
     _ = try await admin.read(Bank.supply, provedAfter: SequenceNumber(block))
     try await expectHealth("corrected a split state")
   }
 
-  private func wipe(_ id: UInt32) throws {
-    stop(id)
-    try FileManager.default.removeItem(atPath: "data\(id)")
+  private func wipe(_ id: Int) throws {
+    cluster.kill(id)
+    try FileManager.default.removeItem(atPath: cluster.data(of: id))
   }
 
   private func loseOneDisk() async throws {
@@ -176,17 +157,21 @@ import WitanNode
   }
 
   private func loseTwoDisks() async throws {
-    for id in machines.keys { stop(id) }
-    for id: UInt32 in [4, 6] { try wipe(id) }
+    for id in members { cluster.kill(id) }
+    for id in [4, 6] { try wipe(id) }
     load?.cancel()
     await load?.value
     let succession = try Succession(
-      of: Self.genesis(),
-      sources: ["data5", "data7", "backup"].map { try DataFolder($0).remains() })
-    admin = try Self.connect(to: DataFolder("successor4").recover(succession, with: Program()))
-    for id in machines.keys.sorted() {
-      if id != 4 { try witan("node init --data successor\(id)") }
-      machines[id]?.data = "successor\(id)"
+      of: cluster.folder.genesis,
+      sources: ["r5/data", "r7/data", "backup"].map {
+        try DataFolder("\(cluster.folder.path)/\($0)").remains()
+      })
+    let successor = try DataFolder(cluster.data(of: 4)).recover(succession, with: Release())
+    try TextFile.write(successor.encoded, to: "\(cluster.folder.path)/genesis")
+    admin = try Self.connect(to: successor, in: cluster)
+    for id in [5, 7] { try wipe(id) }
+    for id in members {
+      if id != 4 { try cluster.run("node init --data r\(id)/data") }
       try start(id)
     }
     load = Task { [customers, admin] in await customers.run(admin) }
@@ -195,60 +180,24 @@ import WitanNode
 
   // MARK: Processes
 
-  private func create(_ id: UInt32) throws {
-    try witan("node init --data data\(id)")
-    try Data().write(to: URL(filePath: "log\(id)"))
-    machines[id] = Machine(key: "r\(id)", data: "data\(id)")
-    try start(id)
-  }
-
-  private func start(_ id: UInt32, bug: UInt64? = nil) throws {
-    stop(id)
-    guard let machine = machines[id] else { return }
-    let (process, log) = (Process(), try FileHandle(forWritingTo: URL(filePath: "log\(id)")))
-    try log.seekToEnd()
-    (process.executableURL, process.arguments) = (
-      Self.program, ["\(id)", machine.key, machine.data]
-    )
-    process.environment = ["REVISION": "\(revision)", "BUG": bug.map(String.init) ?? ""]
-    (process.standardInput, process.standardError) = (Pipe(), log)
-    try process.run()
-    machines[id]?.process = process
-  }
-
-  private func stop(_ id: UInt32) {
-    guard let process = machines[id]?.process, process.isRunning else { return }
-    kill(process.processIdentifier, SIGKILL)
-    while process.isRunning { Thread.sleep(forTimeInterval: 0.005) }
-  }
-
-  @discardableResult
-  private func witan(_ words: String, exitingWith code: Int32 = 0) throws -> String {
-    let (process, output) = (Process(), Pipe())
-    process.executableURL = Self.program.deletingLastPathComponent().appending(path: "witan")
-    (process.arguments, process.standardOutput) = (words.components(separatedBy: " "), output)
-    try process.run()
-    let text = String(decoding: output.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
-    while process.isRunning { Thread.sleep(forTimeInterval: 0.005) }
-    guard process.terminationStatus == code else { fail("witan \(words) failed: \(text)") }
-    return text
+  private func start(_ id: Int, bug: UInt64? = nil) throws {
+    cluster.kill(id)
+    let peers = members.map { "\($0)=\(cluster.address(of: $0))" }.joined(separator: ",")
+    try cluster.start(
+      id, ["--peers", peers],
+      environment: ["REVISION=\(revision)", "BUG=\(bug.map(String.init) ?? "")"])
   }
 
   /// Each call is a new client, which knows only the genesis and one address.
   private func network(_ words: String) throws {
-    let id = machines.keys.sorted()[2]
-    try witan(
-      "network --genesis genesis --peers \(id)=127.0.0.1:\(7850 + id) --key operator.key \(words)")
-  }
-
-  private func log(of id: UInt32) throws -> String {
-    try String(contentsOfFile: "log\(id)", encoding: .utf8)
+    let peer = "\(members[2])=\(cluster.address(of: members[2]))"
+    try cluster.run("network --genesis genesis --peers \(peer) --key admin.key \(words)")
   }
 
   // MARK: Expectations
 
-  private func votes(_ id: UInt32) async -> Bool {
-    await admin.bytes.statuses(within: .seconds(1))[ReplicaID(id)]?["votes"] == .bool(true)
+  private func votes(_ id: Int) async -> Bool {
+    await admin.bytes.statuses(within: .seconds(1))[ReplicaID(UInt32(id))]?["votes"] == .bool(true)
   }
 
   private func expect(_ name: String, _ holds: () async throws -> Bool) async throws {
@@ -260,9 +209,11 @@ import WitanNode
   }
 
   private func expectHealth(_ event: String) async throws {
-    for id in machines.keys {
+    for id in members {
       try await expect("r\(id) votes") { await self.votes(id) }
-      guard try !log(of: id).contains("proven to be faulty") else { fail("r\(id) has evidence") }
+      guard try !cluster.log(of: id).contains("proven to be faulty") else {
+        fail("r\(id) has evidence")
+      }
     }
     let goal = customers.payments + 100
     try await expect("customers are served") { self.customers.payments > goal }

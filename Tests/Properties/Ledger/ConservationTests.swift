@@ -1,8 +1,8 @@
-import WitanPropertyKit
 import Testing
 import Witan
 import WitanCrypto
 import WitanLedger
+import WitanPropertyKit
 
 /// Value is conserved, and forged transitions are rejected.
 struct ConservationTests {

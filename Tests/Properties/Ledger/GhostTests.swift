@@ -1,9 +1,9 @@
-import WitanPropertyKit
 import Testing
 import Witan
 import WitanCrypto
 import WitanLedger
 import WitanProofs
+import WitanPropertyKit
 
 /// Members of a ring act anonymously.
 struct GhostTests {

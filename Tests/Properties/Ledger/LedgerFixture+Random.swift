@@ -1,8 +1,8 @@
-import WitanPropertyKit
 import Witan
 import WitanCrypto
 import WitanDraw
 import WitanLedger
+import WitanPropertyKit
 
 extension LedgerFixture {
   /// Creates validators with stakes near and above the minimum.

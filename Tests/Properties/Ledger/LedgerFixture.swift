@@ -1,9 +1,9 @@
-import WitanPropertyKit
 import Testing
 import Witan
 import WitanCrypto
 import WitanDraw
 import WitanLedger
+import WitanPropertyKit
 
 /// A ledger with accounts and validators for random operations.
 struct LedgerFixture {

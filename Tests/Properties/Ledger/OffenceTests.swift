@@ -1,8 +1,8 @@
-import WitanPropertyKit
 import Testing
 import Witan
 import WitanCrypto
 import WitanLedger
+import WitanPropertyKit
 
 /// Penalties for false verdicts, and for nothing else.
 struct OffenceTests {

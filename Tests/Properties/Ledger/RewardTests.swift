@@ -1,8 +1,8 @@
-import WitanPropertyKit
 import Testing
 import Witan
 import WitanCrypto
 import WitanLedger
+import WitanPropertyKit
 
 /// Rewards for verification: their amount, receivers and time.
 struct RewardTests {

@@ -1,7 +1,7 @@
-import WitanPropertyKit
 import Testing
 import Witan
 import WitanLedgerSimulation
+import WitanPropertyKit
 import WitanSimulation
 
 /// The replicated ledger under faults and attacks.

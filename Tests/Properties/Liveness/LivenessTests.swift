@@ -1,7 +1,7 @@
-import WitanPropertyKit
 import Testing
 import Witan
 import WitanLedgerSimulation
+import WitanPropertyKit
 import WitanSimulation
 
 /// What must happen in the end, while links, machines and leaders fail.

@@ -1,4 +1,3 @@
-import WitanPropertyKit
 import Testing
 import Witan
 import WitanDraw
@@ -6,6 +5,7 @@ import WitanEvents
 import WitanLedger
 import WitanLedgerSimulation
 import WitanProofs
+import WitanPropertyKit
 import WitanSimulation
 
 /// Metrics derived from events match the state of the cluster.

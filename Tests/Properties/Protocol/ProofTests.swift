@@ -1,4 +1,3 @@
-import WitanPropertyKit
 import Testing
 import Witan
 import WitanCrypto
@@ -6,6 +5,7 @@ import WitanDraw
 import WitanLedger
 import WitanLedgerTesting
 import WitanProofs
+import WitanPropertyKit
 
 /// The promises of claims and their verification.
 struct ProofTests {

@@ -1,6 +1,6 @@
-import WitanPropertyKit
 import Testing
 import Witan
+import WitanPropertyKit
 import WitanSimulation
 
 /// Consensus with many members.

@@ -1,6 +1,6 @@
-import WitanPropertyKit
 import Testing
 import Witan
+import WitanPropertyKit
 import WitanSimulation
 
 /// What must never happen, for random clusters, faults and adversaries within the fault bound.

@@ -1,6 +1,6 @@
-import WitanPropertyKit
 import Testing
 import Witan
+import WitanPropertyKit
 import WitanSimulation
 
 /// Voting power depends on stake, not on the number of members.

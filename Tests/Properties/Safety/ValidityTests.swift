@@ -1,6 +1,6 @@
-import WitanPropertyKit
 import Testing
 import Witan
+import WitanPropertyKit
 import WitanSimulation
 
 /// Invalid blocks are rejected and valid ones accepted, despite false votes.

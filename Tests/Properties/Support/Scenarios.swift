@@ -1,8 +1,8 @@
-import WitanPropertyKit
 import Witan
 import WitanDraw
 import WitanLedgerSimulation
 import WitanLedgerTesting
+import WitanPropertyKit
 import WitanSimulation
 
 extension Generator where Value == Scenario {

@@ -1,4 +1,5 @@
 import Foundation
+import WitanTestSupport
 
 /// The text files of the repository, or files made up by a test.
 struct Repository: Sendable {
@@ -10,7 +11,7 @@ struct Repository: Sendable {
 
   /// The repository that contains these tests.
   static let real: Repository = {
-    let top = URL(filePath: #filePath).appending(path: "../../../../").standardized
+    let top = URL(inRepository: "")
     let endings = ["swift", "md", "modulemap", "h", "patch"]
     var paths = ["Package.swift", "README.md", "CHANGELOG.md"]
     for folder in ["Sources", "Tests", "Fuzz"] {

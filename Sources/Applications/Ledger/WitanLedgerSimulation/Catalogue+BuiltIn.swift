@@ -13,8 +13,6 @@ extension Catalogue {
 }
 
 extension Scenario {
-  package static let settings = settings(in: .builtIn)
-
   /// Parses a text that names a built-in application, or none.
   public init(parsing text: String) throws(Diagnostic) {
     try self.init(parsing: text, in: .builtIn)

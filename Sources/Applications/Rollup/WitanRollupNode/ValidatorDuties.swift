@@ -1,6 +1,7 @@
 import Witan
 import WitanEvents
 import WitanRollup
+import WitanRollupEvents
 import WitanService
 
 /// Turns a validator's reports on slots into the events from which `node_getSlashable` is computed.

@@ -2,6 +2,7 @@ import Witan
 import WitanDraw
 import WitanEvents
 import WitanRollup
+import WitanRollupEvents
 import WitanText
 
 /// A simulation of a rollup's validators, slot by slot.

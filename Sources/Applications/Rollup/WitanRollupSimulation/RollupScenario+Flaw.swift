@@ -1,6 +1,6 @@
-import WitanText
-import WitanEvents
 import Witan
+import WitanEvents
+import WitanText
 
 extension RollupScenario {
   /// The first invalid setting; nil for a valid scenario.

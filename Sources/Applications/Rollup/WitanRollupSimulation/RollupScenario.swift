@@ -1,6 +1,6 @@
-import WitanSimulation
 import Witan
 import WitanDraw
+import WitanSimulation
 
 /// The settings of a simulated network of validators.
 public struct RollupScenario: Equatable, Sendable {

@@ -1,7 +1,10 @@
-import WitanEventFiles
-import WitanText
 import Witan
+import WitanEventFiles
 import WitanEvents
+import WitanLaboratory
+import WitanProgram
+import WitanRollupCommands
+import WitanText
 
 /// `witan events`: queries on a file of events.
 enum EventsCommand {
@@ -23,7 +26,7 @@ enum EventsCommand {
   private static let key = query(
     "key", "print the result of each slot, or the steps of one", "slot count offset",
     [("", "prints a line for each slot"), (" --slot 5", "follows slot 5 from its proposer to L1")]
-  ) { try isOfReplicas($0.file) ? $0.printRounds() : $0.printKey() }
+  ) { try EventsQuery.isOfReplicas($0.file) ? $0.printRounds() : $0.printKey() }
 
   private static let timeline = query(
     "timeline", "print events in order, with the number of attestations",
@@ -65,8 +68,8 @@ enum EventsCommand {
       guard let file = options.file else { return .usage }
       try options.check()
       try checkSubjects(options, in: file)
-      if !options.isExport { try printVerdict(in: file, output) }
-      try run(EventsQuery(file: file, options: options, output: output))
+      if !options.isExport { try EventsQuery.printVerdict(in: file, output) }
+      try run(EventsQuery(file: file, options: options, output: output, study: RollupStudy()))
       return .success
     }
   }
@@ -88,35 +91,5 @@ enum EventsCommand {
       if events.contains(where: { $0.value == epoch }) { return }
     }
     throw Diagnostic("it has no epoch \(epoch)", remedy: "leave out --epoch to see all", in: file)
-  }
-
-  static func printVerdict(in file: String, _ output: Output) throws {
-    guard try isOfReplicas(file) else { return }
-    let reader = try EventReader(path: file, matching: [EventFilter(RunVerdict.sources)])
-    var verdict = RunVerdict()
-    while case let events = try reader.next(), !events.isEmpty { verdict.add(contentsOf: events) }
-    output.headline(verdict.headline)
-    if output.printsJSON, let text = verdict.headline { output.warning(text.onOneLine) }
-  }
-
-  /// Whether the file is of a PBFT cluster, and not of a network of validators.
-  static func isOfReplicas(_ file: String) throws -> Bool {
-    try EventReader(path: file).next().contains { $0.kind.isOfReplicas }
-  }
-}
-
-/// A call of `witan events`. Each page is an extension.
-struct EventsQuery {
-  let file: String
-  let options: EventsOptions
-  let output: Output
-
-  /// Passes matching events to `body`. Warns if some are missing.
-  func readEvents(_ filters: [EventFilter], _ body: (Event) -> Void) throws {
-    let reader = try EventReader(path: file, matching: filters)
-    while case let events = try reader.next(), !events.isEmpty {
-      for event in events { body(event) }
-    }
-    if let shortfall = reader.shortfall { output.warning(shortfall) }
   }
 }

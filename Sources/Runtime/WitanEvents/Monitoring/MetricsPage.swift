@@ -1,5 +1,5 @@
-import WitanText
 import Witan
+import WitanText
 
 /// Metrics in Prometheus' text format.
 package struct MetricsPage {

@@ -44,7 +44,7 @@ public final class Node<App: Replicated>: Sendable {
     guard published.begin() else {
       throw Diagnostic("this node has already run", remedy: "create another one")
     }
-    try await supervise {
+    try await withTaskCancellationHandler {
       try await withCheckedThrowingContinuation { (end: CheckedContinuation<Void, any Error>) in
         do {
           try SystemThread(stackBytes: 64 << 20) { [self] in
@@ -52,7 +52,7 @@ public final class Node<App: Replicated>: Sendable {
           }.detach()
         } catch { end.resume(throwing: error) }
       }
-    } stop: { [mailbox] in
+    } onCancel: { [mailbox] in
       mailbox.append(.stop)
     }
   }

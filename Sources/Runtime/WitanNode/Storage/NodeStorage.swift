@@ -24,10 +24,3 @@ public protocol NodeStorage: PageStore {
   /// Appends records to the archive, which keeps them until this time of day.
   func archive(_ records: [[UInt8]], until end: Micros) throws
 }
-
-/// The disk has no space for the data. Nothing was changed.
-public struct DiskFull: Error, CustomStringConvertible {
-  public let description: String
-
-  public init(_ description: String) { self.description = description }
-}

@@ -46,12 +46,10 @@ public final class NodeService<App: Replicated>: Sendable {
 
   /// Runs the node and serves HTTP until the task is cancelled. Throws as `Node.run()` does, and if
   /// the address is in use.
-  public func run() async throws { try await run(adding: Service.Offer()) }
-
-  package func run(adding extra: Service.Offer) async throws {
-    var offer = extra
-    offer.methods = methods + extra.methods
-    offer.routes += routes
+  public func run() async throws {
+    var offer = Service.Offer()
+    offer.methods = methods
+    offer.routes = routes
     let server = try Service(offer, http).start()
     let isOver = ConditionLock(false)
     let checker = try SystemThread { [self] in checkRegularly(until: isOver) }

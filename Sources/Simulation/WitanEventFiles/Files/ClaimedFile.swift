@@ -1,5 +1,6 @@
 import CWitanSystem
 import WitanEvents
+import WitanSystem
 import WitanText
 
 /// An empty file that no other writer of events can claim while this object exists.

@@ -1,6 +1,6 @@
+import Witan
 import WitanEvents
 import WitanText
-import Witan
 
 /// Reads events from a `.sqlite` file, in batches. The file may still be written to.
 ///
@@ -105,12 +105,5 @@ extension EventLog {
     let reader = try EventReader(path: path)
     while case let events = try reader.next(), !events.isEmpty { append(contentsOf: events) }
     shortfall = reader.shortfall
-  }
-}
-
-extension InactivityWatch {
-  /// Reads the events that were added to a file since the last call.
-  public mutating func add(_ reader: EventReader) throws(Diagnostic) {
-    while case let events = try reader.next(), !events.isEmpty { add(contentsOf: events) }
   }
 }

@@ -1,5 +1,6 @@
 import CWitanSystem
 import WitanEvents
+import WitanSystem
 import WitanText
 
 final class EventTextWriter: EventTarget {

@@ -1,6 +1,6 @@
+import Witan
 import WitanEvents
 import WitanText
-import Witan
 
 /// Writes events to a file in any `EventFormat`.
 ///

@@ -1,6 +1,6 @@
+import Witan
 import WitanEvents
 import WitanText
-import Witan
 
 extension ReplicaBook {
   /// Restores the state of all replicas, or of one machine, at a time from a file of events. A

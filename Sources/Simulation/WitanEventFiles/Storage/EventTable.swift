@@ -3,16 +3,16 @@ import WitanEvents
 import WitanText
 
 /// A database of events, opened for reading. Another process may still write to it.
-final class EventTable {
+package final class EventTable {
   /// An event with its row number; rows are numbered from one in the order of time.
-  struct Row {
-    let id: Int64
-    let event: Event
+  package struct Row {
+    package let id: Int64
+    package let event: Event
   }
 
   private let database: SQLite
 
-  init(_ path: String) throws(Diagnostic) {
+  package init(_ path: String) throws(Diagnostic) {
     guard try EventSchema.isFormat(of: path) else {
       throw Diagnostic(
         path, problem: "it isn't a database of events",
@@ -42,7 +42,7 @@ final class EventTable {
   }
 
   /// The number of the last event; zero if there is none.
-  func lastID() throws(Diagnostic) -> Int64 { try number("SELECT max(id) FROM log") ?? 0 }
+  package func lastID() throws(Diagnostic) -> Int64 { try number("SELECT max(id) FROM log") ?? 0 }
 
   /// The number of events when the recording ended; nil if it hasn't.
   func ended() throws(Diagnostic) -> Int64? { try number("SELECT ended FROM recording") }
@@ -62,7 +62,7 @@ final class EventTable {
   }
 
   /// The number of the last event at or before a time; zero if there is none.
-  func lastID(at time: Micros) throws(Diagnostic) -> Int64 {
+  package func lastID(at time: Micros) throws(Diagnostic) -> Int64 {
     var (low, high) = (Int64(0), try lastID())
     while low < high {
       let middle = low + (high - low) / 2
@@ -79,7 +79,7 @@ final class EventTable {
 extension EventTable {
   /// Matching events among the next `count` ones after `id`, and the number of the last event that
   /// was examined: where the file is damaged, the last readable one.
-  func events(
+  package func events(
     after id: Int64, count: Int64, matching filters: [EventFilter]
   ) throws(Diagnostic) -> (events: [Row], last: Int64) {
     var (end, receiver, isBounded) = (Int64.max, Int64?.none, false)
@@ -118,7 +118,7 @@ extension EventTable {
   }
 
   /// The events in a range that match any of the filters.
-  func events(
+  package func events(
     in range: ClosedRange<Int64>, matching filters: [EventFilter]
   ) throws(Diagnostic) -> [Row] {
     try events(after: range.lowerBound - 1, count: Int64(range.count), matching: filters).events
@@ -126,7 +126,7 @@ extension EventTable {
   }
 
   /// The events in a range that match a filter, looked up by kind. Messages aren't in that index.
-  func indexedEvents(
+  package func indexedEvents(
     in range: ClosedRange<Int64>, matching filter: EventFilter, limit: Int = .max
   ) throws(Diagnostic) -> [Row] {
     var events: [Row] = []
@@ -152,13 +152,13 @@ extension EventTable {
   }
 
   /// The last matching event up to an event.
-  func last(_ filter: EventFilter, upTo id: Int64) throws(Diagnostic) -> Row? {
+  package func last(_ filter: EventFilter, upTo id: Int64) throws(Diagnostic) -> Row? {
     guard id > 0 else { return nil }
     return try indexedEvents(in: 1...id, matching: filter, limit: 1).last
   }
 
   /// Events that were found by several queries, in order and without duplicates.
-  static func merged(_ rows: [Row]) -> [Event] {
+  package static func merged(_ rows: [Row]) -> [Event] {
     let rows = rows.sorted { $0.id < $1.id }
     return rows.indices.filter { $0 == 0 || rows[$0].id != rows[$0 - 1].id }.map { rows[$0].event }
   }

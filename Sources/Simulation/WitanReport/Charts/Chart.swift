@@ -67,7 +67,7 @@ extension Chart {
     }
     return """
       <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 -32 \(size.width + 180) \(size.height + 36)" \
-      width="\(size.width + 180)" style="background:var(--paper)"><style>\(Page.asset("charts.css").markup)</style>\(canvas.markup)\(signs.joined())</svg>
+      width="\(size.width + 180)" style="background:var(--paper)"><style>\(HTMLDocument.asset("charts.css").markup)</style>\(canvas.markup)\(signs.joined())</svg>
 
       """
   }

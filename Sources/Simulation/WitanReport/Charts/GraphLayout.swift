@@ -1,12 +1,12 @@
 /// A force-directed graph layout (Fruchterman and Reingold, *Graph Drawing by Force-directed
 /// Placement*, 1991).
-struct GraphLayout: Sendable {
+package struct GraphLayout: Sendable {
   /// Coordinates from 0 to 1.
   private(set) var positions: [(x: Double, y: Double)]
 
   /// Larger graphs are drawn as a grid without links: the layout would take too long and show
   /// nothing.
-  static let most = 1_000
+  package static let most = 1_000
 
   /// Links that aren't steady attract only weakly.
   init(count: Int, links: [(Int, Int)], isSteady: [Bool]) {

@@ -7,6 +7,11 @@ package struct Histogram: Chart {
     package var name: String
     /// Values with their frequency.
     package var values: [(value: Double, count: Double)]
+
+    package init(name: String, values: [(value: Double, count: Double)]) {
+      self.name = name
+      self.values = values
+    }
   }
 
   package var title: String

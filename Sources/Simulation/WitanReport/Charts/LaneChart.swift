@@ -9,6 +9,14 @@ package struct LaneChart: Chart {
     /// An index of `kinds`.
     package var kind: Int
     package var tip = ""
+
+    package init(lane: Int, from: Double, until: Double? = nil, kind: Int, tip: String = "") {
+      self.lane = lane
+      self.from = from
+      self.until = until
+      self.kind = kind
+      self.tip = tip
+    }
   }
 
   package var title: String
@@ -18,6 +26,18 @@ package struct LaneChart: Chart {
   /// The names of the kinds of entries.
   package var kinds: [String]
   package var entries: [Entry]
+
+  package init(
+    title: String, note: String = "", x: Axis, lanes: [String], kinds: [String],
+    entries: [LaneChart.Entry]
+  ) {
+    self.title = title
+    self.note = note
+    self.x = x
+    self.lanes = lanes
+    self.kinds = kinds
+    self.entries = entries
+  }
 
   package var key: [KeyEntry] {
     kinds.enumerated().map { KeyEntry(.area(Series.fill($0)), $1) }

@@ -36,6 +36,11 @@ package struct LineChart: Chart {
   package struct Band: Sendable {
     package var name: String
     package var points: [(x: Double, range: ClosedRange<Double>)]
+
+    package init(name: String, points: [(x: Double, range: ClosedRange<Double>)]) {
+      self.name = name
+      self.points = points
+    }
   }
 
   /// A labelled threshold.

@@ -5,6 +5,11 @@ package struct NetworkGraph: Chart {
     package var name: String
     /// The part of each node, 0 for the largest; nil for nodes that are offline.
     package var parts: [Int?]
+
+    package init(name: String, parts: [Int?]) {
+      self.name = name
+      self.parts = parts
+    }
   }
 
   package var title: String
@@ -14,6 +19,18 @@ package struct NetworkGraph: Chart {
   package var moments: [Moment]
   /// The time that is drawn initially.
   package var shown: Int
+
+  package init(
+    title: String, note: String = "", nodes: [String], links: [(Int, Int)],
+    moments: [NetworkGraph.Moment], shown: Int
+  ) {
+    self.title = title
+    self.note = note
+    self.nodes = nodes
+    self.links = links
+    self.moments = moments
+    self.shown = shown
+  }
 
   /// Smaller parts share a style.
   private static let styles = 6

@@ -1,5 +1,5 @@
-import WitanText
 import WitanEvents
+import WitanText
 
 /// A series of runs with different settings, as described by a file.
 ///
@@ -7,16 +7,6 @@ import WitanEvents
 ///   vary ─▶ points ─▶ × seeds ─▶ × variants ─▶ runs
 /// ```
 package struct Experiment: Sendable {
-  /// The simulator.
-  package enum Subject: String, CaseIterable, Sendable {
-    /// `witan rollup`.
-    case rollup
-    /// `witan simulate`.
-    case simulate
-    /// `witan rollup fernet`.
-    case fernet
-  }
-
   /// An option of a run.
   package struct Setting: Hashable, Sendable {
     package let name: String
@@ -68,7 +58,8 @@ package struct Experiment: Sendable {
 
   package var title = ""
   package var about = ""
-  package var subject = Subject.rollup
+  /// The name of the simulator.
+  package var subject = ""
   package var fixed: [Setting] = []
   package var dimensions: [Dimension] = []
   package var points: [Point] = []
@@ -79,7 +70,7 @@ package struct Experiment: Sendable {
   package var seed: UInt64 = 1
   /// The figures to print; empty for a default selection.
   package var figures: [String] = []
-  /// The slashing models to apply to each run of a rollup, like `streak:4`.
+  /// The slashing models to apply to each run, like `streak:4`.
   package var slashing: [String] = []
   /// Whether points were chosen at random.
   package var isDrawn = false

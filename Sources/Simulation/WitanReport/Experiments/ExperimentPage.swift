@@ -1,5 +1,5 @@
-import WitanText
 import WitanEvents
+import WitanText
 
 /// The report of an experiment as HTML.
 package struct ExperimentPage {
@@ -21,7 +21,7 @@ package struct ExperimentPage {
 
   package var html: String {
     let title = experiment.title.isEmpty ? "Experiment" : experiment.title
-    var page = Page(title: title, summary: experiment.about)
+    var page = HTMLDocument(title: title, summary: experiment.about)
     page.append(contentsOf: summary.violations.map { .alarm($0.text + ".") })
     page.append(.figures(figures))
     page.append(.text(extent))
@@ -66,16 +66,16 @@ package struct ExperimentPage {
     ]
     let product = factors.filter { $0.0 > 1 }.map { "\(Human.count($0)) \($1)" }.joined(
       separator: " × ")
-    guard !product.isEmpty else { return "One run of witan \(experiment.subject.rawValue)." }
+    guard !product.isEmpty else { return "One run of witan \(experiment.subject)." }
     return
-      "\(runs) runs of witan \(experiment.subject.rawValue): \(product). "
+      "\(runs) runs of witan \(experiment.subject): \(product). "
       + "Figures are means over the seeds; whiskers and margins are 95 % confidence intervals."
   }
 
   // MARK: Variants
 
   /// A comparison with the first variant over all points. Variants ran with the same seeds.
-  private var comparison: [Page.Block] {
+  private var comparison: [HTMLDocument.Block] {
     let names = experiment.arms.map(\.name)
     var table = DataTable(["figure"] + names + names.dropFirst().map { "\($0) − \(names[0])" })
     for index in summary.shown {
@@ -100,9 +100,9 @@ package struct ExperimentPage {
   // MARK: Sweeps
 
   /// Figures that no setting changes get a sentence instead of a chart.
-  private var sweeps: [Page.Block] {
+  private var sweeps: [HTMLDocument.Block] {
     let affected = summary.shown.filter(summary.isAffected)
-    var blocks: [Page.Block] = [.heading("Results")]
+    var blocks: [HTMLDocument.Block] = [.heading("Results")]
     blocks += affected.prefix(Self.mostCharts).map { .chart(chart(of: $0)) }
     let others = summary.shown.filter { !affected.contains($0) }.map { index in
       "\(results.figures[index].label): \(results.figures[index].text(summary.overall(index, arm: 0)?.mean))"
@@ -213,7 +213,7 @@ package struct ExperimentPage {
 
   // MARK: Distributions and tables
 
-  private var distributions: [Page.Block] {
+  private var distributions: [HTMLDocument.Block] {
     // Groups by variant, or by value if there is one dimension and no variant.
     var groups: [(name: String, isMeant: (Experiment.Run) -> Bool)] = experiment.arms.enumerated()
       .map {

@@ -1,12 +1,14 @@
-import WitanText
 import WitanDraw
 import WitanEvents
+import WitanText
 
 extension Experiment {
   private static let mostRuns = 1_000_000
 
   /// Parses an experiment. `takesWhole` returns whether an option requires an integer.
-  package init(_ file: JSON, takesWhole: @escaping (String) -> Bool) throws(Diagnostic) {
+  package init(_ file: JSON, defaultSubject: String, takesWhole: @escaping (String) -> Bool)
+    throws(Diagnostic)
+  {
     let reader = ExperimentReader(file: file, takesWhole: takesWhole)
     try reader.checkKeys(
       file, at: [],
@@ -16,7 +18,7 @@ extension Experiment {
       ])
     title = try reader.text("title") ?? ""
     about = try reader.text("about") ?? ""
-    subject = try reader.choice(file["subject"], at: ["subject"]) ?? subject
+    subject = try reader.text("subject") ?? defaultSubject
     seeds = try reader.count("seeds", in: 1...1_000_000) ?? seeds
     seed = UInt64(try reader.count("seed", in: 0...Int.max) ?? 1)
     fixed = try reader.settings(file["fixed"] ?? .object([]), at: ["fixed"])

@@ -1,5 +1,5 @@
-import WitanText
 import WitanEvents
+import WitanText
 
 /// The results of an experiment's runs.
 package struct ExperimentResults: Sendable {

@@ -128,7 +128,7 @@ package struct ExperimentSummary: Sendable {
   /// The total distribution of the selected runs.
   package func counts(
     _ distribution: Int, where isMeant: (Experiment.Run) -> Bool
-  ) -> SlotHistory.Tally {
+  ) -> [(value: Double, count: Double)] {
     var sums: [Double: Double] = [:]
     for run in runs where isMeant(run) {
       // The order doesn't matter for sums of integers.

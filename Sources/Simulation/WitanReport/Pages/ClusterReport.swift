@@ -1,6 +1,6 @@
+import Witan
 import WitanEvents
 import WitanText
-import Witan
 
 /// The report of a PBFT cluster: its verdict, its timeline, and tables of replicas and blocks.
 package struct ClusterReport: EventReport {
@@ -45,7 +45,7 @@ package struct ClusterReport: EventReport {
       + "\(Human.time(monitor.now)); \(Human.count(events)) events."
   }
 
-  package var blocks: [Page.Block] {
+  package var blocks: [HTMLDocument.Block] {
     guard !monitor.machines.isEmpty else {
       return [.text("The events don't name any replica.")]
     }
@@ -55,9 +55,9 @@ package struct ClusterReport: EventReport {
     return blocks + [.table(roundTable), .heading("Traffic"), .table(messageTable)]
   }
 
-  private var verdict: Page.Block {
+  private var verdict: HTMLDocument.Block {
     let good = "Safe and live: no checker found a violation."
-    return timeline.verdict.headline.map(Page.Block.alarm)
+    return timeline.verdict.headline.map(HTMLDocument.Block.alarm)
       ?? .text(timeline.verdict.isJudged ? good : "The run is unfinished, and has no verdict.")
   }
 
@@ -172,7 +172,7 @@ package struct ClusterReport: EventReport {
 }
 
 extension DataTable.Cell {
-  static func time(_ span: Micros?) -> Self {
+  package static func time(_ span: Micros?) -> Self {
     span.map { .init(Human.time($0), value: Double($0.rawValue)) } ?? .number(nil)
   }
 }

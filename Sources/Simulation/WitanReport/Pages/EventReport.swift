@@ -5,5 +5,5 @@ package protocol EventReport: EventView {
   var title: String { get }
   /// The run in one sentence.
   var summary: String { get }
-  var blocks: [Page.Block] { get }
+  var blocks: [HTMLDocument.Block] { get }
 }

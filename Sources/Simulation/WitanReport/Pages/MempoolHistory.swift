@@ -1,5 +1,5 @@
-import WitanEvents
 import Witan
+import WitanEvents
 
 /// The largest mempool over time. The resolution decreases for long runs.
 struct MempoolHistory: EventView {

@@ -1,6 +1,6 @@
-import WitanGossip
 import Witan
 import WitanDraw
+import WitanGossip
 
 extension GossipNetwork {
   /// Has each node dial D random others that it can reach without a relay, so that each has about

@@ -1,6 +1,6 @@
-import WitanGossip
 import Witan
 import WitanDraw
+import WitanGossip
 
 /// A gossip network: a ``GossipRouter`` for each node, the links between them, and the messages on
 /// their way.

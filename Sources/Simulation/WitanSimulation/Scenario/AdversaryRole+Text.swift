@@ -1,6 +1,6 @@
-import WitanText
-import WitanEvents
 import Witan
+import WitanEvents
+import WitanText
 
 extension AdversaryRole: CustomStringConvertible {
   public var description: String {

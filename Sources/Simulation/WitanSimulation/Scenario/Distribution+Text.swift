@@ -1,7 +1,7 @@
-import WitanText
-import WitanEvents
 import Witan
 import WitanDraw
+import WitanEvents
+import WitanText
 
 extension Distribution {
   /// A distribution of durations in the option's syntax, like `normal:50ms,20ms`.

@@ -1,7 +1,7 @@
-import WitanText
-import WitanEvents
 import Witan
 import WitanDraw
+import WitanEvents
+import WitanText
 
 /// The syntax of a fault.
 package struct FaultForm: Sendable {

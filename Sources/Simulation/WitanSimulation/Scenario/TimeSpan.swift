@@ -1,5 +1,5 @@
-import WitanText
 import Witan
+import WitanText
 
 /// The time of a fault.
 package struct TimeSpan: Hashable, Sendable, CustomStringConvertible {

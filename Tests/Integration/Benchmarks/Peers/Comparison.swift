@@ -1,3 +1,4 @@
+import Harness
 import WitanReport
 
 /// Witan and etcd under the same loads, in turns.
@@ -11,13 +12,13 @@ struct Comparison {
   }
 
   private let version: String
-  private let witan: LocalNetwork
+  private let witan: ProcessCluster
   private let etcd: Etcd
   /// The most single writes a second that etcd has carried, as the median of a row.
   private var highest = 0.0
 
   init() throws {
-    (version, etcd, witan) = try (Etcd.version(), Etcd(), LocalNetwork())
+    (version, etcd, witan) = try (Etcd.version(), Etcd(), ProcessCluster.connected())
     try witan.load("--keys \(StoreLoad.million) --fill --clients 32 --bundle 256")
   }
 

@@ -1,4 +1,5 @@
 import Foundation
+import Harness
 
 /// Concurrent calls of one gRPC method, over HTTP/2 on loopback (RFC 9113). It costs little, so that the
 /// processors are left to the server.

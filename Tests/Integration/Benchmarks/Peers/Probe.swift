@@ -1,4 +1,5 @@
 import Foundation
+import Harness
 
 /// Nodes that run with `probe.c`.
 struct Probe {
@@ -13,16 +14,19 @@ struct Probe {
     subscript(counter: Counter) -> Double { counts[counter] ?? 0 }
   }
 
-  let network: LocalNetwork
-  private var file: URL { network.folder.appending(path: "probe") }
+  let network: ProcessCluster
+  private var file: URL { URL(filePath: "\(network.folder.path)/probe") }
 
   init(members: Int = 4) throws {
-    network = try LocalNetwork(members: members) { folder in
-      let source = URL(filePath: #filePath).deletingLastPathComponent().path + "/probe.c"
-      try output(of: "clang", "-O2", "-shared", "-fPIC", source, "-o", "\(folder.path)/probe.so")
-      try Data(count: 8 * Counter.allCases.count).write(to: folder.appending(path: "probe"))
-      return ["LD_PRELOAD": "\(folder.path)/probe.so", "WITAN_PROBE": "\(folder.path)/probe"]
+    network = try ProcessCluster(stopped: members)
+    let source = URL(filePath: #filePath).deletingLastPathComponent().path + "/probe.c"
+    try output(of: "clang", "-O2", "-shared", "-fPIC", source, "-o", "\(file.path).so")
+    try Data(count: 8 * Counter.allCases.count).write(to: file)
+    for index in 0..<members {
+      try network.start(
+        index, environment: ["LD_PRELOAD=\(file.path).so", "WITAN_PROBE=\(file.path)"])
     }
+    try network.run("client --cluster . submit a b")
   }
 
   /// `delay` is added to each sync, in microseconds.

@@ -1,8 +1,9 @@
-@testable import WitanText
 import Testing
 import WitanSimulation
 
 @testable import WitanCommand
+@testable import WitanProgram
+@testable import WitanText
 
 struct ArgumentParserTests {
   private func parse(_ arguments: String...) throws(Diagnostic) -> Sample.Options {

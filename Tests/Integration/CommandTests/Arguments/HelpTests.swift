@@ -1,8 +1,9 @@
-@testable import WitanText
-import WitanSimulation
 import Testing
+import WitanSimulation
 
 @testable import WitanCommand
+@testable import WitanProgram
+@testable import WitanText
 
 struct HelpTests {
   @Test func `a page shows arguments, options and examples`() {

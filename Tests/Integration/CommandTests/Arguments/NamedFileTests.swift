@@ -1,8 +1,10 @@
-@testable import WitanText
 import Foundation
+import Harness
+import TestSupport
 import Testing
 
 @testable import WitanCommand
+@testable import WitanText
 
 struct NamedFileTests {
   private let folder: TemporaryFolder
@@ -22,9 +24,8 @@ struct NamedFileTests {
     #expect(try folder.text(name) == "precious")
   }
 
-  @Test(.enabled(if: ProcessRun.witan != nil, "the witan executable is missing"))
-  func `standard input isn't overwritten`() throws {
-    let executable = try #require(ProcessRun.witan)
+  @Test func `standard input isn't overwritten`() throws {
+    let executable = ProcessCluster.witan
     let file = try folder.write("precious", to: "a.scenario")
     let call = #""$0" simulate --scenario - --save-scenario "$1" < "$1""#
     let run = try ProcessRun("/bin/bash", ["-c", call, executable, file])

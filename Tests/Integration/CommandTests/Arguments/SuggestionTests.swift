@@ -1,8 +1,8 @@
-@testable import WitanText
 import Testing
 import WitanSimulation
 
 @testable import WitanCommand
+@testable import WitanText
 
 struct SuggestionTests {
   @Test func `the distance counts insertions, deletions, replacements and swaps`() {

@@ -1,8 +1,8 @@
-@testable import WitanText
 import Testing
 import Witan
 
 @testable import WitanCommand
+@testable import WitanText
 
 struct ValueKindTests {
   private func fault<Value>(_ kind: ValueKind<Value>, _ text: String) -> String {

@@ -1,5 +1,5 @@
 import Foundation
-import WitanTestSupport
+import TestSupport
 import Testing
 import WitanSimulation
 
@@ -119,8 +119,7 @@ struct CampaignTests {
     #expect(Session("campaign", "merge", file).code == .success)
   }
 
-  @Test(.enabled(if: ProcessRun.witan != nil, "the witan executable is missing"))
-  func `violations are reported on a full disk`() throws {
+  @Test func `violations are reported on a full disk`() throws {
     let journal = try folder.write(Self.forks, to: "a.jsonl")
     let run = try ProcessRun.onFullDisk(
       "campaign", "--count", "3", "--out", journal, "--save", path("."), "--shrink", "0")

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import WitanCommand
+@testable import WitanLaboratory
 
 struct OrderedWorkTests {
   @Test(arguments: [1, 3, 8])

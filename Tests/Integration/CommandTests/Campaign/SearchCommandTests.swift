@@ -1,4 +1,4 @@
-import WitanTestSupport
+import TestSupport
 import Testing
 
 @testable import WitanCommand

@@ -1,11 +1,12 @@
 import Foundation
-import WitanTestSupport
+import TestSupport
 import Testing
 import WitanEventFiles
 import WitanEvents
 import WitanText
 
 @testable import WitanCommand
+@testable import WitanRollupEvents
 
 /// `witan events inactivity`, `witan events summary` and `witan report` read missed attestations from one
 /// `DutyBook`, so they can't contradict each other.

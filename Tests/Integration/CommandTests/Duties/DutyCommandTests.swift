@@ -1,9 +1,10 @@
-@testable import WitanText
 import Foundation
 import Testing
 import WitanEvents
 
 @testable import WitanCommand
+@testable import WitanRollupEvents
+@testable import WitanText
 
 /// Events of a rollup run, recorded once for the suite.
 struct DutyCommandTests {

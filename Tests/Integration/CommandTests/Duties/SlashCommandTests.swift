@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 import Witan
 import WitanCrypto
@@ -6,6 +7,7 @@ import WitanNode
 import WitanRollup
 
 @testable import WitanCommand
+@testable import WitanSystem
 
 struct SlashCommandTests {
   private static func address(_ byte: UInt8) -> String {

@@ -1,5 +1,5 @@
 import Foundation
-import WitanTestSupport
+import TestSupport
 import Testing
 import Witan
 import WitanDraw
@@ -11,6 +11,8 @@ import WitanSimulation
 import WitanText
 
 @testable import WitanCommand
+@testable import WitanLaboratory
+@testable import WitanSystem
 
 /// The command's report, the queries of its events, the page and the dashboard show one truth.
 struct AgreementOfViewsTests {
@@ -70,7 +72,7 @@ struct AgreementOfViewsTests {
 
     // The dashboard reads the same events as text, as it does after an attack.
     _ = Session(line: "events export \(events) --out \(folder.path("run.csv"))")
-    let lab = Lab()
+    let lab = Lab(.witan, of: .witan)
     defer { lab.close() }
     let run = try lab.open(folder.path("run.csv"), named: "run")
     while run.state.phase == .running { usleep(5_000) }

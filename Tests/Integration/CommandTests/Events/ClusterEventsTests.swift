@@ -1,11 +1,12 @@
-@testable import WitanText
 import Foundation
+import TestSupport
 import Testing
 import Witan
 import WitanCrypto
 import WitanEvents
 
 @testable import WitanCommand
+@testable import WitanText
 
 /// `witan events` with a cluster whose first replica votes twice.
 struct ClusterEventsTests {

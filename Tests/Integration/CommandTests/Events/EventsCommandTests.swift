@@ -1,6 +1,5 @@
-@testable import WitanRollupSimulation
-@testable import WitanText
 import Foundation
+import Harness
 import Testing
 import Witan
 import WitanEventFiles
@@ -8,6 +7,9 @@ import WitanEvents
 import WitanSimulation
 
 @testable import WitanCommand
+@testable import WitanProgram
+@testable import WitanRollupSimulation
+@testable import WitanText
 
 struct EventsCommandTests {
   /// A run in each format, recorded once.
@@ -97,9 +99,8 @@ struct EventsCommandTests {
     #expect(try Array(EventLog(contentsOf: out)) == all.filter { filter.contains($0) })
   }
 
-  @Test(.enabled(if: ProcessRun.witan != nil, "the witan executable isn't there"))
-  func `an export to standard output has only events`() throws {
-    let executable = try #require(ProcessRun.witan)
+  @Test func `an export to standard output has only events`() throws {
+    let executable = ProcessCluster.witan
     let call = #""$0" events "$1" export --format csv --out /dev/stdout"#
     let whole = try String(contentsOfFile: path("run.csv"), encoding: .utf8)
     let piped = try ProcessRun("/bin/bash", ["-c", call, executable, path()])

@@ -1,12 +1,14 @@
-@testable import Witan
-@testable import WitanText
 import Foundation
+import TestSupport
 import Testing
 import WitanEventFiles
 import WitanEvents
 import WitanSimulation
 
+@testable import Witan
 @testable import WitanCommand
+@testable import WitanProgram
+@testable import WitanText
 
 struct ExperimentTests {
   private let folder: TemporaryFolder
@@ -128,8 +130,7 @@ struct ExperimentTests {
     #expect(merged.code == .safety && merged.output == session.output)
   }
 
-  @Test(.enabled(if: ProcessRun.witan != nil, "the witan executable is missing"))
-  func `the report is printed on a full disk`() throws {
+  @Test func `the report is printed on a full disk`() throws {
     let file = try write(Self.sweep)
     let whole = Session("experiment", file, "--out", path("out"))
     let lines = try text("out/runs.jsonl").split(separator: "\n")
@@ -301,9 +302,7 @@ struct ExperimentTests {
     #expect(try mean("failedBlocks", economy) == 1)
   }
 
-  private static let examples = URL(filePath: #filePath).appending(
-    path: "../../../../../Tests/Examples/Experiments"
-  ).standardized
+  private static let examples = URL(inRepository: "Tests/Examples/Experiments")
 
   /// The examples of the documentation, shortened.
   @Test(arguments: ["absence", "lottery", "sensitivity", "replicas"])

@@ -1,5 +1,5 @@
 import Foundation
-import WitanTestSupport
+import TestSupport
 import Testing
 import WitanEventFiles
 import WitanEvents

@@ -1,8 +1,10 @@
 import Foundation
+import TestSupport
 import Testing
 import WitanLedger
 
 @testable import WitanCommand
+@testable import WitanSystem
 
 struct LedgerCommandTests {
   private func ledger(_ line: String) -> Session { Session(line: "ledger \(line)") }

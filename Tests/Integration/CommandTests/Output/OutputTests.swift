@@ -1,6 +1,7 @@
 import Testing
 
 @testable import WitanCommand
+@testable import WitanProgram
 
 struct OutputTests {
   private let out = MemorySink()

@@ -1,8 +1,10 @@
-@testable import WitanText
 import Foundation
+import Harness
 import Testing
 
 @testable import WitanCommand
+@testable import WitanProgram
+@testable import WitanText
 
 struct CompletionTests {
   @Test(arguments: [
@@ -25,7 +27,7 @@ struct CompletionTests {
       _witan
       echo "${COMPREPLY[@]}"
       """
-    let run = try ProcessRun("/bin/bash", ["-c", call, try #require(ProcessRun.witan)])
+    let run = try ProcessRun("/bin/bash", ["-c", call, ProcessCluster.witan])
     #expect(run.output == "real\n", "\(run.errors)")
   }
 

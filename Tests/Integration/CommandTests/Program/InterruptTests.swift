@@ -1,7 +1,7 @@
 import Foundation
+import Harness
 import Testing
 
-@Suite(.enabled(if: ProcessRun.witan != nil, "the witan executable is missing"))
 struct InterruptTests {
   /// The first line arrives through a pipe while the command runs, and the summary after ctrl-C.
   @Test(arguments: [
@@ -15,7 +15,7 @@ struct InterruptTests {
     // The test runner may ignore or block the signal.
     process.executableURL = URL(filePath: "/usr/bin/env")
     process.arguments =
-      ["--default-signal=INT", try #require(ProcessRun.witan)]
+      ["--default-signal=INT", ProcessCluster.witan]
       + call.split(separator: " ").map(String.init)
     (process.standardOutput, process.standardError) = (pipe, pipe)
     try process.run()

@@ -1,4 +1,5 @@
 import Foundation
+import Harness
 import Testing
 
 /// The result of a process.
@@ -34,15 +35,7 @@ struct ProcessRun {
 
   /// Runs `witan` with a file size limit of zero, so that writes fail as on a full disk.
   static func onFullDisk(_ arguments: String...) throws -> ProcessRun {
-    let executable = try #require(witan)
     let call = "trap '' XFSZ; ulimit -f 0; exec \"$0\" \"$@\""
-    return try ProcessRun("/bin/bash", ["-c", call, executable] + arguments)
-  }
-
-  /// The `witan` executable of this build.
-  static var witan: String? {
-    let tests = try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
-    let path = tests.map { URL(filePath: $0).deletingLastPathComponent().path + "/witan" }
-    return path.flatMap { FileManager.default.isExecutableFile(atPath: $0) ? $0 : nil }
+    return try ProcessRun("/bin/bash", ["-c", call, ProcessCluster.witan] + arguments)
   }
 }

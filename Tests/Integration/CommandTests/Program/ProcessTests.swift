@@ -1,15 +1,16 @@
 import Foundation
+import Harness
 import Testing
 
 @testable import WitanCommand
+@testable import WitanProgram
 
 /// Tests of the executable.
-@Suite(.enabled(if: ProcessRun.witan != nil, "the witan executable is missing"))
 struct ProcessTests {
   private func witan(
     _ arguments: String..., environment: [String: String] = [:], output: FileHandle? = nil
   ) throws -> ProcessRun {
-    let executable = try #require(ProcessRun.witan)
+    let executable = ProcessCluster.witan
     return try ProcessRun(executable, arguments, environment: environment, output: output)
   }
 

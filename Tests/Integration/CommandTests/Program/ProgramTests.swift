@@ -1,8 +1,9 @@
-@testable import WitanText
-import WitanTestSupport
+import TestSupport
 import Testing
 
 @testable import WitanCommand
+@testable import WitanProgram
+@testable import WitanText
 
 struct ProgramTests {
   @Test func `exit codes are as documented`() {

@@ -1,5 +1,7 @@
 import WitanText
+
 @testable import WitanCommand
+@testable import WitanProgram
 
 /// A program with every kind of parameter.
 enum Sample {

@@ -1,4 +1,5 @@
 @testable import WitanCommand
+@testable import WitanProgram
 
 /// The result of a command that runs in this process.
 struct Session {

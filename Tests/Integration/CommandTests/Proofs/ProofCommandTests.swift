@@ -1,14 +1,16 @@
-import Witan
-@testable import WitanText
 import Foundation
+import Harness
+import TestSupport
 import Testing
+import Witan
 import WitanCrypto
 import WitanEvents
 import WitanNode
 
 @testable import WitanCommand
+@testable import WitanSystem
+@testable import WitanText
 
-@Suite(.enabled(if: ProcessRun.witan != nil, "the witan executable is missing"))
 struct ProofCommandTests {
   private let folder: TemporaryFolder
 
@@ -27,7 +29,7 @@ struct ProofCommandTests {
   }
 
   private func witan(_ arguments: [String]) throws -> ProcessRun {
-    try ProcessRun(try #require(ProcessRun.witan), arguments)
+    try ProcessRun(ProcessCluster.witan, arguments)
   }
 
   private static let theorem =
@@ -106,7 +108,7 @@ struct ProofCommandTests {
     }
     let before = try FileManager.default.contentsOfDirectory(atPath: folder.path(".")).sorted()
     let run = try ProcessRun(
-      try #require(ProcessRun.witan), ["judge", "--json"] + files,
+      ProcessCluster.witan, ["judge", "--json"] + files,
       in: URL(filePath: folder.path(".")))
     #expect(run.code == 1)
     #expect(run.errors == "")

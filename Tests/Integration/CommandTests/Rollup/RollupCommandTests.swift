@@ -1,11 +1,13 @@
-@testable import WitanText
 import Foundation
+import TestSupport
 import Testing
 import WitanEventFiles
 import WitanEvents
 import WitanSimulation
 
 @testable import WitanCommand
+@testable import WitanRollupCommands
+@testable import WitanText
 
 struct RollupCommandTests {
   private func json(_ session: Session) throws -> [String: Any] {

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 
 /// The JSON result of `witan simulate`. Decoding fails if a documented field is missing.
 struct RunResult: Decodable {

@@ -1,8 +1,10 @@
 import Foundation
-import WitanTestSupport
+import TestSupport
 import Testing
 
 @testable import WitanCommand
+@testable import WitanLaboratory
+@testable import WitanProgram
 
 struct SimulateInputTests {
   /// Messages about scenarios come from WitanSimulation. These tests only check that the option or
@@ -93,7 +95,8 @@ struct SimulateInputTests {
       "--partition", "1s..3s:0,1|2,3", "--partition", "2s..3s:0->1", "--crash", "2@1s..4s",
     ]
     var options = SimulateOptions()
-    try ArgumentParser(parameters: SimulateOptions.parameters).parse(words, into: &options)
+    try ArgumentParser(parameters: SimulateOptions.parameters(in: .witan)).parse(
+      words, into: &options)
     #expect(options.command.contains(" --replicas 64 --weights 1,1,"))
     let run = try ProcessRun("/bin/bash", ["-c", "printf '%s\\n' \(options.command)"])
     #expect(run.output.split(separator: "\n").map(String.init) == ["witan", "simulate"] + words)

@@ -1,12 +1,14 @@
-@testable import WitanText
 import Foundation
-import WitanTestSupport
+import TestSupport
 import Testing
 import WitanLedgerSimulation
 
 @testable import Witan
 @testable import WitanCommand
+@testable import WitanLaboratory
+@testable import WitanProgram
 @testable import WitanSimulation
+@testable import WitanText
 
 struct SimulateTests {
   // MARK: Correct runs
@@ -145,7 +147,9 @@ struct SimulateTests {
     }
     let sink = MemorySink()
     let output = Output(of: "", SharedOptions(), in: Environment(output: sink, errors: sink))
-    let code = try RunReporter(scenario: scenario, traces: false, output: output).complete(&run)
+    let code = try RunReporter(
+      scenario: scenario, traces: false, output: output, laboratory: .witan
+    ).complete(&run)
     #expect(code == .liveness)
     #expect(sink.text.contains("\nlive          no: requests remained unanswered "))
   }

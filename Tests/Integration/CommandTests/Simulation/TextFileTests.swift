@@ -1,7 +1,9 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import WitanCommand
+@testable import WitanSystem
 
 struct TextFileTests {
   private let folder: TemporaryFolder
@@ -25,8 +27,7 @@ struct TextFileTests {
     #expect(try names == ["latest.html", "page.html"])
   }
 
-  @Test(.enabled(if: ProcessRun.witan != nil, "the witan executable is missing"))
-  func `a file stays unchanged if the disk is full`() throws {
+  @Test func `a file stays unchanged if the disk is full`() throws {
     let file = try folder.write("old\n", to: "run.scenario")
     let new = folder.path("new.scenario")
     for path in [file, new] {

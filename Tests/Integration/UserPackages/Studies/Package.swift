@@ -9,7 +9,7 @@ let package = Package(
     .executableTarget(
       name: "Study",
       dependencies: [
-        .product(name: "WitanStudies", package: "Witan")
+        .product(name: "WitanApplications", package: "Witan")
       ])
   ]
 )

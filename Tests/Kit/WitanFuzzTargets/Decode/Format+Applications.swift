@@ -1,4 +1,5 @@
 import Witan
+import WitanStore
 
 extension Format {
   /// What a stranger can send to a typed application, as an operation or a query.

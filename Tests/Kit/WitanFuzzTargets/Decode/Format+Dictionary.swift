@@ -17,7 +17,7 @@ extension Format {
       words.append(
         withUnsafeBytes(of: UInt32(truncatingIfNeeded: count).littleEndian) { Array($0) })
     }
-    words += Scenario.settings.map { Array("\n\($0.name) ".utf8) }
+    words += Scenario.settings(in: .builtIn).map { Array("\n\($0.name) ".utf8) }
     words += Adversaries.all.map { Array("\nadversary \($0.name) on 1".utf8) }
     words += TestNetwork.four.words
     return words + SMTWords.all

@@ -1,4 +1,3 @@
-import WitanShrinking
 import Witan
 import WitanCrypto
 import WitanDraw
@@ -6,6 +5,7 @@ import WitanEvents
 import WitanLedger
 import WitanLedgerSimulation
 import WitanProofs
+import WitanShrinking
 import WitanSimulation
 import WitanText
 

@@ -1,5 +1,5 @@
-import WitanShrinking
 import WitanDraw
+import WitanShrinking
 
 /// A function to fuzz: it turns bytes into a case and checks the results.
 ///

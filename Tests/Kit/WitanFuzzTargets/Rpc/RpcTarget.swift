@@ -1,5 +1,7 @@
 import Witan
 import WitanEvents
+import WitanRollupEvents
+import WitanRollupNode
 import WitanService
 import WitanText
 

@@ -1,6 +1,6 @@
-import WitanDraw
 import Synchronization
 import Testing
+import WitanDraw
 
 /// The source of a case's choices.
 enum CaseSource: Codable, Sendable, Hashable {

@@ -1,6 +1,6 @@
-import WitanDraw
 import Synchronization
 import Testing
+import WitanDraw
 
 /// The labels, drawn values and failures of a running case.
 final class CaseLog: Sendable {

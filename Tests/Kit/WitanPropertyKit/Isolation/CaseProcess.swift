@@ -1,5 +1,5 @@
-import WitanDraw
 import Foundation
+import WitanDraw
 
 /// A second process of the same test that runs cases which may crash it.
 ///

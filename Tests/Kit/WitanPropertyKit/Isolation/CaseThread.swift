@@ -40,19 +40,35 @@ final class CaseThread: TaskExecutor, @unchecked Sendable {
 
   /// The processor time that the thread has used.
   var processorTime: Duration {
-    var (clock, time) = (clockid_t(), timespec())
-    guard let id = id.withLock({ $0 }), pthread_getcpuclockid(id, &clock) == 0,
-      clock_gettime(clock, &time) == 0
-    else { return .zero }
-    return .seconds(time.tv_sec) + .nanoseconds(time.tv_nsec)
+    guard let id = id.withLock({ $0 }) else { return .zero }
+    #if canImport(Darwin)
+      var info = thread_basic_info()
+      var count = mach_msg_type_number_t(
+        MemoryLayout<thread_basic_info>.size / MemoryLayout<integer_t>.size)
+      _ = withUnsafeMutablePointer(to: &info) {
+        $0.withMemoryRebound(to: integer_t.self, capacity: Int(count)) {
+          thread_info(pthread_mach_thread_np(id), thread_flavor_t(THREAD_BASIC_INFO), $0, &count)
+        }
+      }
+      return [info.user_time, info.system_time].reduce(.zero) {
+        $0 + .seconds($1.seconds) + .microseconds($1.microseconds)
+      }
+    #else
+      var clock = clockid_t()
+      var time = timespec()
+      guard pthread_getcpuclockid(id, &clock) == 0, clock_gettime(clock, &time) == 0 else {
+        return .zero
+      }
+      return .seconds(time.tv_sec) + .nanoseconds(time.tv_nsec)
+    #endif
   }
 
-  /// The time that the thread has waited for a free processor.
+  /// The time that the thread has waited for a free processor. Only Linux reports it.
   var queueingTime: Duration {
     let file = Descriptor(
       number: open("/proc/\(folder.withLock { $0 })/schedstat", O_RDONLY | O_CLOEXEC))
     guard file.number >= 0 else { return .zero }
-    defer { Glibc.close(file.number) }
+    defer { close(file.number) }
     var buffer: [UInt8] = []
     let fields = String(decoding: file.line(from: &buffer) ?? [], as: UTF8.self).split(
       separator: " ")
@@ -61,9 +77,11 @@ final class CaseThread: TaskExecutor, @unchecked Sendable {
 
   /// Leaves only idle processors to a thread that hangs. Stopping it could leave `malloc` locked.
   func abandon() {
-    let idlePolicy: Int32 = 5
-    var parameters = sched_param()
-    if let id = id.withLock({ $0 }) { pthread_setschedparam(id, idlePolicy, &parameters) }
+    #if os(Linux)
+      let idlePolicy: Int32 = 5
+      var parameters = sched_param()
+      if let id = id.withLock({ $0 }) { pthread_setschedparam(id, idlePolicy, &parameters) }
+    #endif
   }
 
   /// The signal that stopped this thread.
@@ -81,7 +99,7 @@ final class CaseThread: TaskExecutor, @unchecked Sendable {
   }
 
   /// Ends the thread after its remaining jobs.
-  func close() {
+  func finish() {
     jobs.withLock { $0.isClosed = true }
     arrival.signal()
   }

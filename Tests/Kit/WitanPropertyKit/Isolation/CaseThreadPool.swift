@@ -71,7 +71,7 @@ final class CaseThreadPool: @unchecked Sendable {
   func stop() {
     work.withLock { $0.isClosed = true }
     for _ in threads { start.signal() }
-    for thread in threads { thread.close() }
+    for thread in threads { thread.finish() }
   }
 
   private func serve(_ thread: CaseThread, _ body: Body) async {

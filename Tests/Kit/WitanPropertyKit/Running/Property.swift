@@ -1,6 +1,6 @@
-import WitanDraw
 import Foundation
 import Testing
+import WitanDraw
 import XCTest
 
 /// Checks a property for random values.

@@ -1,5 +1,5 @@
-import WitanDraw
 import Testing
+import WitanDraw
 
 /// Runs a property: first saved cases, then the simplest case and random ones. Then shrinks the
 /// failures.

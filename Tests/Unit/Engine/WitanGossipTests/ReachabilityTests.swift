@@ -1,7 +1,7 @@
-import WitanGossip
 import Testing
 import Witan
 import WitanDraw
+import WitanGossip
 
 /// NATs and churn.
 struct ReachabilityTests {

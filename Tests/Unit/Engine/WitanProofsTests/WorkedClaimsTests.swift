@@ -1,14 +1,13 @@
 import Foundation
 import Testing
 import Witan
+import WitanTestSupport
 
 @testable import WitanProofs
 
 /// The worked claims of the documentation.
 struct WorkedClaimsTests {
-  private static let folder = URL(filePath: #filePath).appending(
-    path: "../../../../../Tests/Examples/Claims"
-  ).standardized
+  private static let folder = URL(inRepository: "Tests/Examples/Claims")
 
   private static let names: [String] =
     ((try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? []).filter {

@@ -1,6 +1,6 @@
-import WitanPropertyKit
 import Testing
 import WitanCrypto
+import WitanPropertyKit
 import WitanState
 
 struct StateMapTests {

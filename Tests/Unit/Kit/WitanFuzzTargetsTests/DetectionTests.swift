@@ -1,9 +1,9 @@
 import Foundation
-import WitanPropertyKit
 import Testing
 import Witan
 import WitanCrypto
 import WitanDraw
+import WitanPropertyKit
 
 @testable import WitanFuzzTargets
 

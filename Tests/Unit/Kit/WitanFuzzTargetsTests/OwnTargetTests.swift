@@ -1,10 +1,10 @@
 import Foundation
 import Testing
-
+import WitanDraw
 // The code in the article YourOwnTarget.
 // <!-- target -->
 import WitanFuzzTargets
-import WitanDraw
+import WitanTestSupport
 
 struct TillCase: DrawnCase {
   private enum Step { case put(UInt64), take(UInt64), restart }
@@ -74,9 +74,7 @@ struct OwnTargetTests {
   @Test("The article's code compiles")
   func article() throws {
     let here = URL(filePath: #filePath)
-    let article = URL(filePath: #filePath).appending(
-      path: "../../../../../Sources/Documentation/Test/YourOwnTarget.md"
-    ).standardized
+    let article = URL(inRepository: "Sources/Documentation/Test/YourOwnTarget.md")
     func marked(_ file: URL) throws -> Substring? {
       let parts = try String(contentsOf: file, encoding: .utf8)
         .split(separator: "<!-- target -->", omittingEmptySubsequences: false)

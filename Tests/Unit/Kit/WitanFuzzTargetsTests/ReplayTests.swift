@@ -1,7 +1,8 @@
 import Foundation
+import Testing
 import WitanFuzzTargets
 import WitanPropertyKit
-import Testing
+import WitanTestSupport
 
 /// Replays the corpus, the examples and all past findings without a fuzzer.
 struct ReplayTests {
@@ -61,7 +62,7 @@ struct ReplayTests {
 
 /// The folders with the inputs of all targets.
 enum FuzzFolder {
-  static let top = URL(filePath: #filePath).appending(path: "../../../../../Fuzz").standardized
+  static let top = URL(inRepository: "Fuzz")
 
   static func inputs(of target: FuzzTarget) throws -> [(name: String, bytes: [UInt8])] {
     try ["Findings", "Corpus"].flatMap { kind -> [(name: String, bytes: [UInt8])] in

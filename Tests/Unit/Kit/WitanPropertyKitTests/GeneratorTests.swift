@@ -1,6 +1,6 @@
+import Testing
 import WitanDraw
 import WitanPropertyKit
-import Testing
 
 /// Generators draw all values of their range, and frequently the extreme ones.
 struct GeneratorTests {

@@ -1,6 +1,7 @@
 import Foundation
-import WitanPropertyKit
 import Testing
+import WitanPropertyKit
+import WitanTestSupport
 
 /// Cases that crash or hang are failures like any other.
 struct IsolationTests {
@@ -8,7 +9,7 @@ struct IsolationTests {
     // Nearly every case traps. Replacing the process after several traps is slow.
     let report = examine(options { $0.cases = 8 }) { draw in
       let x = try draw("x", .integers(in: 0...1000))
-      if x >= 17 { fatalError("too large") }
+      if x >= 17 { trap("too large") }
     }
     #expect(report.failures.map(\.drawn) == [["x = 17"]])
     #expect(report.failures.map(\.failure.kind) == [.trap])
@@ -30,7 +31,7 @@ struct IsolationTests {
     let report = examine(options { $0.cases = 40 }) { draw in
       let x = try draw("x", .integers(in: 0...1000))
       try expect(x % 2 == 0 || x < 30, "odd")
-      if x % 2 == 0, x > 50 { preconditionFailure("even") }
+      if x % 2 == 0, x > 50 { trap("even") }
     }
     #expect(Set(report.failures.flatMap(\.drawn)) == ["x = 31", "x = 52"])
     #expect(Set(report.failures.map(\.failure.kind)) == [.trap, .expectation])
@@ -40,10 +41,10 @@ struct IsolationTests {
     let report = await examine(options()) { draw in
       let xs = try draw("xs", .arrays(of: .integers(in: 0...9)))
       await Task.yield()
-      _ = xs.isEmpty ? 0 : xs[xs.count * 2 / 3 + 1]
+      if !xs.isEmpty { trap("after the suspension") }
     }
     #expect(report.failures.map(\.drawn) == [["xs = [0]"]])
-    #expect(report.failures.first?.failure.message.contains("Index out of range") == true)
+    #expect(report.failures.first?.failure.message.contains("after the suspension") == true)
   }
 
   @Test func `a case that hangs in another process is stopped`() {

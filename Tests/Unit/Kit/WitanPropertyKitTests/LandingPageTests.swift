@@ -1,7 +1,8 @@
-import WitanDraw
 import Foundation
-import WitanPropertyKit
 import Testing
+import WitanDraw
+import WitanPropertyKit
+import WitanTestSupport
 
 // The code of the landing page.
 
@@ -70,7 +71,7 @@ struct StackSpecification: Specification {
 struct LandingPageTests {
   @Test func `the landing page's code compiles`() throws {
     let here = URL(filePath: #filePath)
-    let folder = URL(filePath: #filePath).appending(path: "../../../../../Tests/Kit").standardized
+    let folder = URL(inRepository: "Tests/Kit")
     let page = try String(
       contentsOf: folder.appending(
         path: "WitanPropertyKit/WitanPropertyKit.docc/WitanPropertyKit.md"),

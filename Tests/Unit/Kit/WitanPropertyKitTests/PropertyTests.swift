@@ -1,21 +1,20 @@
-import WitanDraw
 import Foundation
-import WitanPropertyKit
 import Synchronization
 import Testing
+import WitanDraw
+import WitanPropertyKit
+import WitanTestSupport
 
 /// Running properties, and their reports.
 struct PropertyTests {
-  @Test(.property { $0.isSaving = false }) func `a failure is an issue of the test`() {
-    withKnownIssue {
+  @Test(.property { $0.isSaving = false }) func `a failure is an issue of the test`() async {
+    let text = await issues {
       property { draw in
         let x = try draw("x", .integers(in: 0...1000))
         #expect(x < 17)
       }
-    } matching: { issue in
-      let text = issue.comments.map(\.rawValue).joined()
-      return text.contains("x = 17") && text.contains("< 17") && text.contains(".replay(\"1")
     }
+    #expect(text.contains("x = 17") && text.contains("< 17") && text.contains(".replay(\"1"))
   }
 
   @Test func `all kinds of expectations fail a case and are distinguished`() {

@@ -41,7 +41,12 @@ struct ReportTests {
   }
 
   @Test func `a trap in the standard library names the caller's line`() {
-    let report = examine(options { $0.cases = 8 }) { draw in
+    let report = examine(
+      options {
+        $0.cases = 8
+        $0.isIsolated = true
+      }
+    ) { draw in
       _ = [1][try draw(.integers(in: 0...1000))]
     }
     #expect(

@@ -1,8 +1,8 @@
-@testable import WitanDraw
 import Foundation
 import Synchronization
 import Testing
 
+@testable import WitanDraw
 @testable import WitanPropertyKit
 
 /// Saved cases, options and names of properties.

@@ -1,7 +1,7 @@
-import WitanDraw
 import Foundation
-import WitanPropertyKit
 import Testing
+import WitanDraw
+import WitanPropertyKit
 
 /// The public benchmark for shrinkers (jlink/shrinking-challenge). Each failure must shrink to the
 /// smallest one from any seed.

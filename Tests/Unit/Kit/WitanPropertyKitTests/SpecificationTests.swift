@@ -1,6 +1,6 @@
+import Testing
 import WitanDraw
 import WitanPropertyKit
-import Testing
 
 /// Stateful systems compared with their specifications.
 struct SpecificationTests {

@@ -1,5 +1,6 @@
 import Foundation
 import Testing
+import WitanTestSupport
 import WitanTesting
 
 /// A log whose behaviour each test changes.
@@ -55,8 +56,13 @@ private struct Log: StateMachine {
   }
 
   @Test func `a malformed operation must not trap`() async throws {
-    try await examineAttack(Log { state, new, _ in state = [new[7]] }, operation: amount)
-      .expect("malformed operation [0, 0, 0, 0, 0, 0, 0]", operations: 1)
+    try await examineAttack(
+      Log { state, new, _ in
+        guard new.count > 7 else { trap("too short") }
+        state = [new[7]]
+      }, operation: amount
+    )
+    .expect("malformed operation [0, 0, 0, 0, 0, 0, 0]", operations: 1)
   }
 
   @Test(.cases(12)) func `options are checked`() async throws {
@@ -74,7 +80,7 @@ private struct Log: StateMachine {
 
   /// Only a second leader reaches the trap.
   private static let fragile = Log { _, _, header in
-    precondition(header.proposer == 0, "new leader")
+    if header.proposer != 0 { trap("new leader") }
   }
 
   @Test(.cases(8), .property { $0.shrinkingTime = .seconds(600) })

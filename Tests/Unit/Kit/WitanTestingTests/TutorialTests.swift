@@ -1,5 +1,6 @@
 import Foundation
 import Testing
+import WitanTestSupport
 import WitanTesting
 
 // page
@@ -89,9 +90,7 @@ func attackSortedGuestList() async throws {
 @Suite(.property { $0.isSaving = false }) struct TutorialTests {
   @Test func `the tutorial shows this code`() throws {
     let here = URL(filePath: #filePath)
-    let page = URL(filePath: #filePath).appending(
-      path: "../../../../../Sources/Documentation/Test/BreakItFixIt.md"
-    ).standardized
+    let page = URL(inRepository: "Sources/Documentation/Test/BreakItFixIt.md")
     let shown = try String(contentsOf: page, encoding: .utf8).components(separatedBy: "```swift\n")
       .dropFirst().map { $0.components(separatedBy: "```")[0] }
     let compiled = try String(contentsOf: here, encoding: .utf8).components(

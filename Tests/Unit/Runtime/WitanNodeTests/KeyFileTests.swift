@@ -1,11 +1,12 @@
 import Foundation
-import WitanPropertyKit
 import Testing
 import Witan
 import WitanCrypto
+import WitanPropertyKit
 
 @testable import WitanClient
 @testable import WitanNode
+@testable import WitanSystem
 
 /// Key files are private, durable and checked.
 struct KeyFileTests: ~Copyable {

@@ -1,10 +1,10 @@
-@testable import Witan
-@testable import WitanText
-import WitanPropertyKit
 import Testing
 import WitanDraw
+import WitanPropertyKit
 
+@testable import Witan
 @testable import WitanService
+@testable import WitanText
 
 /// An example of the specification, or one that follows from its rules.
 struct Exchange: Sendable, CustomTestStringConvertible {

@@ -1,7 +1,7 @@
-import WitanTestSupport
 import Testing
 import Witan
 import WitanSimulation
+import WitanTestSupport
 
 struct ClusterTests {
 

@@ -1,6 +1,6 @@
-import WitanShrinking
 import Testing
 import WitanDraw
+import WitanShrinking
 
 /// Recorded choices can be replayed.
 struct RecordingTests {

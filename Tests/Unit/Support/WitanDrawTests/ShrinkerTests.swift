@@ -1,6 +1,6 @@
-import WitanShrinking
 import Testing
 import WitanDraw
+import WitanShrinking
 
 /// Cases shrink without knowledge of their meaning.
 struct ShrinkerTests {

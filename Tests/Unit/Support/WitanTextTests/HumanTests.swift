@@ -1,8 +1,8 @@
-@testable import WitanText
 import Testing
 import Witan
 
 @testable import WitanEvents
+@testable import WitanText
 
 struct HumanTests {
   @Test func `thousands are separated`() {

@@ -1,7 +1,7 @@
-@testable import WitanText
 import Testing
 
 @testable import WitanEvents
+@testable import WitanText
 
 struct JSONReadingTests {
   @Test func `written JSON is parsed to the same value`() throws {

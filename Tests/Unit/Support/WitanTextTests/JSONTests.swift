@@ -1,8 +1,8 @@
-@testable import WitanText
 import Foundation
 import Testing
 
 @testable import WitanEvents
+@testable import WitanText
 
 struct JSONTests {
   @Test func `keys keep their order, and a missing value is null`() {

@@ -1,7 +1,7 @@
-@testable import WitanText
 import Testing
 
 @testable import WitanEvents
+@testable import WitanText
 
 struct QuotingTests {
   @Test func `a long path is shortened at its beginning`() {

@@ -1,7 +1,7 @@
 import Witan
 import WitanDraw
-import WitanLedger
 import WitanGossip
+import WitanLedger
 
 /// A validator of a rollup whose proposers take turns, as a value without I/O.
 ///

@@ -3,6 +3,7 @@ import Testing
 import Witan
 import WitanCrypto
 import WitanLedger
+import WitanTestSupport
 
 struct FrontPageTests {
   private let authority = SimulatedAuthority(seed: 1)
@@ -37,7 +38,7 @@ struct FrontPageTests {
     let source = try String(contentsOf: URL(filePath: #filePath), encoding: .utf8)
     let lines = source.split(separator: "    // front page\n")[1].split(separator: "\n")
       .map { $0.drop { $0 == " " } }
-    let root = URL(filePath: #filePath).appending(path: "../../../../../../").standardized
+    let root = URL(inRepository: "")
     let page = try String(
       contentsOf: root.appending(
         path: "Sources/Applications/Ledger/WitanLedger/WitanLedger.docc/WitanLedger.md"),

@@ -1,9 +1,9 @@
-import WitanPropertyKit
 import Testing
 import Witan
 import WitanCrypto
 import WitanLedger
 import WitanProofs
+import WitanPropertyKit
 
 /// A coalition with up to a quarter of the stake that orders every block, beside honest validators.
 ///

@@ -1,10 +1,10 @@
-import WitanPropertyKit
-import WitanTestSupport
 import Testing
 import Witan
 import WitanCrypto
 import WitanLedger
 import WitanProofs
+import WitanPropertyKit
+import WitanTestSupport
 
 /// Attacks for profit. The article "Incentives" lists their gains with and without each rule.
 struct IncentiveTests {

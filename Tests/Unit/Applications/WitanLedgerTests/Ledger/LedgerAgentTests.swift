@@ -1,8 +1,8 @@
-import WitanPropertyKit
 import Testing
 import Witan
 import WitanLedger
 import WitanProofs
+import WitanPropertyKit
 
 struct LedgerAgentTests {
   @Test

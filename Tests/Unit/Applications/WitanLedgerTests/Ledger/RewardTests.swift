@@ -1,8 +1,8 @@
-import WitanPropertyKit
 import Testing
 import Witan
 import WitanCrypto
 import WitanLedger
+import WitanPropertyKit
 
 struct RewardTests {
   @Test("The reward is proportional to the difficulty: ten tokens for a million")

@@ -1,9 +1,9 @@
-import WitanPropertyKit
 import Testing
 import Witan
 import WitanCrypto
 import WitanLedger
 import WitanProofs
+import WitanPropertyKit
 
 struct SlashingTests {
   @Test("4.2, 8.5: equivocation costs a fifth of the stake, once, whatever the evidence")

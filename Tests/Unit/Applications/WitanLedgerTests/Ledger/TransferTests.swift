@@ -1,8 +1,8 @@
-import WitanPropertyKit
 import Testing
 import Witan
 import WitanCrypto
 import WitanLedger
+import WitanPropertyKit
 
 struct TransferTests {
   @Test("A transfer moves an amount and uses a nonce, and one to oneself keeps the balance")

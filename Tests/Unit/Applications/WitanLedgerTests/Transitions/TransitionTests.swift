@@ -1,8 +1,8 @@
-import WitanPropertyKit
 import Testing
 import Witan
 import WitanCrypto
 import WitanLedger
+import WitanPropertyKit
 
 struct TransitionTests {
   /// A transition with a transfer, a penalty and a reward, with the state before it.

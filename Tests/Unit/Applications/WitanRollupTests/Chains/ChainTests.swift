@@ -1,10 +1,10 @@
-import WitanPropertyKit
-import WitanTestSupport
 import Testing
 import Witan
 import WitanCrypto
 import WitanDraw
 import WitanLedger
+import WitanPropertyKit
+import WitanTestSupport
 
 @testable import WitanRollup
 

@@ -1,4 +1,3 @@
-import WitanPropertyKit
 import Synchronization
 import Testing
 import Witan
@@ -6,6 +5,7 @@ import WitanCrypto
 import WitanDraw
 import WitanLedger
 import WitanProofs
+import WitanPropertyKit
 
 @testable import WitanRollup
 

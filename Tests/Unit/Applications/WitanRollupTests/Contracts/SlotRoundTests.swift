@@ -1,9 +1,9 @@
-import WitanPropertyKit
 import Testing
 import Witan
 import WitanCrypto
 import WitanDraw
 import WitanLedger
+import WitanPropertyKit
 
 @testable import WitanRollup
 

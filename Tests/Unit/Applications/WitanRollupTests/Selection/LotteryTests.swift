@@ -1,9 +1,9 @@
-import WitanPropertyKit
-import WitanTestSupport
 import Testing
 import Witan
 import WitanCrypto
 import WitanDraw
+import WitanPropertyKit
+import WitanTestSupport
 
 @testable import WitanRollup
 

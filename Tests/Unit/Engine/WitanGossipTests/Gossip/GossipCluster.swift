@@ -1,6 +1,6 @@
-import WitanGossip
 import Witan
 import WitanDraw
+import WitanGossip
 
 /// Randomly connected routers with an event loop. Time advances in milliseconds.
 struct GossipCluster {

@@ -1,7 +1,7 @@
-import WitanGossip
-import WitanTestSupport
 import Testing
 import Witan
+import WitanGossip
+import WitanTestSupport
 
 /// Gossip among many routers.
 struct GossipClusterTests {

@@ -1,6 +1,6 @@
-import WitanGossip
 import Testing
 import Witan
+import WitanGossip
 
 /// Grafts and prunes.
 struct GossipMeshTests {

@@ -1,7 +1,8 @@
-@testable import WitanGossip
 import Testing
 import Witan
 import WitanDraw
+
+@testable import WitanGossip
 
 /// Messages, announcements and requests.
 struct GossipMessageTests {

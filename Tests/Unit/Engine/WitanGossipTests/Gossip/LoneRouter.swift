@@ -1,6 +1,6 @@
-import WitanGossip
 import Witan
 import WitanDraw
+import WitanGossip
 
 /// A single router, driven by hand, with its effects.
 struct LoneRouter {

@@ -1,7 +1,7 @@
-import WitanPropertyKit
 import Testing
 import WitanDraw
 import WitanProofs
+import WitanPropertyKit
 
 struct ConditionTests {
   private static func text(_ draw: inout Draw, depth: Int, isNumber: Bool = false) -> String {

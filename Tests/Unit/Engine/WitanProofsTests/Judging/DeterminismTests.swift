@@ -1,8 +1,8 @@
 import Foundation
-import WitanTestSupport
 import Testing
 import Witan
 import WitanDraw
+import WitanTestSupport
 
 @testable import WitanProofs
 

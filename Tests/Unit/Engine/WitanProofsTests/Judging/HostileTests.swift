@@ -1,7 +1,7 @@
 import Foundation
-import WitanPropertyKit
 import Testing
 import Witan
+import WitanPropertyKit
 
 @testable import WitanProofs
 

@@ -1,6 +1,6 @@
 import Foundation
-import WitanPropertyKit
 import Testing
+import WitanPropertyKit
 
 @testable import WitanProofs
 

@@ -1,5 +1,5 @@
-import WitanTestSupport
 import Testing
+import WitanTestSupport
 
 @testable import Witan
 

@@ -1,5 +1,6 @@
-import WitanPropertyKit
 import Testing
+import WitanPropertyKit
+import WitanStore
 
 @testable import Witan
 

@@ -1,6 +1,7 @@
 import Foundation
 import Testing
 import WitanCrypto
+import WitanTestSupport
 
 @testable import Witan
 
@@ -23,9 +24,7 @@ struct GoldenTests {
   }
 
   @Test func `the messages and records of released versions can still be read`() throws {
-    let samples = URL(filePath: #filePath).appending(
-      path: "../../../../../../Tests/Integration/Samples"
-    ).standardized
+    let samples = URL(inRepository: "Tests/Integration/Samples")
     for version in try FileManager.default.contentsOfDirectory(atPath: samples.path) {
       let text = try String(
         contentsOf: samples.appending(path: "\(version)/values.txt"), encoding: .utf8)

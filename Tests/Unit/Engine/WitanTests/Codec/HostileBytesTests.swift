@@ -1,7 +1,7 @@
-import WitanTestSupport
 import Testing
 import WitanCrypto
 import WitanDraw
+import WitanTestSupport
 
 @testable import Witan
 

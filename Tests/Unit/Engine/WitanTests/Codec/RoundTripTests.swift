@@ -1,7 +1,7 @@
-import WitanPropertyKit
 import Testing
 import WitanCrypto
 import WitanDraw
+import WitanPropertyKit
 
 @testable import Witan
 

@@ -2,13 +2,14 @@ import Foundation
 import Testing
 import Witan
 import WitanCrypto
+import WitanTestSupport
 
 /// The example node in Embedding.md.
 struct EmbeddingTests {
   @Test("The code in Embedding.md equals the code that is tested here")
   func pages() throws {
     let folder = URL(filePath: #filePath).deletingLastPathComponent()
-    let root = URL(filePath: #filePath).appending(path: "../../../../../../").standardized
+    let root = URL(inRepository: "")
     func text(_ file: URL) throws -> String { try String(contentsOf: file, encoding: .utf8) }
     func shown(_ page: String) throws -> [String] {
       try text(root.appending(path: page)).components(separatedBy: "```swift\n").dropFirst()

@@ -1,5 +1,6 @@
-@testable import Witan
 import WitanCrypto
+
+@testable import Witan
 
 /// The first sequence of a network of four: up to two blocks that the leader may propose, and all
 /// votes on them.

@@ -1,5 +1,6 @@
 import Testing
 import WitanCrypto
+import WitanStore
 
 @testable import Witan
 

@@ -1,5 +1,6 @@
-@testable import Witan
 import WitanCrypto
+
+@testable import Witan
 
 /// Signs the messages that a faulty member can make of its own key and everything that was sent.
 ///

@@ -1,5 +1,6 @@
-@testable import Witan
 import WitanCrypto
+
+@testable import Witan
 
 /// Short names for blocks, states and messages in transcripts, in the order of their appearance.
 ///

@@ -1,5 +1,6 @@
-@testable import Witan
 import WitanCrypto
+
+@testable import Witan
 
 /// The notation of messages, records and states in transcripts.
 struct Notation {

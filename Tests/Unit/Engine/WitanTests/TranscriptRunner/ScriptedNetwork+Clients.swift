@@ -1,5 +1,6 @@
-@testable import Witan
 import WitanCrypto
+
+@testable import Witan
 
 /// The commands about clients, requests and blocks.
 extension ScriptedNetwork {

@@ -1,5 +1,6 @@
-@testable import Witan
 import WitanCrypto
+
+@testable import Witan
 
 /// The commands of transcripts.
 ///

@@ -1,5 +1,6 @@
-@testable import Witan
 import WitanCrypto
+
+@testable import Witan
 
 /// The cluster that a transcript drives, and the text of what happens in it.
 struct ScriptedNetwork {

@@ -17,11 +17,7 @@ enum TranscriptRun {
     return try Transcript(file: file, text: text)
   }
 
-  /// The bundled copy, or the source when recording.
-  private static let folder: URL =
-    isRecording ? source : Bundle.module.bundleURL.appending(path: "Transcripts")
-
-  static let source = URL(filePath: #filePath).deletingLastPathComponent()
+  static let folder = URL(filePath: #filePath).deletingLastPathComponent()
     .deletingLastPathComponent().appending(path: "Transcripts")
 
   /// The effects of each step.

@@ -29,7 +29,7 @@ struct TranscriptTests {
   @Test(.enabled(if: TranscriptRun.isRecording), arguments: TranscriptRun.files)
   func `effects are recorded, and the run fails`(_ file: String) throws {
     let (transcript, faults) = TranscriptRun.recorded(try TranscriptRun.read(file))
-    let url = TranscriptRun.source.appending(path: file)
+    let url = TranscriptRun.folder.appending(path: file)
     try transcript.text.write(to: url, atomically: true, encoding: .utf8)
     for fault in faults { Issue.record("\(fault)") }
     Issue.record("\(file) was recorded: read what changed, then run again without WITAN_RECORD")

@@ -1,11 +1,14 @@
-@testable import WitanText
 import Foundation
 import Testing
 import Witan
 import WitanDraw
-@testable import WitanEventFiles
+import WitanRollupSimulation
+import WitanTestSupport
 
+@testable import WitanEventFiles
 @testable import WitanEvents
+@testable import WitanRollupEvents
+@testable import WitanText
 
 struct EventDatabaseTests {
   private let folder: TemporaryFolder

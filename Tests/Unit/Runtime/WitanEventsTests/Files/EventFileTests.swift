@@ -1,11 +1,12 @@
-@testable import WitanText
 import Foundation
-import WitanPropertyKit
 import Testing
 import Witan
-@testable import WitanEventFiles
+import WitanPropertyKit
+import WitanTestSupport
 
+@testable import WitanEventFiles
 @testable import WitanEvents
+@testable import WitanText
 
 struct EventFileTests {
   private let folder: TemporaryFolder

@@ -1,6 +1,6 @@
-import WitanPropertyKit
 import Witan
 import WitanEvents
+import WitanPropertyKit
 
 extension Generator where Value == Event {
   /// Any events, whether or not they make sense.

@@ -7,6 +7,7 @@ import WitanProofs
 @testable import WitanClient
 @testable import WitanNode
 @testable import WitanNodeProofs
+@testable import WitanSystem
 
 @Suite(.timeLimit(.minutes(2))) struct ClaimResponderTests {
   private static let holds = "(declare-const x Int)(assert (> x 1))(assert (< x 1))"

@@ -7,6 +7,7 @@ import WitanCrypto
 
 @testable import WitanClient
 @testable import WitanNode
+@testable import WitanSystem
 
 /// A guest book: clients add lines and receive the latest text.
 struct Guestbook: StateMachine {

@@ -7,6 +7,7 @@ import WitanText
 
 @testable import WitanClient
 @testable import WitanNode
+@testable import WitanSystem
 
 /// Real nodes with real connections and disks, in this process.
 @Suite("Nodes", .timeLimit(.minutes(1)))

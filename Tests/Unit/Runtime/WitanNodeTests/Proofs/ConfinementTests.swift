@@ -1,9 +1,9 @@
 import CWitanSystem
 import Foundation
-import WitanPropertyKit
 import Testing
 import Witan
 import WitanProofs
+import WitanPropertyKit
 
 @testable import WitanClient
 @testable import WitanNode

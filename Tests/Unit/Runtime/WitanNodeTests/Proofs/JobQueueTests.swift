@@ -1,7 +1,7 @@
-import WitanPropertyKit
 import Testing
 import Witan
 import WitanProofs
+import WitanPropertyKit
 
 @testable import WitanClient
 @testable import WitanNode

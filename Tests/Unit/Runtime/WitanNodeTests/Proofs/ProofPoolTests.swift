@@ -1,14 +1,15 @@
 import Foundation
-import WitanPropertyKit
-import WitanTestSupport
 import Synchronization
 import Testing
 import Witan
 import WitanProofs
+import WitanPropertyKit
+import WitanTestSupport
 
 @testable import WitanClient
 @testable import WitanNode
 @testable import WitanNodeProofs
+@testable import WitanSystem
 
 /// The workers are the `witan` executable next to the tests.
 @Suite(

@@ -1,12 +1,13 @@
 import Foundation
-import WitanTestSupport
 import Testing
 import Witan
 import WitanDraw
+import WitanTestSupport
 import WitanText
 
 @testable import WitanClient
 @testable import WitanNode
+@testable import WitanSystem
 
 struct PageFileTests {
   // Not an exit test: its monitor would spin while the processes of other tests wait to be reaped.

@@ -1,12 +1,13 @@
 import Foundation
-import WitanTestSupport
 import Testing
 import Witan
 import WitanDraw
+import WitanTestSupport
 import WitanText
 
 @testable import WitanClient
 @testable import WitanNode
+@testable import WitanSystem
 
 struct RecordFileTests {
   private static let sector = 512

@@ -6,6 +6,7 @@ import WitanDraw
 
 @testable import WitanClient
 @testable import WitanNode
+@testable import WitanSystem
 
 struct ChannelTests {
   /// Two ends of a connection, whose bytes are passed on by hand.

@@ -5,6 +5,7 @@ import WitanCrypto
 
 @testable import WitanClient
 @testable import WitanNode
+@testable import WitanSystem
 
 /// Two members, whose keys are both replaced in the next epoch.
 @Suite("Connections with replaced keys", .timeLimit(.minutes(1)))

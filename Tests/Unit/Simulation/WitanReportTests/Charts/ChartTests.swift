@@ -1,7 +1,7 @@
-@testable import WitanReport
 import Testing
 
 @testable import WitanEvents
+@testable import WitanReport
 
 /// A chart of each kind, with the number of paths, boxes and dots that it must have.
 enum ChartSample {
@@ -134,7 +134,7 @@ struct ChartTests {
   }
 
   @Test func `a page is complete HTML with escaped text`() {
-    var page = Page(title: "</title><script>", summary: "\"&\u{0}")
+    var page = HTMLDocument(title: "</title><script>", summary: "\"&\u{0}")
     page.append(.heading("<h2>"))
     page.append(.text("<b>"))
     page.append(.code("<i>"))

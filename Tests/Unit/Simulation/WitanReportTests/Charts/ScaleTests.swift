@@ -1,7 +1,7 @@
-@testable import WitanReport
 import Testing
 
 @testable import WitanEvents
+@testable import WitanReport
 
 struct ScaleTests {
   private func texts(_ scale: Scale) -> [String] { scale.ticks.map(\.text) }

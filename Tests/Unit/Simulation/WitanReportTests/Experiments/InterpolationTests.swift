@@ -1,6 +1,7 @@
-@testable import WitanReport
 import Testing
 import WitanDraw
+
+@testable import WitanReport
 
 struct InterpolationTests {
   @Test func `interpolated values are short, and a logarithmic scale has no zero`() throws {

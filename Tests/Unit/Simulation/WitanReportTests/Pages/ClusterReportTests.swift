@@ -1,9 +1,9 @@
-@testable import WitanReport
 import Foundation
 import Testing
 import Witan
 
 @testable import WitanEvents
+@testable import WitanReport
 
 struct ClusterReportTests {
   /// Replicas that receive prepares after 10 ms, except for a lost one, and decide a block every
@@ -44,7 +44,7 @@ struct ClusterReportTests {
   }
 
   private func html(_ story: ClusterReport) -> String {
-    var page = Page(title: "a", summary: story.summary)
+    var page = HTMLDocument(title: "a", summary: story.summary)
     page.append(contentsOf: story.blocks)
     return page.html
   }

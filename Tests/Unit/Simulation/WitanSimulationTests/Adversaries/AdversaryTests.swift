@@ -1,7 +1,7 @@
-import WitanTestSupport
 import Testing
 import Witan
 import WitanLedgerSimulation
+import WitanTestSupport
 
 @testable import WitanSimulation
 

@@ -1,8 +1,8 @@
-import WitanTestSupport
 import Testing
 import Witan
 import WitanCrypto
 import WitanLedgerSimulation
+import WitanTestSupport
 
 @testable import WitanSimulation
 

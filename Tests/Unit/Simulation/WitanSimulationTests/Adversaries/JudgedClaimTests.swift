@@ -1,9 +1,9 @@
-import WitanTestSupport
 import Testing
 import Witan
 import WitanLedger
 import WitanLedgerSimulation
 import WitanProofs
+import WitanTestSupport
 
 @testable import WitanSimulation
 

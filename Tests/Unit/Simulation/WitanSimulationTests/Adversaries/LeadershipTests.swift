@@ -1,7 +1,7 @@
-import WitanTestSupport
 import Testing
 import Witan
 import WitanSimulation
+import WitanTestSupport
 
 /// Undetected harmful leaders lead only in their turn.
 struct LeadershipTests {

@@ -1,8 +1,8 @@
-import WitanTestSupport
 import Testing
 import Witan
 import WitanDraw
 import WitanLedgerSimulation
+import WitanTestSupport
 
 @testable import WitanSimulation
 

@@ -1,9 +1,9 @@
 import Foundation
-import WitanTestSupport
 import Testing
 import Witan
 import WitanDraw
 import WitanLedgerSimulation
+import WitanTestSupport
 
 @testable import WitanSimulation
 

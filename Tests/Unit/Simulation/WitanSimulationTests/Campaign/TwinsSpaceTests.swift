@@ -1,6 +1,6 @@
-import WitanTestSupport
 import Testing
 import Witan
+import WitanTestSupport
 
 @testable import WitanSimulation
 

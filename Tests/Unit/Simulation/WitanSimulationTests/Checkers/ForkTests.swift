@@ -1,6 +1,6 @@
-import WitanTestSupport
 import Testing
 import WitanCrypto
+import WitanTestSupport
 
 @testable import Witan
 @testable import WitanSimulation

@@ -1,9 +1,9 @@
-@testable import WitanText
 import Testing
 import WitanCrypto
 
 @testable import Witan
 @testable import WitanSimulation
+@testable import WitanText
 
 /// The checkers for journals, evidence and memory.
 struct StatementTests {

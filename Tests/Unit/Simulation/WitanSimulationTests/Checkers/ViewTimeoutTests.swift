@@ -1,7 +1,7 @@
-import WitanTestSupport
 import Testing
 import Witan
 import WitanCrypto
+import WitanTestSupport
 
 @testable import WitanSimulation
 

@@ -1,9 +1,9 @@
-import WitanTestSupport
 import Testing
 import Witan
 import WitanCrypto
 import WitanDraw
 import WitanSimulation
+import WitanTestSupport
 
 /// Clients with a load, and hostile clients.
 struct ClientTests {

@@ -1,8 +1,8 @@
 import Foundation
-import WitanTestSupport
 import Testing
 import Witan
 import WitanCrypto
+import WitanTestSupport
 import WitanTesting
 
 @testable import WitanSimulation
@@ -84,8 +84,7 @@ private enum RecordedDigests {
 
   static var kept: [String] {
     get throws {
-      let file = Bundle.module.bundleURL.appending(path: "Stories/digests.txt")
-      return try String(contentsOf: file, encoding: .utf8).split(separator: "\n").map(String.init)
+      try String(contentsOf: source, encoding: .utf8).split(separator: "\n").map(String.init)
     }
   }
 

@@ -1,9 +1,9 @@
-import WitanGossip
-import WitanTestSupport
 import Testing
 import Witan
 import WitanDraw
+import WitanGossip
 import WitanSimulation
+import WitanTestSupport
 
 /// Replicas that broadcast over gossip.
 struct GossipClusterTests {

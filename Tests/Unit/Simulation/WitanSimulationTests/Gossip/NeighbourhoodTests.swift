@@ -1,10 +1,10 @@
-import WitanLedgerSimulation
-import WitanGossip
-import WitanTestSupport
 import Testing
 import Witan
 import WitanDraw
+import WitanGossip
+import WitanLedgerSimulation
 import WitanSimulation
+import WitanTestSupport
 
 /// Peer discovery, false neighbours and churn.
 struct NeighbourhoodTests {

@@ -1,10 +1,10 @@
-import WitanTestSupport
 import Testing
 import Witan
 import WitanCrypto
 import WitanLedger
 import WitanLedgerSimulation
 import WitanSimulation
+import WitanTestSupport
 
 /// The replicated ledger under load, observed by all checkers.
 struct LedgerClusterTests {

@@ -1,8 +1,8 @@
-import WitanTestSupport
 import Testing
 import WitanCrypto
 import WitanDraw
 import WitanLedgerSimulation
+import WitanTestSupport
 
 @testable import Witan
 @testable import WitanSimulation

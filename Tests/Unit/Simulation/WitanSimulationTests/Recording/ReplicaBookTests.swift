@@ -1,6 +1,6 @@
-import WitanTestSupport
 import Testing
 import WitanDraw
+import WitanTestSupport
 
 @testable import Witan
 @testable import WitanEvents

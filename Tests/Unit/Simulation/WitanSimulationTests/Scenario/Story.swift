@@ -55,7 +55,7 @@ struct Story: Sendable {
     return names.filter { $0.hasSuffix(".scenario") }.sorted()
   }()
 
-  private static let folder = Bundle.module.bundleURL.appending(path: "Stories")
+  private static let folder = URL(filePath: #filePath).appending(path: "../../Stories").standardized
   private static let mark = "expect:"
 
   init(_ file: String) throws {

@@ -1,8 +1,8 @@
-import WitanTestSupport
 import Testing
 import Witan
 import WitanDraw
 import WitanSimulation
+import WitanTestSupport
 import WitanTesting
 
 /// The test network and its handles.

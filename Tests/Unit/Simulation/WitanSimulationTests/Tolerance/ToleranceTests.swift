@@ -1,7 +1,7 @@
 import Foundation
-import WitanTestSupport
 import Testing
 import Witan
+import WitanTestSupport
 
 @testable import WitanSimulation
 

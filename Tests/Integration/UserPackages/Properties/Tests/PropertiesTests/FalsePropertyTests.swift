@@ -1,5 +1,5 @@
-import WitanPropertyKit
 import Testing
+import WitanPropertyKit
 import XCTest
 
 /// Each of these tests must fail.

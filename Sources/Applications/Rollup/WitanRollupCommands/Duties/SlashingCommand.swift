@@ -1,0 +1,113 @@
+import Witan
+import WitanEvents
+import WitanProgram
+import WitanRollupEvents
+import WitanText
+
+/// `witan events slashing`: a comparison of slashing models on a recorded run.
+package struct SlashingCommand: Sendable {
+  var file: String?
+  /// Names with optional numbers, or only `list`.
+  var models = ["streak", "rate", "payload-largest", "equivocation"]
+  /// The trusted node; by default the one that received most blocks.
+  var node: Int?
+  /// The number of other nodes whose views are compared.
+  var others = 15
+
+  package static let command: Command = Command(
+    "slashing", .rollUp, "compare slashing models on a recorded run",
+    discussion: [
+      "Models see events in order and know only what nodes knew at the time. The simulation knows which "
+        + "validators are really at fault, so the output counts correct, wrong and missed penalties.",
+      "Some models take a number: streak:12 slashes after twelve misses in a row. A validator is disputed "
+        + "if the verdict depends on the trusted node.",
+    ],
+    options: Self(),
+    parameters: [
+      .operand(\.file, .file, isRequired: false, "events recorded by witan rollup --events"),
+      .option("model", \.models, .models, "models to compare, or list"),
+      .option(
+        "node", \.node, .integer(0...100_000),
+        "trusted node (default: the one that received most blocks)"),
+      .option(
+        "others", \.others, .integer(0...1_000), "number of other nodes whose views are compared"),
+    ],
+    examples: [
+      Example("witan events slashing --model list", "describe all models"),
+      Example("witan events run.sqlite slashing", "compare four models"),
+      Example(
+        "witan events run.sqlite slashing --model streak:4,payload-largest:40",
+        "a strict model and one with votes"),
+    ]
+  ) { options, output in
+    guard options.models != ["list"] else {
+      output.show(NamedModel.all.map { facts(of: $0) })
+      return .success
+    }
+    guard let file = options.file else {
+      throw Diagnostic("FILE is missing", remedy: "give the events of a run, or --model list")
+    }
+    let log = try EventLog(of: file, output)
+    let listeners = log.listeners
+    let node = try InactivityCommand.trustedNode(options.node, among: listeners, of: file)
+    var trial = SlashingTrial(
+      options.models.compactMap { name in NamedModel.model(called: name).map { (name, $0) } },
+      trusting: node,
+      comparedWith: Array(listeners.filter { $0 != node }.prefix(options.others)))
+    trial.add(contentsOf: log)
+    SlashingReport(outcomes: trial.outcomes, node: node, slots: trial.slots).show(output)
+    return .success
+  }
+
+  static func facts(of model: NamedModel) -> [Fact] {
+    let number: JSON = .optional(model.number) {
+      [
+        "unit": .string($0.unit), "usual": .count($0.usual),
+        "least": .count($0.range.lowerBound), "most": .count($0.range.upperBound),
+      ]
+    }
+    return [
+      Fact("name", .string(model.name), "model", nil, .strong),
+      Fact("summary", .string(model.summary), "slashes"),
+      Fact("number", number, "number", model.number.map { "\($0.unit) (\($0.usual))" }),
+    ]
+  }
+
+  /// Throws unless the text names a model, with a valid number if it has one.
+  static func check(_ text: String) throws(Diagnostic) {
+    let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
+    let name = String(parts.first ?? "")
+    guard let item = NamedModel.all.first(where: { $0.name == name }) else {
+      let guess = Suggestion.remedy(for: name, among: NamedModel.all.map(\.name))
+      throw Diagnostic(
+        "has \(name.quoted), which isn't a model",
+        remedy: guess ?? "see witan events slashing --model list")
+    }
+    guard parts.count == 2 else { return }
+    guard let number = item.number else {
+      throw Diagnostic("gives \(name) a number, but it takes none", remedy: "give \(name) alone")
+    }
+    guard let value = Int(parts[1]), number.range.contains(value) else {
+      let (least, most) = (number.range.lowerBound, number.range.upperBound)
+      throw Diagnostic(
+        "has \(text.quoted), and \(name) takes a number of \(number.unit)",
+        remedy: "give one from \(least) to \(most), like \(name):\(number.usual)")
+    }
+  }
+}
+
+extension ValueKind where Value == [String] {
+  /// Names of slashing models separated by commas, or `list`.
+  fileprivate static var models: ValueKind {
+    let words = NamedModel.all.map { Candidate($0.name, meaning: $0.summary) }
+    return ValueKind(
+      placeholder: "NAME,…",
+      candidates: .words(words + [Candidate("list", meaning: "describe all models")]),
+      parse: { (text) throws(Diagnostic) in
+        let names = text.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
+        for name in names where text != "list" { try SlashingCommand.check(name) }
+        return names
+      },
+      format: { $0.joined(separator: ",") })
+  }
+}

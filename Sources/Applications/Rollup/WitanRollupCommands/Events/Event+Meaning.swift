@@ -1,0 +1,31 @@
+import WitanEvents
+import WitanLedger
+import WitanRollup
+
+extension Event {
+  /// The name of the value in `detail`, if it has one.
+  var meaning: String? {
+    let words: [String]
+    switch kind {
+    case .slotEnd: words = ["no block", "with a block"]
+    case .committeeMember: words = ["honest", "lazy", "byzantine"]
+    case .blockProposed: words = ["", "a wrong block", "one of two blocks"]
+    case .l1Submission: words = ["submitted", "too late", "too few attestations"]
+    case .messageDropped: words = ["a block", "an attestation"]
+    case .blockVerified: words = ["not equal", "equal"]
+    // The ledger of a PBFT cluster has reasons of its own.
+    case .rewardPaid where actor != .noNode: return ""
+    case .slashed where actor != .noNode: return WitanLedger.Offence.Kind(rawValue: detail)?.words
+    case .rewardPaid:
+      words = ["for a pending block", "for a proven block", "fees", "as an uncle", "for a proof"]
+    case .roundFailed:
+      words = [
+        "", "no sequencer entered", "no block was shown", "too few attested", "skipped on L1",
+      ]
+    case .slashed: words = ["named by the slasher", "showed no block", "no prover", "no proof"]
+    case .callRefused: return ContractRefusal(rawValue: detail)?.description
+    default: return nil
+    }
+    return words.indices.contains(Int(detail)) ? words[Int(detail)] : nil
+  }
+}

@@ -1,0 +1,37 @@
+import Witan
+import WitanNode
+import WitanProgram
+import WitanRollup
+
+/// The options for a new rollup on real machines.
+package struct RollupSettings: Hashable, Sendable {
+  var slot: Micros = .seconds(2)
+  var slotsPerEpoch: UInt64 = 4
+  var committee = 48
+
+  package static let parameters: [Parameter<Self>] = [
+    .option(
+      "slot", \.slot, .duration(.milliseconds(500)...Micros.seconds(60)),
+      "length of a new rollup's slots"),
+    .option("slots-per-epoch", \.slotsPerEpoch, .integer(2...64), "slots in its epochs"),
+    .option("committee", \.committee, .integer(1...64), "most members of its committees"),
+  ]
+
+  package init() {}
+
+  package func genesis(from draft: GenesisDraft, owner: PublicKey, validators: [PublicKey]) throws
+    -> Genesis
+  {
+    guard !validators.isEmpty else {
+      throw Diagnostic("--validators is missing", remedy: "give keys from witan keygen")
+    }
+    var genesis = RollupGenesis(owner: owner, validators: validators)
+    (genesis.start, genesis.slot) = (SystemClock.timeOfDay, slot)
+    (genesis.slotsPerEpoch, genesis.committeeSize) = (slotsPerEpoch, committee)
+    var draft = draft
+    try draft.chooseSolver()
+    return try draft.genesis(of: RollupApplication.self, data: CBOR.encode(genesis)) { _ in
+      try genesis.contracts()
+    }
+  }
+}

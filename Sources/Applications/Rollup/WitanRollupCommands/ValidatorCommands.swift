@@ -1,0 +1,164 @@
+import CWitanSystem
+import Witan
+import WitanNodeProofs
+import WitanProgram
+import WitanRollup
+import WitanRollupNode
+import WitanService
+
+/// The commands for the operators of a rollup's validators and provers, and for its governance.
+enum ValidatorCommands {
+  private struct Options: Sendable {
+    var node = ValidatorNode.Configuration()
+    var peers: [Peer]?
+    var service = ServiceOptions()
+    var adversary: Adversary?
+    var jobs: Int?
+  }
+
+  private enum Adversary: String, CaseIterable { case invalidBlocks = "invalid-blocks" }
+
+  static let all = [validator, prover] + registry
+
+  private static let validator: Command = .client(
+    "validator", "run a validator until it is interrupted",
+    discussion: [
+      "It needs no data folder: it syncs from L1, which --cluster, or --genesis and --peers name. It sends the token of --token-file to its provers."
+    ],
+    options: Options(),
+    parameters: [
+      .option("listen", \.node.address, .address, "address for other validators"),
+      .option(
+        "advertise", \.node.advertisedAddress, .address,
+        "address at which they reach it (default: --listen)"),
+      .option(
+        "validators", \.peers, .peers, "some other validators; the rest is found through them"),
+      .repeatable("prover", \.node.provers, .url, "a prover; further ones replace it if it fails"),
+      .option("adversary", \.adversary, .oneOf(), "misbehave in this way, to test the others"),
+    ] + ServiceOptions.parameters(default: "none").map { $0.lifted(into: \.service) },
+    examples: [
+      Example(
+        "witan rollup validator --cluster net --key net/v0/key --http 8700",
+        "restarts a cluster's first validator"),
+      Example(
+        "witan rollup validator --genesis genesis --peers 0=l1:7600 --key v.key",
+        "runs one on another machine"),
+    ]
+  ) { options, network, output in
+    guard network.key != nil else {
+      throw Diagnostic("--key is missing", remedy: "give the validator's key file")
+    }
+    var (signals, configuration) = (Signals(), options.node)
+    witan_ignore_broken_pipes()
+    for peer in options.peers ?? [] { configuration.peers[peer.replica] = peer.address }
+    for index in configuration.provers.indices {
+      configuration.provers[index].token = try options.service.tokenFile.map(ServiceOptions.token)
+    }
+    if configuration.provers.isEmpty {
+      output.warning("without a --prover, its epochs are left to later coordinators")
+    }
+    configuration.http = try options.service.http.map(options.service.configuration)
+    (configuration.makesInvalidBlocks, configuration.log) = (options.adversary != nil, Log.print)
+    let (genesis, key, client) = try (
+      RollupGenesis(in: network.genesisAlone()), network.secret(),
+      network.client(of: L1.self)
+    )
+    _ = try network.wait { try await client.ask(key.publicKey) }
+    try signals.run(ValidatorNode(genesis, key: key, l1: client, configuration).run)
+    return .success
+  }
+
+  private static let prover = Command(
+    "prover", .run, "run a prover until it is interrupted", options: Options(),
+    parameters: [.jobs(\.jobs)]
+      + ServiceOptions.parameters(default: "8800").map { $0.lifted(into: \.service) },
+    examples: [
+      Example("witan rollup prover --token-file token", "serves the validators on this machine"),
+      Example(
+        "witan rollup prover --token-file token --http 10.0.0.9:8800", "serves those on others"),
+    ]
+  ) { options, _ in
+    var signals = Signals()
+    let http = try options.service.configuration(
+      at: options.service.http ?? Address(host: "127.0.0.1", port: 8_800))
+    guard http.token != nil else {
+      throw Diagnostic("--token-file is missing", remedy: "give the token that its validators send")
+    }
+    let pool = ProofPool(lanes: options.jobs)
+    if let fault = pool.findFault() {
+      throw Diagnostic.environment("a trial claim fails: \(fault)", remedy: "see witan node doctor")
+    }
+    Log.print(.notice, "proves \(pool.width) claims at once at http://\(http.address)")
+    try signals.run { try await http.serve(ProverNode(pool).methods) }
+    return .success
+  }
+
+  private static let registry = [
+    change("grant", "grant a key 15,000 tokens on L1", isGoverned: true) { key, _ in
+      [.allocateRewards(key, RollupGenesis.stake)]
+    },
+    change("stake", "stake up to 15,000 tokens on L1, and join the queue", isGoverned: false) {
+      key, l1 in
+      guard let account = try await l1.read(L1.accounts[key]) else {
+        throw ContractRefusal.insufficient
+      }
+      let amount = try min(RollupGenesis.stake, account.balance.plus(account.claimable))
+      return (account.claimable > 0 ? [.pullRewards] : []) + [.stake(key, amount)]
+    },
+    change("add", "make a key in the queue a validator", isGoverned: true) { key, _ in
+      [.addValidator(key)]
+    },
+    change("remove", "remove a validator without a penalty", isGoverned: true) { key, _ in
+      [.removeValidator(key)]
+    },
+    change("unstake", "leave; two epochs later, call it again to withdraw", isGoverned: false) {
+      key, l1 in
+      if case .leaving = try await l1.read(L1.stakes[key])?.state {
+        [.withdraw(key)]
+      } else {
+        [.exitStake(key)]
+      }
+    },
+  ]
+
+  /// A command that changes the registry, in the name of the validator or through the governance.
+  private static func change(
+    _ name: String, _ summary: String, isGoverned: Bool,
+    calls: @escaping @Sendable (PublicKey, ApplicationClient<L1>) async throws -> [ContractCall]
+  ) -> Command {
+    .client(
+      name, summary, options: String?.none,
+      parameters: [
+        .operand(
+          \.self, .text("KEY"), isRequired: true,
+          "the validator's key file\(isGoverned ? " or public key; --key is the owner's" : "")")
+      ],
+      examples: [
+        Example("witan rollup \(name) v.key --cluster net", "in a cluster on this machine"),
+        Example(
+          "witan rollup \(name) v.key --genesis genesis --peers 0=l1:7600\(isGoverned ? " --key owner.key" : "")",
+          "elsewhere"),
+      ]
+    ) { subject, given, output in
+      try given.expect(RollupApplication.self)
+      var network = isGoverned ? try given.signing() : given
+      if !isGoverned { network.key = subject }
+      let (key, l1) = try (
+        PublicKey(argument: subject ?? "", of: "KEY"), network.client(of: L1.self)
+      )
+      let stake = try network.wait {
+        let (calls, id) = try await (calls(key, l1), l1.read(L1.registry)?.proposals ?? 0)
+        try await l1.submit(
+          atomically: isGoverned ? [.propose(calls), .approve(id), .execute(id)] : calls)
+        return try await l1.read(L1.stakes[key])
+      }
+      output.show([
+        Fact("address", .hex(key.bytes), "address"),
+        Fact("validator", .optional(stake) { .count($0.id.rawValue) }, stake.map { _ in "number" }),
+        Fact("stake", "\(stake?.amount ?? 0)", "stake"),
+        Fact("state", .string(stake?.state.name ?? "not staked"), "state"),
+      ])
+      return .success
+    }
+  }
+}

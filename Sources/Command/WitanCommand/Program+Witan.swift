@@ -1,0 +1,41 @@
+import WitanLaboratory
+import WitanLedgerCommands
+import WitanLedgerSimulation
+import WitanProgram
+import WitanRollupCommands
+import WitanStoreCommands
+import WitanText
+
+extension Program {
+  /// `witan` with all its commands.
+  package static let witan: Program = Program(
+    name: "witan",
+    summary: "Byzantine-fault-tolerant agreement on proof blocks",
+    version: witanVersion,
+    commands: [
+      SimulateCommand.command(in: .witan),
+      CampaignCommand.command(in: .witan, adding: [RollupCampaign.command]),
+      ReplayCommand.command(in: .witan),
+      ExperimentCommand.command(in: .witan),
+      ReportCommand.command(in: .witan),
+      DashboardCommand.command,
+      EventsCommand.command,
+      JudgeCommand.command,
+      ProveCommand.command,
+      KeygenCommand.command,
+      NetworkCommand.command(creatingWith: GenesisCommand.command),
+      NodeCommand.command(of: BuiltInApplication.allCases.map(\.node)),
+      ClusterCommand.command,
+      ClientCommand.command(adding: StoreCommands.all, theorem: LedgerApplication.theorem),
+      LedgerCommand.command,
+      RollupCommand.command,
+      SlashCommand.command,
+      HelpCommand.command(
+        of: { .witan }, topics: ["scenario": { ScenarioLanguage.print(to: $0, in: .witan) }]),
+      CompletionsCommand.command(of: { .witan }),
+    ])
+}
+
+extension Laboratory {
+  static let witan = Laboratory(catalogue: .builtIn, application: .ledger, study: RollupStudy())
+}

@@ -1,0 +1,57 @@
+import CWitanSystem
+import Witan
+import WitanText
+
+extension Micros {
+  /// The longest duration that users can enter: ten years, far from any overflow.
+  package static let longestGiven = Micros.seconds(10 * 365 * 86_400)
+
+  package var inSeconds: Double { Double(rawValue) / 1e6 }
+  package var inMillis: Double { Double(rawValue) / 1e3 }
+
+  package static func parse(_ text: some StringProtocol) throws(Diagnostic) -> Micros {
+    let span = Micros(
+      try UnitTable.durations.value(of: text, kind: "duration", example: "20ms"))
+    guard span <= longestGiven else {
+      throw Diagnostic("is too long", remedy: "give at most \(longestGiven)")
+    }
+    return span
+  }
+}
+
+extension ValueKind where Value == Micros {
+  package static func duration(_ range: ClosedRange<Micros> = 0...Micros.longestGiven) -> ValueKind
+  {
+    ValueKind(
+      placeholder: "TIME",
+      parse: { (text) throws(Diagnostic) in
+        let value = try Micros.parse(text)
+        guard range.contains(value) else {
+          throw Diagnostic(
+            "is out of range",
+            remedy: "give a duration from \(range.lowerBound) to \(range.upperBound)")
+        }
+        return value
+      },
+      format: { $0.description })
+  }
+}
+
+extension Human {
+  package static func time(_ span: Micros) -> String {
+    time(nanoseconds: Double(span.rawValue) * 1e3)
+  }
+}
+
+extension JSON {
+  package static func millis(_ span: Micros) -> JSON { .number(span.inMillis) }
+}
+
+extension Micros {
+  /// The time as a date after 1970: `1970-01-01T00:02:24Z`.
+  package var date: String {
+    String(unsafeUninitializedCapacity: 32) {
+      witan_format_date(rawValue / 1_000_000, $0.baseAddress)
+    }
+  }
+}

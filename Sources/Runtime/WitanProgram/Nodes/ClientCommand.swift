@@ -1,0 +1,103 @@
+import Witan
+import WitanNode
+import WitanService
+import WitanText
+
+/// `witan client`: a client of the nodes that `witan node` runs.
+package enum ClientCommand {
+  private struct Options: Sendable {
+    var folder: String?
+    var file: String?
+  }
+
+  package static func command(adding own: [Command], theorem: ReceiptTheorem) -> Command {
+    Command(
+      "client", .run, "use the nodes of a network",
+      discussion: [
+        "No single replica is trusted: a result needs equal answers of a quorum, or a proof. Options "
+          + "may come before or after the command."
+      ],
+      examples: [
+        Example("witan client --cluster net submit colour blue", "sets a value"),
+        Example("witan client --cluster net read colour", "prints it"),
+      ],
+      subcommands: own + [status, OfflineCheck.verify(theorem), OfflineCheck.audit, checkpoint])
+  }
+
+  private static let checkpoint: Command = .client(
+    "checkpoint", "write the latest checkpoint of a node that you trust",
+    discussion: [
+      "Where stake chooses the members, the genesis is trusted for 14 days. After that, clients and new nodes "
+        + "start from a checkpoint, with --trust."
+    ], options: Options(),
+    parameters: [
+      .operand(\.folder, .text("DATA", .files), isRequired: true, "the node's data folder"),
+      .operand(\.file, .file, isRequired: true, "a new file for the checkpoint"),
+    ], network: ClientOptions.offline,
+    examples: [
+      Example("witan client --cluster net checkpoint net/r0/data latest", "writes a checkpoint"),
+      Example("witan client --genesis genesis checkpoint data latest", "the same with a genesis"),
+    ]
+  ) { own, options, output in
+    let checkpoint = try TrustedCheckpoint(
+      latestIn: own.folder ?? "", of: options.genesisAlone(),
+      from: options.checkpoint.map { try TrustedCheckpoint(file: $0) })
+    try TextFile.create(own.file ?? "")
+    try TextFile.write(checkpoint.encoded, to: own.file ?? "")
+    output.show([
+      Fact("block", .unsigned(checkpoint.certificate.sequence.rawValue), "block"),
+      Fact("epoch", .unsigned(checkpoint.certificate.summary.epoch.rawValue), "epoch"),
+      Fact("digest", .string(checkpoint.digest.hex), "digest"),
+    ])
+    return .success
+  }
+
+  private static let status: Command = .client(
+    "status", "ask each replica for its state", options: Options(), parameters: [],
+    examples: [
+      Example("witan client --cluster net status", "prints a line for each member"),
+      Example("witan client --cluster net status --json", "prints them as JSON Lines"),
+    ]
+  ) { _, options, output in
+    let client = try options.byteClient()
+    // Members that don't answer are a result, and not an error.
+    let statuses = try ClientOptions().wait {
+      await client.statuses(within: min(options.timeout, .seconds(2)))
+    }
+    let replicas = client.members.members.map(\.id)
+    let voting = replicas.filter { statuses[$0]?["votes"] == .bool(true) }
+    // Without a quorum of solvers, the network still runs commands that have no claims.
+    let judging = voting.filter { statuses[$0]?["solverProblem"]?.string == nil }
+    let tolerated =
+      client.members.toleratedFailures(among: judging)
+      ?? client.members.toleratedFailures(among: voting).map { _ in 0 }
+    output.line(
+      statuses.isEmpty
+        ? "No member answers: all are down, or --genesis or --peers is wrong."
+        : "The network \(Human.tolerance(tolerated)).")
+    output.show(
+      replicas.map { id in
+        let status = statuses[id]
+        func number(_ key: String, _ title: String) -> Fact {
+          Fact(key, status?[key] ?? nil, title, status?[key]?.text ?? "-")
+        }
+        return [
+          Fact("replica", .count(id.rawValue), "replica", "\(id)"),
+          .verdict("answers", status != nil),
+          .verdict("votes", status?["votes"] == .bool(true)),
+          number("view", "view"), number("leader", "leader"), number("executed", "block"),
+          number("stable", "checkpoint"), number("waitingRequests", "waiting"),
+          number("executedRequests", "requests"),
+          Fact("fetchedBytes", status?["fetchedBytes"] ?? nil),
+          Fact("solverProblem", status?["solverProblem"] ?? nil),
+          Fact("toleratedFailures", .optional(tolerated) { .count($0) }),
+        ]
+      })
+    for id in replicas {
+      if let problem = statuses[id]?["solverProblem"]?.string {
+        output.line("\(id) judges no claims: \(problem.harmless)")
+      }
+    }
+    return statuses.isEmpty ? .environment : .success
+  }
+}

@@ -1,0 +1,54 @@
+import Witan
+import WitanNode
+import WitanProofs
+import WitanText
+
+/// The parts of a new genesis that an operator chooses. An application adds the others.
+package struct GenesisDraft: Sendable {
+  private let name: String
+  private let keys: [PublicKey]
+  private let administrators: [PublicKey]
+  package var clients: [PublicKey]?
+  /// The defaults, with `settings` applied.
+  package var parameters = Parameters()
+  /// The operator's changes to the parameters.
+  package let settings: [Parameters.Setting]
+  package var timestamp = SystemClock.timeOfDay / 1_000_000 * 1_000_000
+
+  package init(
+    name: String, keys: [PublicKey], administrators: [PublicKey], settings: [Parameters.Setting]
+  ) {
+    self.name = name
+    self.keys = keys
+    self.administrators = administrators
+    self.settings = settings
+    parameters.apply(settings)
+  }
+
+  /// Names the installed Z3, unless the operator has chosen a version.
+  package mutating func chooseSolver() throws(Diagnostic) {
+    guard parameters.solver == .none else { return }
+    do { parameters.solver = try Claim.solver } catch {
+      throw Diagnostic(
+        "no network can start with this: \(error)", remedy: "give --set solver=VERSION")
+    }
+  }
+
+  /// Completes the genesis. `data` is what the application needs to make its first state again.
+  package func genesis<App: NodeApplication>(
+    of _: App.Type, data: [UInt8] = [], firstState: ([Member]) throws -> App.State
+  ) throws(Diagnostic) -> Genesis {
+    let members = keys.enumerated().map {
+      Member(id: ReplicaID(UInt32($0)), key: $1, power: App.power)
+    }
+    do {
+      return try Genesis(
+        name: name, members: members, parameters: parameters, applicationName: App.name,
+        applicationRoot: firstState(members).root, applicationData: data, timestamp: timestamp,
+        administrators: administrators, clients: clients)
+    } catch {
+      throw Diagnostic(
+        "no network can start with this: \(error)", remedy: "check the keys and --set")
+    }
+  }
+}

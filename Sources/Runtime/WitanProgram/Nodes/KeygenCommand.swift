@@ -1,0 +1,36 @@
+import Witan
+import WitanNode
+import WitanText
+
+/// `witan keygen`
+package enum KeygenCommand {
+  package static let command: Command = Command(
+    "keygen", .run, "generate a signing key",
+    discussion: ["Only the owner can read the file. Prints the public key."],
+    options: String?.none,
+    parameters: [.option("out", \.self, .file, "new file for the key; required")],
+    examples: [
+      Example("witan keygen --out me.key", "writes a key and prints its public half"),
+      Example("witan keygen --out me.key --json | jq -r .publicKey", "the same in JSON"),
+    ]
+  ) { out, output in
+    guard let out else {
+      throw Diagnostic("--out is missing", remedy: "give --out FILE")
+    }
+    let key = try newKey()
+    do throws(KeyFile.Failure) { try KeyFile.write(key, to: out) } catch {
+      if case .system(let step, let path, let code) = error {
+        throw Diagnostic(path, cannot: step, code: code)
+      }
+      throw Diagnostic("\(error)", remedy: "give --out a new file")
+    }
+    output.line("\(key.publicKey.hex)")
+    output.record(["file": .string(out), "publicKey": .string(key.publicKey.hex)])
+    return .success
+  }
+
+  package static func newKey() throws(Diagnostic) -> Ed25519.SecretKey {
+    if let key = Ed25519.SecretKey.random() { return key }
+    throw .environment("the system provides no random numbers", remedy: "check /dev/urandom")
+  }
+}

@@ -1,0 +1,178 @@
+import CWitanSystem
+import Witan
+import WitanNode
+import WitanService
+import WitanText
+
+/// `witan node`: a replica on this machine.
+package enum NodeCommand {
+  struct Options: Sendable {
+    var genesis: String?
+    var key: String?
+    var data: String?
+    var listen: Address?
+    var advertise: Address?
+    var peers: [Peer]?
+    var replica: UInt32?
+    var checkpoint: String?
+    var log: LogLevel?
+    var archiveBytes: UInt64?
+    var auditDays: UInt64?
+    var solvers: [SolverLibrary]?
+    var service = ServiceOptions()
+    var config: String?
+    var printsConfig = false
+    var adversary: NodeAdversary?
+    /// Where each setting came from, by its name.
+    var sources: [String: Source] = [:]
+  }
+
+  static let parameters: [Parameter<Options>] =
+    [
+      .option("genesis", \.genesis, .file, "the network's genesis"),
+      .option("key", \.key, .file, "the replica's key file"),
+      .option("data", \.data, .text("DIR", .files), "folder for the node's data"),
+      .option("listen", \.listen, .address, "address for other nodes and clients"),
+      .option(
+        "advertise", \.advertise, .address,
+        "address at which others reach this node (default: --listen)"),
+      .option("peers", \.peers, .peers, "some other replicas; the rest is found through them"),
+      .option(
+        "replica", \.replica, .integer(0...UInt32.max),
+        "the replica's number (default: that of the genesis' member with its key)"),
+      .option(
+        "trust", \.checkpoint, .file,
+        "a trusted checkpoint for a node that joins later; give the same one at each start"),
+      .option(
+        "audit-days", \.auditDays, .integer(0...UInt64(100_000)),
+        "days for which records for audits are kept (default: 21)"),
+      .option("archive-size", \.archiveBytes, .size(), "their maximum size (default: 16GiB)"),
+      .option(
+        "solvers", \.solvers, .list(of: .solver, count: 1...8, example: "4.13.3=/opt/libz3.so"),
+        "Z3 libraries besides the installed one"),
+      .option(
+        "log", \.log, .oneOf(placeholder: "LEVEL"),
+        "the least important messages to print (default: info)"),
+    ] + ServiceOptions.parameters(default: "none").map { $0.lifted(into: \.service) }
+
+  package static func command(of applications: [any NodeApplication.Type]) -> Command {
+    Command(
+      "node", .run, "set up, run and check a replica on this machine",
+      examples: [
+        Example("witan node init --data data", "creates the data folder for a new key"),
+        Example("witan node run --config r0/config", "runs a node"),
+      ],
+      subcommands: [
+        initialise, serve(of: applications), DoctorCommand.command, RecoveryCommands.inspect,
+        RecoveryCommands.backup,
+        RecoveryCommands.recover(of: applications),
+      ])
+  }
+
+  static let config: Parameter<Options> = .option("config", \.config, .file, "file with settings")
+
+  private static let initialise: Command = Command(
+    "init", .run, "create the data folder for a key that has never been used",
+    discussion: [
+      "If the data is lost later, don't call this again. Just run the node: it follows the others, "
+        + "and votes again once it can't contradict what it signed before."
+    ],
+    options: Options(),
+    parameters: parameters.filter { $0.syntax.name == "data" } + [config],
+    examples: [
+      Example("witan node init --data data", "creates the folder"),
+      Example("witan node init --config r4/config", "creates the one that the file names"),
+    ]
+  ) { given, output in
+    let folder = try need(given.completed().data, "data")
+    try DataFolder.create(folder)
+    output.show([Fact("data", .string(folder), "created")])
+    return .success
+  }
+
+  private static func serve(of applications: [any NodeApplication.Type]) -> Command {
+    Command(
+      "run", .run, "run a replica until it is interrupted",
+      discussion: [
+        "Each option can also be a variable of the environment, like "
+          + "WITAN_LISTEN, or a line of the --config file, like listen 127.0.0.1:7600. Options come first, "
+          + "then the environment, then the file.",
+        "Before the first run, create the data folder with witan node init.",
+      ],
+      options: Options(),
+      parameters: parameters + [
+        config,
+        .option(
+          "adversary", \.adversary, .oneOf(placeholder: "NAME"),
+          "misbehave in this way, to test the other nodes"),
+        .flag("print-config", \.printsConfig, "print the settings and their sources, and exit"),
+      ],
+      examples: [
+        Example("witan node run --config r0/config", "runs a node of a cluster"),
+        Example(
+          "witan node run --config r0/config --http 8600",
+          "also serves JSON-RPC, metrics and the dashboard"),
+        Example(
+          "WITAN_LOG=debug witan node run --config r0/config --print-config",
+          "shows where each setting comes from"),
+      ]
+    ) { given, output in
+      let options = try given.completed()
+      guard !options.printsConfig else {
+        options.printSettings(to: output)
+        return .success
+      }
+      var configuration = try configuration(options)
+      if let adversary = options.adversary {
+        output.warning("THIS NODE IS BYZANTINE (\(adversary)). Use it only to test a network.")
+        configuration.transport = ByzantineTransport(
+          try configuration.makeTransport(), adversary, configuration)
+      }
+      // Otherwise the first error would advise another port.
+      if let folder = options.data, DataFolder(folder).isInUse {
+        throw Diagnostic.environment(
+          "another process uses \(folder.quotedPath)", remedy: "stop it first")
+      }
+      var signals = Signals()
+      // A node outlives the reader of its log.
+      witan_ignore_broken_pipes()
+      let http = try options.service.http.map(options.service.configuration)
+      let name = configuration.genesis.applicationName
+      guard let application = applications.first(where: { $0.name == name }) else {
+        throw Diagnostic(
+          "the network runs the application \(name.quoted), which this program doesn't have",
+          remedy: "run the program that created it")
+      }
+      try signals.run { [configuration] in try await application.run(configuration, serving: http) }
+      return .success
+    }
+  }
+
+  private static func need<Value>(_ value: Value?, _ name: String) throws(Diagnostic) -> Value {
+    guard let value else {
+      throw Diagnostic("--\(name) is missing", remedy: "give it, or a --config file that has it")
+    }
+    return value
+  }
+
+  private static func configuration(_ options: Options) throws -> NodeConfiguration {
+    let key = try KeyFile.read(need(options.key, "key"), remedy: "give the replica's key file")
+    var configuration = NodeConfiguration(
+      genesis: try Genesis(file: need(options.genesis, "genesis")), key: key,
+      folder: try need(options.data, "data"), listeningAt: try need(options.listen, "listen"),
+      peers: options.peers?.addresses ?? [:])
+    configuration.identity = options.replica.map { ReplicaID($0) }
+    configuration.advertisedAddress = options.advertise
+    for solver in options.solvers ?? [] { configuration.solvers[solver.version] = solver.path }
+    configuration.checkpoint = try options.checkpoint.map { try TrustedCheckpoint(file: $0) }
+    if let days = options.auditDays { configuration.auditPeriod = .days(days) }
+    if let bytes = options.archiveBytes {
+      configuration.storage = DataFolder(try need(options.data, "data"), archiveBytes: Int(bytes))
+    }
+    let least = options.log ?? .info
+    configuration.log = { level, text in
+      if level >= least { Log.print(level, text) }
+    }
+    return configuration
+  }
+}

@@ -1,0 +1,79 @@
+import CWitanSystem
+import Witan
+import WitanNode
+import WitanService
+import WitanText
+
+/// The options of commands that serve HTTP.
+package struct ServiceOptions: Sendable {
+  package var http: Address?
+  package var tokenFile: String?
+  var origins: [String]?
+  var hosts: [String]?
+  var rate: Int?
+
+  package init() {}
+
+  package static func parameters(default address: String) -> [Parameter<ServiceOptions>] {
+    [
+      .option(
+        "http", \.http, .portOrAddress,
+        "address for JSON-RPC and the dashboard; a port alone means 127.0.0.1 (default: \(address))"
+      ),
+      .option(
+        "token-file", \.tokenFile, .file, "file with the bearer token for calls that change state"),
+      .option(
+        "cors", \.origins,
+        .list(of: .text("ORIGIN"), count: 1...64, example: "https://example.org"),
+        "origins of other sites that may call the service (default: none)"),
+      .option(
+        "http-hosts", \.hosts,
+        .list(of: .text("NAME"), count: 1...64, example: "node1.example.org"),
+        "names by which the service may be called, besides its addresses (default: none)"),
+      .option(
+        "http-rate", \.rate, .integer(1...1_000_000_000),
+        "cost per second and machine; a call costs 1 to 500 (default: \(ServiceConfiguration().rate))"
+      ),
+    ]
+  }
+
+  package func configuration(at address: Address) throws -> ServiceConfiguration {
+    var configuration = ServiceConfiguration(address: address)
+    configuration.token = try tokenFile.map(Self.token)
+    configuration.origins = origins ?? []
+    configuration.hosts = hosts ?? []
+    configuration.rate = rate ?? configuration.rate
+    return configuration
+  }
+
+  package static func token(in file: String) throws -> String {
+    let words = try TextFile.read(file, limit: 1 << 12).split { $0.isWhitespace }
+    guard words.count == 1, words[0].count >= 16, words[0].allSatisfy(\.isASCII) else {
+      throw Diagnostic(
+        "it isn't a token of at least 16 characters",
+        remedy: "create one with: (umask 077; openssl rand -hex 32 > FILE)", in: file)
+    }
+    let status = witan_stat(file)
+    guard status.exists, status.mode & 0o077 == 0 else {
+      throw Diagnostic(
+        "other users can read or change it", remedy: "call chmod 600 on it", in: file)
+    }
+    return String(words[0])
+  }
+}
+
+extension ValueKind where Value == Address {
+  fileprivate static var portOrAddress: ValueKind {
+    var kind = address
+    kind.parse = { (text) throws(Diagnostic) in
+      try address.parse(text.isWholeNumber ? "127.0.0.1:\(text)" : text)
+    }
+    return kind
+  }
+}
+
+extension ValueKind where Value == RPCClient {
+  package static let url = ValueKind(
+    placeholder: "URL", parse: { (text) throws(Diagnostic) in try RPCClient(url: text) },
+    format: \.description)
+}

@@ -1,0 +1,36 @@
+import WitanText
+
+/// `witan help`
+package enum HelpCommand {
+  /// `topics` are further pages of help by their names.
+  package static func command(
+    of program: @escaping @Sendable () -> Program, topics: [String: @Sendable (Output) -> Void]
+  ) -> Command {
+    Command(
+      "help", .learn, "explain a command, or list all commands",
+      options: [String](),
+      parameters: [
+        .operands(
+          \.self, .text("COMMAND", .commands), atLeastOne: false, "a command, or \"scenario\"")
+      ],
+      examples: [
+        Example("witan help simulate", "explains a command"),
+        Example("witan help scenario", "explains scenario files"),
+      ]
+    ) { path, output in
+      if let printTopic = topics[path.joined(separator: " ")] {
+        printTopic(output)
+        return .success
+      }
+      var syntax = program().syntax
+      for word in path {
+        guard let next = syntax.subcommands.first(where: { $0.name == word }) else {
+          throw Diagnostic.unknownCommand(word, among: syntax.subcommands.map(\.name))
+        }
+        syntax = next
+      }
+      HelpPage(syntax).print(to: output)
+      return .success
+    }
+  }
+}

@@ -1,0 +1,91 @@
+import WitanProofs
+import WitanSystem
+import WitanText
+
+/// A claim from a file or from standard input.
+package struct GivenClaim: Sendable {
+  /// The name in results.
+  package let name: String
+  package let file: ClaimFile
+
+  /// Reads the claims of a file; `-` is standard input. `expected` overrides the expectation in the file.
+  static func read(
+    _ path: String, budget: UInt32, _ expected: Expected? = nil
+  ) throws -> [GivenClaim] {
+    let name = path == "-" ? "standard input" : path
+    // Larger than any valid claim, so that the scanner reports the size.
+    let bytes = try TextFile.readBytes(path == "-" ? "/dev/stdin" : path, limit: 1 << 24)
+
+    do throws(ClaimFile.Fault) {
+      let parts = try ClaimFile.parts(of: bytes)
+      return try parts.indices.map { (index) throws(ClaimFile.Fault) in
+        let number = parts.count > 1 ? "#\(index + 1)" : ""
+        // A renamed file is the same claim.
+        let file = try ClaimFile(parts[index], title: "claim", budget: budget)
+        return GivenClaim(name: name + number, file: try file.expecting(expected))
+      }
+    } catch {
+      // An invalid script is an invalid claim, not a usage error.
+      if case .script = error { throw Unreadable(name: name, fault: "\(error)") }
+      throw Diagnostic("\(error)", remedy: "see witan help judge", in: name)
+    }
+  }
+
+  /// Like `read`, but an invalid script is a usage error.
+  package static func readValid(_ path: String, budget: UInt32) throws -> [GivenClaim] {
+    do { return try read(path, budget: budget) } catch let error as Unreadable {
+      throw Diagnostic(error.fault, remedy: "correct the claim", in: error.name)
+    }
+  }
+
+  /// The script of a claim is invalid.
+  struct Unreadable: Error {
+    let name: String
+    let fault: String
+  }
+
+  /// A claim that can be judged, or the ruling if no witness was found.
+  package enum Completed {
+    case claim(Claim)
+    case ruling(Ruling)
+  }
+
+  /// Finds the witness if the file asserts `sat` without one.
+  package func completed(by adjudicator: some Adjudicator) throws -> Completed {
+    let claim = file.claim
+    guard file.lacksWitness, case .satisfiable = claim.expectation else { return .claim(claim) }
+    // A worker first proves that a witness exists. Finding it in this process is then safe.
+    let denial = try Claim(claim.title, script: claim.script, budget: claim.budget)
+    let ruling = adjudicator.rulings(on: [denial])[0]
+    switch ruling.outcome {
+    case .proved: return .ruling(Ruling(.refuted("no assignment satisfies it")))
+    case .undecided, .rejected: return .ruling(ruling)
+    case .refuted: break
+    }
+    let script = try Script(claim.script)
+    guard let witness = try Judge().witness(of: script, budget: claim.budget) else {
+      return .ruling(Ruling(.undecided(.overBudget)))
+    }
+    return .claim(
+      try Claim(
+        claim.title, script: claim.script, expectation: .satisfiable(witness: witness),
+        budget: claim.budget, parties: claim.parties, spends: claim.spends))
+  }
+}
+
+/// The expected answer of the solver.
+package enum Expected: String, CaseIterable, Sendable {
+  case unsat
+  case sat
+}
+
+extension ClaimFile {
+  fileprivate func expecting(_ expected: Expected?) throws(Fault) -> ClaimFile {
+    guard let expected else { return self }
+    let isSat = if case .satisfiable = claim.expectation { true } else { false }
+    guard isSat != (expected == .sat) else { return self }
+    let header =
+      "(set-info :witan-asserts \(expected.rawValue))\n(set-info :witan-budget \(claim.budget))\n"
+    return try ClaimFile(Array(header.utf8) + claim.script, title: claim.title)
+  }
+}

@@ -1,0 +1,87 @@
+import Witan
+import WitanNode
+import WitanNodeProofs
+import WitanProofs
+import WitanText
+
+/// `witan judge`
+package enum JudgeCommand {
+  struct Options: Sendable {
+    var files: [String] = []
+    var expected: Expected?
+    var budget = Claim.defaultBudget
+    var jobs: Int?
+  }
+
+  package static let command: Command = Command(
+    "judge", .prove, "check claims with Z3",
+    discussion: [
+      "A claim is a file in SMT-LIB 2. It is proved if its assertions are unsatisfiable or, if it "
+        + "asserts sat, satisfiable. Each claim is checked in a separate process. Exits with 1 unless "
+        + "all are proved.",
+      "A file with push, pop or several check-sat has a claim for each question: FILE#1, FILE#2, and so on.",
+    ],
+    options: Options(),
+    parameters: [
+      .operands(\.files, .file, atLeastOne: true, "claims; - is standard input"),
+      .option("expect", \.expected, .oneOf(), "expected answer; default: that of the file"),
+      .option(
+        "budget", \.budget, .integer(1...UInt32.max),
+        "resource limit of Z3 for claims without their own"),
+      .option("jobs", \.jobs, .integer(1...256), "number of processes; default: one per processor"),
+    ],
+    examples: [
+      Example("witan judge theorem.smt2", "checks that the assertions contradict each other"),
+      Example("witan judge --expect sat puzzle.smt2", "checks that they have a solution"),
+      Example("echo '(assert false)' | witan judge -", "checks a claim from a pipe"),
+    ],
+    run: run)
+
+  private static func run(_ options: Options, _ output: Output) throws -> ExitCode {
+    let adjudicator = ProofPool(lanes: options.jobs)
+    var results: [(name: String, measuredRuling: MeasuredRuling?)] = []
+    var claims: [(index: Int, claim: Claim)] = []
+    for path in options.files {
+      do {
+        for given in try GivenClaim.read(path, budget: options.budget, options.expected) {
+          switch try given.completed(by: adjudicator) {
+          case .claim(let claim):
+            claims.append((results.count, claim))
+            results.append((given.name, nil))
+          case .ruling(let ruling): results.append((given.name, MeasuredRuling(ruling)))
+          }
+        }
+      } catch let error as GivenClaim.Unreadable {
+        results.append((error.name, MeasuredRuling(Ruling(.rejected(.script(error.fault))))))
+      }
+    }
+    let heard = adjudicator.measuredRulings(
+      on: claims.map(\.claim))
+    for ((index, _), measuredRuling) in zip(claims, heard) {
+      results[index].measuredRuling = measuredRuling
+    }
+    let measuredRulings = results.compactMap { name, measuredRuling in
+      measuredRuling.map { (name, $0) }
+    }
+    output.show(measuredRulings.map { facts($0, $1) })
+    return measuredRulings.allSatisfy(\.1.ruling.isProved) ? .success : .bad
+  }
+
+  private static func facts(_ name: String, _ measuredRuling: MeasuredRuling)
+    -> [Fact]
+  {
+    let ruling = measuredRuling.ruling
+    let reason = ruling.outcome.reason
+    return [
+      Fact("claim", .string(name), "claim"),
+      Fact(
+        "verdict", .string(ruling.outcome.word), "verdict", nil, ruling.isProved ? .good : .bad),
+      Fact("reason", .optional(reason, JSON.string)),
+      Fact(
+        "difficulty", .count(ruling.difficulty), "difficulty", ruling.isProved ? nil : ""),
+      Fact("resources", .count(ruling.resources)),
+      Fact("wallMillis", .millis(measuredRuling.wall), "time", Human.time(measuredRuling.wall)),
+      .text("reason", reason.map { String($0.prefix(200)).onOneLine } ?? ""),
+    ]
+  }
+}

@@ -1,0 +1,290 @@
+import Witan
+
+/// Finds the members of a network, and keeps a node or client connected to them.
+///
+/// Both replicas of a pair dial, so it is enough if one can reach the other. If both succeed, the
+/// connection that the higher ID opened stays. A connection with another key than the member's
+/// current one (see `MemberKeys`) is a fallback: it is used only while there is no regular one.
+package final class MemberConnections {
+  private struct Route: Hashable {
+    let replica: ReplicaID
+    let purpose: ConnectionPurpose
+    var rank = Rank.regular
+  }
+
+  /// The connections to one replica, best first. Each rank has its own place and allowance, so that
+  /// a stolen key can't use up those of its successor.
+  private enum Rank: CaseIterable { case regular, dialledFallback, acceptedFallback }
+
+  package var book: AddressBook<Address>
+  /// The origins at which members were last dialled or seen.
+  package private(set) var machines: Set<UInt64> = []
+  private var origins: [ReplicaID: UInt64] = [:]
+  /// Nil for a client.
+  private let identity: ReplicaID?
+  private let purposes: [ConnectionPurpose]
+  private let configured: [ReplicaID: Address]
+  private let context: TLSContext
+  private let connections: Connections
+  private let loop: EventLoop
+  package private(set) var keys: MemberKeys
+  private var open: [Route: Connection] = [:]
+  private var dialers: [Route: Dialer] = [:]
+  /// Limits the frames and TLS records on each route: many tiny ones would delay those of others.
+  private var allowances: [Route: Allowance] = [:]
+  /// A client's only use of a fallback: it asks for the changes of members, which are certified.
+  package var lineage: (question: () -> [UInt8], receive: ([UInt8]) -> Void)?
+  /// Nil unless it runs.
+  private var deliver: ((TransportEvent) -> Void)?
+
+  /// The maximum size of an answer to a client, with the members of some epochs.
+  private static let answerBytes = 16 << 20
+  private static let allowance = Allowance(burst: 16_384, perSecond: 65_536)
+  /// The time after which a dialled fallback ends: the member may be at another of its addresses.
+  private static let fallbackTime: Micros = .seconds(10)
+
+  package init(
+    of identity: ReplicaID?, among members: [Member], at configured: [ReplicaID: Address],
+    _ context: TLSContext, _ connections: Connections, on loop: EventLoop
+  ) {
+    (self.identity, keys, self.configured) = (identity, MemberKeys(members), configured)
+    (self.context, self.connections, self.loop) = (context, connections, loop)
+    purposes = identity == nil ? [.client] : [.votes, .bulk]
+    book = AddressBook(network: context.chain, members: members.map(\.key))
+  }
+
+  package func start(_ deliver: @escaping (TransportEvent) -> Void) {
+    self.deliver = deliver
+    dial()
+    askForAddresses(round: 0)
+  }
+
+  package func stop() {
+    deliver = nil
+    for dialer in dialers.values { dialer.stop() }
+  }
+
+  /// Returns false, and drops the frame, if the replica has no connection.
+  @discardableResult
+  package func send(_ frame: [UInt8], to replica: ReplicaID, _ purpose: ConnectionPurpose) -> Bool {
+    func ranked(_ rank: Rank) -> Connection? {
+      rank == .regular || identity != nil
+        ? open[Route(replica: replica, purpose: purpose, rank: rank)] : nil
+    }
+    guard let connection = ranked(.regular) ?? ranked(.dialledFallback) ?? ranked(.acceptedFallback)
+    else {
+      return askGuide(frame, insteadOf: replica)
+    }
+    guard let key = connection.channel.peer,
+      keys.owner(of: key, dialled: replica)?.standing.allowsSending(Self.kind(of: frame)) == true
+    else { return false }
+    let dropped = connections.send(frame, over: connection)
+    if dropped > 0 { deliver?(.dropped(replica, frames: dropped)) }
+    return true
+  }
+
+  /// All members that a replica knows may have left. Its questions for their successors then go to another peer.
+  private func askGuide(_ frame: [UInt8], insteadOf replica: ReplicaID) -> Bool {
+    guard identity != nil, MemberKeys.Standing.unknown.allowsSending(Self.kind(of: frame)) else {
+      return false
+    }
+    let hasLeft = !keys.members.contains { $0.id == replica }
+    let guides = open.filter {
+      $0.key.purpose == .votes && (hasLeft || $0.key.rank == .dialledFallback)
+    }
+    guard let guide = guides.randomElement()?.value else { return false }
+    connections.send(frame, over: guide)
+    return true
+  }
+
+  // MARK: Members
+
+  /// The kind of the message in a frame. It follows the version.
+  private static func kind(of frame: [UInt8]) -> StatementKind? {
+    frame.dropFirst().first.flatMap { StatementKind(rawValue: $0) }
+  }
+
+  package func admit(_ next: [Member]) {
+    guard next != keys.members else { return }
+    var admitted = keys
+    admitted.admit(next)
+    // Closed while the keys are those that gave them their routes. Either side may dial again.
+    for (route, connection) in open {
+      let owner = connection.channel.peer.flatMap { admitted.owner(of: $0) }
+      if route.rank != .regular || owner?.id != route.replica || owner?.standing != .current {
+        connections.close(connection, ConnectionFailure("the members' keys have changed"))
+      }
+    }
+    keys = admitted
+    stopDiallingOthers()
+    origins = origins.filter { keys.key(of: $0.key) != nil }
+    // A replaced key may have run up a debt.
+    allowances = [:]
+    book.admit(next.map(\.key))
+    for (route, connection) in open where route.purpose != .bulk && lacksAddresses {
+      connections.send(book.question, over: connection)
+    }
+    dial()
+  }
+
+  private func stopDiallingOthers() {
+    for route in dialers.keys where keys.key(of: route.replica) == nil {
+      dialers.removeValue(forKey: route)?.stop()
+    }
+  }
+
+  // MARK: Addresses
+
+  private func addresses(of replica: ReplicaID) -> [Address] {
+    [configured[replica], keys.key(of: replica).flatMap { book[$0] }].compactMap(\.self)
+  }
+
+  private var lacksAddresses: Bool {
+    keys.members.contains { $0.id != identity && addresses(of: $0.id).isEmpty }
+  }
+
+  /// Asks one member after the other, each second while any is missing.
+  private func askForAddresses(round: Int) {
+    let others = keys.members.filter { $0.id != identity }
+    let reached = others.compactMap { open[Route(replica: $0.id, purpose: purposes[0])] }
+    let asks = AddressBook<Address>.asks(inRound: round, isAnyMissing: reached.count < others.count)
+    if asks, !reached.isEmpty {
+      connections.send(book.question, over: reached[round % reached.count])
+    }
+    loop.after(.seconds(1)) { [weak self] in self?.askForAddresses(round: round + 1) }
+  }
+
+  /// Returns false if the frame isn't about addresses.
+  package func receiveAddresses(_ frame: [UInt8], from connection: Connection) -> Bool {
+    guard AddressBook<Address>.handles(frame) else { return false }
+    // A client has no address, and must not cause signature checks here.
+    guard connection.channel.peer != nil || frame.count < Signature.byteCount,
+      connection.addressFrames.take(at: SystemClock.uptime)
+    else { return true }
+    if let answer = book.receive(frame) { connections.send(answer, over: connection) }
+    if connection.channel.peer != nil { dial() }
+    return true
+  }
+
+  // MARK: Connections
+
+  /// Whether this side's connection stays if both sides open one.
+  private func isPreferred(over replica: ReplicaID) -> Bool {
+    identity.map { $0 > replica } ?? true
+  }
+
+  /// Dials the members that have an address and no connection.
+  private func dial() {
+    guard deliver != nil else { return }
+    // The only addresses may be those of members that this side doesn't know yet.
+    let guides = open.isEmpty ? Array(configured.keys) : []
+    for id in keys.members.map(\.id) + guides where id != identity {
+      for route in purposes.map({ Route(replica: id, purpose: $0) })
+      where open[route] == nil && dialers[route] == nil && !addresses(of: id).isEmpty {
+        dialers[route] = dialer(for: route)
+      }
+    }
+  }
+
+  private func dialer(for route: Route) -> Dialer {
+    let (id, purpose) = (route.replica, route.purpose)
+    return Dialer(connections, on: loop, after: isPreferred(over: id) ? 0 : Dialer.firstPause) {
+      [unowned self] in
+      addresses(of: id)
+    } _: { [unowned self] () throws(ConnectionFailure) in
+      let role = Channel.Role.client(purpose, server: keys.key(of: id) ?? PublicKey()) { [keys] in
+        purpose == .client || keys.owner(of: $0, dialled: id) != nil
+      }
+      return try Channel(context, role, queueLimit: purpose.queueLimit) {
+        $0 == .client ? Self.answerBytes : Bounds.frameBytes
+      }
+    } _: { [unowned self] connection, event in
+      // Also if the attempt failed: the member may be flooded, and have to dial this side.
+      if case .closed = event { record(connection.origin, of: id) }
+      handle(connection, event, dialled: id)
+    } unreachable: { [unowned self] address, reason in
+      if purpose != .bulk { deliver?(.unreachable(id, at: address, reason: reason.description)) }
+    }
+  }
+
+  private func record(_ origin: UInt64, of replica: ReplicaID) {
+    if origins.updateValue(origin, forKey: replica) != origin { machines = Set(origins.values) }
+  }
+
+  /// Handles an event of a connection that either side has opened.
+  package func handle(
+    _ connection: Connection, _ event: Connections.Event, dialled: ReplicaID? = nil
+  ) {
+    guard connection.channel.isOpen, let purpose = connection.channel.purpose else { return }
+    guard let key = connection.channel.peer,
+      let (id, standing) = keys.owner(of: key, dialled: dialled)
+    else {
+      return connections.close(connection, ConnectionFailure("its key is no longer a member's"))
+    }
+    var route = Route(replica: id, purpose: purpose)
+    if standing != .current { route.rank = dialled == nil ? .acceptedFallback : .dialledFallback }
+    switch event {
+    case .opened where route.rank == .regular: opened(connection, on: route)
+    case .opened: openedFallback(connection, on: route)
+    case .frame(let frame) where identity == nil && route.rank != .regular:
+      if connection.addressFrames.take(at: SystemClock.uptime) { lineage?.receive(frame) }
+    case .frame(let frame):
+      guard standing.allowsReceiving(Self.kind(of: frame)) else { return }
+      if !receiveAddresses(frame, from: connection) { deliver?(.frame(frame, from: .replica(id))) }
+    case .read(let bytes, var pieces):
+      // Clients decode on this thread.
+      if identity == nil { pieces += bytes >> 10 }
+      let debt = allowances[route, default: Self.allowance].charge(pieces, at: SystemClock.uptime)
+      // A member that reconnects isn't paused, and its debt grows.
+      guard debt < .seconds(1) else {
+        return connections.close(connection, ConnectionFailure("it sends too many frames"))
+      }
+      if debt > 0 { connections.pause(connection, for: debt) }
+    case .closed(let reason):
+      guard open[route] === connection else { return }
+      open[route] = nil
+      guard route.rank == .regular else { return }
+      if purpose != .bulk { deliver?(.disconnected(id, reason: reason.description)) }
+      dial()
+    }
+  }
+
+  private func opened(_ connection: Connection, on route: Route) {
+    record(connection.origin, of: route.replica)
+    let duplicate = ConnectionFailure("there is another connection")
+    let (earlier, own) = (open[route], dialers[route]?.connection)
+    let isPreferred = isPreferred(over: route.replica)
+    if earlier != nil, earlier === own, isPreferred {
+      return connections.close(connection, duplicate)
+    }
+    open[route] = connection
+    for rank in Rank.allCases where rank != .regular {
+      let fallback = open[Route(replica: route.replica, purpose: route.purpose, rank: rank)]
+      if let fallback { connections.close(fallback, duplicate) }
+    }
+    if let earlier { connections.close(earlier, duplicate) }
+    if connection !== own { dialers.removeValue(forKey: route)?.stop() }
+    guard route.purpose != .bulk else { return }
+    if identity != nil || lacksAddresses { connections.send(book.question, over: connection) }
+    if identity != nil { stopDiallingOthers() }
+    if earlier == nil { deliver?(.connected(route.replica)) }
+  }
+
+  private func openedFallback(_ connection: Connection, on route: Route) {
+    let failure = ConnectionFailure("its key isn't the member's latest known one")
+    guard open[Route(replica: route.replica, purpose: route.purpose)] == nil else {
+      return connections.close(connection, failure)
+    }
+    if let earlier = open.updateValue(connection, forKey: route) {
+      connections.close(earlier, failure)
+    }
+    guard route.rank == .dialledFallback else { return }
+    if let lineage { connections.send(lineage.question(), over: connection) }
+    loop.after(Self.fallbackTime) { [weak self] in
+      guard let self, open[route] === connection else { return }
+      connections.close(connection, failure)
+      guard route.purpose != .bulk else { return }
+      deliver?(.disconnected(route.replica, reason: failure.description))
+    }
+  }
+}

@@ -1,0 +1,6 @@
+/// The disk has no space for the data. Nothing was changed.
+public struct DiskFull: Error, CustomStringConvertible {
+  public let description: String
+
+  public init(_ description: String) { self.description = description }
+}

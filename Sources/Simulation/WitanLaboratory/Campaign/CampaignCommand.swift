@@ -1,0 +1,178 @@
+import Witan
+import WitanProgram
+import WitanSimulation
+import WitanText
+
+/// `witan campaign`
+package enum CampaignCommand {
+  struct Options: Hashable, Sendable {
+    var count: UInt64?
+    var span: Micros?
+    var seed: UInt64 = 1
+    var jobs: Int?
+    var shard = Shard()
+    var profile = Profile.default
+    var out: String?
+    /// The folder for failing scenarios.
+    var folder: String?
+    /// The budget for shrinking a failure, in runs.
+    var shrinking = 2_000
+    var isDry = false
+    var isFree = false
+    /// The goal of a search.
+    var goal: StrategySearch.Goal?
+    var replicas: Int?
+    /// The file of the cluster that a search attacks.
+    var cluster: String?
+  }
+
+  static let defaultCount: UInt64 = 1_000
+
+  /// The options of both campaigns and searches.
+  private static let shared: [Parameter<Options>] = [
+    .option(
+      "count", \.count, .integer(1...1_000_000_000_000),
+      "number of scenarios; default: \(defaultCount), or unlimited with --for"),
+    .option("for", \.span, .duration(), "time after which no more scenarios are started, like 10m"),
+    .option("seed", \.seed, .seed, "seed of the first scenario"),
+    .jobs(\.jobs),
+    .flag("free", \.isFree, "let signatures, execution and syncs take no virtual time"),
+    .option(
+      "save", \.folder, .text("DIR", .files),
+      "folder for failing scenarios; default: the current one"),
+    .option(
+      "shrink", \.shrinking, .integer(0...1_000_000), "maximum runs to shrink a failing scenario"),
+  ]
+
+  private static let own: [Parameter<Options>] = [
+    .option("shard", \.shard, .shard, "part to run, like 2/4: every fourth, from the second"),
+    .option(
+      "profile", \.profile, .oneOf(placeholder: "NAME"),
+      "focus of the scenarios: \(Profile.allCases.map(\.rawValue).listed(by: "or"))"),
+    .option("out", \.out, .file, "journal of the results; the same call resumes from it"),
+    .flag("dry-run", \.isDry, "print the scenarios without running them"),
+  ]
+
+  package static func command(in laboratory: Laboratory, adding others: [Command]) -> Command {
+    Command(
+      "campaign", .study, "run many random scenarios in parallel",
+      discussion: [
+        "Each scenario draws a cluster, a network, faults and adversaries from its seed. Seeds are "
+          + "consecutive: --seed 17 --count 1 repeats a single scenario.",
+        "The first violation of each kind is shrunk and saved as a scenario for witan dashboard and replay. Exits "
+          + "with 3 if safety was violated, with 4 if only liveness was. The canary profile exceeds "
+          + "the fault bound, and exits with 0 only if that leads to violations; the forks profile, "
+          + "only if audits convict the guilty of each fork.",
+      ],
+      options: Options(), parameters: shared + own,
+      examples: [
+        Example("witan campaign --count 10000", "runs 10,000 scenarios and prints their coverage"),
+        Example(
+          "witan campaign --profile byzantine --for 60m --out night.jsonl",
+          "runs Byzantine scenarios for an hour; the same call resumes"),
+        Example(
+          "witan campaign --profile canary --count 200",
+          "tests that the checkers find violations beyond the fault bound"),
+      ],
+      subcommands: [
+        search(in: laboratory), TwinsCommand.command, ShrinkCommand.command(in: laboratory), merge,
+      ] + others
+    ) { options, output in
+      guard options.isDry else {
+        return try CampaignRun(options, output, in: laboratory.catalogue).complete()
+      }
+      CampaignRun(options, output, in: laboratory.catalogue).printScenarios()
+      return .success
+    }
+  }
+
+  private static let target: [Parameter<Options>] = [
+    .operand(
+      \.goal, .oneOf(placeholder: "GOAL"), isRequired: true, "liveness, safety or throughput"),
+    .option(
+      "replicas", \.replicas, .integer(4...100),
+      "number of replicas; default: 4 and 7, or 4 for throughput"),
+    .option(
+      "scenario", \.cluster, .file,
+      "cluster to attack, beginning with its adversaries; default: drawn ones"),
+  ]
+
+  private static func search(in laboratory: Laboratory) -> Command {
+    Command(
+      "search", .study, "search for the worst attack within the fault bound",
+      discussion: [
+        "Scenarios that reach new situations or do more harm are mutated. The search ends at the "
+          + "first violation, and prints the worst scenario that it found."
+      ],
+      options: Options(), parameters: target + shared,
+      examples: [
+        Example(
+          "witan campaign search liveness --replicas 7 --for 10m",
+          "finds how long two of seven members can delay a request"),
+        Example(
+          "witan campaign search throughput --scenario own.scenario --count 500",
+          "finds the share of the throughput that faulty members can cost"),
+      ]
+    ) { options, output in
+      guard let goal = options.goal else { return .usage }
+      return try SearchRun(goal, options, output, in: laboratory).complete()
+    }
+  }
+
+  private static let merge: Command = Command(
+    "merge", .study, "merge the results of a campaign's shards",
+    discussion: ["Prints the same report as a campaign without --shard."],
+    options: [String](),
+    parameters: [
+      .operands(\.self, .file, atLeastOne: true, "results of witan campaign --shard … --out …")
+    ],
+    examples: [
+      Example("witan campaign merge night-*.jsonl", "merges the results of several machines"),
+      Example("witan campaign merge night.jsonl --json | jq .reached", "prints the reached states"),
+    ]
+  ) { files, output in
+    let parts = try ResultJournal<CampaignSummary>.readParts(files)
+    guard let first = parts.first else { return .usage }
+    var plan = first.plan
+    plan.shard = Shard()
+    var whole = CampaignSummary(plan)
+    for part in parts { whole.merge(part) }
+    warn(ofMissing: first.shard.count, among: Set(parts.map(\.shard.index)), output)
+    let report = CampaignReport(summary: whole)
+    report.print(to: output)
+    return report.exitCode
+  }
+
+  private static func warn(ofMissing count: UInt64, among indices: Set<UInt64>, _ output: Output) {
+    let missing = count - UInt64(indices.count)
+    guard missing > 0 else { return }
+    // Lazy: a file may name any number of shards.
+    let names = (1...count).lazy.filter { !indices.contains($0) }.prefix(8).map { "\($0)/\(count)" }
+    let others = missing - UInt64(names.count)
+    output.warning(
+      "shards are missing: \(names.joined(separator: ", "))"
+        + (others > 0 ? " and \(Human.count(others)) more" : ""))
+  }
+}
+
+extension Parameter {
+  /// `--jobs`
+  package static func jobs(_ field: WritableKeyPath<Root, Int?> & Sendable) -> Parameter {
+    .option("jobs", field, .integer(1...1_024), "number of threads; default: one per processor")
+  }
+}
+
+extension ValueKind where Value == Shard {
+  /// `2/4`
+  static let shard = ValueKind(
+    placeholder: "I/N",
+    parse: { (text) throws(Diagnostic) in
+      let parts = text.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
+      guard parts.count == 2 else {
+        throw Diagnostic("is not a shard", remedy: "give its number and their count, like 2/4")
+      }
+      let count = try UInt64(parsing: parts[1], in: 1...1_000_000)
+      return Shard(index: try UInt64(parsing: parts[0], in: 1...count), count: count)
+    },
+    format: { "\($0.index)/\($0.count)" })
+}

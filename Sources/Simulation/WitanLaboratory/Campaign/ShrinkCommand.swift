@@ -1,0 +1,93 @@
+import WitanProgram
+import WitanSimulation
+import WitanSystem
+import WitanText
+
+/// `witan campaign shrink`
+struct ShrinkCommand: Sendable {
+  var file: String?
+  var out: String?
+  var kind: Violation.Kind?
+  var budget = 5_000
+
+  static func command(in laboratory: Laboratory) -> Command {
+    Command(
+      "shrink", .study, "reduce a failing scenario to its smallest form",
+      discussion: [
+        "Removes statements, replicas and faults, and rounds numbers, while the run still has a "
+          + "violation of the same kind: the one that the file's first comment names, as in saved "
+          + "scenarios, or else the first that occurs."
+      ],
+      options: Self(),
+      parameters: [
+        .operand(\.file, .text("SCENARIO", .files), isRequired: true, "a scenario that fails"),
+        .option("out", \.out, .file, "file for the smallest scenario, which is also printed"),
+        .option(
+          "kind", \.kind, .oneOf(placeholder: "KIND"),
+          "kind of violation to keep, like fork or liveness"),
+        .option("runs", \.budget, .integer(1...10_000_000), "maximum number of runs"),
+      ],
+      examples: [
+        Example(
+          "witan campaign shrink found.scenario --out small.scenario",
+          "writes the smallest scenario"),
+        Example(
+          "witan campaign shrink found.scenario --json | jq -r .scenario",
+          "prints only the scenario"),
+      ]
+    ) { options, output in
+      guard let file = options.file else { return .usage }
+      let scenario = try ScenarioRequest.read(file, in: laboratory)
+      let trial: Trial
+      do { trial = try Trial(of: scenario) } catch {
+        throw Diagnostic("the cluster can't start", remedy: "\(error)", in: file)
+      }
+      guard let verdict = trial.verdict else {
+        // witan simulate exits with 4 if blocks are missing at the limit.
+        let isLate = trial.decided.rawValue < scenario.blocks
+        throw Diagnostic(
+          isLate
+            ? "it only decides \(trial.decided) of \(scenario.blocks) blocks in time, but its faults or its limit explain that"
+            : "it doesn't fail",
+          remedy: "give a scenario that violates safety, or stalls despite a quorum", in: file)
+      }
+      let kind = options.kind ?? scenario.namedViolation ?? verdict.kind
+      let kinds = trial.violations.map(\.kind)
+      let found = Violation.Kind.allCases.filter { kinds.contains($0) }
+      guard found.contains(kind) else {
+        throw Diagnostic(
+          "it has no violation of the kind \(kind.rawValue)",
+          remedy: "give --kind \(found.map(\.rawValue).listed(by: "or"))", in: file)
+      }
+      let progress = output.progress("runs")
+      var shrinker = ScenarioShrinker(scenario, kind: kind, budget: options.budget) {
+        progress.update($0, detail: "\($1.statements) statements")
+      }
+      shrinker.shrink()
+      progress.finish()
+      try options.report(shrinker, of: scenario, output)
+      return .success
+    }
+  }
+
+  private func report(_ shrinker: ScenarioShrinker, of scenario: Scenario, _ output: Output) throws
+  {
+    var best = shrinker.best
+    let violation = try Trial(of: best).violations.first { $0.kind == shrinker.kind }
+    let detail = violation.map { "\($0)" } ?? ""
+    best.story = [detail.split(separator: "\n").joined(separator: " ")]
+    for line in best.description.split(separator: "\n") { output.line("\(line)") }
+    output.line()
+    output.line(
+      "reduced from \(scenario.statements) to \(best.statements) statements in "
+        + "\(Human.count(shrinker.attempts)) runs"
+        + (shrinker.isFinished ? "" : ", the maximum; more may be possible with a larger --runs"))
+    output.record([
+      "kind": .string(shrinker.kind.rawValue), "detail": .string(detail),
+      "scenario": .string(best.description), "statements": .count(best.statements),
+      "before": .count(scenario.statements), "runs": .count(shrinker.attempts),
+      "finished": .bool(shrinker.isFinished),
+    ])
+    if let path = out { try TextFile.write(best.description, to: path) }
+  }
+}

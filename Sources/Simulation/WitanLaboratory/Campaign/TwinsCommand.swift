@@ -1,0 +1,121 @@
+import Witan
+import WitanClient
+import WitanProgram
+import WitanSimulation
+import WitanText
+
+/// `witan campaign twins`
+struct TwinsCommand: Sendable {
+  var replicas = 4
+  var rounds = 4
+  var twins = 1
+  var count: UInt64?
+  var jobs: Int?
+  var budget = 300
+  var out: String?
+
+  static let command: Command = Command(
+    "twins", .study, "enumerate all partitions of a cluster with twins",
+    discussion: [
+      "A twin is a second copy of a replica with the same key, which makes the pair Byzantine. In "
+        + "each round the network is whole or split in two; every combination is run once.",
+      "Stops at the first violation, and exits with 3 (safety) or 4 (liveness). With more twins "
+        + "than the fault bound, there is one.",
+    ],
+    options: Self(),
+    parameters: [
+      .option("replicas", \.replicas, .integer(1...16), "number of replicas"),
+      .option("rounds", \.rounds, .integer(1...16), "number of rounds"),
+      .option("twins", \.twins, .integer(1...8), "number of replicas with a twin"),
+      .option(
+        "count", \.count, .integer(1...UInt64.max),
+        "maximum number of scenarios, taken evenly from all; default: all"),
+      .jobs(\.jobs),
+      .option(
+        "shrink", \.budget, .integer(1...10_000_000), "maximum runs to shrink a failing scenario"),
+      .option("out", \.out, .file, "file for a failing scenario, which is also printed"),
+    ],
+    examples: [
+      Example(
+        "witan campaign twins --rounds 4", "runs all scenarios of four replicas and four rounds"),
+      Example(
+        "witan campaign twins --twins 2 --out fork.scenario", "finds a fork beyond the fault bound"),
+    ]
+  ) { options, output in
+    guard
+      let space = TwinsSpace(
+        replicas: options.replicas, rounds: options.rounds, twins: options.twins)
+    else {
+      throw options.twins > options.replicas
+        ? Diagnostic(
+          "--twins \(options.twins) is more than the \(options.replicas) replicas",
+          remedy: "give --twins \(options.replicas) or less")
+        : Diagnostic(
+          "--rounds \(options.rounds) with \(options.replicas) replicas has too many combinations",
+          remedy: "give fewer rounds or replicas")
+    }
+    return try options.run(space, output)
+  }
+
+  private typealias Finding = (scenario: Scenario, violation: Violation)
+
+  private func run(_ space: TwinsSpace, _ output: Output) throws -> ExitCode {
+    let start = Stopwatch.wall.nanoseconds
+    let total = min(space.count, count ?? .max)
+    var indices = (0..<space.indexCount).makeIterator()
+    var (begun, done): (UInt64, UInt64) = (0, 0)
+    var found: Finding?
+    try OrderedWork(size: jobs).run("scenarios", WorkRange(total: total), output) {
+      () -> Scenario? in
+      while begun < total, let index = indices.next() {
+        guard let scenario = space.scenario(at: index) else { continue }
+        begun += 1
+        return scenario
+      }
+      return nil
+    } by: { scenario in
+      (try? Trial(of: scenario))?.verdict
+    } deliver: { scenario, violation in
+      done += 1
+      if let violation { found = (scenario, violation) }
+      return violation == nil
+    }
+    let wall = Double(Stopwatch.wall.nanoseconds - start) / 1e9
+    return try report(found, of: space, done: done, wall: wall, output)
+  }
+
+  private func report(
+    _ found: Finding?, of space: TwinsSpace, done: UInt64, wall: Double, _ output: Output
+  ) throws -> ExitCode {
+    var violations: [JSON] = []
+    var (code, smallest) = (ExitCode.success, String?.none)
+    if let found {
+      let kind = found.violation.kind
+      code = kind.isSafety ? .safety : .liveness
+      var shrinker = ScenarioShrinker(found.scenario, kind: kind, budget: budget)
+      shrinker.shrink()
+      var best = shrinker.best
+      best.story = ["\(found.violation)"]
+      smallest = best.description
+      violations.append([
+        "kind": .string(kind.rawValue), "detail": .string("\(found.violation)"),
+        "scenario": .string(best.description),
+      ])
+      for line in best.description.split(separator: "\n") { output.line("\(line)") }
+      output.line()
+    }
+    output.line(
+      "\(Human.count(done)) of \(Human.count(space.count)) scenarios in \(Human.time(nanoseconds: wall * 1e9)): "
+        + (found == nil ? output.paint("no violation", .good) : output.paint("a violation", .bad)))
+    output.record([
+      "replicas": .count(space.replicas), "rounds": .count(space.rounds),
+      "twins": .count(space.twins), "scenarios": .unsigned(done), "of": .unsigned(space.count),
+      "places": .unsigned(space.indexCount), "violations": .array(violations),
+      "wallSeconds": .number(wall),
+    ])
+    if let smallest, let path = out {
+      try output.save(despite: code) { try TextFile.write(smallest, to: path) }
+    }
+    return code
+  }
+}

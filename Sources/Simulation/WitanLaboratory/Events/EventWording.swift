@@ -1,0 +1,70 @@
+import Witan
+import WitanEvents
+import WitanProgram
+import WitanText
+
+/// Events as text.
+extension Event {
+  package var parties: String {
+    switch (actor == .noNode, subject == .noNode) {
+    case (true, true): ""
+    case (false, true): "\(actor)"
+    case (true, false): "\(subject)"
+    case (false, false): "\(actor) → \(subject)"
+    }
+  }
+
+  /// The event's fields: `relayed by 3, 2 hops`.
+  package func particulars(in study: any Study) -> String {
+    if kind == .faultProved { return faultDescription }
+    let layout = kind.layout
+    var parts: [String] = []
+    if let name = layout.value, !isFromNobody, !isEmptyMessage {
+      parts.append(Self.words(name, value))
+    }
+    if let name = layout.detail {
+      let meaning = kind.isOfReplicas ? meaningAmongReplicas : study.meaning(of: self)
+      parts.append(meaning ?? Self.words(name, UInt64(detail)))
+    }
+    if let name = layout.hops { parts.append(Self.words(name, UInt64(hops))) }
+    return parts.filter { !$0.isEmpty }.joined(separator: ", ")
+  }
+
+  /// Whether no peer relayed the message.
+  private var isFromNobody: Bool {
+    kind.layout.value == "relayed_by" && value == UInt64(NodeID.noNode.rawValue)
+  }
+
+  /// Whether the message isn't about a block.
+  private var isEmptyMessage: Bool { kind.layout.value == "digest" && value == 0 }
+
+  private static func words(_ name: String, _ number: UInt64) -> String {
+    switch name {
+    case "digest", "root": return "\(name) \(number.digits.prefix(8))"
+    case "message": return StatementKind(rawValue: UInt8(clamping: number))?.name ?? "request"
+    default: break
+    }
+    if name.hasSuffix("_us") {
+      return "\(name.dropLast(3).replacing("_", with: " ")) \(Human.time(Micros(number)))"
+    }
+    let name = name.replacing("_", with: " ")
+    return name == "hops" ? number.counted("hop") : "\(name) \(Human.count(number))"
+  }
+
+  package var style: TextStyle? {
+    switch kind {
+    case .pendingBlock, .provenBlock, .finalisedBlock, .l1Finalized, .nodeOnline: .good
+    case .nodeOffline, .callRefused, .slashed, .equivocationSeen, .l1Reorganised, .roundFailed: .bad
+    case .executed, .machineStarted, .machineResumed, .checkpointStable, .stateInstalled: .good
+    case .machineDied, .machineHalted, .faultProved, .proposalRefused, .stateDiverged,
+      .violationFound:
+      .bad
+    case .messageLost, .messageRefused, .leaderSuspected, .faultPlanned: .doubtful
+    case .viewEntered, .epochEntered: .strong
+    case .l1Submission: detail == 0 ? .good : .bad
+    case .messageDropped, .partitionChanged: .doubtful
+    case .epochStart, .slotStart, .simulationStart, .simulationEnd: .strong
+    default: nil
+    }
+  }
+}

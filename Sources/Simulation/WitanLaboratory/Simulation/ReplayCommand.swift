@@ -1,0 +1,151 @@
+import Witan
+import WitanEventFiles
+import WitanEvents
+import WitanProgram
+import WitanSimulation
+import WitanText
+
+/// `witan replay`
+package enum ReplayCommand {
+  struct Options: Sendable {
+    /// A scenario, or the events of a run.
+    var file: String?
+    var instant: Micros?
+    var replica: Int?
+    var follows = false
+    var end: Micros?
+    var events: String?
+  }
+
+  package static func command(in laboratory: Laboratory) -> Command {
+    Command(
+      "replay", .study, "repeat a run, or show its replicas at any instant",
+      discussion: [
+        "A scenario is run again, with the same result each time. Recorded events are only read; with "
+          + "those of witan rollup, --replica is the number of a validator."
+      ],
+      options: Options(),
+      parameters: [
+        .operand(
+          \.file, .file, isRequired: true,
+          "a scenario, or events in a .sqlite file"),
+        .option("at", \.instant, .duration(), "instant to show, like 2.5s; default: the end"),
+        .option("replica", \.replica, .integer(0...100_000), "replica to show; default: all"),
+        .flag("follow", \.follows, "print the events after that instant"),
+        .option("until", \.end, .duration(), "end of --follow"),
+        .option(
+          "events", \.events, .file,
+          "record the events of a scenario in this .sqlite, .jsonl or .csv"
+        ),
+      ],
+      examples: [
+        Example("witan replay crash.scenario", "runs a scenario and prints its report"),
+        Example("witan replay crash.scenario --at 2.5s --replica 1", "shows replica 1 after 2.5 s"),
+        Example(
+          "witan replay crash.scenario --at 1s --follow --until 1.2s",
+          "prints the events of 200 ms"),
+        Example("witan replay run.sqlite --at 2.5s", "shows all replicas of a recorded run"),
+      ]
+    ) { options, output in
+      guard let file = options.file else { return .usage }
+      try options.checkSpan()
+      if (try? EventFormat(of: file)) != nil {
+        try options.show(eventsIn: file, output, laboratory.study)
+        return .success
+      }
+      let request = try ScenarioRequest(SimulateOptions(file: file), in: laboratory)
+      let scenario = request.scenario
+      if let replica = options.replica, replica >= scenario.machines {
+        throw Diagnostic.noReplica(replica, among: scenario.machines)
+      }
+      var run = try request.begin()
+      guard options.instant != nil || options.end != nil || options.replica != nil else {
+        for line in scenario.story { output.line(output.paint(line.harmless, .faint)) }
+        if !scenario.story.isEmpty { output.line() }
+        return try RunReporter(
+          scenario: scenario, traces: options.follows, events: options.events,
+          command: "witan replay \(file.shellWord)", output: output, laboratory: laboratory
+        ).complete(&run)
+      }
+      let code = try show(&run, scenario, options, output)
+      if code != .success {
+        let property = code == .safety ? "safety" : "liveness"
+        output.warning("\(property) was violated; see witan replay \(file.shellWord)")
+      }
+      return code
+    }
+  }
+
+  private static func show(
+    _ run: inout Run, _ scenario: Scenario, _ options: Options, _ output: Output
+  ) throws -> ExitCode {
+    let file = try options.events.map { try EventWriter(path: $0) }
+    var recorder = RunRecorder(
+      of: &run, scenario, traces: options.follows, keepsBook: true, in: file)
+    var report: RunReport?
+    func show(_ run: Run) {
+      output.headline(run.headline(for: report?.findings ?? run.violations))
+      let view = ReplicaView(
+        book: recorder.book ?? ReplicaBook(), instant: run.cluster.now,
+        inside: (run.cluster, scenario))
+      view.show(options.replica, digest: run.cluster.account.digest.hex, to: output)
+    }
+    if let instant = options.instant {
+      run.advance(scenario, until: instant) { recorder.record($0, nil) }
+      show(run)
+      guard options.follows else {
+        try recorder.finish(run)
+        return .success
+      }
+      output.line()
+    }
+
+    if let end = options.end {
+      run.advance(scenario, until: end) { recorder.record($0, output) }
+    } else {
+      let outcome = run.complete(scenario, onObservations: { recorder.record($0, output) })
+      report = RunReport(scenario: scenario, run: run, judgement: .init(of: run, scenario, outcome))
+    }
+    let code = report?.exitCode ?? .success
+    let recording = Result { try recorder.finish(run, report) }
+    if options.follows { output.line() }
+    show(run)
+    try output.save(despite: code) { try recording.get() }
+    return code
+  }
+}
+
+extension ReplayCommand.Options {
+  fileprivate func checkSpan() throws(Diagnostic) {
+    if let end, !follows {
+      throw Diagnostic("--until \(end) needs --follow", remedy: "add --follow")
+    }
+    if let end, let instant, end <= instant {
+      throw Diagnostic(
+        "--until \(end) isn't after --at \(instant)", remedy: "give a later instant")
+    }
+  }
+
+  fileprivate func show(eventsIn file: String, _ output: Output, _ study: any Study) throws {
+    guard events == nil else {
+      throw Diagnostic(
+        "--events needs a scenario, and \(file.quotedPath) already contains events",
+        remedy: "give a scenario")
+    }
+    guard !follows else {
+      throw Diagnostic("--follow needs a scenario", remedy: "use witan events timeline", in: file)
+    }
+    guard try !EventsQuery.isOfReplicas(file) else {
+      try EventsQuery.printVerdict(in: file, output)
+      return try EventReplay(path: file, output: output, machine: replica, instant: instant).show()
+    }
+    guard let replica else {
+      throw Diagnostic(
+        "it contains events of validators, which are shown one at a time",
+        remedy: "give --replica N, or use witan events", in: file)
+    }
+    var options = EventsOptions()
+    (options.validator, options.instant) = (UInt32(clamping: replica), instant)
+    try study.printView(EventsQuery(file: file, options: options, output: output, study: study))
+  }
+}

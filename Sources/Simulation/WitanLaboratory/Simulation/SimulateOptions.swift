@@ -1,0 +1,99 @@
+import WitanProgram
+import WitanSimulation
+import WitanText
+
+/// The options of `witan simulate`: a scenario, and changes to it.
+struct SimulateOptions: Sendable {
+  struct PlannedFault: Hashable, Sendable {
+    /// The value of the option.
+    let text: String
+    let fault: Fault
+  }
+
+  enum AdversaryChoice: Hashable, Sendable {
+    /// Print the adversaries instead of running anything.
+    case list
+    case names([String])
+  }
+
+  /// In the order given.
+  var changes: [SettingChange<Scenario>] = []
+  var faulty: Int?
+  var adversaries: AdversaryChoice?
+  var partitions: [PlannedFault] = []
+  var crashes: [PlannedFault] = []
+  /// The scenario to start from.
+  var file: String?
+  var savedScenario: String?
+  var events: String?
+  var traces = false
+  var isFree = false
+
+  /// The command that repeats the run.
+  var command: String {
+    var words = ["witan simulate"]
+    if let file { words.append("--scenario \(file.shellWord)") }
+    words += changes.map(\.call)
+    if isFree { words.append("--free") }
+    if let faulty { words.append("--faulty \(faulty)") }
+    if case .names(let names) = adversaries {
+      words.append("--adversary \(names.joined(separator: ","))")
+    }
+    words += partitions.map { "--partition \($0.text.shellWord)" }
+    words += crashes.map { "--crash \($0.text.shellWord)" }
+    return words.joined(separator: " ")
+  }
+
+  static func parameters(in laboratory: Laboratory) -> [Parameter<SimulateOptions>] {
+    own
+      + Scenario.settings(in: laboratory.catalogue).map { setting in
+        let parameter = Parameter<SimulateOptions>.setting(
+          setting, of: laboratory.plainScenario, \.changes)
+        return setting.name == "judge" ? judge(parameter) : parameter
+      }
+  }
+
+  private static let own: [Parameter<SimulateOptions>] =
+    [
+      .option(
+        "faulty", \.faulty, .integer(0...4_096),
+        "number of Byzantine replicas; default: one for each --adversary"),
+      .option(
+        "adversary", \.adversaries, .adversaries,
+        "behaviour of the Byzantine replicas, in turns; --faulty alone makes them silent; \"list\" explains all"
+      ),
+      .repeatable(
+        "partition", \.partitions, .partition,
+        "cut the network for a while: 1s..3s:0,1|2,3; -> instead of | cuts one direction"),
+      .repeatable(
+        "crash", \.crashes, .crash,
+        "crash replicas and restart them: 2@1s..4s; without an end they stay down"),
+      .option("scenario", \.file, .file, "start from this scenario; other options change it"),
+      .option("save-scenario", \.savedScenario, .file, "write the scenario to this file"),
+      .option("events", \.events, .file, "record all events in this .sqlite, .jsonl or .csv"),
+      .flag("free", \.isFree, "remove the scenario's costs: work takes no virtual time"),
+      .flag("trace", \.traces, "print every event, except repetitions"),
+    ]
+
+  /// The setting with one more value, `auto`, which leaves the choice to ``ScenarioRequest``.
+  private static func judge(_ given: Parameter<SimulateOptions>) -> Parameter<SimulateOptions> {
+    var syntax = given.syntax
+    syntax.placeholder = "auto|" + syntax.placeholder
+    syntax.candidates = .words(
+      [Candidate("auto")] + ClaimJudge.allCases.map { Candidate($0.rawValue) })
+    syntax.help += "; auto takes that of --scenario, or else Z3 if it needs only seconds"
+    return Parameter(syntax: syntax, defaultText: { _ in "auto" }) {
+      (options, text) throws(Diagnostic) in
+      if text != "auto" { try given.apply(&options, text) }
+    }
+  }
+}
+
+extension Laboratory {
+  /// The scenario without options.
+  var plainScenario: Scenario {
+    var scenario = Scenario()
+    scenario.application = application.simulated
+    return scenario
+  }
+}

@@ -1,0 +1,57 @@
+import Foundation
+import Harness
+import WitanNode
+import WitanText
+
+/// What the benchmarks measure on a cluster.
+extension ProcessCluster {
+  /// Starts four nodes, and waits until they are connected.
+  static func connected() throws -> ProcessCluster {
+    let cluster = try ProcessCluster(4)
+    try cluster.run("client --cluster . submit a b")
+    return cluster
+  }
+
+  func status(of index: Int) throws -> JSON? {
+    try run("client --cluster . status").first { $0["replica"]?.unsigned == UInt64(index) }
+  }
+
+  /// Waits until a node has executed all that r0 had a moment before, and returns its status.
+  @discardableResult
+  func awaitCaughtUp(_ index: Int, within seconds: Double = 600) throws -> JSON {
+    let end = Date(timeIntervalSinceNow: seconds)
+    while true {
+      let target = try status(of: 0)?["executed"]?.unsigned ?? .max
+      if let status = try status(of: index), status["executed"]?.unsigned ?? 0 >= target,
+        status["votes"] == .bool(true)
+      {
+        return status
+      }
+      try require(Date() < end, "r\(index) doesn't catch up")
+      Thread.sleep(forTimeInterval: 0.5)
+    }
+  }
+
+  /// The seconds of all nodes together.
+  var processorTime: Double {
+    processes.values.reduce(0) {
+      $0 + Double(SystemClock.processorTime(of: $1.id).rawValue) / 1e6
+    }
+  }
+
+  /// The size of the files in a node's data folder.
+  func diskSize(of index: Int) throws -> Double {
+    try FileManager.default.contentsOfDirectory(
+      at: URL(filePath: data(of: index)), includingPropertiesForKeys: nil
+    ).reduce(0) {
+      $0 + Double((try? $1.resourceValues(forKeys: [.fileSizeKey]).fileSize) ?? 0)
+    }
+  }
+}
+
+func inNewFolder<Value>(_ body: (URL) throws -> Value) throws -> Value {
+  let folder = FileManager.default.temporaryDirectory.appending(path: "witan-\(UUID())")
+  try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+  defer { try? FileManager.default.removeItem(at: folder) }
+  return try body(folder)
+}

@@ -1,0 +1,1 @@
+../../Kit/WitanTestSupport/URL+Repository.swift
