@@ -84,7 +84,7 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
       }
     } catch {
       guard case .declined(let reason) = error, !reason.isEmpty,
-        !reason.hasPrefix(Judgement.provisional)
+        !reason.hasPrefix(ProofStatus.provisional)
       else { throw error }
       throw Aborted.unproved(reason: reason)
     }

@@ -1,10 +1,10 @@
-@_exported import WitanPropertyKit
 import Witan
 import WitanDraw
+import WitanGossip
 import WitanLedger
 import WitanLedgerSimulation
-import WitanGossip
 import WitanProofs
+@_exported import WitanPropertyKit
 import WitanSimulation
 
 // Signatures are Ed25519, for the network `Digest.zero`.
@@ -98,7 +98,7 @@ extension Generator where Value == Scenario {
       var scenario = Scenario(drawing: &draw, profile: profile)
       try assume(scenario.replicas + scenario.reserve <= 7 && scenario.clients <= 3)
       scenario.blocks = draw.integer(in: 2...4)
-      (scenario.claims, scenario.entries) = (1, min(scenario.entries, 100))
+      (scenario.operations, scenario.entries) = (1, min(scenario.entries, 100))
       return scenario
     }
   }

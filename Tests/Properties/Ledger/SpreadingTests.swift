@@ -11,7 +11,7 @@ struct SpreadingTests {
       var scenario = Scenario()
       scenario.application = .ledger
       scenario.blocks = draw.integer(in: 3...8)
-      scenario.claims = 1
+      scenario.operations = 1
       scenario.checkpoint = draw.integer(in: 1...4)
       scenario.window = 2 * scenario.checkpoint
       scenario.viewTimeout = .milliseconds(300)

@@ -25,7 +25,7 @@ struct LivenessTests {
       var scenario = Scenario()
       scenario.replicas = draw.integer(in: 4...7)
       scenario.blocks = draw.integer(in: 1...2)
-      scenario.claims = 1
+      scenario.operations = 1
       scenario.viewTimeout = .milliseconds(100 * draw.integer(in: 2...10))
       scenario.quality.latency = .fixed(draw.integer(in: 1_000...40_000))
       scenario.seed = 1 + draw.choice(upTo: 999_999)
@@ -53,7 +53,7 @@ struct LivenessTests {
       var scenario = Scenario()
       let latency: UInt64 = draw.integer(in: 500...1_500)
       scenario.blocks = draw.integer(in: 2...4)
-      scenario.claims = 1
+      scenario.operations = 1
       scenario.quality.latency = .fixed(latency * 1_000)
       scenario.limit = .seconds(120)
       scenario.seed = 1 + draw.choice(upTo: 999_999)
@@ -78,7 +78,7 @@ struct LivenessTests {
       var scenario = Scenario()
       scenario.replicas = draw.integer(in: 4...7)
       scenario.blocks = 1_000
-      scenario.claims = 1
+      scenario.operations = 1
       scenario.viewTimeout = .milliseconds(300)
       scenario.limit = .seconds(2)
       scenario.seed = 1 + draw.choice(upTo: 999_999)

@@ -56,7 +56,7 @@ struct MonitoringTests {
     scenario.application = .ledger
     scenario.judge = .simulated
     scenario.blocks = draw.integer(in: 4...7)
-    scenario.claims = draw.integer(in: 1...4)
+    scenario.operations = draw.integer(in: 1...4)
     scenario.clients = draw.integer(in: 1...3)
     scenario.seed = 1 + draw.choice(upTo: 999_999)
     return scenario
@@ -100,7 +100,7 @@ struct MonitoringTests {
   @Test(.cases(20)) func `P33 at any instant events tell how much waits at each replica`() {
     property { draw in
       var scenario = Scenario()
-      scenario.claims = 1
+      scenario.operations = 1
       scenario.clients = draw.integer(in: 2...8)
       scenario.blocks = 1_000
       scenario.seed = 1 + draw.choice(upTo: 999_999)

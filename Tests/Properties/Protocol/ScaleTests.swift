@@ -12,7 +12,7 @@ struct ScaleTests {
       // `witan-bench simulation` measures networks with thousands of members.
       scenario.replicas = draw.integer(in: 7...13)
       scenario.blocks = 1
-      scenario.claims = 1
+      scenario.operations = 1
       scenario.quality.latency = .normal(
         mean: draw.integer(in: 50_000...100_000), deviation: 20_000)
       scenario.seed = 1 + draw.choice(upTo: 999_999)

@@ -20,7 +20,7 @@ struct StakeTests {
       let total = VotingPower(scenario.weights.reduce(0, +))
       try assume(UInt64(purses) * stake <= Quorum(total: total).faultBound.rawValue)
       scenario.blocks = draw.integer(in: 2...4)
-      scenario.claims = 1
+      scenario.operations = 1
       scenario.viewTimeout = .milliseconds(300)
       let role = try draw(.elements(of: Adversaries.all.map(\.name)))
       scenario.adversaries = [

@@ -14,7 +14,7 @@ extension Generator where Value == Scenario {
       var scenario = Scenario()
       scenario.replicas = draw.integer(in: 4...7)
       scenario.blocks = draw.integer(in: 2...3)
-      scenario.claims = 1
+      scenario.operations = 1
       scenario.viewTimeout = .milliseconds(300)
       let most = Int(Double(scenario.replicas) * share.upperBound)
       let least = Int((Double(scenario.replicas) * share.lowerBound).rounded(.up))

@@ -105,7 +105,7 @@ enum StressCommand {
     if options.cluster != nil { return try ClusterStress.run(options, output) }
     let outcomes = try run(options, output)
     if let path = options.page {
-      try TextFile.write(StressPage(options: options, outcomes: outcomes).html, to: path)
+      try TextFile.write(StressDocument(options: options, outcomes: outcomes).html, to: path)
     }
     return .success
   }

@@ -65,7 +65,7 @@ extension Deployment {
   // MARK: Claims
 
   /// Shared requests have none: a command with claims never runs in one.
-  public func judge(_ request: Request, under parameters: Parameters) -> Judgement {
+  public func judge(_ request: Request, under parameters: Parameters) -> ProofStatus {
     guard App.Obligation.self != Never.self, !App.isShared(request) else { return .noClaims }
     // Earlier programs don't know the commands of a later revision, and must come to the same result.
     let commands = request.operations.compactMap { try? CBOR.decode(App.Command.self, from: $0) }
@@ -216,7 +216,7 @@ extension Deployment {
     } catch { return CallResult(state.fault ?? error, of: App.Failure.self).encoded }
   }
 
-  /// A proof shows the neighbours of its rows, so that only public ones have one.
+  /// Only public tables have proofs, because a proof reveals adjacent rows.
   public static func certifiedAnswer(to query: [UInt8], in state: StateMap) throws -> [UInt8]? {
     guard case .rows(let range, let limit) = try CBOR.decode(Reading.self, from: query),
       range.isValid, range.isPublic

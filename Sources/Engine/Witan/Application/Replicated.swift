@@ -33,7 +33,7 @@ public protocol Replicated: Sendable {
   /// Checks the claims of an admitted request, on arrival and before a vote. The result must depend only on
   /// the request and the parameters of the epoch. A request with claims is proposed only when a quorum has
   /// proved them, so that no vote waits for a solver.
-  func judge(_ request: Request, under parameters: Parameters) -> Judgement
+  func judge(_ request: Request, under parameters: Parameters) -> ProofStatus
 
   /// Whether the client has paid for the work that its request causes. Called before `admits` when
   /// a request arrives, but never for a block, so the result may depend on the state. Once it is
@@ -99,7 +99,7 @@ extension Replicated {
 
   public func admits(_ request: Request) -> Bool { true }
 
-  public func judge(_ request: Request, under parameters: Parameters) -> Judgement { .noClaims }
+  public func judge(_ request: Request, under parameters: Parameters) -> ProofStatus { .noClaims }
 
   public func isPaid(_ request: Request) -> Bool { true }
 

@@ -6,7 +6,7 @@ extension Engine {
     let awaited = sessions.governance.awaited.first { $0.id == replica.id }
     guard let signer = replica.keyring.last(where: { $0.publicKey == awaited?.key }),
       !replica.hasLostVotes, !replica.lacksState, !replica.isBehind,
-      pending.parameters.lack(ofRevision: replica.revision) == nil,
+      pending.parameters.missingSupport(ofRevision: replica.revision) == nil,
       solvers.map({ $0 + [replica.parameters.solver] })?.contains(pending.parameters.solver) ?? true
     else { return }
     let operations = [Directive.ready(pending.encodedDigest).operation]

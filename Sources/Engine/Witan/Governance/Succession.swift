@@ -188,8 +188,10 @@ public struct Succession {
     else { throw Host<ByteStore>.Failure.otherState }
     var timestamp = max(timeOfDay, checkpoint?.timestamp ?? 0)
     for block in blocks {
-      if let lack = sessions.governance.parameters.lack(ofRevision: application.revision) {
-        throw lack
+      if let missing = sessions.governance.parameters.missingSupport(
+        ofRevision: application.revision)
+      {
+        throw missing
       }
       timestamp = max(timestamp, block.header.timestamp)
       let plan = ExecutionPlan(block, &sessions)
@@ -201,10 +203,10 @@ public struct Succession {
     var parameters = governance.parameters
     adjust(&parameters)
     parameters.keepLifetime(of: governance.parameters)
-    if let lack = parameters.lack(
+    if let missing = parameters.missingSupport(
       ofRevision: max(application.revision, Int(governance.parameters.revision)))
     {
-      throw lack
+      throw missing
     }
     var successor = try Genesis(
       name: genesis.name, members: members ?? governance.voters,

@@ -163,7 +163,9 @@ package struct Engine: Sendable {
       let position = gate.journal.position
       gate.add(record)
       if isTraced, gate.journal.position > position { outputs.append(.record(record)) }
-      if case .epoch = record, let lack = replica.lack { add(.act(.report(.outdated(lack)))) }
+      if case .epoch = record, let missing = replica.missingSupport {
+        add(.act(.report(.outdated(missing))))
+      }
     case .send(let message, let receiver):
       if isTraced { outputs.append(.message(message, to: receiver)) }
       add(.act(.send(message, to: receiver)))

@@ -31,31 +31,31 @@ public struct Execution: Sendable {
 struct ExecutionPlan: Sendable {
   let execution: Execution
   /// One for each request, or empty if all run, which is the common case.
-  private let judgements: [SessionTable.Judgement]
+  private let treatments: [SessionTable.Treatment]
 
   /// The decisions depend only on the executed order, so that all replicas agree (F12, F15).
   init(_ block: Block, _ sessions: inout SessionTable) {
     let (sequence, requests) = (block.header.height, block.requests)
     sessions.evict(at: sequence)
-    var judgements: [SessionTable.Judgement] = []
+    var treatments: [SessionTable.Treatment] = []
     // The highest request number of each client that runs in this block. Not needed for a single
     // request.
     let isAlone = requests.count == 1
     var ranHere: [PublicKey: UInt64] = [:]
     for (index, request) in requests.enumerated() {
-      var judgement = sessions.judge(request, at: sequence)
+      var treatment = sessions.judge(request, at: sequence)
       if let number = ranHere[request.client], request.number <= number {
-        judgement = .refused(.stale)
+        treatment = .refused(.stale)
       }
-      if judgement == .run, !isAlone { ranHere[request.client] = request.number }
-      if judgement != .run, judgements.isEmpty {
-        judgements = Array(repeating: .run, count: requests.count)
+      if treatment == .run, !isAlone { ranHere[request.client] = request.number }
+      if treatment != .run, treatments.isEmpty {
+        treatments = Array(repeating: .run, count: requests.count)
       }
-      if !judgements.isEmpty { judgements[index] = judgement }
+      if !treatments.isEmpty { treatments[index] = treatment }
     }
-    self.judgements = judgements
+    self.treatments = treatments
     var running =
-      judgements.isEmpty ? requests : zip(requests, judgements).filter { $0.1 == .run }.map(\.0)
+      treatments.isEmpty ? requests : zip(requests, treatments).filter { $0.1 == .run }.map(\.0)
     if running.contains(where: \.isDirective) { running.removeAll(where: \.isDirective) }
     let (parameters, isNew) = (sessions.governance.parameters, sessions.governance.hasChanged)
     execution = Execution(
@@ -79,7 +79,7 @@ struct ExecutionPlan: Sendable {
     var bodies: [ReplyBody] = []
     for (index, request) in execution.block.requests.enumerated() {
       let outcome: Outcome
-      switch judgements.isEmpty ? .run : judgements[index] {
+      switch treatments.isEmpty ? .run : treatments[index] {
       case .run:
         let bytes =
           request.isDirective

@@ -95,7 +95,7 @@ public struct Host<App: Replicated>: Sendable {
       genesis: genesis, from: checkpoint, identity: identity, signer: signer, others: others,
       scheme: scheme, recovering: recovery, isTrusted: isWhole, hasLostVotes: hasLostVotes,
       revision: application.revision)
-    if let lack = replica.lack { throw lack }
+    if let missing = replica.missingSupport { throw missing }
     if recovery.hasVotes(beyond: replica) { throw Failure.missingCheckpoint }
     // The certificate goes into view-changes, and its source may have damaged the signatures.
     if let checkpoint, !checkpoint.certificate.endsEpoch,

@@ -107,7 +107,7 @@ extension Replica {
     if restored.openedBy?.newView.signed != openedBy?.newView.signed {
       return "that view \(votedView) was opened"
     }
-    if restored.forgotten != preparing { return "that it has prepared blocks in its view" }
+    if restored.viewAtRestart != preparing { return "that it has prepared blocks in its view" }
     for raw in window.sequences {
       let sequence = SequenceNumber(raw)
       guard window[sequence].lockDigest != nil else { continue }

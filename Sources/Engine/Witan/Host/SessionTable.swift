@@ -34,7 +34,7 @@ extension StateMap {
 /// floor. So no request runs twice, and a newly signed one is never refused.
 struct SessionTable: Sendable {
   /// The treatment of a request at a sequence.
-  enum Judgement: Equatable {
+  enum Treatment: Equatable {
     case run
     /// The request ran before, with this outcome.
     case repeated(Outcome, at: SequenceNumber)
@@ -79,7 +79,7 @@ struct SessionTable: Sendable {
   }
 
   /// Decides how a request would be treated if it were executed at this sequence.
-  func judge(_ request: Request, at sequence: SequenceNumber) -> Judgement {
+  func judge(_ request: Request, at sequence: SequenceNumber) -> Treatment {
     let failures = state.reader.failures
     let session: Session? = state.record(Self.key(ofSession: request.client.bytes))
     guard session != nil || state.reader.failures == failures else { return .refused(.notServing) }

@@ -12,7 +12,7 @@ extension Replica {
     guard execution.inFlight == nil, execution.isTrusted, !transfer.isInstalling,
       execution.unsaved < 2,
       next <= window.high, window.isDecided(next), let block = window[next].decidedBlock,
-      parameters.lack(ofRevision: revision) == nil
+      parameters.missingSupport(ofRevision: revision) == nil
     else { return }
     execution.inFlight = block
     effects.append(.execute(block))

@@ -22,7 +22,7 @@ extension Replica {
       stable = latest
     }
     window = SlotWindow(low: stable?.sequence ?? 0, size: parameters.window)
-    (preparing, forgotten) = (recovery.preparing, recovery.preparing)
+    (preparing, viewAtRestart) = (recovery.preparing, recovery.preparing)
     restoreView(recovery)
     restoreVotes(on: recovery.images.map(\.summary))
     for position in recovery.positions { restore(position) }

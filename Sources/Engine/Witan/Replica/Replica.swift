@@ -88,7 +88,7 @@ public struct Replica: Sendable {
   var votedView: View = 0
   /// The last view in which this replica has prepared new blocks, and that view as of its last restart.
   var preparing: ViewID?
-  var forgotten: ViewID?
+  var viewAtRestart: ViewID?
 
   // Checkpoints and state transfer.
   var stable: CheckpointCertificate? {
@@ -166,7 +166,7 @@ public struct Replica: Sendable {
 
   /// Whether this replica has forgotten which blocks it prepared in its view. It still commits.
   @inline(__always)
-  package var isAbstaining: Bool { forgotten == ViewID(view, in: current.epoch) }
+  package var isAbstaining: Bool { viewAtRestart == ViewID(view, in: current.epoch) }
 
   public var epoch: Epoch { current.epoch }
   public var currentMembers: Membership { current.members }
@@ -182,7 +182,7 @@ public struct Replica: Sendable {
   public var split: StateSplit? { checkpoints.split }
 
   /// What this program lacks for the latest known epoch.
-  var lack: Outdated? { verifier.parameters.lack(ofRevision: revision) }
+  var missingSupport: Outdated? { verifier.parameters.missingSupport(ofRevision: revision) }
 
   public var gatheredEvidence: [Evidence] { evidence.evidence }
   /// The time that a request, or the opening of a view, may take at present.
@@ -217,7 +217,7 @@ public struct Replica: Sendable {
     if let known = key(among: members) { signer = known }
     parameters = verifier.parameters(of: members)
     pacemaker.parameters = parameters
-    let mayVote = rejoining == nil && parameters.lack(ofRevision: revision) == nil
+    let mayVote = rejoining == nil && parameters.missingSupport(ofRevision: revision) == nil
     current = CurrentEpoch(
       epoch: epoch, members: members, id: id, key: mayVote ? signer.publicKey : nil)
   }

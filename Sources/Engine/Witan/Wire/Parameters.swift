@@ -83,7 +83,7 @@ public struct Parameters: Hashable, Sendable, Canonical {
   }
 
   /// What a program with this revision of the application lacks to follow these parameters, or nil.
-  func lack(ofRevision own: Int) -> Outdated? {
+  func missingSupport(ofRevision own: Int) -> Outdated? {
     if revision > own { return .revision(Int(revision), own: own) }
     return protocolVersion > Self.latestProtocolVersion ? .protocolVersion(protocolVersion) : nil
   }
@@ -183,13 +183,13 @@ public enum Outdated: Error, Hashable, Sendable, CustomStringConvertible {
   case protocolVersion(UInt32)
 
   public var description: String {
-    let lack =
+    let missing =
       switch self {
       case .revision(let needed, let own):
         "revision \(needed) of the application, and this program has revision \(own)"
       case .protocolVersion(let needed):
         "version \(needed) of the protocol, and this program has version \(Parameters.latestProtocolVersion)"
       }
-    return "the network runs \(lack); install a newer one, and start it with the same data"
+    return "the network runs \(missing); install a newer one, and start it with the same data"
   }
 }

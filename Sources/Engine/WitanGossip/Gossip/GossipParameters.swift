@@ -46,7 +46,7 @@ public struct GossipParameters: Hashable, Sendable {
   public var retransmission = 3
 
   /// Whether messages are forwarded only after the application has accepted them.
-  public var awaitsJudgement = false
+  public var awaitsValidation = false
   /// The number of invalid messages after which a neighbour is disconnected and banned.
   public var offenceLimit = 3
   public var ban: Micros = .seconds(600)

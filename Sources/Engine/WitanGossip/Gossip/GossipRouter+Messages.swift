@@ -21,7 +21,7 @@ extension GossipRouter {
       return
     }
     let peer = peers[slot].node
-    guard parameters.awaitsJudgement else {
+    guard parameters.awaitsValidation else {
       remember(message, verdict: .accepted, from: peer, at: now)
       effects.append(.deliver(message, from: peer))
       forward(message, topic: topic, except: slot, into: &effects)
@@ -48,7 +48,7 @@ extension GossipRouter {
   }
 
   mutating func judge(
-    _ id: MessageID, _ judgement: Judgement, at now: Micros, into effects: inout [Effect]
+    _ id: MessageID, _ judgement: ValidationResult, at now: Micros, into effects: inout [Effect]
   ) {
     guard let position = seen.find(id) else { return }
     guard let index = pending.firstIndex(where: { $0.message.id == id }) else {

@@ -26,7 +26,7 @@ public struct GossipRouter<Payload: Sendable>: Sendable {
   }
 
   /// The application's verdict on a message.
-  public enum Judgement: Hashable, Sendable {
+  public enum ValidationResult: Hashable, Sendable {
     /// Valid: forward it.
     case accept
     /// Don't forward it, and blame no neighbour.
@@ -45,7 +45,7 @@ public struct GossipRouter<Payload: Sendable>: Sendable {
     case received(RPC, from: NodeIndex)
     /// The interval is ``GossipParameters/heartbeat``.
     case heartbeat
-    case judged(MessageID, Judgement)
+    case judged(MessageID, ValidationResult)
   }
 
   public enum Effect: Sendable {

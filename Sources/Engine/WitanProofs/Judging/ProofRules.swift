@@ -24,7 +24,7 @@ extension Claim: Provable {
     }
   }
 
-  public static func judge(_ claims: [Claim], under parameters: Parameters) -> Judgement {
+  public static func judge(_ claims: [Claim], under parameters: Parameters) -> ProofStatus {
     let budget = claims.reduce(UInt64(0)) { $0 + UInt64($1.budget) }
     guard budget <= parameters.claimBudget else {
       return .refused(
@@ -33,7 +33,8 @@ extension Claim: Provable {
     let failed = zip(claims, adjudicator.rulings(on: claims)).first { !$1.isProved }
     return failed.map {
       .refused(
-        reason: ($1.isReproducible ? "" : Judgement.provisional) + "'\($0.title)' is \($1.outcome)")
+        reason: ($1.isReproducible ? "" : ProofStatus.provisional)
+          + "'\($0.title)' is \($1.outcome)")
     } ?? .proved
   }
 }

@@ -17,13 +17,13 @@ public struct ReplicaBook: Sendable {
   public private(set) var roster = ReplicaRoster()
   /// The voting power of one vote, if all members have the same.
   private var powerOfOne: UInt64 = 1
-  private var pages: [NodeID: ReplicaPage] = [:]
+  private var snapshots: [NodeID: ReplicaSnapshot] = [:]
   private var seatings: [(epoch: Epoch, seating: Seating)] = []
 
   public init() {}
 
   /// The state of a machine.
-  public subscript(machine: NodeID) -> ReplicaPage? { pages[machine] }
+  public subscript(machine: NodeID) -> ReplicaSnapshot? { snapshots[machine] }
 
   /// The members of an epoch, if it is in memory.
   public func seating(of epoch: Epoch) -> Seating? {
@@ -32,8 +32,8 @@ public struct ReplicaBook: Sendable {
 
   /// The leader of the view that a machine is in or waits for.
   public func leader(at machine: NodeID) -> ReplicaID? {
-    guard let page = pages[machine] else { return nil }
-    return seating(of: page.epoch)?.leader(of: page.view)
+    guard let snapshot = snapshots[machine] else { return nil }
+    return seating(of: snapshot.epoch)?.leader(of: snapshot.view)
   }
 
   /// A voting power as a decimal number of votes.
@@ -45,7 +45,7 @@ public struct ReplicaBook: Sendable {
     case .networkBegan: (powerOfOne, window) = (max(1, event.value), UInt64(event.hops))
     case .machinePresent:
       roster.record(event)
-      pages[event.actor] = ReplicaPage(name: event.subject.replica, window: window)
+      snapshots[event.actor] = ReplicaSnapshot(name: event.subject.replica, window: window)
     case .memberSeated:
       if !seatings.isEmpty { seatings[seatings.count - 1].seating.seat(event) }
     case .epochEntered:
@@ -54,8 +54,8 @@ public struct ReplicaBook: Sendable {
         seatings.append((epoch, Seating()))
         if seatings.count > Self.rememberedEpochs { seatings.removeFirst() }
       }
-      pages[event.actor]?.record(event)
-    default: pages[event.actor]?.record(event)
+      snapshots[event.actor]?.record(event)
+    default: snapshots[event.actor]?.record(event)
     }
   }
 }

@@ -25,7 +25,7 @@ package struct ClusterTimeline: EventView {
     }
   }
 
-  package private(set) var verdict = RunVerdict()
+  package private(set) var verdict = RecordedJudgement()
   package private(set) var messages = MessageTracker()
   /// Faults and views, blocks and requests, and messages. The frequent kinds don't displace the rare ones.
   private var excerpts = [Excerpt(), Excerpt(), Excerpt()]

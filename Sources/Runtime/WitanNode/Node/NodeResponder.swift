@@ -64,7 +64,7 @@ extension Deployment {
     else {
       throw Diagnostic(
         "the application has claims, and the node can't judge them",
-        remedy: "depend on the product WitanNodeProofs, and set no responder")
+        remedy: "depend on the product WitanProofs, and set no responder")
     }
     try claim.addWorkers(to: &configuration)
   }

@@ -29,7 +29,7 @@ package enum HelpCommand {
         }
         syntax = next
       }
-      HelpPage(syntax).print(to: output)
+      HelpText(syntax).print(to: output)
       return .success
     }
   }

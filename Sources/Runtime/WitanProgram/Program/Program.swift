@@ -151,7 +151,7 @@ extension Program {
   private func page(of path: [String], _ shared: SharedOptions) -> Command.Call {
     Command.Call(shared: shared) { output in
       guard let syntax = syntax.tree.first(where: { $0.path == path }) else { return .usage }
-      HelpPage(syntax).print(to: output)
+      HelpText(syntax).print(to: output)
       return .success
     }
   }

@@ -150,7 +150,7 @@ public final class NodeService<App: Replicated>: Sendable {
 
   private var metrics: String {
     let (status, health) = (node.status, health)
-    var page = MetricsPage()
+    var page = MetricsText()
     for (name, help, value) in status.counters {
       page.counter("witan_\(name)_total", help) { $0.sample(value) }
     }

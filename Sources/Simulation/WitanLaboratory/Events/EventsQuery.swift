@@ -36,8 +36,8 @@ package struct EventsQuery {
 
   package static func printVerdict(in file: String, _ output: Output) throws {
     guard try isOfReplicas(file) else { return }
-    let reader = try EventReader(path: file, matching: [EventFilter(RunVerdict.sources)])
-    var verdict = RunVerdict()
+    let reader = try EventReader(path: file, matching: [EventFilter(RecordedJudgement.sources)])
+    var verdict = RecordedJudgement()
     while case let events = try reader.next(), !events.isEmpty { verdict.add(contentsOf: events) }
     output.headline(verdict.headline)
     if output.printsJSON, let text = verdict.headline { output.warning(text.onOneLine) }

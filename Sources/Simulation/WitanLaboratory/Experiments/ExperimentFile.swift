@@ -89,7 +89,7 @@ struct ExperimentFile {
   }
 
   func page(of summary: ExperimentSummary) -> String {
-    ExperimentPage(
+    ExperimentDocument(
       summary, content: content, meanings: simulator.meanings
     ).html
   }

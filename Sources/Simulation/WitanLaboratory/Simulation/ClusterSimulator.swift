@@ -40,7 +40,7 @@ struct ClusterSimulator: Simulator {
 extension RunFigures {
   fileprivate init(of run: Run, _ judgement: Run.Judgement) {
     let (latency, finality) = (Percentiles(run.waits.latencies), Percentiles(run.finalities))
-    let (blocks, account) = (Double(run.decided.rawValue), run.cluster.account)
+    let (blocks, statistics) = (Double(run.decided.rawValue), run.cluster.statistics)
     func time(_ key: String, _ title: String, _ span: Micros?) -> Value {
       Value(Figure(key, title, .millis), span.map { Double($0.rawValue) / 1e3 })
     }
@@ -59,8 +59,9 @@ extension RunFigures {
         time("finalityMaxMillis", "proposal to decision, maximum", finality?.max),
         Value(
           Figure("messagesPerBlock", "messages per block", "messages"),
-          Double(account.messages) / blocks),
-        Value(Figure("bytesPerBlock", "bytes per block", "bytes"), Double(account.bytes) / blocks),
+          Double(statistics.messages) / blocks),
+        Value(
+          Figure("bytesPerBlock", "bytes per block", "bytes"), Double(statistics.bytes) / blocks),
         Value(Figure("safe", "safe runs", .share), judgement.isSafe ? 1 : 0),
         Value(Figure("live", "live runs", .share), judgement.isLive ? 1 : 0),
       ])

@@ -88,7 +88,7 @@ package enum ReplayCommand {
       let view = ReplicaView(
         book: recorder.book ?? ReplicaBook(), instant: run.cluster.now,
         inside: (run.cluster, scenario))
-      view.show(options.replica, digest: run.cluster.account.digest.hex, to: output)
+      view.show(options.replica, digest: run.cluster.statistics.digest.hex, to: output)
     }
     if let instant = options.instant {
       run.advance(scenario, until: instant) { recorder.record($0, nil) }

@@ -16,7 +16,7 @@ struct ReplicaView {
     output.line(output.paint("At \(Human.time(instant)):", .strong))
     if let machine {
       output.table(facts(of: NodeID(machine)).table)
-      if let page = book[NodeID(machine)] { printSlots(of: page, to: output) }
+      if let snapshot = book[NodeID(machine)] { printSlots(of: snapshot, to: output) }
     } else {
       output.table(overview)
     }
@@ -35,17 +35,17 @@ struct ReplicaView {
     if inside != nil { columns.append(.init("time-out", .right)) }
     var table = TextTable(columns + [.init("in progress")])
     for machine in book.roster.machines {
-      guard let page = book[machine] else { continue }
-      let status = status(of: machine, page)
-      let open = page.slots.filter { $0.slot.stage != .executed }
+      guard let snapshot = book[machine] else { continue }
+      let status = status(of: machine, snapshot)
+      let open = snapshot.slots.filter { $0.slot.stage != .executed }
       let shown = open.prefix(3).map { "#\($0.sequence) \($0.slot.stage.rawValue)" }
       let more = open.count > 3 ? ["\(open.count - 3) more"] : []
       var row: [TextTable.Cell] = [
         .init(book.roster.label(of: machine), .hue(Int(machine.rawValue))),
         .init(status.text, status.style),
-        .init("\(page.view)\(page.isActive ? "" : " (changing)")"),
-        .init(leader(at: machine)), .init("\(page.executed)"), .init("\(page.stable)"),
-        .init("\(page.waiting)"),
+        .init("\(snapshot.view)\(snapshot.isActive ? "" : " (changing)")"),
+        .init(leader(at: machine)), .init("\(snapshot.executed)"), .init("\(snapshot.stable)"),
+        .init("\(snapshot.waiting)"),
       ]
       if let replica = replica(at: machine) { row.append(.init(Human.time(replica.viewTimeout))) }
       table.append(row + [.init((shown + more).joined(separator: ", "))])
@@ -54,44 +54,45 @@ struct ReplicaView {
   }
 
   private func facts(of machine: NodeID) -> [Fact] {
-    guard let page = book[machine] else { return [] }
+    guard let snapshot = book[machine] else { return [] }
     let label = book.roster.label(of: machine)
-    let status = status(of: machine, page)
+    let status = status(of: machine, snapshot)
     let replica = replica(at: machine)
-    let block = replica?.lastBlock.hex ?? page.block?.digits
+    let block = replica?.lastBlock.hex ?? snapshot.block?.digits
     let state =
-      inside?.cluster.stateRoots[Int(machine.rawValue)].hex ?? page.state?.root.digits
+      inside?.cluster.stateRoots[Int(machine.rawValue)].hex ?? snapshot.state?.root.digits
     // Events contain the state only at checkpoints.
-    let stateSuffix = inside == nil ? page.state.map { " after #\($0.sequence)" } ?? "" : ""
-    let unreachable = unreachable(from: machine, page)
-    let convicted = page.convicted.sorted().map { "\($0)" }
+    let stateSuffix = inside == nil ? snapshot.state.map { " after #\($0.sequence)" } ?? "" : ""
+    let unreachable = unreachable(from: machine, snapshot)
+    let convicted = snapshot.convicted.sorted().map { "\($0)" }
     let blockText = block.map { ", block \($0.prefix(8))" } ?? ""
     return [
       Fact(
         "replica", .string(label), "replica",
         label + (status.text.isEmpty ? "" : ", \(status.text)"), status.style),
       Fact("machine", .count(machine.rawValue)),
-      Fact("standing", .string(page.standing.rawValue)),
-      Fact("adversaries", .strings(roles(of: page.name))),
+      Fact("standing", .string(snapshot.standing.rawValue)),
+      Fact("adversaries", .strings(roles(of: snapshot.name))),
       Fact("byzantine", .bool(book.roster.isByzantine(machine))),
-      Fact("epoch", .unsigned(page.epoch.rawValue)),
+      Fact("epoch", .unsigned(snapshot.epoch.rawValue)),
       Fact(
-        "view", .unsigned(page.view.rawValue), "view",
-        "\(page.view) of epoch \(page.epoch), \(page.isActive ? "active" : "waiting for new-view")"),
-      Fact("phase", .string(page.isActive ? "active" : "changingView")),
+        "view", .unsigned(snapshot.view.rawValue), "view",
+        "\(snapshot.view) of epoch \(snapshot.epoch), \(snapshot.isActive ? "active" : "waiting for new-view")"
+      ),
+      Fact("phase", .string(snapshot.isActive ? "active" : "changingView")),
       Fact("leader", .string(leader(at: machine)), "leader"),
       Fact(
-        "executed", .unsigned(page.executed.rawValue), "executed",
-        page.executed == 0 ? "nothing" : "#\(page.executed)\(blockText)"),
+        "executed", .unsigned(snapshot.executed.rawValue), "executed",
+        snapshot.executed == 0 ? "nothing" : "#\(snapshot.executed)\(blockText)"),
       Fact("block", .optional(block, JSON.string)),
       Fact(
         "stateRoot", .optional(state, JSON.string), state == nil ? nil : "state",
         "\(state?.prefix(8) ?? "")\(stateSuffix)"),
       Fact(
-        "stable", .unsigned(page.stable.rawValue), "stable",
-        page.stable == 0 ? "the genesis" : "#\(page.stable)"),
-      .text("window", "#\(page.stable.next) to #\(page.stable.advanced(by: book.window))"),
-      Fact("waiting", .unsigned(page.waiting), "waiting", page.waiting.counted("request")),
+        "stable", .unsigned(snapshot.stable.rawValue), "stable",
+        snapshot.stable == 0 ? "the genesis" : "#\(snapshot.stable)"),
+      .text("window", "#\(snapshot.stable.next) to #\(snapshot.stable.advanced(by: book.window))"),
+      Fact("waiting", .unsigned(snapshot.waiting), "waiting", snapshot.waiting.counted("request")),
       Fact(
         "viewTimeoutMillis", .optional(replica) { .millis($0.viewTimeout) },
         replica == nil ? nil : "time-out", replica.map { Human.time($0.viewTimeout) }),
@@ -101,23 +102,23 @@ struct ReplicaView {
       Fact(
         "outOfReach", .strings(unreachable), unreachable.isEmpty ? nil : "unreachable",
         unreachable.joined(separator: ", "), .doubtful),
-      Fact("slots", .array(page.slots.map(json))),
+      Fact("slots", .array(snapshot.slots.map(json))),
     ]
   }
 
-  private func printSlots(of page: ReplicaPage, to output: Output) {
+  private func printSlots(of snapshot: ReplicaSnapshot, to output: Output) {
     var table = TextTable([
       .init("sequence", .right), .init("state"), .init("block"), .init("prepares"),
       .init("commits"), .init("locked in view", .right),
     ])
-    let slots = page.slots
+    let slots = snapshot.slots
     let executed = slots.prefix { $0.slot.stage == .executed }.count
     for (sequence, slot) in slots.dropFirst(max(0, executed - 3)) {
       table.append(
         .init("#\(sequence)", .strong), .init(slot.stage.rawValue, slot.stage.style),
         .init(slot.block.map { String($0.digits.prefix(8)) } ?? ""),
-        .init(text(of: slot.prepares, in: page.epoch)),
-        .init(text(of: slot.commits, in: page.epoch)),
+        .init(text(of: slot.prepares, in: snapshot.epoch)),
+        .init(text(of: slot.commits, in: snapshot.epoch)),
         .init(slot.lockedIn.map { "\($0)" } ?? ""))
     }
     guard !table.rows.isEmpty else { return }
@@ -147,21 +148,22 @@ struct ReplicaView {
   private func roles(of name: ReplicaID) -> [String] { inside?.scenario.roles(of: name) ?? [] }
 
   /// The machines that are down, or that a partition separates from this one.
-  private func unreachable(from machine: NodeID, _ page: ReplicaPage) -> [String] {
+  private func unreachable(from machine: NodeID, _ snapshot: ReplicaSnapshot) -> [String] {
     book.roster.machines.compactMap { other in
       guard other != machine, let its = book[other] else { return nil }
       let isDown = its.standing == .down
       let label = book.roster.label(of: other)
-      return isDown ? "\(label) (down)" : its.part != page.part ? label : nil
+      return isDown ? "\(label) (down)" : its.part != snapshot.part ? label : nil
     }
   }
 
-  private func status(of machine: NodeID, _ page: ReplicaPage) -> (text: String, style: TextStyle?)
-  {
-    switch page.standing {
+  private func status(of machine: NodeID, _ snapshot: ReplicaSnapshot) -> (
+    text: String, style: TextStyle?
+  ) {
+    switch snapshot.standing {
     case .running:
       guard book.roster.isByzantine(machine) else { return ("", nil) }
-      let roles = roles(of: page.name)
+      let roles = roles(of: snapshot.name)
       return (roles.isEmpty ? "Byzantine" : roles.joined(separator: ", "), .doubtful)
     case .halted: return ("halted", .doubtful)
     case .down: return ("down", .bad)

@@ -32,7 +32,7 @@ struct RunRecorder {
 
   /// Records observations, and prints their trace if there is an output.
   mutating func record(_ observations: [Observation], _ output: Output?) {
-    for page in observations.lazy.compactMap(\.page) { file?.write(page[...]) }
+    for batch in observations.lazy.compactMap(\.batch) { file?.write(batch[...]) }
     guard recorder != nil else { return }
     var remarks: [Int: Trace.Remark] = [:]
     for observation in observations {

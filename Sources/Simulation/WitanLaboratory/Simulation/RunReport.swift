@@ -54,7 +54,7 @@ struct RunReport {
 
   private var facts: [Fact] {
     let cluster = run.cluster
-    let account = cluster.account
+    let statistics = cluster.statistics
     let adversaries = scenario.adversaries.grouped(by: \.adversary).map(\.name)
     let (online, informed) = cluster.following(run.decided)
     return [
@@ -75,8 +75,8 @@ struct RunReport {
       Fact("views", .count(run.viewChanges.count + 1), "views", views),
       Fact("viewChanges", .count(run.viewChanges.count)),
       Fact("suspicions", .count(run.suspicions.count)),
-      Fact("messages", .unsigned(account.messages)),
-      Fact("bytes", .unsigned(account.bytes)),
+      Fact("messages", .unsigned(statistics.messages)),
+      Fact("bytes", .unsigned(statistics.bytes)),
       Fact(
         "messagesByKind",
         .object(
@@ -98,7 +98,7 @@ struct RunReport {
       Fact("virtualMillis", .millis(cluster.now), "virtual time", Human.time(cluster.now)),
       Fact(
         "wallMillis", .number(wallMillis), "wall time", Human.time(nanoseconds: wallMillis * 1e6)),
-      Fact("digest", .string(account.digest.hex), "digest"),
+      Fact("digest", .string(statistics.digest.hex), "digest"),
       Fact("stateRoots", .strings(cluster.stateRoots.map(\.hex))),
       Fact("rewards", .optional(rewards) { .array($0.map(\.json)) }),
       Fact("culprits", .array(run.culprits.map { facts(of: $0).json })),
@@ -205,9 +205,9 @@ struct RunReport {
 
   // MARK: Messages
 
-  private var traffic: [(kind: StatementKind, traffic: WitanSimulation.Account.Traffic)] {
+  private var traffic: [(kind: StatementKind, traffic: TrafficStatistics.Traffic)] {
     StatementKind.allCases.compactMap { kind in
-      run.cluster.account.byKind[kind].map { (kind, $0) }
+      run.cluster.statistics.byKind[kind].map { (kind, $0) }
     }
   }
 
@@ -217,14 +217,14 @@ struct RunReport {
       table.append(
         .init(name, style), .init(Human.count(count), style), .init(Human.bytes(bytes), style))
     }
-    let account = run.cluster.account
-    var (count, bytes) = (account.messages, account.bytes)
+    let statistics = run.cluster.statistics
+    var (count, bytes) = (statistics.messages, statistics.bytes)
     for (kind, traffic) in traffic {
       row(kind.name, traffic.messages, traffic.bytes)
       (count, bytes) = (count - traffic.messages, bytes - traffic.bytes)
     }
     if count > 0 { row("forwarded requests", count, bytes) }
-    row("total", account.messages, account.bytes, .strong)
+    row("total", statistics.messages, statistics.bytes, .strong)
     return table
   }
 }

@@ -52,7 +52,8 @@ struct ScenarioRequest {
   private mutating func chooseJudge() {
     guard !options.changes.contains(where: { $0.name == "judge" }) else { return }
     let factors = [
-      UInt64(scenario.replicas), scenario.blocks, UInt64(scenario.claims), UInt64(scenario.clients),
+      UInt64(scenario.replicas), scenario.blocks, UInt64(scenario.operations),
+      UInt64(scenario.clients),
     ]
     scenario.judge = factors.reduce(1.0) { $0 * Double($1) } <= 4_000 ? .real : .simulated
   }

@@ -72,7 +72,7 @@ public struct AnyReplicated: Replicated {
   }
 
   public func admits(_ request: Request) -> Bool { machine.admits(request) }
-  public func judge(_ request: Request, under parameters: Parameters) -> Judgement {
+  public func judge(_ request: Request, under parameters: Parameters) -> ProofStatus {
     machine.judge(request, under: parameters)
   }
   public func isPaid(_ request: Request) -> Bool { machine.isPaid(request) }

@@ -78,7 +78,7 @@ public struct SimulatedStore: MapApplication {
     isPossible(request) && isCovered(request) && store.admits(request)
   }
 
-  public func judge(_ request: Request, under parameters: Parameters) -> Judgement {
+  public func judge(_ request: Request, under parameters: Parameters) -> ProofStatus {
     hasClaims && request.digest.bytes[1] < 128 ? .proved : .noClaims
   }
 

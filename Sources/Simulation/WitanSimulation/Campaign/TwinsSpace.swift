@@ -102,7 +102,7 @@ package struct TwinsSpace: Sendable {
     scenario.quality.latency = .fixed(Self.delay.rawValue)
     scenario.viewTimeout = .milliseconds(100)
     (scenario.checkpoint, scenario.window) = (4, 8)
-    scenario.claims = 1
+    scenario.operations = 1
     // More than can be decided, so that requests are pending in every round.
     scenario.blocks = 1_000
     scenario.limit = Self.round * UInt64(rounds) + Self.delay * Self.delaysPerAgreement

@@ -33,7 +33,7 @@ extension Cluster {
     }
     if configuration.keepsLog {
       let copies = receiver.map { homes(of: $0).count } ?? machines.count - 1
-      account.recordSent(message, copies: copies, size: size)
+      statistics.recordSent(message, copies: copies, size: size)
     }
     settleUnsent(position)
   }
@@ -165,7 +165,7 @@ extension Cluster {
     let usesInbox = configuration.delivery == .inbox && machines[index].isHonest
     let horizon = machines[index].host.engine.replica.verifier.horizon
     if !packets.isJudged(position, by: horizon) {
-      form(machines[index].host.engine.replica.verifier, opinionOn: position)
+      verifyPacket(at: position, using: machines[index].host.engine.replica.verifier)
     }
     if let message = packets.message(at: position) {
       if !machines[index].isHonest || observed.contains(.deliveries),
@@ -179,7 +179,7 @@ extension Cluster {
     // A message that fails verification never reaches the replica.
     emitLoss(position, to: index)
     guard !usesInbox else { return queueFrame(position, at: index) }
-    switch packets.opinion(at: position) {
+    switch packets.verification(at: position) {
     case .request(let request)?:
       emit(.deliveries, index, .requested(request.value))
       handle(.request(request), at: index)
@@ -231,22 +231,22 @@ extension Cluster {
   }
 
   /// Verifies a packet, and stores the result.
-  mutating func form(_ verifier: Verifier, opinionOn index: UInt32) {
+  mutating func verifyPacket(at index: UInt32, using verifier: Verifier) {
     var message: Verified<Message>?
-    var opinion: Packet.Opinion?
+    var verification: Packet.Verification?
     do throws(Rejection) {
       switch packets.content(at: index) {
       case .message(let unchecked):
         message = try verifier.verify(unchecked, from: sender(of: index))
       case .frame(let bytes): message = try verifier.verify(frame: bytes, from: sender(of: index))
-      case .request(let request): opinion = .request(try verifier.verify(request))
-      case .query(let query): opinion = .query(try verifier.verify(query))
+      case .request(let request): verification = .request(try verifier.verify(request))
+      case .query(let query): verification = .query(try verifier.verify(query))
       case .reply, .answer: throw .unsolicited
       }
     } catch {
-      opinion = .refused(error)
+      verification = .refused(error)
     }
-    packets.keep(message, opinion, by: verifier.horizon, at: index)
+    packets.keep(message, verification, by: verifier.horizon, at: index)
   }
 
   /// The replica at the other end of the connection.

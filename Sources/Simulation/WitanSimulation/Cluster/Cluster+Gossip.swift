@@ -231,7 +231,7 @@ extension Cluster {
     }
   }
 
-  private mutating func judge(_ delivery: GossipNetwork.Delivery, _ verdict: GossipVerdict) {
+  private mutating func judge(_ delivery: GossipNetwork.Delivery, _ verdict: GossipValidation) {
     gossipNetwork?.give(
       .judged(delivery.message.id, verdict), to: delivery.node, at: now, over: &network,
       into: &queue)
@@ -252,10 +252,10 @@ extension Cluster {
     let position = packets.add(content, from: payload.sender, size: payload.size)
     packets[position].pending = 1
     if configuration.keepsLog, case .message(let message) = content {
-      account.recordSent(message, copies: 1, size: payload.size)
+      statistics.recordSent(message, copies: 1, size: payload.size)
     }
-    form(machines[index].host.engine.replica.verifier, opinionOn: position)
-    if case .refused(let rejection)? = packets.opinion(at: position) {
+    verifyPacket(at: position, using: machines[index].host.engine.replica.verifier)
+    if case .refused(let rejection)? = packets.verification(at: position) {
       // Unknown members or epochs may be known elsewhere; false messages are false everywhere.
       var isFalse = rejection.provesFault || rejection == .badSignature
       // Unreadable messages aren't relayed.

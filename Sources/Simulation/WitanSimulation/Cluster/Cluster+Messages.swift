@@ -126,7 +126,7 @@ extension Cluster {
   /// A message arrives over gossip; returns the verdict for the router.
   mutating func receive(
     _ message: SignedMessage, on topic: Topic, at node: Int
-  ) -> GossipVerdict {
+  ) -> GossipValidation {
     guard message.topic == topic, isAuthentic(message) else { return .reject }
     receivedMessages.append(ReceivedMessage(time: now, node: node, message: message))
     return .accept

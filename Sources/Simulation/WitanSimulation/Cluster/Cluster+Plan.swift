@@ -17,7 +17,7 @@ extension Cluster {
     for fault in faults {
       let origin = self.faults.count
       self.faults.append(fault)
-      account.recorder?.add(fault)
+      statistics.recorder?.add(fault)
       for part in parts(of: fault, origin: origin) {
         let number = UInt32(planned.count)
         planned.append(part)

@@ -41,14 +41,14 @@ public struct Cluster: Sendable {
   /// The number of delivered messages.
   public internal(set) var delivered = 0
   /// The traffic, and the digest of the event log.
-  public package(set) var account = Account()
+  public package(set) var statistics = TrafficStatistics()
   package var clients: [ClientMachine] = []
   private(set) var clientIndices: [PublicKey: Int] = [:]
   var clientTimers: [ClientSession.Timer?] = []
   var freeClientTimers: [UInt32] = []
   /// The kinds of observation to keep.
   public var watch: Watch {
-    didSet { observed = watch.union(account.recorder == nil ? [] : ClusterRecorder.watch) }
+    didSet { observed = watch.union(statistics.recorder == nil ? [] : ClusterRecorder.watch) }
   }
   /// The kinds of observation to keep or record.
   private(set) var observed: Watch
@@ -255,7 +255,7 @@ public struct Cluster: Sendable {
   mutating func emit(_ watched: Watch, _ node: Int, _ event: @autoclosure () -> Observation.Event) {
     guard observed.contains(watched) else { return }
     let observation = Observation(time: now, node: node, event: event())
-    if account.recorder != nil {
+    if statistics.recorder != nil {
       write(observation)
     } else if configuration.keepsLog {
       early.append(observation)
@@ -267,7 +267,7 @@ public struct Cluster: Sendable {
 
   /// Reports a delivery. The fast path records it without creating an observation.
   mutating func emitDelivery(_ message: Message, from sender: Int, to node: Int) {
-    account.recorder?.recordDelivery(of: message, from: sender, to: node, at: now)
+    statistics.recorder?.recordDelivery(of: message, from: sender, to: node, at: now)
     guard watch.contains(.deliveries) else { return }
     observations.append(
       Observation(time: now, node: node, event: .delivered(message, from: sender)))
@@ -275,29 +275,29 @@ public struct Cluster: Sendable {
 
   // MARK: Recording
 
-  /// Records all events from now on, and those of pending observations. They are delivered in pages
-  /// among the observations: see ``Observation/page``.
+  /// Records all events from now on, and those of pending observations. They are delivered in batches
+  /// among the observations: see ``Observation/batch``.
   public mutating func record() {
-    if account.recorder == nil { startRecorder() }
+    if statistics.recorder == nil { startRecorder() }
     isRecording = true
   }
 
   private mutating func startRecorder() {
-    account.recorder = ClusterRecorder(of: self)
+    statistics.recorder = ClusterRecorder(of: self)
     let past = configuration.keepsLog ? early : observations
-    account.recorder?.record(past)
+    statistics.recorder?.record(past)
     early = []
     observed.formUnion(ClusterRecorder.watch)
   }
 
-  /// Stops recording, and returns the events since the last page.
+  /// Stops recording, and returns the events since the last batch.
   public mutating func endRecord(with verdict: [Event] = []) -> [Event] {
-    guard isRecording, var last = account.recorder else { return [] }
+    guard isRecording, var last = statistics.recorder else { return [] }
     isRecording = false
     last.finish(at: now, with: verdict)
-    _ = account.takeEvents()
+    _ = statistics.takeEvents()
     if !configuration.keepsLog {
-      account.recorder = nil
+      statistics.recorder = nil
       observed = watch
     }
     return last.events
@@ -305,12 +305,12 @@ public struct Cluster: Sendable {
 
   @inline(never)
   private mutating func write(_ observation: Observation) {
-    account.recorder?.record(observation)
-    // The first page waits for the first event, so that a record can begin after the setup.
-    guard events > 0, account.recorder?.hasPage ?? false else { return }
-    let page = account.takeEvents()
+    statistics.recorder?.record(observation)
+    // The first batch waits for the first event, so that a record can begin after the setup.
+    guard events > 0, statistics.recorder?.hasBatch ?? false else { return }
+    let batch = statistics.takeEvents()
     guard isRecording else { return }
-    observations.append(Observation(time: now, node: observation.node, event: .written(page)))
+    observations.append(Observation(time: now, node: observation.node, event: .written(batch)))
     hasNews = true
   }
 

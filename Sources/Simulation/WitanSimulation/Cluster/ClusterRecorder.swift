@@ -9,7 +9,7 @@ import WitanEvents
 /// var run = try Run(scenario)
 /// run.cluster.record()
 /// var events: [Event] = []
-/// _ = run.complete(scenario, onObservations: { events += $0.compactMap(\.page).joined() })
+/// _ = run.complete(scenario, onObservations: { events += $0.compactMap(\.batch).joined() })
 /// events += run.cluster.endRecord()
 /// ```
 ///
@@ -63,11 +63,11 @@ public struct ClusterRecorder: Sendable {
     replicas.removeAll()
   }
 
-  /// The number of events in a page.
-  private static let pageSize = 4_096
+  /// The number of events in a batch.
+  private static let batchSize = 4_096
 
-  /// Whether the recorded events fill a page.
-  var hasPage: Bool { replicas.events.count >= Self.pageSize }
+  /// Whether the recorded events fill a batch.
+  var hasBatch: Bool { replicas.events.count >= Self.batchSize }
 
   /// Records the end of the simulation.
   public mutating func finish(at time: Micros, with last: [Event] = []) {
@@ -110,7 +110,7 @@ public struct ClusterRecorder: Sendable {
         .requestReceived, actor: actor, subject: clients[request.client] ?? .noNode,
         value: request.number)
     case .fired(let timer): replicas.record(.timerFired, actor: actor, detail: timer)
-    // The replica's reports cover blocks, pages contain events already, and lost state,
+    // The replica's reports cover blocks, batches contain events already, and lost state,
     // receipts, answers and waiting writes concern checkers only.
     case .validated, .executed, .written, .lapsed, .flawed, .presented, .answered, .diskFull,
       .clientRestarted:

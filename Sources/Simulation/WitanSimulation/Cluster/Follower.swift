@@ -34,7 +34,7 @@ public struct Follower: Sendable {
   mutating func returnOnline() { isBack = true }
 
   /// Verifies a decision, and extends the chain if possible.
-  mutating func receive(_ message: DecisionMessage, at now: Micros) -> GossipVerdict {
+  mutating func receive(_ message: DecisionMessage, at now: Micros) -> GossipValidation {
     let header = message.decision.block.header
     guard header.height > height,
       !ahead.contains(where: { $0.header.height == header.height })

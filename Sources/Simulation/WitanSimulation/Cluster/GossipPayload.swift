@@ -52,7 +52,7 @@ final class GossipPayload: Sendable {
 }
 
 /// The verdict of a node on a payload.
-typealias GossipVerdict = GossipRouter<GossipPayload>.Judgement
+typealias GossipValidation = GossipRouter<GossipPayload>.ValidationResult
 
 /// A decision for followers.
 struct DecisionMessage: Sendable {

@@ -70,7 +70,7 @@ public struct Observation: Sendable {
     indirect case parted([Int])
     /// A machine's adversary deviated from the protocol.
     case misbehaved(ByzantineAct)
-    /// A page of recorded events.
+    /// A batch of recorded events.
     case written([WitanEvents.Event])
   }
 
@@ -93,8 +93,10 @@ public struct Observation: Sendable {
   public let node: Int
   public let event: Event
 
-  /// The recorded events, if a page is complete.
-  public var page: [WitanEvents.Event]? { if case .written(let page) = event { page } else { nil } }
+  /// The recorded events, if a batch is complete.
+  public var batch: [WitanEvents.Event]? {
+    if case .written(let batch) = event { batch } else { nil }
+  }
 }
 
 /// A set of kinds of observation.

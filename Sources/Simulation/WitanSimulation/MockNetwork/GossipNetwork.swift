@@ -61,7 +61,7 @@ struct GossipNetwork: Sendable {
   init(_ reachability: Reachability, parameters: GossipParameters, draw: Draw) throws {
     var parameters = parameters
     // The application verifies messages before they are relayed.
-    parameters.awaitsJudgement = true
+    parameters.awaitsValidation = true
     try parameters.check()
     self.parameters = parameters
     self.reachability = reachability

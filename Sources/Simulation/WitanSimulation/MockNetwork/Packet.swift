@@ -15,7 +15,7 @@ enum Packet {
 
   /// The result of its verification, except for valid messages between replicas, which are stored
   /// separately. It is the same for all receivers that know the same members.
-  enum Opinion: Sendable {
+  enum Verification: Sendable {
     case request(Verified<Request>)
     indirect case query(Verified<Query>)
     indirect case refused(Rejection)
@@ -39,7 +39,7 @@ struct PacketStore: Sendable {
   private var horizons: [Verifier.Horizon?] = []
   /// The valid messages between replicas: nearly all packets.
   private var messages: [Verified<Message>?] = []
-  private var opinions: [Packet.Opinion?] = []
+  private var verifications: [Packet.Verification?] = []
   private var free: [UInt32] = []
 
   /// The number of packets on their way.
@@ -57,7 +57,7 @@ struct PacketStore: Sendable {
     contents.append(content)
     horizons.append(nil)
     messages.append(nil)
-    opinions.append(nil)
+    verifications.append(nil)
     return UInt32(labels.count - 1)
   }
 
@@ -87,16 +87,17 @@ struct PacketStore: Sendable {
 
   /// The result for a packet without a valid message.
   @inline(__always)
-  func opinion(at index: UInt32) -> Packet.Opinion? { opinions[Int(index)] }
+  func verification(at index: UInt32) -> Packet.Verification? { verifications[Int(index)] }
 
   /// Stores the result of a verification.
   mutating func keep(
-    _ message: Verified<Message>?, _ opinion: Packet.Opinion?, by horizon: Verifier.Horizon,
+    _ message: Verified<Message>?, _ verification: Packet.Verification?,
+    by horizon: Verifier.Horizon,
     at index: UInt32
   ) {
     horizons[Int(index)] = horizon
     messages[Int(index)] = message
-    opinions[Int(index)] = opinion
+    verifications[Int(index)] = verification
   }
 
   /// Counts an arrival; the last one removes the packet.
@@ -110,7 +111,7 @@ struct PacketStore: Sendable {
     contents[Int(index)] = .frame([])
     // Usually the last receiver has moved them out; a check is cheaper than a write.
     if messages[Int(index)] != nil { messages[Int(index)] = nil }
-    if opinions[Int(index)] != nil { opinions[Int(index)] = nil }
+    if verifications[Int(index)] != nil { verifications[Int(index)] = nil }
     free.append(index)
   }
 }

@@ -42,7 +42,7 @@ extension Run {
       let isWaiting = waits.contains { if case .answer = $0 { false } else { true } }
       guard isWaiting || rounds > 0 else { return }
       if isUnderLoad { askIdleClients() }
-      // The first rounds are short: under a flood, all time is expensive.
+      // Floods are slow to simulate, so keep the first rounds short.
       let floor = cluster.configuration.parameters.minimumViewTimeout
       pass(until: cluster.now + (rounds > 0 ? min(interval, floor / 2) : interval))
       if rounds > 0 { (since, rounds) = (cluster.now, rounds - 1) }

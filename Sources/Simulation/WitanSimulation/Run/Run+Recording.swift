@@ -34,7 +34,7 @@ extension Run {
   /// The sentence with which each view of the run opens; nil without violations.
   package func headline(for violations: [Violation]) -> String? {
     violations.safetyFirst.first.map {
-      RunVerdict.headline(text(of: $0), isSafety: $0.kind.isSafety)
+      RecordedJudgement.headline(text(of: $0), isSafety: $0.kind.isSafety)
     }
   }
 }

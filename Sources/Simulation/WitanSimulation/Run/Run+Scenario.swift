@@ -25,7 +25,7 @@ extension Run {
     configuration.keepsLog = keepsLog
     configuration.leavesTransitions = keepsHistory
     var load = Load()
-    (load.operations, load.calls) = (scenario.claims, scenario.calls)
+    (load.operations, load.calls) = (scenario.operations, scenario.calls)
     load.clientTimeout = scenario.clientTimeout
     // The session of a client without pauses never expires.
     if scenario.features.contains(.shortMemory) { load.rest = scenario.horizon }

@@ -123,7 +123,7 @@ public struct Run: Sendable {
   var isAsking = true
   /// The pausing clients, and the last block when their pause began.
   private var resting: [(client: Int, since: SequenceNumber)] = []
-  /// The recorded pages; nil if the caller takes them from the observations.
+  /// The recorded batches; nil if the caller takes them from the observations.
   var recorded: [Event]?
   /// The kind of violation that ends the run; nil if none does.
   var sought: Violation.Kind?
@@ -272,7 +272,7 @@ public struct Run: Sendable {
 
   private mutating func record(_ observation: Observation, _ onDecision: (DecidedBlock) -> Void) {
     switch observation.event {
-    case .written(let page): recorded? += page
+    case .written(let batch): recorded? += batch
     case .asked where observation.node < cluster.machineCount + cluster.clients.count:
       waits.recordRequest(of: observation.node, at: observation.time)
     case .finished(let finished):

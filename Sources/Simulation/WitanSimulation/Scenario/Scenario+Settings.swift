@@ -52,7 +52,7 @@ extension Scenario {
     Setting("blocks", \.blocks, .integer(1...1_000_000_000), "number of blocks to decide"),
     Setting("clients", \.clients, .integer(1...1_000), "number of clients"),
     Setting("calls", \.calls, .integer(1...64), "requests and reads that each client has at once"),
-    Setting("claims", \.claims, .integer(1...1_000), "operations in each request"),
+    Setting("operations", \.operations, .integer(1...1_000), "operations in each request"),
     Setting(
       "client-timeout", \.clientTimeout, .duration(),
       "time after which a client abandons a request, if at all"),

@@ -57,7 +57,7 @@ public struct Scenario: Hashable, Sendable {
   /// The number of blocks to decide.
   public var blocks: UInt64 = 20
   /// The number of operations in a request.
-  public var claims = 4
+  public var operations = 4
   public var clients = 1
   /// The number of requests and reads that each client has at once.
   public var calls = 1

@@ -112,7 +112,7 @@ struct ScenarioDraft {
     if has(.impatientClients) {
       scenario.clientTimeout = .milliseconds(50 * draw.integer(in: 1...40))
     }
-    if profile == .overload { scenario.claims = draw.integer(in: 4...64) }
+    if profile == .overload { scenario.operations = draw.integer(in: 4...64) }
     let hasEpochs = has(.epochs) || has(.reconfiguration)
     if has(.smallWindow) || hasEpochs {
       scenario.checkpoint = draw.integer(in: 1...(isCustom ? 4 : 8))

@@ -6,7 +6,7 @@ extension ScenarioDraft {
   mutating func drawApplication(_ draw: inout Draw) {
     if let custom = draw.pick(catalogue.applications.filter { !$0.isBuiltIn }) {
       scenario.application = custom
-      scenario.claims = draw.integer(in: 1...3)
+      scenario.operations = draw.integer(in: 1...3)
       return
     }
     guard draw.chance(profile.share(of: .ledger)), !has(.reconfiguration),
@@ -27,7 +27,7 @@ extension ScenarioDraft {
     let share = profile.share(of: .judgedClaims) / profile.share(of: .ledger)
     guard scenario.replicas <= 7, draw.chance(share) else { return }
     scenario.judge = .simulated
-    scenario.claims = 1
+    scenario.operations = 1
     scenario.blocks = 10
     if draw.chance(0.1) {
       scenario.judge = .real

@@ -21,7 +21,7 @@ extension ScenarioDraft {
     let fillsWindow = scenario.cast.contains(WindowFiller.name)
     if draw.chance(profile.share(of: .smallBlocks)) || fillsWindow, isStore {
       // A request of a client, or a list of all members, must fit.
-      let largest = 512 + 128 * UInt64(scenario.claims) + 48 * UInt64(scenario.machines)
+      let largest = 512 + 128 * UInt64(scenario.operations) + 48 * UInt64(scenario.machines)
       scenario.blockBytes = max(1_024, largest) * draw.integer(in: 1...3)
     }
     if draw.chance(profile.share(of: .batchDelay)) {

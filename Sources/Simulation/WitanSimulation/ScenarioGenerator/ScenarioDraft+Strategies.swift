@@ -59,7 +59,7 @@ extension ScenarioDraft {
     let copies = twins.indices.map { scenario.replicas + $0 }
     let groups = [NodeSet(twins + first), NodeSet(copies + second)]
     scenario.faults = [Fault(.partition(groups), from: 0, until: .seconds(20))]
-    (scenario.blocks, scenario.claims, scenario.viewTimeout) = (6, 1, .milliseconds(200))
+    (scenario.blocks, scenario.operations, scenario.viewTimeout) = (6, 1, .milliseconds(200))
     scenario.quality.latency = .uniform(low: 5_000, high: 15_000)
     if draw.chance(0.5) { (scenario.checkpoint, scenario.window) = (2, 4) }
     if draw.chance(0.5) {

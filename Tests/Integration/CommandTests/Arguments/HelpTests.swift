@@ -66,7 +66,7 @@ struct HelpTests {
     #expect(command.examples.count >= 2)
     #expect(!command.summary.isEmpty)
     for parameter in command.parameters { #expect(!parameter.help.isEmpty) }
-    for line in HelpPage(command).lines() { #expect(line.displayWidth <= 80, "\(line)") }
+    for line in HelpText(command).lines() { #expect(line.displayWidth <= 80, "\(line)") }
   }
 
   @Test(arguments: Program.witan.syntax.tree)

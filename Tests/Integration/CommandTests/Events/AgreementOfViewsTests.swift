@@ -46,7 +46,7 @@ struct AgreementOfViewsTests {
         [text, text + line].map { text in
           var run = try Run(Scenario(parsing: text))
           run.pass(until: time)
-          return run.cluster.account.digest
+          return run.cluster.statistics.digest
         })
     }
     #expect(
@@ -112,15 +112,15 @@ struct AgreementOfViewsTests {
     var (run, timeline) = (try Run(scenario), ClusterTimeline())
     run.cluster.record()
     var events: [WitanEvents.Event] = []
-    _ = run.complete(scenario, onObservations: { events += $0.compactMap(\.page).joined() })
+    _ = run.complete(scenario, onObservations: { events += $0.compactMap(\.batch).joined() })
     // Nothing is under way a while after all have crashed.
     run.cluster.plan([Fault(.crash([0, 1, 2, 3]), from: run.cluster.now, until: nil)])
     run.pass(
       until: run.cluster.now + .seconds(5),
-      onObservations: { events += $0.compactMap(\.page).joined() })
+      onObservations: { events += $0.compactMap(\.batch).joined() })
     timeline.add(contentsOf: events + run.cluster.endRecord())
     let counts = timeline.messages.counts
     #expect(counts.filter { $0.pending != 0 || $0.duplicates != 0 } == [])
-    #expect(counts.reduce(0) { $0 + $1.sent } == run.cluster.account.messages)
+    #expect(counts.reduce(0) { $0 + $1.sent } == run.cluster.statistics.messages)
   }
 }

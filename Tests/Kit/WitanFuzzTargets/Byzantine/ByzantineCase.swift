@@ -23,7 +23,7 @@ struct ByzantineCase: DrawnCase {
     guard scenario.replicas + scenario.reserve <= 7 else { return nil }
     scenario.clients = min(scenario.clients, 3)
     scenario.blocks = draw.integer(in: 2...6)
-    scenario.claims = min(scenario.claims, 2)
+    scenario.operations = min(scenario.operations, 2)
     scenario.entries = min(scenario.entries, 300)
     // Real signatures, and load for many turns, are left to campaigns.
     (scenario.signatures, scenario.sustain) = (.simulated, 0)

@@ -20,7 +20,7 @@ struct ClusterTests {
       cluster.run(for: .milliseconds(300))
       try cluster.restart(1)
       cluster.run(for: .seconds(3))
-      return cluster.account.digest
+      return cluster.statistics.digest
     }
     #expect(Set(digests).count == 1)
   }

@@ -13,7 +13,7 @@ extension Ledger: Deployment {
 
   /// Claims must be proved, and denounced votes must have been for invalid blocks. The voter's signature is
   /// verified on execution, because validators' keys are part of a state that a lagging replica may not have yet.
-  public func judge(_ request: Request, under parameters: Parameters) -> Judgement {
+  public func judge(_ request: Request, under parameters: Parameters) -> ProofStatus {
     let operations = request.commands.filter(LedgerOperation.needsSolver)
       .compactMap { try? LedgerOperation(decoding: $0) }
     guard !operations.isEmpty else { return .noClaims }

@@ -99,7 +99,8 @@ extension RollupValidator {
 
   // These reject only what no correct peer forwards, whatever its state.
 
-  private mutating func admit(transactions bytes: [UInt8]) -> GossipRouter<[UInt8]>.Judgement {
+  private mutating func admit(transactions bytes: [UInt8]) -> GossipRouter<[UInt8]>.ValidationResult
+  {
     let batch = RollupTransaction.all(in: bytes)
     guard batch.allSatisfy({ $0.isSigned(for: state.chain, state.scheme) }) else { return .reject }
     return batch.count { (try? queue.add($0, in: state)) == true } > 0 ? .accept : .ignore
@@ -107,7 +108,7 @@ extension RollupValidator {
 
   /// A second proposal is forwarded, so that no validator blames the members that received the other one.
   private mutating func admit(vote bytes: [UInt8], at now: Micros)
-    -> GossipRouter<[UInt8]>.Judgement
+    -> GossipRouter<[UInt8]>.ValidationResult
   {
     guard let vote = try? Vote(decoding: bytes) else { return .reject }
     let (slot, present, isProposal) = (

@@ -93,7 +93,7 @@ public struct RollupValidator: Sendable {
     (state, stakers) = (try WorldState(genesis, scheme: scheme), Set(genesis.validators))
     (self.signer, startedAt) = (signer, now)
     var parameters = GossipParameters()
-    parameters.awaitsJudgement = true
+    parameters.awaitsValidation = true
     router = try GossipRouter(node: -1, parameters: parameters, draw: Draw(seed: seed))
     route(.subscribe(0), at: now)
   }

@@ -55,14 +55,14 @@ package struct InactivityCommand: Sendable {
     if let validator = options.validator {
       var book = DutyBook()
       book.add(contentsOf: log)
-      DutyPage(output: output).show(book.attestations(of: NodeID(validator)), of: validator)
+      DutyOutput(output: output).show(book.attestations(of: NodeID(validator)), of: validator)
     } else if let epoch = options.epoch {
       try show(epoch, of: log, seenBy: node, output)
     } else {
       var watch = InactivityWatch(trusting: node)
       watch.add(contentsOf: log)
       let report = watch.report(window: options.window)
-      DutyPage(output: output).show(report, seenBy: node, window: options.window)
+      DutyOutput(output: output).show(report, seenBy: node, window: options.window)
       output.record(report.json)
     }
     return .success
@@ -99,7 +99,7 @@ package struct InactivityCommand: Sendable {
         "--epoch \(epoch) isn't finished",
         remedy: last.map { "give one up to \($0)" } ?? "give a longer log")
     }
-    DutyPage(output: output).show(view, beside: real)
+    DutyOutput(output: output).show(view, beside: real)
   }
 
   /// Refuses options that the selected output would ignore.

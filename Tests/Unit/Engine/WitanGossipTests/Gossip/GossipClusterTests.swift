@@ -50,7 +50,7 @@ struct GossipClusterTests {
 
   @Test func `only a node that spreads invalid messages is isolated`() throws {
     var parameters = GossipParameters()
-    parameters.awaitsJudgement = true
+    parameters.awaitsValidation = true
     var cluster = try GossipCluster(40, parameters: parameters)
     cluster.run(seconds: 4)
     for id in 1...4 {

@@ -58,9 +58,9 @@ struct GossipMessageTests {
 
   @Test func `a message that awaits judgement is forwarded only after acceptance`() throws {
     for (judgement, copies) in [
-      (LoneRouter.Router.Judgement.accept, 7), (.ignore, 0), (.reject, 0),
+      (LoneRouter.Router.ValidationResult.accept, 7), (.ignore, 0), (.reject, 0),
     ] {
-      var lone = try LoneRouter(neighbours: 8) { $0.awaitsJudgement = true }
+      var lone = try LoneRouter(neighbours: 8) { $0.awaitsValidation = true }
       lone.message(1, from: 1)
       lone.message(1, from: 2)
       #expect(lone.delivered == [1])
@@ -72,7 +72,7 @@ struct GossipMessageTests {
   }
 
   @Test func `a neighbour is banned after three invalid messages`() throws {
-    var lone = try LoneRouter(neighbours: 8) { $0.awaitsJudgement = true }
+    var lone = try LoneRouter(neighbours: 8) { $0.awaitsValidation = true }
     for id in 1...3 as ClosedRange<UInt64> {
       lone.message(MessageID(id), from: 1)
       lone.give(.judged(MessageID(id), .reject))

@@ -26,7 +26,7 @@ struct SessionTableTests {
   @discardableResult
   private func execute(
     _ request: Request, at sequence: SequenceNumber, in table: inout SessionTable
-  ) -> SessionTable.Judgement {
+  ) -> SessionTable.Treatment {
     table.evict(at: sequence)
     let judgement = table.judge(request, at: sequence)
     if judgement == .run {
@@ -98,7 +98,7 @@ struct SessionTableTests {
   @Test("A request runs until its expiry, which may not exceed the horizon")
   func expiry() {
     let table = table(horizon: 128)
-    func judge(_ expiry: SequenceNumber, at sequence: SequenceNumber) -> SessionTable.Judgement {
+    func judge(_ expiry: SequenceNumber, at sequence: SequenceNumber) -> SessionTable.Treatment {
       table.judge(network.request(expiry: expiry), at: sequence)
     }
     #expect(judge(10, at: 10) == .run)

@@ -14,7 +14,7 @@ struct JudgedClaimTests {
   ) -> Scenario {
     var scenario = Scenario()
     (scenario.application, scenario.judge) = (.ledger, judge)
-    (scenario.replicas, scenario.blocks, scenario.claims) = (replicas, 4, 1)
+    (scenario.replicas, scenario.blocks, scenario.operations) = (replicas, 4, 1)
     scenario.viewTimeout = .milliseconds(300)
     scenario.adversaries = attackers.map { AdversaryRole($0.0, machines: $0.1) }
     scenario.seed = seed

@@ -31,7 +31,7 @@ struct ProgressTests {
   private func scenario(_ text: String, defect: Tactic = .omit([])) throws -> Scenario {
     let behaviour = Adversaries.Behaviour("defect", Defect(inner: TacticalAdversary(defect)))
     return try Scenario(
-      parsing: "view-timeout 100ms\nlimit 2s\nclaims 1\n" + text,
+      parsing: "view-timeout 100ms\nlimit 2s\noperations 1\n" + text,
       in: Catalogue(adversaries: [behaviour]))
   }
 

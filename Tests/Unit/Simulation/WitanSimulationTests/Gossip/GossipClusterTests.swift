@@ -97,7 +97,7 @@ struct GossipClusterTests {
       configuration.followers = 9
       var run = try Run(configuration, blocks: 5, isChecked: false)
       run.run(until: .seconds(20))
-      return "\(run.cluster.account.digest)"
+      return "\(run.cluster.statistics.digest)"
     }
     let first = try digest(1)
     #expect(try digest(1) == first)

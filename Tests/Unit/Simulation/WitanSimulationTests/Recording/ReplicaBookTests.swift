@@ -44,43 +44,44 @@ struct ReplicaBookTests {
       for event in recorder.events { book.record(event) }
       recorder.removeAll()
       for machine in 0..<run.cluster.machineCount {
-        let page = try #require(book[NodeID(machine)])
-        #expect(page.standing.rawValue == run.cluster.standing(of: machine).rawValue)
+        let snapshot = try #require(book[NodeID(machine)])
+        #expect(snapshot.standing.rawValue == run.cluster.standing(of: machine).rawValue)
         guard run.cluster.standing(of: machine) == .running else {
           let window = run.cluster.replica(at: machine).window
           let last = window.sequences.last { window[SequenceNumber($0)].proposal != nil } ?? 0
           doubtful[machine] = max(
-            page.executed, page.slots.last?.sequence ?? 0, SequenceNumber(last))
+            snapshot.executed, snapshot.slots.last?.sequence ?? 0, SequenceNumber(last))
           continue
         }
         // Reports wait for the journal.
         guard run.cluster.machines[machine].host.engine.gate.journal.isDurable else { continue }
         let replica = run.cluster.replica(at: machine)
-        compare(book, page, NodeID(machine), replica, at: run.cluster.now)
-        #expect(page.waiting == UInt64(run.cluster.machines[machine].host.waitingRequests))
+        compare(book, snapshot, NodeID(machine), replica, at: run.cluster.now)
+        #expect(snapshot.waiting == UInt64(run.cluster.machines[machine].host.waitingRequests))
         compared.formUnion(
-          compareSlots(page, replica, "r\(machine)", after: doubtful[machine] ?? 0))
+          compareSlots(snapshot, replica, "r\(machine)", after: doubtful[machine] ?? 0))
       }
     }
     #expect(compared.isSuperset(of: [.open, .proposed, .prepared, .executed]))
   }
 
   private func compare(
-    _ book: ReplicaBook, _ page: ReplicaPage, _ machine: NodeID, _ replica: Replica, at now: Micros
+    _ book: ReplicaBook, _ snapshot: ReplicaSnapshot, _ machine: NodeID, _ replica: Replica,
+    at now: Micros
   ) {
-    let place = "\(page.name) at \(now)"
-    #expect(page.view == replica.view && page.epoch == replica.epoch, "\(place)")
-    #expect(page.isActive == (replica.phase == .active), "\(place)")
+    let place = "\(snapshot.name) at \(now)"
+    #expect(snapshot.view == replica.view && snapshot.epoch == replica.epoch, "\(place)")
+    #expect(snapshot.isActive == (replica.phase == .active), "\(place)")
     #expect(book.leader(at: machine) == replica.currentLeader, "\(place)")
-    #expect(page.executed == replica.executed, "\(place)")
-    if let block = page.block { #expect(block == replica.lastBlock.mark, "\(place)") }
-    #expect(page.stable == replica.stableSequence, "\(place)")
+    #expect(snapshot.executed == replica.executed, "\(place)")
+    if let block = snapshot.block { #expect(block == replica.lastBlock.mark, "\(place)") }
+    #expect(snapshot.stable == replica.stableSequence, "\(place)")
   }
 
   private func compareSlots(
-    _ page: ReplicaPage, _ replica: Replica, _ name: String, after doubtful: SequenceNumber
+    _ snapshot: ReplicaSnapshot, _ replica: Replica, _ name: String, after doubtful: SequenceNumber
   ) -> Set<ReplicaSlot.Stage> {
-    let known = Dictionary(uniqueKeysWithValues: page.slots.map { ($0.sequence, $0.slot) })
+    let known = Dictionary(uniqueKeysWithValues: snapshot.slots.map { ($0.sequence, $0.slot) })
     var compared = Set<ReplicaSlot.Stage>()
     for sequence in replica.window.sequences.map({ SequenceNumber($0) })
     where replica.window.contains(sequence) && sequence > doubtful {
@@ -154,21 +155,21 @@ struct ReplicaBookTests {
     _ = watched.complete(scenario, onObservations: { recorder.record($0) })
     var alone = try Run(scenario)
     _ = alone.complete(scenario)
-    #expect(watched.cluster.account.digest == alone.cluster.account.digest)
+    #expect(watched.cluster.statistics.digest == alone.cluster.statistics.digest)
     #expect(recorder.events.count > 1_000)
     #expect(zip(recorder.events, recorder.events.dropFirst()).allSatisfy { $0.time <= $1.time })
     recorder.finish(at: watched.cluster.now)
     var run = try Run(scenario)
     run.cluster.record()
-    var pages: [[Event]] = []
-    _ = run.complete(scenario, onObservations: { pages += $0.compactMap(\.page) })
-    #expect(pages.count > 1)
-    let events = pages.joined() + run.cluster.endRecord()
+    var snapshots: [[Event]] = []
+    _ = run.complete(scenario, onObservations: { snapshots += $0.compactMap(\.batch) })
+    #expect(snapshots.count > 1)
+    let events = snapshots.joined() + run.cluster.endRecord()
     #expect(events.count == recorder.events.count)
     let difference = zip(events, recorder.events).first { $0 != $1 }
     #expect(difference == nil)
     #expect(run.cluster.endRecord() == [])
-    #expect(run.cluster.account.digest == watched.cluster.account.digest)
+    #expect(run.cluster.statistics.digest == watched.cluster.statistics.digest)
   }
 
   @Test func `observations are small`() {

@@ -23,9 +23,9 @@ struct ScenarioRunTests {
     var run = try Run(Scenario())
     run.run(until: .seconds(60))
     #expect(run.isDone && run.oracle.memory.looks > 0)
-    let (now, digest) = (run.cluster.now, run.cluster.account.digest)
+    let (now, digest) = (run.cluster.now, run.cluster.statistics.digest)
     run.run(until: .seconds(60))
-    #expect(run.cluster.now == now && run.cluster.account.digest == digest)
+    #expect(run.cluster.now == now && run.cluster.statistics.digest == digest)
   }
 
   @Test func `a run waits for faults that end`() throws {
@@ -70,7 +70,7 @@ struct ScenarioRunTests {
       next = next + .milliseconds(137)
     }
     #expect(pieces.cluster.now == whole.cluster.now)
-    #expect(pieces.cluster.account.digest == whole.cluster.account.digest)
+    #expect(pieces.cluster.statistics.digest == whole.cluster.statistics.digest)
     #expect(pieces.decided == whole.decided)
   }
 

@@ -34,7 +34,7 @@ struct ScenarioTextTests {
       sync 2ms
       blocks 12
       clients 3
-      claims 2
+      operations 2
       latency normal:50ms,20ms
       loss 0.05
       duplicate 0.01

@@ -48,7 +48,7 @@ struct StoryRun {
     return begins.allSatisfy { $0 < outcome.decidedAt ?? scenario.limit }
   }
 
-  var digest: Digest { run.cluster.account.digest }
+  var digest: Digest { run.cluster.statistics.digest }
 
   // MARK: ClaimJudge
 

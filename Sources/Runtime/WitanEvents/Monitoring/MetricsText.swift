@@ -2,7 +2,7 @@ import Witan
 import WitanText
 
 /// Metrics in Prometheus' text format.
-package struct MetricsPage {
+package struct MetricsText {
   /// A metric with its samples.
   package struct Family {
     let name: String

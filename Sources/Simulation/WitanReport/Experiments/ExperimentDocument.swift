@@ -2,7 +2,7 @@ import WitanEvents
 import WitanText
 
 /// The report of an experiment as HTML.
-package struct ExperimentPage {
+package struct ExperimentDocument {
   private let summary: ExperimentSummary
   private let content: JSON
   private let meanings: [String: String]

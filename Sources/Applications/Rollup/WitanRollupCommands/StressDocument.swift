@@ -4,7 +4,7 @@ import WitanRollupSimulation
 import WitanText
 
 /// The results of the stress tests by number of validators, as HTML.
-struct StressPage {
+struct StressDocument {
   let options: StressCommand.Options
   let outcomes: [StressCommand.Outcome]
 

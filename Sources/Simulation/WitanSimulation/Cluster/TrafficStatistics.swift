@@ -2,7 +2,7 @@ import Witan
 import WitanEvents
 
 /// The traffic of a cluster, and the digest of its event log.
-public struct Account: Sendable {
+public struct TrafficStatistics: Sendable {
   /// A number of messages and their bytes.
   public struct Traffic: Equatable, Sendable {
     public internal(set) var messages: UInt64 = 0

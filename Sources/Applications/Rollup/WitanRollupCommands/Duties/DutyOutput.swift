@@ -5,7 +5,7 @@ import WitanRollupEvents
 import WitanText
 
 /// Output of duties as tables and JSON.
-struct DutyPage {
+struct DutyOutput {
   let output: Output
 
   func show(_ report: Inactivity, seenBy node: NodeID, window: Int) {

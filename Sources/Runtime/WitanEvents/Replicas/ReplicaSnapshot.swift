@@ -4,7 +4,7 @@ import Witan
 ///
 /// After a restart it may have more than the machine itself: votes that the machine hadn't written
 /// to its journal stay here until the view ends or the block is decided.
-public struct ReplicaPage: Sendable {
+public struct ReplicaSnapshot: Sendable {
   public enum Standing: String, CaseIterable, Sendable {
     case running
     /// The machine is suspended and will continue without noticing.

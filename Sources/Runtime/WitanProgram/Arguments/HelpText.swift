@@ -1,7 +1,7 @@
 import WitanText
 
 /// A command's description as a page of text, or as JSON.
-package struct HelpPage: Sendable {
+package struct HelpText: Sendable {
   private let syntax: CommandSyntax
   package static let width = 80
 

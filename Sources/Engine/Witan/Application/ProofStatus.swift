@@ -1,5 +1,5 @@
 /// The result of checking the claims of a request with a solver.
-public enum Judgement: Hashable, Sendable {
+public enum ProofStatus: Hashable, Sendable {
   case noClaims
   case proved
   /// The client receives the reason.
@@ -16,12 +16,12 @@ public protocol Provable: Sendable {
   static var solver: SolverVersion { get throws }
 
   /// Judges the claims of one request.
-  static func judge(_ claims: [Self], under parameters: Parameters) -> Judgement
+  static func judge(_ claims: [Self], under parameters: Parameters) -> ProofStatus
 }
 
 extension Never: Provable {
   public static var solver: SolverVersion { .none }
-  public static func judge(_ claims: [Self], under parameters: Parameters) -> Judgement {
+  public static func judge(_ claims: [Self], under parameters: Parameters) -> ProofStatus {
     .noClaims
   }
 }

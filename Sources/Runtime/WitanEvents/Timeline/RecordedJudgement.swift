@@ -1,7 +1,7 @@
 import Witan
 
 /// The checkers' verdict on a recorded run, with which each of its views opens.
-package struct RunVerdict: EventView {
+package struct RecordedJudgement: EventView {
   /// An event with the text that follows it.
   private var entries: [(event: Event, text: [UInt8])] = []
 
