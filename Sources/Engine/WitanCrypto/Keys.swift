@@ -29,7 +29,10 @@ public struct Signature: Hashable, Sendable, FixedBytes {
 
   /// The all-zero value, which no scheme accepts.
   @inlinable
-  public init() { (low, high) = (Bytes32(), Bytes32()) }
+  public init() {
+    low = Bytes32()
+    high = Bytes32()
+  }
 
   @inlinable
   public static func == (a: Signature, b: Signature) -> Bool {

@@ -18,7 +18,10 @@ struct Offenders: Sendable {
   let duration: Micros
   private var entries: [Offender] = []
 
-  init(limit: Int, duration: Micros) { (self.limit, self.duration) = (limit, duration) }
+  init(limit: Int, duration: Micros) {
+    self.limit = limit
+    self.duration = duration
+  }
 
   func isBanned(_ machine: NodeIndex, at now: Micros) -> Bool {
     entries.contains {

@@ -13,7 +13,10 @@ package struct Symbol: Hashable, Sendable {
   package let result: Sort
 
   init(_ name: String, _ place: Place, _ parameters: Sort..., is result: Sort = .bool) {
-    (self.name, self.place, self.parameters, self.result) = (name, place, parameters, result)
+    self.name = name
+    self.place = place
+    self.parameters = parameters
+    self.result = result
   }
 
   func callAsFunction(_ arguments: Formula...) -> Formula { Formula(.call(self), arguments) }
@@ -44,7 +47,10 @@ package struct Formula: Hashable, Sendable {
   package let head: Head
   package let operands: [Formula]
 
-  init(_ head: Head, _ operands: [Formula] = []) { (self.head, self.operands) = (head, operands) }
+  init(_ head: Head, _ operands: [Formula] = []) {
+    self.head = head
+    self.operands = operands
+  }
 
   init(_ name: String, _ sort: Sort) { self.init(.variable(name, sort)) }
 
@@ -108,7 +114,9 @@ package final class Action: Sendable {
     _ name: String, _ parameters: Formula..., if rules: KeyValuePairs<String, Formula> = [:],
     then updates: [Update]
   ) {
-    (self.name, self.parameters, self.updates) = (name, parameters, updates)
+    self.name = name
+    self.parameters = parameters
+    self.updates = updates
     self.rules = rules.map { ("\(name).\($0)", $1) }
   }
 }
@@ -144,7 +152,9 @@ struct Invariant: Sendable {
   let formula: Formula
 
   init(_ name: String, by method: Method = .steps, using basis: String = "", _ formula: Formula) {
-    (self.name, self.method, self.formula) = (name, method, formula)
+    self.name = name
+    self.method = method
+    self.formula = formula
     self.basis = basis.split(separator: " ")
   }
 }

@@ -71,7 +71,8 @@ package struct Obligation: Sendable {
   package var smallScript: String {
     let printer = Printer(isSmall: true)
     let facts = (variables + Self.symbols.flatMap(printer.entries)).map { fact in
-      let (name, text) = ("|: \(printer.words(fact))|", printer.text(fact))
+      let name = "|: \(printer.words(fact))|"
+      let text = printer.text(fact)
       return "(declare-const \(name) \(printer.name(fact.sort))) (assert (= \(name) \(text)))"
         + (fact.sort == .bool ? "" : " (assert (< (- 1) \(text) \(fact.sort.smallSize)))")
     }
@@ -81,10 +82,12 @@ package struct Obligation: Sendable {
 
   /// The step of an example, the invariant that it breaks, and the facts that these two read.
   package func describe(_ solution: [(name: String, value: String)]) -> [String] {
-    let (printer, values) = (Printer(isSmall: true), Dictionary(solution) { $1 })
+    let printer = Printer(isSmall: true)
+    let values = Dictionary(solution) { $1 }
     func list(_ facts: [Formula]) -> String {
       facts.compactMap { fact in
-        let (words, value) = (printer.words(fact), values[": \(printer.words(fact))"] ?? "0")
+        let words = printer.words(fact)
+        let value = values[": \(printer.words(fact))"] ?? "0"
         if fact.symbol != nil, value == "0" || value == "false" { return nil }
         return value == "true" ? words : "\(words) = \(fact.sort.name(of: Int(value) ?? 0))"
       }.joined(separator: ", ")

@@ -148,7 +148,8 @@ struct Builder {
       (left.height == height ? left.weight : Page.childWeight)
       + (right.height == height ? right.weight : Page.childWeight)
     if weight > Page.capacity || right.depth == 1 {
-      (height, weight) = (height + 1, 2 * Page.childWeight)
+      height = height + 1
+      weight = 2 * Page.childWeight
     }
     try right.height == height ? open(groups.count - 1) : close(groups.count - 1)
     try left.height == height ? open(groups.count - 2) : close(groups.count - 2)

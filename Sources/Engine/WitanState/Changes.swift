@@ -13,7 +13,8 @@ struct Changes: Sendable {
       withUnsafeMutableBytes(of: &words) { head in
         change.key.withUnsafeBytes { head.copyMemory(from: .init(rebasing: $0.prefix(16))) }
       }
-      (head, self.change) = ((words.0.bigEndian, words.1.bigEndian), change)
+      head = (words.0.bigEndian, words.1.bigEndian)
+      self.change = change
     }
   }
 

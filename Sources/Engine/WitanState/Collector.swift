@@ -35,7 +35,8 @@ struct Collector: Sendable {
     }
     // One leaf below each page is read, too. Damage would otherwise build up in data that is never used.
     let sample = Int(latest.reduce(0) { $0 ^ Self.mark(of: $1) } >> 40)
-    var (budget, position) = (budget, swept ?? .zero)
+    var budget = budget
+    var position = swept ?? .zero
     swept = position
     while budget > 0, let (digest, isLatest) = ahead.popLast() {
       guard visited.insert(digest).inserted else { continue }

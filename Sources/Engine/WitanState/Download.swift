@@ -29,15 +29,19 @@ struct Download: Sendable {
   /// `own` are the roots of the replica's saved state, or empty if that may be damaged.
   mutating func begin(_ roots: [Digest], own: [Digest]) {
     if trustsOwn, own.isEmpty { complete = [] }
-    (self.roots, trustsOwn) = (roots, !own.isEmpty)
-    (open, ahead, wanted) = ([:], [], [])
+    self.roots = roots
+    trustsOwn = !own.isEmpty
+    open = [:]
+    ahead = []
+    wanted = []
     for root in roots where root != .zero && !own.contains(root) { _ = need(root, for: nil) }
   }
 
   /// Continues after pages were stored, and returns further ones that are missing.
   mutating func step(after stored: [Page], own: [Digest], in store: some PageSource) -> [Digest] {
     for page in stored where wanted.remove(page.digest) != nil { expand(page, own, store) }
-    var (missing, budget): ([Digest], Int) = ([], Self.stepLimit)
+    var missing: [Digest] = []
+    var budget: Int = Self.stepLimit
     while budget > 0, hasWork, let digest = ahead.popLast() {
       if let page = store.page(digest), page.digest == digest {
         expand(page, own, store)
@@ -81,7 +85,8 @@ struct Download: Sendable {
   private static func subtrees(
     near page: Page, under roots: [Digest], in store: some PageSource
   ) -> Set<Digest> {
-    var (subtrees, next): (Set<Digest>, [Digest]) = ([], roots)
+    var subtrees: Set<Digest> = []
+    var next: [Digest] = roots
     while let digest = next.popLast() {
       guard let own = store.page(digest), own.digest == digest, own.count > 0 else { continue }
       subtrees.formUnion(own.links.lazy.map(\.digest))

@@ -33,7 +33,8 @@ func forkDepth(_ a: Key, _ b: Key) -> Int {
 /// The first index in a range at which `isAfter` is true. It must be true for all later ones.
 @inlinable @inline(__always)
 package func bisect(_ range: Range<Int>, isAfter: (Int) -> Bool) -> Int {
-  var (low, high) = (range.lowerBound, range.upperBound)
+  var low = range.lowerBound
+  var high = range.upperBound
   while low < high {
     let middle = (low + high) / 2
     if isAfter(middle) { high = middle } else { low = middle + 1 }

@@ -42,7 +42,8 @@ public final class Page: Equatable, Sendable {
     @inline(__always)
     init(at start: Int, in bytes: UnsafeRawBufferPointer) {
       let header = Int(bytes.loadUnaligned(fromByteOffset: start, as: UInt32.self).littleEndian)
-      (shared, isLink) = (header & 0xFF, header >> 16 == linkMark)
+      shared = header & 0xFF
+      isLink = header >> 16 == linkMark
       rest = Range(uncheckedBounds: (start + 4, start + 4 + (header >> 8 & 0xFF)))
       end = rest.upperBound + (isLink ? Link.size : header >> 16)
     }
@@ -90,9 +91,11 @@ public final class Page: Equatable, Sendable {
       else { return nil }
       bytes.replaceSubrange(entry.payload, with: value)
     }
-    (self.bytes, height, weight, starts, hasLinks) = (
-      bytes, 0, leaf.weight, leaf.starts, leaf.hasLinks
-    )
+    self.bytes = bytes
+    height = 0
+    weight = leaf.weight
+    starts = leaf.starts
+    hasLinks = leaf.hasLinks
     digest = SHA256.hash(bytes)
   }
 
@@ -102,7 +105,11 @@ public final class Page: Equatable, Sendable {
   ) -> (starts: [UInt16], weight: Int, hasLinks: Bool)? {
     let height = Int(bytes[0])
     guard height != valueHeight else { return ([], 0, false) }
-    var (starts, weight, hasLinks, offset, length) = ([UInt16](), 0, false, 1, 0)
+    var starts = [UInt16]()
+    var weight = 0
+    var hasLinks = false
+    var offset = 1
+    var length = 0
     starts.reserveCapacity(min(96, bytes.count / 32))
     return withUnsafeTemporaryAllocation(byteCount: StateMap.keyLimit, alignment: 1) { key in
       while offset < bytes.count {
@@ -123,7 +130,9 @@ public final class Page: Equatable, Sendable {
         (base + shared).copyMemory(
           from: source + rest.lowerBound, byteCount: entry.keyLength - shared)
         starts.append(UInt16(offset))
-        (offset, length, hasLinks) = (entry.end, entry.keyLength, hasLinks || entry.isLink)
+        offset = entry.end
+        length = entry.keyLength
+        hasLinks = hasLinks || entry.isLink
       }
       return (starts, weight, hasLinks)
     }
@@ -161,7 +170,8 @@ public final class Page: Equatable, Sendable {
           (base + count).initialize(from: base + previous, count: entry.shared)
           (base + count + entry.shared).initialize(
             from: source + entry.rest.lowerBound, count: entry.rest.count)
-          (previous, count) = (count, count + entry.keyLength)
+          previous = count
+          count = count + entry.keyLength
         }
       }
     }
@@ -190,12 +200,14 @@ public final class Page: Equatable, Sendable {
   func find(_ key: Key) -> (index: Int, isEqual: Bool) {
     key.withUnsafeBytes { key in
       bytes.withUnsafeBytes { bytes in
-        var (index, matched) = (-1, 0)
+        var index = -1
+        var matched = 0
         while index + 1 < starts.count {
           let entry = Entry(at: Int(starts[index + 1]), in: bytes)
           if entry.shared < matched { break }
           if entry.shared == matched {
-            let (base, end) = (entry.rest.lowerBound - matched, min(key.count, entry.keyLength))
+            let base = entry.rest.lowerBound - matched
+            let end = min(key.count, entry.keyLength)
             while matched < end, bytes[base + matched] == key[matched] { matched += 1 }
             if matched == key.count {
               return matched == entry.keyLength ? (index + 1, true) : (index, false)

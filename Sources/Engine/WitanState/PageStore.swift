@@ -63,7 +63,10 @@ final class Resident: Sendable {
   let page: Page
   let children: [Resident?]
 
-  init(_ page: Page, children: [Resident?]) { (self.page, self.children) = (page, children) }
+  init(_ page: Page, children: [Resident?]) {
+    self.page = page
+    self.children = children
+  }
 
   func child(_ index: Int) -> Resident? { children.isEmpty ? nil : children[index] }
 }
@@ -86,7 +89,9 @@ package final class PageReader: Sendable {
   let isHosted: Bool
 
   package init(_ source: any PageSource, isHosted: Bool = false, isLogging: Bool = false) {
-    (self.source, self.isHosted, self.isLogging) = (source, isHosted, isLogging)
+    self.source = source
+    self.isHosted = isHosted
+    self.isLogging = isLogging
   }
 
   package var failures: Int { failureCount.load(ordering: .relaxed) }

@@ -12,7 +12,9 @@ extension StateMap {
     private var passed: Key?
 
     fileprivate init(_ map: StateMap, start: [UInt8], end: [UInt8]?) {
-      (self.map, self.start, self.end) = (map, start, end)
+      self.map = map
+      self.start = start
+      self.end = end
     }
 
     public mutating func next() throws(StateFault) -> (key: [UInt8], value: [UInt8])? {

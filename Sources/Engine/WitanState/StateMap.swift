@@ -17,7 +17,10 @@ public struct StateMap: Sendable {
     public let key: [UInt8]
     public let value: [UInt8]?
 
-    public init(_ key: [UInt8], _ value: [UInt8]?) { (self.key, self.value) = (key, value) }
+    public init(_ key: [UInt8], _ value: [UInt8]?) {
+      self.key = key
+      self.value = value
+    }
   }
 
   /// The top of the hashed part.
@@ -49,7 +52,10 @@ public struct StateMap: Sendable {
   /// The map with this root. Its pages are read when they are needed.
   public init(root: Digest, in pages: any PageSource) { self.init(root: root, PageReader(pages)) }
 
-  package init(root: Digest, _ reader: PageReader) { (base.digest, self.reader) = (root, reader) }
+  package init(root: Digest, _ reader: PageReader) {
+    base.digest = root
+    self.reader = reader
+  }
 
   // MARK: Reading and writing
 
@@ -69,7 +75,8 @@ public struct StateMap: Sendable {
 
   /// The latest change of a key that isn't hashed yet.
   func change(of key: [UInt8]) -> Change? {
-    var (change, index) = (changes.change(of: key), frozen.count)
+    var change = changes.change(of: key)
+    var index = frozen.count
     while change == nil, index > 0 {
       index -= 1
       change = frozen[index].changes.change(of: key)
@@ -88,7 +95,8 @@ public struct StateMap: Sendable {
 
   @usableFromInline package static func mix(_ bytes: [UInt8], into seed: UInt64) -> UInt64 {
     bytes.withUnsafeBytes { bytes in
-      var (sum, index) = (seed &+ UInt64(bytes.count), 0)
+      var sum = seed &+ UInt64(bytes.count)
+      var index = 0
       while index < bytes.count {
         let isWord = index + 8 <= bytes.count
         sum ^=

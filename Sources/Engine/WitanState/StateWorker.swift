@@ -47,7 +47,8 @@ public struct StateWorker<Store: PageStore>: Sendable {
 
   /// The host reads through a cache of `cacheBytes`. Jobs don't: they need to know what is on disk.
   public init(_ store: Store, cacheBytes: Int = 0) {
-    (self.store, cache) = (store, cacheBytes > 0 ? PageCache(bytes: cacheBytes) : nil)
+    self.store = store
+    cache = cacheBytes > 0 ? PageCache(bytes: cacheBytes) : nil
   }
 
   /// The pages with which the host starts.
@@ -65,7 +66,8 @@ public struct StateWorker<Store: PageStore>: Sendable {
         outcome = try fetch(pages, target, own, keeping: kept)
       }
     } catch let fault as StateFault {
-      (collector, download) = (Collector(), Download())
+      collector = Collector()
+      download = Download()
       outcome = .damaged(fault)
     }
     return StateJob.Done(outcome: outcome, pages: pages)
@@ -73,7 +75,9 @@ public struct StateWorker<Store: PageStore>: Sendable {
 
   /// Collects first, so that the new pages can take the space of the old ones.
   private mutating func save(_ maps: [StateMap], keeping kept: [Digest]?) throws -> [Digest] {
-    var (batch, batchBytes, garbage): ([Page], Int, Set<Digest>) = ([], 0, [])
+    var batch: [Page] = []
+    var batchBytes: Int = 0
+    var garbage: Set<Digest> = []
     if let kept {
       download = Download()
       let bases = maps.filter { $0.base.resident == nil }.map(\.base.digest)
@@ -92,7 +96,9 @@ public struct StateWorker<Store: PageStore>: Sendable {
         unswept += max(page.bytes.count, Page.capacity)
         guard batchBytes >= Self.batchBytes else { return }
         try store.write(batch, deleting: garbage.sorted())
-        (batch, batchBytes, garbage) = ([], 0, [])
+        batch = []
+        batchBytes = 0
+        garbage = []
       }
       roots.append(root)
     }

@@ -45,7 +45,8 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
   }
 
   package init(_ bytes: ByteClient, timeout: Micros) {
-    (self.bytes, self.timeout) = (bytes, timeout)
+    self.bytes = bytes
+    self.timeout = timeout
     requests = SharedRequests(of: bytes, App.sharesRequests ? .shared : .alone)
     rowReads = SharedRequests(of: bytes, .rows)
   }

@@ -25,7 +25,8 @@ extension ByteClient {
     if let next = present.applying(change)?.nextMembers, next != present.nextMembers,
       change != .cancel
     {
-      let (statuses, members) = (await statuses(within: .seconds(2)), present.members)
+      let statuses = await statuses(within: .seconds(2))
+      let members = present.members
       let absent = next.filter { member in
         guard let seat = members.seat(of: member.id), members[seat].power > 0 else { return false }
         return members[seat].key != member.key || statuses[member.id]?["votes"] != .bool(true)

@@ -68,7 +68,8 @@ public final class ByteClient: Sendable {
   }
 
   deinit {
-    let (link, key) = (shared.link, engine.key)
+    let link = shared.link
+    let key = engine.key
     link.loop.submit { [unowned link] in link.remove(key) }
     _ = shared.keys.withLock { $0.remove(key) }
   }
@@ -127,7 +128,8 @@ public final class ByteClient: Sendable {
   func perform(
     within limit: Micros? = nil, _ input: @escaping @Sendable (UInt64) -> ClientSession.Input
   ) async throws(ClientFailure) -> ClientReply {
-    let (engine, loop) = (engine, shared.link.loop)
+    let engine = engine
+    let loop = shared.link.loop
     return try await call { tag, end in
       let timer = limit.map { loop.after($0) { engine.handle(.abandon(tag: tag)) } }
       engine.begin(input(tag), tag) { result in
@@ -144,7 +146,8 @@ public final class ByteClient: Sendable {
     _ begin: @escaping @Sendable (UInt64, @escaping (Result<Value, ClientFailure>) -> Void) -> Void,
     cancel: @escaping @Sendable (UInt64) -> Void
   ) async throws(ClientFailure) -> Value {
-    let (tag, cancellation) = (engine.nextTag(), Cancellation())
+    let tag = engine.nextTag()
+    let cancellation = Cancellation()
     let result: Result<Value, ClientFailure> = await withTaskCancellationHandler {
       await withCheckedContinuation { continuation in
         shared.submit {
@@ -176,7 +179,9 @@ final class SharedLink: Sendable {
   init(
     _ link: ClientLink, _ genesis: Genesis, session: @escaping @Sendable (Signer) -> ClientSession
   ) {
-    (self.link, self.genesis, self.session) = (link, genesis, session)
+    self.link = link
+    self.genesis = genesis
+    self.session = session
   }
 
   deinit { link.loop.stop() }
@@ -203,7 +208,9 @@ public struct ClientReply: Equatable, Sendable {
   ) throws(ClientFailure) {
     switch completion {
     case .executed(let result, let sequence), .answered(let result, let sequence):
-      (self.result, self.sequence, self.receipt) = (result, sequence, receipt)
+      self.result = result
+      self.sequence = sequence
+      self.receipt = receipt
     case .executedWithoutResult(let sequence): throw .resultTooLong(at: sequence)
     case .declined(let reason): throw .declined(reason: reason)
     case .superseded: throw .superseded

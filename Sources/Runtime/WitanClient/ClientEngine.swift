@@ -19,7 +19,9 @@ final class ClientEngine: @unchecked Sendable {
   private var inTransit: (request: Digest, since: [ReplicaID: Micros]) = (.zero, [:])
 
   init(_ session: ClientSession, of key: PublicKey, over link: ClientLink) {
-    (self.session, self.key, self.link) = (session, key, link)
+    self.session = session
+    self.key = key
+    self.link = link
     members = Mutex(session.members)
   }
 

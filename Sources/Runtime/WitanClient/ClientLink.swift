@@ -34,7 +34,10 @@ final class ClientLink: @unchecked Sendable {
     for session: ClientSession, at peers: [ReplicaID: Address],
     log: @escaping LogFunction
   ) throws(Diagnostic) {
-    (members, light, self.log, loop) = (session.members, session.light, log, try EventLoop())
+    members = session.members
+    light = session.light
+    self.log = log
+    loop = try EventLoop()
     connections = Connections(on: loop)
     replicas = MemberConnections(
       of: nil, among: members.members, at: peers,

@@ -13,7 +13,10 @@ public struct EventFeed<Event: Codable & Sendable>: AsyncSequence, AsyncIterator
   package init(
     after cursor: EventCursor,
     fetch: @escaping @Sendable (EventCursor) async throws -> EventBatch<Event>?
-  ) { (self.cursor, self.fetch) = (cursor, fetch) }
+  ) {
+    self.cursor = cursor
+    self.fetch = fetch
+  }
 
   public func makeAsyncIterator() -> Self { self }
 
@@ -22,7 +25,8 @@ public struct EventFeed<Event: Codable & Sendable>: AsyncSequence, AsyncIterator
     var pause = 25
     while fetched.isEmpty {
       if let batch = try await fetch(cursor), batch.cursor > cursor {
-        (fetched, cursor) = (batch.events[...], batch.cursor)
+        fetched = batch.events[...]
+        cursor = batch.cursor
       } else {
         pause = Swift.min(2 * pause, 250)
         try await Task.sleep(for: .milliseconds(pause))

@@ -26,7 +26,8 @@ final class SharedRequests: @unchecked Sendable {
   private var pause: (awaited: Int, timer: UInt64)?
 
   init(of client: ByteClient, _ kind: Kind) {
-    (engine, loop) = (client.engine, client.shared.link.loop)
+    engine = client.engine
+    loop = client.shared.link.loop
     self.kind = kind
   }
 

@@ -10,7 +10,8 @@ public struct EventSorter: Sendable {
   /// Events that an earlier one may still precede.
   @usableFromInline var waiting: [Event] = []
   /// The indices of waiting events, and a second buffer for sorting them.
-  private var (order, spare) = ([UInt32](), [UInt32]())
+  private var order = [UInt32]()
+  private var spare = [UInt32]()
   /// The time of the last released event. No earlier event may be recorded.
   public private(set) var latest: Micros = 0
 
@@ -22,9 +23,11 @@ public struct EventSorter: Sendable {
   /// Passes all events before a time to `sink`, in order and in batches.
   public mutating func release(before time: Micros, into sink: (ArraySlice<Event>) -> Void) {
     order.removeAll(keepingCapacity: true)
-    var (first, last) = (time, Micros(0))
+    var first = time
+    var last = Micros(0)
     for index in waiting.indices where waiting[index].time < time {
-      (first, last) = (min(first, waiting[index].time), max(last, waiting[index].time))
+      first = min(first, waiting[index].time)
+      last = max(last, waiting[index].time)
       order.append(UInt32(index))
     }
     guard !order.isEmpty else { return }
@@ -40,7 +43,9 @@ public struct EventSorter: Sendable {
 
   /// A radix sort, which is stable, and several times as fast as comparisons.
   private mutating func sort(from first: Micros, bits: Int) {
-    let (events, width, mask) = (waiting, 9, UInt64(511))
+    let events = waiting
+    let width = 9
+    let mask = UInt64(511)
     spare = order
     for shift in stride(from: 0, to: bits, by: width) {
       func digit(_ index: UInt32) -> Int {

@@ -27,7 +27,9 @@ package struct Figure: Hashable, Sendable {
   package let unit: Unit
 
   package init(_ key: String, _ title: String, _ unit: Unit) {
-    (self.key, self.title, self.unit) = (key, title, unit)
+    self.key = key
+    self.title = title
+    self.unit = unit
   }
 
   package func text(_ value: Double?) -> String {
@@ -57,7 +59,8 @@ package struct RunFigures: Hashable, Sendable {
     package let number: Double?
 
     package init(_ figure: Figure, _ number: Double?) {
-      (self.figure, self.number) = (figure, number?.isFinite == true ? number : nil)
+      self.figure = figure
+      self.number = number?.isFinite == true ? number : nil
     }
 
     package init(_ key: String, _ title: String, _ unit: Figure.Unit, _ number: Double?) {
@@ -73,7 +76,8 @@ package struct RunFigures: Hashable, Sendable {
     package let counts: [Double: Double]
 
     package init(_ figure: Figure, _ counts: [Double: Double]) {
-      (self.figure, self.counts) = (figure, counts)
+      self.figure = figure
+      self.counts = counts
     }
   }
 
@@ -81,7 +85,8 @@ package struct RunFigures: Hashable, Sendable {
   package var distributions: [Distribution]
 
   package init(values: [Value], distributions: [Distribution] = []) {
-    (self.values, self.distributions) = (values, distributions)
+    self.values = values
+    self.distributions = distributions
   }
 }
 

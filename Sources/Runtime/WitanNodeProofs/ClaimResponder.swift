@@ -105,7 +105,10 @@ public struct ClaimResponder: NodeResponder, Sendable {
 
   /// Forgets all questions: the host asks again under the new rules.
   public mutating func use(_ solver: SolverVersion) {
-    (delayed, offered, offers, busy) = ([:], [:], ClientTurns(), 0)
+    delayed = [:]
+    offered = [:]
+    offers = ClientTurns()
+    busy = 0
     pending.use(solver)
     problem =
       solver == .none || pending.libraries[solver] != nil

@@ -75,7 +75,8 @@ final class Lane: Sendable {
     of question: WorkerQuestion, by worker: inout WorkerProcess?, _ launch: WorkerProcess.Launch
   ) -> MeasuredRuling {
     var last = Ruling.Rejection.unavailable("no worker process could be started")
-    var (own, foreign) = (0, 0)
+    var own = 0
+    var foreign = 0
     while own < Self.attempts, foreign < Self.attemptsAfterKills {
       if let count = worker?.count, count >= ProofPool.claimsPerWorker { dismiss(&worker) }
       if worker == nil, !employ(&worker, launch) { break }

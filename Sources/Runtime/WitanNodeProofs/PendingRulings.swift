@@ -31,7 +31,8 @@ public final class PendingRulings: Adjudicator {
     _ pool: ProofPool, libraries: [SolverVersion: String?] = [:],
     log: @escaping LogFunction = { _, _ in }
   ) {
-    (self.libraries, self.log) = (libraries, log)
+    self.libraries = libraries
+    self.log = log
     present = Mutex((.none, pool))
   }
 

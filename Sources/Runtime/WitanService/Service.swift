@@ -28,8 +28,12 @@ package final class Service: Sendable {
       bodyLimit: Int = 0,
       _ handler: @escaping @Sendable (HTTPRequest) throws -> HTTPResponse
     ) {
-      (self.method, self.path, self.cost) = (method, path, cost)
-      (self.needsToken, self.bodyLimit, self.handler) = (needsToken, bodyLimit, handler)
+      self.method = method
+      self.path = path
+      self.cost = cost
+      self.needsToken = needsToken
+      self.bodyLimit = bodyLimit
+      self.handler = handler
     }
   }
 
@@ -62,7 +66,8 @@ package final class Service: Sendable {
     offer.methods.append(
       RPCMethod("rpc.discover", "This description.", returns: .any, cost: .high) { _ in document })
     offer.routes.append(Route("GET", "/openrpc.json", cost: .high) { _ in .json(document) })
-    (self.offer, self.configuration) = (offer, configuration)
+    self.offer = offer
+    self.configuration = configuration
     methods = Dictionary(offer.methods.map { ($0.name, $0) }) { first, _ in first }
   }
 
@@ -82,7 +87,8 @@ package final class Service: Sendable {
     if isForeign(request) {
       throw .text("pages of other sites can't call this service; see --cors", status: 403)
     }
-    let (route, size) = (route(of: request), min(request.length, rpc.bodyLimit))
+    let route = route(of: request)
+    let size = min(request.length, rpc.bodyLimit)
     // Other clients at a proxy's address must not make the node look dead.
     guard
       route?.cost == .low
@@ -130,7 +136,8 @@ package final class Service: Sendable {
 
   /// Returns false if the sender has used up its rate. The last call may overdraw it.
   private func spend(_ points: Int, of request: HTTPRequest) -> Bool {
-    let (now, rate) = (SystemClock.uptime, Double(max(1, configuration.rate)))
+    let now = SystemClock.uptime
+    let rate = Double(max(1, configuration.rate))
     return allowances.withLock { allowances in
       if allowances.count >= 4_096, allowances[request.sender] == nil {
         allowances = allowances.filter { !$0.value.isWhole(at: now) }

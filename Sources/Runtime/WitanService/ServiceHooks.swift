@@ -24,7 +24,11 @@ public struct ServiceHooks<App: Replicated>: Sendable {
     public init(
       _ name: String, _ help: String,
       _ value: @escaping @Sendable (App) throws -> some BinaryInteger & SendableMetatype
-    ) { (self.name, self.help, self.value) = (name, help, { UInt64(clamping: try value($0)) }) }
+    ) {
+      self.name = name
+      self.help = help
+      self.value = { UInt64(clamping: try value($0)) }
+    }
   }
 
   /// A condition for `node_getAlerts`.
@@ -36,7 +40,11 @@ public struct ServiceHooks<App: Replicated>: Sendable {
     /// `problem` returns nil unless the alert fires.
     public init(
       _ name: String, rule: String, problem: @escaping @Sendable (App) throws -> String?
-    ) { (self.name, self.rule, self.problem) = (name, rule, problem) }
+    ) {
+      self.name = name
+      self.rule = rule
+      self.problem = problem
+    }
   }
 
   /// The application's name in `node_getStatus`.

@@ -145,7 +145,8 @@ package enum Logarithm {
 
   /// The logarithm of a positive number, by its exponent and ln m = 2 artanh((m − 1) / (m + 1)).
   package static func of(_ number: Double) -> Double {
-    let (exponent, significand) = (Double(number.exponent), number.significand)
+    let exponent = Double(number.exponent)
+    let significand = number.significand
     let s = (significand - 1) / (significand + 1)
     // s is at most ⅓, so the term of s³⁵ is below 2⁻⁵⁸.
     let series = stride(from: 33, through: 1, by: -2).reduce(0) { $0 * (s * s) + 1 / Double($1) }

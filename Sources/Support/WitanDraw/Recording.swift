@@ -5,7 +5,10 @@ public struct Recording: Hashable, Sendable, Codable {
     /// The largest possible value.
     public var bound: UInt64
 
-    package init(value: UInt64, bound: UInt64) { (self.value, self.bound) = (value, bound) }
+    package init(value: UInt64, bound: UInt64) {
+      self.value = value
+      self.bound = bound
+    }
   }
 
   /// A group of choices, such as those of an element, a list or a command.

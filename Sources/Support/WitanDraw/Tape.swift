@@ -74,7 +74,8 @@ final class Tape: @unchecked Sendable {
   /// Reads as many bytes as the bound needs, the lowest first.
   private func number(upTo bound: UInt64, from bytes: [UInt8]) -> UInt64 {
     var value: UInt64 = 0
-    var (left, shift) = (bound, UInt64(0))
+    var left = bound
+    var shift = UInt64(0)
     while left > 0, offset < bytes.count {
       value |= UInt64(bytes[offset]) << shift
       offset += 1

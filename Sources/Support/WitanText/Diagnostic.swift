@@ -9,7 +9,9 @@ public struct Diagnostic: Error, Hashable, Sendable {
     public var column: Int?
 
     public init(file: String? = nil, line: Int? = nil, column: Int? = nil) {
-      (self.file, self.line, self.column) = (file, line, column)
+      self.file = file
+      self.line = line
+      self.column = column
     }
   }
 
@@ -34,7 +36,9 @@ public struct Diagnostic: Error, Hashable, Sendable {
   public var subject: [String] = []
 
   public init(_ problem: String, remedy: String, at location: Location? = nil) {
-    (self.problem, self.remedy, self.location) = (problem, remedy, location)
+    self.problem = problem
+    self.remedy = remedy
+    self.location = location
   }
 
   /// An error in a file.

@@ -66,7 +66,10 @@ private struct JSONReader {
   /// Bounds the stack that a hostile text can use.
   private static let depthLimit = 64
 
-  init(_ bytes: [UInt8], isLocating: Bool) { (self.bytes, self.isLocating) = (bytes, isLocating) }
+  init(_ bytes: [UInt8], isLocating: Bool) {
+    self.bytes = bytes
+    self.isLocating = isLocating
+  }
 
   mutating func whole() throws(JSON.Malformed) -> JSON {
     let value = try value(depth: 0)

@@ -14,7 +14,10 @@ public enum JSON: Hashable, Sendable {
     public var key: String
     public var value: JSON
 
-    public init(key: String, value: JSON) { (self.key, self.value) = (key, value) }
+    public init(key: String, value: JSON) {
+      self.key = key
+      self.value = value
+    }
   }
 
   /// `null` if there is no value.

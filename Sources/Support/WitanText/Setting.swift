@@ -22,10 +22,13 @@ package struct Setting<Root: Sendable>: Sendable {
     write: @escaping @Sendable (Root) -> String?,
     copy: @escaping @Sendable (Root, inout Root) -> Void
   ) {
-    (self.name, self.help) = (name, help)
-    (placeholder, candidates) = (kind.placeholder, kind.candidates)
+    self.name = name
+    self.help = help
+    placeholder = kind.placeholder
+    candidates = kind.candidates
     read = { (text, root) throws(Diagnostic) in set(&root, try kind.parse(text)) }
-    (self.write, self.copy) = (write, copy)
+    self.write = write
+    self.copy = copy
   }
 
   package init<Value>(

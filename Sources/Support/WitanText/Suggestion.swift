@@ -39,7 +39,8 @@ package enum Suggestion {
         }
         row.append(least)
       }
-      (beforeLast, last) = (last, row)
+      beforeLast = last
+      last = row
     }
     return last[b.count]
   }

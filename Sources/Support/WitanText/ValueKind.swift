@@ -36,8 +36,10 @@ package struct ValueKind<Value>: Sendable {
     parse: @escaping @Sendable (String) throws(Diagnostic) -> Value,
     format: @escaping @Sendable (Value) -> String
   ) {
-    (self.placeholder, self.candidates) = (placeholder, candidates)
-    (self.parse, self.format) = (parse, format)
+    self.placeholder = placeholder
+    self.candidates = candidates
+    self.parse = parse
+    self.format = format
   }
 }
 

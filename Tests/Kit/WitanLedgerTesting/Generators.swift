@@ -24,7 +24,8 @@ extension Generator where Value == ProofBlock {
   /// Signed blocks of one to four claims. An invalid block has one that Z3 refutes.
   public static func proofBlocks(valid isValid: Bool = true) -> Generator {
     Generator("proof block") { draw in
-      let (signer, count) = (try draw(Generator<Signer>.signers), draw.integer(in: 1...4))
+      let signer = try draw(Generator<Signer>.signers)
+      let count = draw.integer(in: 1...4)
       let wrong = isValid ? nil : draw.integer(in: 0...count - 1)
       let claims = try (0..<count).map { index in
         let bound = draw.integer(in: 0...1_000_000)
@@ -98,7 +99,8 @@ extension Generator where Value == Scenario {
       var scenario = Scenario(drawing: &draw, profile: profile)
       try assume(scenario.replicas + scenario.reserve <= 7 && scenario.clients <= 3)
       scenario.blocks = draw.integer(in: 2...4)
-      (scenario.operations, scenario.entries) = (1, min(scenario.entries, 100))
+      scenario.operations = 1
+      scenario.entries = min(scenario.entries, 100)
       return scenario
     }
   }

@@ -37,7 +37,8 @@ extension Choices {
       shift += 7
       guard byte < 0x80 else { continue }
       values.append(value)
-      (value, shift) = (0, 0)
+      value = 0
+      shift = 0
     }
     guard shift == 0 else { return nil }
     self.init(values)
@@ -49,7 +50,8 @@ extension Choices {
   /// Encodes six bits in each letter.
   private static func letters(of bytes: [UInt8]) -> [UInt8] {
     var letters: [UInt8] = []
-    var (bits, count): (UInt32, UInt32) = (0, 0)
+    var bits: UInt32 = 0
+    var count: UInt32 = 0
     for byte in bytes {
       bits = bits << 8 | UInt32(byte)
       count += 8
@@ -64,7 +66,8 @@ extension Choices {
 
   private static func bytes(of letters: [UInt8]) -> [UInt8]? {
     var bytes: [UInt8] = []
-    var (bits, count): (UInt32, UInt32) = (0, 0)
+    var bits: UInt32 = 0
+    var count: UInt32 = 0
     for letter in letters {
       guard let six = alphabet.firstIndex(of: letter) else { return nil }
       bits = bits << 6 | UInt32(six)

@@ -35,7 +35,8 @@ struct KnownRuns {
 
   /// Replays a candidate until a run ends, or until it leaves all runs.
   private func follow(_ candidate: [UInt64]) -> (count: Int, exit: Branch?) {
-    var (run, position) = (0, 0)
+    var run = 0
+    var position = 0
     while position < runs[run].count {
       let entry = runs[run][position]
       let value = position < candidate.count ? min(candidate[position], entry.bound) : 0

@@ -27,7 +27,8 @@ extension Shrinker {
     {
       kept *= 2
     }
-    var (end, size) = (Int.max, 1)
+    var end = Int.max
+    var size = 1
     var misses = 0
     while !isSpent {
       let children = removable(in: parent)

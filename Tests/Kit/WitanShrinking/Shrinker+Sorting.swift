@@ -58,7 +58,8 @@ extension Shrinker {
   /// The best choices with the contents of some ranges replaced.
   private func arranged(_ parts: [[UInt64]], in ranges: [Range<Int>]) -> [UInt64] {
     let values = values
-    var (result, end) = ([UInt64](), 0)
+    var result = [UInt64]()
+    var end = 0
     for (part, range) in zip(parts, ranges) {
       result += values[end..<range.lowerBound] + part
       end = range.upperBound
@@ -100,7 +101,8 @@ extension Shrinker {
 
   private func tokens(of index: Int) -> [Token] {
     let span = best.spans[index]
-    var (result, end) = ([Token.open], span.range.lowerBound)
+    var result = [Token.open]
+    var end = span.range.lowerBound
     for child in best.children(of: index) where best.spans[child].label == span.label {
       result +=
         values[end..<best.spans[child].range.lowerBound].map(Token.choice) + tokens(of: child)
@@ -110,7 +112,8 @@ extension Shrinker {
   }
 
   private static func exchanges(in tree: [Token]) -> [[Token]] {
-    var (starts, branches) = ([Int](), [ClosedRange<Int>]())
+    var starts = [Int]()
+    var branches = [ClosedRange<Int>]()
     for (index, token) in tree.enumerated() {
       if token == .open { starts.append(index) }
       if token == .close, let start = starts.popLast() { branches.append(start...index) }

@@ -131,7 +131,8 @@ public struct Shrinker<Failure: Equatable & Sendable> {
     var value = start
     while let step = steps.first(where: { $0 <= value && works(&self, value - $0) }) {
       let rest = value % step
-      var (low, high) = (small / step, value / step - 1)
+      var low = small / step
+      var high = value / step - 1
       while low < high, !isSpent {
         // Finds the magnitude first: small results are the most frequent.
         let bits = low.leadingZeroBitCount - high.leadingZeroBitCount

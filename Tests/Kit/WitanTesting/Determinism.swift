@@ -52,9 +52,8 @@ public struct Determinism: Sendable {
   /// Compares the new events of two runs; returns whether they differ.
   private mutating func compare(_ first: inout Run, _ second: inout Run) -> Bool {
     guard divergence == nil else { return true }
-    let (left, right) = (
-      first.cluster.statistics.takeEvents(), second.cluster.statistics.takeEvents()
-    )
+    let left = first.cluster.statistics.takeEvents()
+    let right = second.cluster.statistics.takeEvents()
     let same = zip(left, right).prefix { $0 == $1 }.count
     events += UInt64(same)
     guard same < max(left.count, right.count) else { return false }

@@ -23,7 +23,8 @@ extension Draw {
 
   /// `witan` can't run the user's application, and tests shouldn't need SQLite. So the events go to a text file.
   private func save(_ events: [WitanEvents.Event]) throws -> String {
-    let (lines, folder) = (EventLines(.csv), ".build/property-failures")
+    let lines = EventLines(.csv)
+    let folder = ".build/property-failures"
     let text = (lines.header ?? "") + lines.text(of: events)
     let file = "\(folder)/\(SHA256.hash(text.utf8Bytes).short).csv"
     try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)

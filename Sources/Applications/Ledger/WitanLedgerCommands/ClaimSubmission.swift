@@ -36,7 +36,8 @@ struct ClaimSubmission {
   private init(_ given: ClientOptions) throws {
     let options = try given.signing()
     let client = try options.client(of: Ledger.Rules.self)
-    (self.options, self.client) = (options, client)
+    self.options = options
+    self.client = client
     parameters = try options.wait { try await client.bytes.governance().parameters }
     guard parameters.solver == .linked else {
       throw Diagnostic.environment(

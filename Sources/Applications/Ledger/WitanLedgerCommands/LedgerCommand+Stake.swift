@@ -15,7 +15,8 @@ extension LedgerCommand {
   ) { options, client, own in
     let (amount, members) = try await (options.amount ?? 0, client.bytes.governance().members)
     let known = try await client.validator(with: options.subject)
-    var (id, operations) = (known?.id ?? 0, [LedgerOperation]())
+    var id = known?.id ?? 0
+    var operations = [LedgerOperation]()
     if known == nil {
       while try await client[.validator(id)] != nil { id = ReplicaID(id.rawValue + 1) }
       let signer = Signer(try ClientOptions(key: options.subject).secret())

@@ -136,7 +136,8 @@ package enum LedgerCommand {
     ) { options, given, output in
       try given.expect(LedgerApplication.self)
       let network = try given.signing()
-      let (client, own) = try (network.client(of: Ledger.Rules.self), network.secret().publicKey)
+      let client = try network.client(of: Ledger.Rules.self)
+      let own = try network.secret().publicKey
       let facts = try network.wait {
         try await client.requireAccount(of: own)
         return try await run(

@@ -9,7 +9,9 @@ extension NodeConfiguration {
   /// Has the node judge a ledger's claims in worker processes, submit its verdicts, and report offences.
   /// Returns the ledger to run.
   public mutating func judgeClaims(of ledger: Ledger) throws -> Ledger {
-    let (pending, identity, signer) = try (PendingRulings(for: self), id, Signer(key))
+    let pending = try PendingRulings(for: self)
+    let identity = try id
+    let signer = Signer(key)
     let network = Ledger.Network(
       genesis: genesis, scheme: .remembered(VerificationCache()), adjudicator: pending)
     responder = {

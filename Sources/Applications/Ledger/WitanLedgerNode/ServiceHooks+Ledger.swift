@@ -122,9 +122,8 @@ extension NodeService<Ledger> {
         "block": .count, "submitter": .digest, "settlement": .optional(settlement),
       ])
     ) { [self] arguments in
-      let (ledger, digest) = (
-        try inspect { $0.application }, try Digest(decoding: arguments.bytes("digest"))
-      )
+      let ledger = try inspect { $0.application }
+      let digest = try Digest(decoding: arguments.bytes("digest"))
       guard case .proof(let proved)? = try ledger.record(.proof(digest)) else { return nil }
       var settlement: JSON = nil
       if case .claim(let claim)? = try ledger.record(.claim(digest)) {

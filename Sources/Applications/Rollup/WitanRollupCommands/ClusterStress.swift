@@ -49,9 +49,9 @@ final class ClusterStress {
   }
 
   private init(_ folder: ClusterFolder, _ output: Output) throws {
-    (self.folder, self.output, genesis) = (
-      folder, output, try RollupGenesis(in: folder.genesis)
-    )
+    self.folder = folder
+    self.output = output
+    genesis = try RollupGenesis(in: folder.genesis)
   }
 
   private func measure(_ strain: StressCommand.Strain, _ options: StressCommand.Options) throws
@@ -63,10 +63,8 @@ final class ClusterStress {
       running.append(
         (program, try program.start(isFaulty ? ["--adversary", "invalid-blocks"] : [])))
     }
-    let (owner, users) = try (
-      Signer(KeyFile.read(from: "\(folder.path)/owner.key")),
-      (0..<100).map { _ in Signer(try KeygenCommand.newKey()) }
-    )
+    let owner = try Signer(KeyFile.read(from: "\(folder.path)/owner.key"))
+    let users = try (0..<100).map { _ in Signer(try KeygenCommand.newKey()) }
     try wait(for: "pending", 1)
     try pay(.tokens(1_000), users.map { (owner, $0.publicKey) })
     try wait(for: "pendingTransactions", users.count)
@@ -76,7 +74,8 @@ final class ClusterStress {
     }
     SystemClock.sleep(for: genesis.slot / 2)
 
-    let (start, progress) = (SystemClock.uptime, output.progress(strain.rawValue))
+    let start = SystemClock.uptime
+    let progress = output.progress(strain.rawValue)
     let ticks = Int((genesis.slot * genesis.slotsPerEpoch * options.epochs).rawValue / 100_000)
     var sent = 0
     for tick in 0..<ticks where !output.isInterrupted() {
@@ -147,7 +146,8 @@ final class ClusterStress {
   }
 
   private func pay(_ amount: Amount, _ payments: [(Signer, PublicKey)]) throws {
-    let (validators, chain) = (try clients("v"), genesis.chain)
+    let validators = try clients("v")
+    let chain = genesis.chain
     var batches = validators.map { _ in [JSON]() }
     for (signer, receiver) in payments {
       let nonce = nonces[signer.publicKey, default: 0]

@@ -21,7 +21,9 @@ package struct RollupCampaign: Sendable {
       Example("witan campaign rollup --seed 17 --count 1", "repeats one"),
     ]
   ) { options, output in
-    var (numbers, done, code) = ((0..<options.count).makeIterator(), 0, ExitCode.success)
+    var numbers = (0..<options.count).makeIterator()
+    var done = 0
+    var code = ExitCode.success
     try OrderedWork(size: options.jobs).run("scenarios", WorkRange(total: options.count), output) {
       numbers.next().map { options.seed &+ $0 }
     } by: { seed in

@@ -39,7 +39,8 @@ struct RollupClient: Sendable {
       Example("witan rollup send bob.key 5 --key ada.key --rpc URL", "pays through a validator"),
     ]
   ) { client, output in
-    let (signer, start) = (Signer(try client.network.signing().secret()), SystemClock.uptime)
+    let signer = Signer(try client.network.signing().secret())
+    let start = SystemClock.uptime
     let transaction = try RollupTransaction(
       client.amount ?? .tokens(1),
       to: client.account.map { try PublicKey(argument: $0, of: "KEY") } ?? signer.publicKey,
@@ -47,7 +48,8 @@ struct RollupClient: Sendable {
         ?? 0, by: signer,
       chain: Digest(decoding: client.call("rollup_getStatus")["chain"]?.bytes ?? []))
     let digest = JSON.hex(transaction.digest.bytes)
-    var (reached, isSent) = (0, false)
+    var reached = 0
+    var isSent = false
     while SystemClock.uptime < start + client.network.timeout, !output.isInterrupted() {
       // Sending it again is harmless, and the validator may have restarted.
       if reached == 0,
@@ -59,9 +61,8 @@ struct RollupClient: Sendable {
           "the transaction was refused: \(problem)", remedy: "see witan rollup status KEY")
       }
       isSent = true
-      let (found, time) = (
-        try? client.call("rollup_getTransaction", [digest]), SystemClock.uptime - start
-      )
+      let found = try? client.call("rollup_getTransaction", [digest])
+      let time = SystemClock.uptime - start
       while let block = found?["block"], chains[reached...].contains(found?["chain"]?.string ?? "")
       {
         output.line("\(chains[reached]) in block \(block.text) after \(time / 1_000 * 1_000)")

@@ -65,7 +65,8 @@ package struct RollupReport {
   var facts: [Fact] { progress + economy + log }
 
   private var progress: [Fact] {
-    let (tips, available) = (result.tips, metrics.available)
+    let tips = result.tips
+    let available = metrics.available
     let isEmpty = metrics.slots == 0
     let perBlock =
       metrics.proposed == 0 ? 0 : Double(metrics.attestations) / Double(metrics.proposed)

@@ -26,8 +26,10 @@ package struct RollupSettings: Hashable, Sendable {
       throw Diagnostic("--validators is missing", remedy: "give keys from witan keygen")
     }
     var genesis = RollupGenesis(owner: owner, validators: validators)
-    (genesis.start, genesis.slot) = (SystemClock.timeOfDay, slot)
-    (genesis.slotsPerEpoch, genesis.committeeSize) = (slotsPerEpoch, committee)
+    genesis.start = SystemClock.timeOfDay
+    genesis.slot = slot
+    genesis.slotsPerEpoch = slotsPerEpoch
+    genesis.committeeSize = committee
     var draft = draft
     try draft.chooseSolver()
     return try draft.genesis(of: RollupApplication.self, data: CBOR.encode(genesis)) { _ in

@@ -27,7 +27,8 @@ struct StressDocument {
 
   /// Figures that are the same for all sizes and strains get a sentence instead of a chart.
   private func blocks(_ outcomes: [StressCommand.Outcome]) -> [HTMLDocument.Block] {
-    let (figures, charts) = (outcomes.first?.report.table.map(\.figure) ?? [], charts(outcomes))
+    let figures = outcomes.first?.report.table.map(\.figure) ?? []
+    let charts = charts(outcomes)
     let constants = zip(figures, charts).compactMap { figure, chart in
       chart.constant.map { "\(figure.title): \(figure.text($0))" }
     }

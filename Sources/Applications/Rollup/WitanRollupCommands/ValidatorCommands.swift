@@ -48,7 +48,8 @@ enum ValidatorCommands {
     guard network.key != nil else {
       throw Diagnostic("--key is missing", remedy: "give the validator's key file")
     }
-    var (signals, configuration) = (Signals(), options.node)
+    var signals = Signals()
+    var configuration = options.node
     witan_ignore_broken_pipes()
     for peer in options.peers ?? [] { configuration.peers[peer.replica] = peer.address }
     for index in configuration.provers.indices {
@@ -58,11 +59,11 @@ enum ValidatorCommands {
       output.warning("without a --prover, its epochs are left to later coordinators")
     }
     configuration.http = try options.service.http.map(options.service.configuration)
-    (configuration.makesInvalidBlocks, configuration.log) = (options.adversary != nil, Log.print)
-    let (genesis, key, client) = try (
-      RollupGenesis(in: network.genesisAlone()), network.secret(),
-      network.client(of: L1.self)
-    )
+    configuration.makesInvalidBlocks = options.adversary != nil
+    configuration.log = Log.print
+    let genesis = try RollupGenesis(in: network.genesisAlone())
+    let key = try network.secret()
+    let client = try network.client(of: L1.self)
     _ = try network.wait { try await client.ask(key.publicKey) }
     try signals.run(ValidatorNode(genesis, key: key, l1: client, configuration).run)
     return .success
@@ -143,9 +144,8 @@ enum ValidatorCommands {
       try given.expect(RollupApplication.self)
       var network = isGoverned ? try given.signing() : given
       if !isGoverned { network.key = subject }
-      let (key, l1) = try (
-        PublicKey(argument: subject ?? "", of: "KEY"), network.client(of: L1.self)
-      )
+      let key = try PublicKey(argument: subject ?? "", of: "KEY")
+      let l1 = try network.client(of: L1.self)
       let stake = try network.wait {
         let (calls, id) = try await (calls(key, l1), l1.read(L1.registry)?.proposals ?? 0)
         try await l1.submit(

@@ -22,7 +22,8 @@ public struct Fingerprint: Hashable, Sendable, CustomStringConvertible {
   public func events(like event: Event) -> [Event] {
     (0..<4).map { part in
       var event = event
-      (event.value, event.detail) = (words[part], UInt8(part))
+      event.value = words[part]
+      event.detail = UInt8(part)
       return event
     }
   }

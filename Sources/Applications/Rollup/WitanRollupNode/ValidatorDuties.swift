@@ -28,7 +28,8 @@ struct ValidatorDuties: Sendable {
   }
 
   mutating func add(_ report: RollupValidator.SlotReport, of validator: RollupValidator) {
-    let (table, slot) = (validator.state.rules.timetable, report.slot)
+    let table = validator.state.rules.timetable
+    let slot = report.slot
     func node(_ key: PublicKey?) -> NodeID {
       key.flatMap { stakes[$0] }.map { NodeID($0.id) } ?? .noNode
     }

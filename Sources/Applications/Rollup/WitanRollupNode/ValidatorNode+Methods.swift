@@ -30,7 +30,8 @@ extension ValidatorNode {
       returns: result
     ) { [self] _ in
       let state = try synced { $0 }
-      let (validator, table) = (state.validator, state.validator.state.rules.timetable)
+      let validator = state.validator
+      let table = state.validator.state.rules.timetable
       let proven = validator.unproven.reduce(validator.transactions) { $0 - Int($1.transactions) }
       let steps = RollupValidator.Step.allCases.map { step in
         let (count, transactions, time) = state.steps[step] ?? (0, 0, 0)
@@ -64,9 +65,8 @@ extension ValidatorNode {
       [.init("address", .digest, "the account's public key")],
       returns: ["balance": .text, "nonce": .count]
     ) { [self] arguments in
-      let (key, validator) = try (
-        PublicKey(decoding: arguments.bytes("address")), synced { $0.validator }
-      )
+      let key = try PublicKey(decoding: arguments.bytes("address"))
+      let validator = try synced { $0.validator }
       return [
         "balance": "\(validator.state[key].balance)",
         "nonce": .unsigned(validator.queue.nextNonce(of: key, in: validator.state)),
@@ -100,7 +100,8 @@ extension ValidatorNode {
       [.init("digest", .digest, "the transaction's digest")],
       returns: .optional(["block": .count, "chain": .text])
     ) { [self] arguments in
-      let (digest, state) = try (Digest(decoding: arguments.bytes("digest")), synced { $0 })
+      let digest = try Digest(decoding: arguments.bytes("digest"))
+      let state = try synced { $0 }
       guard let block = state.validator.queue.block(of: digest) else { return nil }
       let isProven = block <= state.validator.status?.head.proven ?? 0
       return [

@@ -41,7 +41,10 @@ public final class ValidatorNode: Sendable {
     _ genesis: RollupGenesis, key: Ed25519.SecretKey, l1: ApplicationClient<L1>,
     _ configuration: Configuration
   ) throws {
-    (self.genesis, self.key, self.l1, self.configuration) = (genesis, key, l1, configuration)
+    self.genesis = genesis
+    self.key = key
+    self.l1 = l1
+    self.configuration = configuration
     var validator = try RollupValidator(
       genesis, signer: Signer(key), scheme: .remembered(VerificationCache(capacity: 1 << 16)),
       seed: .random(in: 0 ... .max), at: SystemClock.timeOfDay)
@@ -99,7 +102,8 @@ public final class ValidatorNode: Sendable {
         case .send(let frame, let peer): frames.append(OutgoingFrame(frame, to: .replica(peer)))
         case .witnessed(let report): state.duties.add(report, of: state.validator)
         case .finished(let step, let count, let since):
-          let (old, time) = (state.steps[step] ?? (0, 0, 0), SystemClock.timeOfDay - since)
+          let old = state.steps[step] ?? (0, 0, 0)
+          let time = SystemClock.timeOfDay - since
           state.steps[step] = (old.count + 1, old.transactions + count, old.time + time)
           if step == .submit || step == .sync {
             configuration.log(
@@ -132,9 +136,8 @@ public final class ValidatorNode: Sendable {
         configuration.log(.notice, "L1 refused a transaction: \(error)")
       }
     }
-    let (status, epoch) = (
-      try await l1.ask(key.publicKey), state.withLock { $0.duties.stakesEpoch }
-    )
+    let status = try await l1.ask(key.publicKey)
+    let epoch = state.withLock { $0.duties.stakesEpoch }
     repeat {
       let next = state.withLock { $0.validator.state.number.next }
       // The latest states are read faster from a quorum, and older ones with a proof from one replica.
@@ -158,10 +161,12 @@ public final class ValidatorNode: Sendable {
   }
 
   private func admitStakers() async throws {
-    var (stakes, rest) = ([(key: PublicKey, value: StakeRecord)](), Optional(L1.stakes.all))
+    var stakes = [(key: PublicKey, value: StakeRecord)]()
+    var rest = Optional(L1.stakes.all)
     while let range = rest {
       let batch = try await l1.read(range)
-      (stakes, rest) = (stakes + batch.rows, batch.rest)
+      stakes = stakes + batch.rows
+      rest = batch.rest
     }
     state.withLock { state in
       state.validator.stakers = Set(stakes.map(\.key))

@@ -82,14 +82,18 @@ struct Mesh: Sendable {
     }
     let pairs = Dice(draw.split("latency"))
     let delay = { @Sendable (a: Int, b: Int32) -> UInt32 in
-      let (low, high) = (min(a, Int(b)), max(a, Int(b)))
+      let low = min(a, Int(b))
+      let high = max(a, Int(b))
       let word = pairs.narrowed(to: UInt64(low)).word(UInt64(high))
       return UInt32(clamping: max(floor, latency.sample(word), 1))
     }
     rows = Rows(lists, delay: delay)
     lazy = Rows(lazyLists, delay: delay)
     shortest = (rows.links + lazy.links).map(\.delay).min() ?? .max
-    (self.sizes, self.isPrivate, self.delay, self.draw) = (sizes, isPrivate, delay, draw)
+    self.sizes = sizes
+    self.isPrivate = isPrivate
+    self.delay = delay
+    self.draw = draw
   }
 
   private static func dial(
@@ -122,7 +126,8 @@ struct Mesh: Sendable {
     var counts = isOnline.indices.map { working[$0].count }
     let online = isOnline.indices.filter { isOnline[$0] }
     guard online.contains(where: { counts[$0] < sizes.low }) else { return [] }
-    var (lists, added) = (isOnline.indices.map { rows[$0].map(\.end) }, [(node: Int, link: Link)]())
+    var lists = isOnline.indices.map { rows[$0].map(\.end) }
+    var added = [(node: Int, link: Link)]()
     for node in online where counts[node] < sizes.low {
       for other in draw.shuffled(online)
       where counts[node] < sizes.degree && counts[other] < sizes.high && other != node {
@@ -147,7 +152,8 @@ struct Mesh: Sendable {
       isOnline[a] && isOnline[b] && (sides.isEmpty || sides[a] == sides[b])
     }
     var mesh = self
-    (mesh.rows, mesh.lazy) = (rows.filtered(works), lazy.filtered(works))
+    mesh.rows = rows.filtered(works)
+    mesh.lazy = lazy.filtered(works)
     mesh.present = isOnline.count { $0 }
     return mesh
   }
@@ -155,7 +161,8 @@ struct Mesh: Sendable {
   /// The number of connected components among online nodes, and the size of the largest.
   func parts(_ isOnline: [Bool]) -> (count: Int, largest: Int) {
     var seen = isOnline.map { !$0 }
-    var (count, largest) = (0, 0)
+    var count = 0
+    var largest = 0
     for start in seen.indices where !seen[start] {
       seen[start] = true
       var stack = [start]

@@ -79,7 +79,8 @@ struct ModelledL1: Sendable {
     let block = L1Block(height: height, time: time)
     var outcomes: [L1Outcome] = []
     var gas: UInt64 = 0
-    let (price, size) = (fees.price, scenario.transactionSize)
+    let price = fees.price
+    let size = scenario.transactionSize
     var events: [ContractEvent] = []
     try chain.append(block) { (contracts) throws(ContractRefusal) in
       events = try contracts.begin(block)

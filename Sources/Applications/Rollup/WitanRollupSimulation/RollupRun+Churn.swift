@@ -90,7 +90,8 @@ extension RollupRun {
     }
     guard sides != before else { return false }
     for node in keys.indices {
-      let (old, new) = (before.isEmpty ? 0 : before[node], sides.isEmpty ? 0 : sides[node])
+      let old = before.isEmpty ? 0 : before[node]
+      let new = sides.isEmpty ? 0 : sides[node]
       if old != new { record(.sideTaken, at: start, subject: node, value: new, slot: slot) }
     }
     return true

@@ -123,7 +123,8 @@ extension RollupRun {
   /// Records the latency of a slot's block, and the time to apply it.
   private mutating func measure(_ slot: SlotNumber, advancing work: Micros, at now: Micros) {
     if lastPending > 0 { metrics.updates.add(now - lastPending) }
-    (lastPending, firstUnmeasured) = (now, slot.next)
+    lastPending = now
+    firstUnmeasured = slot.next
     if pool.isFed { metrics.advance.add(work) }
     guard let submission = submissions[slot] else { return }
     metrics.submit.add(now - submission.submittedAt)

@@ -60,8 +60,10 @@ struct ProverPool: Sendable {
   /// Queues a block behind the prover's earlier ones. It takes a lane for each transaction, or all lanes
   /// several times, and then as long again for the root proof.
   mutating func enqueue(_ header: RollupHeader, in session: Session, at now: Micros) -> Work {
-    let (count, own) = (Int(header.transactions), work.filter { $0.prover == session.prover })
-    let (lanes, first) = (min(capacity, max(1, count)), max(now, own.last?.span.lowerBound ?? 0))
+    let count = Int(header.transactions)
+    let own = work.filter { $0.prover == session.prover }
+    let lanes = min(capacity, max(1, count))
+    let first = max(now, own.last?.span.lowerBound ?? 0)
     let times = [first] + own.map(\.span.upperBound).filter { $0 > first }.sorted()
     let start = times.first { running(by: session.prover, at: $0) + lanes <= capacity } ?? first
     let end = start + Micros(draw.sample(span)) * UInt64((count + lanes - 1) / lanes + 1)
@@ -209,8 +211,11 @@ extension RollupRun {
   }
 
   public var result: RollupResult {
-    let (contracts, tips) = (l1.contracts, tips)
-    var (pending, proven, syncTime) = (UInt64(0), UInt64(0), Micros(0))
+    let contracts = l1.contracts
+    let tips = tips
+    var pending = UInt64(0)
+    var proven = UInt64(0)
+    var syncTime = Micros(0)
     var filled: Set<UInt64> = []
     for number in 1...max(1, tips.pending.rawValue) {
       guard let header = contracts.block(BlockNumber(number))?.header else { continue }

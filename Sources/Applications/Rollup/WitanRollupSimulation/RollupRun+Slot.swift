@@ -119,10 +119,12 @@ extension RollupRun {
       propagation.spread(from: node, to: some, over: ways, tenths: tenths, losing: &losses)
     } else {
       let pairs = dice.making.narrowed(to: .max)
-      let (latency, floor) = (scenario.latency, scenario.latencyFloor.rawValue)
+      let latency = scenario.latency
+      let floor = scenario.latencyFloor.rawValue
       let listeners = audience(of: node)
       propagation.send(from: node, to: listeners, losing: &losses) { other in
-        let (low, high) = (min(node, other), max(node, other))
+        let low = min(node, other)
+        let high = max(node, other)
         let word = pairs.narrowed(to: UInt64(low)).word(UInt64(high))
         let span = max(floor, latency.sample(word), 1)
         return UInt32(clamping: span / 10 * UInt64(tenths))

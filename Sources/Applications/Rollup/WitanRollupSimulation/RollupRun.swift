@@ -83,7 +83,12 @@ public struct RollupRun: Sendable {
     population = Population(scenario, draw: draw)
     var sizes = scenario.mesh
     // Without gossip all nodes are neighbours.
-    if !scenario.p2p { (sizes.degree, sizes.low, sizes.high, sizes.lazy) = (0, 0, 0, 0) }
+    if !scenario.p2p {
+      sizes.degree = 0
+      sizes.low = 0
+      sizes.high = 0
+      sizes.lazy = 0
+    }
     mesh = Mesh(
       count: scenario.validators, sizes: sizes, isPrivate: population.isPrivate,
       latency: scenario.latency, floor: scenario.latencyFloor.rawValue, draw: draw)
@@ -93,7 +98,8 @@ public struct RollupRun: Sendable {
     propagation = Propagation(count: scenario.validators)
     losses = RareEvents(probability: scenario.loss, draw: draw.split("loss"))
     let people = RollupAccounts(scenario)
-    (signers, secrets) = (people.validators, people.secrets)
+    signers = people.validators
+    secrets = people.secrets
     keys = signers.map(\.publicKey)
     nodes = Dictionary(uniqueKeysWithValues: zip(keys, keys.indices))
     chainID = SHA256.hash(Array("witan/1R".utf8) + keys.prefix(4).flatMap(\.bytes))
@@ -242,7 +248,8 @@ public struct RollupRun: Sendable {
   /// Validators attest to the tip on L1 when blocks stop, or after being left out of a draw. They do so as
   /// reliably as they attest to blocks.
   private mutating func attestToTip(at time: Micros) {
-    let (contracts, head) = (l1.contracts, l1.contracts.head)
+    let contracts = l1.contracts
+    let head = l1.contracts.head
     guard head.nextSlot.next < slot || head.seenSince > 0 else { return }
     for node in keys.indices where population.isOnline[node] {
       let word = dice.attesting.narrowed(to: slot.rawValue).word(UInt64(node))

@@ -11,7 +11,9 @@ public struct RollupScenario: Equatable, Sendable {
     public var byzantine: Value
 
     public init(_ honest: Value, _ lazy: Value, _ byzantine: Value) {
-      (self.honest, self.lazy, self.byzantine) = (honest, lazy, byzantine)
+      self.honest = honest
+      self.lazy = lazy
+      self.byzantine = byzantine
     }
 
     subscript(profile: ValidatorProfile) -> Value {
@@ -61,7 +63,9 @@ public struct RollupScenario: Equatable, Sendable {
     public var share: Double
 
     public init(from: Micros, until: Micros, share: Double) {
-      (self.from, self.until, self.share) = (from, until, share)
+      self.from = from
+      self.until = until
+      self.share = share
     }
   }
 

@@ -55,14 +55,18 @@ public struct ValidatorNetwork {
     var genesis = RollupGenesis(
       owner: authority.signer(.max).publicKey,
       validators: roles.indices.map { authority.signer(UInt64($0)).publicKey })
-    (genesis.committeeSize, genesis.slotsPerEpoch) = (committee, slotsPerEpoch)
+    genesis.committeeSize = committee
+    genesis.slotsPerEpoch = slotsPerEpoch
     var draw = Draw(seed: seed).split("validators")
     machines = (roles.indices + roles.indices.filter { roles[$0] == .twin }).map {
       (UInt32($0), Micros(draw.integer(in: 0...300_000)))
     }
     hasInvalidTwins = !seed.isMultiple(of: 2)
-    (self.genesis, self.authority, self.draw) = (genesis, authority, draw)
-    (self.roles, isCut) = (machines.map { roles[Int($0.id)] }, machines.map { _ in false })
+    self.genesis = genesis
+    self.authority = authority
+    self.draw = draw
+    self.roles = machines.map { roles[Int($0.id)] }
+    isCut = machines.map { _ in false }
     contracts = try genesis.contracts(judgedBy: LenientAdjudicator(), scheme: .simulated(authority))
     for index in machines.indices { validators.append(try start(index)) }
   }
@@ -119,9 +123,9 @@ public struct ValidatorNetwork {
   }
 
   private mutating func serve(_ index: Int) throws {
-    let (key, time, role) = (
-      genesis.validators[Int(machines[index].id)], now + machines[index].skew, roles[index]
-    )
+    let key = genesis.validators[Int(machines[index].id)]
+    let time = now + machines[index].skew
+    let role = roles[index]
     validators[index].tick(at: time)
     if case let calls = validators[index].nextCalls(at: time), !calls.isEmpty, role != .withholding,
       !draw.chance(disorder)
@@ -168,7 +172,8 @@ public struct ValidatorNetwork {
 
   /// Each payment has run at most once, and no correct validator has signed a wrong root.
   private func check(_ state: WorldState) throws {
-    let (owner, block) = (state[genesis.owner], contracts.block(state.number))
+    let owner = state[genesis.owner]
+    let block = contracts.block(state.number)
     let members =
       block.flatMap { contracts.committee(of: state.rules.timetable.epoch(of: $0.header.slot)) }?
       .members ?? []
@@ -188,17 +193,18 @@ public struct ValidatorNetwork {
   /// Any number of validators go offline, and fewer than a third of the others are Byzantine.
   public static func attack(seed: UInt64) throws {
     var draw = Draw(seed: seed)
-    let (online, length) = (draw.integer(in: 1...7), draw.integer(in: UInt64(2)...5))
+    let online = draw.integer(in: 1...7)
+    let length = draw.integer(in: UInt64(2)...5)
     var roles = [Role](repeating: .correct, count: online + draw.integer(in: 0...4))
     for index in 0..<(online - 1) / 3 { roles[index] = draw.pick(Role.allCases) ?? .correct }
     var network = try Self(
       roles, committee: draw.integer(in: 3...12), slotsPerEpoch: length, seed: seed)
-    (network.disorder, network.offlineProvers) = (
-      Double(draw.integer(in: 0...5)) / 10, draw.integer(in: 0...2)
-    )
+    network.disorder = Double(draw.integer(in: 0...5)) / 10
+    network.offlineProvers = draw.integer(in: 0...2)
     try network.run(slots: draw.integer(in: 0...16) * (draw.chance(0.1) ? 6 : 1))
     for index in online..<roles.count { network.roles[index] = .offline }
-    (network.disorder, network.offlineProvers) = (0, min(1, network.offlineProvers))
+    network.disorder = 0
+    network.offlineProvers = min(1, network.offlineProvers)
     try network.run(slots: 1)
     network.load = 0
     try network.run(slots: 5)

@@ -90,7 +90,8 @@ package enum StoreCommands {
     ]
   ) { own, options, output in
     try options.expect(StoreApplication.self)
-    let (client, prefix) = try (options.client(of: KeyValueStore.self), own.keyBytes())
+    let client = try options.client(of: KeyValueStore.self)
+    let prefix = try own.keyBytes()
     var next = Optional(KeyValueStore.values[prefix: prefix])
     while let rows = next {
       let batch = try options.wait { try await client.read(rows) }
@@ -118,7 +119,8 @@ package enum StoreCommands {
     ]
   ) { own, options, output in
     try options.expect(StoreApplication.self)
-    let (client, prefix) = try (options.client(of: KeyValueStore.self), own.keyBytes())
+    let client = try options.client(of: KeyValueStore.self)
+    let prefix = try own.keyBytes()
     let given = own.cursor.flatMap { EventCursor($0) }
     guard given != nil || own.cursor == nil else {
       throw Diagnostic("--after isn't a cursor", remedy: "give the first word of a line, like 17@5")
@@ -153,9 +155,8 @@ package enum StoreCommands {
     ]
   ) { own, options, output in
     try options.expect(StoreApplication.self)
-    let (client, row) = try (
-      options.client(of: KeyValueStore.self), KeyValueStore.values[own.keyBytes()]
-    )
+    let client = try options.client(of: KeyValueStore.self)
+    let row = try KeyValueStore.values[own.keyBytes()]
     let found = try options.wait {
       try await client.read(
         Rows<[UInt8], [UInt8]>(row.range), provedAfter: own.isCertified ? 0 : nil)

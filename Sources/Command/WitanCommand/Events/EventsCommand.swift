@@ -24,41 +24,42 @@ enum EventsCommand {
     ])
 
   private static let key = query(
-    "key", "print the result of each slot, or the steps of one", "slot count offset",
+    "key", "print the result of each slot, or the steps of one", ["slot", "count", "offset"],
     [("", "prints a line for each slot"), (" --slot 5", "follows slot 5 from its proposer to L1")]
   ) { try EventsQuery.isOfReplicas($0.file) ? $0.printRounds() : $0.printKey() }
 
   private static let timeline = query(
     "timeline", "print events in order, with the number of attestations",
-    "slot validator from until kind count offset follow",
+    ["slot", "validator", "from", "until", "kind", "count", "offset", "follow"],
     [(" --slot 5", "prints slot 5"), (" --slot 5 --validator 12", "prints what validator 12 saw")]
   ) { try $0.printTimeline() }
 
   private static let summary = query(
     "summary", "print totals, or a validator's attestations",
-    "slot validator from until kind epoch against count offset",
+    ["slot", "validator", "from", "until", "kind", "epoch", "against", "count", "offset"],
     [("", "prints totals"), (" --validator 12 --against all", "prints what never reached it")]
   ) { try $0.printSummary() }
 
   private static let view = query(
-    "view", "print a validator's state at a time", "validator at count",
+    "view", "print a validator's state at a time", ["validator", "at", "count"],
     [(" --validator 12", "prints it at the end"), (" --validator 12 --at 100s", "after 100 s")]
   ) { try $0.printView() }
 
   private static let export = query(
     "export", "write events in another format, or a selection of them",
-    "slot validator from until kind count offset follow format out",
-    [(" --out run.csv", "converts the file"), (" --kind block_proposed", "prints all proposals")]
+    ["slot", "validator", "from", "until", "kind", "count", "offset", "follow", "format", "out"],
+    [(" --out run.csv", "converts the file"), (" --kind block_proposed", "prints all proposals")],
+    isExport: true
   ) { try $0.export() }
 
   /// A subcommand with the named options. Each example is the end of a line, and its meaning.
   private static func query(
-    _ name: String, _ summary: String, _ names: String, _ examples: [(String, String)],
+    _ name: String, _ summary: String, _ names: [String], _ examples: [(String, String)],
+    isExport: Bool = false,
     _ run: @escaping @Sendable (EventsQuery) throws -> Void
   ) -> Command {
-    let names = names.split(separator: " ").map(String.init)
     var initial = EventsOptions()
-    initial.isExport = name == "export"
+    initial.isExport = isExport
     return Command(
       name, .study, summary, options: initial,
       parameters: EventsOptions.parameters.filter {

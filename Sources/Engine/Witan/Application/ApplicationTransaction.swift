@@ -22,7 +22,10 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
   var isShared = false
 
   init(_ map: consuming StateMap, sender: PublicKey, now: Micros, block: SequenceNumber) {
-    (state, self.sender, self.now, self.block) = (Snapshot(map), sender, now, block)
+    state = Snapshot(map)
+    self.sender = sender
+    self.now = now
+    self.block = block
   }
 
   /// The value of a row. Setting nil deletes it.

@@ -5,9 +5,9 @@
 /// if they ran the same requests in the same order.
 public struct ByteStore: MapApplication {
   /// The first bytes of the keys in the map.
-  private static let (historyKey, membersKey, valuePrefix): ([UInt8], [UInt8], [UInt8]) = (
-    [0], [1], [2]
-  )
+  private static let historyKey: [UInt8] = [0]
+  private static let membersKey: [UInt8] = [1]
+  private static let valuePrefix: [UInt8] = [2]
 
   public var state = StateMap()
 

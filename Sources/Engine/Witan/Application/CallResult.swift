@@ -32,7 +32,8 @@ public enum CallResult: Hashable, Canonical {
   /// The results in a reply, such as that of a ``Receipt``.
   public static func all(in reply: [UInt8]) throws -> [CallResult] {
     try reply.withUnsafeBytes { bytes in
-      var (reader, results): (ByteReader, [CallResult]) = (ByteReader(bytes), [])
+      var reader: ByteReader = ByteReader(bytes)
+      var results: [CallResult] = []
       while reader.remaining > 0 { results.append(try reader.read()) }
       return results
     }
@@ -96,7 +97,8 @@ package struct RowList: Codable, Sendable {
 
   /// Reads as many rows as fit into a reply.
   init(_ range: RowRange, limit: Int, in state: StateMap) throws {
-    var (cursor, size) = (state.entries(from: range.start, below: range.end), 0)
+    var cursor = state.entries(from: range.start, below: range.end)
+    var size = 0
     while let (key, value) = try cursor.next() {
       size += key.count + value.count + 64
       hasMore = !keys.isEmpty && (keys.count >= limit || size > Bounds.rowBytes)

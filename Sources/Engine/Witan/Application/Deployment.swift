@@ -22,7 +22,8 @@ public struct Deployed<App: ReplicatedApplication>: Deployment {
 
   /// Continues with an existing state.
   public init(_ application: App, state: StateMap) {
-    (self.application, self.state) = (application, state)
+    self.application = application
+    self.state = state
   }
 }
 
@@ -112,7 +113,8 @@ extension Deployment {
     guard quota != old else { return }
     state.put(ReservedKey.quota(), quota == 0 ? nil : quota.encoded)
     guard old == 0 else { return }
-    var (rows, size): (StateMap.Cursor, UInt64) = (state.entries(), 0)
+    var rows: StateMap.Cursor = state.entries()
+    var size: UInt64 = 0
     while let (key, value) = try? rows.next() {
       if !RowRange(start: key, end: key).table.isEmpty { size += UInt64(key.count + value.count) }
     }
@@ -137,7 +139,8 @@ extension Deployment {
   ) -> (events: [App.Event], error: (any Error)?) {
     guard App.Alarm.self != Never.self else { return ([], nil) }
     let limit = requests.reduce(1_024) { $0 + $1.operations.count }
-    let (alarms, application) = (state.takeAlarms(at: header.timestamp, limit: limit), application)
+    let alarms = state.takeAlarms(at: header.timestamp, limit: limit)
+    let application = application
     var first: (any Error)?
     let events = lendState(to: PublicKey(), in: header.height, at: header.timestamp) { tx in
       for alarm in alarms {
@@ -162,7 +165,8 @@ extension Deployment {
   public mutating func execute(
     _ request: Request, in header: BlockHeader
   ) -> (reply: [UInt8], events: [App.Event]) {
-    let (application, operations) = (application, request.operations)
+    let application = application
+    let operations = request.operations
     var reply: [UInt8] = []
     let events = lendState(
       to: request.client, in: header.height, at: header.timestamp, salt: request.digest
@@ -193,7 +197,9 @@ extension Deployment {
       return attestedAnswer(to: query, for: reader, in: state)
     }
     return try? query.dropFirst().withUnsafeBytes { bytes in
-      var (keys, results, state) = (ByteReader(bytes), ByteWriter(), snapshot)
+      var keys = ByteReader(bytes)
+      var results = ByteWriter()
+      let state = snapshot
       for _ in 0..<Reading.rowLimit where keys.remaining > 0 {
         let key = try keys.readBytes("key", limit: .max)
         let found = application.read(row: key, for: reader, in: state)
@@ -268,7 +274,8 @@ extension ApplicationTransaction {
   fileprivate mutating func run(_ operations: ArraySlice<[UInt8]>, of application: App, room: Int)
     -> [UInt8]?
   {
-    var (results, count) = (ByteWriter(), 0)
+    var results = ByteWriter()
+    var count = 0
     do {
       try attempt { tx in
         for operation in operations {

@@ -8,7 +8,10 @@ public struct EventCursor: Hashable, Comparable, Codable, Canonical, LosslessStr
   /// The place before the first event.
   public static let start = EventCursor(number: 0, block: 0)
 
-  init(number: UInt64, block: SequenceNumber) { (self.number, self.block) = (number, block) }
+  init(number: UInt64, block: SequenceNumber) {
+    self.number = number
+    self.block = block
+  }
 
   public init?(_ text: String) {
     let parts = text.split(separator: "@", omittingEmptySubsequences: false).map { UInt64($0) }
@@ -26,7 +29,8 @@ public struct EventCursor: Hashable, Comparable, Codable, Canonical, LosslessStr
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
-    (number, block) = try (reader.read(), reader.read())
+    number = try reader.read()
+    block = try reader.read()
   }
 }
 
@@ -56,7 +60,10 @@ private struct EventRow: Canonical {
   let time: Micros
   var events: [[UInt8]] = []
 
-  init(after last: EventCursor, at time: Micros) { (self.last, self.time) = (last, time) }
+  init(after last: EventCursor, at time: Micros) {
+    self.last = last
+    self.time = time
+  }
 
   func encode(to writer: inout ByteWriter) {
     writer.write(last)
@@ -65,7 +72,8 @@ private struct EventRow: Canonical {
   }
 
   init(from reader: inout ByteReader) throws(Malformed) {
-    (last, time) = try (reader.read(), reader.read())
+    last = try reader.read()
+    time = try reader.read()
     while reader.remaining > 0 { events.append(try reader.readBytes("event", limit: .max)) }
   }
 }
@@ -81,7 +89,8 @@ extension StateMap {
   ) {
     var rest = events[...]
     while !rest.isEmpty {
-      var (row, size) = (EventRow(after: totals.latest, at: time), 0)
+      var row = EventRow(after: totals.latest, at: time)
+      var size = 0
       // With typical events, a row then fills one page of the disk.
       while size < 3_700, let event = rest.popFirst() {
         row.events.append(event)
@@ -113,7 +122,8 @@ extension StateMap {
     var batch = EventBatch<Event>(cursor: start ?? totals.latest, latest: totals.latest)
     guard batch.cursor <= totals.latest else { throw Aborted.unknownCursor }
     guard batch.cursor >= totals.dropped else { throw Aborted.eventsLost(oldest: totals.dropped) }
-    var (rows, size) = (eventRows(after: batch.cursor), 0)
+    var rows = eventRows(after: batch.cursor)
+    var size = 0
     while let row = try rows.next().map({ try EventRow(decoding: $0.value) }) {
       for bytes in row.events.suffix(Int(row.last.number - batch.cursor.number)) {
         guard size == 0 || size + bytes.count <= Bounds.rowBytes else { return batch }

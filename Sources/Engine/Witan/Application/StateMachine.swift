@@ -24,7 +24,8 @@ extension StateMachine {
   }
 
   public mutating func restore(from state: StateMap) throws {
-    var (parts, snapshot): (StateMap.Cursor, [UInt8]) = (state.entries(), [])
+    var parts: StateMap.Cursor = state.entries()
+    var snapshot: [UInt8] = []
     while let part = try parts.next() { snapshot += part.value }
     try restore(snapshot)
   }

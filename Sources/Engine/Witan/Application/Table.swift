@@ -100,9 +100,15 @@ public struct RowRange: Hashable, Codable, Sendable {
   package var start: [UInt8]
   package var end: [UInt8]
 
-  package init(start: [UInt8], end: [UInt8]) { (self.start, self.end) = (start, end) }
+  package init(start: [UInt8], end: [UInt8]) {
+    self.start = start
+    self.end = end
+  }
 
-  package init(prefix: [UInt8]) { (start, end) = (prefix, StateMap.key(afterPrefix: prefix) ?? []) }
+  package init(prefix: [UInt8]) {
+    start = prefix
+    end = StateMap.key(afterPrefix: prefix) ?? []
+  }
 
   /// The name of the table.
   public var table: String { String(decoding: prefix.dropFirst(), as: UTF8.self) }

@@ -43,8 +43,11 @@ struct Totals: Canonical {
   }
 
   init(from reader: inout ByteReader) throws(Malformed) {
-    (latest, dropped, alarms) = try (reader.read(), reader.read(), reader.read())
-    (nextAlarm, salt) = try (reader.readOptional("next alarm"), reader.read())
+    latest = try reader.read()
+    dropped = try reader.read()
+    alarms = try reader.read()
+    nextAlarm = try reader.readOptional("next alarm")
+    salt = try reader.read()
   }
 }
 
@@ -68,7 +71,8 @@ extension StateMap {
 
   /// Removes and returns the earliest alarms that are due.
   mutating func takeAlarms(at now: Micros, limit: Int) -> [PendingAlarm] {
-    var (totals, due): (Totals, [PendingAlarm]) = (totals, [])
+    var totals: Totals = totals
+    var due: [PendingAlarm] = []
     guard let first = totals.nextAlarm.take(), first <= now else { return [] }
     var cursor = entries(withPrefix: ReservedKey.alarm(), from: ReservedKey.alarm(first.rawValue))
     while let row = try? cursor.next(),

@@ -10,7 +10,9 @@ public struct CertifiedBlock: Equatable, Sendable, Canonical {
   public let lineage: [EpochChange]
 
   public init(_ decision: Decision, lineage: [EpochChange] = []) {
-    (certificate, header, self.lineage) = (decision.certificate, decision.block.header, lineage)
+    certificate = decision.certificate
+    header = decision.block.header
+    self.lineage = lineage
   }
 
   public func encode(to writer: inout ByteWriter) {
@@ -22,7 +24,8 @@ public struct CertifiedBlock: Equatable, Sendable, Canonical {
 
   public init(from reader: inout ByteReader) throws(Malformed) {
     try reader.readVersion()
-    (certificate, header) = try (reader.read(), reader.read())
+    certificate = try reader.read()
+    header = try reader.read()
     lineage = try reader.readArray("epoch changes", limit: .max, minimumSize: 200)
   }
 }

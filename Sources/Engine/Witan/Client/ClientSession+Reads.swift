@@ -215,9 +215,11 @@ extension ClientSession {
   ) {
     let sequence = answer.statement.sequence
     let hadQuorum = members.quorum.isReached(by: tally.heard)
-    var (tally, claim) = (tally, AnswerClaim.result(answer.statement.digest, after: sequence))
+    var tally = tally
+    var claim = AnswerClaim.result(answer.statement.digest, after: sequence)
     if case .refused(let refusal) = answer.body.outcome {
-      (reads[index].refusal, claim) = (refusal, .refused)
+      reads[index].refusal = refusal
+      claim = .refused
     }
     let power = tally.record(claim, of: seat, members: members)
     reads[index].kind = .fast(operation: nil, .sameState, tally)
@@ -265,7 +267,8 @@ extension ClientSession {
     if reads[index].unasked.isEmpty {
       // Each read starts with another member, to share the load. Slow ones come last: most seats
       // may belong to light, faulty members.
-      let (all, first) = (members.members.map(\.id), Int(reads[index].query.number % count))
+      let all = members.members.map(\.id)
+      let first = Int(reads[index].query.number % count)
       let order = all[first...] + all[..<first]
       reads[index].unasked =
         order.filter { !slowMembers.contains($0) } + order.filter(slowMembers.contains)
@@ -275,7 +278,8 @@ extension ClientSession {
   }
 
   private mutating func ask(_ replica: ReplicaID, at index: Int, into effects: inout [Effect]) {
-    (reads[index].asked, reads[index].askedAt) = (replica, now)
+    reads[index].asked = replica
+    reads[index].askedAt = now
     effects.append(.ask(reads[index].query, replica))
     setReadTimer(at: index, into: &effects)
   }

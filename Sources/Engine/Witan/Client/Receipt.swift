@@ -23,8 +23,11 @@ public struct Receipt: Equatable, Sendable, Canonical {
     for request: Request, _ outcome: Outcome, at sequence: SequenceNumber, replies: [Reply],
     lineage: [EpochChange] = []
   ) {
-    (self.request, self.outcome, self.sequence) = (request, outcome, sequence)
-    (self.replies, self.lineage) = (replies, lineage)
+    self.request = request
+    self.outcome = outcome
+    self.sequence = sequence
+    self.replies = replies
+    self.lineage = lineage
   }
 
   public func encode(to writer: inout ByteWriter) {
@@ -38,7 +41,9 @@ public struct Receipt: Equatable, Sendable, Canonical {
 
   public init(from reader: inout ByteReader) throws(Malformed) {
     try reader.readVersion()
-    (request, sequence, outcome) = try (reader.read(), reader.read(), reader.read())
+    request = try reader.read()
+    sequence = try reader.read()
+    outcome = try reader.read()
     replies = try reader.readArray("replies", limit: Membership.memberLimit, minimumSize: 200)
     // The bytes that follow limit the number.
     lineage = try reader.readArray("epoch changes", limit: .max, minimumSize: 200)

@@ -26,7 +26,8 @@ public enum CBOR {
   /// The major type of an item.
   package enum Kind: UInt8 { case unsigned, negative, bytes, text, list, map, tag, simple }
 
-  static let (null, double): (UInt8, UInt8) = (0xF6, 0xFB)
+  static let null: UInt8 = 0xF6
+  static let double: UInt8 = 0xFB
 }
 
 extension [UInt8] {
@@ -58,7 +59,8 @@ package final class CBORInput {
   @exclusivity(unchecked) var names: [Range<Int>] = []
 
   package init(_ bytes: [UInt8]) {
-    (self.bytes, budget) = (bytes, 1_024 + 2 * CBOR.depthLimit * bytes.count)
+    self.bytes = bytes
+    budget = 1_024 + 2 * CBOR.depthLimit * bytes.count
   }
 
   func charge(_ work: Int) throws {
@@ -72,10 +74,12 @@ package final class CBORInput {
     try charge(1)
     guard offset < bytes.count else { throw Malformed.truncated }
     let first = bytes[offset]
-    let (kind, short) = (CBOR.Kind(rawValue: first >> 5) ?? .tag, first & 31)
+    let kind = CBOR.Kind(rawValue: first >> 5) ?? .tag
+    let short = first & 31
     guard kind != .tag, short < 28, kind != .simple || short == 27 || (short > 19 && short < 23)
     else { throw Malformed.unknownTag(first, of: "value") }
-    var (argument, end) = (UInt64(short), offset + 1)
+    var argument = UInt64(short)
+    var end = offset + 1
     if short >= 24 {
       let count = 1 << Int(short - 24)
       guard count <= bytes.count - end else { throw Malformed.truncated }
@@ -94,10 +98,12 @@ package final class CBORInput {
   }
 
   func end(ofItemAt start: Int) throws -> Int {
-    var (offset, open) = (start, 1)
+    var offset = start
+    var open = 1
     while open > 0 {
       let (kind, argument, end) = try head(at: offset)
-      (offset, open) = (end, open - 1)
+      offset = end
+      open = open - 1
       switch kind {
       case .bytes, .text: offset += Int(argument)
       case .list: open += Int(argument)

@@ -114,7 +114,8 @@ struct CBOREncoder: Encoder {
     guard output.bytes.append(scalar: value) else {
       return try Self(output: output, index: child, depth: depth + 1).fill(with: value)
     }
-    (output.items[child].kind, output.items[child].end) = (nil, output.bytes.count)
+    output.items[child].kind = nil
+    output.items[child].end = output.bytes.count
   }
 
   /// A second call for a key continues the first one's value.
@@ -126,14 +127,17 @@ struct CBOREncoder: Encoder {
     }
     if earlier != 0, output.items[earlier].kind != nil {
       output.items[index].count -= 1
-      (output.items[index].last, child) = (output.items[child].previous, earlier)
+      output.items[index].last = output.items[child].previous
+      child = earlier
     }
     return Self(output: output, index: child, depth: depth + 1)
   }
 
   private func become(_ kind: CBOR.Kind) -> CBOREncoder {
     if output.items[index].kind != kind {
-      (output.items[index].kind, output.items[index].count, output.items[index].last) = (kind, 0, 0)
+      output.items[index].kind = kind
+      output.items[index].count = 0
+      output.items[index].last = 0
     }
     return self
   }

@@ -14,7 +14,10 @@ public struct Pair<First: Codable, Second: Codable>: OrderedKey {
   public var first: First
   public var second: Second
 
-  public init(_ first: First, _ second: Second) { (self.first, self.second) = (first, second) }
+  public init(_ first: First, _ second: Second) {
+    self.first = first
+    self.second = second
+  }
 
   public func append(toKey bytes: inout [UInt8]) {
     bytes.append(key: first)
@@ -22,7 +25,8 @@ public struct Pair<First: Codable, Second: Codable>: OrderedKey {
   }
 
   public init(key bytes: inout ArraySlice<UInt8>) throws {
-    (first, second) = try (bytes.removeKey(), bytes.removeKey())
+    first = try bytes.removeKey()
+    second = try bytes.removeKey()
   }
 }
 

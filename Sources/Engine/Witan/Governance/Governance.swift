@@ -61,8 +61,10 @@ public struct Governance: Hashable, Codable, Sendable {
   public var isMigrationAborted: Bool { abortedRevision == parameters.revision }
 
   init(of genesis: Genesis) {
-    (members, parameters) = (genesis.members, genesis.parameters)
-    (administrators, isRestricted) = (genesis.administrators, genesis.clients != nil)
+    members = genesis.members
+    parameters = genesis.parameters
+    administrators = genesis.administrators
+    isRestricted = genesis.clients != nil
     hasChanged = parameters.storageQuota > 0
   }
 
@@ -94,7 +96,8 @@ public struct Governance: Hashable, Codable, Sendable {
 
   private var nextStep: (members: [Member], parameters: Parameters)? {
     guard let pending else { return nil }
-    let (next, learners) = (nextMembers, learners)
+    let next = nextMembers
+    let learners = learners
     guard learners.allSatisfy(members.members.contains) else {
       return (voters + learners, parameters)
     }
@@ -116,11 +119,15 @@ public struct Governance: Hashable, Codable, Sendable {
   /// Passes a sequence at which the epoch may end. `named` are the members that the application chose.
   mutating func reachEnd(at sequence: SequenceNumber, named: [Member]?) throws(ImpossibleMembership)
   {
-    var (next, changed) = (members.members, members.parameters)
+    var next = members.members
+    var changed = members.parameters
     if let step = nextStep {
       if step.parameters != parameters { changed = step.parameters }
       if step.members.allSatisfy({ $0.power > 0 }) { pending = nil }
-      (next, parameters, ready, hasChanged) = (step.members, step.parameters, [], true)
+      next = step.members
+      parameters = step.parameters
+      ready = []
+      hasChanged = true
     }
     defer {
       if next != members.members || changed != members.parameters {
@@ -181,7 +188,8 @@ public struct Governance: Hashable, Codable, Sendable {
   }
 
   private mutating func apply(_ change: NetworkChange) throws(Refused) {
-    var (next, settings) = (nextMembers, pending?.parameters ?? parameters)
+    var next = nextMembers
+    var settings = pending?.parameters ?? parameters
     func remove(_ id: ReplicaID) throws(Refused) {
       guard next.contains(where: { $0.id == id }) else { throw Refused("\(id) isn't a member") }
       next.removeAll { $0.id == id }
@@ -194,7 +202,9 @@ public struct Governance: Hashable, Codable, Sendable {
       next.append(member)
     case .members(let all): next = all
     case .set(let values): settings = try setting(values, in: settings)
-    case .cancel: (next, settings) = (voters, parameters)
+    case .cancel:
+      next = voters
+      settings = parameters
     case .administrators(let keys):
       guard keys.count <= Bounds.administrators, Set(keys).count == keys.count else {
         throw Refused("\(ImpossibleGenesis.keys)")
@@ -257,6 +267,7 @@ public struct Governance: Hashable, Codable, Sendable {
   mutating func succeed(with genesis: Genesis) {
     let aborted = abortedRevision
     self = Governance(of: genesis)
-    (hasChanged, abortedRevision) = (true, aborted)
+    hasChanged = true
+    abortedRevision = aborted
   }
 }

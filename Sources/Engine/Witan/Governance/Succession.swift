@@ -10,7 +10,8 @@ public struct Succession {
     public let pages: any PageSource
 
     public init(records: [Journal.Record], pages: any PageSource) {
-      (self.records, self.pages) = (records, pages)
+      self.records = records
+      self.pages = pages
     }
   }
 
@@ -51,10 +52,12 @@ public struct Succession {
     of genesis: Genesis, from trusted: TrustedCheckpoint? = nil, sources: [Source],
     scheme: SignatureScheme = .ed25519
   ) throws(Failure) {
-    let (records, pages) = (sources.flatMap(\.records), AllPages(sources: sources.map(\.pages)))
+    let records = sources.flatMap(\.records)
+    let pages = AllPages(sources: sources.map(\.pages))
     var verifier = Verifier(genesis: genesis, from: trusted, scheme: scheme)
     var certified = [(trusted ?? genesis.checkpoint)?.certificate.summary].compactMap(\.self)
-    var (known, candidates): (SequenceNumber, [SequenceNumber: [Candidate]]) = (0, [:])
+    var known: SequenceNumber = 0
+    var candidates: [SequenceNumber: [Candidate]] = [:]
     // One epoch after the other, since a verifier keeps only the latest ones.
     while true {
       let change = try Self.check(sources, verifier)
@@ -76,7 +79,9 @@ public struct Succession {
       certified.append(change.certificate.summary)
     }
     certified.sort { $0.sequence > $1.sequence }
-    (self.genesis, self.pages, epoch) = (genesis, pages, verifier.latestEpoch)
+    self.genesis = genesis
+    self.pages = pages
+    epoch = verifier.latestEpoch
     members = verifier.members(of: epoch)?.members ?? []
     lastKnown = max(known, certified.first?.sequence ?? 0)
     checkpoint = certified.first { state in
@@ -140,16 +145,20 @@ public struct Succession {
     init?(_ record: Journal.Record, _ verifier: Verifier) {
       switch record {
       case .decided(let proof):
-        (sequence, digest, view, isDecided) = (proof.sequence, proof.digest, proof.view, true)
+        sequence = proof.sequence
+        digest = proof.digest
+        view = proof.view
+        isDecided = true
       case .locked(let lock):
         guard let members = verifier.members(of: lock.epoch),
           lock.fault(
             members: members, chain: verifier.chain, scheme: verifier.scheme, remembering: nil)
             == nil
         else { return nil }
-        (sequence, digest, view, isDecided) = (
-          lock.header.height, lock.digest, lock.view, lock.isDecided
-        )
+        sequence = lock.header.height
+        digest = lock.digest
+        view = lock.view
+        isDecided = lock.isDecided
       default: return nil
       }
     }

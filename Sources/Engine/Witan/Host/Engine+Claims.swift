@@ -20,7 +20,8 @@ extension Engine {
   }
 
   mutating func receive(proved signed: SignedStatement) {
-    let (digest, member) = (signed.statement.digest, signed.signer)
+    let digest = signed.statement.digest
+    let member = signed.signer
     guard member != replica.id, replica.members.seat(of: member) != nil else { return }
     guard mempool[digest] != nil else {
       return earlyProofs[member] =
@@ -59,7 +60,8 @@ extension Engine {
   }
 
   private mutating func admitIfProved(_ digest: Digest) {
-    let (provers, members) = (mempool.provers(of: digest), replica.members)
+    let provers = mempool.provers(of: digest)
+    let members = replica.members
     guard provers.contains(replica.id), members.quorum.isReached(by: members.power(of: provers)),
       mempool.admit(digest, at: now.uptime), !mempool.isProposed(digest),
       let request = mempool[digest]
@@ -70,7 +72,9 @@ extension Engine {
   /// Another revision, solver or budget may judge the waiting requests differently.
   mutating func offerAgain() {
     let requests = mempool.oldest(.max)
-    (offerParameters, earlyProofs, mempool) = (replica.parameters, [:], Mempool())
+    offerParameters = replica.parameters
+    earlyProofs = [:]
+    mempool = Mempool()
     withdraw(requests.map(\.digest))
     for request in requests where (try? mempool.add(request, at: now.uptime)) == true {
       ask(.offer(request))

@@ -93,7 +93,8 @@ extension Engine {
     guard mempool.count > 0, replica.phase == .active, !replica.isLeader, replica.isServing else {
       return
     }
-    let (sessions, next) = (sessions, replica.executed.next)
+    let sessions = sessions
+    let next = replica.executed.next
     let (overdue, void) = mempool.overdue(
       at: now.uptime, after: replica.pacemaker.retransmission, again: replica.viewTimeout / 2,
       among: replica.members.count, isLeaderBusy: replica.nextToPropose == nil,
@@ -103,7 +104,8 @@ extension Engine {
       add(.act(.send(.request(request), to: replica.currentLeader)))
     }
     var demand = replica.proposer.demand
-    (demand.isOverdue, demand.validationTime) = (overdue.isOverdue, overdue.validationTime)
+    demand.isOverdue = overdue.isOverdue
+    demand.validationTime = overdue.validationTime
     if demand != replica.proposer.demand { feed(.demand(demand)) }
   }
 

@@ -90,7 +90,8 @@ extension Engine {
   mutating func beginCheckpoint(
     after execution: Execution, of application: StateMap, nextMembers: [Member]?
   ) {
-    let (header, present) = (execution.header, sessions.governance.members.digest)
+    let header = execution.header
+    let present = sessions.governance.members.digest
     do { try sessions.reachEnd(after: execution, named: nextMembers) } catch {
       if hasReports { add(.act(.report(.impossibleMembers(header.height, error)))) }
     }
@@ -107,7 +108,8 @@ extension Engine {
 
   private mutating func recordSaved(_ roots: [Digest]) {
     let checkpoint = unsaved.removeFirst()
-    let (header, sequence) = (checkpoint.header, checkpoint.header.height)
+    let header = checkpoint.header
+    let sequence = checkpoint.header.height
     sessions.state.rebase(on: roots[1], of: sequence.rawValue)
     let summary = CheckpointSummary(
       sequence: sequence, lastBlock: header.digest, timestamp: header.timestamp,
@@ -173,7 +175,11 @@ extension Engine {
   }
 
   private mutating func replaceState(by table: SessionTable, saved summary: CheckpointSummary?) {
-    (sessions, executing, unsaved, saved, trace) = (table, nil, [], summary, [])
+    sessions = table
+    executing = nil
+    unsaved = []
+    saved = summary
+    trace = []
     if job != .none { job = .outdated }
     recordNewState(isCheckpoint: true)
     executedBefore = max(executedBefore, replica.executed)

@@ -17,7 +17,8 @@ public struct Execution: Sendable {
     @usableFromInline package let members: [Member]
 
     init(_ governance: Governance) {
-      (parameters, members) = (governance.parameters, governance.voters)
+      parameters = governance.parameters
+      members = governance.voters
     }
   }
 
@@ -35,7 +36,8 @@ struct ExecutionPlan: Sendable {
 
   /// The decisions depend only on the executed order, so that all replicas agree (F12, F15).
   init(_ block: Block, _ sessions: inout SessionTable) {
-    let (sequence, requests) = (block.header.height, block.requests)
+    let sequence = block.header.height
+    let requests = block.requests
     sessions.evict(at: sequence)
     var treatments: [SessionTable.Treatment] = []
     // The highest request number of each client that runs in this block. Not needed for a single

@@ -30,7 +30,8 @@ struct FairShares<Owner: Hashable & Sendable>: Sendable {
 
   /// The reason why an owner can't add something of this size, or nil if it can.
   func refusal(of size: Int, for owner: Owner) -> Refusal? {
-    let (freeCount, freeBytes) = (countLimit - count, byteLimit - bytes)
+    let freeCount = countLimit - count
+    let freeBytes = byteLimit - bytes
     guard freeCount > 0, freeBytes >= size else { return .full }
     guard let share = shares[owner] else { return nil }
     guard share.count < freeCount else { return .tooMany }

@@ -76,7 +76,8 @@ public struct PageRequest: Sendable {
 
   /// Reads the pages. Can run on any thread.
   public func read() -> HostEvent {
-    var (request, bytes) = (self, 0)
+    var request = self
+    var bytes = 0
     for digest in ticket.query.pages where bytes < Bounds.chunkBytes {
       guard let page = source.page(digest), page.digest == digest else { continue }
       request.pages.append(page)

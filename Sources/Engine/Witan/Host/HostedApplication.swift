@@ -13,8 +13,10 @@ package struct HostedApplication<App: Replicated>: Sendable {
 
   /// The application is in its first state.
   package init(_ application: App) {
-    (first, latest) = (application, application)
-    (queue, deadline) = (application.queue, application.deadline)
+    first = application
+    latest = application
+    queue = application.queue
+    deadline = application.deadline
   }
 
   /// The number of failed reads. An answer that has changed it is worthless.
@@ -84,7 +86,8 @@ package struct HostedApplication<App: Replicated>: Sendable {
 
   @inlinable
   mutating func execute(_ execution: Execution) -> ExecutionResult {
-    var (before, failure): (UInt64, String?) = (0, nil)
+    var before: UInt64 = 0
+    var failure: String? = nil
     latest.updateMap { before = $0.checksum }
     if let terms = execution.terms {
       latest.appoint(terms.members)
@@ -93,9 +96,11 @@ package struct HostedApplication<App: Replicated>: Sendable {
     latest.begin(execution.requests, in: execution.header)
     let results = execution.requests.map { latest.apply($0, in: execution.header) }
     latest.end(execution.header)
-    (executed, deadline) = (execution.sequence, latest.deadline)
+    executed = execution.sequence
+    deadline = latest.deadline
     var result = ExecutionResult(sequence: execution.sequence, results: results)
-    (result.checksum, result.failure) = (results.reduce(0) { StateMap.mix($1, into: $0) }, failure)
+    result.checksum = results.reduce(0) { StateMap.mix($1, into: $0) }
+    result.failure = failure
     latest.updateMap { result.checksum &+= $0.checksum &- before }
     return result
   }
@@ -129,7 +134,9 @@ package struct HostedApplication<App: Replicated>: Sendable {
   /// The present state as that of a checkpoint, with the members that the application names. Nil if
   /// the state can't be read.
   mutating func freeze(mayEndEpoch: Bool) -> (state: StateMap, nextMembers: [Member]?)? {
-    let (reader, failures, sequence) = (saved.reader, failures, executed.rawValue)
+    let reader = saved.reader
+    let failures = failures
+    let sequence = executed.rawValue
     latest.save(to: &saved)
     let members = mayEndEpoch ? latest.nextMembers : nil
     update { state in
@@ -141,7 +148,10 @@ package struct HostedApplication<App: Replicated>: Sendable {
 
   mutating func rewind() {
     let reader = saved.reader
-    (latest, saved, executed, deadline) = (first, StateMap(), 0, first.deadline)
+    latest = first
+    saved = StateMap()
+    executed = 0
+    deadline = first.deadline
     update { $0.reader = reader }
   }
 
@@ -154,7 +164,9 @@ package struct HostedApplication<App: Replicated>: Sendable {
     let failures = failures
     deadline = candidate.deadline
     guard self.failures == failures else { return false }
-    (latest, saved, executed) = (candidate, state, checkpoint.sequence)
+    latest = candidate
+    saved = state
+    executed = checkpoint.sequence
     return true
   }
 }

@@ -53,7 +53,9 @@ extension Replica {
     pack(stable == nil ? 0 : 1, below: 2)
     pack(level(execution.executed.distance(after: window.low)), below: 5)
     pack(level(UInt64(locks.count)), below: 5)
-    var (proposed, prepared, decided): (UInt64, UInt64, UInt64) = (0, 0, 0)
+    var proposed: UInt64 = 0
+    var prepared: UInt64 = 0
+    var decided: UInt64 = 0
     for raw in window.sequences.prefix(8) {
       let slot = window[SequenceNumber(raw)]
       proposed += slot.proposal == nil ? 0 : 1
@@ -121,7 +123,8 @@ extension Replica {
     {
       return "its view-change for view \(left.statement.view)"
     }
-    let (kept, low) = (restored.checkpoints.votes(of: seat), window.low)
+    let kept = restored.checkpoints.votes(of: seat)
+    let low = window.low
     return checkpoints.votes(of: seat).first { own in
       // After a state transfer, votes below the window may remain until the next checkpoint.
       own.sequence > low

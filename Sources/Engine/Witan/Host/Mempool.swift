@@ -244,7 +244,8 @@ struct Mempool: Sendable {
   ) -> (overdue: OverdueRequests, void: [Digest]) {
     var overdue = OverdueRequests()
     var void: [Digest] = []
-    var (size, unforwarded) = (0, 0)
+    var size = 0
+    var unforwarded = 0
     let isMoving = marker.take().map { indexes[$0] == nil || isProposed($0) } ?? false
     let most = isLeaderBusy || isMoving ? 1 : Self.forwardedAtOnce.count / members
     for index in entries.indices.dropFirst(head) {

@@ -39,7 +39,8 @@ extension Engine {
     // those before.
     let proofs = 7 * (peers + UInt64(Membership.memberLimit) * replica.epoch.rawValue)
     // The replica and its journal share the storage of a block. Tiny windows need a few more blocks.
-    let (blocks, slots) = (replica.window.blocks, max(8, parameters.window))
+    let blocks = replica.window.blocks
+    let slots = max(8, parameters.window)
     var seen: Set<Digest> = []
     let bytes = (blocks + gate.journal.fold.positions.flatMap(\.blocks)).reduce(0) {
       $0 + (seen.insert($1.digest).inserted ? $1.footprint : 0)

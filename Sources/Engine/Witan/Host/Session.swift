@@ -45,6 +45,8 @@ struct Session: Equatable, Sendable, Canonical {
     number = try reader.readUInt64()
     request = try reader.readFixed()
     sequence = try SequenceNumber(from: &reader)
-    (outcome, lastExpiry, floor) = try (reader.read(), reader.read(), reader.read())
+    outcome = try reader.read()
+    lastExpiry = try reader.read()
+    floor = try reader.read()
   }
 }

@@ -128,7 +128,8 @@ struct SessionTable: Sendable {
       if let session { floor = max(floor, session.lastExpiry.next) }
       state.put(key, nil)
       state.put(use, nil)
-      (count, oldest) = (count - min(count, session?.weight ?? 1), use)
+      count = count - min(count, session?.weight ?? 1)
+      oldest = use
     }
   }
 

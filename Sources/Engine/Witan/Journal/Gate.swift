@@ -54,7 +54,8 @@ struct Gate: Sendable {
   /// `initial` is the progress that needs no record.
   init(_ journal: JournalWriter, initial: Progress) {
     self.journal = journal
-    (synced, writing) = (initial, initial)
+    synced = initial
+    writing = initial
   }
 
   /// Whether `next` or `nextWrite` may return something.

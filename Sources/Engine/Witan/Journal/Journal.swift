@@ -51,7 +51,10 @@ public struct ViewID: Hashable, Sendable, Canonical {
   public let epoch: Epoch
   public let view: View
 
-  public init(_ view: View, in epoch: Epoch) { (self.epoch, self.view) = (epoch, view) }
+  public init(_ view: View, in epoch: Epoch) {
+    self.epoch = epoch
+    self.view = view
+  }
 
   public func encode(to writer: inout ByteWriter) {
     writer.write(epoch)
@@ -59,7 +62,8 @@ public struct ViewID: Hashable, Sendable, Canonical {
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
-    (epoch, view) = try (reader.read(), reader.read())
+    epoch = try reader.read()
+    view = try reader.read()
   }
 }
 

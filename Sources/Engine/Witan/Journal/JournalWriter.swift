@@ -84,13 +84,21 @@ struct JournalWriter: Sendable {
     // The journal of an earlier run may end with a partial record: rewrite it before appending.
     let isInherited = isRewriteDue && rewrittenSize == nil
     if hasUpkeep, pending.isEmpty || !wasUpkeep || isInherited {
-      (isWriting, wasUpkeep) = (true, true)
+      isWriting = true
+      wasUpkeep = true
       guard !isArchiveDue else {
-        defer { (unarchived, isArchiveDue) = ([], false) }
+        defer {
+          unarchived = []
+          isArchiveDue = false
+        }
         return .archive(unarchived, until: end)
       }
-      (isRewriteDue, isRewriting, rewrittenBlocks) = (false, true, blockBytes)
-      (sent, pending, pendingBytes) = (appended, [], 0)
+      isRewriteDue = false
+      isRewriting = true
+      rewrittenBlocks = blockBytes
+      sent = appended
+      pending = []
+      pendingBytes = 0
       // Audit records that aren't archived yet come first, so that later records still take
       // precedence.
       return .rewrite(unarchived + fold.compacted)
@@ -99,7 +107,10 @@ struct JournalWriter: Sendable {
     guard !pending.isEmpty else { return nil }
     isWriting = true
     sent = appended
-    defer { (pending, pendingBytes) = ([], 0) }
+    defer {
+      pending = []
+      pendingBytes = 0
+    }
     return .write(pending)
   }
 

@@ -11,7 +11,8 @@ package struct AddressBook<Address: Hashable & Canonical>: Sendable {
     package let records: [Record]
 
     package init(isQuestion: Bool, _ records: [Record]) {
-      (self.isQuestion, self.records) = (isQuestion, records)
+      self.isQuestion = isQuestion
+      self.records = records
     }
 
     package func encode(to writer: inout ByteWriter) {
@@ -36,7 +37,9 @@ package struct AddressBook<Address: Hashable & Canonical>: Sendable {
   private var own: (record: Record, signer: Signer)?
 
   package init(network: Digest, members: [PublicKey], scheme: SignatureScheme = .ed25519) {
-    (self.network, self.members, self.scheme) = (network, members, scheme)
+    self.network = network
+    self.members = members
+    self.scheme = scheme
   }
 
   /// The latest known address of another member.

@@ -14,8 +14,10 @@ public struct SignedAddress<Address: Hashable & Canonical>: Hashable, Sendable, 
 
   /// An unverified record.
   public init(subject: PublicKey, address: Address, sequence: UInt64, signature: Signature) {
-    (self.subject, self.address) = (subject, address)
-    (self.sequence, self.signature) = (sequence, signature)
+    self.subject = subject
+    self.address = address
+    self.sequence = sequence
+    self.signature = signature
   }
 
   /// Signs a record for a network.

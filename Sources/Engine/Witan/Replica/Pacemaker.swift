@@ -9,7 +9,8 @@ struct Pacemaker: Sendable {
     private(set) var value: Micros = 0
 
     mutating func add(_ sample: Micros) {
-      (value, latest) = (min(sample, latest ?? sample), sample)
+      value = min(sample, latest ?? sample)
+      latest = sample
     }
   }
 
@@ -79,7 +80,8 @@ struct Pacemaker: Sendable {
   /// The time until the next round. It grows with the number of rounds without progress, up to half
   /// the time-out: otherwise questions and repetitions could saturate the links.
   var repetition: Micros {
-    let (span, doublings) = (retransmission, min(roundsWithoutProgress / Self.roundsAtOnce, 20))
+    let span = retransmission
+    let doublings = min(roundsWithoutProgress / Self.roundsAtOnce, 20)
     return max(span, min(viewTimeout / 2, span * (1 << doublings)))
   }
 
@@ -141,12 +143,18 @@ struct Pacemaker: Sendable {
   // MARK: Views
 
   mutating func beginView(at now: Micros) {
-    (progressAt, hasExecuted) = (now, false)
-    (used, countedAt, stopsAt) = (0, now, now)
+    progressAt = now
+    hasExecuted = false
+    used = 0
+    countedAt = now
+    stopsAt = now
   }
 
   /// Records an executed block, or an installed state.
-  mutating func recordProgress(at now: Micros) { (progressAt, hasExecuted) = (now, true) }
+  mutating func recordProgress(at now: Micros) {
+    progressAt = now
+    hasExecuted = true
+  }
 
   /// Records the time that is left until the view times out.
   mutating func record(left: Micros) {
@@ -157,17 +165,22 @@ struct Pacemaker: Sendable {
   /// as many have decided blocks in a quarter of it. In both cases one of them is correct. Round
   /// trips alone can mislead: a faulty member may answer probes, and not vote.
   mutating func endView(of leader: ReplicaID, isTimeout: Bool, among members: Membership) {
-    defer { (hasExecuted, wasClose) = (false, false) }
+    defer {
+      hasExecuted = false
+      wasClose = false
+    }
     if isTimeout {
       failed.insert(leader)
       guard members.quorum.includesCorrect(members.power(of: failed)) else { return }
       if viewTimeout < parameters.maximumViewTimeout { backoff += 1 }
-      (failed, succeeded) = ([], [])
+      failed = []
+      succeeded = []
     } else if hasExecuted {
       failed.remove(leader)
       if !wasClose { succeeded.insert(leader) }
       guard members.quorum.includesCorrect(members.power(of: succeeded)) else { return }
-      (backoff, succeeded) = (max(backoff, 1) - 1, [])
+      backoff = max(backoff, 1) - 1
+      succeeded = []
     }
   }
 

@@ -33,7 +33,9 @@ public struct Rejoining: Equatable, Sendable, Canonical {
     let view: View
 
     init(epoch: Epoch, sequence: SequenceNumber, view: View) {
-      (self.epoch, self.sequence, self.view) = (epoch, sequence, view)
+      self.epoch = epoch
+      self.sequence = sequence
+      self.view = view
     }
 
     func encode(to writer: inout ByteWriter) {
@@ -102,7 +104,8 @@ extension Replica {
   mutating func endRejoining(into effects: inout Effects) {
     guard let before = rejoining else { return }
     let lostAt = timeOfDay - (now - run.start)
-    var (rejoining, isOver) = (before, false)
+    var rejoining = before
+    var isOver = false
     if let limit = rejoining.limit, epoch > limit.epoch {
       isOver = change(to: epoch)?.certificate.summary.timestamp ?? 0 > lostAt
       // If this epoch is older than the loss, the answers came from former members.

@@ -339,7 +339,8 @@ extension Replica {
     guard let proposal = window[sequence].proposal else { return }
     recordRoundProgress()
     let digest = proposal.header.digest
-    (window[sequence].isPrepared, window[sequence].isAnchored) = (true, true)
+    window[sequence].isPrepared = true
+    window[sequence].isAnchored = true
     let certificate = PreparedCertificate(
       header: proposal.header, epoch: current.epoch, view: view, proposal: proposal.signature,
       prepares: window[sequence].prepares.votes(for: digest))
@@ -369,7 +370,8 @@ extension Replica {
 
   /// Stores a decision from this replica's own votes or from another replica.
   mutating func keep(_ decision: Decision, into effects: inout Effects) {
-    let (sequence, digest) = (decision.sequence, decision.block.digest)
+    let sequence = decision.sequence
+    let digest = decision.block.digest
     if decision.certificate.view > view {
       waitFor(view: decision.certificate.view, into: &effects)
     }

@@ -4,7 +4,8 @@ extension Replica {
 
   /// Votes for this replica's state after a sequence, once it is saved.
   mutating func takeCheckpoint(_ record: CheckpointRecord, into effects: inout Effects) {
-    let (summary, sequence) = (record.summary, record.summary.sequence)
+    let summary = record.summary
+    let sequence = record.summary.sequence
     execution.unsaved -= 1
     // A later state may have been certified while this one was saved.
     guard sequence >= window.low else { return }
@@ -212,7 +213,9 @@ extension Replica {
     pacemaker.endView(of: currentLeader, isTimeout: false, among: self.members)
     if rejoining != nil { limitRejoiningToEpoch() }
     resetPeers(in: epoch, members: members)
-    (view, votedView, phase) = (0, 0, .active)
+    view = 0
+    votedView = 0
+    phase = .active
     openedBy = nil
     window.beginEpoch(size: parameters.window)
     transfer.forgetPeers()

@@ -26,7 +26,8 @@ extension Replica {
   /// Whether a vote only adds to a complete quorum, so that its signature needn't be checked. Where votes
   /// differ, each may be evidence.
   mutating func isRedundant(_ vote: SignedStatement) -> Bool {
-    let (statement, sequence) = (vote.statement, vote.statement.sequence)
+    let statement = vote.statement
+    let sequence = vote.statement.sequence
     guard statement.epoch == current.epoch, statement.view == view, phase == .active,
       window.contains(sequence), window[sequence].lockDigest == statement.digest,
       window[sequence].prepares.isUnanimous, window[sequence].commits.isUnanimous

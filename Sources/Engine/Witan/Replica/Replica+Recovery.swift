@@ -22,7 +22,8 @@ extension Replica {
       stable = latest
     }
     window = SlotWindow(low: stable?.sequence ?? 0, size: parameters.window)
-    (preparing, viewAtRestart) = (recovery.preparing, recovery.preparing)
+    preparing = recovery.preparing
+    viewAtRestart = recovery.preparing
     restoreView(recovery)
     restoreVotes(on: recovery.images.map(\.summary))
     for position in recovery.positions { restore(position) }
@@ -97,7 +98,10 @@ extension Replica {
     }
     // A decision of a later view: see `waitFor(view:into:)`.
     let latest = max(window[sequence].decision?.view ?? 0, lock?.view ?? 0)
-    if latest > view { (view, phase) = (latest, .changingView) }
+    if latest > view {
+      view = latest
+      phase = .changingView
+    }
     guard window.contains(sequence) else { return }
     if case .prepared(let certificate)? = lock, certificate.view == votedView {
       setProposal(certificate.header, signature: certificate.proposal, .linked)
@@ -134,7 +138,8 @@ extension Replica {
     guard let seat = current.seat, let digest = window[sequence].proposedDigest else { return }
     // The journal contains no times: the leader gets its full time again. Its own proposals are
     // sent again when others ask for them.
-    let (now, isLeader) = (now, isLeader)
+    let now = now
+    let isLeader = isLeader
     window[sequence].proposal?.acceptedAt = now
     window[sequence].proposal?.isVotedFor = isLeader
     if let block = window[sequence].proposedBlock { effects.append(.proposed(block)) }

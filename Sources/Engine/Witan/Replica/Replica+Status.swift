@@ -181,7 +181,8 @@ extension Replica {
   private mutating func sendDecisions(
     to status: Status, seat: Seat, into effects: inout Effects
   ) -> SequenceNumber {
-    let (peer, executed) = (status.signer, status.statement.sequence)
+    let peer = status.signer
+    let executed = status.statement.sequence
     if let own = current.seat, !status.body.asksForBlocks(of: own, among: members.count) {
       return execution.executed
     }
@@ -238,7 +239,8 @@ extension Replica {
     into effects: inout Effects
   ) {
     guard let own = current.seat, own != seat else { return }
-    let (first, peer) = (status.statement.sequence.next, status.signer)
+    let first = status.statement.sequence.next
+    let peer = status.signer
     for raw in window.sequences(from: first, atMost: Self.slotsPerAnswer) {
       let sequence = SequenceNumber(raw)
       guard sequence > served, let proposal = window[sequence].proposal,

@@ -94,14 +94,16 @@ struct SlotWindow: Sendable {
     while covered <= min(sequence, oldEnd) {
       let position = index(of: covered)
       ring[position].retire()
-      var (prepares, commits) = (VoteTally(), VoteTally())
+      var prepares = VoteTally()
+      var commits = VoteTally()
       swap(&prepares, &ring[position].prepares)
       swap(&commits, &ring[position].commits)
       if entered <= end {
         swap(&prepares, &ring[index(of: entered)].prepares)
         swap(&commits, &ring[index(of: entered)].commits)
       }
-      (covered, entered) = (covered.next, entered.next)
+      covered = covered.next
+      entered = entered.next
     }
   }
 
@@ -143,7 +145,8 @@ struct SlotWindow: Sendable {
 
   /// Removes the oldest executed decisions below the window, until the others fit in `bytes`.
   mutating func trim(to bytes: Int, executed: SequenceNumber) {
-    var (sequence, total) = (min(low, end), 0)
+    var sequence = min(low, end)
+    var total = 0
     while sequence > floor {
       let position = index(of: sequence)
       total += ring[position].footprint

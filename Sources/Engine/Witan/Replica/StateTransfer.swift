@@ -109,8 +109,12 @@ struct StateTransfer: Sendable {
 
   /// Ends the transfer: the state is installed, reached by execution, or given up.
   mutating func end() {
-    (certificate, isInstalling, isComplete) = (nil, false, false)
-    (missing, requests, arrived) = ([], [], 0)
+    certificate = nil
+    isInstalling = false
+    isComplete = false
+    missing = []
+    requests = []
+    arrived = 0
   }
 
   /// The members have changed.
@@ -191,7 +195,8 @@ struct StateTransfer: Sendable {
     guard timeouts >= Self.stalled, now - probedAt >= timeout * 4, !candidates.isEmpty,
       let root = certificate?.summary.systemRoot
     else { return nil }
-    (probedAt, probes) = (now, probes &+ 1)
+    probedAt = now
+    probes = probes &+ 1
     let peer = Self.peer(at: probes, among: candidates)
     return (StateQuery(pages: [root], knownEpoch: knownEpoch), peer)
   }
@@ -226,10 +231,12 @@ struct StateTransfer: Sendable {
         chunk.pages.map(\.digest) == [certificate?.summary.systemRoot],
         probed.insert(peer).inserted
       else { return nil }
-      (unanswered[peer], timeouts) = (nil, 0)
+      unanswered[peer] = nil
+      timeouts = 0
       return true
     }
-    let (request, sent) = (requests.remove(at: index), Set(chunk.pages.map(\.digest)))
+    let request = requests.remove(at: index)
+    let sent = Set(chunk.pages.map(\.digest))
     let rest = request.pages.filter { !sent.contains($0) }
     guard !sent.isEmpty, request.pages.count - rest.count == chunk.pages.count else {
       invalidSenders.insert(peer)
@@ -249,7 +256,9 @@ struct StateTransfer: Sendable {
       let span = min(now - request.askedAt, Self.tookLimit)
       took = took == 0 ? span : (took * 3 + span) / 4
     }
-    (unanswered[peer], timeouts, probed) = (nil, 0, [])
+    unanswered[peer] = nil
+    timeouts = 0
+    probed = []
     arrived += 1
     let fitting = 1 + chunk.pages.count * Bounds.chunkBytes / chunk.byteCount
     // The few small pages at the top of a state say little about those below.

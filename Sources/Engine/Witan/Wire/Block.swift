@@ -110,7 +110,8 @@ public struct Block: Equatable, Sendable, Canonical {
     let header = try BlockHeader(from: &reader)
     let count = try reader.readCount(
       "requests of a block", limit: Bounds.blockRequests, minimumSize: Request.minimumSize)
-    var (requests, bytes): ([Request], Int) = ([], 0)
+    var requests: [Request] = []
+    var bytes: Int = 0
     for _ in 0..<count {
       requests.append(try reader.read())
       bytes += requests[requests.count - 1].footprint

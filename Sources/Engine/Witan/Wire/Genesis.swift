@@ -44,7 +44,8 @@ public struct Genesis: Hashable, Sendable, Canonical {
     guard administrators.count <= Bounds.administrators, clients?.count ?? 0 <= Bounds.clients,
       Set(administrators).count == administrators.count
     else { throw .keys }
-    (self.administrators, self.clients) = (administrators, clients)
+    self.administrators = administrators
+    self.clients = clients
     self.name = name
     self.members = membership
     self.parameters = parameters
@@ -57,7 +58,8 @@ public struct Genesis: Hashable, Sendable, Canonical {
 
   /// Continues a network from a state that names this genesis' members.
   mutating func succeed(_ network: Digest, from state: CheckpointSummary) {
-    (predecessor, inherited) = (network, state)
+    predecessor = network
+    inherited = state
     digest = encodedDigest
   }
 

@@ -30,9 +30,11 @@ public struct LeaderOrder: Sendable {
   public func leader(of view: View) -> Seat {
     guard sums[1] > 0 else { return Seat(0) }
     var position = UInt128((view.rawValue % sums[1] + offset) % sums[1])
-    var (seat, step) = (0, 1)
+    var seat = 0
+    var step = 1
     while 2 * step < sums.count {
-      let (even, both) = (UInt128(sums[2 * step + seat]), UInt128(sums[step + seat]))
+      let even = UInt128(sums[2 * step + seat])
+      let both = UInt128(sums[step + seat])
       // The even half's turns before this position, rounded to the nearest number.
       let (turns, rest) = (2 * position * even + both).quotientAndRemainder(dividingBy: 2 * both)
       if rest + 2 * even >= 2 * both {

@@ -35,7 +35,8 @@ struct MerkleTree: Equatable, Sendable {
       var parents: [Int] = []
       for index in changed where parents.last != index / 2 {
         parents.append(index / 2)
-        let (left, right) = (index & ~1, index | 1)
+        let left = index & ~1
+        let right = index | 1
         levels[depth + 1][index / 2] =
           right < levels[depth].count
           ? Self.node(levels[depth][left], levels[depth][right]) : levels[depth][left]

@@ -74,7 +74,8 @@ public struct Parameters: Hashable, Sendable, Canonical {
   /// The defaults, but leaders propose each request at once, and nothing else. Blocks can then be counted.
   public static var withoutDelays: Parameters {
     var parameters = Parameters()
-    (parameters.batchDelay, parameters.certificationDelay) = (0, 0)
+    parameters.batchDelay = 0
+    parameters.certificationDelay = 0
     return parameters
   }
 
@@ -142,7 +143,8 @@ extension Parameters {
     fileprivate init<Value: FixedWidthInteger & UnsignedInteger & Sendable>(
       _ name: String, _ path: WritableKeyPath<Parameters, Value> & Sendable, _ unit: Unit = .count
     ) {
-      (self.name, self.unit) = (name, unit)
+      self.name = name
+      self.unit = unit
       get = { UInt64($0[keyPath: path]) }
       set = { parameters, value in
         parameters[keyPath: path] = Value(clamping: value)

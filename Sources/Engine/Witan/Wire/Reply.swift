@@ -164,8 +164,10 @@ public struct ReplyBody: Canonical, Hashable {
   }
 
   public init(to request: Request, outcome: Outcome) {
-    (client, number) = (request.client, request.number)
-    (self.request, self.outcome) = (request.digest, outcome)
+    client = request.client
+    number = request.number
+    self.request = request.digest
+    self.outcome = outcome
   }
 
   fileprivate func leaf(at index: Int) -> Digest {
@@ -183,8 +185,10 @@ public struct ReplyBody: Canonical, Hashable {
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
-    (client, number) = try (reader.read(), reader.read())
-    (request, outcome) = try (reader.read(), reader.read())
+    client = try reader.read()
+    number = try reader.read()
+    request = try reader.read()
+    outcome = try reader.read()
     guard outcome == .refused(.declined) else { return }
     let bytes = try reader.readBytes("bytes of a reason", limit: Self.reasonLimit)
     guard bytes.allSatisfy(Self.printable.contains) else { throw .invalid("reason") }

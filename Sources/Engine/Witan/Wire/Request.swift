@@ -26,7 +26,8 @@ public struct Request: Equatable, Sendable {
       var hash = SHA256()
       hash.update(body)
       let prefix = hash
-      (bodyDigest, footprint) = (prefix.finish(), Request.footprint(of: operations))
+      bodyDigest = prefix.finish()
+      footprint = Request.footprint(of: operations)
       signature = sign(self)
       hash.update(signature)
       digest = hash.finish()

@@ -52,7 +52,10 @@ public struct StateChunk: StatementBody {
   public let query: Digest
   public let pages: [Page]
 
-  public init(query: Digest, pages: [Page]) { (self.query, self.pages) = (query, pages) }
+  public init(query: Digest, pages: [Page]) {
+    self.query = query
+    self.pages = pages
+  }
 
   /// The pages aren't hashed a second time.
   public var statementDigest: Digest {

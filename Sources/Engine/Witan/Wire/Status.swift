@@ -81,7 +81,9 @@ public struct Probe: Equatable, Sendable {
   public var isAnswer: Bool
 
   public init(nonce: UInt64, sentAt: Micros, isAnswer: Bool = false) {
-    (self.nonce, self.sentAt, self.isAnswer) = (nonce, sentAt, isAnswer)
+    self.nonce = nonce
+    self.sentAt = sentAt
+    self.isAnswer = isAnswer
   }
 }
 

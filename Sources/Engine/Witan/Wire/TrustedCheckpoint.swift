@@ -34,7 +34,8 @@ public struct TrustedCheckpoint: Equatable, Sendable, Canonical {
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
-    (certificate, members) = try (reader.read(), reader.read())
+    certificate = try reader.read()
+    members = try reader.read()
     formerMembers = certificate.endsEpoch ? try reader.readOptional("former members") : nil
     guard certificate.summary.members == members.digest else {
       throw .invalid("trusted checkpoint")

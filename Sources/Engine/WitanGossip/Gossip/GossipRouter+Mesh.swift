@@ -60,7 +60,9 @@ extension GossipRouter {
 
   mutating func heartbeat(at now: Micros, into effects: inout [Effect]) {
     for slot in peers.slots {
-      (peers[slot].haves, peers[slot].asked, peers[slot].wants) = (0, 0, 0)
+      peers[slot].haves = 0
+      peers[slot].asked = 0
+      peers[slot].wants = 0
     }
     offenders.forgive(at: now)
     let horizon = now - parameters.seenFor

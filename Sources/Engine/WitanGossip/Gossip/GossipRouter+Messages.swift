@@ -38,7 +38,8 @@ extension GossipRouter {
   private mutating func recordDuplicate(
     _ position: Int, from slot: Int, at now: Micros, into effects: inout [Effect]
   ) {
-    let (entry, peer) = (seen[position], peers[slot].node)
+    let entry = seen[position]
+    let peer = peers[slot].node
     if entry.verdict == .rejected { return blame(peer, at: now, into: &effects) }
     guard entry.verdict == .pending,
       let index = pending.firstIndex(where: { $0.message.id == entry.id }),

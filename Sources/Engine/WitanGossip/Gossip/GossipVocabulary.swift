@@ -68,7 +68,9 @@ public struct GossipMessage<Payload: Sendable>: Sendable {
   public let payload: Payload
 
   public init(topic: Topic, id: MessageID, payload: Payload) {
-    (self.topic, self.id, self.payload) = (topic, id, payload)
+    self.topic = topic
+    self.id = id
+    self.payload = payload
   }
 }
 
@@ -80,7 +82,8 @@ public struct GossipControl: Hashable, Codable, Sendable {
     public var isSubscribed: Bool
 
     public init(_ topic: Topic, isSubscribed: Bool) {
-      (self.topic, self.isSubscribed) = (topic, isSubscribed)
+      self.topic = topic
+      self.isSubscribed = isSubscribed
     }
   }
 
@@ -91,7 +94,8 @@ public struct GossipControl: Hashable, Codable, Sendable {
     public var backoff: Micros
 
     public init(_ topic: Topic, backoff: Micros) {
-      (self.topic, self.backoff) = (topic, backoff)
+      self.topic = topic
+      self.backoff = backoff
     }
   }
 
@@ -100,7 +104,10 @@ public struct GossipControl: Hashable, Codable, Sendable {
     public var topic: Topic
     public var ids: [MessageID]
 
-    public init(_ topic: Topic, _ ids: [MessageID]) { (self.topic, self.ids) = (topic, ids) }
+    public init(_ topic: Topic, _ ids: [MessageID]) {
+      self.topic = topic
+      self.ids = ids
+    }
   }
 
   public var subscriptions: [Subscription] = []

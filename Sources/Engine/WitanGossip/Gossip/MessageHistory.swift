@@ -31,7 +31,8 @@ struct MessageHistory<Payload: Sendable>: Sendable {
     window: UInt32, offset: UInt32, to peer: NodeIndex, times: Int
   ) -> GossipMessage<Payload>? {
     guard current &- window < windows.count else { return nil }
-    let (ring, offset) = (Int(window) % windows.count, Int(offset))
+    let ring = Int(window) % windows.count
+    let offset = Int(offset)
     guard offset < windows[ring].count else { return nil }
     guard windows[ring][offset].sent.count(where: { $0 == peer }) < times else { return nil }
     windows[ring][offset].sent.append(peer)

@@ -56,7 +56,8 @@ struct PeerTable: Sendable {
 
   /// The number of smaller node numbers.
   private func position(of number: Int32) -> Int {
-    var (low, high) = (0, order.count)
+    var low = 0
+    var high = order.count
     while low < high {
       let middle = (low + high) / 2
       if order[middle] < number { low = middle + 1 } else { high = middle }

@@ -20,9 +20,8 @@ extension Model {
         interpretation = value
       } else {
         // The model leaves it open, so any value will do.
-        let (sorts, sort) = (
-          script.commands.filter { $0.kind == .sort }.map(\.text), declaration.result.text
-        )
+        let sorts = script.commands.filter { $0.kind == .sort }.map(\.text)
+        let sort = declaration.result.text
         let value = try value(
           of: "open", sort: sort, declarations: sorts + ["(declare-const open \(sort))"])
         interpretation = Interpretation(

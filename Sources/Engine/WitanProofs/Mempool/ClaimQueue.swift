@@ -79,7 +79,8 @@ public struct ClaimQueue: RequestQueue {
   public mutating func next(count: Int, bytes: Int) -> [Digest] {
     guard waiting > 0 else { return others.next(count: count, bytes: bytes) }
     turn &+= 1
-    var (draft, rest) = (Draft(bytes: bytes, budget: blockBudget), [Digest]())
+    var draft = Draft(bytes: bytes, budget: blockBudget)
+    var rest = [Digest]()
     var order = claims.filter { !$1.isTaken }.sorted { rank(of: $0) < rank(of: $1) }[...]
     func takeOthers(upTo total: Int) {
       let left = total - draft.requests.count - rest.count

@@ -26,7 +26,9 @@ package struct ProtocolProof: Hashable, Sendable {
   package static func safety(without rule: String? = nil) throws(SolverFault) -> ProtocolProof {
     let obligations = Obligation.all(without: rule)
     let isChanged: (Obligation) -> Bool = { $0.action?.rules.contains { $0.name == rule } ?? false }
-    var (found, details, resources) = (Satisfiability.unsat, [String](), UInt64(0))
+    var found = Satisfiability.unsat
+    var details = [String]()
+    var resources = UInt64(0)
     for obligation in obligations.filter(isChanged) + obligations.filter({ !isChanged($0) }) {
       // A search among quantifiers ends soon or never, and which one depends on the version and the seed.
       var answer = Satisfiability.unknown
@@ -54,7 +56,8 @@ package struct ProtocolProof: Hashable, Sendable {
   }
 
   static func possibility(of actions: [Action]) throws(SolverFault) -> ProtocolProof {
-    var (details, resources) = ([String](), UInt64(0))
+    var details = [String]()
+    var resources = UInt64(0)
     for action in actions
     where try solve(Obligation.enabling(action).smallScript, budget: 50_000_000, &resources).answer
       != .sat

@@ -6,13 +6,17 @@ extension Script {
   /// their own lines. A text with a single question stays as it is.
   static func checks(in bytes: [UInt8]) throws(ScriptRefusal) -> [[UInt8]] {
     var reader = try ScriptReader(bytes)
-    var (active, level): ([(place: Range<Int>, level: Int)], Int) = ([], 0)
-    var (checks, isPlain): ([[Range<Int>]], Bool) = ([], true)
-    var (status, settings): ([Range<Int>], [Range<Int>]) = ([], [])
+    var active: [(place: Range<Int>, level: Int)] = []
+    var level: Int = 0
+    var checks: [[Range<Int>]] = []
+    var isPlain: Bool = true
+    var status: [Range<Int>] = []
+    var settings: [Range<Int>] = []
     let checkLimit = min(checkLimit, (1 << 25) / max(1, bytes.count))
     while let start = reader.current?.start {
       let word = try reader.commandName()
-      let (command, argument) = (reader.text(word), reader.current.map(reader.text))
+      let command = reader.text(word)
+      let argument = reader.current.map(reader.text)
       let count = ["push", "pop"].contains(command) && reader.hasMore ? try reader.numeral() : 1
       try reader.skipRest()
       try reader.close()
@@ -26,17 +30,21 @@ extension Script {
         }
         checks.append(settings + active.map(\.place) + exchange(&status, with: []) + [place])
       case "set-info", "set-option": settings.append(place)
-      case "push": (level, isPlain) = (level + count, false)
+      case "push":
+        level = level + count
+        isPlain = false
       case "pop", "reset", "reset-assertions":
         if command == "pop", count > level { throw reader.refusal(.misplaced(command), at: word) }
-        (level, isPlain) = (command == "pop" ? level - count : 0, false)
+        level = command == "pop" ? level - count : 0
+        isPlain = false
         while let last = active.last, command != "pop" || last.level > level { active.removeLast() }
       default: active.append((place, level))
       }
     }
     guard checks.count > (isPlain ? 1 : 0) else { return [bytes] }
     return checks.map { places in
-      var (text, end): ([UInt8], Int) = ([], 0)
+      var text: [UInt8] = []
+      var end: Int = 0
       for place in places.sorted(by: { $0.lowerBound < $1.lowerBound }) {
         text += bytes[end..<place.lowerBound].filter { $0 == UInt8(ascii: "\n") } + bytes[place]
         end = place.upperBound

@@ -87,7 +87,8 @@ public struct Script: Sendable {
 
   /// A text of the solver, with the script's own names.
   func spelling(_ text: String) -> String {
-    var (result, word) = ("", "")
+    var result = ""
+    var word = ""
     for character in text + " " {
       if character.isLetter || character.isNumber {
         word.append(character)

@@ -116,7 +116,9 @@ extension ScriptReader {
   private mutating func predefined(_ word: String, _ head: Identifier, _ terms: [Parsed])
     throws(ScriptRefusal) -> ScriptSort
   {
-    let (first, some, several) = (terms.first?.sort ?? .bool, 1...Int.max, 2...Int.max)
+    let first = terms.first?.sort ?? .bool
+    let some = 1...Int.max
+    let several = 2...Int.max
     let number: ScriptSort = terms.contains { $0.sort == .real } ? .real : .int
     /// Converts all terms to a sort, and returns the result's.
     func all(_ count: ClosedRange<Int>, _ sort: ScriptSort?, _ result: ScriptSort? = nil)
@@ -166,7 +168,8 @@ extension ScriptReader {
   private mutating func indexed(_ head: Identifier, _ terms: [Parsed]) throws(ScriptRefusal)
     -> Resolved
   {
-    let (word, indices) = (word(head.token), head.indices)
+    let word = word(head.token)
+    let indices = head.indices
     let text = "(_ \(word) \(indices.map(String.init).joined(separator: " ")))"
     let isLiteral =
       word.hasPrefix("bv") && word.utf8.count > 2 && word.utf8.dropFirst(2).allSatisfy(\.isDigit)

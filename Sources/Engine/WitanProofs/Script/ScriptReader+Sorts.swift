@@ -59,7 +59,10 @@ extension ScriptReader {
   // MARK: Commands
 
   mutating func sortCommand(_ command: String) throws(ScriptRefusal) {
-    defer { (sortParameters, unfinished) = ([:], []) }
+    defer {
+      sortParameters = [:]
+      unfinished = []
+    }
     switch command {
     case "declare-sort":
       let sort = try addSort(newName(), arity: hasMore ? numeral(atMost: 64) : 0)
@@ -79,7 +82,8 @@ extension ScriptReader {
         try reader.addSort(reader.newName(), arity: reader.numeral(atMost: 64))
       }
       // Before SMT-LIB 2.6, each name preceded its constructors.
-      let (areNamed, start) = (sorts.isEmpty, position)
+      let areNamed = sorts.isEmpty
+      let start = position
       if areNamed {
         sorts = try groups { (reader) throws(ScriptRefusal) in
           let token = try reader.newName()

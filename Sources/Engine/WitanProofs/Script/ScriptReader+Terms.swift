@@ -114,7 +114,8 @@ extension ScriptReader {
   }
 
   private mutating func bindings() throws(ScriptRefusal) -> ScriptSort {
-    var (names, variables): ([ScriptToken], [Script.Function]) = ([], [])
+    var names: [ScriptToken] = []
+    var variables: [Script.Function] = []
     try open()
     repeat {
       output.append(names.isEmpty ? "(let (" : " ")
@@ -144,12 +145,14 @@ extension ScriptReader {
     output.append("(let (")
     let subject = try boundTerm()
     output.append(")")
-    var (results, tests): ([Parsed], Set<String>) = ([], [])
+    var results: [Parsed] = []
+    var tests: Set<String> = []
     try open()
     repeat {
       try open()
       let (test, names, parts) = try pattern(of: subject)
-      let (start, bound) = (output.count, parts.map { newLocal($0.result) })
+      let start = output.count
+      let bound = parts.map { newLocal($0.result) }
       let values = zip(bound, parts).map { "(\($0.name) \($1.name))" }.joined(separator: " ")
       output += [" ", bound.isEmpty ? "" : "(let (\(values)) "]
       results.append(try term(binding: names, to: bound))
@@ -179,7 +182,8 @@ extension ScriptReader {
     guard constructor.result.head == subject.result.head, names.count == selectors.count else {
       throw refusal(.arguments(shown(token)), at: token)
     }
-    var (values, parts): ([String: ScriptSort], [Script.Function]) = ([:], [])
+    var values: [String: ScriptSort] = [:]
+    var parts: [Script.Function] = []
     constructor.result.bind(to: subject.result, in: &values)
     for (selector, sort) in zip(selectors, constructor.parameters) {
       parts.append(
@@ -192,7 +196,8 @@ extension ScriptReader {
 
   /// Keeps the attributes that guide quantifiers, and names that are used.
   private mutating func annotation() throws(ScriptRefusal) -> ScriptSort {
-    let (start, before) = (output.count, expansion)
+    let start = output.count
+    let before = expansion
     output.append("")
     let term = try term()
     while let keyword = take(.keyword) {
@@ -206,7 +211,8 @@ extension ScriptReader {
         _ = try self.term()
       case ":weight": output.append(" :weight \(try numeral())")
       case ":named" where !isWitness:
-        let (token, size) = (try newName(), expansion - before)
+        let token = try newName()
+        let size = expansion - before
         guard count(of: name(token)) != 1 else { continue }
         output.append(
           " :named \(try add(token) { .init(name: $0, result: term.sort, size: size) }.name)")

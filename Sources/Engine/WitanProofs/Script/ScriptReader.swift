@@ -21,10 +21,12 @@ struct ScriptReader {
   private var occurrences: [Script.Name: Int] = [:]
   private(set) var isWitness = false
   private var isEnded = false
-  private var (line, counted) = (1, 0)
+  private var line = 1
+  private var counted = 0
 
   init(_ bytes: [UInt8]) throws(ScriptRefusal) {
-    (self.bytes, tokens) = (bytes, try ScriptLexer.tokens(of: bytes))
+    self.bytes = bytes
+    tokens = try ScriptLexer.tokens(of: bytes)
   }
 
   mutating func claim() throws(ScriptRefusal) -> Script {
@@ -43,7 +45,8 @@ struct ScriptReader {
   /// Reads definitions for the functions that a script declares, and returns the script with these in their
   /// place. They can use its sorts and each other.
   mutating func witness(of claim: Script) throws(ScriptRefusal) -> Script {
-    (script, isWitness) = (claim, true)
+    script = claim
+    isWitness = true
     script.commands.removeAll { $0.kind != .sort }
     script.functions = claim.functions.filter(\.value.isOfDatatype)
     var missing = Set(claim.declarations.map(\.name))
@@ -173,8 +176,10 @@ struct ScriptReader {
   private mutating func body(over variables: [Variable], of sort: ScriptSort) throws(ScriptRefusal)
     -> (variables: [Script.Function], text: String, size: Int)
   {
-    (output, localCount) = ([], 0)
-    let (before, bound) = (expansion, variables.map { newLocal($0.sort) })
+    output = []
+    localCount = 0
+    let before = expansion
+    let bound = variables.map { newLocal($0.sort) }
     try convert(term(binding: variables.map(\.token), to: bound), to: sort)
     return (bound, output.joined(), expansion - before)
   }
@@ -199,7 +204,8 @@ struct ScriptReader {
       names.append(try declare(token, variables.map(\.sort), result))
     }
     var axioms: [String] = []
-    let (start, own) = (position, Set(signatures.map { name($0.token) }))
+    let start = position
+    let own = Set(signatures.map { name($0.token) })
     for (name, signature) in zip(names, signatures) {
       let (bound, body, _) = try body(over: signature.variables, of: signature.result)
       let call = "(\(name) \(bound.map(\.name).joined(separator: " ")))"

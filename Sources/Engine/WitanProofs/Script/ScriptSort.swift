@@ -11,12 +11,17 @@ struct ScriptSort: Equatable, Sendable {
   static let real = Self("Real")
 
   init(_ head: String, _ arguments: [ScriptSort] = []) {
-    (self.head, self.arguments, width) = (head, arguments, 0)
+    self.head = head
+    self.arguments = arguments
+    width = 0
     text = arguments.isEmpty ? head : "(\(head) \(arguments.text))"
   }
 
   init(width: Int) {
-    (head, arguments, self.width, text) = ("BitVec", [], width, "(_ BitVec \(width))")
+    head = "BitVec"
+    arguments = []
+    self.width = width
+    text = "(_ BitVec \(width))"
   }
 
   /// The bytes of its text, and of those of all its parts.

@@ -132,8 +132,11 @@ struct ScriptLexer {
     let isDigit: (UInt8) -> Bool
     switch radix {
     case UInt8(ascii: "b"):
-      (kind, isDigit) = (.binary, { $0 == UInt8(ascii: "0") || $0 == UInt8(ascii: "1") })
-    case UInt8(ascii: "x"): (kind, isDigit) = (.hexadecimal, \.isHexDigit)
+      kind = .binary
+      isDigit = { $0 == UInt8(ascii: "0") || $0 == UInt8(ascii: "1") }
+    case UInt8(ascii: "x"):
+      kind = .hexadecimal
+      isDigit = \.isHexDigit
     default: throw refusal(.character(bytes[start]), at: start)
     }
     offset += 2

@@ -80,7 +80,8 @@ private struct ConditionReader {
   }
 
   private mutating func operand() throws(Term.InvalidCondition) -> Term {
-    (depth, operands) = (depth + 1, operands + 1)
+    depth = depth + 1
+    operands = operands + 1
     defer { depth -= 1 }
     guard depth <= 16, operands <= 64 else { throw expected("less nesting or fewer operands") }
     if take("!") { return !(try require(.bool, of: try operand())) }

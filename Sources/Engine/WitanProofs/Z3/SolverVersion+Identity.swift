@@ -12,7 +12,10 @@ extension SolverVersion {
 
   /// The version that the library in this process reports.
   public static var linked: SolverVersion {
-    var (major, minor, build, revision): (UInt32, UInt32, UInt32, UInt32) = (0, 0, 0, 0)
+    var major: UInt32 = 0
+    var minor: UInt32 = 0
+    var build: UInt32 = 0
+    var revision: UInt32 = 0
     Z3_get_version(&major, &minor, &build, &revision)
     return SolverVersion("\(major).\(minor).\(build)") ?? .none
   }

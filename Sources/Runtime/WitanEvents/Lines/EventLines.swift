@@ -39,11 +39,14 @@ package struct EventLines {
   package func text(of events: some Sequence<Event>) -> String {
     var text = ""
     for event in events {
-      let (name, layout, cells) = (event.kind.layout.name, event.kind.layout, event.cells)
+      let name = event.kind.layout.name
+      let layout = event.kind.layout
+      let cells = event.cells
       func known(_ number: UInt32, unless nothing: UInt32) -> String {
         number != nothing ? "\(number)" : header == nil ? "null" : ""
       }
-      let (time, slot) = (event.time.millis, known(event.slot, unless: Event.noSlot))
+      let time = event.time.millis
+      let slot = known(event.slot, unless: Event.noSlot)
       let actor = known(event.actor.rawValue, unless: NodeID.noNode.rawValue)
       let subject = known(event.subject.rawValue, unless: NodeID.noNode.rawValue)
       func add(_ number: (some BinaryInteger)?, as key: String) {

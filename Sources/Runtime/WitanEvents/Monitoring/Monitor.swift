@@ -159,7 +159,8 @@ public struct Monitor: Sendable {
   // MARK: Faults
 
   private mutating func proved(_ event: Event) {
-    let (culprit, fault) = (event.subject.replica, ProvedFault(rawValue: event.detail))
+    let culprit = event.subject.replica
+    let fault = ProvedFault(rawValue: event.detail)
     proving = nil
     guard !incidents.contains(where: { $0.culprit == culprit && $0.fault == fault }) else { return }
     incidents.append(

@@ -42,7 +42,9 @@ public struct ReplicaBook: Sendable {
   public mutating func record(_ event: Event) {
     now = max(now, event.time)
     switch event.kind {
-    case .networkBegan: (powerOfOne, window) = (max(1, event.value), UInt64(event.hops))
+    case .networkBegan:
+      powerOfOne = max(1, event.value)
+      window = UInt64(event.hops)
     case .machinePresent:
       roster.record(event)
       snapshots[event.actor] = ReplicaSnapshot(name: event.subject.replica, window: window)

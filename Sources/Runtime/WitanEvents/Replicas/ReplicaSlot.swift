@@ -57,7 +57,8 @@ public struct ReplicaSlot: Sendable {
   }
 
   mutating func propose(_ block: UInt64, in view: View) {
-    (self.block, self.view) = (block, view)
+    self.block = block
+    self.view = view
     if !isOver { stage = .proposed }
   }
 
@@ -69,7 +70,8 @@ public struct ReplicaSlot: Sendable {
   }
 
   mutating func decide(_ block: UInt64, in view: View) {
-    (self.block, self.view) = (block, max(view, self.view ?? view))
+    self.block = block
+    self.view = max(view, self.view ?? view)
     lockedIn = max(view, lockedIn ?? view)
     reach(.decided)
   }

@@ -58,10 +58,14 @@ public struct ReplicaSnapshot: Sendable {
     case .machineStarted, .machineResumed: standing = .running
     case .machineHalted: standing = .halted
     case .machineDied: standing = .down
-    case .machineParted: (part, parts) = (event.value, event.hops)
+    case .machineParted:
+      part = event.value
+      parts = event.hops
     case .epochEntered: epoch = Epoch(event.value)
     case .viewEntered: enter(View(event.value), under: event.subject.replica)
-    case .viewAwaited: (view, isActive) = (View(event.value), false)
+    case .viewAwaited:
+      view = View(event.value)
+      isActive = false
     case .mempoolChanged: waiting = event.value
     case .faultProved:
       let culprit = event.subject.replica
@@ -82,7 +86,8 @@ public struct ReplicaSnapshot: Sendable {
     case .decided: book[sequence, default: ReplicaSlot()].decide(event.value, in: inView)
     case .executed:
       book[sequence, default: ReplicaSlot()].execute(event.value)
-      (executed, block) = (sequence, event.value)
+      executed = sequence
+      block = event.value
     case .checkpointReached: state = (sequence, event.value)
     case .checkpointStable:
       if sequence == executed { block = event.value }
@@ -94,7 +99,9 @@ public struct ReplicaSnapshot: Sendable {
   }
 
   private mutating func enter(_ view: View, under leader: ReplicaID) {
-    (self.view, isActive, self.leader) = (view, true, leader)
+    self.view = view
+    isActive = true
+    self.leader = leader
     for sequence in book.keys {
       book[sequence]?.begin(view)
       // A replica accepts the proposals of a new view before it enters the view.
@@ -121,7 +128,9 @@ public struct ReplicaSnapshot: Sendable {
 
   /// A state transfer replaced its state.
   private mutating func install(_ root: UInt64, after sequence: SequenceNumber) {
-    (executed, block, state) = (sequence, nil, (sequence, root))
+    executed = sequence
+    block = nil
+    state = (sequence, root)
     settle(upTo: sequence)
   }
 
@@ -129,7 +138,9 @@ public struct ReplicaSnapshot: Sendable {
   /// event reports it.
   private mutating func restore(_ root: UInt64, after sequence: SequenceNumber) {
     if executed != sequence { block = nil }
-    (executed, stable, state) = (sequence, sequence, (sequence, root))
+    executed = sequence
+    stable = sequence
+    state = (sequence, root)
     for key in book.keys { book[key]?.remember(isInState: key <= sequence) }
   }
 }

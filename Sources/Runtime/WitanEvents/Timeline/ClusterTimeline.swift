@@ -31,7 +31,8 @@ package struct ClusterTimeline: EventView {
   private var excerpts = [Excerpt(), Excerpt(), Excerpt()]
   /// The texts of planned faults, by their rows.
   private var texts: [Int: [UInt8]] = [:]
-  private var (count, end) = (0, Micros(0))
+  private var count = 0
+  private var end = Micros(0)
   private var firstLeader: NodeID?
 
   private static let laneLimit = 64
@@ -43,9 +44,13 @@ package struct ClusterTimeline: EventView {
     guard event.kind != .textPiece else {
       return texts[count]?.append(contentsOf: event.piece) ?? ()
     }
-    (count, end) = (count + 1, event.time)
+    count = count + 1
+    end = event.time
     var row = Row(number: count, event: event)
-    if let sent = messages.add(event) { (row.event.subject, row.since) = (sent.actor, sent.time) }
+    if let sent = messages.add(event) {
+      row.event.subject = sent.actor
+      row.since = sent.time
+    }
     if event.kind == .memberSeated { firstLeader = firstLeader ?? event.subject }
     if event.kind == .faultPlanned { texts[count] = [] }
     let isHidden =

@@ -53,7 +53,8 @@ package struct MessageTracker: Sendable {
   private mutating func settle(_ event: Event, from sender: NodeID, isForwarded: Bool = false)
     -> Event?
   {
-    let (key, receiver) = (key(event, sender), name(of: event.actor))
+    let key = key(event, sender)
+    let receiver = name(of: event.actor)
     guard sender != receiver, var sendings = open.removeValue(forKey: key) else { return nil }
     defer { open[key] = sendings.isEmpty ? nil : sendings }
     // A correct member's broadcasts are its own.
@@ -75,7 +76,10 @@ package struct MessageTracker: Sendable {
 
   private func key(_ event: Event, _ sender: NodeID) -> Event {
     var key = event
-    (key.kind, key.time, key.actor, key.subject) = (.messageSent, 0, sender, .noNode)
+    key.kind = .messageSent
+    key.time = 0
+    key.actor = sender
+    key.subject = .noNode
     return key
   }
 }

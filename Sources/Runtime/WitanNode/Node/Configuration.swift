@@ -47,7 +47,10 @@ public struct NodeConfiguration: Sendable {
     genesis: Genesis, key: Ed25519.SecretKey, folder: String, listeningAt address: Address,
     peers: [ReplicaID: Address]
   ) {
-    (self.genesis, self.key, self.address, self.peers) = (genesis, key, address, peers)
+    self.genesis = genesis
+    self.key = key
+    self.address = address
+    self.peers = peers
     storage = DataFolder(folder)
   }
 }

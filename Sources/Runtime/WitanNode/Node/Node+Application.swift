@@ -60,7 +60,8 @@ private final class RetainedState: Sendable {
     guard let (application, block, root) = host.retainState(isCertified: isCertified) else {
       return nil
     }
-    (map, self.block) = (application.state, block)
+    map = application.state
+    self.block = block
     release = { isDamaged in node.enqueue { $0.release(root, isDamaged: isDamaged) } }
   }
 

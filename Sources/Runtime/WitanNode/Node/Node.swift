@@ -32,7 +32,9 @@ public final class Node<App: Replicated>: Sendable {
     }
     var configuration = configuration
     try (application as? any Deployment)?.addWorkers(to: &configuration)
-    (self.application, self.configuration, self.identity) = (application, configuration, identity)
+    self.application = application
+    self.configuration = configuration
+    self.identity = identity
   }
 
   /// Runs the node until the task is cancelled. Then it finishes what it is writing, closes its

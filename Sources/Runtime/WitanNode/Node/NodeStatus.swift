@@ -101,7 +101,8 @@ final class PublishedState: Sendable {
   func begin() -> Bool {
     state.withLock { state in
       guard !state.hasRun else { return false }
-      (state.hasRun, state.status.isRunning) = (true, true)
+      state.hasRun = true
+      state.status.isRunning = true
       return true
     }
   }

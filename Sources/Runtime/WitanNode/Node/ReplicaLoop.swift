@@ -59,19 +59,27 @@ final class ReplicaLoop<App: Replicated> {
     mailbox: Mailbox, published: PublishedState, inspections: Inspections<App>
   ) throws(Diagnostic) {
     self.host = host
-    (storage, self.worker, log) = (worker.store, ConditionLock(worker), configuration.log)
-    (self.transport, self.mailbox, self.published) = (transport, mailbox, published)
+    storage = worker.store
+    self.worker = ConditionLock(worker)
+    log = configuration.log
+    self.transport = transport
+    self.mailbox = mailbox
+    self.published = published
     owner = Journal.Owner(genesis: configuration.genesis.digest, replica: host.replica.id).record
-    (self.inspections, observer) = (inspections, configuration.observer)
+    self.inspections = inspections
+    observer = configuration.observer
     responder = configuration.responder? { mailbox.append(.wake) }
     handlers = configuration.questions
-    (signer, requestDue) = (Signer(configuration.key), responder == nil ? nil : 0)
+    signer = Signer(configuration.key)
+    requestDue = responder == nil ? nil : 0
     self.host.delegated = .all
     self.host.solvers = responder?.solvers
     self.host.auditPeriod = configuration.auditPeriod
     checkerCount = max(1, configuration.checkingThreads ?? SystemThread.processors)
-    (journal, answerers) = try (WorkerPool(threads: 1), WorkerPool(threads: 1))
-    (states, readers) = try (WorkerPool(threads: 1), WorkerPool(threads: 1))
+    journal = try WorkerPool(threads: 1)
+    answerers = try WorkerPool(threads: 1)
+    states = try WorkerPool(threads: 1)
+    readers = try WorkerPool(threads: 1)
     checkers = try WorkerPool(threads: checkerCount)
     // Enough that no thread runs out of work during a turn of the loop.
     self.host.checksAtOnce = 64 * checkerCount
@@ -221,12 +229,14 @@ final class ReplicaLoop<App: Replicated> {
       status.leader = replica.currentLeader
       status.executed = replica.executed
       status.stable = replica.stableSequence
-      (status.connected, status.isSplit) = (connected, replica.split != nil)
-      (status.isRejoining, status.lacksState) = (replica.hasLostVotes, replica.lacksState)
-      (status.hasSeat, status.isDiskHanging) = (
-        replica.hasVotingPower, isDiskHanging
-      )
-      (status.waitingRequests, status.solverProblem) = (host.waitingRequests, responder?.problem)
+      status.connected = connected
+      status.isSplit = replica.split != nil
+      status.isRejoining = replica.hasLostVotes
+      status.lacksState = replica.lacksState
+      status.hasSeat = replica.hasVotingPower
+      status.isDiskHanging = isDiskHanging
+      status.waitingRequests = host.waitingRequests
+      status.solverProblem = responder?.problem
       status.metrics = metrics
     }
   }

@@ -88,7 +88,8 @@ extension DataFolder {
     try succession.check(application)
     try Self.prepareEmpty(path)
     let store = try PageDatabase("\(path)/state")
-    var (batch, bytes): ([Page], Int) = ([], 0)
+    var batch: [Page] = []
+    var bytes: Int = 0
     let (genesis, journal) = try succession.perform(
       with: application, members: members, at: SystemClock.timeOfDay, adjusting: adjust
     ) { page in

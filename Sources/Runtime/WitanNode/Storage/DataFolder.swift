@@ -29,7 +29,8 @@ public final class DataFolder: NodeStorage {
 
   /// Opens nothing yet. Beyond `archiveBytes`, the oldest records for audits are deleted early.
   public init(_ path: String, archiveBytes: Int = 16 << 30) {
-    (self.path, self.archiveBytes) = (path, archiveBytes)
+    self.path = path
+    self.archiveBytes = archiveBytes
   }
 
   /// Creates the folder with an empty journal, for a key that has never been used. A node without a

@@ -27,9 +27,8 @@ struct JournalMemory {
       path, WITAN_O_RDWR | WITAN_O_NOFOLLOW | (own == nil ? WITAN_O_CREAT | WITAN_O_EXCL : 0))
     guard let bytes = try? file?.contents(), bytes.count == 129 else { return }
     let all = (0..<4).compactMap { Digest(bytes: Array(bytes[32 * $0..<32 * $0 + 32])) }
-    (ends.present, ends.missing) = (
-      all[..<2].filter { $0 != .zero }, bytes[128] == 0 ? nil : all[2...].filter { $0 != .zero }
-    )
+    ends.present = all[..<2].filter { $0 != .zero }
+    ends.missing = bytes[128] == 0 ? nil : all[2...].filter { $0 != .zero }
   }
 
   /// Stores the ends that the journal may have now.

@@ -77,7 +77,8 @@ final class PageDatabase: PageStore, @unchecked Sendable {
   }
 
   func page(_ digest: Digest) -> Page? {
-    var (value, size): (UnsafeMutableRawPointer?, Int) = (nil, 0)
+    var value: UnsafeMutableRawPointer? = nil
+    var size: Int = 0
     defer { withExtendedLifetime(self) { witan_free(value) } }
     let code = digest.withBytes {
       witan_lmdb_get(handle, $0.baseAddress, Page.byteLimit, &value, &size)

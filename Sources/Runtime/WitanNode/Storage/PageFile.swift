@@ -44,7 +44,8 @@ public final class PageFile: PageStore {
     let target = witan_realpath(path)
     defer { witan_free(target) }
     let path = target.flatMap { isLink ? String(cString: $0) : nil } ?? path
-    (self.path, compactionDelay) = (path, delay)
+    self.path = path
+    compactionDelay = delay
     guard !isReadOnly else {
       try database.withLock { $0 = try PageDatabase(path, isReadOnly: true) }
       return
@@ -144,14 +145,16 @@ public final class PageFile: PageStore {
       guard time <= SystemClock.uptime, source.room / 2 > usage.used else { return }
       compaction = .copying(to: try PageDatabase(copyPath), after: .zero)
     case .copying(let copy, var last):
-      var (pages, bytes): ([Page], Int) = ([], 0)
+      var pages: [Page] = []
+      var bytes: Int = 0
       for digest in source.digests(after: last, limit: 512) where bytes < 2 << 20 {
         // A damaged file stays as it is until it is repaired.
         guard let page = source.page(digest), page.digest == digest else {
           throw StateFault.missing(digest)
         }
         pages.append(page)
-        (last, bytes) = (digest, bytes + page.bytes.count)
+        last = digest
+        bytes = bytes + page.bytes.count
       }
       compaction = .copying(to: copy, after: last)
       guard pages.isEmpty else { return try copy.write(pages, deleting: []) }

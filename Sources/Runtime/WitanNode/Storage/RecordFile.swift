@@ -40,11 +40,13 @@ final class RecordFile {
     try reserve(sectors.count)
     try file.write(sectors, at: 0)
     size = sectors.count
-    var (batch, bytes): ([[UInt8]], Int) = ([], 0)
+    var batch: [[UInt8]] = []
+    var bytes: Int = 0
     for record in records {
       if bytes >= 8 * Self.step {
         try write(batch)
-        (batch, bytes) = ([], 0)
+        batch = []
+        bytes = 0
       }
       batch.append(record)
       bytes += record.count
@@ -114,7 +116,9 @@ final class RecordFile {
     let length = records.reduce(0) { $0 + 4 + $1.count }
     let count = (8 + length + Self.content - 1) / Self.content
     try reserve(size + count * Self.sector)
-    var (content, end, checksums) = (UInt64(length).encoded, size, chain.bytes)
+    var content = UInt64(length).encoded
+    var end = size
+    var checksums = chain.bytes
     func writeFullSectors() throws {
       let sectors = seal(content, at: end / Self.sector)
       try file.write(sectors, at: end)
@@ -129,7 +133,8 @@ final class RecordFile {
     }
     content += repeatElement(0, count: count * Self.content - 8 - length)
     try writeFullSectors()
-    (size, chain) = (end, SHA256.hash(checksums))
+    size = end
+    chain = SHA256.hash(checksums)
   }
 
   /// Makes sure that there is space up to an offset. Fails before anything is written if the disk is

@@ -26,7 +26,8 @@ final class Exchange: @unchecked Sendable {
     _ loop: EventLoop, _ genesis: Genesis, identity: ReplicaID, key: Ed25519.SecretKey,
     peers: [ReplicaID: Address], clientLimit: Int
   ) throws(Diagnostic) {
-    (self.loop, signer) = (loop, Signer(key))
+    self.loop = loop
+    signer = Signer(key)
     context = try TLSContext(chain: genesis.digest, secret: key)
     connections = Connections(on: loop)
     members = MemberConnections(

@@ -29,7 +29,8 @@ public final class TCPTransport: Transport {
     _ deliver: @escaping @Sendable ([TransportEvent]) -> Void
   ) throws -> Address {
     let bound = try exchange.begin(at: address, advertising: advertised, deliver)
-    let (loop, exchange) = (loop, exchange)
+    let loop = loop
+    let exchange = exchange
     let started = try SystemThread {
       loop.run()
       exchange.end()

@@ -37,6 +37,8 @@ public struct OutgoingFrame: Sendable {
   public let isBulk: Bool
 
   public init(_ bytes: [UInt8], to receiver: Receiver, isBulk: Bool = false) {
-    (self.bytes, self.receiver, self.isBulk) = (bytes, receiver, isBulk)
+    self.bytes = bytes
+    self.receiver = receiver
+    self.isBulk = isBulk
   }
 }

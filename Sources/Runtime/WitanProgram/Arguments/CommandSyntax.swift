@@ -12,7 +12,10 @@ package struct Example: Hashable, Sendable {
   var line: String
   var meaning: String
 
-  package init(_ line: String, _ meaning: String) { (self.line, self.meaning) = (line, meaning) }
+  package init(_ line: String, _ meaning: String) {
+    self.line = line
+    self.meaning = meaning
+  }
 }
 
 /// The description of a command. Help and completions are generated from it.

@@ -28,7 +28,9 @@ final class ByzantineTransport: Transport {
   private let sent = Atomic(0)
 
   init(_ honest: any Transport, _ adversary: NodeAdversary, _ configuration: NodeConfiguration) {
-    (self.honest, self.adversary, self.configuration) = (honest, adversary, configuration)
+    self.honest = honest
+    self.adversary = adversary
+    self.configuration = configuration
   }
 
   func start(_ deliver: @escaping @Sendable ([TransportEvent]) -> Void) throws -> Address {

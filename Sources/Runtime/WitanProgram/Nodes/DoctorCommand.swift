@@ -99,7 +99,8 @@ enum DoctorCommand {
     guard let path = options.genesis else { return [] }
     let genesis = try Genesis(file: path)
     let key = try options.key.map { try KeyFile.read($0, remedy: "give the replica's key file") }
-    var (members, statuses): ([Member], [ReplicaID: JSON]) = (genesis.members.members, [:])
+    var members: [Member] = genesis.members.members
+    var statuses: [ReplicaID: JSON] = [:]
     if let peers = options.peers, let key = key ?? .random() {
       let client = try ByteClient(
         genesis: genesis, from: options.checkpoint.map { try TrustedCheckpoint(file: $0) },

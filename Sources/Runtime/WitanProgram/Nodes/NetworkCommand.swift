@@ -159,7 +159,8 @@ package enum NetworkCommand {
       Example("witan network --cluster net show --json", "prints them as JSON"),
     ]
   ) { own, options, output in
-    let (client, end) = (try client(options), SystemClock.uptime + options.timeout)
+    let client = try client(options)
+    let end = SystemClock.uptime + options.timeout
     var governance = try options.wait { try await client.governance() }
     while own.waits, governance.pending != nil || governance.hasChanged, SystemClock.uptime < end {
       governance = try options.wait {

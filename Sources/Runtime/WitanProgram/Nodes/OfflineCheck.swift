@@ -60,7 +60,9 @@ struct OfflineCheck {
   private let trustsCheckpoint: Bool
 
   private init(_ own: Options, _ options: ClientOptions, _ output: Output) throws {
-    (paths, archives, self.output) = (own.paths, own.archives ?? [], output)
+    paths = own.paths
+    archives = own.archives ?? []
+    self.output = output
     trustsCheckpoint = options.checkpoint != nil
     // Proofs don't expire, although their signers may have left since.
     start = try LightClient(
@@ -124,14 +126,16 @@ struct OfflineCheck {
     _ name: String, from source: String, verify: (Proof, inout LightClient) throws -> Void,
     facts: (Proof) -> [Fact]
   ) throws -> ([Proof], Verifier) {
-    var (valid, verifier) = ([Proof](), start.verifier)
+    var valid = [Proof]()
+    var verifier = start.verifier
     output.show(
       try paths.map { (path) -> [Fact] in
         let bytes = try TextFile.readBytes(path, limit: 1 << 28)
         guard let proof = try? Proof(decoding: bytes) else {
           throw Diagnostic("it isn't a \(name)", remedy: "give one from \(source)", in: path)
         }
-        var (client, reason) = (start, String?.none)
+        var client = start
+        var reason = String?.none
         do {
           try verify(proof, &client)
           valid.append(proof)

@@ -16,12 +16,17 @@ package struct Fact {
     _ key: String?, _ json: JSON, _ title: String? = nil, _ text: String? = nil,
     _ style: TextStyle? = nil
   ) {
-    (self.key, self.json, self.title) = (key, json, title)
+    self.key = key
+    self.json = json
+    self.title = title
     cell = TextTable.Cell(text ?? json.plainText, style)
   }
 
   package init(_ key: String?, _ json: JSON, _ title: String, cell: TextTable.Cell) {
-    (self.key, self.json, self.title, self.cell) = (key, json, title, cell)
+    self.key = key
+    self.json = json
+    self.title = title
+    self.cell = cell
   }
 
   /// A green "yes" or a red "no".

@@ -16,7 +16,9 @@ package final class Output {
   private weak var progress: Progress?
 
   init(of command: String, _ shared: SharedOptions, in environment: Environment) {
-    (self.command, self.environment, printsJSON) = (command, environment, shared.json)
+    self.command = command
+    self.environment = environment
+    printsJSON = shared.json
     let isColored = shared.color == .auto ? environment.prefersColor : shared.color == .always
     palette = Palette(isColored: isColored && !shared.json)
   }

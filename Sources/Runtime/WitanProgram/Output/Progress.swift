@@ -12,7 +12,8 @@ package final class Progress {
   private static let barWidth = 24
 
   init(_ title: String, in environment: Environment) {
-    (self.title, self.environment) = (title, environment)
+    self.title = title
+    self.environment = environment
   }
 
   deinit { finish() }

@@ -31,7 +31,8 @@ package final class DescriptorSink: TextSink {
   package private(set) var failure: Diagnostic?
 
   package init(_ descriptor: Int32, named name: String) {
-    (self.descriptor, self.name) = (descriptor, name)
+    self.descriptor = descriptor
+    self.name = name
   }
 
   package func write(_ text: String) {

@@ -18,7 +18,8 @@ package struct TextTable: Sendable {
     var alignment: Alignment
 
     package init(_ title: String, _ alignment: Alignment = .left) {
-      (self.title, self.alignment) = (title, alignment)
+      self.title = title
+      self.alignment = alignment
     }
   }
 
@@ -28,7 +29,8 @@ package struct TextTable: Sendable {
     var style: TextStyle?
 
     package init(_ text: String, _ style: TextStyle? = nil) {
-      (self.text, self.style) = (text.harmless, style)
+      self.text = text.harmless
+      self.style = style
     }
 
     package init(stringLiteral value: String) { self.init(value) }

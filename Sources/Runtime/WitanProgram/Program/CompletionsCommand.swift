@@ -82,7 +82,8 @@ enum Shell: String, CaseIterable, Sendable {
 extension CommandSyntax {
   /// The words that can follow some arguments of this program.
   func offers(after words: some Sequence<Substring>) -> [Candidate] {
-    var (command, awaited) = (self, ParameterSyntax?.none)
+    var command = self
+    var awaited = ParameterSyntax?.none
     // Bash splits --name=value at the sign.
     for word in words where word != "=" {
       let isValue = awaited != nil

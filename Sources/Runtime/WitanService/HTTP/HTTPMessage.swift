@@ -29,7 +29,9 @@ package struct HTTPResponse: Error, Sendable {
   package var headers: [(name: String, value: String)]
 
   package init(_ body: Body, type: String, status: UInt32 = 200) {
-    (self.status, self.body, headers) = (status, body, [("Content-Type", type)])
+    self.status = status
+    self.body = body
+    headers = [("Content-Type", type)]
   }
 
   /// A line of plain text.

@@ -19,7 +19,10 @@ package final class HTTPServer {
     /// The open connections, oldest first.
     private let open = Mutex<[(socket: Int32, origin: UInt64)]>([])
 
-    init(_ handler: Service, limit: Int) { (self.handler, self.limit) = (handler, limit) }
+    init(_ handler: Service, limit: Int) {
+      self.handler = handler
+      self.limit = limit
+    }
 
     /// If there are too many, ends the oldest connection of the machine that has most.
     func add(_ socket: Int32, from origin: UInt64) {
@@ -42,7 +45,10 @@ package final class HTTPServer {
     var request: HTTPRequest
     let limit: Int
 
-    init(_ request: HTTPRequest, limit: Int) { (self.request, self.limit) = (request, limit) }
+    init(_ request: HTTPRequest, limit: Int) {
+      self.request = request
+      self.limit = limit
+    }
   }
 
   private static let idleSeconds: UInt32 = 15
@@ -59,9 +65,8 @@ package final class HTTPServer {
     let pointer = Unmanaged.passUnretained(context).toOpaque()
     let changed: MHD_NotifyConnectionCallback = { context, connection, _, event in
       guard let context, let connection else { return }
-      let (server, socket) = (
-        Unmanaged<Context>.fromOpaque(context).takeUnretainedValue(), witan_socket(connection)
-      )
+      let server = Unmanaged<Context>.fromOpaque(context).takeUnretainedValue()
+      let socket = witan_socket(connection)
       if event == .CONNECTION_NOTIFY_STARTED {
         server.add(socket, from: HTTPServer.origin(of: connection))
       } else {
@@ -162,7 +167,9 @@ extension HTTPRequest {
       MHD_lookup_connection_value(connection, .HEADER_KIND, name).map { String(cString: $0) }
     }
     self.init(method: method, path: path)
-    (host, origin, authorization) = (header("Host"), header("Origin"), header("Authorization"))
+    host = header("Host")
+    origin = header("Origin")
+    authorization = header("Authorization")
     site = header("Sec-Fetch-Site")
     length = header("Content-Length").map { Int($0) ?? .max } ?? 0
     sender = HTTPServer.origin(of: connection)

@@ -56,7 +56,10 @@ struct NodeHealth: Sendable {
       evidenceArrived = now
     }
     let before = inspection.members.members.map { ($0.id, standing(of: $0.id)) }
-    (self.now, self.status, self.disk, isResponsive) = (now, status, disk, new != nil)
+    self.now = now
+    self.status = status
+    self.disk = disk
+    isResponsive = new != nil
     inspection = new ?? inspection
     for (id, old) in before where old != standing(of: id) || changed[id] == nil {
       changed[id] = now

@@ -29,7 +29,8 @@ final class NodeRecorder: NodeObserver {
   private static let eventLimit = 1 << 18
 
   init(of replica: ReplicaID, in genesis: Genesis, hook: Hook? = nil) {
-    (node, self.hook) = (NodeID(replica), hook)
+    node = NodeID(replica)
+    self.hook = hook
     var first = State()
     first.recorder.now = SystemClock.timeOfDay
     first.recorder.began(genesis)

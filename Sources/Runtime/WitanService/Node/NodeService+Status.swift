@@ -28,7 +28,8 @@ extension NodeService {
       [.init("after", .count, default: 0, "the end of the last result")],
       returns: ["rows": .text, "end": .count], cost: .high
     ) { [self] arguments in
-      let (after, end) = (Micros(arguments["after"].unsigned ?? 0), recorder.now)
+      let after = Micros(arguments["after"].unsigned ?? 0)
+      let end = recorder.now
       var timeline = ClusterTimeline()
       timeline.add(
         contentsOf: history {
@@ -151,15 +152,15 @@ extension NodeService {
           throw RPCFailure.parameters("\((name.string ?? "").quoted) \(error)")
         }
       }
-      let (wanted, limit) = (
-        kinds.isEmpty ? EventKinds.all : EventKinds(kinds), arguments.count("limit")
-      )
+      let wanted = kinds.isEmpty ? EventKinds.all : EventKinds(kinds)
+      let limit = arguments.count("limit")
       let given = arguments["cursor"].unsigned ?? 0
       let (events, cursor, missed) = history { history in
         let oldest = history.events.total - UInt64(history.events.count)
         // A cursor from before a restart may be too large.
         let first = given > history.events.total ? oldest : max(given, oldest)
-        var (found, cursor) = ([Event](), first)
+        var found = [Event]()
+        var cursor = first
         for event in history.events.dropFirst(Int(first - oldest)) where found.count < limit {
           if wanted.contains(event.kind) { found.append(event) }
           cursor += 1

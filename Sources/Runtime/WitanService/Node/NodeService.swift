@@ -36,7 +36,9 @@ public final class NodeService<App: Replicated>: Sendable {
     recorder = NodeRecorder(of: replica, in: configuration.genesis, hook: hook)
     observed.observer = recorder
     node = try Node(application, observed)
-    (self.configuration, self.http, self.hooks) = (configuration, http, hooks)
+    self.configuration = configuration
+    self.http = http
+    self.hooks = hooks
     past = Mutex(NodeHistory())
     checked = Mutex(NodeHealth(configuration.genesis, node.status))
   }
@@ -92,7 +94,8 @@ public final class NodeService<App: Replicated>: Sendable {
   private func checkRegularly(until isOver: ConditionLock<Bool>) {
     var due = recorder.now
     repeat {
-      let (now, status) = (recorder.now, node.status)
+      let now = recorder.now
+      let status = node.status
       recorder.record(waiting: status.waitingRequests)
       let isDue = now >= due
       history { if isDue { $0.sample(at: now, status) } }
@@ -149,7 +152,8 @@ public final class NodeService<App: Replicated>: Sendable {
   }
 
   private var metrics: String {
-    let (status, health) = (node.status, health)
+    let status = node.status
+    let health = health
     var page = MetricsText()
     for (name, help, value) in status.counters {
       page.counter("witan_\(name)_total", help) { $0.sample(value) }

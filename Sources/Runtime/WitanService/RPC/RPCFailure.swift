@@ -10,7 +10,9 @@ public struct RPCFailure: Error, Hashable, Sendable, CustomStringConvertible {
   public let detail: String
 
   public init(code: Int, message: String, detail: String) {
-    (self.code, self.message, self.detail) = (code, message, detail)
+    self.code = code
+    self.message = message
+    self.detail = detail
   }
 
   public var description: String { "\(message): \(detail)" }

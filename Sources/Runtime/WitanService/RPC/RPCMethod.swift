@@ -11,7 +11,10 @@ public struct RPCMethod: Sendable {
     let fallback: JSON?
 
     public init(_ name: String, _ schema: Schema, default fallback: JSON? = nil, _ help: String) {
-      (self.name, self.schema, self.help, self.fallback) = (name, schema, help, fallback)
+      self.name = name
+      self.schema = schema
+      self.help = help
+      self.fallback = fallback
     }
   }
 
@@ -49,8 +52,13 @@ public struct RPCMethod: Sendable {
     cost: Cost = .medium, needsToken: Bool = false,
     _ handler: @escaping @Sendable (Arguments) throws -> JSON
   ) {
-    (self.name, self.summary, self.parameters, self.result) = (name, summary, parameters, result)
-    (self.cost, self.needsToken, self.handler) = (cost, needsToken, handler)
+    self.name = name
+    self.summary = summary
+    self.parameters = parameters
+    self.result = result
+    self.cost = cost
+    self.needsToken = needsToken
+    self.handler = handler
   }
 
   package func call(_ given: JSON?) throws(RPCFailure) -> JSON {

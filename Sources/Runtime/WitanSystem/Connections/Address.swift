@@ -7,7 +7,10 @@ public struct Address: Hashable, Sendable, CustomStringConvertible {
   public let host: String
   public let port: UInt16
 
-  public init(host: String, port: UInt16) { (self.host, self.port) = (host, port) }
+  public init(host: String, port: UInt16) {
+    self.host = host
+    self.port = port
+  }
 
   /// Throws if the text isn't an address.
   public init(_ text: String) throws(Diagnostic) {

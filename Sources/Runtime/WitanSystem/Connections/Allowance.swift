@@ -8,7 +8,9 @@ package struct Allowance: Sendable {
   private var since: Micros = 0
 
   package init(burst: Double, perSecond: Double) {
-    (self.burst, self.perSecond, left) = (burst, perSecond, burst)
+    self.burst = burst
+    self.perSecond = perSecond
+    left = burst
   }
 
   /// Whether another action is allowed now.

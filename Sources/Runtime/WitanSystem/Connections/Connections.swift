@@ -23,7 +23,10 @@ package final class Connection {
     number: UInt64, socket: Int32, channel: Channel, origin: UInt64,
     _ handle: @escaping (Connection, Connections.Event) -> Void
   ) {
-    (self.number, self.socket, self.channel, self.origin) = (number, socket, channel, origin)
+    self.number = number
+    self.socket = socket
+    self.channel = channel
+    self.origin = origin
     self.handle = handle
   }
 }

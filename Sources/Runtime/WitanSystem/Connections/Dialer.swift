@@ -28,8 +28,12 @@ final class Dialer {
     _ handle: @escaping (Connection, Connections.Event) -> Void,
     unreachable report: @escaping (Address, ConnectionFailure) -> Void
   ) {
-    (self.connections, self.loop, self.addresses) = (connections, loop, addresses)
-    (self.makeChannel, self.handle, self.report) = (makeChannel, handle, report)
+    self.connections = connections
+    self.loop = loop
+    self.addresses = addresses
+    self.makeChannel = makeChannel
+    self.handle = handle
+    self.report = report
     if delay == 0 { dial() } else { loop.after(delay) { [weak self] in self?.dial() } }
   }
 
@@ -65,7 +69,10 @@ final class Dialer {
       connection = try connections.connect(to: resolved.get(), makeChannel()) {
         [self] connection, event in
         // What the replica sends is authenticated: it works.
-        if case .frame = event { (pause, reported) = (Self.firstPause, []) }
+        if case .frame = event {
+          pause = Self.firstPause
+          reported = []
+        }
         handle(connection, event)
         if case .closed(let reason) = event {
           self.connection = nil

@@ -88,7 +88,8 @@ struct FrameQueue {
         // The length is never split.
         guard room >= 4 else { break }
         withUnsafeBytes(of: UInt32(frame.count).littleEndian) { buffer.append(contentsOf: $0) }
-        (taken, room) = (4, room - 4)
+        taken = 4
+        room = room - 4
       }
       let part = min(room, frame.count + 4 - taken)
       buffer.append(contentsOf: frame[taken - 4..<taken - 4 + part])

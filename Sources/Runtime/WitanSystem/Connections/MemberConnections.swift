@@ -47,8 +47,12 @@ package final class MemberConnections {
     of identity: ReplicaID?, among members: [Member], at configured: [ReplicaID: Address],
     _ context: TLSContext, _ connections: Connections, on loop: EventLoop
   ) {
-    (self.identity, keys, self.configured) = (identity, MemberKeys(members), configured)
-    (self.context, self.connections, self.loop) = (context, connections, loop)
+    self.identity = identity
+    keys = MemberKeys(members)
+    self.configured = configured
+    self.context = context
+    self.connections = connections
+    self.loop = loop
     purposes = identity == nil ? [.client] : [.votes, .bulk]
     book = AddressBook(network: context.chain, members: members.map(\.key))
   }
@@ -252,7 +256,8 @@ package final class MemberConnections {
   private func opened(_ connection: Connection, on route: Route) {
     record(connection.origin, of: route.replica)
     let duplicate = ConnectionFailure("there is another connection")
-    let (earlier, own) = (open[route], dialers[route]?.connection)
+    let earlier = open[route]
+    let own = dialers[route]?.connection
     let isPreferred = isPreferred(over: route.replica)
     if earlier != nil, earlier === own, isPreferred {
       return connections.close(connection, duplicate)

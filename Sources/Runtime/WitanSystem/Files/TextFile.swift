@@ -115,7 +115,8 @@ package enum TextFile {
 
   /// Whether a path names the standard output, like /dev/stdout.
   package static func isStandardOutput(_ path: String) -> Bool {
-    let (named, own) = (witan_stat(path), witan_fstat(WITAN_STDOUT))
+    let named = witan_stat(path)
+    let own = witan_fstat(WITAN_STDOUT)
     return named.exists && (named.device, named.inode) == (own.device, own.inode)
   }
 

@@ -56,7 +56,8 @@ package final class Channel {
     else { throw ConnectionFailure("OpenSSL has no memory for a session") }
     self.context = context
     self.session = session
-    (self.input, self.outgoing) = (input, outgoing)
+    self.input = input
+    self.outgoing = outgoing
     self.role = role
     queue = FrameQueue(limit: queueLimit)
     self.frameLimit = frameLimit
@@ -81,7 +82,8 @@ package final class Channel {
   /// Handles received bytes, and returns the frames that are complete.
   package func receive(_ bytes: UnsafeRawBufferPointer) throws(ConnectionFailure) -> [[UInt8]] {
     ERR_clear_error()
-    (records, credit) = (0, credit + bytes.count)
+    records = 0
+    credit = credit + bytes.count
     let first = isOpen ? 0 : min(bytes.count, handshakeBytes)
     if !isOpen {
       BIO_write(input, bytes.baseAddress, Int32(first))

@@ -9,13 +9,15 @@ public enum FreedMemory {
   /// Gives memory back soon after the process has grown, and otherwise once a minute, until the task is
   /// cancelled. All allocations wait meanwhile, for some milliseconds even if there is nothing to return.
   public static func giveBackRegularly() async throws {
-    var (mapped, due) = (0, ContinuousClock.now)
+    var mapped = 0
+    var due = ContinuousClock.now
     while true {
       // Members that started together shouldn't pause together.
       try await Task.sleep(for: .milliseconds(Int.random(in: 2_000...4_000)))
       guard witan_faulted_bytes() - mapped > 64 << 20 || due < .now else { continue }
       giveBack()
-      (mapped, due) = (witan_faulted_bytes(), .now + .seconds(60))
+      mapped = witan_faulted_bytes()
+      due = .now + .seconds(60)
     }
   }
 

@@ -23,7 +23,8 @@ package final class WorkerPool: Sendable {
           }) { work() }
         })
     }
-    (self.state, self.threads) = (state, threads)
+    self.state = state
+    self.threads = threads
   }
 
   package func submit(_ work: @escaping @Sendable () -> Void) {

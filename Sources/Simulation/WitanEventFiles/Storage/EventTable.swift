@@ -63,7 +63,8 @@ package final class EventTable {
 
   /// The number of the last event at or before a time; zero if there is none.
   package func lastID(at time: Micros) throws(Diagnostic) -> Int64 {
-    var (low, high) = (Int64(0), try lastID())
+    var low = Int64(0)
+    var high = try lastID()
     while low < high {
       let middle = low + (high - low) / 2
       if let next = try self.time(after: middle), next <= time {
@@ -82,14 +83,17 @@ extension EventTable {
   package func events(
     after id: Int64, count: Int64, matching filters: [EventFilter]
   ) throws(Diagnostic) -> (events: [Row], last: Int64) {
-    var (end, receiver, isBounded) = (Int64.max, Int64?.none, false)
+    var end = Int64.max
+    var receiver = Int64?.none
+    var isBounded = false
     // A damaged file has no known end. Its events are read one by one, as far as they go.
     if let newest = try? lastID(),
       let next = try number("SELECT id FROM log WHERE id > ?1 ORDER BY id LIMIT 1", id),
       next <= newest
     {
       end = newest - next < count ? newest : next + count - 1
-      (receiver, isBounded) = (filters.receiver, true)
+      receiver = filters.receiver
+      isBounded = true
     }
     let rows = try database.statement(
       """
@@ -103,7 +107,8 @@ extension EventTable {
     for (index, value) in [id, end, receiver, count].enumerated() {
       rows.bind(value, at: Int32(index + 1))
     }
-    var (events, last) = ([Row](), id)
+    var events = [Row]()
+    var last = id
     do throws(Diagnostic) {
       while let row = try rows.next() {
         let event = try EventSchema.event(row, of: database)

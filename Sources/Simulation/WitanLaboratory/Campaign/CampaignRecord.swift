@@ -37,13 +37,18 @@ struct CampaignRecord: Hashable, Sendable {
     do {
       let trial = try Trial(of: scenario, endsIfUnsafe: scenario.isWithinFaultBound)
       reached = trial.reached.all.map(\.rawValue)
-      (decided, events) = (trial.decided.rawValue, trial.events)
+      decided = trial.decided.rawValue
+      events = trial.events
       isSafe = !trial.violations.contains { $0.kind.isSafety }
       isLive = !trial.violations.contains { !$0.kind.isSafety }
       self.failure = plan.verdict(of: trial).map { failure($0.kind, "\($0)") }
     } catch {
       // Every drawn scenario must be valid.
-      (reached, decided, events, isSafe, isLive) = ([], 0, 0, false, true)
+      reached = []
+      decided = 0
+      events = 0
+      isSafe = false
+      isLive = true
       self.failure = failure(.invariant, "\(error)")
     }
   }
@@ -72,8 +77,12 @@ extension CampaignRecord {
       let decided = json["decided"]?.unsigned, let events = json["events"]?.unsigned,
       let isSafe = json["safe"]?.bool, let isLive = json["live"]?.bool
     else { return nil }
-    (self.seed, self.replicas, self.decided, self.events) = (seed, replicas, decided, events)
-    (self.isSafe, self.isLive) = (isSafe, isLive)
+    self.seed = seed
+    self.replicas = replicas
+    self.decided = decided
+    self.events = events
+    self.isSafe = isSafe
+    self.isLive = isLive
     self.drawn = drawn.compactMap(\.string)
     self.reached = reached.compactMap(\.string)
     guard let name = json["kind"]?.string else {

@@ -14,7 +14,8 @@ struct CampaignRun {
 
   init(_ options: CampaignCommand.Options, _ output: Output, in catalogue: Catalogue) {
     self.catalogue = catalogue
-    (self.options, self.output) = (options, output)
+    self.options = options
+    self.output = output
     plan = CampaignPlan(
       seed: options.seed, profile: options.profile, shard: options.shard, isFree: options.isFree)
     workers = OrderedWork(size: options.jobs)
@@ -59,7 +60,8 @@ struct CampaignRun {
     since start: UInt64
   ) throws {
     var indices = (summary.scenarios..<max(summary.scenarios, self.target ?? .max)).makeIterator()
-    let (plan, target) = (plan, target)
+    let plan = plan
+    let target = target
     let range = WorkRange(
       done: summary.scenarios, total: target,
       deadline: options.span.map { start + $0.rawValue * 1_000 })

@@ -13,7 +13,8 @@ final class LineFile {
 
   /// Creates the file if it is writable and doesn't exist.
   init(_ path: String, isWritable: Bool) throws {
-    (self.path, self.isWritable) = (path, isWritable)
+    self.path = path
+    self.isWritable = isWritable
     descriptor = witan_open(
       path, (isWritable ? WITAN_O_RDWR | WITAN_O_CREAT : WITAN_O_RDONLY), 0o666)
     sink = DescriptorSink(descriptor, named: path.quotedPath)
@@ -34,7 +35,8 @@ final class LineFile {
   func read(_ take: (Int, String) throws -> Bool) throws {
     var buffer: [UInt8] = []
     var piece = [UInt8](repeating: 0, count: 1 << 18)
-    var (number, offset) = (0, 0)
+    var number = 0
+    var offset = 0
     while true {
       let count = piece.withUnsafeMutableBytes { witan_read(descriptor, $0.baseAddress, $0.count) }
       guard count != 0 else { break }

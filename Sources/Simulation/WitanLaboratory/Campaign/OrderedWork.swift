@@ -53,7 +53,8 @@ extension OrderedWork {
     let start = Stopwatch.wall.nanoseconds
     let progress = output.progress(title)
     var done = range.done
-    let (deadline, isInterrupted) = (range.deadline ?? .max, output.isInterrupted)
+    let deadline = range.deadline ?? .max
+    let isInterrupted = output.isInterrupted
     try run({ Stopwatch.wall.nanoseconds < deadline && !isInterrupted() ? tasks() : nil }, by: body)
     {
       task, result in
@@ -93,7 +94,8 @@ private final class TaskQueue<Task: Sendable, Result: Sendable>: Sendable {
     // Only called with the lock held.
     nonisolated(unsafe) let start = State(tasks: tasks)
     state = ConditionLock(start)
-    (self.body, self.lead) = (body, lead)
+    self.body = body
+    self.lead = lead
   }
 
   /// Runs tasks on the calling thread until none is left.

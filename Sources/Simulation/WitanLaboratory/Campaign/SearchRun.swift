@@ -14,7 +14,8 @@ struct SearchRun {
     _ goal: StrategySearch.Goal, _ options: CampaignCommand.Options, _ output: Output,
     in laboratory: Laboratory
   ) throws {
-    (self.options, self.output) = (options, output)
+    self.options = options
+    self.output = output
     guard options.cluster == nil || options.replicas == nil else {
       throw Diagnostic("--scenario determines the replicas", remedy: "remove --replicas")
     }
@@ -87,7 +88,8 @@ struct SearchRun {
   /// Runs generations until a violation is found, or the number of scenarios or the time is over.
   private func explore(_ search: inout StrategySearch, until deadline: UInt64?) throws {
     let total = options.count ?? (deadline == nil ? CampaignCommand.defaultCount : .max)
-    let (workers, progress) = (OrderedWork(size: options.jobs), output.progress("scenarios"))
+    let workers = OrderedWork(size: options.jobs)
+    let progress = output.progress("scenarios")
     defer { progress.finish() }
     let hasTime = { Stopwatch.wall.nanoseconds < (deadline ?? UInt64.max) }
     repeat {

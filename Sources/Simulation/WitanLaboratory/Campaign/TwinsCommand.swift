@@ -63,7 +63,8 @@ struct TwinsCommand: Sendable {
     let start = Stopwatch.wall.nanoseconds
     let total = min(space.count, count ?? .max)
     var indices = (0..<space.indexCount).makeIterator()
-    var (begun, done): (UInt64, UInt64) = (0, 0)
+    var begun: UInt64 = 0
+    var done: UInt64 = 0
     var found: Finding?
     try OrderedWork(size: jobs).run("scenarios", WorkRange(total: total), output) {
       () -> Scenario? in
@@ -88,7 +89,8 @@ struct TwinsCommand: Sendable {
     _ found: Finding?, of space: TwinsSpace, done: UInt64, wall: Double, _ output: Output
   ) throws -> ExitCode {
     var violations: [JSON] = []
-    var (code, smallest) = (ExitCode.success, String?.none)
+    var code = ExitCode.success
+    var smallest = String?.none
     if let found {
       let kind = found.violation.kind
       code = kind.isSafety ? .safety : .liveness

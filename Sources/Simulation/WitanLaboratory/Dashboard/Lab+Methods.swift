@@ -134,9 +134,8 @@ extension Lab {
   }
 
   func plan(scenario text: String, shrinks: Bool, in folder: String) throws -> LabRun.Plan {
-    let (scenario, file) = (
-      try Scenario(parsing: text, in: laboratory.catalogue), "\(folder)/run.scenario"
-    )
+    let scenario = try Scenario(parsing: text, in: laboratory.catalogue)
+    let file = "\(folder)/run.scenario"
     try TextFile.write(text, to: file)
     return LabRun.Plan(
       model: shrinks ? .shrink : .scenario,

@@ -72,7 +72,9 @@ package final class LabRun: Sendable {
     _ id: Int, _ plan: Plan, in folder: String, events: String?, _ laboratory: Laboratory
   ) {
     self.laboratory = laboratory
-    (self.id, self.plan, self.folder) = (id, plan, folder)
+    self.id = id
+    self.plan = plan
+    self.folder = folder
     self.events = events ?? "\(folder)/events.sqlite"
   }
 
@@ -92,7 +94,8 @@ package final class LabRun: Sendable {
         report(state.result)
       } else { state.report.map { Self.page(of: $0) } }
     shared.withLock { state in
-      (state.page, state.problem) = (page, problem)
+      state.page = page
+      state.problem = problem
       state.phase = wasCancelled ? .cancelled : problem == nil ? .done : .failed
     }
   }
@@ -171,7 +174,8 @@ package final class LabRun: Sendable {
     -> [Event]
   {
     let reader = try EventReader(path: events, matching: filters)
-    var (found, skipped) = ([Event](), 0)
+    var found = [Event]()
+    var skipped = 0
     while found.count < limit, case let batch = try reader.next(), !batch.isEmpty {
       found += batch.dropFirst(offset - skipped)
       skipped = min(offset, skipped + batch.count)

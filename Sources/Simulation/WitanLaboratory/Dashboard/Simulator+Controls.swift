@@ -15,7 +15,8 @@ extension Simulator {
 
   /// The run for an object of settings. A repeatable setting has its values between spaces.
   func plan(_ settings: JSON) throws -> LabRun.Plan {
-    var (options, arguments) = (initial, command)
+    var options = initial
+    var arguments = command
     for (key, value) in settings.members.map({ ($0.key, $0.value.string ?? $0.value.text) }) {
       guard let parameter = offered.first(where: { $0.syntax.name == key }) else {
         throw Diagnostic("\(key.quoted) isn't a setting of \(name)", remedy: "leave it out")
@@ -43,7 +44,8 @@ extension Simulator {
   }
 
   private func control(_ parameter: Parameter<Options>) -> JSON {
-    let (syntax, usual) = (parameter.syntax, parameter.defaultText(initial))
+    let syntax = parameter.syntax
+    let usual = parameter.defaultText(initial)
     // A slider offers those round values that the setting accepts.
     let hasTimes = syntax.placeholder == "H,L,B" && usual?.contains(":") == true
     let stops = LabStops.of(hasTimes ? "DIST" : syntax.placeholder).filter { text in

@@ -38,7 +38,10 @@ struct ExperimentFile {
     _ content: JSON, from path: String, _ text: String, _ offsets: [[String]: Int],
     _ laboratory: Laboratory
   ) throws(Diagnostic) {
-    (self.content, self.path, self.text, self.offsets) = (content, path, text, offsets)
+    self.content = content
+    self.path = path
+    self.text = text
+    self.offsets = offsets
     do throws(Diagnostic) {
       let simulators = laboratory.study.simulators + [ClusterSimulator(laboratory: laboratory)]
       let experiment = try Experiment(content, defaultSubject: simulators[0].name) { option in

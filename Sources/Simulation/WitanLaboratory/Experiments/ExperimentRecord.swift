@@ -12,7 +12,8 @@ struct ExperimentRecord: JournalledResults {
   var subject: JSON { ["experiment": experiment] }
 
   init(experiment: JSON, shard: Shard = Shard()) {
-    (self.experiment, self.shard) = (experiment, shard)
+    self.experiment = experiment
+    self.shard = shard
   }
 
   init?(subject: JSON, shard: Shard) {

@@ -26,7 +26,8 @@ struct ExperimentReport {
   // MARK: Text
 
   /// The limits of the first table.
-  private static let (mostColumns, mostRows) = (6, 40)
+  private static let mostColumns = 6
+  private static let mostRows = 40
 
   func print(to output: Output) {
     for (_, text) in summary.violations { output.line(output.paint(text.onOneLine, .bad)) }

@@ -12,7 +12,8 @@ struct ExperimentRun {
   private var experiment: Experiment { file.experiment }
 
   init(_ options: ExperimentCommand.Options, _ output: Output, in laboratory: Laboratory) throws {
-    (self.options, self.output) = (options, output)
+    self.options = options
+    self.output = output
     file = try ExperimentFile(options.file ?? "", in: laboratory)
   }
 
@@ -51,7 +52,8 @@ struct ExperimentRun {
   private func explore(
     _ results: inout ExperimentResults, _ journal: ResultJournal<ExperimentRecord>?
   ) throws {
-    let (file, workers) = (file, OrderedWork(size: options.jobs))
+    let file = file
+    let workers = OrderedWork(size: options.jobs)
     var due = experiment.due(after: results, where: isMine)[...]
     guard !due.isEmpty else { return }
     let done = results.numbers.count

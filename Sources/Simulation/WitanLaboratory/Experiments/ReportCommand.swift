@@ -69,7 +69,9 @@ package enum ReportCommand {
     _ output: Output
   ) throws -> String {
     let progress = output.progress("reading")
-    var (story, events, count) = (beginning, first, 0)
+    var story = beginning
+    var events = first
+    var count = 0
     while !events.isEmpty {
       story.add(contentsOf: events)
       count += events.count

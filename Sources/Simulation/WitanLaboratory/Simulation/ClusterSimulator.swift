@@ -39,8 +39,10 @@ struct ClusterSimulator: Simulator {
 
 extension RunFigures {
   fileprivate init(of run: Run, _ judgement: Run.Judgement) {
-    let (latency, finality) = (Percentiles(run.waits.latencies), Percentiles(run.finalities))
-    let (blocks, statistics) = (Double(run.decided.rawValue), run.cluster.statistics)
+    let latency = Percentiles(run.waits.latencies)
+    let finality = Percentiles(run.finalities)
+    let blocks = Double(run.decided.rawValue)
+    let statistics = run.cluster.statistics
     func time(_ key: String, _ title: String, _ span: Micros?) -> Value {
       Value(Figure(key, title, .millis), span.map { Double($0.rawValue) / 1e3 })
     }

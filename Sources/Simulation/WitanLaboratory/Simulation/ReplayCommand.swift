@@ -145,7 +145,8 @@ extension ReplayCommand.Options {
         remedy: "give --replica N, or use witan events", in: file)
     }
     var options = EventsOptions()
-    (options.validator, options.instant) = (UInt32(clamping: replica), instant)
+    options.validator = UInt32(clamping: replica)
+    options.instant = instant
     try study.printView(EventsQuery(file: file, options: options, output: output, study: study))
   }
 }

@@ -17,7 +17,8 @@ struct RunRecorder {
     of run: inout Run, _ scenario: Scenario, traces: Bool = false, keepsBook: Bool = false,
     in file: EventWriter? = nil
   ) {
-    (self.file, self.scenario) = (file, scenario)
+    self.file = file
+    self.scenario = scenario
     if file != nil { run.cluster.record() }
     guard traces || keepsBook else { return }
     run.cluster.watch.formUnion(ClusterRecorder.watch)

@@ -218,10 +218,12 @@ struct RunReport {
         .init(name, style), .init(Human.count(count), style), .init(Human.bytes(bytes), style))
     }
     let statistics = run.cluster.statistics
-    var (count, bytes) = (statistics.messages, statistics.bytes)
+    var count = statistics.messages
+    var bytes = statistics.bytes
     for (kind, traffic) in traffic {
       row(kind.name, traffic.messages, traffic.bytes)
-      (count, bytes) = (count - traffic.messages, bytes - traffic.bytes)
+      count = count - traffic.messages
+      bytes = bytes - traffic.bytes
     }
     if count > 0 { row("forwarded requests", count, bytes) }
     row("total", statistics.messages, statistics.bytes, .strong)
@@ -239,7 +241,9 @@ struct Percentiles {
   init?(_ spans: [Micros]) {
     let sorted = spans.sorted()
     guard let last = sorted.last else { return nil }
-    (p50, p99, max) = (sorted[sorted.count / 2], sorted[sorted.count * 99 / 100], last)
+    p50 = sorted[sorted.count / 2]
+    p99 = sorted[sorted.count * 99 / 100]
+    max = last
   }
 
   /// `p50 60.0 ms, p99 80.0 ms, max 80.0 ms`

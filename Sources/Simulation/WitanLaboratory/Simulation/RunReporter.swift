@@ -76,10 +76,13 @@ struct BlockLog {
   private var foldedCount = 0
 
   /// The number of blocks printed at the beginning, and at the end of a series.
-  private static let (head, tail) = (UInt64(24), 3)
+  private static let head = UInt64(24)
+  private static let tail = 3
 
   init(blocks: UInt64, isShown: Bool, output: Output) {
-    (self.blocks, self.isShown, self.output) = (blocks, isShown, output)
+    self.blocks = blocks
+    self.isShown = isShown
+    self.output = output
     progress = output.progress("deciding")
   }
 
@@ -118,7 +121,8 @@ struct BlockLog {
     let hidden = foldedCount - folded.count
     if hidden > 0 { output.line(output.paint("     ⋮  \(Human.count(hidden)) more", .faint)) }
     for block in folded { print(block) }
-    (folded, foldedCount) = ([], 0)
+    folded = []
+    foldedCount = 0
   }
 
   private func print(_ block: Run.DecidedBlock) {

@@ -34,7 +34,8 @@ package enum ScenarioLanguage {
   package static func print(to output: Output, in laboratory: Laboratory) {
     let settings = Scenario.settings(in: laboratory.catalogue)
     let plain = Scenario()
-    let (page, palette) = (HelpText.self, output.palette)
+    let page = HelpText.self
+    let palette = output.palette
     var sections = [[palette.paint("Scenario files", .strong)]]
     sections += introduction.map { $0.wrapped(to: page.width) }
     sections += settings.grouped(by: \.group).map { group, settings in

@@ -50,12 +50,17 @@ extension TraceEntry {
     let inView = View(UInt64(event.hops))
     switch kind {
     case .prePrepare, .prepare, .commit:
-      (view, sequence, digest) = (inView, event.sequence, event.value.digits)
+      view = inView
+      sequence = event.sequence
+      digest = event.value.digits
     case .checkpoint, .block, .fetchBlock:
-      (sequence, digest) = (event.sequence, event.value.digits)
+      sequence = event.sequence
+      digest = event.value.digits
     case .decision, .fetchState, .chunk: sequence = event.sequence ?? 0
     case .viewChange, .newView, .fetchViewChanges: view = inView
-    case .status: (view, sequence) = (inView, event.sequence ?? 0)
+    case .status:
+      view = inView
+      sequence = event.sequence ?? 0
     case .proved: digest = event.value.digits
     case .manifest, .evidence, .reply, .answer: break
     case nil:
@@ -81,7 +86,8 @@ extension TraceEntry {
     default: return nil
     }
     if event.kind != .executed { entry.view = View(UInt64(event.hops)) }
-    (entry.sequence, entry.digest) = (event.sequence, event.value.digits)
+    entry.sequence = event.sequence
+    entry.digest = event.value.digits
     return entry
   }
 

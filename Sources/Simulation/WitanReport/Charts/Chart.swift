@@ -37,7 +37,10 @@ package struct KeyEntry: Hashable, Sendable {
   package let sign: Sign
   package let meaning: String
 
-  package init(_ sign: Sign, _ meaning: String) { (self.sign, self.meaning) = (sign, meaning) }
+  package init(_ sign: Sign, _ meaning: String) {
+    self.sign = sign
+    self.meaning = meaning
+  }
 }
 
 extension Chart {

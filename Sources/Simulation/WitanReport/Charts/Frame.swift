@@ -18,7 +18,10 @@ package struct Axis: Hashable, Sendable {
     _ title: String, as form: NumberForm = .plain, _ kind: Scale.Kind? = .linear,
     covering covered: [Double] = []
   ) {
-    (self.title, self.form, self.kind, self.covered) = (title, form, kind, covered)
+    self.title = title
+    self.form = form
+    self.kind = kind
+    self.covered = covered
   }
 
   /// The scale of a horizontal axis, which starts and ends with the data.
@@ -49,7 +52,8 @@ struct Frame: Sendable {
   var inset = 0.0
 
   init(_ size: (width: Double, height: Double), x: Scale, y: Scale) {
-    (self.x, self.y) = (x, y)
+    self.x = x
+    self.y = y
     left = 12 + (y.ticks.map { Canvas.width(of: $0.text) }.max() ?? 0)
     right = size.width - 14
     top = 24

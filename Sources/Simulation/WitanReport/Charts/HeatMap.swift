@@ -27,8 +27,14 @@ package struct HeatMap: Chart {
     columns: [String], values: [Double?], as form: NumberForm = .plain, colors: Colors = .ramp
   ) {
     precondition(values.count == rows.count * columns.count, "a cell for each row and column")
-    (self.title, self.note, self.axes, self.rows) = (title, note, axes, rows)
-    (self.columns, self.values, self.form, self.colors) = (columns, values, form, colors)
+    self.title = title
+    self.note = note
+    self.axes = axes
+    self.rows = rows
+    self.columns = columns
+    self.values = values
+    self.form = form
+    self.colors = colors
   }
 
   private static let shades = 7
@@ -72,7 +78,9 @@ package struct HeatMap: Chart {
 
   package func draw(on canvas: inout Canvas) {
     // Computed once: each of these iterates over all cells.
-    let (left, cell, range) = (left, cell, range)
+    let left = left
+    let cell = cell
+    let range = range
     let gap = min(cell.width, cell.height) >= 6 ? 1.0 : 0
     var outlines = [SVGPath](repeating: SVGPath(), count: Self.shades)
     for (index, value) in values.enumerated() {
@@ -106,7 +114,8 @@ package struct HeatMap: Chart {
   }
 
   private func drawTitles(on canvas: inout Canvas) {
-    let (left, cell) = (left, cell)
+    let left = left
+    let cell = cell
     let bottom = Self.top + cell.height * Double(rows.count)
     canvas.text(axes.rows, 2, 12, "title")
     canvas.text(
@@ -130,7 +139,8 @@ package struct HeatMap: Chart {
   /// the range.
   package var data: [(name: String, value: String)] {
     guard !hasTexts else { return [] }
-    let (low, span) = (range.lowerBound, range.upperBound - range.lowerBound)
+    let low = range.lowerBound
+    let span = range.upperBound - range.lowerBound
     var letters = ""
     for value in values {
       guard let value, value.isFinite else {

@@ -21,7 +21,10 @@ package struct Histogram: Chart {
   package var groups: [Group]
 
   package init(title: String, x: Axis, sharesOf whole: String, groups: [Group]) {
-    (self.title, self.x, self.whole, self.groups) = (title, x, whole, groups)
+    self.title = title
+    self.x = x
+    self.whole = whole
+    self.groups = groups
   }
 
   package var key: [KeyEntry] {
@@ -76,7 +79,8 @@ package struct Histogram: Chart {
     var free = -Double.infinity
     for bin in 0..<bins.count {
       let left = frame.left + width * Double(bin)
-      let (low, high) = (x.form.text(bins.edge(bin)), x.form.text(bins.edge(bin + 1)))
+      let low = x.form.text(bins.edge(bin))
+      let high = x.form.text(bins.edge(bin + 1))
       for (number, shares) in shares.enumerated() where shares[bin] > 0 {
         let height = frame.up(shares[bin])
         let name = groups.count > 1 ? "\(self.groups[number].name), " : ""

@@ -52,7 +52,8 @@ package struct LaneChart: Chart {
     let times = entries.flatMap { [$0.from, $0.until ?? $0.from] }
     let scale = Scale(times + x.covered, as: x.form, isRounded: false, ticks: 10)
     let left = 14 + (lanes.map(Canvas.width(of:)).max() ?? 0)
-    let (right, top) = (946.0, 8.0)
+    let right = 946.0
+    let top = 8.0
     let bottom = top + lane * Double(lanes.count)
     func offset(_ time: Double) -> Double { left + (right - left) * scale.position(time) }
     for tick in scale.ticks {
@@ -67,7 +68,8 @@ package struct LaneChart: Chart {
     for entry in entries where lanes.indices.contains(entry.lane) {
       let height = top + lane * Double(entry.lane)
       if let until = entry.until {
-        let (from, until) = (offset(entry.from), offset(until))
+        let from = offset(entry.from)
+        let until = offset(until)
         canvas.box(
           from, height + lane * 0.15, max(1, until - from), lane * 0.7, Series.fill(entry.kind),
           tip: entry.tip)

@@ -8,7 +8,9 @@ package struct LineChart: Chart {
     package var range: ClosedRange<Double>?
 
     package init(x: Double, y: Double, range: ClosedRange<Double>? = nil) {
-      (self.x, self.y, self.range) = (x, y, range)
+      self.x = x
+      self.y = y
+      self.range = range
     }
   }
 
@@ -28,7 +30,9 @@ package struct LineChart: Chart {
     package var connection: Connection
 
     package init(name: String, points: [Point], _ connection: Connection = .straight) {
-      (self.name, self.points, self.connection) = (name, points, connection)
+      self.name = name
+      self.points = points
+      self.connection = connection
     }
   }
 
@@ -63,8 +67,13 @@ package struct LineChart: Chart {
     title: String, note: String = "", x: Axis, y: Axis, lines: [Line], bands: [Band] = [],
     limits: [Limit] = []
   ) {
-    (self.title, self.note, self.x, self.y) = (title, note, x, y)
-    (self.lines, self.bands, self.limits) = (lines, bands, limits)
+    self.title = title
+    self.note = note
+    self.x = x
+    self.y = y
+    self.lines = lines
+    self.bands = bands
+    self.limits = limits
   }
 
   /// Lines with more points have no markers.
@@ -97,7 +106,8 @@ package struct LineChart: Chart {
   /// The only height in the chart, if all lines are the same horizontal one.
   package var constant: Double? {
     let edges = bands.flatMap(\.points).flatMap { [$0.range.lowerBound, $0.range.upperBound] }
-    let (frame, heights) = (frame, lines.flatMap(\.points).map(\.y) + edges)
+    let frame = frame
+    let heights = lines.flatMap(\.points).map(\.y) + edges
     guard let low = heights.min(), let high = heights.max() else { return nil }
     return frame.up(low) - frame.up(high) < 2.5 ? (low + high) / 2 : nil
   }
@@ -118,7 +128,8 @@ package struct LineChart: Chart {
 
   private var frame: Frame {
     let points = lines.flatMap(\.points)
-    var (across, up) = (points.map(\.x), points.map(\.y))
+    var across = points.map(\.x)
+    var up = points.map(\.y)
     for range in points.compactMap(\.range) { up += [range.lowerBound, range.upperBound] }
     for point in bands.flatMap(\.points) {
       across.append(point.x)
@@ -179,7 +190,8 @@ package struct LineChart: Chart {
       return
     }
     for point in points {
-      let (position, height) = (frame.across(point.x) + shift, frame.up(point.y))
+      let position = frame.across(point.x) + shift
+      let height = frame.up(point.y)
       let category = x.names.indices.first { Double($0) == point.x }.map { x.names[$0] }
       var text = "\(category ?? x.form.text(point.x)): \(y.form.text(point.y))"
       if let range = point.range, range.lowerBound < range.upperBound {

@@ -54,7 +54,8 @@ package struct NetworkGraph: Chart {
     guard moments.indices.contains(shown) else { return }
     let parts = moments[shown].parts
     let positions = positions
-    var (whole, cut) = (SVGPath(), SVGPath())
+    var whole = SVGPath()
+    var cut = SVGPath()
     for (a, b) in links {
       let (from, to) = (positions[a], positions[b])
       if parts[a] != nil, parts[a] == parts[b] {

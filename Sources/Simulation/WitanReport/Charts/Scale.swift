@@ -22,7 +22,8 @@ package struct Scale: Sendable {
     isRounded: Bool, ticks count: Int = 5
   ) {
     let finite = values.filter { $0.magnitude < 1e100 }
-    var (low, high) = (finite.min() ?? 0, finite.max() ?? 1)
+    var low = finite.min() ?? 0
+    var high = finite.max() ?? 1
     if kind == .logarithmic, low > 0, high > low {
       self.kind = .logarithmic
       range = low...high
@@ -34,7 +35,8 @@ package struct Scale: Sendable {
     if low == high { (low, high) = low == 0 ? (0, 1) : (min(low, 0), max(high, 0)) }
     let step = Step(atLeast: (high - low) / Double(max(1, count)))
     // Division isn't exact, so allow a small tolerance.
-    let (first, last) = (low / step.size, high / step.size)
+    let first = low / step.size
+    let last = high / step.size
     let from = isRounded ? (first + 1e-9).rounded(.down) : (first - 1e-9).rounded(.up)
     let to = isRounded ? (last - 1e-9).rounded(.up) : (last + 1e-9).rounded(.down)
     ticks = stride(from: from, through: to, by: 1).map { index in
@@ -50,7 +52,8 @@ package struct Scale: Sendable {
     var scale = self
     scale.ticks = numbers.filter(range.contains).map { number in
       // 0.1 instead of 0.100.
-      let (text, short) = (form.text(number), number.shortDescription)
+      let text = form.text(number)
+      let short = number.shortDescription
       return (number, form == .plain && text.hasPrefix(short) ? short : text)
     }
     return scale
@@ -60,7 +63,9 @@ package struct Scale: Sendable {
   package init(names: [String]) {
     range = -0.5...Double(names.count) - 0.5
     ticks = names.enumerated().map { (Double($0), $1) }
-    (kind, start, span) = (.linear, -0.5, Double(names.count))
+    kind = .linear
+    start = -0.5
+    span = Double(names.count)
   }
 
   /// The position from 0 to 1.
@@ -85,7 +90,9 @@ package struct Scale: Sendable {
   /// the next digit.
   static func log2(_ value: Double) -> Double {
     guard value > 0, value < .infinity else { return 0 }
-    var (result, digit, rest) = (Double(value.exponent), 0.5, value.significand)
+    var result = Double(value.exponent)
+    var digit = 0.5
+    var rest = value.significand
     for _ in 0..<20 {
       rest *= rest
       if rest >= 2 {
@@ -104,7 +111,8 @@ struct Step: Hashable, Sendable {
   let exponent: Int
 
   init(_ mantissa: Double, _ exponent: Int) {
-    (self.mantissa, self.exponent) = (mantissa, exponent)
+    self.mantissa = mantissa
+    self.exponent = exponent
   }
 
   /// The smallest step that isn't below a positive value.

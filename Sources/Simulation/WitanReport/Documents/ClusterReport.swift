@@ -66,7 +66,8 @@ package struct ClusterReport: EventReport {
   private var spans: [Micros] { monitor.rounds.compactMap(\.duration) }
 
   private var figures: [(value: String, meaning: String)] {
-    let (spans, latencies) = (spans.sorted(), waits.latencies.sorted())
+    let spans = spans.sorted()
+    let latencies = waits.latencies.sorted()
     func quantile(_ hundredths: Int, of spans: [Micros]) -> String {
       spans.isEmpty ? "–" : Human.time(spans[min(spans.count * hundredths / 100, spans.count - 1)])
     }

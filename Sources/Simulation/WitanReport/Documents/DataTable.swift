@@ -11,7 +11,9 @@ package struct DataTable: Sendable {
     package var isAlarming = false
 
     package init(_ text: String, value: Double? = nil, share: Double? = nil) {
-      (self.text, self.value, self.share) = (text, value, share)
+      self.text = text
+      self.value = value
+      self.share = share
     }
 
     package init(stringLiteral text: String) { self.init(text) }

@@ -24,7 +24,10 @@ package struct HTMLDocument: Sendable {
   package var summary: String
   package private(set) var blocks: [Block] = []
 
-  package init(title: String, summary: String) { (self.title, self.summary) = (title, summary) }
+  package init(title: String, summary: String) {
+    self.title = title
+    self.summary = summary
+  }
 
   package mutating func append(_ block: Block) { blocks.append(block) }
   package mutating func append(contentsOf blocks: [Block]) { self.blocks += blocks }

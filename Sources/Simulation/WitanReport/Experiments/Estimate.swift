@@ -18,7 +18,8 @@ package struct Estimate: Hashable, Sendable {
     let mean = isConstant ? values[0] : values.reduce(0, +) / Double(values.count)
     self.mean = mean
     guard values.count > 1 else {
-      (deviation, margin) = (0, nil)
+      deviation = 0
+      margin = nil
       return
     }
     let squares = values.reduce(0) { $0 + ($1 - mean) * ($1 - mean) }

@@ -52,7 +52,9 @@ package struct Experiment: Sendable {
     package let arm: Int
 
     package init(point: Int, trial: Int, arm: Int) {
-      (self.point, self.trial, self.arm) = (point, trial, arm)
+      self.point = point
+      self.trial = trial
+      self.arm = arm
     }
   }
 

@@ -9,7 +9,9 @@ package struct ExperimentDocument {
 
   /// `meanings` describes settings by their names, for the titles of axes.
   package init(_ summary: ExperimentSummary, content: JSON, meanings: [String: String] = [:]) {
-    (self.summary, self.content, self.meanings) = (summary, content, meanings)
+    self.summary = summary
+    self.content = content
+    self.meanings = meanings
   }
 
   private var experiment: Experiment { summary.experiment }
@@ -47,9 +49,8 @@ package struct ExperimentDocument {
   /// The first figures, from the lowest to the highest mean of a point.
   private var figures: [(value: String, meaning: String)] {
     summary.shown.prefix(4).map { index in
-      let (figure, means) = (
-        results.figures[index], summary.estimates(of: index).map(\.estimate.mean)
-      )
+      let figure = results.figures[index]
+      let means = summary.estimates(of: index).map(\.estimate.mean)
       let (low, high) = (figure.text(means.min()), figure.text(means.max()))
       return (low == high ? low : "\(low) to \(high)", figure.label)
     }
@@ -57,9 +58,8 @@ package struct ExperimentDocument {
 
   private var extent: String {
     let seeds = experiment.seeds
-    let (done, all) = (
-      results.numbers.count, experiment.points.count * experiment.arms.count * seeds
-    )
+    let done = results.numbers.count
+    let all = experiment.points.count * experiment.arms.count * seeds
     let runs = Human.count(done) + (done < all ? " of \(Human.count(all))" : "")
     let factors = [
       (experiment.points.count, "points"), (experiment.arms.count, "variants"), (seeds, "seeds"),
@@ -184,9 +184,8 @@ package struct ExperimentDocument {
   }
 
   private func axis(_ dimension: Int) -> Axis {
-    let (name, unit) = (
-      experiment.dimensions[dimension].name, experiment.dimensions[dimension].unit
-    )
+    let name = experiment.dimensions[dimension].name
+    let unit = experiment.dimensions[dimension].unit
     let meaning =
       unit.isEmpty ? meanings[name].map { $0.prefix { !",;:".contains($0) } } : Substring(unit)
     var axis = Axis(meaning.map { "\(name) (\($0))" } ?? name, nil)

@@ -234,9 +234,8 @@ extension ExperimentReader {
     let steps = try json["steps"].map { (value) throws(Diagnostic) in
       try count(value, at: path + ["steps"], in: 2...10_000)
     }
-    let (low, high) = (
-      try change(from, of: name, at: path + ["from"]), try change(to, of: name, at: path + ["to"])
-    )
+    let low = try change(from, of: name, at: path + ["from"])
+    let high = try change(to, of: name, at: path + ["to"])
     guard low.map(\.name) == high.map(\.name) else {
       throw Diagnostic(
         path, "sets other things in the end than in the beginning", remedy: "set the same")

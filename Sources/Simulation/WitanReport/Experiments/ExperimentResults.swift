@@ -78,7 +78,10 @@ package struct ExperimentResults: Sendable {
 
   /// Adds the results of another shard.
   package mutating func merge(_ other: ExperimentResults) {
-    if figures.isEmpty { (figures, distributions) = (other.figures, other.distributions) }
+    if figures.isEmpty {
+      figures = other.figures
+      distributions = other.distributions
+    }
     numbers.merge(other.numbers) { $1 }
     counts.merge(other.counts) { $1 }
   }

@@ -13,7 +13,8 @@ package struct ExperimentSummary: Sendable {
   private let runs: [Experiment.Run]
 
   package init(_ experiment: Experiment, _ results: ExperimentResults) {
-    (self.experiment, self.results) = (experiment, results)
+    self.experiment = experiment
+    self.results = results
     runs = results.runs
     cells = Array(
       repeating: Array(repeating: [], count: experiment.arms.count), count: experiment.points.count)

@@ -47,14 +47,16 @@ package struct Grouping: Sendable {
     let groups = groups.map { $0.compactMap { values[$0] } }.filter { !$0.isEmpty }
     let all = groups.flatMap { $0 }
     let none = Influence(share: 0, rises: nil)
-    let (free, rest) = (Double(groups.count - 1), Double(all.count - groups.count))
+    let free = Double(groups.count - 1)
+    let rest = Double(all.count - groups.count)
     guard free > 0, rest > 0 else { return none }
     func mean(_ values: [Double]) -> Double { values.reduce(0, +) / Double(values.count) }
     func spread(_ values: [Double]) -> Double {
       let mean = mean(values)
       return values.reduce(0) { $0 + ($1 - mean) * ($1 - mean) }
     }
-    let (total, within) = (spread(all), groups.reduce(0) { $0 + spread($1) })
+    let total = spread(all)
+    let within = groups.reduce(0) { $0 + spread($1) }
     guard total > 0 else { return none }
     let share = max(0, (total - within - free * within / rest) / total)
     let ends = [mean(groups[0]), mean(groups[groups.count - 1])]

@@ -29,7 +29,8 @@ package struct Interpolation: Hashable, Sendable {
       guard let part = Self.part(low, high, isWhole, isLogarithmic) else { return nil }
       parts.append(part)
     }
-    (self.parts, self.isLogarithmic) = (parts, isLogarithmic)
+    self.parts = parts
+    self.isLogarithmic = isLogarithmic
   }
 
   private struct Decimal {
@@ -42,7 +43,8 @@ package struct Interpolation: Hashable, Sendable {
       guard halves.count <= 2, text.count <= 15, let value = Int64(halves.joined()) else {
         return nil
       }
-      (self.value, places) = (value, halves.count == 2 ? halves[1].count : 0)
+      self.value = value
+      places = halves.count == 2 ? halves[1].count : 0
     }
 
     /// The number in a smaller unit; nil on overflow.
@@ -71,7 +73,9 @@ package struct Interpolation: Hashable, Sendable {
     while !isWhole, from != to, !isFine(), let finer = low.counted(in: places + 1),
       let finest = high.counted(in: places + 1)
     {
-      (places, from, to) = (places + 1, finer, finest)
+      places = places + 1
+      from = finer
+      to = finest
     }
     return .number(from: from, to: to, places: places)
   }
@@ -105,9 +109,8 @@ package struct Interpolation: Hashable, Sendable {
     guard let column = differing.first, column + 1 < first.count,
       differing.allSatisfy({ $0 % 2 == 1 })
     else { return nil }
-    let (places, unit) = (
-      rows.compactMap { Double($0[column]) }, String(first[column + 1].prefix(while: \.isLetter))
-    )
+    let places = rows.compactMap { Double($0[column]) }
+    let unit = String(first[column + 1].prefix(while: \.isLetter))
     guard !unit.isEmpty, places.count == texts.count, Set(places).count == Set(texts).count else {
       return nil
     }
@@ -117,7 +120,8 @@ package struct Interpolation: Hashable, Sendable {
   /// The text at `word` / 2⁶⁴ of the range, and the first number in it that differs between both
   /// ends.
   package func value(at word: UInt64) -> (text: String, number: Double) {
-    var (text, first) = ("", Double?.none)
+    var text = ""
+    var first = Double?.none
     for part in parts {
       switch part {
       case .text(let part): text += part

@@ -10,7 +10,8 @@ struct StoreWorkload: Workload {
     scheme: SignatureScheme
   ) throws -> (Genesis, any Replicated) {
     var store = SimulatedStore(needsDeposit: needsDeposit, entries: configuration.entries)
-    (store.revision, store.hasClaims) = (2, configuration.judging == .simulated)
+    store.revision = 2
+    store.hasClaims = configuration.judging == .simulated
     store.delay = configuration.parameters.certificationDelay * 3
     return (try configuration.genesis(of: store, members: members), store)
   }

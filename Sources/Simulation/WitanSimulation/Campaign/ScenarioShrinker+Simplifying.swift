@@ -64,7 +64,12 @@ extension ScenarioShrinker {
         change(&candidate.adversaries[index])
         candidates.append(candidate)
       }
-      add { ($0.trigger, $0.victims, $0.target, $0.coalition) = (.always, nil, nil, 0) }
+      add {
+        $0.trigger = .always
+        $0.victims = nil
+        $0.target = nil
+        $0.coalition = 0
+      }
       add { $0.trigger = .always }
       add { $0.trigger.views = nil }
       add { $0.trigger.sequences = nil }
@@ -72,7 +77,10 @@ extension ScenarioShrinker {
       add { $0.trigger.from = 0 }
       add { $0.trigger.chance = 1 }
       add { $0.trigger.phase = nil }
-      add { ($0.victims, $0.target) = (nil, nil) }
+      add {
+        $0.victims = nil
+        $0.target = nil
+      }
       add { $0.coalition = 0 }
       return candidates
     }

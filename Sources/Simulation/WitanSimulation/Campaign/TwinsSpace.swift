@@ -101,7 +101,8 @@ package struct TwinsSpace: Sendable {
     scenario.replicas = replicas
     scenario.quality.latency = .fixed(Self.delay.rawValue)
     scenario.viewTimeout = .milliseconds(100)
-    (scenario.checkpoint, scenario.window) = (4, 8)
+    scenario.checkpoint = 4
+    scenario.window = 8
     scenario.operations = 1
     // More than can be decided, so that requests are pending in every round.
     scenario.blocks = 1_000
@@ -145,7 +146,8 @@ package struct TwinsSpace: Sendable {
   private func exchanged(_ way: UInt64, _ exchange: UInt64, of names: [Int]) -> UInt64 {
     var sides = way << 1
     for (index, name) in names.enumerated() where exchange >> UInt64(index) & 1 == 1 {
-      let (first, second) = (UInt64(name), UInt64(replicas + index))
+      let first = UInt64(name)
+      let second = UInt64(replicas + index)
       guard sides >> first & 1 != sides >> second & 1 else { continue }
       sides ^= 1 << first | 1 << second
     }

@@ -35,7 +35,8 @@ private struct Inspection {
     let threshold = connections.members.quorum.leastSum(
       of: connections.members.members.map(\.power))
     let lack = VotingPower(threshold.rawValue - min(threshold, connections.power).rawValue)
-    let (have, need) = (cluster.weight(of: connections.power), cluster.weight(of: threshold))
+    let have = cluster.weight(of: connections.power)
+    let need = cluster.weight(of: threshold)
     if connections.hasQuorum {
       return "A quorum of correct members hear each other (\(have) of the \(need) needed)."
     }

@@ -81,8 +81,12 @@ public struct LinearisabilityChecker: Checker {
     for bytes in operations {
       let (key, action): ([UInt8], RegisterHistory.Action)
       switch ByteStore.Operation(bytes) {
-      case .put(let name, let value): (key, action) = (name, .write(value))
-      case .get(let name): (key, action) = (name, .read)
+      case .put(let name, let value):
+        key = name
+        action = .write(value)
+      case .get(let name):
+        key = name
+        action = .read
       case .reconfigure, nil: continue
       }
       if let index = effects.firstIndex(where: { $0.key == key }) {

@@ -35,13 +35,17 @@ struct Connections: Sendable {
         }
       }
     }
-    var (core, most): ([Int], VotingPower) = ([], 0)
+    var core: [Int] = []
+    var most: VotingPower = 0
     // With cuts between groups, the neighbours of any member of a group are the group.
     for first in live {
       let near = live.filter { $0 == first || Self.areConnected(first, $0, in: cluster) }
       guard power(of: near) > most else { continue }
       let group = grown([first])
-      if power(of: group) > most { (core, most) = (group, power(of: group)) }
+      if power(of: group) > most {
+        core = group
+        most = power(of: group)
+      }
       if group.count == live.count { break }
     }
     // With one-way or partial cuts, the greedy search may have chosen the wrong members.
@@ -59,7 +63,8 @@ struct Connections: Sendable {
         most = power(of: core)
       }
     }
-    (self.core, self.power) = (NodeSet(core), most)
+    self.core = NodeSet(core)
+    self.power = most
   }
 
   /// Whether messages between two nodes get through in both directions.

@@ -60,7 +60,8 @@ public struct ProgressBound: Sendable {
     // The leaders whose views may fail: those outside the core, and as many more as the fault bound
     // tolerates.
     let bound = connections.members.quorum.faultBound
-    var (missing, tolerated): (UInt64, UInt64) = (0, 0)
+    var missing: UInt64 = 0
+    var tolerated: UInt64 = 0
     var power: VotingPower = 0
     let core = Set(connections.core.map { cluster.machines[$0].id })
     for member in connections.members.members.sorted(by: { $0.power < $1.power }) {
@@ -78,7 +79,8 @@ public struct ProgressBound: Sendable {
     // A small state has two levels of pages, and each takes an exchange and a write.
     let pages = cluster.machines.reduce(0) { max($0, $1.disk.worker.store.pages.count) }
     let catching = 6 + UInt64(pages) / 64 + parameters.window / 4
-    (catchingUp, workingOff) = (exchange * catching + ceiling, exchange * 4 * blocks)
+    catchingUp = exchange * catching + ceiling
+    workingOff = exchange * 4 * blocks
     var acquaintance: [Part] = []
     if case .gossip(let gossip) = cluster.configuration.topology, gossip.bootstrap > 0 {
       let round = gossip.discoveryInterval + Self.delay(in: cluster) * 2
@@ -99,7 +101,8 @@ public struct ProgressBound: Sendable {
   /// The number of attempts that fail with a probability below one in a million.
   static func repetitions(_ quality: LinkQuality) -> UInt64 {
     let lost = min(0.999, max(0, 1 - (1 - quality.loss) * (1 - quality.corrupt)))
-    var (count, left): (UInt64, Double) = (1, lost)
+    var count: UInt64 = 1
+    var left: Double = lost
     while left > 1e-6, count < 4_096 {
       left *= lost
       count += 1

@@ -33,7 +33,8 @@ struct ProgressChecker: Sendable {
     var viewTimeout: Micros = 0
 
     mutating func include(_ other: Pace) {
-      (turn, viewTimeout) = (max(turn, other.turn), max(viewTimeout, other.viewTimeout))
+      turn = max(turn, other.turn)
+      viewTimeout = max(viewTimeout, other.viewTimeout)
     }
   }
 
@@ -73,7 +74,8 @@ struct ProgressChecker: Sendable {
 
   /// Creates a checker that begins when the last fault has begun or ended.
   init(for cluster: Cluster, from calm: Micros) {
-    (self.calm, due) = (calm, calm)
+    self.calm = calm
+    due = calm
     interval = cluster.parameters.minimumViewTimeout / 2 + 1
     turns = Array(repeating: Turn(), count: cluster.machineCount)
     decided = Array(repeating: 0, count: cluster.machineCount)
@@ -94,7 +96,8 @@ struct ProgressChecker: Sendable {
   // MARK: Observing
 
   mutating func observe(_ observation: Observation) {
-    let (node, client) = (observation.node, observation.node - turns.count)
+    let node = observation.node
+    let client = observation.node - turns.count
     switch observation.event {
     case .asked(let request) where clients.indices.contains(client):
       clients[client].request = request.number > 0 ? request.digest : nil
@@ -111,7 +114,8 @@ struct ProgressChecker: Sendable {
       turns[node].work = turns[node].work + (observation.time - since)
       turns[node].busySince = nil
     case .installed(let summary):
-      (decided[node], turns[node]) = (max(decided[node], summary.sequence), Turn())
+      decided[node] = max(decided[node], summary.sequence)
+      turns[node] = Turn()
     case .report(.enteredView), .report(.enteredEpoch), .report(.suspected), .report(.turnEnded),
       .report(.votesAgain), .started, .resumed:
       turns[node] = Turn(allowed: turns[node].latest, latest: turns[node].latest)
@@ -132,9 +136,8 @@ struct ProgressChecker: Sendable {
     var pace = Pace()
     var shortest = cluster.parameters.viewTimeout
     for node in voters.core {
-      let (clock, viewTimeout) = (
-        cluster.machines[node].clock, cluster.replica(at: node).viewTimeout
-      )
+      let clock = cluster.machines[node].clock
+      let viewTimeout = cluster.replica(at: node).viewTimeout
       let turn = clock.span(cluster.replica(at: node).turn)
       pace.include(Pace(turn: turn, viewTimeout: clock.span(viewTimeout)))
       turns[node].latest = turn + turn / 2
@@ -180,7 +183,8 @@ struct ProgressChecker: Sendable {
       }
     }
     // Only the oldest block of each member, and the oldest checkpoint, are awaited.
-    var (lagging, awaitsCheckpoint): (NodeSet, Bool) = ([], false)
+    var lagging: NodeSet = []
+    var awaitsCheckpoint: Bool = false
     for open in waits {
       if case .block(_, let node) = open.wait { lagging.insert(node) }
       if case .checkpoint = open.wait { awaitsCheckpoint = true }
@@ -252,7 +256,8 @@ struct ProgressChecker: Sendable {
     let overdue = voters.nodes.filter { turns[$0].work > turns[$0].allowed }
     guard let node = overdue.first(where: { !turns[$0].isFollowing })
     else { return nil }
-    let (turn, view) = (turns[node], cluster.replica(at: node).view)
+    let turn = turns[node]
+    let view = cluster.replica(at: node).view
     return
       "\(cluster.name(of: node)) has worked in view \(view) for \(turn.work), allowed were \(turn.allowed)"
   }
@@ -304,7 +309,8 @@ private struct Voters {
   /// Nil if no progress can be demanded. Members whose clocks differ refuse each other's blocks.
   init?(in cluster: Cluster, _ context: CheckerContext) {
     let connections = Connections(in: cluster)
-    (members, core) = (connections.members, connections.core)
+    members = connections.members
+    core = connections.core
     epoch = core.map { cluster.replica(at: $0).epoch }.max() ?? 0
     nodes = core.filter { !cluster.replica(at: $0).hasLostVotes }
     guard core.allSatisfy({ cluster.machines[$0].program.bug == nil }) else { return nil }
@@ -324,7 +330,8 @@ private struct Voters {
 
   /// The largest number of successive views that other members lead.
   var longestRun: UInt64 {
-    var (run, longest): (UInt64, UInt64) = (0, 0)
+    var run: UInt64 = 0
+    var longest: UInt64 = 0
     // The order repeats after four views for each member.
     for view in 0..<UInt64(8 * members.count) {
       run = names.contains(members[members.leader(of: View(view))].id) ? 0 : run + 1

@@ -26,7 +26,8 @@ struct QuorumSearch {
     budget -= circles.count * circles.count
     guard budget > 0 else { return nil }
     // Of two circles that aren't connected, one must be excluded.
-    var (rest, lost) = (circles, VotingPower(0))
+    var rest = circles
+    var lost = VotingPower(0)
     var pair: (Circle, Circle)?
     while let one = rest.popLast() {
       guard let index = rest.firstIndex(where: { !one.hears($0) }) else { continue }

@@ -27,7 +27,8 @@ struct SessionModel: Sendable {
       sessions[oldest.key] = nil
     }
     return requests.filter { request in
-      let (last, expiry) = (sessions[request.client], request.expiry)
+      let last = sessions[request.client]
+      let expiry = request.expiry
       guard expiry >= max(sequence, last?.floor ?? floor),
         expiry.distance(after: sequence) <= parameters.sessionHorizon,
         last.map({ request.number > $0.number }) ?? true

@@ -120,9 +120,8 @@ public struct ValidityChecker: Checker {
   }
 
   private mutating func checkForm(of block: Block, _ observation: Observation) {
-    let (header, parameters) = (
-      block.header, memberships[block.header.epoch]?.parameters ?? context.genesis.parameters
-    )
+    let header = block.header
+    let parameters = memberships[block.header.epoch]?.parameters ?? context.genesis.parameters
     func complain(_ detail: String) {
       findings.add(.invalid, at: observation, header.height, detail: detail)
     }

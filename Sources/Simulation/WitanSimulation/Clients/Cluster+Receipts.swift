@@ -11,7 +11,8 @@ extension Cluster {
     forged.request = Request(
       number: request.number, expiry: request.expiry, operations: request.operations + [[0]],
       signer: clients[client].signer, chain: genesis.digest)
-    let (node, start) = (machines.count + client, clients[client].trusted)
+    let node = machines.count + client
+    let start = clients[client].trusted
     emit(.clients, node, .presented(receipt, isForged: false, from: start))
     emit(.clients, node, .presented(forged, isForged: true, from: start))
   }

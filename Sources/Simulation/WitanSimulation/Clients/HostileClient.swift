@@ -36,7 +36,8 @@ struct HostileClient: Sendable {
   /// Receipts for both requests with the reply's number, from all replies that equal it.
   mutating func receipts(with reply: Reply, lineage: [EpochChange]) -> [Receipt] {
     guard let (requests, earlier) = pairs[reply.body.number] else { return [] }
-    let (body, sequence) = (reply.body, reply.statement.sequence)
+    let body = reply.body
+    let sequence = reply.statement.sequence
     let replies = earlier.filter { $0.signer != reply.signer } + [reply]
     pairs[body.number] = (requests, replies)
     let equal = replies.filter { $0.body == body && $0.statement.sequence == sequence }
@@ -59,7 +60,8 @@ struct HostileClient: Sendable {
     case .equivocates:
       number += 1
       let pair = [request(1), request(2)]
-      (pairs[number], pairs[number &- 16]) = ((pair, []), nil)
+      pairs[number] = (pair, [])
+      pairs[number &- 16] = nil
       let middle = machines.count / 2
       return [(pair[0], machines[..<middle]), (pair[1], machines[middle...])]
     case .floods:

@@ -170,7 +170,8 @@ extension Cluster {
   public mutating func damageState(_ machine: Int) {
     var diskDraw = machines[machine].diskDraw
     machines[machine].disk.damagePages(&diskDraw)
-    (machines[machine].diskDraw, machines[machine].wasDamaged) = (diskDraw, true)
+    machines[machine].diskDraw = diskDraw
+    machines[machine].wasDamaged = true
     machines[machine].host.read(from: machines[machine].disk.worker.pages)
   }
 
@@ -200,7 +201,8 @@ extension Cluster {
   var recentCheckpoint: TrustedCheckpoint? {
     let faulty = faulty
     return machines.indices.filter { machines[$0].isUp && !faulty.contains($0) }.compactMap {
-      let (members, verifier) = (replica(at: $0).currentMembers, machines[$0].host.verifier)
+      let members = replica(at: $0).currentMembers
+      let verifier = machines[$0].host.verifier
       return machines[$0].host.stableCheckpoint.flatMap {
         try? TrustedCheckpoint($0, members: members, formerMembers: verifier.members(of: $0.epoch))
       }
@@ -263,7 +265,10 @@ extension Machine {
       ends.recordStart { [end = disk.end] in $0 == end }
     }
     isOutdated = false
-    if journalWatch != nil { (journalWatch, host.engine.isTraced) = (JournalWatch(), true) }
+    if journalWatch != nil {
+      journalWatch = JournalWatch()
+      host.engine.isTraced = true
+    }
     if let trusted { host.engine.outputs.insert(.start(trusted.certificate.summary), at: 0) }
     isObserved = true
     state = .running

@@ -34,7 +34,8 @@ extension Cluster {
   /// Whether either side can open a connection that carries this packet.
   mutating func hasConnection(for index: UInt32, to receiver: Int) -> Bool {
     guard case .message(let message) = packets.content(at: index) else { return true }
-    let (from, to) = (endpoint(packets[index].sender), endpoint(receiver))
+    let from = endpoint(packets[index].sender)
+    let to = endpoint(receiver)
     return [true, false].contains { senderDials in
       let receiver = from.rule.owner(of: to.key, dialled: senderDials ? to.id : nil)
       let sender = to.rule.owner(of: from.key, dialled: senderDials ? nil : from.id)
@@ -49,7 +50,8 @@ extension Cluster {
   {
     var keys = connectionKeys.take() ?? ConnectionKeys()
     defer { connectionKeys = keys }
-    let (id, verifier) = (machines[index].id, machines[index].host.engine.replica.verifier)
+    let id = machines[index].id
+    let verifier = machines[index].host.engine.replica.verifier
     let epoch = verifier.latestEpoch
     var rule = keys.rules[epoch] ?? MemberKeys([])
     if rule.members.isEmpty {
@@ -57,7 +59,8 @@ extension Cluster {
         keys.members[known] = verifier.members(of: known)
         rule.admit(keys.members[known]?.members ?? [])
       }
-      (keys.rules[epoch], keys.latest) = (rule, max(keys.latest, epoch))
+      keys.rules[epoch] = rule
+      keys.latest = max(keys.latest, epoch)
     }
     let own = ([machines[index].signer] + machines[index].laterSigners).map(\.publicKey)
     let first = max(epoch, keys.latest.previous)

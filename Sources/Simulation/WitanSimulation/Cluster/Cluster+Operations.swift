@@ -85,16 +85,21 @@ extension Cluster {
 
   /// A network of correct machines under a successor genesis. The first has the recovered data.
   init(succeeding old: Cluster, by succession: Succession) throws {
-    var (pages, configuration) = (MemoryPages(), old.configuration)
+    var pages = MemoryPages()
+    var configuration = old.configuration
     let (genesis, journal) = try succession.perform(
       with: old.application, members: old.genesis.members.members, at: old.now,
       adjusting: { $0.epochLength = 0 }, saving: { pages.write([$0], deleting: []) })
-    (configuration.adversaryRoles, configuration.twins, configuration.followers) = ([], [], 0)
-    (configuration.conditions, configuration.topology, configuration.start) = (
-      Conditions(), .full, .genesis
-    )
-    (configuration.watch, configuration.keepsLog) = (.clients, false)
-    (configuration.parameters, configuration.successor) = (genesis.parameters, genesis)
+    configuration.adversaryRoles = []
+    configuration.twins = []
+    configuration.followers = 0
+    configuration.conditions = Conditions()
+    configuration.topology = .full
+    configuration.start = .genesis
+    configuration.watch = .clients
+    configuration.keepsLog = false
+    configuration.parameters = genesis.parameters
+    configuration.successor = genesis
     configuration.asleep = [0]
     try self.init(configuration)
     machines[0].disk = Disk(journal, pages)
@@ -107,6 +112,8 @@ extension Machine {
   fileprivate mutating func mount(_ other: Disk) {
     let old = exchange(&disk, with: other)
     disk.losePower(&diskDraw)
-    (disk.owner, disk.syncTime, disk.isFull) = (old.owner, old.syncTime, old.isFull)
+    disk.owner = old.owner
+    disk.syncTime = old.syncTime
+    disk.isFull = old.isFull
   }
 }

@@ -120,7 +120,8 @@ extension Cluster {
   private mutating func finishWriting(at index: Int) {
     if let (records, isWhole) = machines[index].disk.writing {
       let end = machines[index].writes + 1
-      (machines[index].writes, machines[index].disk.end) = (end, end)
+      machines[index].writes = end
+      machines[index].disk.end = end
       machines[index].ends.record([end], after: records, isWhole: isWhole)
     }
     let size = machines[index].disk.finishWriting()

@@ -97,7 +97,8 @@ public struct Cluster: Sendable {
   /// Creates a cluster, and starts its replicas.
   public init(_ configuration: Configuration) throws {
     self.configuration = configuration
-    (costs, hasCosts) = (configuration.costs, configuration.costs != .free)
+    costs = configuration.costs
+    hasCosts = configuration.costs != .free
     queueLimit =
       InboxRoom(members: configuration.replicas, parameters: configuration.parameters).replicaFrames
     watch = configuration.watch

@@ -68,7 +68,8 @@ extension Cluster {
     guard conformance == nil, machines.allSatisfy(\.disk.isUnused) else { return }
     conformance = Conformance(genesis, members: homes.count)
     for index in machines.indices {
-      (machines[index].journalWatch, machines[index].host.engine.isTraced) = (JournalWatch(), true)
+      machines[index].journalWatch = JournalWatch()
+      machines[index].host.engine.isTraced = true
     }
     exempt(faulty)
   }
@@ -78,7 +79,8 @@ extension Cluster {
     for index in nodes where index < machines.count {
       let member = Int(machines[index].id.rawValue)
       conformance?.model.facts.isCorrect[member] = false
-      (machines[index].journalWatch, machines[index].host.engine.isTraced) = (nil, false)
+      machines[index].journalWatch = nil
+      machines[index].host.engine.isTraced = false
     }
   }
 

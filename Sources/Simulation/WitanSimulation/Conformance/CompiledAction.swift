@@ -24,21 +24,20 @@ final class CompiledAction: @unchecked Sendable {
     init(_ formula: Formula) {
       switch formula.head {
       case .number: kind = .zero
-      case .variable: (kind, index) = (.variable, variables.firstIndex(of: formula) ?? 0)
+      case .variable:
+        kind = .variable
+        index = variables.firstIndex(of: formula) ?? 0
       case .apply(let operation): kind = .apply(operation)
       case .all: kind = .all
       case .quorum: kind = .quorum
       case .call(let symbol):
         kind = Facts.Name(rawValue: symbol.name).map(Kind.fact) ?? .state
-        (index, isOfMember) = (
-          tables.firstIndex(of: symbol.synced) ?? -1, symbol.parameters.first == .member
-        )
+        index = tables.firstIndex(of: symbol.synced) ?? -1
+        isOfMember = symbol.parameters.first == .member
       }
       let nodes = UnsafeMutableBufferPointer<Node>.allocate(capacity: formula.operands.count)
-      (count, operands) = (
-        nodes.initialize(fromContentsOf: formula.operands.map(Node.init)),
-        UnsafePointer(nodes.baseAddress)
-      )
+      count = nodes.initialize(fromContentsOf: formula.operands.map(Node.init))
+      operands = UnsafePointer(nodes.baseAddress)
     }
   }
 
@@ -58,9 +57,8 @@ final class CompiledAction: @unchecked Sendable {
   let updates: [(target: Node, value: Node, condition: Node, isOfMany: Bool)]
 
   private init(_ action: Action) {
-    (parameters, rules) = (
-      action.parameters.map { Node($0).index }, action.rules.map { Node($0.condition) }
-    )
+    parameters = action.parameters.map { Node($0).index }
+    rules = action.rules.map { Node($0.condition) }
     updates = action.updates.filter { $0.target.symbol.map(Self.tables.contains) == true }.map {
       (
         Node($0.target), Node($0.value), Node($0.condition),

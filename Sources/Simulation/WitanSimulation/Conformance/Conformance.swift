@@ -79,7 +79,8 @@ package struct Conformance: Sendable {
     switch record {
     case .preparing: demand(.begin, n)
     case .locked(let lock):
-      let (view, block) = (Facts.number(lock.view, in: lock.epoch), model.facts.number(lock.header))
+      let view = Facts.number(lock.view, in: lock.epoch)
+      let block = model.facts.number(lock.header)
       count(lock, by: n)
       guard !lock.isDecided else { return demand(.lockDecided, n, view, block) }
       if allows(.lock, n, view, block) { return }
@@ -103,7 +104,8 @@ package struct Conformance: Sendable {
       model.facts.locks = [:]
     case .viewChange(let change): gathered.append(change)
     case .opened(let newView):
-      let (view, opening) = (newView.statement.place, model.facts.number(newView.statement.digest))
+      let view = newView.statement.place
+      let opening = model.facts.number(newView.statement.digest)
       let named = exchange(&gathered, with: []).filter {
         newView.body.viewChanges.contains($0.signed)
       }
@@ -237,7 +239,8 @@ package struct Conformance: Sendable {
   private mutating func select(
     _ newView: NewView, from changes: [ViewChange], upTo last: Digest? = nil
   ) {
-    let (statement, opening) = (newView.statement, model.facts.number(newView.statement.digest))
+    let statement = newView.statement
+    let opening = model.facts.number(newView.statement.digest)
     let stable = changes.compactMap(\.body.stable).first { $0.sequence == statement.sequence }
     if let stable { certify(stable, by: nil) }
     let base = stable.map { model.facts.number($0.summary.lastBlock) } ?? 0
@@ -300,7 +303,8 @@ package struct Conformance: Sendable {
 
   /// Tries each known state, with the latest view of its epoch that the member has passed.
   private mutating func rejoin(_ n: Int) {
-    var (view, furthest) = (model.value(named: "view", of: n), 0)
+    let view = model.value(named: "view", of: n)
+    var furthest = 0
     for (block, subject) in model.facts.subjects.enumerated() where subject.watermark > 0 {
       let passed = min(view, (subject.epochAfter + 1) * Facts.viewsPerEpoch) - 1
       guard let rule = model.perform(.rejoin, SIMD4(n, block, passed, 0)) else { return }

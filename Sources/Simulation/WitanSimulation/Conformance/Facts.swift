@@ -38,10 +38,10 @@ struct Facts: Sendable {
   private let parameters: Parameters
 
   init(_ genesis: Genesis, members count: Int) {
-    (numbers, parameters) = ([genesis.digest: 0], genesis.parameters)
-    (isCorrect, signers) = (
-      Array(repeating: true, count: count), Array(repeating: nil, count: count)
-    )
+    numbers = [genesis.digest: 0]
+    parameters = genesis.parameters
+    isCorrect = Array(repeating: true, count: count)
+    signers = Array(repeating: nil, count: count)
     recordState(after: 0, epoch: 0, of: genesis.members, plannedEnd: 0)
   }
 
@@ -84,15 +84,15 @@ struct Facts: Sendable {
       epochs.append(
         (members, isCorrect.indices.map { members.power(of: [ReplicaID(UInt32($0))]).rawValue }))
     }
-    let (parameters, height) = (members.parameters ?? parameters, subjects[block].height)
+    let parameters = members.parameters ?? parameters
+    let height = subjects[block].height
     let length = Int(clamping: parameters.epochLength)
     let ends = [
       height + Int(parameters.window), plannedEnd,
       length > 0 ? height - height % length &+ length : 0,
     ]
-    (subjects[block].epochAfter, subjects[block].watermark) = (
-      epoch, ends.filter { $0 > 0 }.min() ?? 0
-    )
+    subjects[block].epochAfter = epoch
+    subjects[block].watermark = ends.filter { $0 > 0 }.min() ?? 0
   }
 
   mutating func value(of name: Name, _ x: Int, _ y: Int) -> Int {

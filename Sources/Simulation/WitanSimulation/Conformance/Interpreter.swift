@@ -24,7 +24,8 @@ struct Interpreter: Sendable {
   private var variables = CompiledAction.variables.map { _ in 0 }
 
   init(_ facts: Facts) {
-    (self.facts, members) = (facts, facts.isCorrect.count)
+    self.facts = facts
+    members = facts.isCorrect.count
     tables = Array(repeating: Table(), count: members * CompiledAction.tables.count)
   }
 
@@ -105,7 +106,9 @@ struct Interpreter: Sendable {
       }
       return 1
     case .quorum:
-      var (epoch, power, total) = (value(part[2]), UInt64(0), UInt64(0))
+      let epoch = value(part[2])
+      var power = UInt64(0)
+      var total = UInt64(0)
       guard epoch < facts.epochs.count else { return 0 }
       for member in 0..<members {
         variables[part[0].index] = member

@@ -57,7 +57,8 @@ struct Disk: Sendable {
   private var stepCounts = (synced: 0, stored: 0, writing: 0)
 
   init(_ journal: [Journal.Record] = [], _ pages: MemoryPages = MemoryPages()) {
-    (self.journal, worker) = (journal, StateWorker(pages))
+    self.journal = journal
+    worker = StateWorker(pages)
   }
 
   static var missing: Disk {
@@ -73,7 +74,8 @@ struct Disk: Sendable {
 
   /// Begins to append records, or to replace the journal.
   mutating func write(_ records: consuming [Journal.Record], isWhole: Bool) {
-    (writing, stepCounts.writing) = ((records, isWhole), steps.count)
+    writing = (records, isWhole)
+    stepCounts.writing = steps.count
   }
 
   /// Completes the write; returns the number of records.
@@ -137,14 +139,16 @@ struct Disk: Sendable {
     var store = worker.store
     if finishJob() != nil {
       let share = draw.pick([0, 0.5, 1]) ?? 0
-      let (before, after) = (store, worker.store)
+      let before = store
+      let after = worker.store
       let written = after.digests().filter {
         before.page($0) != after.page($0) && draw.chance(share)
       }
       let deleted = before.digests().filter { after.page($0) == nil && draw.chance(share) }
       store.write(written.compactMap(after.page), deleting: deleted)
     }
-    (worker, stalled) = (StateWorker(store), [])
+    worker = StateWorker(store)
+    stalled = []
     defer { steps.removeLast(steps.count - stepCounts.stored) }
     guard let (records, isWhole) = writing.take(), !records.isEmpty else { return true }
     // A missing journal is created as a whole, too.
@@ -165,8 +169,14 @@ struct Disk: Sendable {
   }
 
   mutating func moveJournalAside(for next: UInt32) {
-    (number, steps, stepCounts) = (next, [], (0, 0, 0))
-    (aside, journal, lines, torn, isMissing) = (remains.records, [], nil, nil, true)
+    number = next
+    steps = []
+    stepCounts = (0, 0, 0)
+    aside = remains.records
+    journal = []
+    lines = nil
+    torn = nil
+    isMissing = true
   }
 
   /// Flips a bit of the journal; returns false if it is empty.

@@ -92,7 +92,8 @@ package struct Machine: Sendable {
     host = try Host(
       genesis: genesis, identity: id, signer: signer, scheme: scheme,
       at: Moment(uptime: 0, timeOfDay: 0), application: former ?? application)
-    (program, latestProgram) = (former ?? application, application)
+    program = former ?? application
+    latestProgram = application
     disk.owner = Journal.Owner(genesis: genesis.digest, replica: id)
     examiner = application.accounts?.claimExaminer
     falseVoteDetector = examiner?.voteWatch
@@ -107,7 +108,8 @@ package struct Machine: Sendable {
     actionsLeft = nil
     disk.losePower(&diskDraw)
     missed.removeAll()
-    (validations, checks) = ([:], [:])
+    validations = [:]
+    checks = [:]
     falseVoteDetector = examiner?.voteWatch
     alarm = nil
   }

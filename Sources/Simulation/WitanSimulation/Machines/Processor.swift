@@ -41,7 +41,8 @@ struct Processor: Sendable {
   /// The time to hash a packet and to verify those of its signatures that are new.
   mutating func work(on content: Packet.Content, at costs: Costs) -> Micros {
     if verified.count > Self.memory { verified.removeAll(keepingCapacity: true) }
-    var (signatures, bytes): (UInt64, Int) = (0, 0)
+    var signatures: UInt64 = 0
+    var bytes: Int = 0
     func check(_ signature: Signature) {
       let sum = unsafeBitCast(signature, to: SIMD8<UInt64>.self).wrappedSum()
       if verified.insert(sum).inserted { signatures += 1 }
@@ -53,7 +54,9 @@ struct Processor: Sendable {
     case .request(let request):
       check(request.signature)
       bytes = request.operationBytes
-    case .frame(let frame): (signatures, bytes) = (1, frame.count)
+    case .frame(let frame):
+      signatures = 1
+      bytes = frame.count
     case .query, .reply, .answer: signatures = 1
     }
     return costs.verify * signatures + costs.hash * UInt64(bytes) / 1_024

@@ -37,7 +37,9 @@ struct DiscoveryNetwork: Sendable {
   init(
     books: [Book?], bootstrap: [Int], dialable: NodeSet, every interval: Micros, draw: Draw
   ) {
-    (self.bootstrap, self.dialable, self.interval) = (bootstrap, dialable, interval)
+    self.bootstrap = bootstrap
+    self.dialable = dialable
+    self.interval = interval
     self.draw = draw.split("rendezvous")
     nodes = books.map { $0.map { Node(book: $0) } }
     total = books.count { $0 != nil }

@@ -34,7 +34,8 @@ public struct NodeSet: Hashable, Sendable, Sequence {
 
   /// The nodes in ascending order.
   public func makeIterator() -> AnyIterator<Int> {
-    var (word, left) = (0, words.first ?? 0)
+    var word = 0
+    var left = words.first ?? 0
     return AnyIterator {
       while left == 0 {
         word += 1

@@ -35,7 +35,8 @@ extension Run {
   /// Runs until the replicas have ended all present waits. Clients retransmit too rarely to wait for
   /// their answers here.
   private mutating func awaitProgress(isUnderLoad: Bool) {
-    var (since, rounds) = (cluster.now, isUnderLoad ? 2 : 0)
+    var since = cluster.now
+    var rounds = isUnderLoad ? 2 : 0
     while let interval = inspectionInterval {
       oracle.inspectProgress(of: cluster)
       let waits = oracle.progress?.waits(since: since) ?? []
@@ -45,7 +46,10 @@ extension Run {
       // Floods are slow to simulate, so keep the first rounds short.
       let floor = cluster.configuration.parameters.minimumViewTimeout
       pass(until: cluster.now + (rounds > 0 ? min(interval, floor / 2) : interval))
-      if rounds > 0 { (since, rounds) = (cluster.now, rounds - 1) }
+      if rounds > 0 {
+        since = cluster.now
+        rounds = rounds - 1
+      }
     }
   }
 }

@@ -25,7 +25,8 @@ extension Run {
 
   private var unfinishedOperation: String? {
     guard noProgressReason == nil else { return nil }
-    let (core, governance) = (Connections(in: cluster).core, cluster.governance)
+    let core = Connections(in: cluster).core
+    let governance = cluster.governance
     if governance.plannedEnd > 0 { return "block \(governance.plannedEnd) doesn't end the epoch" }
     let revision = governance.pending?.parameters.revision ?? 0
     for node in core {
@@ -86,7 +87,8 @@ extension Run {
     {
       return "changes the state"
     }
-    let (first, members) = (successor.replica(at: 0).executed, 0..<cluster.genesis.members.count)
+    let first = successor.replica(at: 0).executed
+    let members = 0..<cluster.genesis.members.count
     for client in successor.clients.indices {
       successor.ask(client, .submit(tag: 0, operations: workload.write(0, by: client, in: self)))
     }

@@ -25,7 +25,8 @@ extension Run {
     configuration.keepsLog = keepsLog
     configuration.leavesTransitions = keepsHistory
     var load = Load()
-    (load.operations, load.calls) = (scenario.operations, scenario.calls)
+    load.operations = scenario.operations
+    load.calls = scenario.calls
     load.clientTimeout = scenario.clientTimeout
     // The session of a client without pauses never expires.
     if scenario.features.contains(.shortMemory) { load.rest = scenario.horizon }

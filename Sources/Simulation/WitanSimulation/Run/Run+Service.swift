@@ -21,7 +21,8 @@ extension Run {
   private mutating func expectIdleWork() {
     let delay = cluster.genesis.parameters.certificationDelay
     guard delay > 0 else { return }
-    let (bound, written) = (ProgressBound(for: cluster), oracle.state.frontier)
+    let bound = ProgressBound(for: cluster)
+    let written = oracle.state.frontier
     let limit = cluster.now + delay * 4 + bound.total * 2
     let clocks = cluster.machines.map { $0.clock.timeOfDay(at: cluster.now + delay * 4) }
     let deadline = oracle.state.reference.deadline.flatMap { $0 <= clocks.min() ?? 0 ? $0 : nil }

@@ -254,7 +254,8 @@ public struct Run: Sendable {
       if isChecked { oracle.inspectPeriodically(at: &cluster) }
       if let sought { hasFound = oracle.hasFound(sought) }
       if cluster.events >= nextLook {
-        (hasFound, nextLook) = (!oracle.isSafe, cluster.events + 128)
+        hasFound = !oracle.isSafe
+        nextLook = cluster.events + 128
       }
       swap(&batch, &observations)
     }
@@ -329,7 +330,8 @@ public struct Run: Sendable {
       blame(proof.culprit) { $0.convictedAt = $0.convictedAt ?? observation.time }
     case .enteredEpoch(let epoch, let members):
       guard epoch > self.epoch else { return }
-      (self.epoch, self.members) = (epoch, members)
+      self.epoch = epoch
+      self.members = members
       mayBeDone = true
     default: break
     }
@@ -363,7 +365,8 @@ public struct Run: Sendable {
     else { return }
     pending[sequence]?.power += members[seat].power
     guard let progress = pending[sequence], isFinal(progress) else { return }
-    (decidedFinally, lastDecision) = (sequence, observation.time)
+    decidedFinally = sequence
+    lastDecision = observation.time
 
     if sequence >= target, targetDecidedAt == nil { targetDecidedAt = observation.time }
     pending[sequence] = nil

@@ -43,7 +43,8 @@ extension AdversaryRole: CustomStringConvertible {
     let tactic = custom == nil ? try Tactic(verb: name, &words) : nil
     try words.expect("on")
     self.init(name, machines: try words.nodes())
-    (self.custom, self.tactic) = (custom, tactic)
+    self.custom = custom
+    self.tactic = tactic
     while !words.isAtEnd { try readCondition(&words) }
   }
 

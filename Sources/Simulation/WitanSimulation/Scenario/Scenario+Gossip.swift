@@ -48,7 +48,10 @@ extension Scenario.Mesh: CustomStringConvertible {
       throw Diagnostic("isn't a mesh", remedy: "give D, D_low, D_high and D_lazy, like 8,6,12,6")
     }
     self.init()
-    (degree, low, high, lazy) = (sizes[0], sizes[1], sizes[2], sizes[3])
+    degree = sizes[0]
+    low = sizes[1]
+    high = sizes[2]
+    lazy = sizes[3]
   }
 }
 

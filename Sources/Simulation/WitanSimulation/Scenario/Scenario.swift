@@ -163,15 +163,18 @@ public struct Scenario: Hashable, Sendable {
     configuration.clients = clients
     configuration.application = application
     configuration.judging = judge
-    (configuration.validationTime, configuration.delivery) = (validationTime, delivery)
-    (configuration.start, configuration.exclusive) = (start, exclusive)
+    configuration.validationTime = validationTime
+    configuration.delivery = delivery
+    configuration.start = start
+    configuration.exclusive = exclusive
     if topology == .gossip {
       configuration.topology = .gossip(gossip)
       configuration.followers = followers
     }
     configuration.usesRealSignatures = signatures == .real
     configuration.syncTime = sync
-    (configuration.costs, configuration.cores) = (costs, cores)
+    configuration.costs = costs
+    configuration.cores = cores
     configuration.conditions.quality = quality
     configuration.conditions.nodeBandwidth = bandwidth
     configuration.conditions.stabilisation = stabilisation
@@ -195,7 +198,10 @@ public struct Scenario: Hashable, Sendable {
   }
 
   /// Makes all work free.
-  public mutating func removeCosts() { (costs, cores) = (.free, Scenario().cores) }
+  public mutating func removeCosts() {
+    costs = .free
+    cores = Scenario().cores
+  }
 
   /// The kind of violation with which the story begins, as in scenarios that were saved for one.
   public var namedViolation: Violation.Kind? {

@@ -207,7 +207,9 @@ struct ScenarioDraft {
     {
       let degree = draw.integer(in: least...most)
       scenario.mesh.degree = degree
-      (scenario.mesh.low, scenario.mesh.high, scenario.mesh.lazy) = (least, degree + 2, degree)
+      scenario.mesh.low = least
+      scenario.mesh.high = degree + 2
+      scenario.mesh.lazy = degree
       // Discovery through false neighbours may find too few nodes.
       guard !hasFalseNeighbours else { return }
     }

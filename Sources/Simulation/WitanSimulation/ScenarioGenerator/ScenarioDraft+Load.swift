@@ -31,7 +31,8 @@ extension ScenarioDraft {
       scenario.exclusive = draw.pick([1, 0.5]) ?? 1
     }
     if scenario.cast.contains(EpochChurner.name), isStore, scenario.checkpoint <= 8 {
-      (scenario.epoch, scenario.clients) = (scenario.checkpoint, max(2, scenario.clients))
+      scenario.epoch = scenario.checkpoint
+      scenario.clients = max(2, scenario.clients)
     }
   }
 

@@ -43,9 +43,8 @@ extension ScenarioDraft {
 
   private mutating func drawMistakes(_ draw: inout Draw) {
     for _ in 0..<draw.integer(in: 1...2) {
-      let (operation, begins) = (
-        draw.pick([Fault.Operation.wipe, .wipe, .rollBack, .misplace]) ?? .wipe, moment(&draw)
-      )
+      let operation = draw.pick([Fault.Operation.wipe, .wipe, .rollBack, .misplace]) ?? .wipe
+      let begins = moment(&draw)
       let ends = operation == .wipe && draw.chance(0.5) ? nil : end(of: begins, &draw)
       add(.operate(operation, NodeSet(anyMachines(&draw))), from: begins, until: ends)
     }
@@ -53,7 +52,8 @@ extension ScenarioDraft {
 
   /// One wrong state, or one for each machine.
   private mutating func drawBugs(_ draw: inout Draw) {
-    let (machines, begins) = (anyMachines(&draw), moment(&draw))
+    let machines = anyMachines(&draw)
+    let begins = moment(&draw)
     for group in draw.chance(0.5) ? [machines] : machines.map({ [$0] }) {
       add(.operate(.bug, NodeSet(group)), from: begins, until: end(of: begins, &draw))
     }

@@ -7,8 +7,11 @@ extension ScenarioDraft {
   mutating func drawSequence(_ draw: inout Draw) {
     guard profile == .default, !isCustom, draw.chance(0.3) else { return }
     let drawn = exchange(&scenario, with: Scenario())
-    (scenario.seed, scenario.sync, scenario.costs) = (drawn.seed, drawn.sync, drawn.costs)
-    (scenario.blocks, scenario.viewTimeout) = (30, .milliseconds(200))
+    scenario.seed = drawn.seed
+    scenario.sync = drawn.sync
+    scenario.costs = drawn.costs
+    scenario.blocks = 30
+    scenario.viewTimeout = .milliseconds(200)
     scenario.quality.latency = .uniform(low: 5_000, high: 30_000)
     let time = Micros.milliseconds(draw.integer(in: 100...400))
     switch draw.integer(in: 0...12) {
@@ -32,7 +35,8 @@ extension ScenarioDraft {
   private mutating func drawForger(at time: Micros, _ draw: inout Draw) {
     scenario.adversaries = [AdversaryRole("forged-certificates", machines: [2])]
     if draw.chance(0.5) {
-      (scenario.checkpoint, scenario.window) = (2, 4)
+      scenario.checkpoint = 2
+      scenario.window = 4
       add(.crash([3]), from: time, until: time + .milliseconds(900))
     }
     add(
@@ -43,7 +47,8 @@ extension ScenarioDraft {
 
   /// A leader's twins propose different blocks, while several are being validated.
   private mutating func addRivalProposals(at time: Micros) {
-    (scenario.clients, scenario.validationTime) = (3, .uniform(low: 0, high: 80_000))
+    scenario.clients = 3
+    scenario.validationTime = .uniform(low: 0, high: 80_000)
     scenario.adversaries = [Twin.name, "double-voter"].map { AdversaryRole($0, machines: [0]) }
     scenario.adversaries[0].trigger.from = time
   }
@@ -74,7 +79,8 @@ extension ScenarioDraft {
   /// r3 loses its journal. It then gets answers from before, too few answers, or too few view-changes.
   private mutating func drawRejoining(at time: Micros, _ draw: inout Draw) {
     scenario.checkpoint = draw.integer(in: 1...3)
-    (scenario.window, scenario.blocks) = (2 * scenario.checkpoint, 60)
+    scenario.window = 2 * scenario.checkpoint
+    scenario.blocks = 60
     let peer: NodeSet = [draw.integer(in: 0...2)]
     var loss = time
     switch draw.integer(in: 0...2) {

@@ -51,7 +51,10 @@ extension ScenarioDraft {
         largest == 1 ? [] : (0..<scenario.replicas).map { _ in draw.integer(in: 1...largest) }
       sides = drawSides(&draw)
     }
-    if sides == nil { (scenario.replicas, scenario.weights) = (4, []) }
+    if sides == nil {
+      scenario.replicas = 4
+      scenario.weights = []
+    }
     let (twins, first, second) = sides ?? ([0, 1], [2], [3])
     // The chance 0 leaves it to the partition which replicas each twin reaches.
     let role = AdversaryRole(Twin.name, machines: NodeSet(twins), trigger: Trigger(chance: 0))
@@ -59,9 +62,14 @@ extension ScenarioDraft {
     let copies = twins.indices.map { scenario.replicas + $0 }
     let groups = [NodeSet(twins + first), NodeSet(copies + second)]
     scenario.faults = [Fault(.partition(groups), from: 0, until: .seconds(20))]
-    (scenario.blocks, scenario.operations, scenario.viewTimeout) = (6, 1, .milliseconds(200))
+    scenario.blocks = 6
+    scenario.operations = 1
+    scenario.viewTimeout = .milliseconds(200)
     scenario.quality.latency = .uniform(low: 5_000, high: 15_000)
-    if draw.chance(0.5) { (scenario.checkpoint, scenario.window) = (2, 4) }
+    if draw.chance(0.5) {
+      scenario.checkpoint = 2
+      scenario.window = 4
+    }
     if draw.chance(0.5) {
       // One side prepares blocks in several views before it may decide one.
       let failing = Trigger(views: 0...View(draw.integer(in: 0...3)))
@@ -85,7 +93,8 @@ extension ScenarioDraft {
     let quorum = Quorum(total: VotingPower(power(all)))
     let bound = quorum.faultBound.rawValue
     let twins = Array(all.prefix(draw.integer(in: all.count / 3...all.count * 2 / 3))).sorted()
-    var (first, second): ([Int], [Int]) = ([], [])
+    var first: [Int] = []
+    var second: [Int] = []
     for member in all.dropFirst(twins.count) {
       if power(first) <= power(second) { first.append(member) } else { second.append(member) }
     }

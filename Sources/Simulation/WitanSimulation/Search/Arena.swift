@@ -57,7 +57,9 @@ package struct Arena: Sendable {
     scenario.replicas = replicas ?? (goal != .throughput && draw.chance(0.5) ? 7 : 4)
     guard goal != .throughput else {
       // A turn has about 40 blocks.
-      (scenario.viewTimeout, scenario.checkpoint, scenario.window) = (.milliseconds(500), 4, 8)
+      scenario.viewTimeout = .milliseconds(500)
+      scenario.checkpoint = 4
+      scenario.window = 8
       scenario.blocks = 40 * UInt64(scenario.replicas)
       scenario.limit = .seconds(3_600)
       return scenario
@@ -66,7 +68,10 @@ package struct Arena: Sendable {
     scenario.blocks = scenario.replicas > 4 && draw.chance(0.8) ? 3 : 12
     // Delays for a given number of replicas are those with the default view time-out.
     if goal == .safety || replicas == nil { scenario.viewTimeout = .milliseconds(300) }
-    if draw.chance(0.3) { (scenario.checkpoint, scenario.window) = (4, 8) }
+    if draw.chance(0.3) {
+      scenario.checkpoint = 4
+      scenario.window = 8
+    }
     if draw.chance(0.3) { scenario.clients = 2 }
     if draw.chance(0.3) { scenario.quality.latency = .uniform(low: 10_000, high: 30_000) }
     if replicas == nil, scenario.replicas == 4, draw.chance(0.3) {
@@ -76,7 +81,8 @@ package struct Arena: Sendable {
     if goal == .liveness, draw.chance(0.2) {
       // The load lasts until f + 2 leaders had their turns, which count only the time with work.
       let turns = UInt64((scenario.replicas - 1) / 3 + 2)
-      (scenario.clients, scenario.sustain) = (2, scenario.viewTimeout * 8 * turns)
+      scenario.clients = 2
+      scenario.sustain = scenario.viewTimeout * 8 * turns
     }
     return scenario
   }
@@ -103,7 +109,8 @@ package struct Arena: Sendable {
   /// Replaces the faults of links and machines. All of them end.
   private func drawFaults(of scenario: inout Scenario, _ draw: inout Draw) {
     var draft = ScenarioDraft(.viewchange, Catalogue(), &draw)
-    (draft.scenario, draft.scenario.faults) = (scenario, [])
+    draft.scenario = scenario
+    draft.scenario.faults = []
     draft.drawFaults(&draw)
     scenario.faults =
       scenario.faults.filter { $0.effect.seats != nil }
@@ -151,7 +158,8 @@ package struct Arena: Sendable {
   /// Whether the harm in a simpler scenario can be compared with that in another.
   func admits(_ simpler: Scenario, insteadOf scenario: Scenario) -> Bool {
     var same = simpler
-    (same.adversaries, same.seed) = (scenario.adversaries, scenario.seed)
+    same.adversaries = scenario.adversaries
+    same.seed = scenario.seed
     return same == scenario
       || !isFixed && simpler.replicas == scenario.replicas && simpler.costs == scenario.costs
   }

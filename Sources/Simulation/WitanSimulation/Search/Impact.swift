@@ -44,7 +44,8 @@ package struct Impact: Checker {
 
   /// The throughput is measured until `blocks` are executed: the load has pauses afterwards.
   package init(_ context: CheckerContext, blocks: UInt64 = .max) {
-    (self.context, self.blocks) = (context, blocks)
+    self.context = context
+    self.blocks = blocks
   }
 
   /// The impact that was among the checkers of a trial. Requests that still wait count, too.

@@ -43,9 +43,13 @@ package struct StrategySearch: Sendable {
       guard let impact = Impact(in: trial) else {
         preconditionFailure("a trial keeps its checkers")
       }
-      (self.scenario, verdict, events) = (scenario, trial.verdict, trial.events)
-      (longestWait, throughput) = (impact.longestWait, impact.throughput)
-      (abandonedCommits, sent) = (impact.abandonedCommits, impact.sent)
+      self.scenario = scenario
+      verdict = trial.verdict
+      events = trial.events
+      longestWait = impact.longestWait
+      throughput = impact.throughput
+      abandonedCommits = impact.abandonedCommits
+      sent = impact.sent
       // Each kind of cluster has its own situations, or the most fragile kind would displace the
       // others.
       let cluster =
@@ -80,7 +84,8 @@ package struct StrategySearch: Sendable {
     let period: Micros?
 
     init(_ scenario: Scenario) {
-      (machines, viewTimeout) = (scenario.machines, scenario.viewTimeout)
+      machines = scenario.machines
+      viewTimeout = scenario.viewTimeout
       period = scenario.adversaries.compactMap { $0.tactic?.kinds == nil ? nil : $0.tactic?.period }
         .min()
     }
@@ -157,7 +162,8 @@ package struct StrategySearch: Sendable {
       }
       niches[position].visits += 1
       if result.size.rules < niches[position].simplest.size.rules {
-        (niches[position].visits, isNews) = (1, true)
+        niches[position].visits = 1
+        isNews = true
       }
       if result.size < niches[position].simplest.size { niches[position].simplest = result }
       if isWorse(result, than: niches[position].worst) { niches[position].worst = result }
@@ -171,7 +177,8 @@ package struct StrategySearch: Sendable {
 
   /// Small gains don't pay for more rules.
   private func isWorse(_ result: Result, than other: Result) -> Bool {
-    let (harm, known) = (result.harm(arena.goal), other.harm(arena.goal))
+    let harm = result.harm(arena.goal)
+    let known = other.harm(arena.goal)
     return result.size < other.size ? harm >= known : harm > known * 1.02
   }
 

@@ -37,7 +37,8 @@ extension AdversaryRole {
   }
 
   private mutating func drawVictims(_ draw: inout Draw, in scenario: Scenario) {
-    (victims, target) = (nil, nil)
+    victims = nil
+    target = nil
     let isSelective =
       switch tactic {
       case .omit, .delay, .alter, .equivocate: true

@@ -53,14 +53,17 @@ struct EventQueue: Sendable {
     if taken == due.count {
       guard occupied != 0 else { return nil }
       let bucket = occupied.trailingZeroBitCount
-      (present, earliest[bucket], taken) = (earliest[bucket], .max, 0)
+      present = earliest[bucket]
+      earliest[bucket] = .max
+      taken = 0
       occupied &= occupied - 1
       due.removeAll(keepingCapacity: true)
       for index in buckets[bucket].indices { insert(buckets[bucket][index]) }
       // A burst passes through many buckets, and shouldn't leave its memory in each.
       buckets[bucket].removeAll(keepingCapacity: buckets[bucket].count < 1 << 16)
     }
-    (count, taken) = (count - 1, taken + 1)
+    count = count - 1
+    taken = taken + 1
     return (Micros(present), due[taken - 1])
   }
 }

@@ -26,7 +26,8 @@ struct ByzantineCase: DrawnCase {
     scenario.operations = min(scenario.operations, 2)
     scenario.entries = min(scenario.entries, 300)
     // Real signatures, and load for many turns, are left to campaigns.
-    (scenario.signatures, scenario.sustain) = (.simulated, 0)
+    scenario.signatures = .simulated
+    scenario.sustain = 0
     self.scenario = scenario
   }
 

@@ -96,7 +96,8 @@ extension Example {
   /// A page above leaves.
   static var innerPage: Page? {
     get throws {
-      var (state, top): (StateMap, Page?) = (StateMap(), nil)
+      var state: StateMap = StateMap()
+      var top: Page? = nil
       for key in UInt8(0)..<8 { try state.set([7, key], to: Array(repeating: key, count: 1_000)) }
       _ = try state.save { top = $0 }
       return top
@@ -108,7 +109,8 @@ extension StateProof {
   /// Uses the pages under their own root, which an attacker can choose. That must not trap.
   func readAndChange() {
     var state = PageTree(self).state
-    var (entries, keys): (StateMap.Cursor, [[UInt8]]) = (state.entries(), [[], [7], [255]])
+    var entries: StateMap.Cursor = state.entries()
+    var keys: [[UInt8]] = [[], [7], [255]]
     while keys.count < 8, let entry = try? entries.next() { keys.append(entry.key) }
     for key in keys {
       _ = try? state.value(of: key)

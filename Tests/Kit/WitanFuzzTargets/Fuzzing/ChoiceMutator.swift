@@ -65,10 +65,12 @@ public struct ChoiceMutator: Sendable {
   static func bytes(of recording: Recording) -> [UInt8] {
     var bytes: [UInt8] = []
     for entry in recording.entries {
-      var (left, value) = (entry.bound, entry.value)
+      var left = entry.bound
+      var value = entry.value
       while left > 0 {
         bytes.append(UInt8(truncatingIfNeeded: value))
-        (left, value) = (left >> 8, value >> 8)
+        left = left >> 8
+        value = value >> 8
       }
     }
     while bytes.last == 0 { bytes.removeLast() }

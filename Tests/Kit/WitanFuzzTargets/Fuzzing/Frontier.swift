@@ -32,7 +32,10 @@ public struct Frontier: Sendable {
       guard let steps = visit.steps else { continue }
       if let index = indices[visit.state] {
         paths[index].visits += 1
-        if steps < paths[index].steps { (paths[index].bytes, paths[index].steps) = (bytes, steps) }
+        if steps < paths[index].steps {
+          paths[index].bytes = bytes
+          paths[index].steps = steps
+        }
       } else if paths.count < limit {
         indices[visit.state] = paths.count
         paths.append(Path(bytes: bytes, steps: steps))

@@ -75,7 +75,8 @@ struct InboxCase: DrawnCase {
 
   func check(_ trace: inout StateTrace) throws(Finding) {
     var parameters = Parameters()
-    (parameters.checkpointInterval, parameters.window) = (2, 4)
+    parameters.checkpointInterval = 2
+    parameters.window = 4
     guard let network = TestNetwork(weights: [1, 1, 1, 1, 1, 1], parameters: parameters) else {
       return
     }

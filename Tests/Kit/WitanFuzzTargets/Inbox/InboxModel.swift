@@ -113,7 +113,8 @@ struct InboxModel {
     }
     guard (0...room.clientFrameBytes).contains(length) else { return [.tooLong] }
     // A client may use all free space.
-    var (frames, bytes) = (room.clientFrames, room.clientBytes)
+    var frames = room.clientFrames
+    var bytes = room.clientBytes
     for (lane, queue) in queues {
       if case .client = lane {
         frames -= queue.frames.count
@@ -152,7 +153,8 @@ struct InboxModel {
   }
 
   private func expectTotals() throws(Finding) {
-    var (count, bytes) = (0, 0)
+    var count = 0
+    var bytes = 0
     for queue in queues.values {
       count += queue.frames.count
       bytes += queue.bytes
@@ -215,7 +217,8 @@ struct InboxModel {
     _ frame: Frame, isClient: Bool, bothWait: Bool
   ) throws(Finding) {
     guard bothWait else {
-      (lead, longestSinceBoth) = (0, 0)
+      lead = 0
+      longestSinceBoth = 0
       return
     }
     lead += isClient ? frame.size : -frame.size

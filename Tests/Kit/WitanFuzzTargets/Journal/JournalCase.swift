@@ -40,7 +40,8 @@ struct JournalCase: DrawnCase {
 
   func check(_ trace: inout StateTrace) throws(Finding) {
     var parameters = Parameters.withoutDelays
-    (parameters.checkpointInterval, parameters.window) = (interval, 4)
+    parameters.checkpointInterval = interval
+    parameters.window = 4
     parameters.epochLength = 2
     guard let network = TestNetwork(weights: [1, 1, 1, 1], parameters: parameters) else { return }
     let records = records(in: BlockTree(network))

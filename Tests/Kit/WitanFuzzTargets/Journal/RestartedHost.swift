@@ -50,7 +50,8 @@ struct RestartedHost {
   /// Compares with a host that started from another form of the same journal.
   func expectSame(as other: RestartedHost?) throws(Finding) {
     guard let other else { throw Finding("rewriting", "a compacted journal is refused") }
-    let (one, two) = (host.replica, other.host.replica)
+    let one = host.replica
+    let two = other.host.replica
     try expect(
       one.posture(since: 0) == two.posture(since: 0) && one.view == two.view, "rewriting",
       "a compacted journal restores another state")

@@ -32,7 +32,8 @@ extension TestNetwork {
 
   /// A store with one long value: a leaf, and the page of the value.
   static let state: PageTree = {
-    var (store, pages): (ByteStore, [Page]) = (ByteStore(), [])
+    var store: ByteStore = ByteStore()
+    var pages: [Page] = []
     store[[1]] = Array(repeating: 7, count: 1_025)
     let root = try? store.state.save { pages.append($0) }
     return PageTree(root: root ?? .zero, pages: pages)

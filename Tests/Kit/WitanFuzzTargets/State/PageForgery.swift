@@ -12,7 +12,8 @@ struct PageTree {
   /// Replaces a page, and corrects the digests in all pages above it.
   mutating func replace(_ old: Page, by new: Page) {
     let source = MemoryPages(pages)
-    var (renamed, added) = ([old.digest: new.digest], [new])
+    var renamed = [old.digest: new.digest]
+    var added = [new]
     func corrected(_ digest: Digest) -> Digest {
       if let known = renamed[digest] { return known }
       guard let page = source.page(digest) else { return digest }
@@ -125,12 +126,14 @@ struct PageForgery {
 
   private static func page(height: UInt8, _ entries: [Entry], linkingTo pages: [Page]) -> Page? {
     let children = pages.filter { height == 0 ? $0.bytes[0] == .max : $0.bytes[0] < height }
-    var (bytes, previous): ([UInt8], [UInt8]?) = ([height], nil)
+    var bytes: [UInt8] = [height]
+    var previous: [UInt8]? = nil
     for entry in entries.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
       let key = Array(entry.key.prefix(StateMap.keyLimit))
       guard key != previous else { continue }
       let shared = zip(key, previous ?? []).prefix { $0 == $1 }.count
-      var (size, payload) = (entry.weight % 1_100, [UInt8]())
+      var size = entry.weight % 1_100
+      var payload = [UInt8]()
       if height > 0 || entry.isLink, !children.isEmpty {
         let child = children[entry.child % children.count]
         size = .max
@@ -149,7 +152,8 @@ struct PageForgery {
 extension Page {
   /// The positions of the links in the bytes.
   fileprivate var linkOffsets: [Int] {
-    var (offsets, offset): ([Int], Int) = ([], bytes[0] == .max ? bytes.count : 1)
+    var offsets: [Int] = []
+    var offset: Int = bytes[0] == .max ? bytes.count : 1
     while offset < bytes.count {
       let size = Int(bytes[offset + 2]) | Int(bytes[offset + 3]) << 8
       offset += 4 + Int(bytes[offset + 1])

@@ -42,7 +42,9 @@ struct StateCase: DrawnCase {
   }
 
   private func run(_ trace: inout StateTrace) throws {
-    var (state, model, store) = (StateMap(), StateModel(), MemoryPages())
+    var state = StateMap()
+    var model = StateModel()
+    var store = MemoryPages()
     var past: [(state: StateMap, model: StateModel)] = []
     for (edits, storage) in batches {
       let changes = edits.flatMap(\.changes)
@@ -66,7 +68,8 @@ struct StateCase: DrawnCase {
           question.answer(in: state) == question.answer(in: model), "answer", "\(question)")
       }
     }
-    let (earlier, latest) = (try past[0].model.stored(), try model.stored())
+    let earlier = try past[0].model.stored()
+    let latest = try model.stored()
     for question in questions {
       try checkProof(of: question, in: state, model, others: earlier.pages + latest.pages)
     }
@@ -80,7 +83,8 @@ struct StateCase: DrawnCase {
   private func checkProof(
     of question: StateQuestion, in state: StateMap, _ model: StateModel, others: [Page]
   ) throws {
-    let (root, truth) = (try state.root, try question.answer(in: model))
+    let root = try state.root
+    let truth = try question.answer(in: model)
     let proof = try StateProof(decoding: state.proving(question.answer(in:)).proof.encoded)
     try expect(
       (try? question.answer(in: StateMap(root: root, in: proof.source))) == truth, "proof",
@@ -113,7 +117,8 @@ struct StateCase: DrawnCase {
     var worker = StateWorker(MemoryPages(own.pages))
     let source = MemoryPages(target.pages)
     var job = StateJob(.fetch([], target: [target.root], own: [own.root], kept: []))
-    var (wanted, forgeries): ([Digest], ArraySlice<PageForgery>) = ([], forgeries[...])
+    var wanted: [Digest] = []
+    var forgeries: ArraySlice<PageForgery> = forgeries[...]
     while true {
       switch try worker.perform(job).outcome {
       case .complete: return StateMap(root: target.root, in: worker.pages)

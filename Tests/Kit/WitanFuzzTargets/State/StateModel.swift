@@ -15,7 +15,8 @@ struct StateModel {
 
   /// The pages of a state that received all entries at once.
   func stored() throws -> PageTree {
-    var (state, pages): (StateMap, [Page]) = (StateMap(), [])
+    var state: StateMap = StateMap()
+    var pages: [Page] = []
     // any order: the state sorts changes by key.
     try state.apply(values.map { StateMap.Change($0.key, $0.value) })
     let root = try state.save { pages.append($0) }
@@ -84,9 +85,8 @@ enum StateQuestion {
     switch self {
     case .value(let key): return try state.value(of: key).map { [$0] } ?? []
     case .range(let start, let end):
-      var (entries, found): (StateMap.Cursor, [[UInt8]]) = (
-        state.entries(from: start, below: end), []
-      )
+      var entries: StateMap.Cursor = state.entries(from: start, below: end)
+      var found: [[UInt8]] = []
       while let (key, value) = try entries.next() { found += [key, value] }
       return found
     case .root(let edits):

@@ -37,7 +37,8 @@ struct ViewChangeCase: DrawnCase {
 
   func check(_ trace: inout StateTrace) throws(Finding) {
     var parameters = Parameters.withoutDelays
-    (parameters.checkpointInterval, parameters.window) = (2, 4)
+    parameters.checkpointInterval = 2
+    parameters.window = 4
     guard let network = TestNetwork(weights: weights, parameters: parameters) else { return }
     let reference = ReferenceVerifier(network)
     let tree = BlockTree(network)

@@ -54,7 +54,8 @@ struct CallStack: Codable, Sendable {
   /// Function names and locations in alternate lines; empty if no tool is installed.
   private var symbols: String {
     for tool in ["llvm-symbolizer", "addr2line"] where !offsets.isEmpty {
-      let (process, pipe) = (Process(), Pipe())
+      let process = Process()
+      let pipe = Pipe()
       process.executableURL = URL(filePath: "/usr/bin/env")
       process.arguments =
         [tool, "-f", "-i", "-e", Self.executable] + offsets.map { "0x" + String($0, radix: 16) }

@@ -71,7 +71,8 @@ final class CaseProcess {
         }
         usleep(2000)
       }
-      let (status, reason) = (process?.terminationStatus ?? 0, process?.terminationReason)
+      let status = process?.terminationStatus ?? 0
+      let reason = process?.terminationReason
       stop()
       // A process that lost too many threads exits after its last response and is replaced.
       if reason == .uncaughtSignal { return .lost(source, Failure(signal: status)) }

@@ -24,7 +24,8 @@ final class CaseThreadPool: @unchecked Sendable {
     wake = (ends[0], ends[1])
     let writing = ends[1]
     threads = (0..<count).map { _ in CaseThread(wake: writing) }
-    let (test, testCase) = (Test.current, Test.Case.current)
+    let test = Test.current
+    let testCase = Test.Case.current
     for thread in threads {
       Task(executorPreference: thread) { [self] in
         guard let test else { return await serveOutsideTest(thread, body) }
@@ -46,7 +47,10 @@ final class CaseThreadPool: @unchecked Sendable {
   /// Runs cases and waits for them. A case has no result if no thread was left. Returns a case that
   /// hangs; the pool is then unusable.
   func run(_ attempts: [Attempt], watchdog: Watchdog, stopsAtFailure: Bool = false) -> Attempt? {
-    work.withLock { ($0.waiting, $0.stopsAtFailure) = (attempts[...], stopsAtFailure) }
+    work.withLock {
+      $0.waiting = attempts[...]
+      $0.stopsAtFailure = stopsAtFailure
+    }
     // A thread that trapped earlier doesn't report the end of the round.
     let present = threads.filter { $0.trap == nil }
     for _ in present { start.signal() }

@@ -83,10 +83,12 @@ struct WilsonInterval {
 
   init(_ hits: Int, of count: Int, deviations: Double = 3.29) {
     guard count > 0 else {
-      (low, high) = (0, 1)
+      low = 0
+      high = 1
       return
     }
-    let (size, share) = (Double(count), Double(hits) / Double(count))
+    let size = Double(count)
+    let share = Double(hits) / Double(count)
     let square = deviations * deviations
     let centre = share + square / (2 * size)
     let spread =

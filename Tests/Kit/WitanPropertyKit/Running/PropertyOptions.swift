@@ -91,7 +91,9 @@ public struct PropertyOptions: Sendable {
     }
     // More cases may take longer.
     if let newCases, newCases > cases { timeLimit *= newCases / max(1, cases) + 1 }
-    (seed, cases, time) = (newSeed ?? seed, newCases ?? cases, newTime ?? time)
+    seed = newSeed ?? seed
+    cases = newCases ?? cases
+    time = newTime ?? time
   }
 }
 
@@ -113,7 +115,10 @@ extension Trait where Self == PropertyTrait {
   /// Runs only the case of a token, which the report of a failure contains. With a name, the
   /// test's other properties run as usual.
   public static func replay(_ token: String, in name: String? = nil) -> Self {
-    .property { ($0.replay, $0.replayed) = (token, name) }
+    .property {
+      $0.replay = token
+      $0.replayed = name
+    }
   }
 
   public static func cases(_ count: Int) -> Self { .property { $0.cases = count } }

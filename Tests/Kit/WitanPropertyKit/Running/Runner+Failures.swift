@@ -51,7 +51,10 @@ extension Runner {
     repeat {
       let result = evaluator.run(.choices(choices), isExplaining: true)
       all.runs += 1
-      if result?.failure == failure { (all.failures, all.last) = (all.failures + 1, result) }
+      if result?.failure == failure {
+        all.failures = all.failures + 1
+        all.last = result
+      }
     } while all.runs < runs && all.failures < enough && .now < end
     return all
   }
@@ -61,7 +64,8 @@ extension Runner {
     _ first: CaseResult, _ failure: Failure, tries: Int
   ) -> PropertyReport.FailedCase {
     let end = ContinuousClock.now + options.shrinkingTime
-    var (best, attempts) = (first.recording.choices, 0)
+    var best = first.recording.choices
+    var attempts = 0
     let run = { [evaluator] (choices: Choices) -> CaseResult? in
       attempts += 1
       var result = evaluator.run(.choices(choices))
@@ -90,7 +94,8 @@ extension Runner {
     var failed = PropertyReport.FailedCase(
       last?.failure ?? failure, last == nil ? first.recording.choices : best,
       explainedBy: last ?? first)
-    (failed.shrinks, failed.isMinimal) = (attempts, isMinimal && last != nil)
+    failed.shrinks = attempts
+    failed.isMinimal = isMinimal && last != nil
     return failed
   }
 

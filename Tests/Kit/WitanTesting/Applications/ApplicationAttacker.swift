@@ -28,7 +28,9 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
     _ list: [Check<App>],
     at location: SourceLocation
   ) throws(Diagnostic) {
-    (self.make, self.clients, self.location) = (make, clients, location)
+    self.make = make
+    self.clients = clients
+    self.location = location
     checks = list.reduce(into: Checks()) { $1.add(&$0) }
     self.former = former
     if let former, type(of: former).revision >= App.revision {
@@ -51,7 +53,8 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
 
   func search(_ choose: @escaping Chooser) async -> PropertyReport {
     var options = PropertyOptions.current {
-      ($0.failures, $0.choices) = (1, 1 << 22)
+      $0.failures = 1
+      $0.choices = 1 << 22
     }
     options.simplify = { [self] in simplify($0, fails: $1) }
     options.time = options.time.map { $0 / 2 }
@@ -79,7 +82,8 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
 
   func run(_ steps: [Step<App>]) async -> PropertyReport {
     var options = PropertyOptions()
-    (options.replay, options.choices) = (Self.choices(0, nil, steps).token, 1 << 22)
+    options.replay = Self.choices(0, nil, steps).token
+    options.choices = 1 << 22
     isThorough.store(true, ordering: .relaxed)
     return await property("with fixed steps", options) { [self] in
       try check(&$0, nil, inCluster: false)
@@ -128,7 +132,8 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
     var run = try CheckedRun(
       make, former, clients, checks, draw, repetitions: isThorough.load(ordering: .relaxed) ? 16 : 1
     )
-    var (steps, count): ([Step<App>], Int) = ([], 0)
+    var steps: [Step<App>] = []
+    var count: Int = 0
     while let step = try nextStep(
       &draw, count < length ? choose : nil, in: run.state,
       isEarly: former != nil && count < length / 2)

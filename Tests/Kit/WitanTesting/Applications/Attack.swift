@@ -66,7 +66,8 @@ public struct TestClient: Hashable, Sendable, ExpressibleByStringLiteral, Custom
     guard let secret = Ed25519.SecretKey(seed: SHA256.hash(name.utf8Bytes).bytes) else {
       preconditionFailure("libsodium can't start")
     }
-    (self.name, self.secret) = (name, secret)
+    self.name = name
+    self.secret = secret
   }
 
   public init(stringLiteral name: String) { self.init(name) }
@@ -93,7 +94,9 @@ public struct Step<App: ReplicatedApplication>: Codable, Sendable {
 
   /// The key must be that of one of the attack's clients.
   public init(by sender: PublicKey, _ command: App.Command, after delay: Micros = 0) {
-    (self.sender, self.command, self.delay) = (sender, command, delay)
+    self.sender = sender
+    self.command = command
+    self.delay = delay
   }
 
   /// The same step under the earlier revision. The upgrade follows the last of these at the beginning.

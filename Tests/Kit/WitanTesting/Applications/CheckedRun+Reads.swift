@@ -73,7 +73,8 @@ extension CheckedRun {
 
   /// The proof of a public table gives its rows, and no private one. A private table has no proof.
   private func checkProof(of table: RowRange) throws {
-    let (question, map) = (Reading.rows(range: table, limit: .max).question, state.deployed.state)
+    let question = Reading.rows(range: table, limit: .max).question
+    let map = state.deployed.state
     var isRight = try Deployed<App>.certifiedAnswer(to: question, in: map) == nil
     if table.isPublic {
       let (root, proof) = try map.proving {
@@ -95,7 +96,9 @@ extension CheckedRun {
   private func checkFeed(as reader: TestClient) throws {
     let application = state.deployed.application
     guard application.keptEvents > 0 else { return }
-    var (first, cursor, received): (EventCursor, EventCursor, Set<UInt64>) = (.start, .start, [])
+    var first: EventCursor = .start
+    var cursor: EventCursor = .start
+    var received: Set<UInt64> = []
     while cursor.number < state.events.count {
       do {
         let batch: EventBatch<App.Event> = try state.read(.events(after: cursor), as: reader.key)
@@ -109,7 +112,10 @@ extension CheckedRun {
           }
         }
         cursor = batch.cursor
-      } catch Aborted.eventsLost(let oldest) { (first, cursor) = (oldest, oldest) }
+      } catch Aborted.eventsLost(let oldest) {
+        first = oldest
+        cursor = oldest
+      }
     }
     for (number, event) in zip(UInt64(1)..., state.events) where number > first.number {
       let may =
@@ -131,7 +137,8 @@ extension Sandbox {
   /// The rows of all tables, as bytes.
   var entries: [(key: [UInt8], value: [UInt8])] {
     get throws {
-      var (cursor, all) = (deployed.state.entries(), [(key: [UInt8], value: [UInt8])]())
+      var cursor = deployed.state.entries()
+      var all = [(key: [UInt8], value: [UInt8])]()
       while let entry = try cursor.next() {
         if RowRange(prefix: entry.key).isValid { all.append(entry) }
       }

@@ -29,7 +29,8 @@ extension CheckedRun {
     _ block: ExecutedBlock, with old: Old, in state: Sandbox<App>,
     _ subject: @autoclosure () -> String
   ) throws {
-    var (first, second) = (Sandbox(old, continuing: state), state)
+    var first = Sandbox(old, continuing: state)
+    var second = state
     for request in block.requests
     where first.deployed.judge(request, under: Parameters())
       != second.deployed.judge(request, under: Parameters())

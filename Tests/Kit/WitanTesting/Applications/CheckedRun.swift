@@ -37,13 +37,15 @@ struct CheckedRun<App: ReplicatedApplication> {
     _ checks: Checks<App>,
     _ draw: Draw, repetitions: Int
   ) throws {
-    (self.make, self.checks, self.draw, self.repetitions) = (make, checks, draw, repetitions)
+    self.make = make
+    self.checks = checks
+    self.draw = draw
+    self.repetitions = repetitions
     func installed(on old: some ReplicatedApplication) throws -> Sandbox<App> {
       Sandbox(make(), continuing: try Sandbox(old, clients: clients))
     }
-    (state, self.former) = (
-      try former.map { try installed(on: $0) } ?? Sandbox(make(), clients: clients), former
-    )
+    state = try former.map { try installed(on: $0) } ?? Sandbox(make(), clients: clients)
+    self.former = former
     digest = state.deployed.root
     for command in checks.examples { state.known.add(command) }
     try checkInvariants("in the first state")

@@ -61,7 +61,10 @@ private struct RandomDecoder: Decoder, SingleValueDecodingContainer {
     let known: KnownValues
 
     init(_ draw: Draw, keys: [PublicKey], now: Micros, known: KnownValues) {
-      (self.draw, self.keys, self.now, self.known) = (draw, keys, now, known)
+      self.draw = draw
+      self.keys = keys
+      self.now = now
+      self.known = known
     }
   }
 

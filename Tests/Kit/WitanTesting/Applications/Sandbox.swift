@@ -22,13 +22,17 @@ public struct Sandbox<App: ReplicatedApplication>: Sendable {
   static var beginning: Micros { .seconds(1_900_000_000) }
 
   public init(_ application: App, clients: [TestClient] = []) throws {
-    (deployed, self.clients) = (try Deployed(application), clients)
+    deployed = try Deployed(application)
+    self.clients = clients
   }
 
   /// Installs another program on a state, whose revision stays in effect until ``upgrade()``.
   public init(_ application: App, continuing other: Sandbox<some ReplicatedApplication>) {
     deployed = Deployed(application, state: other.deployed.state)
-    (clients, now, height, known) = (other.clients, other.now, other.height, other.known)
+    clients = other.clients
+    now = other.now
+    height = other.height
+    known = other.known
     events = other.events.compactMap { try? CBOR.decode(from: CBOR.encode($0)) }
   }
 
@@ -121,7 +125,8 @@ public struct Sandbox<App: ReplicatedApplication>: Sendable {
   /// Throws if an alarm is aborted, which no client of a network would learn.
   @discardableResult
   mutating func execute(_ block: ExecutedBlock) throws -> [CallResult] {
-    (now, height) = (block.header.timestamp, block.header.height)
+    now = block.header.timestamp
+    height = block.header.height
     let woken = deployed.wake(before: block.requests, in: block.header)
     if let error = woken.error { throw Failure(check: "alarm", "an alarm was lost: \(error)") }
     events += woken.events

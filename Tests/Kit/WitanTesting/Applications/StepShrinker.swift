@@ -39,7 +39,8 @@ struct StepShrinker<App: ReplicatedApplication> {
   /// Later steps may name what the removed one created, or use what it passed to another client.
   private mutating func removeWithRepair() -> Bool {
     for index in best.indices.reversed() where best.count <= 12 {
-      let (rest, sender) = (without(index..<index + 1), best[index].sender)
+      let rest = without(index..<index + 1)
+      let sender = best[index].sender
       func repaired(_ change: (Step<App>) -> Step<App>?) -> [Step<App>] {
         Array(rest[..<index]) + rest[index...].map { change($0) ?? $0 }
       }
@@ -78,7 +79,8 @@ extension Step {
 
   /// The positive integers in the encoding.
   fileprivate var numbers: [(value: UInt64, place: Range<Int>)] {
-    var (offset, found) = (0, [(value: UInt64, place: Range<Int>)]())
+    var offset = 0
+    var found = [(value: UInt64, place: Range<Int>)]()
     let input = CBORInput(bytes)
     while let (kind, argument, end) = try? input.head(at: offset) {
       if kind == .unsigned, argument > 0 { found.append((argument, offset..<end)) }
@@ -89,7 +91,8 @@ extension Step {
 
   /// Nil unless the type keeps the new number.
   fileprivate func replacing(_ old: UInt64, by new: UInt64) -> Step? {
-    var (bytes, number) = (bytes, [UInt8]())
+    var bytes = bytes
+    var number = [UInt8]()
     number.append(.unsigned, new)
     for (value, place) in numbers.reversed() where value == old {
       bytes.replaceSubrange(place, with: number)

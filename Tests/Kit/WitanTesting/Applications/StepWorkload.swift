@@ -68,7 +68,8 @@ struct Accelerated<App: ReplicatedApplication>: Deployment {
   private static var span: Micros { .seconds(2) }
 
   init(_ application: App, _ state: StateMap, through time: Micros) {
-    (self.application, self.state) = (application, state)
+    self.application = application
+    self.state = state
     factor = 1 + time.rawValue / Self.span.rawValue
   }
 

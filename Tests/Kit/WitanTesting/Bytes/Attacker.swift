@@ -17,7 +17,9 @@ struct Attacker<App: Replicated>: Sendable {
     _ make: @escaping @Sendable () -> App, _ options: [AttackOption<App>],
     at location: SourceLocation
   ) throws(Diagnostic) {
-    (self.make, self.location, hasOptions) = (make, location, !options.isEmpty)
+    self.make = make
+    self.location = location
+    hasOptions = !options.isEmpty
     for option in options { option.change(&settings) }
     var taken = Set(Adversaries.all.map(\.name) + [""])
     for name in settings.adversaries.map(\.name) {
@@ -44,7 +46,8 @@ struct Attacker<App: Replicated>: Sendable {
   {
     let lists = Generator<[[UInt8]]>.arrays(of: Generator("operation", operation), count: 0...16)
     var options = PropertyOptions.current {
-      ($0.failures, $0.choices) = (1, 1 << 20)
+      $0.failures = 1
+      $0.choices = 1 << 20
     }
     var alone = options
     // Cases on other threads would disturb the search for side effects.
@@ -80,7 +83,9 @@ struct Attacker<App: Replicated>: Sendable {
       throw Diagnostic("clients can't send these operations", remedy: "give each at least one byte")
     }
     var options = PropertyOptions()
-    (options.cases, options.threads, options.isSaving) = (1, 1, false)
+    options.cases = 1
+    options.threads = 1
+    options.isSaving = false
     options.allowed = [.degeneracy]
     return await property("with fixed operations", options) { draw in
       let operations = admitted(operations, draw)

@@ -32,7 +32,8 @@ extension Inspection {
       throw Failure(
         check: "invariant \(name)", "the invariant \"\(name)\" doesn't hold \(moment())")
     }
-    let (size, limit) = (application.stateBytes.count, settings.stateLimit ?? usualLimit)
+    let size = application.stateBytes.count
+    let limit = settings.stateLimit ?? usualLimit
     guard size > limit else { return }
     throw Failure(
       check: "size",
@@ -64,7 +65,8 @@ extension Inspection {
     guard pair.requests.count == 2, operations.count == 2,
       settings.commutations.contains(where: { $0(operations[0], operations[1]) })
     else { return }
-    var (one, other) = (application, application)
+    var one = application
+    var other = application
     one.execute(pair)
     pair.requests.reverse()
     other.execute(pair)

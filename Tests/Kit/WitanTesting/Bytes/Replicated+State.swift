@@ -13,7 +13,8 @@ extension Replicated {
   /// The snapshot, or all keys and values of the map with their lengths.
   var stateBytes: [UInt8] {
     if let machine = self as? any StateMachine { return machine.snapshot }
-    var (entries, writer) = (savedState.entries(), ByteWriter())
+    var entries = savedState.entries()
+    var writer = ByteWriter()
     while let (key, value) = try? entries.next() {
       writer.write(bytes: key)
       writer.write(bytes: value)

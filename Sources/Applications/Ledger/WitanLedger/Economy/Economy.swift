@@ -126,7 +126,8 @@ package enum RewardShares {
   private static func proportion(_ units: UInt64, _ part: UInt128, of whole: UInt128) -> UInt64 {
     if part == whole { return units }
     let spare = max(0, 64 - whole.leadingZeroBitCount)
-    let (part, whole) = (part >> UInt128(spare), whole >> UInt128(spare))
+    let part = part >> UInt128(spare)
+    let whole = whole >> UInt128(spare)
     return UInt64(UInt128(units) * part / max(1, whole))
   }
 }

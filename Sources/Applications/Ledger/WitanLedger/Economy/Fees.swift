@@ -19,7 +19,10 @@ public struct Fees: Equatable, Sendable, Codable {
   /// No fees and no required deposits, for networks that trust their clients.
   public static var free: Fees {
     var fees = Fees()
-    (fees.work, fees.account, fees.record, fees.attribution) = (0, 0, 0, 0)
+    fees.work = 0
+    fees.account = 0
+    fees.record = 0
+    fees.attribution = 0
     return fees
   }
 

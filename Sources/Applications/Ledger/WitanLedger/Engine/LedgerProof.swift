@@ -45,7 +45,8 @@ extension Ledger {
   /// The number of entries, and the sum of all records' holdings. The sum is zero in every valid
   /// state, because issued units count as negative.
   public func audit() throws -> (entries: Int, holdings: Int128) {
-    var (entries, sum) = (0, Int128(0))
+    var entries = 0
+    var sum = Int128(0)
     var cursor = state.entries()
     while let entry = try cursor.next() {
       guard let record = try Record(key: entry.key, value: entry.value) else { continue }

@@ -91,7 +91,8 @@ extension Draft {
     supply.rewarded = try supply.rewarded.plus(issued)
     supply.held = try supply.held.plus(sum)
     supply.pool = 0
-    (supply.rewardedAt, supply.recent) = (context.timestamp, try supply.recent.plus(issued))
+    supply.rewardedAt = context.timestamp
+    supply.recent = try supply.recent.plus(issued)
     try set(.supply, .supply(supply))
     if sum > 0 { events.append(.rewarded(sum, difficulty: difficulty)) }
     return sum

@@ -14,7 +14,8 @@ extension Draft {
 
   private mutating func hold(_ amount: Amount, of key: PublicKey) throws(LedgerRefusal) {
     guard amount > 0 else { return }
-    var (account, supply) = (try account(key), try supply())
+    var account = try account(key)
+    var supply = try supply()
     account.balance = try account.balance.minus(amount)
     supply.held = try supply.held.plus(amount)
     try set(.account(key), .account(account))

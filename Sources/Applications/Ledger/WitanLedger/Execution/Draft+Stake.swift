@@ -53,7 +53,8 @@ extension Draft {
     // New voting power may be absent at first, and then must not block a quorum.
     guard context.network?.genesis.parameters.epochLength ?? 0 > 0 else { return }
     let members = try epochMembers()
-    var (staying, new): (UInt64, UInt64) = (0, 0)
+    var staying: UInt64 = 0
+    var new: UInt64 = 0
     for name in try roster() {
       guard case let stake = try self.validator(name).stake, stake >= minimum else { continue }
       if members.index(of: name) == nil { new += stake.units } else { staying += stake.units }

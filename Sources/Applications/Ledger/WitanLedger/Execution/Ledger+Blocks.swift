@@ -21,7 +21,9 @@ extension Ledger {
     let receipts = requests.compactMap { LedgerReceipt(apply($0, in: header)) }
     end(header)
     do { try state.commit() } catch {
-      (state, events, transition) = (before, [], nil)
+      state = before
+      events = []
+      transition = nil
       throw .unreadable
     }
     return receipts
@@ -30,9 +32,11 @@ extension Ledger {
   /// Detects double spends before the first request runs: if an account uses one nonce for two
   /// different operations within a block, both are refused.
   public mutating func begin(_ requests: [Request], in header: BlockHeader) {
-    (block, transition) = ((leavesTransitions ? state : nil, 0, []), nil)
+    block = (leavesTransitions ? state : nil, 0, [])
+    transition = nil
     if leavesTransitions { state.beginTransaction() }
-    var (seen, found): ([AccountNonce: LedgerOperation], [Event]) = ([:], [])
+    var seen: [AccountNonce: LedgerOperation] = [:]
+    var found: [Event] = []
     let counts = Dictionary(requests.map { ($0.client, $0.operations.count) }, uniquingKeysWith: +)
     for request in requests where counts[request.client] != 1 {
       for operation in (try? Self.operations(of: request)) ?? [] {

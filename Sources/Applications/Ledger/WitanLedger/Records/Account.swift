@@ -52,7 +52,8 @@ public struct Supply: Equatable, Sendable, Canonical {
     burnt = try Amount(from: &reader)
     pool = try Amount(from: &reader)
     held = try Amount(from: &reader)
-    (rewardedAt, recent) = try (reader.read(), reader.read())
+    rewardedAt = try reader.read()
+    recent = try reader.read()
   }
 }
 
@@ -74,7 +75,10 @@ public struct EpochMembers: Equatable, Sendable, Canonical {
       power = try VotingPower(from: &reader)
     }
 
-    init(_ member: Member) { (id, power) = (member.id, member.power) }
+    init(_ member: Member) {
+      id = member.id
+      power = member.power
+    }
   }
 
   public let epoch: Epoch
@@ -85,7 +89,10 @@ public struct EpochMembers: Equatable, Sendable, Canonical {
     self.init(epoch: epoch, seats: members.map(Seat.init).sorted { $0.id < $1.id })
   }
 
-  init(epoch: Epoch, seats: [Seat]) { (self.epoch, self.seats) = (epoch, seats) }
+  init(epoch: Epoch, seats: [Seat]) {
+    self.epoch = epoch
+    self.seats = seats
+  }
 
   static let limit = Membership.memberLimit
 
@@ -98,7 +105,8 @@ public struct EpochMembers: Equatable, Sendable, Canonical {
 
   /// A member's index in `seats`; nil for other validators.
   func index(of id: ReplicaID) -> Int? {
-    var (low, high) = (0, seats.count)
+    var low = 0
+    var high = seats.count
     while low < high {
       let middle = (low + high) / 2
       if seats[middle].id < id { low = middle + 1 } else { high = middle }

@@ -43,7 +43,8 @@ public struct StateTransition: Equatable, Sendable {
   {
     let sorted = changes.sorted { $0.key.lexicographicallyPrecedes($1.key) }
     let ((before, after, sum), proof) = try state.proving { state in
-      var (next, sum) = (state, Int128(0))
+      var next = state
+      var sum = Int128(0)
       for change in sorted { sum += try Self.record(change.key, in: state)?.holdings ?? 0 }
       try next.apply(sorted)
       return try (state.root, next.root, sum)
@@ -102,14 +103,15 @@ public struct StateTransition: Equatable, Sendable {
       try next.commit()
       root = try next.root
     } catch { throw .unproved(error) }
-    var (had, has): (Int128, Int128) = (0, 0)
+    var had: Int128 = 0
+    var has: Int128 = 0
     var offender: [UInt8]?
     for change in changes {
-      let (old, new) = (
-        try Self.record(change.key, in: state), try Self.record(change.key, in: changed)
-      )
+      let old = try Self.record(change.key, in: state)
+      let new = try Self.record(change.key, in: changed)
       try Self.checkRules(change.key, from: old, to: new)
-      let (held, holds) = (old?.holdings ?? 0, new?.holdings ?? 0)
+      let held = old?.holdings ?? 0
+      let holds = new?.holdings ?? 0
       if held != holds { offender = change.key }
       had += held
       has += holds
@@ -247,7 +249,8 @@ public struct LedgerHistory: Sendable {
     }
     try transition.check(on: chain)
     try transition.check(economy, after: transition.supplies?.before)
-    (height, root) = (transition.height, transition.after)
+    height = transition.height
+    root = transition.after
   }
 }
 

@@ -34,7 +34,9 @@ public struct LedgerAgent: Sendable {
     if let awaited, now < awaited.until, !ledger.hasPunished(awaited.vote) { return [] }
     guard now >= restsUntil else { return [] }
     let limit = ledger.network?.genesis.parameters.requestByteLimit ?? .max
-    var (trial, operations, room) = (ledger, [LedgerOperation](), Int(min(limit, 1 << 16)) / 4 * 3)
+    var trial = ledger
+    var operations = [LedgerOperation]()
+    var room = Int(min(limit, 1 << 16)) / 4 * 3
     for index in waiting.indices where waiting[index].due <= now && room > 0 {
       var operation = waiting[index].operation
       guard operation.isVerdict || operations.isEmpty else { break }

@@ -17,7 +17,8 @@ public struct ClaimOutcome: Hashable, Sendable, CodableAsBytes {
 
   /// Creates an outcome. The difficulty is clamped, and zero for a claim that isn't proved.
   public init(claim: Digest, isProved: Bool, difficulty: UInt64, solver: SolverVersion = .none) {
-    (self.claim, self.solver) = (claim, solver)
+    self.claim = claim
+    self.solver = solver
     self.isProved = isProved
     self.difficulty = isProved ? min(difficulty, Self.difficultyLimit) : 0
   }

@@ -82,9 +82,8 @@ extension RollupValidator {
         effects.append(
           .send([Kind.control.rawValue] + ((try? CBOR.encode(control)) ?? []), to: peer.replica))
       case .deliver(let message, let peer):
-        let (isVote, content) = (
-          message.payload[0] == Kind.vote.rawValue, Array(message.payload.dropFirst())
-        )
+        let isVote = message.payload[0] == Kind.vote.rawValue
+        let content = Array(message.payload.dropFirst())
         let judgement = isVote ? admit(vote: content, at: now) : admit(transactions: content)
         route(.judged(message.id, judgement), at: now)
         if isVote, judgement == .accept {
@@ -111,10 +110,11 @@ extension RollupValidator {
     -> GossipRouter<[UInt8]>.ValidationResult
   {
     guard let vote = try? Vote(decoding: bytes) else { return .reject }
-    let (slot, present, isProposal) = (
-      vote.header.slot, table.slot(at: now), vote.signer == vote.proposer
-    )
-    let (first, proposer) = (rounds[slot]?.votes[vote.signer], proposer(of: slot))
+    let slot = vote.header.slot
+    let present = table.slot(at: now)
+    let isProposal = vote.signer == vote.proposer
+    let first = rounds[slot]?.votes[vote.signer]
+    let proposer = proposer(of: slot)
     let isSecond =
       isProposal && first?.signature != vote.signature
       && rounds[slot]?.equivocators.contains(vote.signer) == false

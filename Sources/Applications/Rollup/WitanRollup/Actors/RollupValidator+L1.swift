@@ -33,7 +33,8 @@ extension RollupValidator {
   /// The next transaction for L1; empty if none is due. One that was lost or refused comes again if it is still needed.
   public mutating func nextCalls(at now: Micros) -> [ContractCall] {
     guard let status else { return [] }
-    let (present, key) = (table.slot(at: now), signer.publicKey)
+    let present = table.slot(at: now)
+    let key = signer.publicKey
     if !status.hasContributed, status.committee.contributors(table).contains(key),
       status.committee.epoch == table.epoch(of: present),
       let call = status.committee.contribution(by: signer)
@@ -112,7 +113,8 @@ extension RollupValidator {
     if let claims, open.finalisedAt != nil, claims == (try? EpochStatement(open.sent).claims) {
       session?.claims = claims
     } else {
-      (session, proverFailures) = (nil, proverFailures + 1)
+      session = nil
+      proverFailures = proverFailures + 1
     }
   }
 }

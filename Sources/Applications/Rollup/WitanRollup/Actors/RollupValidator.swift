@@ -90,8 +90,10 @@ public struct RollupValidator: Sendable {
   public init(
     _ genesis: RollupGenesis, signer: Signer, scheme: SignatureScheme, seed: UInt64, at now: Micros
   ) throws {
-    (state, stakers) = (try WorldState(genesis, scheme: scheme), Set(genesis.validators))
-    (self.signer, startedAt) = (signer, now)
+    state = try WorldState(genesis, scheme: scheme)
+    stakers = Set(genesis.validators)
+    self.signer = signer
+    startedAt = now
     var parameters = GossipParameters()
     parameters.awaitsValidation = true
     router = try GossipRouter(node: -1, parameters: parameters, draw: Draw(seed: seed))
@@ -190,7 +192,8 @@ public struct RollupValidator: Sendable {
   }
 
   private mutating func verify(_ proposal: Vote, attesting maySign: Bool, at now: Micros) {
-    let (header, slot) = (proposal.header, proposal.header.slot)
+    let header = proposal.header
+    let slot = proposal.header.slot
     let parents = [state, rounds[slot.previous]?.state, rounds[slot.previous.previous]?.state]
       .compactMap(\.self)
     guard let parent = parents.first(where: { $0.archive == header.previous }) else { return }

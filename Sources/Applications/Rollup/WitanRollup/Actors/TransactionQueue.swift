@@ -42,7 +42,8 @@ public struct TransactionQueue: Sendable {
     guard waiting[key]?.transaction != transaction, block(of: transaction.digest) == nil else {
       return false
     }
-    let (account, previous) = (state[key.first], waiting[Pair(key.first, key.second &- 1)])
+    let account = state[key.first]
+    let previous = waiting[Pair(key.first, key.second &- 1)]
     guard waiting[key] == nil, key.second >= account.nonce,
       allowingGap || previous != nil || key.second == account.nonce
     else { throw .wrongNonce }

@@ -18,7 +18,8 @@ public struct RollupGenesis: Hashable, Sendable, CanonicalAsCBOR {
   static let deposits = Amount.tokens(1_000_000)
 
   public init(owner: PublicKey, validators: [PublicKey]) {
-    (self.owner, self.validators) = (owner, validators)
+    self.owner = owner
+    self.validators = validators
   }
 
   /// Binds signatures to this rollup, also if its L1 is recovered under another genesis.
@@ -31,9 +32,9 @@ public struct RollupGenesis: Hashable, Sendable, CanonicalAsCBOR {
     else { throw .malformed }
     table.origin = start
     var rules = RollupRules(timetable: table, owners: [owner], approvals: 1, slasher: owner)
-    (rules.committeeSize, rules.transactionLimit, rules.minimumStake) = (
-      committeeSize, 400, .tokens(10_000)
-    )
+    rules.committeeSize = committeeSize
+    rules.transactionLimit = 400
+    rules.minimumStake = .tokens(10_000)
     return rules
   }
 
@@ -42,8 +43,10 @@ public struct RollupGenesis: Hashable, Sendable, CanonicalAsCBOR {
   ) throws(ContractRefusal) -> Contracts {
     var genesis = Contracts.Genesis()
     genesis.validators = validators.map { ($0, Self.stake) }
-    (genesis.treasury, genesis.rewards) = (.tokens(100_000_000), .tokens(100_000_000))
-    (genesis.deposits, genesis.randomness) = (Self.deposits, chain)
+    genesis.treasury = .tokens(100_000_000)
+    genesis.rewards = .tokens(100_000_000)
+    genesis.deposits = Self.deposits
+    genesis.randomness = chain
     return try Contracts(
       rules(), genesis: genesis,
       network: .init(chain: chain, scheme: scheme, adjudicator: adjudicator))

@@ -15,7 +15,10 @@ public struct RollupTransaction: Hashable, Sendable, CodableAsBytes {
   public init(
     _ amount: Amount, to receiver: PublicKey, nonce: UInt64, by signer: Signer, chain: Digest
   ) {
-    (sender, self.receiver, self.amount, self.nonce) = (signer.publicKey, receiver, amount, nonce)
+    sender = signer.publicKey
+    self.receiver = receiver
+    self.amount = amount
+    self.nonce = nonce
     signature = signedBytes(chain).withUnsafeBytes(signer.sign)
   }
 
@@ -45,7 +48,10 @@ public struct RollupTransaction: Hashable, Sendable, CodableAsBytes {
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
-    (sender, receiver, amount) = try (reader.read(), reader.read(), reader.read())
-    (nonce, signature) = try (reader.read(), reader.read())
+    sender = try reader.read()
+    receiver = try reader.read()
+    amount = try reader.read()
+    nonce = try reader.read()
+    signature = try reader.read()
   }
 }

@@ -13,7 +13,9 @@ public struct WorldState: Sendable {
   private var accounts = StateMap()
 
   public init(_ genesis: RollupGenesis, scheme: SignatureScheme) throws(ContractRefusal) {
-    (rules, chain, self.scheme) = (try genesis.rules(), genesis.chain, scheme)
+    rules = try genesis.rules()
+    chain = genesis.chain
+    self.scheme = scheme
     self[genesis.owner].balance = RollupGenesis.deposits
   }
 
@@ -48,7 +50,8 @@ public struct WorldState: Sendable {
       next.transactions.append(transaction)
     }
     try? next.accounts.commit()
-    let (value, count) = (header?.valueAfter ?? RollupGenesis.deposits, next.transactions.count)
+    let value = header?.valueAfter ?? RollupGenesis.deposits
+    let count = next.transactions.count
     let fees = min(value, rules.transactionFee.times(UInt64(count)))
     next.header = RollupHeader(
       number: number.next, slot: slot, previous: archive, stateRoot: next.root,

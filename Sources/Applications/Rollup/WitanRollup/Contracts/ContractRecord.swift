@@ -128,8 +128,10 @@ extension StakeRecord {
   public init(from reader: inout ByteReader) throws(Malformed) {
     amount = try Amount(from: &reader)
     lastSeen = try Epoch(from: &reader)
-    (firstEpoch, id) = try (reader.read(), reader.read())
-    let (first, end): (SlotNumber, SlotNumber) = try (reader.read(), reader.read())
+    firstEpoch = try reader.read()
+    id = try reader.read()
+    let first: SlotNumber = try reader.read()
+    let end: SlotNumber = try reader.read()
     guard first <= end else { throw .invalid("slots") }
     attested = first..<end
     switch try reader.readUInt8() {

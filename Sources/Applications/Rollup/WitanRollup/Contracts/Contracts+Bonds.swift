@@ -39,7 +39,8 @@ extension ContractDraft {
   /// slashed if none is.
   mutating func isCoordinating(_ key: PublicKey) throws(ContractRefusal) -> Bool {
     guard let bonds = rules.bonds else { return false }
-    let (table, now) = (rules.timetable, try slot())
+    let table = rules.timetable
+    let now = try slot()
     let first = table.epoch(of: SlotNumber(now.rawValue - min(now.rawValue, bonds.slots)))
     for number in first.rawValue...table.epoch(of: now).rawValue {
       if try coordinators(of: Epoch(number)).first == key { return true }

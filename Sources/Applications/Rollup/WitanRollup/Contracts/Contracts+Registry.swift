@@ -109,7 +109,8 @@ extension ContractDraft {
     to tip: BlockNumber, _ archive: Digest, in slot: SlotNumber, from sender: PublicKey
   ) throws(ContractRefusal) {
     guard var stake = tx[L1.stakes[sender]], stake.isActive else { throw .notActive }
-    let (epoch, head) = (rules.timetable.epoch(of: slot), try head())
+    let epoch = rules.timetable.epoch(of: slot)
+    let head = try head()
     guard slot >= stake.attested.upperBound, try slot <= self.slot().next,
       try epoch.next >= self.epoch()
     else { throw .roundOver }

@@ -61,7 +61,9 @@ public struct Contracts: Sendable {
     guard rules.fault == nil else { throw .malformed }
     self.rules = rules
     self.network = network
-    var (head, treasury, registry) = (ChainHead(), Treasury(), Registry())
+    var head = ChainHead()
+    var treasury = Treasury()
+    var registry = Registry()
     treasury.free = genesis.treasury
     treasury.rewards = genesis.rewards
     treasury.deposits = genesis.deposits
@@ -78,8 +80,10 @@ public struct Contracts: Sendable {
     else { throw .duplicateKey }
     do {
       try start { tx in
-        (tx[L1.clock], tx[L1.head]) = (L1Block(height: 0, time: 0), head)
-        (tx[L1.treasury], tx[L1.registry]) = (treasury, registry)
+        tx[L1.clock] = L1Block(height: 0, time: 0)
+        tx[L1.head] = head
+        tx[L1.treasury] = treasury
+        tx[L1.registry] = registry
         tx[L1.seed] = NextSeed(value: genesis.randomness)
         for (key, amount) in genesis.balances {
           tx[L1.accounts[key], default: L1Account()].balance = amount
@@ -101,7 +105,8 @@ public struct Contracts: Sendable {
   mutating func change(
     in block: L1Block, _ body: (inout ContractDraft) throws(ContractRefusal) -> Void
   ) throws(ContractRefusal) -> [ContractEvent] {
-    let (application, height) = (application, SequenceNumber(block.height.rawValue))
+    let application = application
+    let height = SequenceNumber(block.height.rawValue)
     do {
       return try transact(by: PublicKey(), in: height, at: block.time) {
         try application.run(in: &$0, body)

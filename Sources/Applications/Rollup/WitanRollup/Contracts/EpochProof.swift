@@ -40,7 +40,8 @@ public struct EpochStatement: Hashable, Sendable {
       posts.append(before .== Self.term("after", index) + fees)
       if index > 0 { posts.append(before .== Self.term("after", index - 1)) }
     }
-    let (first, last) = (range.lowerBound, range.upperBound - 1)
+    let first = range.lowerBound
+    let last = range.upperBound - 1
     var intent = Intent.conservation(
       "blocks \(headers[first].number) to \(headers[last].number) conserve value",
       accounts: [

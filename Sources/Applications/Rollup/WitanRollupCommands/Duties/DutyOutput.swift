@@ -30,9 +30,9 @@ struct DutyOutput {
           entry.address.utf8.count > 12 ? "\(entry.address.prefix(10))…" : entry.address),
         TextTable.Cell(last.map { Human.time($0) } ?? "never"),
         "\(entry.missedAttestationsStreak)", Self.share(entry.missedAttestationsRate),
-        Self.slots(of: entry.why.filter { $0.kind != .proposerAssigned }),
+        Self.slots(of: entry.why.filter { $0.duty == .attestation }),
         "\(entry.missedProposalsStreak)", Self.share(entry.missedProposalsRate),
-        Self.slots(of: entry.why.filter { $0.kind == .proposerAssigned }))
+        Self.slots(of: entry.why.filter { $0.duty == .proposal }))
     }
     output.table(table)
     output.line()
@@ -47,7 +47,7 @@ struct DutyOutput {
   }
 
   /// The last missed slots, with ranges: `…, 5–9, 12`.
-  private static func slots(of misses: [Event]) -> TextTable.Cell {
+  private static func slots(of misses: [Inactivity.Miss]) -> TextTable.Cell {
     var ranges: [ClosedRange<UInt32>] = []
     for slot in misses.map(\.slot) {
       if let last = ranges.last, last.upperBound + 1 == slot {

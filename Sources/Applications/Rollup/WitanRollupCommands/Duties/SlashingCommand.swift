@@ -6,9 +6,15 @@ import WitanText
 
 /// `witan events slashing`: a comparison of slashing models on a recorded run.
 package struct SlashingCommand: Sendable {
+  enum Choice: Hashable, Sendable {
+    /// Print all models instead of applying any.
+    case list
+    /// Names with optional numbers.
+    case models([String])
+  }
+
   var file: String?
-  /// Names with optional numbers, or only `list`.
-  var models = ["streak", "rate", "payload-largest", "equivocation"]
+  var models = Choice.models(["streak", "rate", "payload-largest", "equivocation"])
   /// The trusted node; by default the one that received most blocks.
   var node: Int?
   /// The number of other nodes whose views are compared.
@@ -40,7 +46,7 @@ package struct SlashingCommand: Sendable {
         "a strict model and one with votes"),
     ]
   ) { options, output in
-    guard options.models != ["list"] else {
+    guard case .models(let names) = options.models else {
       output.show(NamedModel.all.map { facts(of: $0) })
       return .success
     }
@@ -51,7 +57,7 @@ package struct SlashingCommand: Sendable {
     let listeners = log.listeners
     let node = try InactivityCommand.trustedNode(options.node, among: listeners, of: file)
     var trial = SlashingTrial(
-      options.models.compactMap { name in NamedModel.model(called: name).map { (name, $0) } },
+      names.compactMap { name in NamedModel.model(called: name).map { (name, $0) } },
       trusting: node,
       comparedWith: Array(listeners.filter { $0 != node }.prefix(options.others)))
     trial.add(contentsOf: log)
@@ -96,7 +102,7 @@ package struct SlashingCommand: Sendable {
   }
 }
 
-extension ValueKind where Value == [String] {
+extension ValueKind where Value == SlashingCommand.Choice {
   /// Names of slashing models separated by commas, or `list`.
   fileprivate static var models: ValueKind {
     let words = NamedModel.all.map { Candidate($0.name, meaning: $0.summary) }
@@ -104,10 +110,11 @@ extension ValueKind where Value == [String] {
       placeholder: "NAME,…",
       candidates: .words(words + [Candidate("list", meaning: "describe all models")]),
       parse: { (text) throws(Diagnostic) in
+        if text == "list" { return .list }
         let names = text.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
-        for name in names where text != "list" { try SlashingCommand.check(name) }
-        return names
+        for name in names { try SlashingCommand.check(name) }
+        return .models(names)
       },
-      format: { $0.joined(separator: ",") })
+      format: { if case .models(let names) = $0 { names.joined(separator: ",") } else { "list" } })
   }
 }

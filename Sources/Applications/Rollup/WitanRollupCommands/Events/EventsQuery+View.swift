@@ -23,7 +23,8 @@ extension EventsQuery {
     }
     let instant = options.instant.map { "at \(Human.time($0))" } ?? "at the end"
     output.line("Validator \(validator) \(instant)\(location ?? ""):", style: .strong)
-    let (facts, slots) = (facts(of: view), slots(of: view))
+    let facts = facts(of: view)
+    let slots = slots(of: view)
     output.record((facts + [Fact("slots", .array(slots.map(\.json)))]).json)
     output.table(facts.table, indent: 2)
     output.line()

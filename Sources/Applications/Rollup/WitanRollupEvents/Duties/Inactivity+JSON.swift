@@ -21,23 +21,23 @@ extension Inactivity.Entry {
       "missedProposalsRate": .number(missedProposalsRate),
       "missedAttestationsRate": .number(missedAttestationsRate),
       "joinedAt": .string(joinedAt.date),
-      "why": .array(why.map(\.missJSON)),
+      "why": .array(why.map(\.json)),
     ]
   }
 }
 
-extension Event {
-  /// The event as the reason for a missed duty.
-  fileprivate var missJSON: JSON {
+extension Inactivity.Miss {
+  fileprivate var json: JSON {
     var event: [JSON.Member] = [
-      .init(key: "event_type", value: .string(kind.name)),
-      .init(key: "timestamp_ms", value: .millis(time)),
+      .init(key: "event_type", value: .string(cause.kind.name)),
+      .init(key: "timestamp_ms", value: .millis(cause.time)),
     ]
-    for (key, validator) in [("actor", actor), ("subject", subject)] where validator != .noNode {
+    for (key, validator) in [("actor", cause.actor), ("subject", cause.subject)]
+    where validator != .noNode {
       event.append(.init(key: key, value: .count(validator.rawValue)))
     }
     return [
-      "slot": .count(slot), "missed": kind == .proposerAssigned ? "proposal" : "attestation",
+      "slot": .count(slot), "missed": .string(duty.rawValue),
       "event": .object(event),
     ]
   }

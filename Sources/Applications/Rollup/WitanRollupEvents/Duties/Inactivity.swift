@@ -6,6 +6,16 @@ import WitanEvents
 ///
 /// Each validator with at least one miss is listed. The slasher decides which of them to slash.
 public struct Inactivity: Hashable, Sendable {
+  /// A duty that a validator missed, and the reason why it was due.
+  public struct Miss: Hashable, Sendable {
+    public enum Duty: String, Sendable { case proposal, attestation }
+
+    public let duty: Duty
+    /// The assignment of the proposer, or the proposal or arrival of the block to attest to.
+    public let cause: Event
+
+    public var slot: UInt32 { cause.slot }
+  }
 
   /// A validator that missed duties since it was last active.
   public struct Entry: Hashable, Sendable {
@@ -25,9 +35,8 @@ public struct Inactivity: Hashable, Sendable {
     /// The share of attestations missed in the window; 0 if none were due.
     public let missedAttestationsRate: Double
     public let joinedAt: Micros
-    /// The misses of both streaks, oldest first. Each is the event that made the duty due: the
-    /// assignment of the proposer, or the proposal or arrival of the block to attest to.
-    public let why: [Event]
+    /// The misses of both streaks, oldest first.
+    public let why: [Miss]
 
     public var streak: Int { missedAttestationsStreak + missedProposalsStreak }
   }

@@ -20,7 +20,7 @@ struct ValidatorSet: Sendable {
 
   private var totals: [Totals] = []
   /// All misses, each linked to the validator's previous one.
-  private var misses: [(miss: Event, before: Int32)] = []
+  private var misses: [(miss: Inactivity.Miss, before: Int32)] = []
 
   mutating func record(_ view: EpochView, _ epoch: EpochDuties, isInWindow: Bool) {
     for (seat, member) in view.members.enumerated() {
@@ -54,22 +54,22 @@ struct ValidatorSet: Sendable {
       totals[index].proposals += 1
       let turn = Event(
         .proposerAssigned, at: slot.assignedAt, slot: slot.number, subject: slot.leader)
-      add(turn, of: index)
+      add(.init(duty: .proposal, cause: turn), of: index)
     }
     if result.contains(.missedAttestation) {
       totals[index].attestations += 1
-      add(slot.proposal(to: observer ?? .noNode), of: index)
+      add(.init(duty: .attestation, cause: slot.proposal(to: observer ?? .noNode)), of: index)
     }
   }
 
-  private mutating func add(_ miss: Event, of index: Int) {
+  private mutating func add(_ miss: Inactivity.Miss, of index: Int) {
     misses.append((miss, totals[index].last))
     totals[index].last = Int32(misses.count - 1)
   }
 
   /// Forgets all misses but each validator's last one, so that every entry keeps a reason.
   mutating func forgetMisses() {
-    var kept: [(Event, Int32)] = []
+    var kept: [(Inactivity.Miss, Int32)] = []
     for index in totals.indices where totals[index].last >= 0 {
       kept.append((misses[Int(totals[index].last)].miss, -1))
       totals[index].last = Int32(kept.count - 1)
@@ -80,7 +80,7 @@ struct ValidatorSet: Sendable {
   func entries(_ validators: [ValidatorRecord]) -> [Inactivity.Entry] {
     var entries: [Inactivity.Entry] = []
     for (index, total) in totals.enumerated() where total.last >= 0 {
-      var why: [Event] = []
+      var why: [Inactivity.Miss] = []
       var next = total.last
       while next >= 0 {
         why.append(misses[Int(next)].miss)

@@ -16,7 +16,10 @@ public struct NamedModel: Sendable {
     _ name: String, _ summary: String, _ number: Number? = nil,
     make: @escaping @Sendable (Int) -> any SlashingModel
   ) {
-    (self.name, self.summary, self.number, self.make) = (name, summary, number, make)
+    self.name = name
+    self.summary = summary
+    self.number = number
+    self.make = make
   }
 
   public func model(_ number: Int? = nil) -> any SlashingModel {

@@ -63,7 +63,8 @@ public struct SlashingTrial: EventView {
     case .epochStart:
       while book.isCrowded(by: PayloadModel.lookBack) { book.forgetEpoch() }
     case .slotEnd:
-      (slots, end) = (slots + 1, event.time)
+      slots = slots + 1
+      end = event.time
       judge(at: event.time)
       vote(in: event.slot, at: event.time)
     // The recording goes on until L1 is final, long after the last epoch.

@@ -117,7 +117,8 @@ public struct SlotResults: EventView {
   private mutating func change(_ event: Event, _ body: (inout SlotResult) -> Void) {
     guard event.slot != Event.noSlot else { return }
     var result = SlotResult(slot: event.slot)
-    (result.epoch, result.committee) = (epoch, committee)
+    result.epoch = epoch
+    result.committee = committee
     body(&results[event.slot, default: result])
   }
 }

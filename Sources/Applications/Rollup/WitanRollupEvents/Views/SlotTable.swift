@@ -9,7 +9,8 @@ package struct SlotTable<Element: Sendable>: Sendable {
   private func index(of slot: UInt32) -> Int {
     guard let last = slots.last, slot <= last else { return slots.count }
     if slot == last { return slots.count - 1 }
-    var (low, high) = (0, slots.count - 1)
+    var low = 0
+    var high = slots.count - 1
     while low < high {
       let middle = (low + high) / 2
       if slots[middle] < slot { low = middle + 1 } else { high = middle }

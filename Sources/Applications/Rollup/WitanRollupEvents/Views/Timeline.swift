@@ -68,7 +68,10 @@ public struct Timeline: Sendable {
 
   private func entry(_ event: Event, _ progress: inout Progress) -> Entry {
     // The committee is drawn after the first event of a slot and before its start.
-    if event.kind == .slotStart { (progress.start, progress.committee) = (event.time, committee) }
+    if event.kind == .slotStart {
+      progress.start = event.time
+      progress.committee = committee
+    }
     let isAttestation =
       event.kind == .attestationReceived || event.kind == .attestationCreated
     let isNew = isAttestation && progress.attesters.insert(event.actor).inserted

@@ -16,7 +16,8 @@ public struct FernetL1: Sendable {
   private let dice: Dice
 
   init(_ scenario: FernetScenario, draw: Draw) {
-    (gasPrice, blobPrice) = (scenario.gasPrice, scenario.blobPrice)
+    gasPrice = scenario.gasPrice
+    blobPrice = scenario.blobPrice
     dice = Dice(draw.split("l1"))
   }
 

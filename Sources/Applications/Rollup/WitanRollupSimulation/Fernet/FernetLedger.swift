@@ -76,7 +76,8 @@ public struct FernetLedger: Sendable {
   public subscript(account: Account) -> Int64 { accounts[Self.index(of: account)] }
 
   public var supply: Supply {
-    var (circulating, staked) = (self[.relay] + self[.outside], self[.bond])
+    var circulating = self[.relay] + self[.outside]
+    var staked = self[.bond]
     for agent in 0..<(accounts.count - 5) / 2 {
       circulating += self[.balance(agent)]
       staked += self[.stake(agent)]

@@ -101,7 +101,8 @@ extension FernetRun {
   }
 
   private mutating func changeStake(of agent: Int, isWanted: Bool) {
-    let (stake, minimum) = (ledger[.stake(agent)], scenario.minimumStake.units)
+    let stake = ledger[.stake(agent)]
+    let minimum = scenario.minimumStake.units
     switch standings[agent] {
     case .leaving(let end):
       guard end <= l1.height else { return }
@@ -179,7 +180,8 @@ extension FernetRun {
   private var isBlobAffordable: Bool { l1.blobPrice <= scenario.gasLimit }
 
   mutating func postBond() -> Bool {
-    let (leader, bond) = (round.candidates[0], scenario.bond.units)
+    let leader = round.candidates[0]
+    let bond = scenario.bond.units
     let solvent = market.first { ledger[.balance($0)] >= bond + bondBill.gas.units }
     let prover = (word(.market) < UInt64(share: scenario.market) ? solvent : nil) ?? leader
     // A leader that seeks profit doesn't wait to be slashed if the prover declines.
@@ -188,7 +190,8 @@ extension FernetRun {
 
   private mutating func postBond(by prover: Int) -> Bool {
     let bond = scenario.bond.units
-    var (gain, cost) = (income * scenario.proverShare, (bondBill + proofBill).total)
+    var gain = income * scenario.proverShare
+    var cost = (bondBill + proofBill).total
     if prover == round.candidates[0] {
       gain += income * scenario.sequencerShare + scenario.bondSlash
       cost += revealBill.total
@@ -237,7 +240,8 @@ extension FernetRun {
         scenario.proving, word(.acting, agent), chances: length.maximum, gain: gain,
         cost: bill.total)
       guard isWanted, pay(bill, by: agent) else { continue }
-      (round.prover, round.isProved) = (agent, true)
+      round.prover = agent
+      round.isProved = true
       return true
     }
     return false

@@ -94,7 +94,9 @@ public struct FernetRun: Sendable {
   public mutating func step() -> Step? {
     guard !isOver else { return nil }
     ledger.transfers = []
-    let (number, start, ended) = (history.rounds + 1, l1.height, phase)
+    let number = history.rounds + 1
+    let start = l1.height
+    let ended = phase
     if phase == .staking { round = Round(start: start) }
     let leader = round.candidates.first
     let isSuccess = perform()

@@ -150,7 +150,8 @@ extension ValueKind where Value == Double {
       placeholder: placeholder,
       parse: { (text) throws(Diagnostic) in
         if let value = Double(decimal: text), range.contains(value) { return value.magnitude }
-        let (low, high) = (range.lowerBound.shortDescription, Human.number(range.upperBound))
+        let low = range.lowerBound.shortDescription
+        let high = Human.number(range.upperBound)
         throw Diagnostic("is not a number in its range", remedy: "give one from \(low) to \(high)")
       },
       format: { $0.shortDescription })

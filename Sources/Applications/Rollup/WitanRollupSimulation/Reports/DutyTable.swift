@@ -48,7 +48,8 @@ struct DutyTable: Sendable {
 
   private static func ranges(_ numbers: [UInt32], _ size: Int) -> [String] {
     stride(from: 0, to: numbers.count, by: size).map { first in
-      let (low, high) = (numbers[first], numbers[min(first + size, numbers.count) - 1])
+      let low = numbers[first]
+      let high = numbers[min(first + size, numbers.count) - 1]
       return low == high ? "\(low)" : "\(low)–\(high)"
     }
   }

@@ -97,7 +97,8 @@ package struct SlotHistory: EventView {
 
   /// Validators come and go at the start of a slot, so presence at its end holds for all of it.
   private mutating func close(_ slot: UInt32) {
-    let (available, session) = (validators - absent.count, committee.count { !absent.contains($0) })
+    let available = validators - absent.count
+    let session = committee.count { !absent.contains($0) }
     let threshold = committee.count * 2 / 3 + 1
     change(slot) { record in
       record.available = max(0, available)

@@ -92,7 +92,8 @@ package struct ValidatorNetworkReport: EventReport {
       }
     }
     for index in entries.indices {
-      let (first, last) = (Int(entries[index].from), Int(entries[index].until ?? 1) - 1)
+      let first = Int(entries[index].from)
+      let last = Int(entries[index].until ?? 1) - 1
       let name = Self.outcomes[entries[index].kind].rawValue
       let slots = first == last ? "slot \(first)" : "slots \(first) to \(last)"
       entries[index].tip = "\(slots): \(name)"
@@ -241,9 +242,9 @@ package struct ValidatorNetworkReport: EventReport {
     var table = DataTable(["validator", "duties", "attested", "missed", "missed share", "proposed"])
     let proposals = Dictionary(grouping: history.slots.filter(\.isProposed), by: \.result.proposer)
     for total in duties.views(seenBy: nil).totals.prefix(Self.mostRows) {
-      let (due, missed, share) = (
-        total.attestationsDue, total.attestationsMissed, total.missedShare
-      )
+      let due = total.attestationsDue
+      let missed = total.attestationsMissed
+      let share = total.missedShare
       table.append([
         .count(total.validator.rawValue), .count(due), .count(due - missed), .count(missed),
         .init(NumberForm.percent.text(share), value: share, share: share),

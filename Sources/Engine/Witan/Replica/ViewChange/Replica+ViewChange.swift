@@ -15,7 +15,8 @@ extension Replica {
     let isTimeout = waited > pacemaker.viewTimeout / 2
     pacemaker.endView(of: currentLeader, isTimeout: isTimeout, among: members)
     endTerm(into: &effects)
-    (view, phase) = (next, .changingView)
+    view = next
+    phase = .changingView
     recordRoundProgress()
     let viewChange = seal(
       .viewChange, ViewChangeBody(stable: stable, locks: locks), view: next,
@@ -32,12 +33,15 @@ extension Replica {
   mutating func waitFor(view later: View, into effects: inout Effects) {
     guard later > view else { return }
     endTerm(into: &effects)
-    (view, phase, openingSince) = (later, .changingView, now)
+    view = later
+    phase = .changingView
+    openingSince = now
   }
 
   /// Resets everything that belongs to a view, except for its votes.
   mutating func endTerm(into effects: inout Effects) {
-    (awaited, openingSince) = (nil, nil)
+    awaited = nil
+    openingSince = nil
     requestedBlocks.removeAll()
     servedBlocks.removeAll()
     proposer.reset()

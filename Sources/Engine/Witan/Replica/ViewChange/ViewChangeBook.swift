@@ -27,7 +27,8 @@ struct ViewChangeBook: Sendable {
   /// share a bit, which is set if all their view-changes are here.
   func heard(from view: View) -> UInt64 {
     guard !latest.isEmpty else { return 0 }
-    var (known, missing): (UInt64, UInt64) = (0, 0)
+    var known: UInt64 = 0
+    var missing: UInt64 = 0
     for (index, viewChange) in latest.enumerated() {
       let bit = Self.bit(of: Seat(index))
       if let viewChange, viewChange.statement.view >= view { known |= bit } else { missing |= bit }

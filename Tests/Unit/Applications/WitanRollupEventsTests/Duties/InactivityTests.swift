@@ -117,8 +117,8 @@ struct InactivityTests {
       [1, 2], [.init(leader: 2), .init(leader: 1, gossiped: 1), .init(leader: 1, onL1: 1)])
     let entry = try #require(story.report.validators.first { $0.validator == NodeID(2) })
     #expect(entry.why.map(\.slot) == [0, 1, 2])
-    #expect(entry.why.map(\.kind) == [.proposerAssigned, .blockReceived, .pendingBlock])
-    for miss in entry.why {
+    #expect(entry.why.map(\.cause.kind) == [.proposerAssigned, .blockReceived, .pendingBlock])
+    for miss in entry.why.map(\.cause) {
       #expect(
         story.events.contains {
           $0.kind == miss.kind && $0.time == miss.time && $0.slot == miss.slot
