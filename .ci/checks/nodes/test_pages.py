@@ -131,7 +131,7 @@ class Pages(unittest.TestCase):
         self.expect_run(1, "cancelled")
         self.button("Fork").click()
         self.button("Run").click()
-        expect(page.get_by_text("Safety was violated: fork")).to_be_visible()
+        expect(page.get_by_text("Safety was violated beyond the fault bound")).to_be_visible()
         expect(self.tile("replicas convicted")).to_have_text("2")
 
     def test_explore_100_000_events(self):
@@ -233,7 +233,7 @@ class Pages(unittest.TestCase):
             expect(page.get_by_text("Safe and live")).to_be_visible()
             expect(self.button("Make r0 Byzantine")).to_be_focused()
             act(self.button("Make r1 Byzantine"))
-            expect(page.get_by_text("Safety was violated: fork")).to_be_visible()
+            expect(page.get_by_text("Safety was violated beyond the fault bound")).to_be_visible()
             expect(self.rows("Replicas at the playhead")).to_have_text(past)
             expect(page.get_by_role("textbox", name="Scenario")).to_have_value(re.compile(r"leader on 1 corrupted at \d+ms"))
         self.inspect("fork")

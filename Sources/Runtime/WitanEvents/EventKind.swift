@@ -232,7 +232,7 @@ extension EventKind {
     Layout("MISBEHAVED", detail: "act"),
     Layout("VIOLATION_FOUND", value: "at_us", detail: "safety"),
     Layout("RUN_JUDGED", value: "violations"),
-    Layout("SCENARIO_RUN"),
+    Layout("SCENARIO_RUN", detail: "beyond_fault_bound"),
     Layout("TEXT_PIECE", value: "bytes", detail: "count"),
   ]
 }

@@ -36,10 +36,18 @@ package struct RecordedJudgement: EventView {
 
   /// The first violation; nil if there is none.
   package var headline: String? {
-    violations.first.map { Self.headline($1, isSafety: $0.detail != 0) }
+    let exceedsFaultBound = entries(of: .scenarioRun).contains { $0.event.detail != 0 }
+    return violations.first.map {
+      Self.headline($1, isSafety: $0.detail != 0, exceedsFaultBound: exceedsFaultBound)
+    }
   }
 
-  package static func headline(_ violation: String, isSafety: Bool) -> String {
-    "\(isSafety ? "Safety" : "Liveness") was violated: \(violation)"
+  package static func headline(_ violation: String, isSafety: Bool, exceedsFaultBound: Bool)
+    -> String
+  {
+    let reason =
+      exceedsFaultBound
+      ? " beyond the fault bound (a third or more of the voting power is Byzantine)" : ""
+    return "\(isSafety ? "Safety" : "Liveness") was violated\(reason): \(violation)"
   }
 }

@@ -84,7 +84,7 @@ package enum ReplayCommand {
       of: &run, scenario, traces: options.follows, keepsBook: true, in: file)
     var report: RunReport?
     func show(_ run: Run) {
-      output.headline(run.headline(for: report?.findings ?? run.violations))
+      output.headline(run.headline(for: report?.findings ?? run.violations, in: scenario))
       let view = ReplicaView(
         book: recorder.book ?? ReplicaBook(), instant: run.cluster.now,
         inside: (run.cluster, scenario))

@@ -32,7 +32,7 @@ struct RunReport {
   }
 
   func print(to output: Output) {
-    output.headline(run.headline(for: findings))
+    output.headline(run.headline(for: findings, in: scenario))
     let faulty = run.culprits.map(facts)
     output.table(facts.table)
     printReasons(to: output)
@@ -70,7 +70,7 @@ struct RunReport {
       isInterrupted
         ? Fact("live", nil, "live", "unknown: interrupted", .doubtful)
         : verdict("live", judgement.isLive, livenessProblem),
-      Fact("headline", .optional(run.headline(for: findings), JSON.string)),
+      Fact("headline", .optional(run.headline(for: findings, in: scenario), JSON.string)),
       Fact("reasons", .strings(reasons)),
       Fact("views", .count(run.viewChanges.count + 1), "views", views),
       Fact("viewChanges", .count(run.viewChanges.count)),

@@ -18,7 +18,7 @@ extension Run {
       verdict.record(text: text(of: found))
     }
     if let violations { verdict.record(.runJudged, value: UInt64(violations.count)) }
-    verdict.record(.scenarioRun)
+    verdict.record(.scenarioRun, detail: scenario.isWithinFaultBound ? 0 : 1)
     verdict.record(text: scenario.description)
     return (recorded ?? []) + cluster.endRecord(with: verdict.events)
   }
@@ -32,9 +32,10 @@ extension Run {
   }
 
   /// The sentence with which each view of the run opens; nil without violations.
-  package func headline(for violations: [Violation]) -> String? {
+  package func headline(for violations: [Violation], in scenario: Scenario) -> String? {
     violations.safetyFirst.first.map {
-      RecordedJudgement.headline(text(of: $0), isSafety: $0.kind.isSafety)
+      RecordedJudgement.headline(
+        text(of: $0), isSafety: $0.kind.isSafety, exceedsFaultBound: !scenario.isWithinFaultBound)
     }
   }
 }

@@ -28,7 +28,10 @@ struct AgreementOfViewsTests {
   }
 
   @Test(arguments: [
-    ("adversary equivocating-leader on 0,1", "Safety was violated: fork in block #1 at r"),
+    (
+      "adversary equivocating-leader on 0,1",
+      "Safety was violated beyond the fault bound (a third or more of the voting power is Byzantine): fork in block #1 at r"
+    ),
     ("limit 3s\n100ms.. crash 0,1", "Liveness was violated: stall at "),
   ])
   func `each view opens with the first violation`(faults: String, start: String) throws {
