@@ -1,11 +1,35 @@
 // swift-tools-version: 6.3
 import PackageDescription
 
+let package = Package(
+  name: "Witan",
+  platforms: [.macOS(.v15)],
+  // Sources/Documentation/Start/Modules.md says which product is for whom.
+  products: [
+    .library(name: "Witan", targets: ["Witan"]),
+    .library(name: "WitanClient", targets: ["WitanClient"]),
+    .library(name: "WitanNode", targets: ["WitanNode"]),
+    .library(name: "WitanService", targets: ["WitanService"]),
+    .library(name: "WitanProofs", targets: ["WitanProofs", "WitanNodeProofs"]),
+    // The store, the ledger and the rollup, with their simulators and commands.
+    .library(name: "WitanApplications", targets: ["WitanCommand", "WitanLedgerTesting"]),
+    .library(name: "WitanTesting", targets: ["WitanTesting"]),
+    .library(name: "WitanPropertyKit", targets: ["WitanPropertyKit"]),
+    .library(name: "WitanFuzzTargets", targets: ["WitanFuzzTargets"]),
+    .executable(name: "witan", targets: ["WitanMain"]),
+  ],
+  traits: [
+    .trait(name: "Optimised", description: "The engine and simulator are fast in debug builds.")
+  ],
+  swiftLanguageModes: [.v6]
+)
+
 // Each folder of Sources is a layer, which imports only from itself and the layers before it. A target
 // can also import the dependencies of its dependencies. All names contain "Witan", because they must be
-// unique among all packages of a user.
+// unique among all packages of a user. The trait optimises the `optimisable` targets, and those
+// `onPublicAPI` can use only what a user can.
 
-let libraries = folder("Sources/Support/C") {
+folder("Sources/Support/C") {
   system("CWitanCrypto", pkgConfig: "libcrypto", brew: "openssl@3")
   system("CWitanHTTP", pkgConfig: "libmicrohttpd", brew: "libmicrohttpd")
   system("CWitanLMDBLibrary", pkgConfig: "lmdb", brew: "lmdb")
@@ -18,12 +42,12 @@ let libraries = folder("Sources/Support/C") {
   module("CWitanSystem")
 }
 
-let support = folder("Sources/Support") {
+folder("Sources/Support") {
   module("WitanText")
   module("WitanDraw").optimisable
 }
 
-let engine = folder("Sources/Engine") {
+folder("Sources/Engine") {
   module("WitanCrypto", uses: "CWitanCrypto", "CWitanSodium").optimisable
   module("WitanState", uses: "WitanCrypto").optimisable
   module("Witan", uses: "WitanState").optimisable
@@ -32,7 +56,7 @@ let engine = folder("Sources/Engine") {
   module("WitanGossip", uses: "Witan", "WitanDraw").optimisable
 }
 
-let runtime = folder("Sources/Runtime") {
+folder("Sources/Runtime") {
   module("WitanSystem", uses: "Witan", "WitanText", "CWitanSystem", "CWitanTLS")
   module("WitanClient", uses: "WitanSystem")
   module("WitanNode", uses: "WitanClient", "CWitanLMDB")
@@ -43,7 +67,7 @@ let runtime = folder("Sources/Runtime") {
   module("WitanProgram", uses: "WitanService", "WitanNodeProofs")
 }
 
-let simulation = folder("Sources/Simulation") {
+folder("Sources/Simulation") {
   module("WitanSimulation", uses: "WitanEvents", "WitanGossip", "WitanSpecification").optimisable
   module("WitanEventFiles", uses: "WitanEvents", "WitanSystem", "CWitanSQLite")
   module("WitanReport", uses: "WitanEvents", "WitanDraw", "WitanDashboard")
@@ -51,19 +75,19 @@ let simulation = folder("Sources/Simulation") {
     "WitanLaboratory", uses: "WitanSimulation", "WitanEventFiles", "WitanReport", "WitanProgram")
 }
 
-let store = folder("Sources/Applications/Store") {
+folder("Sources/Applications/Store") {
   module("WitanStore", uses: "Witan").onPublicAPI
   module("WitanStoreCommands", uses: "WitanStore", "WitanProgram", "WitanDraw")
 }
 
-let ledger = folder("Sources/Applications/Ledger") {
+folder("Sources/Applications/Ledger") {
   module("WitanLedger", uses: "WitanProofs")
   module("WitanLedgerNode", uses: "WitanLedger", "WitanNodeProofs", "WitanService").onPublicAPI
   module("WitanLedgerSimulation", uses: "WitanLedger", "WitanSimulation")
   module("WitanLedgerCommands", uses: "WitanLedgerNode", "WitanLedgerSimulation", "WitanLaboratory")
 }
 
-let rollup = folder("Sources/Applications/Rollup") {
+folder("Sources/Applications/Rollup") {
   module("WitanRollup", uses: "WitanLedger", "WitanGossip")
   module("WitanRollupEvents", uses: "WitanRollup", "WitanEvents")
   module("WitanRollupNode", uses: "WitanRollupEvents", "WitanNodeProofs", "WitanService")
@@ -75,12 +99,12 @@ let rollup = folder("Sources/Applications/Rollup") {
     "WitanRollupCommands", uses: "WitanRollupNode", "WitanRollupSimulation", "WitanLedgerCommands")
 }
 
-let command = folder("Sources/Command") {
+folder("Sources/Command") {
   module("WitanCommand", uses: "WitanStoreCommands", "WitanLedgerCommands", "WitanRollupCommands")
   Target.executableTarget(name: "WitanMain", dependencies: ["WitanCommand"])
 }
 
-let kit = folder("Tests/Kit") {
+folder("Tests/Kit") {
   module("CWitanInterception")
   module("WitanShrinking", uses: "WitanDraw")
   module("WitanPropertyKit", uses: "WitanShrinking")
@@ -94,7 +118,7 @@ let kit = folder("Tests/Kit") {
 }
 
 // Real processes, the command, long studies and benchmarks are in the package Tests/Integration.
-let tests: [Target] = [
+package.targets += [
   test("Properties", named: "WitanPropertyTests", uses: "WitanLedgerTesting"),
   test(
     "Examples/Guides", named: "WitanExampleTests", uses: "WitanTesting", "WitanService",
@@ -123,41 +147,16 @@ let tests: [Target] = [
   test("Unit/WitanTidyTests"),
 ]
 
-let package = Package(
-  name: "Witan",
-  platforms: [.macOS(.v15)],
-  // Sources/Documentation/Start/Modules.md says which product is for whom.
-  products: [
-    .library(name: "Witan", targets: ["Witan"]),
-    .library(name: "WitanClient", targets: ["WitanClient"]),
-    .library(name: "WitanNode", targets: ["WitanNode"]),
-    .library(name: "WitanService", targets: ["WitanService"]),
-    .library(name: "WitanProofs", targets: ["WitanProofs", "WitanNodeProofs"]),
-    .library(name: "WitanApplications", targets: ["WitanCommand", "WitanLedgerTesting"]),
-    .library(name: "WitanTesting", targets: ["WitanTesting"]),
-    .library(name: "WitanPropertyKit", targets: ["WitanPropertyKit"]),
-    .library(name: "WitanFuzzTargets", targets: ["WitanFuzzTargets"]),
-    .executable(name: "witan", targets: ["WitanMain"]),
-  ],
-  traits: [
-    .trait(name: "Optimised", description: "The engine and simulator are fast in debug builds.")
-  ],
-  targets: Array(
-    [libraries, support, engine, runtime, simulation, store, ledger, rollup, command, kit, tests]
-      .joined()),
-  swiftLanguageModes: [.v6]
-)
-
 // MARK: - Helpers
 
 @resultBuilder enum Targets {
   static func buildBlock(_ targets: Target...) -> [Target] { targets }
 }
 
-func folder(_ path: String, @Targets _ contents: () -> [Target]) -> [Target] {
+@MainActor func folder(_ path: String, @Targets _ contents: () -> [Target]) {
   let targets = contents()
   for target in targets { target.path = "\(path)/\(target.name)" }
-  return targets
+  package.targets += targets
 }
 
 func module(_ name: String, uses dependencies: Target.Dependency...) -> Target {
@@ -189,7 +188,6 @@ extension Target {
     return self
   }
 
-  /// Such a target can use only what a user's package can.
   var onPublicAPI: Target {
     isTest
       ? .testTarget(name: name, dependencies: dependencies, path: path, packageAccess: false)

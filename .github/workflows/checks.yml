@@ -6,49 +6,84 @@ on:
   pull_request:
   schedule:
     - cron: "17 1 * * *"
+    - cron: "17 3 * * 0"
   workflow_dispatch:
 
 permissions:
   contents: read
 
 jobs:
-  run:
+  debian:
     runs-on: ubuntu-latest
     container: swift:6.3-bookworm
-    timeout-minutes: 45
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
       - run: .ci/run
 
-  # Together, the long checks take more time than one job has.
-  list:
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-    runs-on: ubuntu-latest
-    outputs:
-      checks: ${{ steps.list.outputs.checks }}
-    steps:
-      - uses: actions/checkout@v4
-      - id: list
-        run: echo "checks=$(.ci/nightly --list | jq -Rnc '[inputs | split(" ")[0]]')" >>"$GITHUB_OUTPUT"
-
-  nightly:
-    needs: list
+  linux:
+    name: ${{ matrix.name }}
     strategy:
       fail-fast: false
       matrix:
-        check: ${{ fromJSON(needs.list.outputs.checks) }}
+        include:
+          - { name: ubuntu, runner: ubuntu-24.04, image: "swift:6.3-noble" }
+          - { name: arm, runner: ubuntu-24.04-arm, image: "swift:6.3-bookworm" }
+    runs-on: ${{ matrix.runner }}
+    container: ${{ matrix.image }}
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - run: .ci/setup && .ci/test && .ci/test --integration
+
+  macos:
+    runs-on: macos-26
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - run: .ci/setup && .ci/test --build-system swiftbuild
+
+  # One job, so that the checks share their builds.
+  nightly:
+    if: github.event.schedule == '17 1 * * *' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
     container:
       image: swift:6.3-bookworm
-      # For network namespaces and a clean root.
+      # For network namespaces.
       options: --privileged
     timeout-minutes: 150
     steps:
       - uses: actions/checkout@v4
-      - run: git config --global --add safe.directory "$PWD" && .ci/nightly ${{ matrix.check }}
+      - name: Keep the fuzzer's new inputs
+        uses: actions/cache@v4
+        with:
+          path: Fuzz/.build/corpus
+          key: corpus-${{ github.run_id }}
+          restore-keys: corpus-
+      - run: git config --global --add safe.directory "$PWD" && .ci/nightly
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: ${{ matrix.check }}
+          name: nightly
+          path: |
+            .build/nightly
+            Fuzz/Findings
+          include-hidden-files: true
+
+  weekly:
+    if: github.event.schedule == '17 3 * * 0' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    container:
+      image: swift:6.3-bookworm
+      # For a clean root.
+      options: --privileged
+    timeout-minutes: 360
+    steps:
+      - uses: actions/checkout@v4
+      - run: git config --global --add safe.directory "$PWD" && .ci/nightly --weekly
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: weekly
           path: .build/nightly
           include-hidden-files: true

@@ -28,7 +28,12 @@ let package = Package(
   name: "Integration",
   platforms: [.macOS(.v15)],
   products: [.executable(name: "witan-bench", targets: ["Benchmarks"])],
-  dependencies: [.package(name: "Witan", path: "../..")],
+  traits: [.trait(name: "Optimised", description: "The engine and the simulator are optimised.")],
+  dependencies: [
+    .package(
+      name: "Witan", path: "../..",
+      traits: [.trait(name: "Optimised", condition: .when(traits: ["Optimised"]))])
+  ],
   targets: [
     .target(
       name: "Harness",

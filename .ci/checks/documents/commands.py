@@ -12,20 +12,21 @@ from pathlib import Path
 
 top = Path(__file__).resolve().parents[3]
 # These build or install something, and have checks of their own in .ci/run and .ci/nightly.
-ELSEWHERE = r"^(\.ci/|Fuzz/run|.*swift test|pip install|witan_ray\.py).*"
-# runbook.sh causes the incidents for its page, and .ci/checks/external builds the tutorial's program first.
+ELSEWHERE = r"^((\w+=\w+ )*\.ci/|Fuzz/run|.*swift test|pip install|witan_ray\.py).*"
+# .ci/checks/runbook causes the incidents for its page, and .ci/checks/external builds the tutorial's program first.
 OWN_CHECK = ["Runbook", "Tutorial"]
 
 # Each page's preparation, and replacements for its placeholders and long runs.
 PAGES = {
     "Dashboard": ("echo 'blocks 2' >fork.scenario; witan simulate --events run.sqlite", {r"  +#.*": "; stop"}),
     "Economics": (f"ln -s '{top}/Tests' .", {}),
-    "Experiments": (f"for name in night absence; do cp '{top}'/Tests/*/Experiments/Files/absence.json $name.json; done", {}),
+    "Experiments": (f"for name in night absence; do cp '{top}'/Tests/Examples/Experiments/absence.json $name.json; done", {}),
     "ManyMachines": ("mkdir parts", {r"(witan campaign --count) 100000(.*) #.*": r"for INDEX in {1..64}; do \1 64\2; done"}),
     "Nodes": ("", {"KEY0,KEY1,KEY2,KEY3|KEY": "node.key", r"0\.0\.0\.0|c\.example": "127.0.0.1", "0=a.example.*|…": "0=127.0.0.1:7600",
                    "(witan client .*) checkpoint data": r"\1 --peers 0=127.0.0.1:7600 submit colour blue; sleep 1; \g<0>"}),
+    "README": ("", {"--count 1000": "--count 10"}),
     "Registry": ("witan cluster --data net --application ledger", {}),
-    "Strategies": (f"ln -s '{top}/Sources' .; echo 'replicas 4' >my-cluster.scenario", {"10m": "2s", "500": "3"}),
+    "Strategies": (f"ln -s '{top}/Tests' .; echo 'replicas 4' >my-cluster.scenario", {"10m": "2s", "500": "3"}),
     "Tutorial": ("", {"^swift build.*": "", "^(.*)# refused": r"if \1; then false; fi", "^(.* watch).*": r"timeout 8 \1 || [ $? = 124 ]",
                       "& done": "& done; sleep 2"}),
     "WitanLedgerNode": ("", {"witan ledger show net": r"sleep 1; \g<0>", "witan cluster --data bad": r"stop; \g<0>"}),
@@ -51,7 +52,7 @@ if len(sys.argv) < 2:
     sys.exit(__doc__)
 os.environ["PATH"] = f"{Path(sys.argv[1]).resolve().parent}:{os.environ['PATH']}"
 failures = 0
-for page in [top / "README.md", *sorted(top.glob("[ST]*/*/*.docc/*.md"))]:
+for page in [top / "README.md", *sorted([*top.glob("Sources/**/*.md"), *top.glob("Tests/Kit/**/*.md")])]:
     script = "".join(re.findall(r"^```sh\n(.*?)^```", page.read_text(), re.S | re.M))
     preparation, replacements = PAGES.get(page.stem, ("", {}))
     for pattern, new in {ELSEWHERE: "", "swift run (-c release )?": "", " &$": "", **replacements}.items():

@@ -26,11 +26,11 @@ GIVEN = {
     "admin@Sandbox": "TestClient", "ada@Sandbox": "TestClient", "admin@WitanTesting": "TestClient", "ada@WitanTesting": "TestClient",
 }
 MODULES = """Foundation WitanFuzzTargets Testing WitanEventFiles WitanEvents WitanLedger WitanLedgerNode WitanGossip WitanNodeProofs
-    WitanNodeTesting WitanProofs WitanRollupSimulation WitanService WitanTesting""".split()
+    WitanProofs WitanRollupEvents WitanRollupSimulation WitanService WitanTesting""".split()
 
 
 def samples():
-    texts = [(page.stem, page, page.read_text()) for page in [Path("README.md"), *Path().glob("[ST]*/*/*.docc/*.md")]]
+    texts = [(page.stem, page, page.read_text()) for page in [Path("README.md"), *Path("Sources").rglob("*.md"), *Path("Tests/Kit").rglob("*.md")]]
     for file in sorted(Path(".build/symbols").glob("*/*.json")):
         for symbol in json.loads(file.read_text())["symbols"]:
             if "uri" in (comment := symbol.get("docComment", {})):
@@ -63,7 +63,7 @@ for number, (place, path, code) in enumerate(found):
     if essence(code) not in compiled:
         imports = "".join(f"import {module}\n" for module in MODULES)
         (folder / f"{Path(path).stem}-{number}.swift").write_text(f"// {path}\n{imports}{wrapped(place, code)}")
-maps = [*Path("Sources").glob("C*/**/module.modulemap"), *Path(".build/debug").glob("C*.build/module.modulemap")]
+maps = [*Path("Sources").rglob("module.modulemap"), *Path(".build/debug").glob("*.build/module.modulemap")]
 done = subprocess.run([
     "swiftc", "-emit-sil", "-o", os.devnull, "-wmo", "-swift-version", "6", "-suppress-warnings", "-module-name", "Samples",
     "-I", ".build/debug/Modules", *[word for file in maps for word in ["-Xcc", f"-fmodule-map-file={file}"]],

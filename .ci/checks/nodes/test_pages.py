@@ -347,9 +347,14 @@ class Pages(unittest.TestCase):
         expect(self.tile("peers connected")).to_have_text("2 of 3")
         self.inspect("watch")
 
-        # A node runs simulations only for its operator.
         page.get_by_role("link", name="Scenarios").click()
-        for token in ["wrong", Network.token]:
+        expect(page.get_by_text("This node runs no simulations")).to_be_visible()
+        self.assertIsNone(page.evaluate("window.hit"))
+
+    def test_simulations_need_the_token(self):
+        server = Server(self.addCleanup, "dashboard")
+        page = self.open(f"{server.url}/#/scenarios")
+        for token in ["wrong", server.token]:
             page.get_by_role("dialog").get_by_label("Token").fill(token)
             page.keyboard.press("Enter")
             if token == "wrong":

@@ -14,7 +14,7 @@ import jsonschema
 from processes import CLAIMS, WITAN, Network, Server, folder, free_port, wait_for, witan
 from prometheus_client.parser import text_string_to_metric_families
 
-sys.path.append(str(Path(__file__).parents[1]))
+sys.path.append(str(Path(__file__).parents[3] / "Sources/Runtime/PythonClient"))
 import client
 
 
@@ -25,13 +25,13 @@ def check_description(test, server, arguments):
     test.assertEqual([method["name"] for method in methods] + ["rpc.discover"], served)
     for method in methods:
         name = method["name"]
-        if name.startswith("lab_") != ("lab_getRun" in arguments) or arguments.get(name, []) is None:
+        if arguments.get(name, []) is None:
             continue
         with test.subTest(name):
             given = arguments.get(name, [])
             for value, parameter in zip(given, method["params"]):
                 jsonschema.validate(value, parameter["schema"])
-            result = server.call(name, *given, token=Network.token)
+            result = server.call(name, *given, token=server.token or Network.token)
             test.assertIsNotNone(result)
             jsonschema.validate(result, method["result"]["schema"])
             needs_token = server.answer(name, *given).get("error", {}).get("code") == -32001
@@ -56,17 +56,6 @@ class Ledger(unittest.TestCase):
             "ledger_getAccount": [self.transaction["client"]], "ledger_getClaim": [self.claim["claim"]],
             # Slashing sends a real one.
             "node_sendTransaction": None})
-
-    def test_methods_of_the_dashboard_match_their_description(self):
-        runs = [self.node.call("lab_startRun", model, settings, token=Network.token) for model, settings in
-                [("simulate", {"blocks": 3, "application": "store"}), ("rollup", {"validators": 8, "epochs": 2})]]
-        wait_for(lambda: [run["state"] for run in self.node.call("lab_getRuns", token=Network.token)] == ["done", "done"])
-        check_description(self, self.node, {
-            "lab_checkScenario": ["1s..2s crash 0"], "lab_startRun": ["scenario", {}, "blocks 1"], "lab_getRun": runs[:1],
-            "lab_cancelRun": runs[:1], "lab_deleteRun": [runs[1] + 1], "lab_getEvents": runs[:1], "lab_getView": [runs[0], 1, 100],
-            "lab_getSlashing": [runs[1], 0, {"streak": 2}], "lab_getSlashable": runs[1:]})
-        for settings in [{"events": "/tmp/a.sqlite"}, {"scenario": "/etc/passwd"}, {"loss": "--events"}]:
-            self.assertEqual(self.node.answer("lab_startRun", "simulate", settings, token=Network.token)["error"]["code"], -32602)
 
     def test_blocks_and_proofs_can_be_verified_offline(self):
         file = self.network.folder / "proof"
@@ -187,6 +176,18 @@ class Slashing(unittest.TestCase):
 
 
 class Simulations(unittest.TestCase):
+    def test_methods_of_the_dashboard_match_their_description(self):
+        server = Server(self.addCleanup, "dashboard")
+        runs = [server.call("lab_startRun", model, settings, token=server.token) for model, settings in
+                [("simulate", {"blocks": 3, "application": "store"}), ("rollup", {"validators": 8, "epochs": 2})]]
+        wait_for(lambda: [run["state"] for run in server.call("lab_getRuns", token=server.token)] == ["done", "done"])
+        check_description(self, server, {
+            "lab_checkScenario": ["1s..2s crash 0"], "lab_startRun": ["scenario", {}, "blocks 1"], "lab_getRun": runs[:1],
+            "lab_cancelRun": runs[:1], "lab_deleteRun": [runs[1] + 1], "lab_getEvents": runs[:1], "lab_getView": [runs[0], 1, 100],
+            "lab_getSlashing": [runs[1], 0, {"streak": 2}], "lab_getSlashable": runs[1:]})
+        for settings in [{"events": "/tmp/a.sqlite"}, {"scenario": "/etc/passwd"}, {"loss": "--events"}]:
+            self.assertEqual(server.answer("lab_startRun", "simulate", settings, token=server.token)["error"]["code"], -32602)
+
     def test_a_simulation_ends_with_its_service(self):
         server = Server(lambda stop: None, "dashboard", TMPDIR=folder(self.addCleanup))
         self.assertEqual(server.answer("lab_getRuns")["error"]["code"], -32001)

@@ -11,7 +11,7 @@ import Witan
 /// ```
 ///
 /// Use one client from any number of tasks: their calls share requests. Calls throw the application's
-/// own error, `Aborted`, or ``ClientFailure``. <doc:Calls> explains order, time-outs and cancellation.
+/// own error, `Aborted`, or ``ClientFailure``. `Documentation/Build/Calls.md` explains order, time-outs and cancellation.
 public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
   /// The client underneath, which knows the members.
   public let bytes: ByteClient

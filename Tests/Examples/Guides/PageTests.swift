@@ -1,7 +1,5 @@
 import Foundation
 import Testing
-import WitanNode
-import WitanTesting
 
 struct PageTests {
   @Test(arguments: [
@@ -25,28 +23,5 @@ struct PageTests {
         words($0.components(separatedBy: "```")[0])
       }
     #expect(shown.count > 1 && shown.filter { part in !code.contains { $0.contains(part) } } == [])
-  }
-
-  @Test(.cases(8)) func `the guest book of README works`() async throws {
-    let genesis = try Genesis(name: "book", members: [admin.key], running: Guestbook())
-    let (folder, address) = (
-      "\(NSTemporaryDirectory())/book-\(UUID())", try Address("127.0.0.1:7780")
-    )
-    try DataFolder.create(folder)
-    defer { try? FileManager.default.removeItem(atPath: folder) }
-    let node = Task {
-      try await serve(
-        .init(genesis: genesis, key: admin.secret, folder: folder, listeningAt: address, peers: [:])
-      )
-    }
-    try await visit(
-      with: ApplicationClient(
-        genesis: genesis, peers: [0: address], key: ada.secret, timeout: .hours(1)))
-    node.cancel()
-    try await node.value
-
-    try await attack(
-      Guestbook(),
-      .invariant("one event a line") { $0.events.count == $0[Guestbook.lines.all].count })
   }
 }

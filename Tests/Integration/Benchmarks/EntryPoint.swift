@@ -40,6 +40,7 @@ enum EntryPoint {
     --page replaces the measured sections of the page "Performance and limits".
 
     Example:
+      cd Tests/Integration
       swift build -c release && .build/release/witan-bench ledger peers
     """
 

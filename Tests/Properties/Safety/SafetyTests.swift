@@ -6,7 +6,8 @@ import WitanSimulation
 /// What must never happen, for random clusters, faults and adversaries within the fault bound.
 ///
 /// `Trial` runs a scenario under all checkers, as campaigns do. They report two blocks or states at one
-/// height, a history that isn't linearisable, and a stall while a quorum is connected.
+/// height, a history that isn't linearisable, and a stall while a quorum is connected. A label
+/// like P6 names a line of Tests/Requirements.md.
 @Suite(.cases(100)) struct SafetyTests {
   @Test func `P6 P8 P36 correct members agree despite Byzantine ones, and are never convicted`() {
     property { draw in

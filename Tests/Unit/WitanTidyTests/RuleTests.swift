@@ -19,15 +19,26 @@ struct RuleTests {
       "public import struct WitanSimulation.Cluster", "  import CWitanSodium",
       "@_spi(Inside) import Synchronization",
     ] {
-      #expect(findings(.layers, text, at: path).count == 1, "\(text)")
+      #expect(findings(.purity, text, at: path).count == 1, "\(text)")
     }
     for text in ["import WitanCrypto", "// import Foundation", "let text = \"import Glibc\""] {
-      #expect(findings(.layers, text, at: path) == [], "\(text)")
+      #expect(findings(.purity, text, at: path) == [], "\(text)")
     }
     #expect(
-      findings(.layers, "import Foundation", at: "Sources/Command/WitanCommand/A.swift") == [])
+      findings(.purity, "import Foundation", at: "Sources/Command/WitanCommand/A.swift") == [])
     #expect(
-      findings(.layers, "import Foundation", at: "Tests/Unit/Engine/WitanTests/A.swift") == [])
+      findings(.purity, "import Foundation", at: "Tests/Unit/Engine/WitanTests/A.swift") == [])
+  }
+
+  @Test(arguments: [
+    ("Runtime/WitanService", 1), ("Applications/Ledger/WitanLedgerNode", 1),
+    ("Applications/Ledger/WitanLedgerSimulation", 0),
+  ])
+  func `an import of the simulator by a node is found`(folder: String, count: Int) {
+    let repository = Repository(
+      SourceFile("Sources/Simulation/WitanSimulation/A.swift", ""),
+      SourceFile("Sources/\(folder)/A.swift", "import WitanSimulation"))
+    #expect(Rule.layers.check(repository).count == count)
   }
 
   @Test func `a fatal error is found`() {

@@ -2,7 +2,9 @@ import Testing
 
 /// Conventions that neither the compiler nor the formatter checks.
 struct TidyTests {
-  @Test(arguments: [Rule.layers, .noFatalErrors, .noHashOrder, .mutants, .domainTags, .portable])
+  @Test(arguments: [
+    Rule.layers, .purity, .noFatalErrors, .noHashOrder, .mutants, .domainTags, .portable,
+  ])
   func `the repository follows the rule`(_ rule: Rule) {
     let findings = rule.check(.real)
     #expect(findings.isEmpty, "\(findings.map(\.description).joined(separator: "\n"))")

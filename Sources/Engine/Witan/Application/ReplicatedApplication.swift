@@ -14,7 +14,7 @@
 ///
 /// Only `name` and `apply` are required. Every replica runs these functions, some of them again after a crash:
 /// they must depend on their arguments alone, have no side effects, and trap on no input.
-/// See <doc:Tutorial> and <doc:Applications>.
+/// See `Documentation/Start/Tutorial.md` and `Documentation/Build/Applications.md`.
 public protocol ReplicatedApplication: Sendable {
   associatedtype Command: Codable & Sendable
   /// The result of a command; ``Done`` if there is none.
@@ -62,7 +62,7 @@ public protocol ReplicatedApplication: Sendable {
   func nextMembers(in state: Snapshot) -> [Member]?
 
   /// The latest revision of these rules: by default 1. Until the network has moved on to it, they must
-  /// behave like the ``ApplicationTransaction/revision`` in effect. See <doc:Upgrades>.
+  /// behave like the ``ApplicationTransaction/revision`` in effect. See `Documentation/Build/Upgrades.md`.
   static var revision: Int { get }
 
   /// Converts the data of a revision to the next one, when that takes effect.

@@ -8,7 +8,7 @@
 /// The host owns the replica, the application, the requests and sessions of clients, the order of
 /// the journal, and the states of checkpoints. Votes, replies and executions wait until the records
 /// that they depend on are durable. New events can be handled during a write, and one write
-/// releases everything before it. The article <doc:Embedding> lists the duties of the node around
+/// releases everything before it. `Documentation/Build/Embedding.md` lists the duties of the node around
 /// it.
 public struct Host<App: Replicated>: Sendable {
   /// A stored property: the simulator reads it with every message, and a computed one would copy

@@ -1,4 +1,4 @@
-/// A replica's time-outs, and the clock of the leader's turn. See <doc:Time>.
+/// A replica's time-outs, and the clock of the leader's turn. See `Documentation/Reference/Time.md`.
 ///
 /// Time-outs follow the round trips among the members and this replica's own disk. They never
 /// follow the duration of agreements, which a faulty leader controls.

@@ -6,7 +6,7 @@ import Witan
 /// and the archive on one thread, and those of `PageStore` on others, all between `open` and
 /// `close`.
 ///
-/// If there is no space, throw ``DiskFull``: the node doesn't vote until there is. After any other
+/// If there is no space, throw `DiskFull`: the node doesn't vote until there is. After any other
 /// error, above all a failed sync, the node ends: a second attempt could succeed although the data
 /// is lost.
 public protocol NodeStorage: PageStore {

@@ -81,7 +81,7 @@ package struct ClientOptions: Sendable {
   }
 
   package func client<App>(of _: App.Type) throws -> ApplicationClient<App> {
-    try network().0.require(application: App.name)
+    try network().genesis.require(application: App.name)
     // `wait` ends a call, with a better message.
     return ApplicationClient(try byteClient(proving: Deployed<App>.check), timeout: .days(7))
   }

@@ -2,7 +2,7 @@ import Witan
 import WitanEvents
 import WitanText
 
-/// The tables of a database of events. <doc:Files> describes them. Increase `version` with every
+/// The tables of a database of events. `Documentation/Reference/Files.md` describes them. Increase `version` with every
 /// change.
 enum EventSchema {
   /// "WTNE", the application ID by which `file` and Witan recognise the database.

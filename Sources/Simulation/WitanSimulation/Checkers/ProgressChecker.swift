@@ -4,7 +4,7 @@ import Witan
 /// ``Wait`` ends in time, every turn ends, and a member that lost its journal votes again.
 ///
 /// It inspects the replicas at intervals. Bounds count in the longest turn and view time-out that a
-/// correct member has meanwhile, since earlier faults may have raised them. See <doc:Checks>.
+/// correct member has meanwhile, since earlier faults may have raised them. See `Documentation/Test/Checks.md`.
 struct ProgressChecker: Sendable {
   /// A step that the correct members must take in bounded time.
   enum Wait: Equatable, Sendable {

@@ -6,10 +6,9 @@ let package = Package(
   name: "Nodes",
   dependencies: [.package(name: "Witan", path: "../../../..")],
   targets: [
-    .target(name: "Framework"),
     .target(name: "Guest", dependencies: [.product(name: "WitanClient", package: "Witan")]),
     .testTarget(
       name: "NodesTests",
-      dependencies: ["Framework", "Guest", .product(name: "WitanService", package: "Witan")]),
+      dependencies: ["Guest", .product(name: "WitanService", package: "Witan")]),
   ]
 )

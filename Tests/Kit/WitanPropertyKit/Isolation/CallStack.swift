@@ -1,6 +1,6 @@
 import Foundation
 
-/// The calls that led to a trap, as offsets in the test executable, the innermost first.
+/// The calls that led to a trap, as offsets in the tests' binary, the innermost first.
 struct CallStack: Codable, Sendable {
   typealias Capture = @convention(c) (UnsafeMutablePointer<UInt>, Int32) -> Int32
 
@@ -14,15 +14,18 @@ struct CallStack: Codable, Sendable {
     return capture
   }
 
-  private static let executable = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath().path
-
-  /// The addresses of the executable in this process.
-  private static let image: Range<UInt> = {
+  /// The file with the tests, and its addresses in this process. Swift Build makes it a shared library.
+  /// Both are empty without Linux.
+  private static let (binary, image): (String, Range<UInt>) = {
     let maps = (try? FileHandle(forReadingAtPath: "/proc/self/maps")?.readToEnd()) ?? Data()
-    let addresses = String(decoding: maps, as: UTF8.self).split(separator: "\n")
-      .filter { $0.hasSuffix(executable) }
-      .flatMap { $0.prefix { $0 != " " }.split(separator: "-") }.compactMap { UInt($0, radix: 16) }
-    return (addresses.min() ?? 0)..<(addresses.max() ?? 0)
+    let regions = String(decoding: maps, as: UTF8.self).split(separator: "\n").map { line in
+      let ends = line.prefix { $0 != " " }.split(separator: "-").compactMap { UInt($0, radix: 16) }
+      return (file: line.drop { $0 != "/" }, ends: ends)
+    }
+    // The regions are in order.
+    let file = regions.first { $0.ends.last ?? 0 > UInt(bitPattern: #dsohandle) }?.file ?? ""
+    let addresses = regions.filter { $0.file == file }.flatMap(\.ends)
+    return (String(file), (addresses.min() ?? 0)..<(addresses.max() ?? 0))
   }()
 
   private let offsets: [UInt]
@@ -58,7 +61,7 @@ struct CallStack: Codable, Sendable {
       let pipe = Pipe()
       process.executableURL = URL(filePath: "/usr/bin/env")
       process.arguments =
-        [tool, "-f", "-i", "-e", Self.executable] + offsets.map { "0x" + String($0, radix: 16) }
+        [tool, "-f", "-i", "-e", Self.binary] + offsets.map { "0x" + String($0, radix: 16) }
       process.standardOutput = pipe
       process.standardError = FileHandle.nullDevice
       guard (try? process.run()) != nil, let output = try? pipe.fileHandleForReading.readToEnd(),

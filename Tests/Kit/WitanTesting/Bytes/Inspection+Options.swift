@@ -1,4 +1,4 @@
-import Foundation
+import CWitanSystem
 
 /// Limits, invariants, models and commuting operations.
 extension Inspection {
@@ -43,11 +43,7 @@ extension Inspection {
 
   private func timed(_ block: ExecutedBlock, _ body: () -> [[UInt8]]) throws -> [[UInt8]] {
     guard let limit = settings.timeLimit else { return body() }
-    func processorTime() -> Duration {
-      var time = timespec()
-      clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time)
-      return Duration(time)
-    }
+    func processorTime() -> Duration { .nanoseconds(witan_thread_time()) }
     let start = processorTime()
     let results = body()
     let time = (processorTime() - start) / max(1, block.requests.count)

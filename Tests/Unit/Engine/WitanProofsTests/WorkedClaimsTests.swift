@@ -20,7 +20,7 @@ struct WorkedClaimsTests {
     for name in Self.names { ends.insert(try expected(of: name)) }
     #expect(ends == ["proved", "refuted", "undecided"])
     let page = try String(
-      contentsOf: Self.folder.appending(path: "../WorkedClaims.md"), encoding: .utf8)
+      contentsOf: URL(inRepository: "Sources/Documentation/Build/WorkedClaims.md"), encoding: .utf8)
     for name in Self.names { #expect(page.contains("`\(name)`")) }
   }
 

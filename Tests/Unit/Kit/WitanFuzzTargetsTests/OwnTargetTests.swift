@@ -1,11 +1,11 @@
 import Foundation
 import Testing
 import WitanDraw
-// The code in the article YourOwnTarget.
-// <!-- target -->
 import WitanFuzzTargets
 import WitanTestSupport
 
+// The code in the article YourOwnTarget.
+// <!-- target -->
 struct TillCase: DrawnCase {
   private enum Step { case put(UInt64), take(UInt64), restart }
 

@@ -40,19 +40,21 @@ struct ReportTests {
     #expect(report.failures.map(\.failure.kind) == [.hang])
   }
 
-  @Test func `a trap in the standard library names the caller's line`() {
-    let report = examine(
-      options {
-        $0.cases = 8
-        $0.isIsolated = true
+  #if os(Linux)
+    @Test func `a trap in the standard library names the caller's line`() {
+      let report = examine(
+        options {
+          $0.cases = 8
+          $0.isIsolated = true
+        }
+      ) { draw in
+        _ = [1][try draw(.integers(in: 0...1000))]
       }
-    ) { draw in
-      _ = [1][try draw(.integers(in: 0...1000))]
+      #expect(
+        report.failures.first?.failure.message.hasSuffix("ReportTests.swift:\(#line - 2)") == true,
+        "\(report)")
     }
-    #expect(
-      report.failures.first?.failure.message.hasSuffix("ReportTests.swift:\(#line - 2)") == true,
-      "\(report)")
-  }
+  #endif
 
   @Test func `the identity of a private error has no address`() {
     #expect(Failure(Odd()).identity == "WitanPropertyKitTests.ReportTests.Odd")

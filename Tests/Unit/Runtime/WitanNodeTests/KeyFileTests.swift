@@ -103,27 +103,29 @@ struct KeyFileTests: ~Copyable {
     }
   }
 
-  @Test("A failed write leaves no file", .urgent)
-  func failingWrite() async {
-    // A file size limit makes the write fail like a full disk. It belongs to the process as well.
-    await #expect(processExitsWith: .success) {
-      let files = try KeyFileTests()
-      signal(SIGXFSZ, SIG_IGN)
-      let resource = __rlimit_resource_t(RLIMIT_FSIZE.rawValue)
-      var limit = rlimit()
-      #expect(getrlimit(resource, &limit) == 0)
-      let earlier = limit.rlim_cur
-      limit.rlim_cur = 100
-      #expect(setrlimit(resource, &limit) == 0)
-      #expect(throws: KeyFile.Failure.system("write", path: files.path, code: EFBIG)) {
-        try KeyFile.write(files.secret, to: files.path)
+  #if os(Linux)
+    @Test("A failed write leaves no file", .urgent)
+    func failingWrite() async {
+      // A file size limit makes the write fail like a full disk. It belongs to the process as well.
+      await #expect(processExitsWith: .success) {
+        let files = try KeyFileTests()
+        signal(SIGXFSZ, SIG_IGN)
+        let resource = __rlimit_resource_t(RLIMIT_FSIZE.rawValue)
+        var limit = rlimit()
+        #expect(getrlimit(resource, &limit) == 0)
+        let earlier = limit.rlim_cur
+        limit.rlim_cur = 100
+        #expect(setrlimit(resource, &limit) == 0)
+        #expect(throws: KeyFile.Failure.system("write", path: files.path, code: EFBIG)) {
+          try KeyFile.write(files.secret, to: files.path)
+        }
+        #expect(!FileManager.default.fileExists(atPath: files.path))
+        // Coverage data is written at exit.
+        limit.rlim_cur = earlier
+        #expect(setrlimit(resource, &limit) == 0)
       }
-      #expect(!FileManager.default.fileExists(atPath: files.path))
-      // Coverage data is written at exit.
-      limit.rlim_cur = earlier
-      #expect(setrlimit(resource, &limit) == 0)
     }
-  }
+  #endif
 
   // MARK: - Reading
 

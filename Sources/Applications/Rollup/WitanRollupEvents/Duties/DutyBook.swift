@@ -19,7 +19,7 @@ public struct DutyBook: EventView {
   /// The limit of memory for all slots, in words: a gigabyte.
   private static let footprintLimit = 1 << 27
 
-  /// The only node whose view is kept; nil for all nodes, and ``NodeID/noNode`` for none.
+  /// The only node whose view is kept; nil for all nodes, and `NodeID.noNode` for none.
   public let observer: NodeID?
   public private(set) var syncPoint = SyncPoint()
   /// The epochs in memory, oldest first.

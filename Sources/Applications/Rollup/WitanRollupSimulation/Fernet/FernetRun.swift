@@ -1,7 +1,7 @@
 import WitanDraw
 
 /// The economic model of Fernet: sequencers and provers decide whether the next step of a block is
-/// worth its gas. <doc:Economics> describes it.
+/// worth its gas. `Documentation/Studies/Economics.md` describes it.
 ///
 /// ```
 ///   staking ─▶ availability ─▶ proposal ─▶ bond ─▶ reveal ─▶ proof ─▶ settlement

@@ -1,11 +1,11 @@
 import Foundation
 import Testing
 import Witan
-// model
 import WitanEvents
 import WitanRollupEvents
 import WitanTestSupport
 
+// model
 /// Takes 5 % from validators that missed all duties of an epoch.
 struct AbsentForAnEpoch: SlashingModel {
   func judge(_ epoch: EpochView) -> [Slash] {
@@ -22,7 +22,7 @@ func wronglySlashed(in log: EventLog) -> [NodeID] {
 }
 // model
 
-/// The model of the article <doc:SlashingModels>, compiled as a user would write it.
+/// The model of `Documentation/Studies/SlashingModels.md`, compiled as a user would write it.
 struct OwnModelTests {
   @Test func `the article's model compiles`() throws {
     let here = URL(filePath: #filePath)

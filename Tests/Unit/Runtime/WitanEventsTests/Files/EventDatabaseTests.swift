@@ -95,19 +95,21 @@ struct EventDatabaseTests {
     #expect(Array(log) == events && log.shortfall == nil)
   }
 
-  /// Closing any descriptor of a file releases all POSIX locks that the process has on it.
-  @Test func `a second reader leaves the lock of the first`() throws {
-    let path = try record()
-    let first = try SQLite(path: path, isReadOnly: true)
-    try first.run("BEGIN")
-    try first.run("SELECT count(*) FROM log")
-    #expect(try EventLog(contentsOf: path).count == events.count)
-    let file = try FileHandle(forUpdating: URL(filePath: path))
-    var lock = flock(l_type: Int16(F_WRLCK), l_whence: 0, l_start: 0, l_len: 0, l_pid: 0)
-    // F_OFD_GETLK also reports the locks of this process.
-    #expect(fcntl(file.fileDescriptor, 36, &lock) == 0 && lock.l_type == F_RDLCK)
-    try first.run("COMMIT")
-  }
+  #if os(Linux)
+    /// Closing any descriptor of a file releases all POSIX locks that the process has on it.
+    @Test func `a second reader leaves the lock of the first`() throws {
+      let path = try record()
+      let first = try SQLite(path: path, isReadOnly: true)
+      try first.run("BEGIN")
+      try first.run("SELECT count(*) FROM log")
+      #expect(try EventLog(contentsOf: path).count == events.count)
+      let file = try FileHandle(forUpdating: URL(filePath: path))
+      var lock = flock(l_type: Int16(F_WRLCK), l_whence: 0, l_start: 0, l_len: 0, l_pid: 0)
+      // F_OFD_GETLK also reports the locks of this process.
+      #expect(fcntl(file.fileDescriptor, 36, &lock) == 0 && lock.l_type == F_RDLCK)
+      try first.run("COMMIT")
+    }
+  #endif
 
   @Test(arguments: ["sqlite", "jsonl", "csv"])
   func `a second writer is refused`(ending: String) throws {

@@ -31,13 +31,15 @@ import WitanPropertyKit
     }
   }
 
-  @Test func `memory is limited`() async {
-    await #expect(processExitsWith: .success) {
-      witan_confine(2 << 30)
-      let room = mmap(nil, 4 << 30, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0)
-      exit(room == MAP_FAILED ? 0 : 1)
+  #if os(Linux)
+    @Test func `memory is limited`() async {
+      await #expect(processExitsWith: .success) {
+        witan_confine(2 << 30)
+        let room = mmap(nil, 4 << 30, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0)
+        exit(room == MAP_FAILED ? 0 : 1)
+      }
     }
-  }
+  #endif
 
   @Test func `processor time is limited`() async {
     await #expect(processExitsWith: .signal(SIGXCPU)) {

@@ -13,11 +13,12 @@ import WitanTestSupport
 
 /// The workers are the `witan` executable next to the tests.
 @Suite(
-  .enabled(if: Built.witan != nil, "the witan executable isn't there"), .timeLimit(.minutes(2)))
+  .enabled(if: workerExecutable != nil, "it needs Linux"), .timeLimit(.minutes(2)))
 struct ProofPoolTests {
   private func pool(lanes: Int = 2) throws -> ProofPool {
     ProofPool(
-      .processes(executable: try #require(Built.witan), arguments: ["judge-worker"]), lanes: lanes,
+      .processes(executable: try #require(workerExecutable), arguments: ["judge-worker"]),
+      lanes: lanes,
       cached: 1)
   }
 
@@ -67,7 +68,7 @@ struct ProofPoolTests {
       (define-fun g ((z Int)) Int \(nested("f", 400, "z")))(assert (= 3 \(nested("g", 4, "0"))))
       (assert (xor p q))(assert (or p (not q)))(assert (or (not p) q))
       """)
-    let command = "\(setting); exec \(try #require(Built.witan)) judge-worker"
+    let command = "\(setting); exec \(try #require(workerExecutable)) judge-worker"
     let pool = ProofPool(.processes(executable: "/bin/sh", arguments: ["-c", command]), lanes: 1)
     let rulings = pool.rulings(on: [deep])
     #expect(rulings.map(\.outcome) == [.proved])
@@ -160,7 +161,7 @@ struct ProofPoolTests {
   @Test(.urgent) func `a worker that gets little processor time is waited for`() async throws {
     let starved = """
       for second in $(seq 21); do sleep 1; done
-      exec \(try #require(Built.witan)) judge-worker
+      exec \(try #require(workerExecutable)) judge-worker
       """
     let pool = ProofPool(.processes(executable: "/bin/sh", arguments: ["-c", starved]), lanes: 1)
     let asked = [try Claim("small", script: Array("(assert false)".utf8), budget: 1_000)]
@@ -186,7 +187,7 @@ struct ProofPoolTests {
     defer { unlink(starts) }
     let twice = """
       echo >>\(starts); [ $(wc -l <\(starts)) -gt 2 ] || kill -SEGV $$
-      exec \(try #require(Built.witan)) judge-worker
+      exec \(try #require(workerExecutable)) judge-worker
       """
     #expect(try ruling(twice) == .rejected(.crashed(signal: SIGSEGV)))
     #expect(try ruling("kill -SEGV $$")?.reason?.contains("may be damaged") == true)
@@ -234,7 +235,7 @@ struct ProofPoolTests {
 
   @Test func `rulings are cached`() throws {
     let pool = ProofPool(
-      .processes(executable: try #require(Built.witan), arguments: ["judge-worker"]), lanes: 1)
+      .processes(executable: try #require(workerExecutable), arguments: ["judge-worker"]), lanes: 1)
     let first = try pool.rulings(on: [claim(1)])
     let worker = try #require(pool.workers.first)
     kill(worker, SIGKILL)
@@ -262,11 +263,6 @@ extension ProofPool.Isolation {
   }
 }
 
-/// The executables next to the tests.
-enum Built {
-  static var witan: String? {
-    let tests = try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
-    let path = tests.map { URL(filePath: $0).deletingLastPathComponent().path + "/witan" }
-    return path.flatMap { FileManager.default.isExecutableFile(atPath: $0) ? $0 : nil }
-  }
-}
+/// Any program that links the workers can be one. On macOS, tests are no program of their own.
+private let workerExecutable = try? FileManager.default.destinationOfSymbolicLink(
+  atPath: "/proc/self/exe")

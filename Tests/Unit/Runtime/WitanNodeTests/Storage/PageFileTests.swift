@@ -17,22 +17,24 @@ struct PageFileTests {
     #expect(outcomes.count(where: \.isLost) > 24 && outcomes.count(where: \.isReplaced) > 8)
   }
 
-  @Test("Damage is still caught after the program has handled a fault of its own", .sweep)
-  func foreignFault() async {
-    await #expect(processExitsWith: .success) {
-      var action = sigaction()
-      action.sa_flags = SA_SIGINFO
-      // A fault has a positive code, unlike a raised signal.
-      action.__sigaction_handler.sa_sigaction = { _, info, _ in
-        if info?.pointee.si_code ?? 0 > 0 { _exit(1) }
-      }
-      for signal in [SIGSEGV, SIGBUS] { sigaction(signal, &action, nil) }
-      for seed in UInt64(0)..<48 {
-        _ = try PageFileTests.damageAndRepair(seed: seed)
-        for signal in [SIGSEGV, SIGBUS] { raise(signal) }
+  #if os(Linux)
+    @Test("Damage is still caught after the program has handled a fault of its own", .sweep)
+    func foreignFault() async {
+      await #expect(processExitsWith: .success) {
+        var action = sigaction()
+        action.sa_flags = SA_SIGINFO
+        // A fault has a positive code, unlike a raised signal.
+        action.__sigaction_handler.sa_sigaction = { _, info, _ in
+          if info?.pointee.si_code ?? 0 > 0 { _exit(1) }
+        }
+        for signal in [SIGSEGV, SIGBUS] { sigaction(signal, &action, nil) }
+        for seed in UInt64(0)..<48 {
+          _ = try PageFileTests.damageAndRepair(seed: seed)
+          for signal in [SIGSEGV, SIGBUS] { raise(signal) }
+        }
       }
     }
-  }
+  #endif
 
   @Test("A file that is deleted while it is open is restored", arguments: ["state", "linked"])
   func deleted(name: String) throws {
@@ -109,13 +111,13 @@ struct PageFileTests {
   }
 
   private static func damage(_ file: File, _ draw: inout Draw) throws {
-    let size = lseek(file.descriptor, 0, SEEK_END)
+    let size = Int(lseek(file.descriptor, 0, SEEK_END))
     func overwrite(_ count: Int, at offset: Int) throws {
       let isBlank = draw.chance(0.25)
       try file.write((0..<count).map { _ in isBlank ? 0 : draw.integer(in: 0...255) }, at: offset)
     }
     switch draw.integer(in: 0...3) {
-    case 0: #expect(ftruncate(file.descriptor, draw.integer(in: 0...size)) == 0)
+    case 0: #expect(ftruncate(file.descriptor, off_t(draw.integer(in: 0...size))) == 0)
     case 1: try overwrite(draw.integer(in: 1...40_000), at: draw.integer(in: 0...size))
     case 2: for _ in 0..<8 { try overwrite(512, at: 512 * draw.integer(in: 0...size / 512 - 1)) }
     default:

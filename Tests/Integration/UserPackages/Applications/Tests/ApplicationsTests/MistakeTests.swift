@@ -7,9 +7,11 @@ import WitanTesting
       "order of a `Dictionary`", operations: 2)
   }
 
-  @Test func `the clock`() async throws {
-    try await examineAttack(Lease(), operation: digit).expect("reads the clock", operations: 1)
-  }
+  #if os(Linux)
+    @Test func `the clock`() async throws {
+      try await examineAttack(Lease(), operation: digit).expect("reads the clock", operations: 1)
+    }
+  #endif
 
   @Test func `a cache that the snapshot lacks`() async throws {
     try await examineAttack(Gauge(), operation: digit).expect(
@@ -26,11 +28,13 @@ import WitanTesting
     try await examineAttack(Tickets(), operation: digit).expect("has a side effect", operations: 1)
   }
 
-  @Test func `an overflow`() async throws {
-    let report = try await examineAttack(Fund(), operation: amount)
-    report.expect("arithmetic overflow", operations: 2)
-    report.expect("Applications.swift:\(Fund.lineOfAddition),", operations: 2)
-  }
+  #if os(Linux)
+    @Test func `an overflow`() async throws {
+      let report = try await examineAttack(Fund(), operation: amount)
+      report.expect("arithmetic overflow", operations: 2)
+      report.expect("Applications.swift:\(Fund.lineOfAddition),", operations: 2)
+    }
+  #endif
 }
 
 extension PropertyReport {

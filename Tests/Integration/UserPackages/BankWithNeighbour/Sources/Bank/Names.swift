@@ -1,10 +1,12 @@
 import Foundation
 import Framework
 import WitanClient
-import WitanNode
+import WitanService
 
 /// Compiles only if none of these names is ambiguous.
 typealias Names = (
   Request, Response, Client, Storage, Digest, Parameters, View, SHA256, Counter, LogHandler,
   Responder, Timer, Host, Diagnostic, PublicKey
 )
+
+func makeWebApplication() -> Application { Application() }

@@ -1,4 +1,5 @@
 // The names of types in web frameworks and other common libraries.
+public struct Application { public init() {} }
 public struct Client {}
 public struct Counter {}
 public struct Digest {}
