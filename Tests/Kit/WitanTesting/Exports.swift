@@ -1,4 +1,4 @@
-@_exported import WitanPropertyKit
 @_exported import Witan
 @_exported import WitanCrypto
+@_exported import WitanPropertyKit
 @_exported import WitanSimulation
