@@ -24,7 +24,6 @@ PAGES = {
     "ManyMachines": ("mkdir parts", {r"(witan campaign --count) 100000(.*) #.*": r"for INDEX in {1..64}; do \1 64\2; done"}),
     "Nodes": ("", {"KEY0,KEY1,KEY2,KEY3|KEY": "node.key", r"0\.0\.0\.0|c\.example": "127.0.0.1", "0=a.example.*|…": "0=127.0.0.1:7600",
                    "(witan client .*) checkpoint data": r"\1 --peers 0=127.0.0.1:7600 submit colour blue; sleep 1; \g<0>"}),
-    "README": ("", {"--count 1000": "--count 10"}),
     "Registry": ("witan cluster --data net --application ledger", {}),
     "Strategies": (f"ln -s '{top}/Tests' .; echo 'replicas 4' >my-cluster.scenario", {"10m": "2s", "500": "3"}),
     "Tutorial": ("", {"^swift build.*": "", "^(.*)# refused": r"if \1; then false; fi", "^(.* watch).*": r"timeout 8 \1 || [ $? = 124 ]",

@@ -3,8 +3,8 @@
   import Foundation
   import Testing
   import Witan
-  @_exported import WitanNode
-  @_exported import WitanPropertyKit
+  import WitanNode
+  import WitanPropertyKit
 
   /// Tests a `NodeStorage` with random calls and simulated power failures, and records an issue for the
   /// first failure.

@@ -3,6 +3,8 @@
   import Foundation
   import Testing
   import Witan
+  import WitanNode
+  import WitanPropertyKit
   import WitanTestSupport
 
   /// Writes each file anew, and renames it.

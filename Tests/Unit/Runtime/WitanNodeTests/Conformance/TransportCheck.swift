@@ -3,6 +3,8 @@ import Foundation
 import Synchronization
 import Testing
 import Witan
+import WitanNode
+import WitanPropertyKit
 import WitanSystem
 
 /// The arguments for one replica's transport.

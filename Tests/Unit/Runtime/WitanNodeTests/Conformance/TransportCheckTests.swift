@@ -1,6 +1,8 @@
 import Synchronization
 import Testing
 import Witan
+import WitanNode
+import WitanPropertyKit
 import WitanSystem
 import WitanTestSupport
 
