@@ -94,7 +94,7 @@ class User(client.Client):
     """Keeps its connections and trusts the replies, to leave the processors to the nodes."""
 
     def __init__(self, seed):
-        super().__init__(Path("genesis").read_bytes(), seed, [])
+        super().__init__(Path("genesis").read_bytes(), seed, [], "ledger")
         self.links, self.nonces, self.view, self.tls = {}, itertools.count(), 0, ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         self.tls.check_hostname, self.tls.verify_mode = False, ssl.CERT_NONE
         self.tls.set_alpn_protocols(["witan/1 client " + self.network.hex()])

@@ -97,7 +97,6 @@ class Ledger(unittest.TestCase):
 
     def test_sizes_rates_and_connections_are_limited(self):
         self.assertEqual(self.node.request("POST", "/", **{"Content-Length": str(2**20 + 1)}).status, 413)
-        self.assertEqual(self.node.request("GET", "/lab/events?run=1").status, 401)
         with self.assertRaises(ConnectionError):
             self.node.request("POST", "/", (b" " * 2**16 for _ in range(64)))
         self.assertIn(429, [self.network.nodes[2].request("GET", "/metrics").status for _ in range(20)])
@@ -160,7 +159,7 @@ class Slashing(unittest.TestCase):
         # Without a quorum, a transaction stays in the mempool.
         network.nodes[2].stop()
         words = network.owner.read_text().split()
-        user = client.Client(network.genesis.read_bytes(), bytes.fromhex(words[words.index("seed") + 1]), [])
+        user = client.Client(network.genesis.read_bytes(), bytes.fromhex(words[words.index("seed") + 1]), [], "rollup")
         sent = node.call("node_sendTransaction", user.request(next(user.numbers), user.parameters.horizon, [b"0"])[2:].hex(), token=network.token)
         wait_for(lambda: node.firing() == {"no_quorum", "no_progress"})
         self.assertEqual([node.request("GET", path).status for path in ["/healthz", "/readyz"]], [200, 503])
@@ -190,6 +189,7 @@ class Simulations(unittest.TestCase):
 
     def test_a_simulation_ends_with_its_service(self):
         server = Server(lambda stop: None, "dashboard", TMPDIR=folder(self.addCleanup))
+        self.assertEqual(server.request("GET", "/lab/events?run=1").status, 401)
         self.assertEqual(server.answer("lab_getRuns")["error"]["code"], -32001)
         server.call("lab_startRun", "rollup", {"epochs": 100_000})
         wait_for(lambda: server.call("lab_getRuns")[0]["progress"])

@@ -280,11 +280,11 @@ EXPIRED, STALE, FORGOTTEN, TOO_LARGE, DECLINED, TOO_LONG, FORBIDDEN = 2, 3, 4, 5
 class Session:
     """A key, and the members of the latest known epoch. It has no I/O."""
 
-    def __init__(self, genesis, seed):
+    def __init__(self, genesis, seed, application="store"):
         self.seed, self.key, self.network, reader = seed, sign(seed, b"")[0], sha256(genesis), Reader(genesis)
         require(reader.number(1) == 1, "unknown version of the genesis")
         self.name, self.members, self.parameters = reader.text(), read_membership(reader), read_parameters(reader)
-        require(reader.text() == b"store", "the network runs another application than the store")
+        require(reader.text() == application.encode(), f"the network runs another application than {application}")
         _root, _data, _time = reader.digest(), reader.text(), reader.number()
         self.administrators = reader.list(Reader.digest)
         self.permitted = reader.optional(lambda reader: reader.list(Reader.digest))
@@ -385,8 +385,8 @@ class Session:
 
 
 class Client(Session):
-    def __init__(self, genesis, seed, addresses):
-        super().__init__(genesis, seed)
+    def __init__(self, genesis, seed, addresses, application="store"):
+        super().__init__(genesis, seed, application)
         self.addresses, self.records = set(addresses), {}
         self.numbers, self.seen = itertools.count(time.time_ns() // 1_000), 0
 
