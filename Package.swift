@@ -51,6 +51,7 @@ folder("Sources/Engine") {
   module("WitanCrypto", uses: "CWitanCrypto", "CWitanSodium").optimisable
   module("WitanState", uses: "WitanCrypto").optimisable
   module("Witan", uses: "WitanState").optimisable
+  module("WitanStore", uses: "Witan").onPublicAPI.optimisable
   module("WitanSpecification")
   module("WitanProofs", uses: "Witan", "WitanSpecification", "CWitanZ3")
   module("WitanGossip", uses: "Witan", "WitanDraw").optimisable
@@ -68,7 +69,8 @@ folder("Sources/Runtime") {
 }
 
 folder("Sources/Simulation") {
-  module("WitanSimulation", uses: "WitanEvents", "WitanGossip", "WitanSpecification").optimisable
+  module("WitanSimulation", uses: "WitanEvents", "WitanGossip", "WitanSpecification", "WitanStore")
+    .optimisable
   module("WitanEventFiles", uses: "WitanEvents", "WitanSystem", "CWitanSQLite")
   module("WitanReport", uses: "WitanEvents", "WitanDraw", "WitanDashboard")
   module(
@@ -76,14 +78,15 @@ folder("Sources/Simulation") {
 }
 
 folder("Sources/Applications/Store") {
-  module("WitanStore", uses: "Witan").onPublicAPI
   module("WitanStoreCommands", uses: "WitanStore", "WitanProgram", "WitanDraw")
 }
 
 folder("Sources/Applications/Ledger") {
   module("WitanLedger", uses: "WitanProofs")
-  module("WitanLedgerNode", uses: "WitanLedger", "WitanNodeProofs", "WitanService").onPublicAPI
-  module("WitanLedgerSimulation", uses: "WitanLedger", "WitanSimulation")
+  module("WitanLedgerEvents", uses: "WitanLedger", "WitanEvents").onPublicAPI
+  module("WitanLedgerNode", uses: "WitanLedgerEvents", "WitanNodeProofs", "WitanService")
+    .onPublicAPI
+  module("WitanLedgerSimulation", uses: "WitanLedgerEvents", "WitanSimulation")
   module("WitanLedgerCommands", uses: "WitanLedgerNode", "WitanLedgerSimulation", "WitanLaboratory")
 }
 
@@ -129,12 +132,12 @@ package.targets += [
   test("Unit/Support/WitanDrawTests"),
   test("Unit/Engine/WitanCryptoTests", uses: "WitanCrypto"),
   test("Unit/Engine/WitanStateTests", uses: "WitanState"),
-  test("Unit/Engine/WitanTests", uses: "WitanStore").excluding("Golden", "Transcripts"),
+  test("Unit/Engine/WitanTests", uses: "WitanSimulation").excluding("Golden", "Transcripts"),
   test("Unit/Engine/WitanProofsTests", uses: "WitanProofs"),
   test("Unit/Engine/WitanGossipTests", uses: "WitanGossip"),
   test("Unit/Runtime/WitanNodeTests", uses: "WitanNodeProofs", "WitanLedger", "CWitanInterception"),
   test("Unit/Runtime/WitanEventsTests", uses: "WitanRollupSimulation"),
-  test("Unit/Runtime/WitanServiceTests", uses: "WitanLedgerNode"),
+  test("Unit/Runtime/WitanServiceTests", uses: "WitanLedgerNode", "WitanStore"),
   test("Unit/Simulation/WitanSimulationTests", uses: "WitanTesting", "WitanLedgerSimulation")
     .excluding("Campaign/Found", "Stories"),
   test("Unit/Simulation/WitanReportTests", uses: "WitanReport"),

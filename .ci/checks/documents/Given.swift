@@ -1,23 +1,26 @@
-// The types that the documents' samples take for granted.
-import WitanFuzzTargets
 import Witan
 import WitanDraw
+// The types that the documents' samples take for granted.
+import WitanFuzzTargets
 
 struct Order: Codable {}
 
 struct Shop: ReplicatedApplication {
-  static let name = "shop"
+  static let settings = Settings(name: "shop")
   static let prices = Table<String, UInt64>("prices", .public)
 
   func apply(_ order: Order, in tx: inout Transaction) -> Done { Done() }
 }
 
-struct Notebook: StateMachine {
-  var text: [UInt8] = []
+struct Notebook: ReplicatedApplication {
+  static let settings = Settings(name: "notebook")
+  static let text = Row<[UInt8]>("text", .public)
 
-  mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] { [] }
-  var snapshot: [UInt8] { text }
-  mutating func restore(_ snapshot: [UInt8]) { text = snapshot }
+  func apply(_ line: [UInt8], in tx: inout Transaction) -> [UInt8] {
+    let text = Array((tx[Self.text, default: []] + line).suffix(1_000))
+    tx[Self.text] = text
+    return text
+  }
 }
 
 struct Database {

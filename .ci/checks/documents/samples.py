@@ -16,7 +16,7 @@ GIVEN = {
     "ada": "PublicKey", "admin": "PublicKey", "bob": "PublicKey", "key": "Ed25519.SecretKey", "genesis": "Genesis",
     "peers": "[ReplicaID: Address]", "configuration": "NodeConfiguration", "client": "ApplicationClient<Bank>", "command": "Bank.Command",
     "paid": "Executed<Bank.Reply>", "query": "Bank.Query", "stored": "EventCursor?", "cursor": "EventCursor", "database": "Database",
-    "operation": "[UInt8]", "paths": "[String]", "hooks": "ServiceHooks<Deployed<Shop>>", "ledgerGenesis": "LedgerGenesis",
+    "operation": "[UInt8]", "paths": "[String]", "hooks": "ServiceHooks<Shop>", "ledgerGenesis": "LedgerGenesis",
     "request": "Request", "header": "BlockHeader", "headers": "[BlockHeader]", "certificate": "CommitCertificate", "manifest": "Manifest",
     "receipt": "Receipt", "verifier": "Verifier", "archives": "[[Journal.Record]]", "now": "Micros", "instant": "Micros", "value": "[UInt8]",
     "low": "Term", "high": "Term", "draw": "Draw", "quorum": "(Int) -> Int", "messages": "[Int]",

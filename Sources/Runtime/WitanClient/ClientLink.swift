@@ -8,7 +8,7 @@ final class ClientLink: @unchecked Sendable {
   let loop: EventLoop
   let log: LogFunction
   /// The clients, by their keys.
-  var engines: [PublicKey: ClientEngine] = [:]
+  var drivers: [PublicKey: ClientDriver] = [:]
   /// The latest members that any of the clients has verified.
   private(set) var members: Membership
   private var light: LightClient
@@ -54,7 +54,8 @@ final class ClientLink: @unchecked Sendable {
     replicas.start { [unowned self] event in
       switch event {
       case .frame(let frame, .replica(let id)): receive(frame, from: id)
-      case .disconnected(let id, _): for engine in engines.values { engine.recordDisconnected(id) }
+      case .disconnected(let id, _):
+        for driver in drivers.values { driver.handle(.disconnected(id)) }
       case .connected(let id):
         // Otherwise the calls would wait for their next retransmission.
         for (key, frames) in unsent.removeValue(forKey: id) ?? [:] {
@@ -71,7 +72,7 @@ final class ClientLink: @unchecked Sendable {
   }
 
   func remove(_ client: PublicKey) {
-    engines[client] = nil
+    drivers[client] = nil
     for replica in unsent.keys { unsent[replica]?[client] = nil }
   }
 
@@ -98,13 +99,13 @@ final class ClientLink: @unchecked Sendable {
     // make a session give up on that member.
     if frame.first == StatementKind.reply.rawValue, let reply = try? Reply(decoding: frame) {
       // A faulty leader can make correct replicas refuse many old requests: that costs no credit.
-      guard reply.signer == replica, let engine = engines[reply.body.client], engine.awaits(reply)
+      guard reply.signer == replica, let driver = drivers[reply.body.client], driver.awaits(reply)
       else { return }
-      if takeCredit(of: replica) { engine.handle(.reply(reply)) }
+      if takeCredit(of: replica) { driver.handle(.reply(reply)) }
     } else if let answer = try? Answer(decoding: frame), answer.signer == replica {
       guard takeCredit(of: replica) else { return }
-      if let engine = engines[answer.body.client] {
-        engine.handle(.answer(answer))
+      if let driver = drivers[answer.body.client] {
+        driver.handle(.answer(answer))
       } else {
         receive(lineage: frame)
       }
@@ -125,7 +126,7 @@ final class ClientLink: @unchecked Sendable {
     light.timeOfDay = SystemClock.timeOfDay
     try? light.follow(Answer(decoding: frame).body.lineage)
     share(light)
-    for engine in engines.values { engine.catchUp() }
+    for driver in drivers.values { driver.catchUp() }
   }
 
   private func takeCredit(of replica: ReplicaID) -> Bool {

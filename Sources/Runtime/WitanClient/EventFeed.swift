@@ -9,7 +9,7 @@ public struct EventFeed<Event: Codable & Sendable>: AsyncSequence, AsyncIterator
   private var fetched: ArraySlice<Emitted<Event>> = []
   private let fetch: @Sendable (EventCursor) async throws -> EventBatch<Event>?
 
-  /// `fetch` returns nil if it should be called again later.
+  /// `fetch` waits a while for events, and returns nil if there were none.
   package init(
     after cursor: EventCursor,
     fetch: @escaping @Sendable (EventCursor) async throws -> EventBatch<Event>?
@@ -22,15 +22,11 @@ public struct EventFeed<Event: Codable & Sendable>: AsyncSequence, AsyncIterator
 
   public mutating func next() async throws -> Emitted<Event>? {
     try Task.checkCancellation()
-    var pause = 25
+
     while fetched.isEmpty {
-      if let batch = try await fetch(cursor), batch.cursor > cursor {
-        fetched = batch.events[...]
-        cursor = batch.cursor
-      } else {
-        pause = Swift.min(2 * pause, 250)
-        try await Task.sleep(for: .milliseconds(pause))
-      }
+      guard let batch = try await fetch(cursor) else { continue }
+      fetched = batch.events[...]
+      cursor = batch.cursor
     }
     return fetched.removeFirst()
   }

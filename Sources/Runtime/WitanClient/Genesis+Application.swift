@@ -13,13 +13,16 @@ extension Genesis {
     administrators: [PublicKey] = [], clients: [PublicKey]? = nil,
     parameters: NetworkParameters = NetworkParameters()
   ) throws {
+    let first = try Deployment(application)
     var parameters = parameters
-    parameters.revision = UInt32(clamping: App.revision)
-    if parameters.solver == .none { parameters.solver = try App.Obligation.solver }
+    parameters.revision = UInt32(clamping: App.settings.revision)
+    if parameters.solver == .none, let claim = first.obligation {
+      parameters.solver = try claim.solver
+    }
     try self.init(
       name: name, members: keys.enumerated().map { Member(id: ReplicaID(UInt32($0)), key: $1) },
-      parameters: parameters, applicationName: App.name,
-      applicationRoot: Deployed(application).root,
+      parameters: parameters, applicationName: App.settings.name,
+      applicationRoot: first.root,
       timestamp: SystemClock.timeOfDay, administrators: administrators, clients: clients)
   }
 

@@ -27,6 +27,10 @@ package struct NodeQuestion: Sendable {
     return Array(json.text.utf8)
   }
 
+  package static func answer(_ result: JSON, to id: UInt64) -> [UInt8] {
+    Array((["id": .unsigned(id), "result": result] as JSON).text.utf8)
+  }
+
   /// The question in a frame, or nil if there is none.
   package static func read(_ frame: [UInt8]) -> (id: UInt64, question: NodeQuestion)? {
     guard frame.count <= sizeLimit,

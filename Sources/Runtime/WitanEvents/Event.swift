@@ -1,40 +1,62 @@
 import Witan
 
-/// An event of a simulation or a node, in 32 bytes without references: copying one is cheap, and a
-/// million take 32 MB.
+/// An event of a simulation or a node, as a row of a table: 48 bytes without references, so that millions
+/// can be copied, filtered and stored.
 ///
-/// The meaning of `value`, `detail` and `hops` depends on the kind: see ``EventKind/layout``.
-/// Longer data, such as the members of a committee, is split over several events.
+/// The meaning of `value`, `detail` and `extra` depends on the kind: see ``EventKind/layout``. For the
+/// events of a cluster, use the typed ``content`` instead. Longer data, such as the members of a
+/// committee, is split over several events.
 @frozen
 public struct Event: Hashable, Sendable {
   /// The time since the start.
   public var time: Micros
   public var value: UInt64
-  /// The slot, or ``noSlot``.
-  public var slot: UInt32
+  public var extra: UInt64
+  /// The sequence number or slot; the maximum if there is none.
+  @usableFromInline var position: UInt64 = .max
   /// The node that acted.
   public var actor: NodeID
   /// The node that was affected.
   public var subject: NodeID
   public var kind: EventKind
   public var detail: UInt8
-  public var hops: UInt16
-
-  @inlinable
-  public static var noSlot: UInt32 { .max }
+  // The digest of a run hashes events as bytes, so they must not end in undefined padding.
+  @usableFromInline var spare: UInt16 = 0
+  @usableFromInline var spareWord: UInt32 = 0
 
   @inlinable
   public init(
     _ kind: EventKind, at time: Micros, slot: UInt32 = Event.noSlot, actor: NodeID = .noNode,
-    subject: NodeID = .noNode, value: UInt64 = 0, detail: UInt8 = 0, hops: UInt16 = 0
+    subject: NodeID = .noNode, value: UInt64 = 0, detail: UInt8 = 0, extra: UInt64 = 0
   ) {
     self.time = time
     self.value = value
-    self.slot = slot
+    self.extra = extra
     self.actor = actor
     self.subject = subject
     self.kind = kind
     self.detail = detail
-    self.hops = hops
+    self.slot = slot
   }
+
+  /// The block of a cluster that the event is about.
+  @inlinable
+  public var sequence: SequenceNumber? {
+    get { position == .max ? nil : SequenceNumber(position) }
+    set { position = newValue?.rawValue ?? .max }
+  }
+
+  /// The same column in a network of validators: a slot of its timetable, or ``noSlot``.
+  @inlinable
+  public var slot: UInt32 {
+    get { position == .max ? Self.noSlot : min(UInt32(clamping: position), Self.noSlot - 1) }
+    set { position = newValue == Self.noSlot ? .max : UInt64(newValue) }
+  }
+
+  @inlinable
+  public static var noSlot: UInt32 { .max }
+
+  /// `extra` for the kinds that count something. It is limited, so that sums over a hostile file can't overflow.
+  @inlinable
+  public var count: Int { Int(UInt32(clamping: extra)) }
 }

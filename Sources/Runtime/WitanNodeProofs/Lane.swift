@@ -48,7 +48,7 @@ final class Lane: Sendable {
       FreedMemory.giveBack()
     }
     while let job = queue.next(whenEmpty: { judge.prepare() }, whenIdle: rest) {
-      job.completion(job.settled() ?? job.question.answer(by: &judge))
+      job.completion(job.question.answer(by: &judge))
     }
     rest()
   }
@@ -58,7 +58,7 @@ final class Lane: Sendable {
     while let job = queue.next(
       whenEmpty: { worker?.send(.prepare) }, whenIdle: { worker?.send(.rest) })
     {
-      job.completion(job.settled() ?? measuredRuling(of: job.question, by: &worker, launch))
+      job.completion(measuredRuling(of: job.question, by: &worker, launch))
     }
     dismiss(&worker)
   }

@@ -11,7 +11,7 @@ import WitanProofs
 /// claim is rejected with that reason, and the worker is replaced. Since a process can be killed
 /// for other reasons, the claim is first tried again on a new worker.
 ///
-/// Use ``rulings(on:)`` where blocking is acceptable, and ``judge(_:isOffer:unless:then:)``
+/// Use ``rulings(on:)`` where blocking is acceptable, and ``judge(_:isOffer:then:)``
 /// otherwise.
 public final class ProofPool: Adjudicator {
   /// The place where claims are judged.
@@ -37,10 +37,6 @@ public final class ProofPool: Adjudicator {
   private let lanes: [Lane]
   private let queue = JobQueue()
   private let memory: RulingCache
-  /// Rulings that were reached within the time limit of offers. Without the distinction, a faulty
-  /// leader could have slow claims judged once, and correct leaders would then propose them to
-  /// replicas that can't judge them in time.
-  private let offerMemory: RulingCache
   /// The threads of the lanes. They start with the first claim.
   private let threads = Mutex<[SystemThread]>([])
 
@@ -52,7 +48,6 @@ public final class ProofPool: Adjudicator {
     let count = lanes ?? witan_processors()
     self.lanes = (0..<max(1, count)).map { _ in Lane(isolation) }
     memory = RulingCache(limit: cached)
-    offerMemory = RulingCache(limit: cached)
   }
 
   deinit {
@@ -75,47 +70,11 @@ public final class ProofPool: Adjudicator {
     memory.rulings(on: claims) { measuredRulings(on: $0).map(\.ruling) }
   }
 
-  /// Cached rulings; nil for unknown claims. For an offer, only rulings within its time limit.
-  public func knownRulings(on claims: [Claim], isOffer: Bool = false) -> [Ruling?] {
-    (isOffer ? offerMemory : memory).known(claims)
-  }
-
-  /// Judges claims in the background. Calls `completion` with the rulings, in order, on a thread of
-  /// the pool.
-  ///
-  /// Offers are judged when nothing else waits, with a quarter of the time limit. Claims whose turn
-  /// comes after `isOver` returns true are rejected as unavailable. When the pool is released,
-  /// current claims are rejected and waiting ones are dropped.
-  public func judge(
-    _ claims: [Claim], isOffer: Bool = false,
-    unless isOver: @escaping @Sendable () -> Bool = { false },
-    then completion: @escaping @Sendable ([Ruling]) -> Void
-  ) {
-    let withdrawn = Ruling(.rejected(.unavailable("the claim was withdrawn")))
-    hear(
-      claims, isOffer: isOffer,
-      settled: { [memory = isOffer ? offerMemory : memory] claim in
-        (isOver() ? withdrawn : memory.known([claim])[0]).map { MeasuredRuling($0) }
-      }
-    ) { [memory, offerMemory] measuredRulings in
-      let rulings = measuredRulings.map(\.ruling)
-      memory.keep(rulings, on: claims)
-      for (measuredRuling, claim) in zip(measuredRulings, claims)
-      where isOffer || measuredRuling.wasQuick(for: claim) {
-        // A deposit pays for one attempt, so an offer that exceeded a limit isn't judged again.
-        offerMemory.keep([measuredRuling.ruling], on: [claim]) { ruling in
-          if case .rejected(.unavailable) = ruling.outcome { false } else { true }
-        }
-      }
-      completion(rulings)
-    }
-  }
-
   /// Judges claims without the cache, and returns the rulings with their duration.
   /// Blocks until all are judged.
   public func measuredRulings(on claims: [Claim]) -> [MeasuredRuling] {
     let outcome = ConditionLock<[MeasuredRuling]?>(nil)
-    hear(claims) { measuredRulings in outcome.enter { $0 = measuredRulings }
+    judge(claims) { measuredRulings in outcome.enter { $0 = measuredRulings }
     }
     return outcome.wait { $0 }
   }
@@ -123,9 +82,10 @@ public final class ProofPool: Adjudicator {
   /// The current worker processes.
   var workers: [Int32] { lanes.compactMap(\.worker) }
 
-  private func hear(
+  /// Judges claims in the background, without the cache, and calls `completion` on a thread of the pool.
+  /// Offers have a quarter of the time limit. When the pool is released, unfinished claims are rejected.
+  public func judge(
     _ claims: [Claim], isOffer: Bool = false,
-    settled: @escaping @Sendable (Claim) -> MeasuredRuling? = { _ in nil },
     then completion: @escaping @Sendable ([MeasuredRuling]) -> Void
   ) {
     let none = MeasuredRuling(Ruling(.rejected(.unavailable("no thread could be started"))))
@@ -135,12 +95,11 @@ public final class ProofPool: Adjudicator {
     queue.append(
       claims.enumerated().map { index, claim in
         JobQueue.Job(
-          question: WorkerQuestion(claim: claim, isOffer: isOffer),
-          settled: { settled(claim) }
+          question: WorkerQuestion(claim: claim, isOffer: isOffer)
         ) {
           if let all = collected.add($0, at: index) { completion(all) }
         }
-      }, isUrgent: !isOffer)
+      })
   }
 
   /// Returns false if no thread could be started.
@@ -172,9 +131,9 @@ public final class ProofPool: Adjudicator {
 }
 
 extension MeasuredRuling {
-  /// Whether the claim was judged within the time limit of offers. Unknown for cached results.
+  /// Whether the claim was judged within the time limit of offers.
   package func wasQuick(for claim: Claim) -> Bool {
     let limit = ProofWorker.Limit.processorSeconds(for: claim, isOffer: true)
-    return wall > 0 && wall <= .seconds(UInt64(limit))
+    return wall > .zero && wall <= .seconds(UInt64(limit))
   }
 }

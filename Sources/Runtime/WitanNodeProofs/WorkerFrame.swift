@@ -26,7 +26,7 @@ struct WorkerQuestion: Canonical, Sendable {
 
   func answer(by judge: inout PreparedJudge) -> MeasuredRuling {
     let start = SystemClock.uptime
-    return MeasuredRuling(judge.ruling(on: claim), wall: SystemClock.uptime - start)
+    return MeasuredRuling(judge.ruling(on: claim), wall: Duration(SystemClock.uptime - start))
   }
 }
 

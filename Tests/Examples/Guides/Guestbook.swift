@@ -2,7 +2,7 @@ import WitanNode
 
 /// The application of README, without its mistake.
 struct Guestbook: ReplicatedApplication {
-  static let name = "guestbook"
+  static let settings = Settings(name: "guestbook")
   static let lines = Table<PublicKey, String>("lines", .public)
 
   func apply(_ line: String, in tx: inout Transaction) -> Done {

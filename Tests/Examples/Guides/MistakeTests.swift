@@ -6,7 +6,7 @@ import WitanTesting
 
 /// The bank with one planted mistake.
 private struct FlawedBank: ReplicatedApplication {
-  static let name = "bank"
+  static let settings = Settings(name: "bank")
 
   /// The raw value is a part of the expected explanation.
   enum Flaw: String, CaseIterable {
@@ -34,7 +34,7 @@ private struct FlawedBank: ReplicatedApplication {
   enum Command: Codable {
     case mint(to: PublicKey, amount: UInt64)
     case transfer(to: PublicKey, amount: UInt64)
-    case escrow(to: PublicKey, amount: UInt64, for: Micros)
+    case escrow(to: PublicKey, amount: UInt64, for: Duration)
     case release(id: UInt64)
   }
 
@@ -43,7 +43,7 @@ private struct FlawedBank: ReplicatedApplication {
     let payer: PublicKey
     let payee: PublicKey
     let amount: UInt64
-    let expiry: Micros
+    let expiry: Timestamp
   }
 
   static let escrows = Table<UInt64, Escrow>("escrows")
@@ -78,7 +78,8 @@ private struct FlawedBank: ReplicatedApplication {
         expiry: tx.now + duration)
       tx[Self.escrows[escrow.id]] = escrow
       if flaw != .forgottenAlarm {
-        tx.wake(at: flaw == .earlyRefund ? duration : escrow.expiry, with: escrow)
+        tx.wake(
+          at: flaw == .earlyRefund ? Timestamp(since1970: duration) : escrow.expiry, with: escrow)
       }
       return .held(id: escrow.id)
     case .release(let id):

@@ -8,7 +8,7 @@ import WitanTesting
 @Suite(.cases(8)) struct ReadmeTests {
   private enum WithMistake {
     struct Guestbook: ReplicatedApplication {
-      static let name = "guestbook"
+      static let settings = Settings(name: "guestbook")
       static let lines = Table<PublicKey, String>("lines", .public)
 
       func apply(_ line: String, in tx: inout Transaction) -> Done {

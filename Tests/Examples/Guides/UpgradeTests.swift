@@ -1,60 +1,50 @@
 import Testing
 import WitanTesting
 
+struct FirstShop: ReplicatedApplication {
+  enum Command: Codable { case price(item: UInt8, euros: UInt16) }
+  static let settings = Settings(name: "shop")
+  static let euros = Table<UInt8, Int>("prices", .public)
+
+  func apply(_ command: Command, in tx: inout Transaction) -> Done {
+    if case .price(let item, let euros) = command { tx[Self.euros[item]] = Int(euros) }
+    return Done()
+  }
+}
+
 struct Shop: ReplicatedApplication {
-  static let name = "shop"
   enum Command: Codable { case price(item: UInt8, euros: UInt16), discount(item: UInt8) }
-  static let revision = 2
+  static let settings = Settings(name: "shop", revision: 2)
   static let prices = Table<UInt8, Int>("prices", .public)
+  let former = FirstShop()
 
-  func firstRevision(of command: Command) -> Int { if case .discount = command { 2 } else { 1 } }
-
-  func migrate(from revision: Int, in tx: inout Transaction) {
-    for (item, euros) in tx[Self.prices.all] { tx[Self.prices[item]] = 100 * euros }
+  func migrate(in tx: inout Transaction) {
+    for (item, euros) in tx[FirstShop.euros.all] { tx[Self.prices[item]] = 100 * euros }
   }
 
   func apply(_ command: Command, in tx: inout Transaction) -> Done {
     switch command {
-    case .price(let item, let euros):
-      tx[Self.prices[item]] = Int(euros) * (tx.revision < 2 ? 1 : 100)
+    case .price(let item, let euros): tx[Self.prices[item]] = 100 * Int(euros)
     case .discount(let item): tx[Self.prices[item]] = tx[Self.prices[item]].map { $0 / 2 }
     }
     return Done()
   }
 }
 
-private struct FirstShop: ReplicatedApplication {
-  static let name = "shop"
-  enum Command: Codable { case price(item: UInt8, euros: UInt16) }
-
-  func apply(_ command: Command, in tx: inout Transaction) -> Done {
-    if case .price(let item, let euros) = command { tx[Shop.prices[item]] = Int(euros) }
-    return Done()
-  }
-}
-
 private struct FlawedShop: ReplicatedApplication {
-  static let name = "shop"
   /// Each with a part of its report.
   enum Flaw: String, CaseIterable {
-    case earlyRule = "they get different rows of 'prices'"
-    case earlyCommand = "doesn't know the command"
     case noMigration = "doesn't hold after the upgrade"
     case lostPrices = "broke the rule"
-    case fewerEvents = "`keptEvents`"
     case otherType = "`migrate` was aborted"
-    case randomMigration = "different rows in `migrate`"
+    case randomMigration = "different rows of 'prices' in `migrate`"
   }
 
-  static let revision = 2
+  static let settings = Shop.settings
+  let former = FirstShop()
   let flaw: Flaw
-  var keptEvents: UInt64 { flaw == .fewerEvents ? 5 : Shop().keptEvents }
 
-  func firstRevision(of command: Shop.Command) -> Int {
-    flaw == .earlyCommand ? 1 : Shop().firstRevision(of: command)
-  }
-
-  func migrate(from revision: Int, in tx: inout Transaction) {
+  func migrate(in tx: inout Transaction) {
     for (item, euros) in tx[Shop.prices.all] where flaw != .noMigration {
       tx[Shop.prices[item]] = 100 * (flaw == .randomMigration ? .random(in: 0...1_000_000) : euros)
       if flaw == .lostPrices { tx[Shop.prices[item]] = nil }
@@ -64,7 +54,7 @@ private struct FlawedShop: ReplicatedApplication {
 
   func apply(_ command: Shop.Command, in tx: inout Transaction) -> Done {
     guard case .price(let item, let euros) = command else { return Done() }
-    tx[Shop.prices[item]] = Int(euros) * (tx.revision < 2 && flaw != .earlyRule ? 1 : 100)
+    tx[Shop.prices[item]] = Int(euros) * 100
     return Done()
   }
 }
@@ -72,13 +62,13 @@ private struct FlawedShop: ReplicatedApplication {
 @Suite(.property { $0.isSaving = false })
 private struct UpgradeTests {
   @Test(.cases(12)) func `a correct revision passes`() async throws {
-    try await attack(Shop(), upgradingFrom: FirstShop())
+    try await attack(Shop())
   }
 
   @Test(arguments: FlawedShop.Flaw.allCases)
   func `each mistake of a revision is found in one step`(flaw: FlawedShop.Flaw) async throws {
     let report = try await examineAttack(
-      FlawedShop(flaw: flaw), upgradingFrom: FirstShop(),
+      FlawedShop(flaw: flaw),
       .migration("all stay") { $0[Shop.prices.all].count == $1[Shop.prices.all].count },
       .invariant("cents") { $0[Shop.prices.all].allSatisfy { $0.value.isMultiple(of: 100) } })
     let failed = try #require(report.failures.first, "\(report)")

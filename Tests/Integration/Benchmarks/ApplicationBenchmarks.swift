@@ -1,6 +1,7 @@
 import Foundation
 import Witan
 import WitanNode
+import WitanSimulation
 
 /// Benchmarks of the example bank. Its four nodes have TLS connections and synced disks, and run in this
 /// process.
@@ -50,7 +51,7 @@ enum ApplicationBenchmarks {
     Benchmark(
       "bank.million",
       "a transfer to a random one of a million accounts, with 16 clients of 256 tasks", atMost: 2,
-      times: "a write of 128 bytes to a byte-level store of a million keys, in bundles of 256"
+      times: "a write of 128 bytes to the store with a million keys, in bundles of 256"
     ) { try (transfers(), writes()) },
   ]
 
@@ -71,9 +72,9 @@ enum ApplicationBenchmarks {
     try withBank(accounts: million) { admin, peers in
       let keys = try (10..<26).map(key)
       for key in keys { try await admin.submit(.mint(to: key.publicKey, amount: 1 << 30)) }
-      let clients = try clients(of: admin.bytes.genesis, at: peers)
+      let clients = try clients(of: admin.genesis, at: peers)
       return try await time(
-        tasks: 16 * 256, seconds: 40, then: { try await awaitSaved(admin.bytes) }
+        tasks: 16 * 256, seconds: 40, then: { try await awaitSaved(admin) }
       ) {
         try await clients[$0 % 16].submit(.transfer(to: account(.random(in: million)), amount: 1))
       }
@@ -83,16 +84,23 @@ enum ApplicationBenchmarks {
   private static func writes() throws -> Double {
     @Sendable func put(_ number: Int) -> [UInt8] {
       let value = UInt64.random(in: 0 ... .max).encoded + [UInt8](repeating: 0, count: 120)
-      return ByteStore.Operation.put(key: Array("load \(number)".utf8), value: value).bytes
+      return KeyValueStore.Command.put(key: Array("load \(number)".utf8), value: value).bytes
     }
-    var store = ByteStore()
-    for number in million { store[Array("load \(number)".utf8)] = .init(repeating: 1, count: 128) }
+    var store = try Deployment(KeyValueStore())
+    try KeyValueStore().transact(on: &store.state) { tx in
+      for number in million {
+        tx[KeyValueStore.values[Array("load \(number)".utf8)]] = .init(repeating: 1, count: 128)
+      }
+    }
     try store.state.commit()
     return try withNodes(of: store) { genesis, peers in
-      let clients = try clients(of: genesis, at: peers).map(\.bytes)
+      let clients = try (10..<26).map {
+        try ApplicationClient<KeyValueStore>(genesis: genesis, peers: peers, key: key($0))
+      }
 
       return try await time(tasks: 16, seconds: 40, then: { try await awaitSaved(clients[0]) }) {
-        _ = try await clients[$0].submit((0..<256).map { _ in put(.random(in: million)) })
+        _ = try await clients[$0].perform(
+          ClientCall(.commands((0..<256).map { _ in put(.random(in: million)) })))
       } / 256
     }
   }
@@ -129,7 +137,7 @@ enum ApplicationBenchmarks {
   }
 
   /// Replies don't wait for checkpoints, which are a large part of the work.
-  private static func awaitSaved(_ client: ByteClient) async throws {
+  private static func awaitSaved(_ client: ApplicationClient<some Any>) async throws {
     while await client.statuses(within: .seconds(2)).values.count(where: {
       $0["stable"] == $0["executed"]
     }) < 4 {
@@ -149,11 +157,12 @@ enum ApplicationBenchmarks {
     _ body:
       @escaping @Sendable (ApplicationClient<Bank>, [ReplicaID: Address]) async throws -> Value
   ) throws -> Value {
-    var bank = try Deployed(Bank(administrator: key(9).publicKey))
-    try bank.start { tx in
+    var bank = try Deployment(Bank(administrator: key(9).publicKey))
+    try Bank(administrator: key(9).publicKey).transact(on: &bank.state) { tx in
       for number in accounts { tx[Bank.balances[account(number)]] = 1 << 20 }
       tx[Bank.supply] = UInt64(accounts.count) << 20
     }
+    try bank.state.commit()
     return try withNodes(of: bank) { genesis, peers in
       let client = try ApplicationClient<Bank>(genesis: genesis, peers: peers, key: key(9))
       try await client.submit(.mint(to: key(9).publicKey, amount: 1 << 40))
@@ -162,14 +171,14 @@ enum ApplicationBenchmarks {
   }
 
   private static func withNodes<Value: Sendable>(
-    of application: some Replicated,
+    of application: Deployment,
     _ body: @escaping @Sendable (Genesis, [ReplicaID: Address]) async throws -> Value
   ) throws -> Value {
     // As in `witan node run`.
     FreedMemory.keep()
     let members = try (0..<4).map { Member(id: ReplicaID(UInt32($0)), key: try key($0).publicKey) }
     let genesis = try Genesis(
-      name: "bench \(UUID())", members: members, applicationName: application.applicationName,
+      name: "bench \(UUID())", members: members, applicationName: application.settings.name,
       applicationRoot: application.root)
     let addresses = (UInt16.random(in: 20_000...30_000)...).prefix(4).map {
       Address(host: "127.0.0.1", port: $0)
@@ -180,8 +189,8 @@ enum ApplicationBenchmarks {
       let nodes = try (0..<4).map { index in
         let path = "\(folder.path)/\(index)"
         try DataFolder.create(path)
-        return try Node(
-          application,
+        return try Node<NoApplication>(
+          from: application,
           .init(
             genesis: genesis, key: key(index), folder: path, listeningAt: addresses[index],
             peers: peers))
@@ -190,8 +199,9 @@ enum ApplicationBenchmarks {
       Task {
         let result = await Task {
           // The first state is in memory until a checkpoint has saved it.
-          let client = try clients(of: genesis, at: peers)[0].bytes
-          _ = try await client.submit([[0]])
+          let client = try ApplicationClient<NoApplication>(
+            genesis: genesis, peers: peers, key: key(8))
+          _ = try await client.perform(ClientCall(.commands([[0]])))
           try await awaitSaved(client)
           return try await body(genesis, peers)
         }.result

@@ -63,7 +63,7 @@ struct RequestFlood {
 
     for link in links {
       link.start(receive)
-      for _ in 0..<ByteClient.sharingLimit { sendNext(over: link) }
+      for _ in 0..<ApplicationClient<NoApplication>.sharingLimit { sendNext(over: link) }
     }
     retransmit()
     loop.turnEnded = connections.flush

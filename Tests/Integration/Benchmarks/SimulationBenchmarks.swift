@@ -86,7 +86,7 @@ enum SimulationBenchmarks {
   private static func timeToFollow(committee: Int, nodes: Int, blocks: UInt64 = 3) throws -> Double
   {
     var configuration = configuration(committee)
-    configuration.topology = .gossip(.init())
+    configuration.gossip = .init()
     configuration.followers = nodes - committee
     var cluster = try Cluster(configuration)
     return try (1...blocks).map { block in

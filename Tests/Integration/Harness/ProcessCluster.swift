@@ -43,7 +43,7 @@ package final class ProcessCluster {
   ) throws {
     try self.init(stopped: count) { draft in
       var draft = draft
-      draft.timestamp = draft.timestamp - age
+      draft.timestamp = draft.timestamp - Duration(age)
       adjust(&draft.parameters)
       return try StoreApplication.genesis(from: draft)
     }
@@ -103,7 +103,7 @@ package final class ProcessCluster {
         throw Diagnostic("r\(index) ended: \(try log(of: index))", remedy: "read its log")
       }
       // The call waits for nodes that are down, too.
-      let status = await client.bytes.statuses(within: .milliseconds(100))[ReplicaID(UInt32(index))]
+      let status = await client.statuses(within: .milliseconds(100))[ReplicaID(UInt32(index))]
       let reached = ["stable", "executed"].map { status?[$0]?.unsigned ?? 0 }
       if reached.allSatisfy({ $0 >= goal ?? 0 }) { return }
     }
@@ -119,7 +119,7 @@ package final class ProcessCluster {
 
   /// A node's status, or nil if it doesn't answer.
   package func status(of id: ReplicaID) async throws -> JSON? {
-    try await client().bytes.statuses(within: .seconds(2))[id]
+    try await client().statuses(within: .seconds(2))[id]
   }
 
   /// Returns when a new client has had some requests executed.

@@ -90,10 +90,10 @@ extension Processes {
       try cluster.start(1)
       try await cluster.expectService()
       // Its state is the others', although it executed nothing of it.
-      var statuses = await client.bytes.statuses(within: .seconds(5))
+      var statuses = await client.statuses(within: .seconds(5))
       for _ in 0..<100 where statuses[1]?["executed"] != statuses[0]?["executed"] {
         try await Task.sleep(for: .milliseconds(100))
-        statuses = await client.bytes.statuses(within: .seconds(5))
+        statuses = await client.statuses(within: .seconds(5))
       }
       #expect(statuses[1]?["executed"] == statuses[0]?["executed"])
       #expect(try cluster.log(of: 1).contains("doesn't vote until that is safe"))
@@ -106,7 +106,7 @@ extension Processes {
     func python() async throws {
       let cluster = try ProcessCluster(4)
       // Waits until all nodes listen.
-      let statuses = await (try cluster.client()).bytes.statuses(within: .seconds(20))
+      let statuses = await (try cluster.client()).statuses(within: .seconds(20))
       #expect(statuses.count == 4)
       let addresses = cluster.folder.peers.map(\.address.description)
       let output = "\(cluster.folder.path)/output"

@@ -1,21 +1,22 @@
 import Testing
 import Witan
+import WitanSimulation
 import WitanStore
 
 /// The only member of a store, in virtual time. It produces the test vectors of the wire protocol.
-struct LoneMember {
-  private var host: Host<Deployed<KeyValueStore>>
-  private var worker = StateWorker(MemoryPages())
+struct LoneMember: HostHarness {
+  var host: Host
+  var disk = Disk()
   private var now = Micros.seconds(1)
 
   static func vectors() throws -> KeyValuePairs<String, [UInt8]> {
     let seed = Array<UInt8>(0..<32)
     let client = Signer(try #require(Ed25519.SecretKey(seed: seed)))
     let signer = Signer(try #require(Ed25519.SecretKey(seed: seed.reversed())))
-    let store = try Deployed(KeyValueStore())
+    let store = try Deployment(KeyValueStore())
     let genesis = try Genesis(
       name: "cluster", members: [Member(id: 0, key: signer.publicKey)],
-      applicationName: KeyValueStore.name, applicationRoot: store.root,
+      applicationName: KeyValueStore.settings.name, applicationRoot: store.root,
       administrators: [client.publicKey])
     func request(_ number: UInt64, _ operation: [UInt8]) -> Call {
       .request(
@@ -44,10 +45,10 @@ struct LoneMember {
     ]
   }
 
-  private init(_ genesis: Genesis, _ signer: Signer, _ store: Deployed<KeyValueStore>) throws {
+  private init(_ genesis: Genesis, _ signer: Signer, _ store: Deployment) throws {
     host = try Host(
-      genesis: genesis, identity: 0, signer: signer, pages: worker.pages,
-      at: Moment(uptime: 0, timeOfDay: 0), application: store)
+      genesis: genesis, identity: 0, signer: signer,
+      at: Moment(uptime: .zero, timeOfDay: 0), application: store)
   }
 
   /// Returns the response to a call, after ten seconds have passed.
@@ -55,17 +56,9 @@ struct LoneMember {
     var response: [UInt8] = []
     handle(.frame(call.encoded, from: .client(1)))
     for _ in 0..<1_000 {
-      while let action = host.next() {
-        switch action {
-        case .write, .rewrite: handle(.written(journalSize: 0))
-        case .archive: handle(.archived)
-        case .work(let job, _): handle(.worked(try worker.perform(job)))
-        case .read(let request): handle(request.read())
-        case .check(let frame): handle(.checked(frame.checked()))
-        case .reply(let reply): response = reply.encoded
-        case .answer(let answer): response = answer.encoded
-        case .send, .ask, .report: break
-        }
+      for action in run(at: Moment(uptime: Duration(now), timeOfDay: Timestamp(now))) {
+        if case .reply(let reply, _) = action { response = reply.encoded }
+        if case .answer(let answer, _) = action { response = answer.encoded }
       }
       now = now + .milliseconds(10)
       handle(.alarm)
@@ -74,6 +67,6 @@ struct LoneMember {
   }
 
   private mutating func handle(_ event: HostEvent) {
-    host.handle(event, at: Moment(uptime: now, timeOfDay: now))
+    host.handle(event, at: Moment(uptime: Duration(now), timeOfDay: Timestamp(now)))
   }
 }

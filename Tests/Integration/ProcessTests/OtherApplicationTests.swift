@@ -9,7 +9,7 @@ import WitanStore
 
 /// Its first state has the same root as that of the store.
 private struct Counter: ReplicatedApplication {
-  static let name = "counter"
+  static let settings = Settings(name: "counter")
   static let counts = Table<String, Int>("counts", .public)
 
   func apply(_ name: String, in tx: inout Transaction) -> Int {
@@ -41,7 +41,7 @@ private struct Counter: ReplicatedApplication {
     parameters.certificationDelay = .minutes(10)
     let genesis = try Genesis(
       name: "visits", members: [key.publicKey], running: Counter(), parameters: parameters)
-    #expect(try genesis.applicationRoot == Deployed(KeyValueStore()).root)
+    #expect(try genesis.applicationRoot == Deployment(KeyValueStore()).root)
     try TextFile.write(genesis.encoded, to: "\(path)/genesis")
     try KeyFile.write(key, to: "\(path)/key")
     try DataFolder.create("\(path)/old")
@@ -65,9 +65,9 @@ private struct Counter: ReplicatedApplication {
     let succession = try Succession(of: genesis, sources: [DataFolder("\(path)/old").remains()])
     let folder = DataFolder("\(path)/new")
     #expect(throws: OtherApplication.self) {
-      try folder.recover(succession, with: Deployed(KeyValueStore()))
+      try folder.recover(succession, with: Deployment(KeyValueStore()))
     }
-    let successor = try folder.recover(succession, with: Deployed(Counter()))
+    let successor = try folder.recover(succession, with: Deployment(Counter()))
     #expect(try await count(in: successor, "new") == 2)
   }
 }

@@ -65,7 +65,7 @@ struct ProtocolVectorTests {
       signer: signer, chain: genesis.digest)
     #expect(try vector("query") == Call.query(query).encoded)
     let answer = try Answer(decoding: vector("answer"))
-    let result = try client.verify(answer, to: query, proving: Deployed<KeyValueStore>.check)
+    let result = try client.verify(answer, to: query)
     let found = try Row<[UInt8]>.value(in: result)
     #expect(found == value)
 

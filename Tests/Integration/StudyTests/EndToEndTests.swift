@@ -274,7 +274,7 @@ struct RollupRunTests {
       $0.proposing.honest = 0.5
     }
     let revealed = done.events(.blockRevealed)
-    let late = Set(revealed.filter { $0.hops > 0 }.map(\.slot))
+    let late = Set(revealed.filter { $0.count > 0 }.map(\.slot))
     let pending = Set(done.events(.pendingBlock).map(\.slot))
     #expect(!late.isDisjoint(with: pending))
     let shown = Set(revealed.map(\.slot))
@@ -289,7 +289,7 @@ struct RollupRunTests {
 
   @Test func `without gossip messages are sent directly`() throws {
     let done = try FinishedRun { $0.p2p = false }
-    #expect(done.events(.blockReceived).allSatisfy { $0.hops == 1 })
+    #expect(done.events(.blockReceived).allSatisfy { $0.count == 1 })
     #expect(done.run.result.tips.pending >= 14)
   }
 

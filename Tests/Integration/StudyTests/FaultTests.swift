@@ -72,8 +72,8 @@ struct RollupFaultTests {
     #expect(pending.count { (8..<14).contains($0) } == 0)
     #expect(pending.count { $0 < 8 } >= 7 && pending.count { $0 >= 14 } >= 14)
     let parts = done.events(.partitionChanged)
-    #expect(parts.first?.time == span * 8 && (parts.first?.hops ?? 0) >= 2)
-    #expect(parts.last?.time == span * 14 && parts.last?.hops == 1)
+    #expect(parts.first?.time == span * 8 && (parts.first?.count ?? 0) >= 2)
+    #expect(parts.last?.time == span * 14 && parts.last?.count == 1)
     // Messages come from the same side.
     let run = done.run
     let word = UInt64(share: 0.5)
@@ -105,7 +105,7 @@ struct RollupFaultTests {
     #expect(synced.count > 5)
     let online = done.events(.nodeOnline)
     for event in synced {
-      #expect(event.value >= 50_000 * UInt64(event.hops) && event.hops > 0)
+      #expect(event.value >= 50_000 * UInt64(event.count) && event.count > 0)
       #expect(
         online.contains {
           $0.subject == event.subject && $0.time + Micros(event.value) == event.time

@@ -37,7 +37,7 @@ struct RoundTests {
       $0.proposing.honest = 0.3
       $0.epochs = 16
     }
-    let second = Set(done.events(.blockRevealed).filter { $0.hops == 2 }.map(\.slot))
+    let second = Set(done.events(.blockRevealed).filter { $0.count == 2 }.map(\.slot))
     #expect(!second.isDisjoint(with: done.events(.pendingBlock).map(\.slot)))
   }
 

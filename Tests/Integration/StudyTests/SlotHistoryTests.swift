@@ -49,7 +49,7 @@ struct SlotHistoryTests {
     var (count, largest, checks) = (1, 12, 0)
     for event in done.log {
       view.add(event)
-      if event.kind == .partitionChanged { (count, largest) = (Int(event.hops), Int(event.value)) }
+      if event.kind == .partitionChanged { (count, largest) = (event.count, Int(event.value)) }
       guard event.kind == .slotEnd else { continue }
       let parts = view.parts.compactMap { $0 }
       #expect(Set(parts).count == count)

@@ -117,7 +117,7 @@ struct ValidatorNetworkReportTests {
         // A million validators can be drawn, but take too long for a test.
         event.value = kind == .simulationStart ? draw.integer(in: 0...6) : number()
         event.detail = draw.integer(in: 0...12)
-        event.hops = UInt16(truncatingIfNeeded: number())
+        event.extra = UInt64(truncatingIfNeeded: number())
         events.append(event)
       }
       var story = ValidatorNetworkReport()

@@ -44,7 +44,7 @@ final class Customers: Sendable {
       }
       repeating(as: "payee 0") { [self] client in
         for try await emitted in client.events(after: feed.withLock(\.cursor)) {
-          feed.withLock { $0 = (emitted.cursor, $0.sum + emitted.event.amount) }
+          feed.withLock { $0 = (emitted.cursor, $0.sum + (emitted.event?.amount ?? 0)) }
         }
       }
     }

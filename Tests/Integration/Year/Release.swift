@@ -1,47 +1,79 @@
 import Foundation
 import Witan
 import WitanProgram
+import WitanProofs
 import WitanService
 
-/// Each process is one release of the bank, chosen by its environment.
+let bank = Bank(administrator: key("admin").publicKey)
+
 extension Bank {
-  static let revision = ProcessInfo.processInfo.environment["REVISION"].flatMap { Int($0) } ?? 3
   static let migrations = Table<Int, UInt64>("migrations", .public)
+}
+
+/// The revision of the bank that follows another one, possibly with a bug.
+struct Release<Former: ReplicatedApplication>: ReplicatedApplication, ProofPolicy, BlockPolicy {
+  typealias Event = Bank.Event
+
+  static var settings: Settings {
+    Settings(
+      name: Bank.settings.name,
+      revision: Former.self == NoApplication.self ? 1 : Former.settings.revision + 1)
+  }
+
+  let former: Former
+  let firstWrongBlock = ProcessInfo.processInfo.environment["BUG"].flatMap { UInt64($0) }
 
   /// Each revision takes a fee from all large accounts.
-  func migrate(from revision: Int, in tx: inout Transaction) {
-    let large = tx[Self.balances.all].filter { $0.value > 1 << 30 }
-    for (owner, balance) in large { tx[Self.balances[owner]] = balance - 1 }
-    tx[Self.balances[administrator], default: 0] += UInt64(large.count)
-    tx[Self.migrations[revision]] = UInt64(large.count)
+  func migrate(in tx: inout Transaction) {
+    let large = tx[Bank.balances.all].filter { $0.value > 1 << 30 }
+    for (owner, balance) in large { tx[Bank.balances[owner]] = balance - 1 }
+    tx[Bank.balances[bank.administrator], default: 0] += UInt64(large.count)
+    tx[Bank.migrations[Former.settings.revision]] = UInt64(large.count)
+  }
+
+  func begin(_ block: BlockInput, in tx: inout Transaction) {
+    if tx.block.rawValue == firstWrongBlock { tx[Bank.balances[key("lucky").publicKey]] = 1 }
+  }
+
+  func charge(_ request: Request, in tx: inout Transaction) throws(Bank.Denied) {}
+  func deadline(in state: Snapshot) -> Timestamp? { nil }
+  func start(in tx: inout Transaction) { bank.start(in: &tx[as: Bank.self]) }
+  func wake(_ id: UInt64, in tx: inout Transaction) { bank.wake(id, in: &tx[as: Bank.self]) }
+  func claims(for command: Bank.Command) throws -> [Claim] { try bank.claims(for: command) }
+
+  func apply(_ command: Bank.Command, in tx: inout Transaction) throws(Bank.Denied) -> Bank.Reply {
+    try bank.apply(command, in: &tx[as: Bank.self])
+  }
+
+  func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool {
+    bank.mayRead(rows, by: reader, in: state)
+  }
+
+  func mayReceive(_ event: Event, by reader: PublicKey, in state: Snapshot) -> Bool {
+    bank.mayReceive(event, by: reader, in: state)
   }
 }
 
-/// The bank as a node runs it, possibly with a bug.
-struct Release: Deployment {
-  let application = Bank(administrator: key("admin").publicKey)
-  var state: StateMap
-  private let firstWrongBlock = ProcessInfo.processInfo.environment["BUG"].flatMap { UInt64($0) }
+/// A revision that needs no arguments.
+protocol Released: ReplicatedApplication { init() }
 
-  init() throws { state = try Deployed(application, revision: 1).state }
+extension NoApplication: Released {}
 
-  mutating func end(_ header: BlockHeader) {
-    guard header.height.rawValue == firstWrongBlock else { return }
-    _ = try? transact(by: PublicKey(), in: header.height, at: header.timestamp) {
-      $0[Bank.balances[key("lucky").publicKey]] = 1
-    }
-  }
+extension Release: Released, NodeApplication where Former: Released {
+  static var hooks: ServiceHooks<Self> { ServiceHooks() }
+
+  init() { self.init(former: Former()) }
+
+  static func application(of genesis: Genesis) -> Self { Self() }
 }
 
-extension Release: NodeApplication {
-  static let name = Bank.name
-  static let hooks = ServiceHooks<Release>(name: name)
-
-  static func firstState(for configuration: inout NodeConfiguration) throws -> Release {
-    try Release()
+/// Each process is one release of the bank, chosen by its environment.
+var release: any NodeApplication.Type {
+  switch ProcessInfo.processInfo.environment["REVISION"] {
+  case "1": Release<NoApplication>.self
+  case "2": Release<Release<NoApplication>>.self
+  default: Release<Release<Release<NoApplication>>>.self
   }
-
-  static func firstState(of genesis: Genesis) throws -> Release { try Release() }
 }
 
 func key(_ name: String) -> Ed25519.SecretKey {

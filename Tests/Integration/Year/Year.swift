@@ -21,7 +21,7 @@ import WitanProgram
     guard CommandLine.arguments.count == 1 else {
       Program(
         name: "Year", summary: "the example bank", version: "",
-        commands: [NodeCommand.command(of: [Release.self])]
+        commands: [NodeCommand.command(of: [release])]
       ).main()
     }
     do { try await Year().run() } catch { fail("\(error)") }
@@ -29,7 +29,7 @@ import WitanProgram
 
   private init() throws {
     cluster = try ProcessCluster(stopped: 4, program: "/proc/self/exe") {
-      try $0.genesis(of: Release.self) { _ in try Release() }
+      try $0.genesis(of: Release<NoApplication>.self) { _ in Release() }
     }
     print("The data and logs are in \(cluster.folder.path).")
     admin = try Self.connect(to: cluster.folder.genesis, in: cluster)
@@ -97,7 +97,7 @@ import WitanProgram
     try network("upgrade --revision \(revision)")
     let ids = members
     for id in ids.dropFirst() {
-      guard try await admin.bytes.governance().parameters.revision < revision else {
+      guard try await admin.governance().parameters.revision < revision else {
         fail("no quorum runs the revision")
       }
       try start(id)
@@ -166,7 +166,8 @@ import WitanProgram
       sources: ["r5/data", "r7/data", "backup"].map {
         try DataFolder("\(cluster.folder.path)/\($0)").remains()
       })
-    let successor = try DataFolder(cluster.data(of: 4)).recover(succession, with: Release())
+    let successor = try DataFolder(cluster.data(of: 4)).recover(
+      succession, with: Deployment(Release<Release<Release<NoApplication>>>(), revision: 1))
     try TextFile.write(successor.encoded, to: "\(cluster.folder.path)/genesis")
     admin = try Self.connect(to: successor, in: cluster)
     for id in [5, 7] { try wipe(id) }
@@ -197,7 +198,7 @@ import WitanProgram
   // MARK: Expectations
 
   private func votes(_ id: Int) async -> Bool {
-    await admin.bytes.statuses(within: .seconds(1))[ReplicaID(UInt32(id))]?["votes"] == .bool(true)
+    await admin.statuses(within: .seconds(1))[ReplicaID(UInt32(id))]?["votes"] == .bool(true)
   }
 
   private func expect(_ name: String, _ holds: () async throws -> Bool) async throws {

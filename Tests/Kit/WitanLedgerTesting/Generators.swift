@@ -35,7 +35,7 @@ extension Generator where Value == ProofBlock {
           try Claim("claim \(index)", script: Array(script.utf8)), author: signer, chain: .zero)
       }
       return ProofBlock(
-        previous: draw.next().encodedDigest, timestamp: Micros(draw.next()), claims: claims,
+        previous: draw.next().encodedDigest, timestamp: Timestamp(draw.next()), claims: claims,
         proposer: signer)
     }
   }

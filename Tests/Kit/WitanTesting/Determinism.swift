@@ -28,7 +28,7 @@ public struct Determinism: Sendable {
   /// both runs before they start.
   public init(
     of configuration: Cluster.Configuration, blocks: UInt64, load: Run.Load = Run.Load(),
-    until limit: Micros, prepare: (inout Run) -> Void = { _ in }
+    until limit: Duration, prepare: (inout Run) -> Void = { _ in }
   ) throws {
     var configuration = configuration
     configuration.keepsLog = true
@@ -37,7 +37,7 @@ public struct Determinism: Sendable {
     prepare(&first)
     prepare(&second)
     var isRunning = true
-    while isRunning, first.cluster.now < limit, !compare(&first, &second) {
+    while isRunning, first.cluster.now < Micros(limit), !compare(&first, &second) {
       let steps = (first.step(), second.step())
       isRunning = steps.0 || steps.1
       if first.cluster.now != second.cluster.now { isRunning = false }

@@ -34,11 +34,13 @@ struct ConservationTests {
         let before = try fixture.ledger.supply().rewarded
         try fixture.live(&draw, blocks: 1)
         let supply = try fixture.ledger.supply()
-        #expect(supply.rewarded <= economy.allowance(at: .seconds(fixture.height.rawValue)))
+        #expect(
+          supply.rewarded
+            <= economy.allowance(at: Timestamp(since1970: .seconds(fixture.height.rawValue))))
         #expect(supply.issued.units == endowed.units + supply.rewarded.units)
         let (issued, limit) = (
           try supply.rewarded.minus(before),
-          economy.emissionLimit(at: .seconds(fixture.height.rawValue))
+          economy.emissionLimit(at: Timestamp(since1970: .seconds(fixture.height.rawValue)))
         )
         #expect(issued <= limit)
         isSpent = issued > 0 && issued == limit
@@ -164,7 +166,7 @@ private enum Forgery: String, CaseIterable {
       supply.issued = try supply.issued.plus(more)
       return [rich, .init(StateKey.supply.row.key, try CBOR.encode(Record.supply(supply)))]
     case .issuesBeyondIt:
-      let most = ledger.economy.allowance(at: .seconds(1_000))
+      let most = ledger.economy.allowance(at: Timestamp(since1970: .seconds(1_000)))
       supply.issued = try supply.issued.plus(most)
       supply.rewarded = try supply.rewarded.plus(most)
       account.balance = try account.balance.minus(more).plus(most)

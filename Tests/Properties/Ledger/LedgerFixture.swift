@@ -37,7 +37,8 @@ struct LedgerFixture {
     }
     ledger = try Ledger(ledgerGenesis)
     let genesis = try Genesis(
-      name: "commonwealth", members: ledgerGenesis.members, applicationName: ledger.applicationName,
+      name: "commonwealth", members: ledgerGenesis.members,
+      applicationName: Ledger.Rules.settings.name,
       applicationRoot: ledger.root)
     ledger.network = Ledger.Network(genesis: genesis, scheme: .simulated(Self.authority))
     ledger.leavesTransitions = true
@@ -76,7 +77,8 @@ struct LedgerFixture {
     }
     height = height.next
     let header = Block(
-      height: height, previous: .zero, proposer: 0, timestamp: .seconds(height.rawValue),
+      height: height, previous: .zero, proposer: 0,
+      timestamp: Timestamp(since1970: .seconds(height.rawValue)),
       epoch: epoch, requests: requests
     ).header
     let receipts = try ledger.execute(requests, in: header)

@@ -48,7 +48,7 @@ struct OffenceTests {
       var economy = Economy()
       economy.falseVerdictPenalty = draw.integer(in: 1...10_000)
       economy.whistleblowerShare = draw.integer(in: 0...10_000)
-      economy.reportDelay = 1
+      economy.reportDelay = .microseconds(1)
       economy.forfeit = draw.chance(0.5) ? .burnt : .redistributed
       var fixture = try LedgerFixture(
         stakes: (0..<4).map { _ in

@@ -76,7 +76,8 @@ struct RewardTests {
       draw.cover(atLeast: 0.3, "something was paid", when: sum > 0)
       let economy = fixture.first.economy
       let (old, new) = (try before.ledger.supply(), try fixture.ledger.supply())
-      let room = economy.emissionLimit(at: .seconds(fixture.height.rawValue)).units
+      let room = economy.emissionLimit(at: Timestamp(since1970: .seconds(fixture.height.rawValue)))
+        .units
       #expect(
         sum.units == min(economy.reward(forDifficulty: difficulty).units, room) + old.pool.units)
       let paid = try (0..<fixture.seats).reduce(UInt64(0)) { total, index in
@@ -120,11 +121,11 @@ struct RewardTests {
         applicationRoot: fixture.ledger.root, systemRoot: .zero, epoch: 0, members: .zero)
       for index in 0..<fixture.seats {
         let query = StateKey.validator(ReplicaID(UInt32(index))).row.question
-        let answer = fixture.ledger.answer(query, for: PublicKey()) ?? []
+        let answer = fixture.ledger.deployment.answer(query, for: PublicKey()) ?? []
         let (_, proof) = try fixture.ledger.state.proving {
-          try Ledger.certifiedAnswer(to: query, in: $0)
+          try Deployment.certifiedAnswer(to: query, in: $0)
         }
-        try Ledger.check(query: query, answer: answer, proof: proof.encoded, under: state)
+        try Deployment.check(query: query, answer: answer, proof: proof.encoded, under: state)
         guard case .validator(let validator)? = try Row<Record>.value(in: answer) else {
           Issue.record("the answer is no validator")
           return

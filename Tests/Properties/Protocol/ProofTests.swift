@@ -96,12 +96,12 @@ struct ProofTests {
       let carried = try FalseVote(decoding: proof.encoded)
       try expectEqual(carried.block.requests.count, 1)
       let operation = LedgerOperation.denounce(carried)
-      try expect(application.host.latest.admits(application.request([operation])))
+      try expect(application.ledger.deployment.admits(application.request([operation])))
       try expectEqual(try application.execute([operation]), [.done])
       try expectEqual(
-        try application.host.latest.validator(ReplicaID(voter))?.stake, .tokens(9_500))
+        try application.ledger.validator(ReplicaID(voter))?.stake, .tokens(9_500))
       try expectEqual(
-        application.host.latest.events, [.slashed(ReplicaID(voter), .falseVote, .tokens(500))])
+        application.events, [.slashed(ReplicaID(voter), .falseVote, .tokens(500))])
       try expectEqual(try application.execute([operation]), [.refused(.punished, operation: 0)])
     }
   }
@@ -115,17 +115,18 @@ struct ProofTests {
         let request = application.request([
           try application.claim("\(word) \(draw.integer(in: 1...99)) \(number)")
         ])
-        switch application.host.respond(to: .offer(request)) {
+        switch application.respond(to: .offer(request)) {
         case .proved(request.digest)?:
           waiting.insert(request.digest)
-          _ = application.host.respond(to: .returned([request]))
+          application.respond(to: .offer(request))
+          application.respond(to: .returned([request]))
         case .declined(request.digest, _)?: break
         default: try expect(false)
         }
         try expectEqual(waiting.contains(request.digest), word == "proved")
       }
       var seen: Set<Digest> = []
-      while case .assembled(let digests)? = application.host.respond(
+      while case .assembled(let digests)? = application.respond(
         to: .assemble(count: draw.integer(in: 1...4), bytes: 1 << 20)),
         !digests.isEmpty
       {
@@ -161,7 +162,7 @@ struct ProofTests {
       let isSigned = chosen == 4
       let request = application.request([claim])
       let isAdmitted =
-        if case .proved? = application.host.respond(to: .offer(request)) {
+        if case .proved? = application.respond(to: .offer(request)) {
           true
         } else {
           false
@@ -182,10 +183,11 @@ struct ProofTests {
           try application.claim("proved \(difficulty) \(number + 1_000)")
         ])
         worth[request.digest] = difficulty
-        _ = application.host.respond(to: .returned([request]))
+        application.respond(to: .offer(request))
+        application.respond(to: .returned([request]))
       }
       guard
-        case .assembled(let order)? = application.host.respond(
+        case .assembled(let order)? = application.respond(
           to: .assemble(count: 64, bytes: 1 << 20))
       else { return try expect(false) }
       let difficulties = order.compactMap { worth[$0] }

@@ -1,8 +1,9 @@
 import Synchronization
-import Witan
 import WitanCrypto
 import WitanLedger
 import WitanProofs
+
+@testable import Witan
 
 /// A replica's application that checks claims, with an adjudicator that rules as a claim's title
 /// says and records its claims.
@@ -35,7 +36,8 @@ struct ClaimApplication {
   let adjudicator = ScriptedAdjudicator()
   let genesis: Genesis
   let examiner: BlockExaminer
-  var host: HostedApplication<Ledger>
+  var host: HostedApplication
+  private(set) var events: [Ledger.Event] = []
   private var numbers: UInt64 = 0
 
   init() throws {
@@ -51,14 +53,13 @@ struct ClaimApplication {
     var ledger = try Ledger(ledgerGenesis)
     genesis = try Genesis(
       name: "courthouse", members: ledgerGenesis.members, parameters: parameters,
-      applicationName: ledger.applicationName, applicationRoot: ledger.root)
+      applicationName: Ledger.Rules.settings.name, applicationRoot: ledger.root)
     let network = Ledger.Network(
-      genesis: genesis, scheme: .simulated(authority), adjudicator: adjudicator, blockBudget: 20_000
+      genesis: genesis, scheme: .simulated(authority), blockBudget: 20_000
     )
     ledger.network = network
-    guard let examiner = network.examiner else { throw LedgerRefusal.noNetwork }
-    self.examiner = examiner
-    host = HostedApplication(ledger)
+    examiner = network.examiner.asking(adjudicator)
+    host = HostedApplication(ledger.deployment)
     host.parameters = genesis.parameters
   }
 
@@ -92,10 +93,27 @@ struct ClaimApplication {
       requests: requests)
   }
 
+  var ledger: Ledger {
+    get throws {
+      guard let ledger = Ledger(host.latest) else { throw LedgerRefusal.unreadable }
+      return ledger
+    }
+  }
+
+  /// The response to a question, once the adjudicator has judged the claims that it waits for.
+  @discardableResult
+  mutating func respond(to question: Question) -> Response? {
+    if let response = host.respond(to: question) { return response }
+    while let run = host.claims.nextRun(), let claim = run.claim as? Claim {
+      host.claims.finish(run, with: adjudicator.rulings(on: [claim])[0], wasQuick: true)
+    }
+    return host.claims.nextQuestion().flatMap { host.respond(to: $0) }
+  }
+
   /// The application's verdict on a block.
   mutating func verdict(on block: Block) -> Verdict? {
     guard
-      case .validated(_, let verdict)? = host.respond(
+      case .validated(_, let verdict)? = respond(
         to: .validate(block))
     else { return nil }
     return verdict
@@ -108,11 +126,12 @@ struct ClaimApplication {
 
   /// Executes a block with these operations.
   mutating func execute(_ operations: [LedgerOperation]) throws -> [LedgerReceipt] {
-    var ledger = host.latest
+    var ledger = try ledger
     let requests = [request(operations)]
     let receipts = try ledger.execute(requests, in: block(requests, height: 9).header)
-    host = HostedApplication(ledger)
+    host = HostedApplication(ledger.deployment)
     host.parameters = genesis.parameters
+    events = ledger.events
     return receipts
   }
 }

@@ -38,7 +38,7 @@ struct ClaimSubmission {
     let client = try options.client(of: Ledger.Rules.self)
     self.options = options
     self.client = client
-    parameters = try options.wait { try await client.bytes.governance().parameters }
+    parameters = try options.wait { try await client.governance().parameters }
     guard parameters.solver == .linked else {
       throw Diagnostic.environment(
         "the network judges with Z3 \(parameters.solver), and this is \(SolverVersion.linked)",
@@ -54,7 +54,7 @@ struct ClaimSubmission {
     let (claim, prove): (Claim, LedgerOperation)
     do {
       claim = try checked(given)
-      prove = .prove(SignedClaim(claim, author: signer, chain: client.bytes.genesis.digest))
+      prove = .prove(SignedClaim(claim, author: signer, chain: client.genesis.digest))
       let size = Request.footprint(of: [prove.encoded])
       let limit = parameters.requestByteLimit
       guard size <= limit else {
@@ -73,7 +73,7 @@ struct ClaimSubmission {
         try await client.submit(deposit)
       }
       // Any block with the claim proves it, even if the ledger knows it already.
-      return try await client.bytes.submit([prove.encoded]).receipt
+      return try await client.perform(.submit([prove])).receipt
     }
     guard let receipt else { throw ClientFailure.unknown }
     try TextFile.write(receipt.encoded, to: given.name + ".receipt")

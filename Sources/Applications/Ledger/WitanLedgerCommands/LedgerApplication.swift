@@ -12,12 +12,11 @@ package enum LedgerApplication: NodeApplication {
   /// The application's data in the genesis.
   private struct Founding: CanonicalAsCBOR {
     let owner: PublicKey
-    let start: Micros
+    let start: Timestamp
   }
 
-  package static let name = Ledger.Rules.name
   package static let power = VotingPower(Amount.tokens(10_000).units)
-  package static let hooks = ServiceHooks<Ledger>.ledger
+  package static let hooks = ServiceHooks<Ledger.Rules>.ledger
 
   package static let theorem = ReceiptTheorem(of: name) { operation in
     guard case .prove(let signed)? = try? LedgerOperation(decoding: operation) else { return nil }
@@ -31,24 +30,22 @@ package enum LedgerApplication: NodeApplication {
     draft.parameters.apply(draft.settings)
     try draft.chooseSolver()
     let founding = Founding(owner: owner, start: SystemClock.timeOfDay)
-    return try draft.genesis(of: Self.self, data: founding.encoded) { try ledger($0, founding) }
+    return try draft.genesis(of: Self.self, data: founding.encoded) {
+      Ledger.Rules(ledger($0, founding))
+    }
   }
 
-  package static func firstState(for configuration: inout NodeConfiguration) throws -> Ledger {
-    try configuration.judgeClaims(of: ledger(of: configuration.genesis))
+  package static func application(of genesis: Genesis) throws -> Ledger.Rules {
+    Ledger.Rules(
+      ledger(genesis.members.members, try Founding(decoding: genesis.applicationData)),
+      network: Ledger.Network(genesis: genesis, scheme: .remembered(VerificationCache())))
   }
 
-  package static func firstState(of genesis: Genesis) throws -> Ledger {
-    var ledger = try ledger(of: genesis)
-    ledger.network = Ledger.Network(genesis: genesis, adjudicator: ProofPool())
-    return ledger
+  package static func agent(for configuration: NodeConfiguration) -> (any NodeAgent)? {
+    ValidatorAgent(for: configuration)
   }
 
-  private static func ledger(of genesis: Genesis) throws -> Ledger {
-    try ledger(genesis.members.members, Founding(decoding: genesis.applicationData))
-  }
-
-  private static func ledger(_ members: [Member], _ founding: Founding) throws -> Ledger {
+  private static func ledger(_ members: [Member], _ founding: Founding) -> LedgerGenesis {
     var genesis = LedgerGenesis()
     genesis.economy.start = founding.start
     // Nodes pay a deposit to report a vote for false claims.
@@ -57,7 +54,7 @@ package enum LedgerApplication: NodeApplication {
     genesis.seats = members.map {
       LedgerGenesis.Seat(id: $0.id, key: $0.key, owner: $0.key, stake: Amount($0.power.rawValue))
     }
-    return try Ledger(genesis)
+    return genesis
   }
 }
 

@@ -13,14 +13,14 @@ extension LedgerCommand {
     "With 1,000 tokens a validator is a member, and its stake is its voting power. Then run its node with the number that this prints as --replica.",
     [amount(isRequired: true), validator], example: "5000 --validator node.key"
   ) { options, client, own in
-    let (amount, members) = try await (options.amount ?? 0, client.bytes.governance().members)
+    let (amount, members) = try await (options.amount ?? 0, client.governance().members)
     let known = try await client.validator(with: options.subject)
     var id = known?.id ?? 0
     var operations = [LedgerOperation]()
     if known == nil {
       while try await client[.validator(id)] != nil { id = ReplicaID(id.rawValue + 1) }
       let signer = Signer(try ClientOptions(key: options.subject).secret())
-      let signed = LedgerOperation.registration(id, owner: own, chain: client.bytes.genesis.digest)
+      let signed = LedgerOperation.registration(id, owner: own, chain: client.genesis.digest)
       operations = [
         .register(id, key: signer.publicKey, signature: signed.withUnsafeBytes(signer.sign))
       ]
@@ -42,7 +42,7 @@ extension LedgerCommand {
     let isDue = known.leaving.contains { $0.due.map { $0 <= SystemClock.timeOfDay } == true }
     let amount = options.amount ?? (isDue ? 0 : known.stake)
     return try await client.change(
-      known.id, to: known.stake.minus(amount), among: client.bytes.governance().members,
+      known.id, to: known.stake.minus(amount), among: client.governance().members,
       by: [amount == 0 ? .withdraw(known.id) : .unstake(known.id, amount: amount)])
   }
 }
@@ -63,7 +63,7 @@ extension ApplicationClient<Ledger.Rules> {
     let power = stake < Economy().minimumStake ? 0 : stake.units
     let next =
       members.members.filter { $0.id != id }.map { ($0.id, $0.power.rawValue) } + [(id, power)]
-    let statuses = await bytes.statuses(within: .seconds(2))
+    let statuses = await self.statuses(within: .seconds(2))
     let voting = next.filter { statuses[$0.0]?["votes"] == true }.reduce(0) { $0 + $1.1 }
     guard 3 * voting > 2 * next.reduce(0, { $0 + $1.1 }) else {
       throw Diagnostic(
@@ -71,7 +71,7 @@ extension ApplicationClient<Ledger.Rules> {
         remedy: "change the stake by less, and start all nodes before the next step")
     }
     try await submit(atomically: operations)
-    if try await bytes.governance().parameters.epochLength > 0 {
+    if try await self.governance().parameters.epochLength > 0 {
       try await wait(for: .epochMembers) {
         $0.epochMembers?.seats.first { $0.id == id }?.power.rawValue ?? 0 == power
       }

@@ -1,18 +1,21 @@
 import Witan
 import WitanEvents
 import WitanLedger
+import WitanLedgerEvents
 import WitanNode
 import WitanService
 import WitanText
 
-extension ServiceHooks<Ledger> {
+extension ServiceHooks<Ledger.Rules> {
   /// The `ledger_` methods, the events of verdicts and rewards, and an alert for wrong verdicts.
   public static var ledger: Self {
-    var hooks = Self(name: "ledger")
+    var hooks = Self()
     hooks.methods = { [$0.getAccount, $0.getValue, $0.getClaim, $0.getRewards] }
-    hooks.record = { record($0, after: $1, by: $2, in: &$3) }
+    hooks.record = { Ledger.record($0, after: $1, by: $2, in: &$3) }
     let rule = "Less than 95 % of a validator's latest verdicts were right."
-    hooks.alerts = [Alert("low_accuracy", rule: rule) { try inaccuracy(of: $0.validators()) }]
+    hooks.alerts = [
+      Alert("low_accuracy", rule: rule) { try inaccuracy(of: Ledger(state: $0.map).validators()) }
+    ]
     return hooks
   }
 
@@ -22,38 +25,11 @@ extension ServiceHooks<Ledger> {
     return texts.isEmpty ? nil : texts.joined(separator: "; ")
   }
 
-  private static func record(
-    _ ledger: Ledger, after execution: Execution, by node: NodeID,
-    in recorder: inout ReplicaRecorder
-  ) {
-    func record(_ kind: EventKind, _ id: ReplicaID, _ value: UInt64, _ detail: UInt8 = 0) {
-      recorder.record(
-        kind, slot: execution.sequence, actor: node, subject: NodeID(id), value: value,
-        detail: detail)
-    }
-    for event in ledger.events {
-      switch event {
-      case .confirmed(let id, let claim): record(.verdictGiven, id, claim.mark, 1)
-      case .outvoted(let verdict): record(.verdictGiven, verdict.signer, verdict.outcome.claim.mark)
-      case .earned(let id, let amount): record(.rewardPaid, id, amount.units)
-      case .slashed(let id, let offence, let amount):
-        record(.slashed, id, amount.units, offence.rawValue)
-      case .inaccurate, .rewarded, .doubleSpent: break
-      }
-    }
-    guard let examiner = ledger.network?.examiner,
-      let claims = try? examiner.claims(of: execution.requests), !claims.isEmpty
-    else { return }
-    let rulings = examiner.adjudicator.rulings(on: claims.map(\.claim))
-    recorder.record(
-      .claimsProved, slot: execution.sequence, actor: node,
-      value: rulings.reduce(0) { $0 &+ $1.difficulty }, hops: claims.count)
-  }
 }
 
 /// Methods of a node that runs the ledger. Amounts are decimal strings of tokens, because they can
 /// exceed the integers of JavaScript.
-extension NodeService<Ledger> {
+extension NodeService<Ledger.Rules> {
   private static let certified = RPCMethod.Parameter(
     "certified", .flag, default: false,
     "read the state of the last stable checkpoint, and add its certificate")
@@ -122,7 +98,7 @@ extension NodeService<Ledger> {
         "block": .count, "submitter": .digest, "settlement": .optional(settlement),
       ])
     ) { [self] arguments in
-      let ledger = try inspect { $0.application }
+      let ledger = try Ledger(state: inspect { $0.application.state })
       let digest = try Digest(decoding: arguments.bytes("digest"))
       guard case .proof(let proved)? = try ledger.record(.proof(digest)) else { return nil }
       var settlement: JSON = nil
@@ -150,7 +126,7 @@ extension NodeService<Ledger> {
       returns: ["issued": .text, "rewarded": .text, "burnt": .text, "validators": [validator]],
       cost: .high
     ) { [self] _ in
-      let ledger = try inspect { $0.application }
+      let ledger = try Ledger(state: inspect { $0.application.state })
       let supply = try ledger.supply()
       let validators = JSON.list(try ledger.validators()) { validator in
         [

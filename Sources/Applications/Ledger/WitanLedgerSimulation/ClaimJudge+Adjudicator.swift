@@ -4,14 +4,11 @@ import WitanSimulation
 
 extension ClaimJudge {
 
-  /// A new adjudicator with an empty cache; nil without claims.
-  var adjudicator: CachingAdjudicator? {
-    switch self {
-    case .none: nil
-    case .simulated: CachingAdjudicator(SimulatedAdjudicator())
-    case .real: CachingAdjudicator(Judge())
-    }
-  }
+  /// The rulings are the same in all runs, so they share a cache.
+  var adjudicator: CachingAdjudicator { self == .real ? Self.solver : Self.model }
+
+  private static let solver = CachingAdjudicator(Judge())
+  private static let model = CachingAdjudicator(SimulatedAdjudicator())
 }
 
 /// Trusts the status that a claim's script declares in `(set-info :status …)`, and derives the

@@ -1,5 +1,7 @@
 import Witan
+import WitanEvents
 import WitanLedger
+import WitanLedgerEvents
 import WitanProofs
 import WitanSimulation
 
@@ -8,28 +10,30 @@ struct LedgerWorkload: Workload {
   func beginning(
     _ configuration: Cluster.Configuration, members: [Member], clients: [PublicKey],
     scheme: SignatureScheme
-  ) throws -> (Genesis, any Replicated) {
+  ) throws -> (Genesis, Deployment) {
     var ledgerGenesis = Self.ledgerGenesis(of: members, clients: clients)
     ledgerGenesis.balances += (0..<configuration.entries).compactMap { number in
       let name = SHA256.hash(Array("account \(number)".utf8))
       return PublicKey(bytes: name.bytes).map { ($0, .tokens(1)) }
     }
-    var ledger = try Ledger(ledgerGenesis)
-    var parameters = configuration.parameters
+    let first = try Deployment(Ledger.Rules(ledgerGenesis))
+    var configuration = configuration
     // The same on every machine, so that runs don't depend on the installed one.
-    if configuration.judging != .none { parameters.solver = SolverVersion.supported[0] }
-    let genesis = try Genesis(
-      name: "simulation", members: ledgerGenesis.members, parameters: parameters,
-      applicationName: ledger.applicationName, applicationRoot: ledger.root,
-      administrators: configuration.administrators)
-    ledger.network = Ledger.Network(genesis: genesis, scheme: scheme)
-    ledger.leavesTransitions = configuration.leavesTransitions
-    return (genesis, ledger.judging(configuration.judging))
+    if configuration.judging != .none {
+      configuration.parameters.solver = SolverVersion.supported[0]
+    }
+    let genesis = try configuration.genesis(of: first, members: ledgerGenesis.members)
+    let rules = Ledger.Rules(
+      ledgerGenesis, network: Ledger.Network(genesis: genesis, scheme: scheme))
+    return (genesis, Deployment(rules, state: first.state))
   }
 
-  func ask(_ client: Int, in run: inout Run) {
-    guard let ledger = run.latestLedger(among: run.cluster.machines.indices) else { return }
-    run.askLedger(ledger, client)
+  func nextCall(of client: Int, in run: inout Run) -> ClientCall? {
+    // The detectors of false votes need the messages that arrive.
+    if run.cluster.configuration.judging != .none { run.cluster.watch.insert(.deliveries) }
+    return run.latestLedger(among: run.cluster.machines.indices).map {
+      run.nextCall(of: client, to: $0)
+    }
   }
 
   func write(_ attempt: UInt8, by client: Int, in run: Run) -> [[UInt8]] {
@@ -38,17 +42,29 @@ struct LedgerWorkload: Workload {
     return [LedgerOperation.transfer(to: own, amount: Amount(1), nonce: nonce).encoded]
   }
 
-  func question(by client: Int, in run: Run) -> [UInt8]? {
-    StateKey.account(run.cluster.key(of: client)).row.question
+  func publicRows(of client: Int, in run: Run) -> RowRange? {
+    StateKey.account(run.cluster.key(of: client)).row.range
   }
 
-  var hasClaims: Bool { true }
+  func ruling(on claim: any Provable, by judge: ClaimJudge) -> Ruling {
+    (claim as? Claim).map { judge.adjudicator.rulings(on: [$0])[0] } ?? .missing
+  }
+
+  func record(
+    _ host: Host, after execution: Execution, by node: NodeID, in recorder: inout ReplicaRecorder
+  ) {
+    Ledger.record(host, after: execution, by: node, in: &recorder)
+  }
 
   func claimCount(of requests: [Request]) -> Int {
     requests.reduce(0) { $0 + $1.operations.count(where: LedgerOperation.carriesClaim) }
   }
 
-  func hasPaidClaim(in run: Run) throws -> Bool { try run.bestLedger?.supply().rewarded ?? 0 > 0 }
+  /// With checked claims, nothing else is settled.
+  func milestones(in run: Run) throws -> [Milestone] {
+    try run.cluster.configuration.judging != .none && run.bestLedger?.supply().rewarded ?? 0 > 0
+      ? [.claimPaid] : []
+  }
 
   /// Each member stakes ten thousand tokens for each unit of voting power, or less if the total
   /// would exceed the limit. Each client has a thousand tokens.

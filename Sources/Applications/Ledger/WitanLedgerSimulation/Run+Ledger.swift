@@ -16,58 +16,68 @@ extension Run {
   public var ledgerHistory:
     (ledger: Ledger, height: SequenceNumber, first: Ledger, transitions: [StateTransition])?
   {
-    guard let ledger = oracle.state.reference.ledger, let first = cluster.application.ledger else {
-      return nil
+    guard let ledger = Ledger(oracle.state.reference), let first = Ledger(cluster.application)
+    else { return nil }
+    var replayed = first
+    replayed.leavesTransitions = true
+    let transitions = oracle.state.history.compactMap { block in
+      _ = try? replayed.execute(block)
+      return replayed.transition
     }
-    let transitions = oracle.state.transitions.compactMap { $0 as? StateTransition }
     return (ledger, oracle.state.frontier, first, transitions)
   }
 
   /// The proved votes for blocks with false claims.
   public var falseVotes: [FalseVote] {
-    oracle.accountability.falseVotes.compactMap { $0 as? FalseVote }
+    oracle.accountability.falseVotes.compactMap { try? FalseVote(decoding: $0.encoded) }
   }
 
-  /// Claims without verdicts, and one agent for all machines, whose requests the clients send.
-  private var duties: (unsettled: [Claim], agent: LedgerAgent) {
-    get { workloadState as? ([Claim], LedgerAgent) ?? ([], LedgerAgent(batchDelay: 0)) }
+  /// The work of the validators.
+  struct Duties {
+    /// Claims without verdicts.
+    var unsettled: [Claim] = []
+    /// One agent for all machines, whose requests the clients send.
+    var agent = LedgerAgent(batchDelay: .zero)
+    var detectors: [Int: FalseVoteDetector] = [:]
+    var denounced: Set<Offence> = []
+  }
+
+  var duties: Duties {
+    get { workloadState as? Duties ?? Duties() }
     set { workloadState = newValue }
+  }
+
+  /// Nil if the clients send no claims.
+  var examiner: BlockExaminer? {
+    let judge = cluster.configuration.judging
+    return judge == .none
+      ? nil : Ledger(cluster.application)?.network?.examiner.asking(judge.adjudicator)
   }
 
   /// The ledger of the most advanced of some machines.
   func latestLedger(among machines: some Sequence<Int>) -> Ledger? {
-    cluster.mostAdvanced(of: machines).flatMap { cluster.machines[$0].host.application.ledger }
+    cluster.mostAdvanced(of: machines).flatMap { Ledger(cluster.machines[$0].host.application) }
   }
 
-  mutating func askLedger(_ ledger: Ledger, _ client: Int) {
-    let own = cluster.clients[client].signer.publicKey
-    let interval = cluster.configuration.parameters.checkpointInterval
-    // Before the first checkpoint there is no certified state, and the read would try every replica
-    // in vain.
-    guard draw.chance(load.reads), decidedFinally.rawValue > interval else {
-      let operations = operations(ledger, of: cluster.clients[client].signer)
-      return cluster.ask(client, .submit(tag: asked, operations: operations.map(\.encoded)))
+  mutating func nextCall(of client: Int, to ledger: Ledger) -> ClientCall {
+    let signer = cluster.clients[client].signer
+    guard draw.chance(load.reads) else {
+      return ClientCall(.commands(operations(ledger, of: signer).map(\.encoded)))
     }
-    let recent = decidedFinally.rawValue - min(decidedFinally.rawValue, 2 * interval)
-    let question = draw.chance(0.5) ? StateKey.account(own) : .validator(ReplicaID(UInt32(client)))
-    let read = ClientSession.Read.certified(since: SequenceNumber(recent))
-    cluster.ask(client, .read(tag: asked, question: question.row.question, read))
+    let key =
+      draw.chance(0.5) ? StateKey.account(signer.publicKey) : .validator(ReplicaID(UInt32(client)))
+    return certified > 0 && draw.chance(0.5)
+      ? .read(key.row.range, provedAfter: recentlyCertified()) : .read(key.row)
   }
 
   private mutating func operations(_ ledger: Ledger, of author: Signer) -> [LedgerOperation] {
     let own = author.publicKey
-    for charge in exchange(&charges, with: []) {
-      if case .evidence(let proof) = charge { duties.agent.add(.convict(proof), at: cluster.now) }
-      if case .falseVote(let proof as FalseVote) = charge {
-        duties.agent.add(.denounce(proof), at: cluster.now)
-      }
-    }
     if draw.chance(0.5) {
       for _ in 0..<(cluster.configuration.judging == .none ? 1 : max(1, load.operations)) {
         giveVerdicts(ledger)
       }
     }
-    let due = duties.agent.nextRequest(by: own, to: ledger, at: cluster.now)
+    let due = duties.agent.nextRequest(by: own, to: ledger, at: Timestamp(cluster.now))
     if !due.isEmpty { return due }
     if cluster.configuration.judging != .none, draw.chance(0.75) { return proofs(by: author) }
     let nonce = (try? ledger.account(of: own).nonce) ?? 0
@@ -91,7 +101,7 @@ extension Run {
   /// The outcome of a claim to settle: of a proved claim, or a made-up one if claims aren't
   /// checked.
   private mutating func finding(_ ledger: Ledger) -> ClaimOutcome? {
-    guard let examiner = ledger.network?.examiner else {
+    guard let examiner else {
       return ClaimOutcome(
         claim: SHA256.hash(Array("claim \(asked)".utf8)), isProved: true,
         difficulty: draw.integer(in: 1...2_000_000))
@@ -135,7 +145,7 @@ extension Run {
     let isJoint = cluster.configuration.judging == .none || verdicts.count > 16
     let parts = isJoint ? [verdicts] : verdicts.map { [$0] }
     for operation in parts.map({ .settle(VerdictCertificate($0)) }) + refutations {
-      duties.agent.add(operation, at: cluster.now)
+      duties.agent.add(operation, at: Timestamp(cluster.now))
     }
   }
 
@@ -144,4 +154,9 @@ extension Run {
       $0.adversary == role && $0.machines.contains(machine)
     }
   }
+}
+
+extension Cluster {
+  /// The ledgers by machine; empty for another application.
+  public var ledgers: [Ledger] { applications.compactMap { Ledger($0) } }
 }

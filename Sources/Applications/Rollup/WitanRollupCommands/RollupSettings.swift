@@ -26,14 +26,14 @@ package struct RollupSettings: Hashable, Sendable {
       throw Diagnostic("--validators is missing", remedy: "give keys from witan keygen")
     }
     var genesis = RollupGenesis(owner: owner, validators: validators)
-    genesis.start = SystemClock.timeOfDay
+    genesis.start = Micros(SystemClock.timeOfDay)
     genesis.slot = slot
     genesis.slotsPerEpoch = slotsPerEpoch
     genesis.committeeSize = committee
     var draft = draft
     try draft.chooseSolver()
     return try draft.genesis(of: RollupApplication.self, data: CBOR.encode(genesis)) { _ in
-      try genesis.contracts()
+      try genesis.contracts().application
     }
   }
 }

@@ -58,7 +58,7 @@ public final class ProverNode: Sendable {
   private func work() {
     while let claim = prover.withLock({ $0.nextJob() }) {
       pool.judge([claim]) { [self] rulings in
-        prover.withLock { $0.finish(claim, rulings[0]) }
+        prover.withLock { $0.finish(claim, rulings[0].ruling) }
         work()
       }
     }

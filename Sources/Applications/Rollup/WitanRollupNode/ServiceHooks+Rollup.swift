@@ -4,21 +4,32 @@ import WitanRollup
 import WitanService
 import WitanText
 
-extension ServiceHooks<Contracts> {
+extension ServiceHooks<L1> {
   /// The `rollup_` methods, and the heads of the chains as gauges.
   public static var rollup: Self {
-    var hooks = Self(name: "rollup")
+    var hooks = Self()
     hooks.methods = { [$0.getContracts, $0.getStakes] }
     hooks.gauges = [
-      Gauge("witan_rollup_pending", "The head of the pending chain.") { $0.head.pending.rawValue },
-      Gauge("witan_rollup_proven", "The head of the proven chain.") { $0.head.proven.rawValue },
+      Gauge("witan_rollup_pending", "The head of the pending chain.") {
+        $0[L1.head]?.pending.rawValue ?? 0
+      },
+      Gauge("witan_rollup_proven", "The head of the proven chain.") {
+        $0[L1.head]?.proven.rawValue ?? 0
+      },
     ]
     return hooks
   }
 }
 
 /// Methods of a node that runs the rollup's contracts, as its L1.
-extension NodeService<Contracts> {
+extension NodeService<L1> {
+  private func latestContracts() throws -> Contracts {
+    guard let contracts = try inspect({ Contracts($0.application) }) else {
+      throw RPCFailure.unavailable("the node has no contracts")
+    }
+    return contracts
+  }
+
   fileprivate var getContracts: RPCMethod {
     let result: Schema = [
       "slasher": .digest, "minimumStake": .text, "validators": .count, "pending": .count,
@@ -28,7 +39,7 @@ extension NodeService<Contracts> {
       "rollup_getContracts", "The slasher, the number of validators and the heads of the chains.",
       returns: result
     ) { [self] _ in
-      let contracts = try inspect { $0.application }
+      let contracts = try latestContracts()
       return [
         "slasher": .hex(contracts.rules.slasher.bytes),
         "minimumStake": "\(contracts.rules.minimumStake)",
@@ -46,7 +57,7 @@ extension NodeService<Contracts> {
       [.init("addresses", [.digest], "public keys of validators")],
       returns: [.optional(["stake": .text, "state": .text])], cost: .high
     ) { [self] arguments in
-      let contracts = try inspect { $0.application }
+      let contracts = try latestContracts()
       let keys = (arguments["addresses"].array ?? []).compactMap {
         PublicKey(bytes: $0.bytes ?? [])
       }

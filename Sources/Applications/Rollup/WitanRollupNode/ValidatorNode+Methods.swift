@@ -44,8 +44,8 @@ extension ValidatorNode {
       }
       return [
         "chain": .hex(genesis.chain.bytes),
-        "slot": .count(table.slot(at: SystemClock.timeOfDay).rawValue),
-        "epoch": .count(table.epoch(at: SystemClock.timeOfDay).rawValue),
+        "slot": .count(table.slot(at: Micros(SystemClock.timeOfDay)).rawValue),
+        "epoch": .count(table.epoch(at: Micros(SystemClock.timeOfDay)).rawValue),
         "pending": .count(validator.state.number.rawValue),
         "proven": .count(validator.status?.head.proven.rawValue ?? 0),
         "finalised": .count(state.finalised.rawValue),

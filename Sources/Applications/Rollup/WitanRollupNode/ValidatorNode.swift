@@ -47,7 +47,7 @@ public final class ValidatorNode: Sendable {
     self.configuration = configuration
     var validator = try RollupValidator(
       genesis, signer: Signer(key), scheme: .remembered(VerificationCache(capacity: 1 << 16)),
-      seed: .random(in: 0 ... .max), at: SystemClock.timeOfDay)
+      seed: .random(in: 0 ... .max), at: Micros(SystemClock.timeOfDay))
     validator.makesInvalidBlocks = configuration.makesInvalidBlocks
     state = Mutex(State(validator: validator))
   }
@@ -89,13 +89,14 @@ public final class ValidatorNode: Sendable {
         }
       }
     } while (try? await Task.sleep(
-      for: .microseconds(step - (SystemClock.timeOfDay - genesis.start).rawValue % step))) != nil
+      for: .microseconds(step - (Micros(SystemClock.timeOfDay) - genesis.start).rawValue % step)))
+      != nil
   }
 
   /// Calls the validator with the time of day, and performs its effects.
   func update<Value: Sendable>(_ body: (inout RollupValidator, Micros) -> Value) -> Value {
     state.withLock { state in
-      let value = body(&state.validator, SystemClock.timeOfDay)
+      let value = body(&state.validator, Micros(SystemClock.timeOfDay))
       var frames: [OutgoingFrame] = []
       for effect in exchange(&state.validator.effects, with: []) {
         switch effect {
@@ -103,7 +104,7 @@ public final class ValidatorNode: Sendable {
         case .witnessed(let report): state.duties.add(report, of: state.validator)
         case .finished(let step, let count, let since):
           let old = state.steps[step] ?? (0, 0, 0)
-          let time = SystemClock.timeOfDay - since
+          let time = Micros(SystemClock.timeOfDay) - since
           state.steps[step] = (old.count + 1, old.transactions + count, old.time + time)
           if step == .submit || step == .sync {
             configuration.log(

@@ -218,7 +218,7 @@ struct Propagation: Sendable {
       event.time = sent.time + Micros(UInt64(reach.arrival))
       event.subject = NodeID(node)
       event.value = UInt64(UInt32(bitPattern: reach.relay))
-      event.hops = reach.hops
+      event.extra = UInt64(reach.hops)
       sorter.record(event)
     }
   }

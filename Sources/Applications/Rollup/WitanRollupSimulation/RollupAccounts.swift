@@ -67,11 +67,10 @@ struct RollupAccounts: Sendable {
     genesis.rewards = .tokens(100_000)
     genesis.deposits = .tokens(1_000_000)
     genesis.randomness = withUnsafeBytes(of: scenario.seed.littleEndian) { SHA256.hash($0) }
-    // Each claim is judged once, since the verdict depends only on the claim.
-    let adjudicator: any Adjudicator =
-      scenario.proving == .on ? CachingAdjudicator(Judge()) : LenientAdjudicator()
-    return try Contracts(
+    var contracts = try Contracts(
       rules, genesis: genesis,
-      network: .init(chain: chain, scheme: scheme, adjudicator: adjudicator))
+      network: .init(chain: chain, scheme: scheme))
+    if scenario.proving != .on { contracts.adjudicator = nil }
+    return contracts
   }
 }

@@ -44,7 +44,7 @@ extension RollupRun {
     let parts = ways.parts(population.isOnline)
     if parts.count != partsBefore {
       record(
-        .partitionChanged, at: start, value: UInt64(parts.largest), hops: parts.count, slot: slot)
+        .partitionChanged, at: start, value: UInt64(parts.largest), count: parts.count, slot: slot)
       partsBefore = parts.count
     }
   }
@@ -63,7 +63,7 @@ extension RollupRun {
     metrics.catchUp.add(span)
     record(
       .nodeSynced, at: start + span, subject: node, value: span.rawValue,
-      hops: Int(head.distance(after: knownBlocks[node])), slot: slot)
+      count: Int(head.distance(after: knownBlocks[node])), slot: slot)
   }
 
   /// The time to fetch a block from L1 and apply its effects.
@@ -113,11 +113,4 @@ extension RollupRun {
         sender: nil, signer: owner, calls: [.slash(named.map { keys[$0] })], slot: slot,
         notBefore: time, sentAt: time))
   }
-}
-
-/// Accepts every claim. The contracts compute the expected statement before they call the
-/// adjudicator, so no false claim gets this far.
-struct LenientAdjudicator: Adjudicator {
-
-  func rulings(on claims: [Claim]) -> [Ruling] { claims.map { _ in Ruling(.proved) } }
 }

@@ -36,7 +36,7 @@ extension RollupRun {
       guard early.isDelivered else { continue }
       record(
         .blockReceived, at: one.time + Micros(UInt64(early.arrival)), actor: proposer,
-        subject: node, value: UInt64(UInt32(bitPattern: early.relay)), hops: Int(early.hops),
+        subject: node, value: UInt64(UInt32(bitPattern: early.relay)), count: Int(early.hops),
         slot: slot)
       // Only the first block that arrives gets an attestation.
       firsts[second][node].arrival = Propagation.never
@@ -44,7 +44,7 @@ extension RollupRun {
       doubts[node] = one.time + Micros(UInt64(late.arrival))
       record(
         .equivocationSeen, at: doubts[node], actor: node, subject: proposer,
-        value: UInt64(UInt32(bitPattern: late.relay)), hops: Int(late.hops), slot: slot)
+        value: UInt64(UInt32(bitPattern: late.relay)), count: Int(late.hops), slot: slot)
       convicts.insert(proposer)
     }
     let votes = zip(blocks, firsts).map {

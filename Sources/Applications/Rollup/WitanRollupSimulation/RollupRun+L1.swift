@@ -24,9 +24,9 @@ extension RollupRun {
       metrics.slashes.removeAll { $0.height >= height }
       // After a reorganisation the committee may be another one.
       seatCommittee(of: table.epoch(of: slot))
-      record(.l1Reorganised, at: now, value: height, hops: observation.takenBack)
+      record(.l1Reorganised, at: now, value: height, count: observation.takenBack)
     }
-    record(.l1Block, at: now, value: height, hops: observation.outcomes.count)
+    record(.l1Block, at: now, value: height, count: observation.outcomes.count)
     record(observation.events, height, at: now)
     for outcome in observation.outcomes {
       if outcome.fee > 0 {
@@ -101,7 +101,7 @@ extension RollupRun {
     guard let block = l1.contracts.block(number) else { return }
     let count = block.header.transactions
     record(
-      .pendingBlock, at: now, actor: proposer, value: number.rawValue, hops: Int(count),
+      .pendingBlock, at: now, actor: proposer, value: number.rawValue, count: Int(count),
       slot: slot)
     record(block.archive.bytes, like: Event(.blockHash, at: now, slot: slot.short))
     // The next proposer applies the effects.
@@ -113,7 +113,7 @@ extension RollupRun {
     if slot >= firstUnmeasured { measure(slot, advancing: work, at: now) }
     guard let submission = submissions[slot] else { return }
     record(
-      .l1Finalized, at: now, actor: proposer, value: height, hops: submission.signers.count,
+      .l1Finalized, at: now, actor: proposer, value: height, count: submission.signers.count,
       slot: slot)
     for node in submission.signers {
       record(.attestationOnL1, at: now, actor: node, subject: proposer, value: height, slot: slot)

@@ -150,7 +150,7 @@ extension RollupRun {
         record(
           .proofStarted, at: start, actor: session.prover, subject: session.coordinator,
           value: number.rawValue,
-          hops: proving.running(by: session.prover, at: start))
+          count: proving.running(by: session.prover, at: start))
       }
     }
     closeSessions(at: now)
@@ -173,7 +173,7 @@ extension RollupRun {
       record(
         .proofFinished, at: end, actor: work.prover,
         subject: proving.sessions.first { $0.epoch == work.epoch }?.coordinator,
-        value: work.block.rawValue, hops: proving.running(by: work.prover, at: end))
+        value: work.block.rawValue, count: proving.running(by: work.prover, at: end))
       closeSessions(at: end)
     }
   }

@@ -17,7 +17,7 @@ extension RollupRun {
     }
     let begin = max(known + delay(of: rank), syncedAt[proposer])
     if scenario.selection == .fernet {
-      record(.blockRevealed, at: begin, actor: proposer, hops: rank, slot: slot)
+      record(.blockRevealed, at: begin, actor: proposer, count: rank, slot: slot)
     }
     let block = prepare(slot, by: proposer, rank: rank, at: begin)
     metrics.proposed += 1
@@ -87,7 +87,7 @@ extension RollupRun {
           .proposerAssigned, at: start, subject: node, value: scenario.deadline.rawValue, slot: slot
         )
         if scenario.selection == .fernet {
-          record(.leaderSelected, at: start, subject: node, hops: candidates.count, slot: slot)
+          record(.leaderSelected, at: start, subject: node, count: candidates.count, slot: slot)
         }
       }
       if proposes(node, in: slot) { return (node, rank) }
@@ -311,7 +311,7 @@ extension RollupRun {
     metrics.submitted += 1
     record(
       .signaturesCollected, at: time, actor: proposer, value: (time - block.time).rawValue,
-      hops: threshold, slot: slot)
+      count: threshold, slot: slot)
     metrics.collect.add(time - block.time)
     record(
       .l1Submission, at: time, actor: proposer, value: UInt64(threshold), detail: 0, slot: slot)

@@ -127,13 +127,13 @@ public struct RollupRun: Sendable {
   @inline(__always)
   mutating func record(
     _ kind: EventKind, at time: Micros, actor: Int? = nil, subject: Int? = nil, value: UInt64 = 0,
-    detail: UInt8 = 0, hops: Int = 0, slot: SlotNumber? = nil
+    detail: UInt8 = 0, count: Int = 0, slot: SlotNumber? = nil
   ) {
     sorter.record(
       Event(
         kind, at: time, slot: slot?.short ?? Event.noSlot,
         actor: actor.map { NodeID($0) } ?? .noNode, subject: subject.map { NodeID($0) } ?? .noNode,
-        value: value, detail: detail, hops: UInt16(clamping: hops)))
+        value: value, detail: detail, extra: UInt64(clamping: count)))
   }
 
   public var isOver: Bool { slot.rawValue >= scenario.epochs * scenario.slotsPerEpoch }
@@ -217,7 +217,7 @@ public struct RollupRun: Sendable {
     record(.epochStart, at: start, value: epoch.rawValue, slot: slot)
     seatCommittee(of: epoch)
     record(
-      .committeeSelected, at: start, value: epoch.rawValue, hops: committee.count, slot: slot)
+      .committeeSelected, at: start, value: epoch.rawValue, count: committee.count, slot: slot)
     for (seat, node) in committee.enumerated() {
       record(
         .committeeMember, at: start, subject: node, value: UInt64(seat),

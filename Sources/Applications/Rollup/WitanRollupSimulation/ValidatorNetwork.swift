@@ -67,7 +67,8 @@ public struct ValidatorNetwork {
     self.draw = draw
     self.roles = machines.map { roles[Int($0.id)] }
     isCut = machines.map { _ in false }
-    contracts = try genesis.contracts(judgedBy: LenientAdjudicator(), scheme: .simulated(authority))
+    contracts = try genesis.contracts(scheme: .simulated(authority))
+    contracts.adjudicator = nil
     for index in machines.indices { validators.append(try start(index)) }
   }
 
@@ -85,7 +86,7 @@ public struct ValidatorNetwork {
   public mutating func run(slots: UInt64) throws {
     for step in 0..<10 * slots {
       if step.isMultiple(of: 10) { try beginSlot() }
-      if now >= contracts.deadline ?? 0 {
+      if Timestamp(now) >= contracts.application.deadline(in: contracts.snapshot) ?? 0 {
         try contracts.begin(L1Block(height: contracts.clock.height.next, time: now))
       }
       for packet in draw.shuffled(exchange(&frames, with: [])) where roles[packet.to] != .offline {

@@ -11,7 +11,7 @@ package struct LoadTest: Sendable {
   struct Tally: Sendable {
     var operations = 0
     var errors = 0
-    var firstError: ClientFailure?
+    var firstError: (any Error)?
     /// In nanoseconds; sorted in the end.
     var latencies: [UInt64] = []
 
@@ -42,7 +42,7 @@ package struct LoadTest: Sendable {
   private static let parameters: [Parameter<Options>] = [
     .option("clients", \.clients, .integer(1...10_000), "number of clients"),
     .option(
-      "sharing", \.sharing, .integer(1...ByteClient.sharingLimit),
+      "sharing", \.sharing, .integer(1...ApplicationClient<KeyValueStore>.sharingLimit),
       "number of clients that share connections"),
     .option("size", \.size, .size(1...(1 << 20)), "size of each value"),
     .option("bundle", \.bundle, .integer(1...4_096), "number of operations in each request"),
@@ -75,13 +75,13 @@ package struct LoadTest: Sendable {
   /// The number of keys that clients have begun to fill.
   private let filled = ConditionLock(0)
 
-  private func makeClients() throws -> [ByteClient] {
-    var clients: [ByteClient] = []
+  private func makeClients() throws -> [ApplicationClient<KeyValueStore>] {
+    var clients: [ApplicationClient<KeyValueStore>] = []
     for number in 0..<options.clients {
       let other = number.isMultiple(of: options.sharing) ? nil : clients.last
       clients.append(
-        try other.map { try ByteClient(key: network.secret(), sharing: $0) }
-          ?? network.client(of: KeyValueStore.self).bytes)
+        try other.map { try ApplicationClient<KeyValueStore>(key: network.secret(), sharing: $0) }
+          ?? network.client(of: KeyValueStore.self))
     }
     return clients
   }
@@ -154,7 +154,9 @@ package struct LoadTest: Sendable {
     }
   }
 
-  private func use(_ client: ByteClient, _ number: Int, until end: UInt64) async -> Tally {
+  private func use(_ client: ApplicationClient<KeyValueStore>, _ number: Int, until end: UInt64)
+    async -> Tally
+  {
     var tally = Tally()
     var filler = [UInt8](repeating: 0x61, count: Int(options.size))
     // Writing the same value again would leave the state as it is, and cost less.
@@ -167,20 +169,20 @@ package struct LoadTest: Sendable {
       return filler
     }
     while !Task.isCancelled, Stopwatch.wall.nanoseconds < end {
-      let operations = nextKeys(of: number).compactMap {
-        try? CBOR.encode(KeyValueStore.Command.put(key: Array("load \($0)".utf8), value: value()))
+      let operations = nextKeys(of: number).map {
+        KeyValueStore.Command.put(key: Array("load \($0)".utf8), value: value())
       }
       guard !operations.isEmpty else { break }
       let start = Stopwatch.wall.nanoseconds
-      do throws(ClientFailure) {
-        _ = try await client.submit(operations)
+      do {
+        _ = try await client.submit(atomically: operations)
         tally.operations += operations.count
         tally.latencies.append(Stopwatch.wall.nanoseconds - start)
       } catch {
         tally.errors += 1
         tally.firstError = tally.firstError ?? error
         // Nothing else would come of it.
-        if case .notSent = error { break }
+        if case ClientFailure.notSent = error { break }
       }
     }
     return tally

@@ -131,9 +131,9 @@ package enum StoreCommands {
     nonisolated(unsafe) let output = output
     try signals.run {
       do {
-        for try await write in client.events(after: given ?? latest)
-        where write.event.starts(with: prefix) {
-          let key = String(decoding: write.event, as: UTF8.self)
+        for try await write in client.events(after: given ?? latest) {
+          guard let written = write.event, written.starts(with: prefix) else { continue }
+          let key = String(decoding: written, as: UTF8.self)
           output.line("\(write.cursor) \(key.harmless)")
           output.record(["cursor": .string("\(write.cursor)"), "key": .string(key)])
         }

@@ -4,12 +4,10 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
   /// The key that signed the command.
   public internal(set) var sender: PublicKey
   /// The block's timestamp, in microseconds since 1970. It never goes back.
-  public let now: Micros
+  public let now: Timestamp
   public let block: SequenceNumber
   /// The tables, with the changes so far.
   public internal(set) var state: Snapshot
-  /// The revision of the application that is in effect.
-  public var revision: Int { state.revision }
 
   /// The events and alarms of all commands of the request so far.
   private(set) var events: [App.Event] = []
@@ -19,9 +17,10 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
   /// The storage quota, once it was read. Only commands are refused for it.
   private var quota: UInt64?
   var isCommand = false
-  var isShared = false
+  /// In a shared request, the policy whose claims no solver has seen.
+  var unchecked: (any ProofPolicy)?
 
-  init(_ map: consuming StateMap, sender: PublicKey, now: Micros, block: SequenceNumber) {
+  init(_ map: consuming StateMap, sender: PublicKey, now: Timestamp, block: SequenceNumber) {
     state = Snapshot(map)
     self.sender = sender
     self.now = now
@@ -73,8 +72,41 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
 
   /// Has ``ReplicatedApplication/wake(_:in:)`` called once, in the first later block at or after a time. An idle
   /// network makes a block for it.
-  public mutating func wake(at time: Micros, with alarm: App.Alarm) {
+  public mutating func wake(at time: Timestamp, with alarm: App.Alarm) {
     alarms.append(PendingAlarm(time: time, sender: sender, value: encode(alarm)))
+  }
+
+  /// The same transaction for another application with the same events, so that a revision can pass a command
+  /// on: `former.apply(command, in: &tx[as: Former.self])`. Alarms still wake this application.
+  public subscript<Other>(as _: Other.Type) -> ApplicationTransaction<Other>
+  where Other.Event == App.Event {
+    get {
+      var copy = self
+      return ApplicationTransaction<Other>(taking: &copy)
+    }
+    _modify {
+      var other = ApplicationTransaction<Other>(taking: &self)
+      defer { self = Self(taking: &other) }
+      yield &other
+    }
+  }
+
+  /// Moves the state and the lists, so that writes copy nothing.
+  private init<Other>(taking other: inout ApplicationTransaction<Other>)
+  where Other.Event == App.Event {
+    sender = other.sender
+    now = other.now
+    block = other.block
+    state = other.state
+    other.state.map = StateMap(root: .zero, state.map.reader)
+    events = exchange(&other.events, with: [])
+    encodedEvents = exchange(&other.encodedEvents, with: [])
+    alarms = exchange(&other.alarms, with: [])
+    hasPrivateChanges = other.hasPrivateChanges
+    quota = other.quota
+    isCommand = other.isCommand
+    unchecked = other.unchecked
+    keepsEvents = other.keepsEvents
   }
 
   // MARK: The engine's part

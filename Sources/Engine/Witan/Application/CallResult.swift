@@ -23,7 +23,9 @@ public enum CallResult: Hashable, Canonical {
   public func get<Value: Decodable>(or failure: (some Decodable & Error).Type) throws -> Value {
     switch self {
     case .success(let bytes): return try CBOR.decode(from: bytes)
-    case .failure(let bytes): throw try CBOR.decode(failure, from: bytes)
+    case .failure(let bytes):
+      if let error = try? CBOR.decode(failure, from: bytes) { throw error }
+      throw ClientFailure.unreadableRefusal(bytes)
     case .aborted(let error): throw error
     case .rolledBack: throw Malformed.invalid("result")
     }
@@ -65,7 +67,7 @@ public enum CallResult: Hashable, Canonical {
 }
 
 /// A client's question to a ``ReplicatedApplication``.
-package enum Reading: Codable, Sendable {
+package enum Reading: Hashable, Codable, Sendable {
   /// The answer is a `RowList`.
   case rows(range: RowRange, limit: Int)
   /// The answer is an ``EventBatch``.
@@ -74,6 +76,11 @@ package enum Reading: Codable, Sendable {
   case query(bytes: [UInt8])
 
   package var question: [UInt8] { (try? CBOR.encode(self)) ?? [] }
+
+  /// Whether a single replica can prove the answer.
+  package var hasProof: Bool {
+    if case .rows(let range, _) = self { range.isPublic } else { false }
+  }
 
   /// The number of rows that one question reads at most.
   static let rowLimit = 512
@@ -94,6 +101,8 @@ package struct RowList: Codable, Sendable {
   package var values: [[UInt8]] = []
   /// Whether the range has further rows.
   package var hasMore = false
+
+  package init() {}
 
   /// Reads as many rows as fit into a reply.
   init(_ range: RowRange, limit: Int, in state: StateMap) throws {

@@ -1,110 +1,234 @@
-/// A ``ReplicatedApplication`` together with its state, as a host runs it.
+/// A ``ReplicatedApplication`` with its state, as a host runs it.
 ///
-/// ``Deployed`` does this for any application. Adopt the protocol to also decide on whole requests and
-/// blocks, with the requirements of ``Replicated``, as the ledger does. See ``ReplicatedApplication/sharesRequests``.
-public protocol Deployment: MapApplication {
-  associatedtype App: ReplicatedApplication
-  var application: App { get }
-}
+/// The state says which revision is in effect, and that revision's type executes blocks and answers reads.
+/// So a new program behaves exactly like the old one until the network has agreed on the upgrade.
+public struct Deployment: Sendable {
+  /// One revision with its policies. Looking up a conformance for each request would be slow.
+  private final class Revision: Sendable {
+    let rules: any ReplicatedApplication
+    let settings: ApplicationSettings
+    let proofs: (any ProofPolicy)?
+    let admission: (any AdmissionPolicy)?
+    let blocks: (any BlockPolicy)?
 
-/// A ``ReplicatedApplication`` with its state, and nothing else.
-public struct Deployed<App: ReplicatedApplication>: Deployment {
-  public let application: App
-  public var state = StateMap()
+    static let missing = Revision(NoApplication())
 
-  /// Creates the first state of a network that begins with a revision. Throws if the application's `start`
-  /// is aborted.
-  public init(_ application: App, revision: Int = App.revision) throws {
-    self.application = application
-    if revision > 1 { state.put(ReservedKey.revision(), UInt32(clamping: revision).encoded) }
-    try start(application.start)
+    init<App: ReplicatedApplication>(_ application: App) {
+      rules = application
+      settings = App.settings
+      proofs = application as? any ProofPolicy
+      admission = application as? any AdmissionPolicy
+      blocks = application as? any BlockPolicy
+    }
+  }
+
+  /// A revision doesn't fit its former one.
+  public struct InvalidRevision: Error, Hashable, CustomStringConvertible {
+    public let description: String
+  }
+
+  /// The revisions that this program has, latest first.
+  private let revisions: [Revision]
+  private var current: Revision
+  public package(set) var state: StateMap
+  /// The revision that is in effect.
+  public private(set) var revision: Int
+  /// The results of the last block.
+  public private(set) var output = BlockOutput()
+  /// Lets a simulation pass through years of the application's time in seconds.
+  package var timeScale: TimeScale?
+
+  /// Creates the first state of a network that begins with a revision, by default the latest one.
+  ///
+  /// If the program no longer has that revision, the state is empty, and a host fetches it from its peers.
+  public init(_ application: some ReplicatedApplication, revision: Int? = nil) throws {
+    try self.init(application, state: StateMap())
+    if let first = find(revision ?? settings.revision) { restore(try first.rules.firstState()) }
   }
 
   /// Continues with an existing state.
-  public init(_ application: App, state: StateMap) {
-    self.application = application
-    self.state = state
+  public init(_ application: some ReplicatedApplication, state: StateMap) throws(InvalidRevision) {
+    self.init(revisions: try Self.revisions(of: application), state: state)
   }
-}
 
-extension Deployment {
-  public var applicationName: String { App.name }
+  /// Continues with an existing state of an application that has no former revision.
+  public init<App: ReplicatedApplication>(_ application: App, state: StateMap)
+  where App.Former == NoApplication {
+    self.init(revisions: [Revision(application)], state: state)
+  }
+
+  private init(revisions: [Revision], state: StateMap) {
+    self.revisions = revisions
+    current = .missing
+    self.state = state
+    revision = 0
+    restore(state)
+  }
+
+  private static func revisions<App: ReplicatedApplication>(of application: App)
+    throws(InvalidRevision) -> [Revision]
+  {
+    let own = App.settings
+    let former = App.Former.settings
+    let isFirst = App.Former.self == NoApplication.self
+    let least = isFirst ? 1 : former.revision + 1
+    guard own.revision >= least, own.revision <= UInt32.max else {
+      throw InvalidRevision(
+        description: "\(App.self) has revision \(own.revision); give its settings revision \(least)"
+      )
+    }
+    guard !isFirst else { return [Revision(application)] }
+    guard own.name == former.name, own.sharesRequests == former.sharesRequests else {
+      throw InvalidRevision(
+        description: "\(App.self) must have the same name and sharesRequests as \(App.Former.self)")
+    }
+    return try [Revision(application)] + revisions(of: application.former)
+  }
+
+  /// The latest revision, whether or not it is in effect.
+  public var application: any ReplicatedApplication { revisions[0].rules }
+
+  /// The settings of the latest revision.
+  public var settings: ApplicationSettings { revisions[0].settings }
+
   public var snapshot: Snapshot { Snapshot(state) }
 
-  /// Writes the first state.
-  public mutating func start(_ body: (inout ApplicationTransaction<App>) throws -> Void) throws {
-    state.put(ReservedKey.marker, [])
-    try transact(by: PublicKey(), in: 0, at: 0, body)
-    try state.commit()
+  /// The root of the state. A genesis names that of the first state. Zero if the state is damaged.
+  public var root: Digest { (try? state.root) ?? .zero }
+
+  package mutating func restore(_ state: StateMap) {
+    self.state = state
+    revision = state.revision
+    current = find(revision) ?? .missing
   }
 
-  /// Runs a transaction that isn't a command, and returns its events.
-  @discardableResult
-  public mutating func transact(
-    by sender: PublicKey, in block: SequenceNumber, at now: Micros,
-    _ body: (inout ApplicationTransaction<App>) throws -> Void
-  ) throws -> [App.Event] {
-    try lendState(to: sender, in: block, at: now) { try $0.attempt(body) }
+  // MARK: Revisions
+
+  private func find(_ number: Int) -> Revision? {
+    revisions.first { $0.settings.revision == number }
   }
 
-  /// The transaction gets the only reference to the state, so that writes copy nothing.
-  private mutating func lendState(
-    to sender: PublicKey, in block: SequenceNumber, at now: Micros, salt: Digest = .zero,
-    _ body: (inout ApplicationTransaction<App>) throws -> Void
-  ) rethrows -> [App.Event] {
-    let kept = application.keptEvents
-    var tx = ApplicationTransaction<App>(
-      StateMap(root: .zero, state.reader), sender: sender, now: now, block: block)
-    tx.keepsEvents = kept > 0
-    swap(&tx.state.map, &state)
-    defer { swap(&tx.state.map, &state) }
-    try body(&tx)
-    tx.finish(salt: salt, keptEvents: kept)
-    return tx.events
+  var revisionNumbers: [Int] { revisions.map(\.settings.revision) }
+
+  /// What this program lacks to continue from the state.
+  var missingSupport: Outdated? {
+    guard current === Revision.missing else { return nil }
+    return revision > settings.revision
+      ? .revision(revision, own: settings.revision) : .formerRevision(revision)
   }
 
-  // MARK: Claims
+  /// The program that was released before this one, with the same state.
+  package var predecessor: Deployment? {
+    guard revisions.count > 1 else { return nil }
+    var former = Deployment(revisions: Array(revisions.dropFirst()), state: state)
+    former.timeScale = timeScale
+    return former
+  }
 
-  /// Shared requests have none: a command with claims never runs in one.
-  public func judge(_ request: Request, under parameters: Parameters) -> ProofStatus {
-    guard App.Obligation.self != Never.self, !App.isShared(request) else { return .noClaims }
-    // Earlier programs don't know the commands of a later revision, and must come to the same result.
-    let commands = request.operations.compactMap { try? CBOR.decode(App.Command.self, from: $0) }
-      .filter {
-        application.firstRevision(of: $0) <= max(Int(parameters.revision), snapshot.revision)
-      }
+  /// Whether the next block under these parameters begins with a migration. An aborted one isn't tried
+  /// again: its correction must wait until a quorum has it, and so for a further revision.
+  func isMigrationDue(under parameters: Parameters) -> Bool {
+    parameters.revision > revision && parameters.revision != state.record(ReservedKey.aborted())
+  }
+
+  /// The revisions after the present one, up to that of the parameters, in order.
+  private func steps(to parameters: Parameters) -> [Revision] {
+    revisions.reversed().filter {
+      $0.settings.revision > revision && $0.settings.revision <= parameters.revision
+    }
+  }
+
+  /// Migrates one revision after the other. If a step is aborted, its revision doesn't take effect.
+  private mutating func migrate(to parameters: Parameters, in header: BlockHeader) {
     do {
-      let claims = try commands.flatMap(application.claims)
-      return claims.isEmpty ? .noClaims : App.Obligation.judge(claims, under: parameters)
-    } catch { return .refused(reason: "\(error)") }
-  }
-
-  // MARK: Parameters
-
-  public var revision: Int { App.revision }
-
-  public mutating func adopt(_ parameters: Parameters, in header: BlockHeader) throws {
-    limitStorage(to: parameters.storageQuota)
-    // A corrected migration must wait until a quorum has it, and so for a further revision.
-    guard parameters.revision != state.record(ReservedKey.aborted()) else { return }
-    do { try migrate(to: Int(parameters.revision), in: header) } catch {
-      state.put(ReservedKey.aborted(), parameters.revision.encoded)
-      throw error
-    }
-  }
-
-  /// Migrates the data one revision after the other. If a step is aborted, its revision doesn't take effect.
-  @discardableResult
-  package mutating func migrate(to revision: Int, in header: BlockHeader) throws -> [App.Event] {
-    var events: [App.Event] = []
-    while case let old = snapshot.revision, old < revision {
-      events += try transact(by: PublicKey(), in: header.height, at: header.timestamp) {
-        [application] tx in
-        tx.state.map.put(ReservedKey.revision(), UInt32(old + 1).encoded)
-        application.migrate(from: old, in: &tx)
+      for step in steps(to: parameters) {
+        try step.rules.takeEffect(on: &state, in: header, into: &output)
+        current = step
+        revision = step.settings.revision
       }
+      // A corrected program has replaced the aborted revision, and may execute its block again.
+      guard revision == parameters.revision else {
+        throw Outdated.formerRevision(Int(parameters.revision))
+      }
+    } catch {
+      state.put(ReservedKey.aborted(), parameters.revision.encoded)
+      output.migrationError = error
     }
-    return events
+  }
+
+  // MARK: Admission
+
+  func makeQueue() -> any RequestQueue { revisions[0].admission?.makeQueue() ?? ClientTurns() }
+
+  /// Whether a replica accepts a request from a client, apart from its claims.
+  public func admits(_ request: Request) -> Bool {
+    guard let policy = current.admission else { return true }
+    let state = snapshot
+    return policy.isPaid(request, in: state) && policy.admits(request, in: state)
+  }
+
+  /// Whether a replica may vote for a block, apart from its claims.
+  public func validate(_ block: Block) -> Verdict {
+    guard let policy = current.admission else { return .valid }
+    let state = snapshot
+    let verdict = policy.validate(block, in: state)
+    guard verdict == .valid, !block.requests.allSatisfy({ policy.admits($0, in: state) }) else {
+      return verdict
+    }
+    return .invalid(InvalidBlock(code: 2, "it contains a request that the application refuses"))
+  }
+
+  /// The type of the claims; nil if no revision has any.
+  package var obligation: (any Provable.Type)? {
+    func obligation<App: ProofPolicy>(of _: App) -> any Provable.Type { App.Obligation.self }
+    return revisions.compactMap(\.proofs).first.map { obligation(of: $0) }
+  }
+
+  /// What these requests need from the solver, or nil.
+  ///
+  /// Replicas vote before they know whether a migration succeeds. Until then, the requests must satisfy
+  /// each revision that might execute them.
+  public func requirement(for requests: [Request], under parameters: Parameters)
+    -> ProofRequirement?
+  {
+    let later = isMigrationDue(under: parameters) ? steps(to: parameters) : []
+    guard current.proofs != nil || !later.isEmpty else { return nil }
+    let parts = ([current] + later).compactMap(\.proofs).flatMap { policy in
+      requests.compactMap { policy.requirement(for: $0, under: parameters) }
+    }
+    guard !parts.isEmpty else { return nil }
+    return ProofRequirement(parts.flatMap(\.claims)) { rulings in
+      parts.lazy.compactMap { $0.objection(rulings) }.first
+    }
+  }
+
+  /// The reason why replicas would refuse the claims of these requests, or nil. Waits for the solver.
+  public func objection(
+    to requests: [Request], under parameters: Parameters = Parameters(),
+    judge: (any Provable) -> Ruling = { $0.judgeInThisProcess() }
+  ) -> String? {
+    requirement(for: requests, under: parameters).flatMap {
+      $0.objection(Rulings(on: $0.claims, by: judge))
+    }
+  }
+
+  // MARK: Blocks
+
+  @discardableResult
+  public mutating func execute(_ block: BlockInput) -> BlockOutput {
+    var block = block
+    if let timeScale { block.header = timeScale.scaled(block.header) }
+    output = BlockOutput()
+    if let parameters = block.change?.parameters {
+      limitStorage(to: parameters.storageQuota)
+      if isMigrationDue(under: parameters) { migrate(to: parameters, in: block.header) }
+    }
+    if let policy = current.blocks {
+      policy.executeCharging(block, on: &state, proofs: current.proofs, into: &output)
+    } else {
+      current.rules.execute(block, on: &state, proofs: current.proofs, into: &output)
+    }
+    return output
   }
 
   /// The first quota takes a pass over all rows. Without one, writes needn't read anything.
@@ -121,107 +245,30 @@ extension Deployment {
     state.put(ReservedKey.size(), size.encoded)
   }
 
-  // MARK: Blocks
-
-  public var deadline: Micros? { App.Alarm.self == Never.self ? nil : state.totals.nextAlarm }
-
-  public var nextMembers: [Member]? { application.nextMembers(in: snapshot) }
-
-  public mutating func begin(_ requests: [Request], in header: BlockHeader) {
-    wake(before: requests, in: header)
+  /// The time of day at which the application needs a block, even without requests.
+  public var deadline: Timestamp? {
+    let times = [current.rules.nextAlarm(in: state), current.blocks?.deadline(in: snapshot)]
+    return times.compactMap(\.self).min().map { timeScale?.unscaled($0) ?? $0 }
   }
 
-  /// Handles the alarms that are due, and returns their events and the first error. Their number is
-  /// bounded, but grows with the commands that may set new ones.
-  @discardableResult
-  public mutating func wake(
-    before requests: [Request], in header: BlockHeader
-  ) -> (events: [App.Event], error: (any Error)?) {
-    guard App.Alarm.self != Never.self else { return ([], nil) }
-    let limit = requests.reduce(1_024) { $0 + $1.operations.count }
-    let alarms = state.takeAlarms(at: header.timestamp, limit: limit)
-    let application = application
-    var first: (any Error)?
-    let events = lendState(to: PublicKey(), in: header.height, at: header.timestamp) { tx in
-      for alarm in alarms {
-        tx.sender = alarm.sender
-        do {
-          try tx.attempt { application.wake(try CBOR.decode(from: alarm.value), in: &$0) }
-        } catch {
-          first = first ?? error
-        }
-      }
-    }
-    return (events, first)
-  }
-
-  public mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] {
-    execute(request, in: header).reply
-  }
-
-  /// Executes a request, and returns its ``CallResult``s and events.
-  ///
-  /// Separate calls run in order until the reply is full, or one has claims. The client sends the rest again.
-  public mutating func execute(
-    _ request: Request, in header: BlockHeader
-  ) -> (reply: [UInt8], events: [App.Event]) {
-    let application = application
-    let operations = request.operations
-    var reply: [UInt8] = []
-    let events = lendState(
-      to: request.client, in: header.height, at: header.timestamp, salt: request.digest
-    ) { tx in
-      tx.isCommand = true
-      tx.isShared = App.isShared(request)
-      guard tx.isShared else {
-        reply =
-          tx.run(operations[...], of: application, room: Bounds.replyBytes)
-          ?? CallResult.aborted(.tooLarge).encoded
-        return
-      }
-      for index in 1..<operations.count {
-        let room = Bounds.replyBytes - reply.count
-        guard let result = tx.run(operations[index...index], of: application, room: room) else {
-          return
-        }
-        reply += result
-      }
-    }
-    return (reply, events)
-  }
+  /// The members of the next epoch, or nil if they stay.
+  public var nextMembers: [Member]? { current.rules.nextMembers(in: snapshot) }
 
   // MARK: Reads
 
+  /// Answers a client's question from the present state. Nil if it is malformed.
   public func answer(_ query: [UInt8], for reader: PublicKey) -> [UInt8]? {
-    guard query.first == Request.separateCalls[0] else {
-      return attestedAnswer(to: query, for: reader, in: state)
-    }
-    return try? query.dropFirst().withUnsafeBytes { bytes in
-      var keys = ByteReader(bytes)
-      var results = ByteWriter()
-      let state = snapshot
-      for _ in 0..<Reading.rowLimit where keys.remaining > 0 {
-        let key = try keys.readBytes("key", limit: .max)
-        let found = application.read(row: key, for: reader, in: state)
-        let result = (state.takeFault().map { .aborted($0) } ?? found).encoded
-        guard results.count + result.count <= Bounds.replyBytes else { break }
-        result.withUnsafeBytes { results.write(raw: $0) }
-      }
-      return results.finish()
-    }
+    current.rules.latestAnswer(to: query, for: reader, in: state)
   }
 
-  /// A refusal is an answer like any other, so that a single replica can't invent one.
-  public func attestedAnswer(to query: [UInt8], for reader: PublicKey, in state: StateMap)
+  /// Answers from the state of a checkpoint, which may be older than the last migration.
+  package func attestedAnswer(to query: [UInt8], for reader: PublicKey, in state: StateMap)
     -> [UInt8]?
   {
-    let state = Snapshot(state)
-    do {
-      let result = try application.read(CBOR.decode(from: query), for: reader, in: state)
-      return (state.fault.map { .aborted($0) } ?? result).encoded
-    } catch { return CallResult(state.fault ?? error, of: App.Failure.self).encoded }
+    find(state.revision)?.rules.attestedAnswer(to: query, for: reader, in: state)
   }
 
+  /// Answers a certified read. The pages that it reads are the proof: a client runs this function on them.
   /// Only public tables have proofs, because a proof reveals adjacent rows.
   public static func certifiedAnswer(to query: [UInt8], in state: StateMap) throws -> [UInt8]? {
     guard case .rows(let range, let limit) = try CBOR.decode(Reading.self, from: query),
@@ -229,86 +276,18 @@ extension Deployment {
     else { return nil }
     return CallResult(try RowList(range, limit: limit, in: state), limit: .max).encoded
   }
-}
 
-extension ReplicatedApplication {
-  fileprivate static func isShared(_ request: Request) -> Bool {
-    sharesRequests && request.operations.first == Request.separateCalls
-  }
-
-  fileprivate func read(row key: [UInt8], for reader: PublicKey, in state: Snapshot) -> CallResult {
-    let range = RowRange(start: key, end: key + [0])
-    guard range.isValid else { return .aborted(.malformed) }
-    guard range.isPublic || mayRead(range, by: reader, in: state) else {
-      return .aborted(.forbidden)
+  /// Checks the answer to a certified read, which may come from a Byzantine replica, with nothing but
+  /// a certified checkpoint.
+  public static func check(
+    query: [UInt8], answer: [UInt8], proof: [UInt8], under checkpoint: CheckpointSummary
+  ) throws(Unproved) {
+    let pages: StateProof
+    do { pages = try StateProof(decoding: proof) } catch { throw .malformed(error) }
+    let state = StateMap(root: checkpoint.applicationRoot, in: pages.source)
+    guard let proved = try? certifiedAnswer(to: query, in: state), state.reader.failures == 0 else {
+      throw .incomplete
     }
-    // The host notices a page that can't be read.
-    return .success((try? state.map.value(of: key)) ?? [])
-  }
-
-  fileprivate func read(_ reading: Reading, for reader: PublicKey, in state: Snapshot) throws
-    -> CallResult
-  {
-    switch reading {
-    case .rows(let range, let limit):
-      guard range.isValid else { throw Aborted.malformed }
-      guard range.isPublic || mayRead(range, by: reader, in: state) else { throw Aborted.forbidden }
-      return CallResult(try RowList(range, limit: limit, in: state.map), limit: .max)
-    case .events(let cursor):
-      let batch: EventBatch<Event> = try state.map.events(after: cursor) {
-        mayReceive($0, by: reader, in: state)
-      }
-      return CallResult(batch, limit: .max)
-    case .query(let bytes):
-      guard bytes.count <= Bounds.rowBytes else { throw Aborted.malformed }
-      return CallResult(try answer(CBOR.decode(from: bytes), for: reader, in: state))
-    }
-  }
-}
-
-private struct NeedsAnotherRequest: Error {}
-
-extension ApplicationTransaction {
-  /// Runs operations as one transaction, and returns their results. Changes nothing, and returns nil,
-  /// if they need another request.
-  fileprivate mutating func run(_ operations: ArraySlice<[UInt8]>, of application: App, room: Int)
-    -> [UInt8]?
-  {
-    var results = ByteWriter()
-    var count = 0
-    do {
-      try attempt { tx in
-        for operation in operations {
-          let result = try tx.run(operation, of: application)
-          if let fault = tx.state.fault { throw fault }
-          if case .aborted(let error) = result { throw error }
-          results.write(result)
-          count += 1
-          guard results.count <= room else { throw NeedsAnotherRequest() }
-        }
-      }
-    } catch {
-      if results.count > room || App.Obligation.self != Never.self && error is NeedsAnotherRequest {
-        return nil
-      }
-      results.reset()
-      for _ in 0..<count { results.write(CallResult.rolledBack) }
-      results.write(CallResult(error, of: App.Failure.self))
-    }
-    return results.count <= room ? results.bytes : nil
-  }
-
-  private mutating func run(_ operation: [UInt8], of application: App) throws -> CallResult {
-    guard operation.first == Request.separateCalls[0] else {
-      let command: App.Command = try CBOR.decode(from: operation)
-      let first = application.firstRevision(of: command)
-      guard first <= 1 || first <= revision else { throw Aborted.malformed }
-      if isShared, (try? application.claims(for: command))?.isEmpty != true {
-        throw NeedsAnotherRequest()
-      }
-      return CallResult(try application.apply(command, in: &self))
-    }
-    // Reads of more than a row would let a stranger keep all replicas busy for the price of a few bytes.
-    return application.read(row: Array(operation.dropFirst()), for: sender, in: state)
+    guard proved == answer else { throw .otherAnswer }
   }
 }

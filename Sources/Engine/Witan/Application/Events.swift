@@ -36,11 +36,21 @@ public struct EventCursor: Hashable, Comparable, Codable, Canonical, LosslessStr
 
 /// An event with its place in the feed.
 public struct Emitted<Event: Codable & Sendable>: Codable, Sendable {
-  public let event: Event
+  /// Nil for an event that this program can't decode, such as a new case of a later revision.
+  public let event: Event?
   /// The place after this event.
   public let cursor: EventCursor
   /// The timestamp of its block.
-  public let time: Micros
+  public let time: Timestamp
+}
+
+extension Emitted {
+  public init(from decoder: any Decoder) throws {
+    let fields = try decoder.container(keyedBy: CodingKeys.self)
+    event = try? fields.decode(Event.self, forKey: .event)
+    cursor = try fields.decode(EventCursor.self, forKey: .cursor)
+    time = try fields.decode(Timestamp.self, forKey: .time)
+  }
 }
 
 extension Emitted: Equatable where Event: Equatable {}
@@ -57,10 +67,10 @@ public struct EventBatch<Event: Codable & Sendable>: Codable, Sendable {
 /// Successive events of one request, in one row of the state.
 private struct EventRow: Canonical {
   var last: EventCursor
-  let time: Micros
+  let time: Timestamp
   var events: [[UInt8]] = []
 
-  init(after last: EventCursor, at time: Micros) {
+  init(after last: EventCursor, at time: Timestamp) {
     self.last = last
     self.time = time
   }
@@ -84,7 +94,7 @@ extension StateMap {
   }
 
   mutating func append(
-    _ events: [[UInt8]], in block: SequenceNumber, at time: Micros, keeping kept: UInt64,
+    _ events: [[UInt8]], in block: SequenceNumber, at time: Timestamp, keeping kept: UInt64,
     _ totals: inout Totals
   ) {
     var rest = events[...]
@@ -129,10 +139,8 @@ extension StateMap {
         guard size == 0 || size + bytes.count <= Bounds.rowBytes else { return batch }
         size += bytes.count + 64
         batch.cursor = EventCursor(number: batch.cursor.number + 1, block: row.last.block)
-        guard let event = try? CBOR.decode(Event.self, from: bytes) else {
-          throw Aborted.unreadable(table: "events")
-        }
-        if isWanted(event) {
+        let event = try? CBOR.decode(Event.self, from: bytes)
+        if event.map(isWanted) ?? true {
           batch.events.append(Emitted(event: event, cursor: batch.cursor, time: row.time))
         }
       }

@@ -5,13 +5,11 @@
 public struct Snapshot {
   private final class Box { var fault: Aborted? }
 
-  var map: StateMap
+  /// All tables as bytes.
+  public internal(set) var map: StateMap
   private let box = Box()
 
-  package init(_ map: StateMap) { self.map = map }
-
-  /// The revision of the application that is in effect.
-  public var revision: Int { Int(map.record(ReservedKey.revision()) ?? UInt32(1)) }
+  public init(_ map: StateMap) { self.map = map }
 
   /// The first error of this snapshot and its copies.
   package var fault: Aborted? { box.fault }

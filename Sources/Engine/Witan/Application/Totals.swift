@@ -27,7 +27,7 @@ struct Totals: Canonical {
   var latest = EventCursor.start
   var dropped = EventCursor.start
   var alarms: UInt64 = 0
-  var nextAlarm: Micros?
+  var nextAlarm: Timestamp?
   /// A digest of signed requests. Proofs show the digest of the private half, and without this a
   /// client could test guesses of a small state against it.
   var salt = Digest.zero
@@ -52,12 +52,18 @@ struct Totals: Canonical {
 }
 
 struct PendingAlarm: Codable {
-  let time: Micros
+  let time: Timestamp
   let sender: PublicKey
   let value: [UInt8]
 }
 
 extension StateMap {
+  /// The revision of the application that is in effect.
+  var revision: Int {
+    get { Int(record(ReservedKey.revision()) ?? UInt32(1)) }
+    set { if newValue > 1 { put(ReservedKey.revision(), UInt32(clamping: newValue).encoded) } }
+  }
+
   var totals: Totals {
     get { record(ReservedKey.totals()) ?? Totals() }
     set { put(ReservedKey.totals(), newValue.encoded) }
@@ -70,7 +76,7 @@ extension StateMap {
   }
 
   /// Removes and returns the earliest alarms that are due.
-  mutating func takeAlarms(at now: Micros, limit: Int) -> [PendingAlarm] {
+  mutating func takeAlarms(at now: Timestamp, limit: Int) -> [PendingAlarm] {
     var totals: Totals = totals
     var due: [PendingAlarm] = []
     guard let first = totals.nextAlarm.take(), first <= now else { return [] }

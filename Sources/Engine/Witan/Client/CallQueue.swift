@@ -1,7 +1,7 @@
 /// Puts the concurrent calls of one client into shared requests, one request at a time.
 ///
 /// Calls are executed in the order in which they were added, each at most once.
-package struct CallQueue: Sendable {
+struct CallQueue: Sendable {
   private struct Call: Sendable {
     let tag: UInt64
     let operations: [[UInt8]]
@@ -18,28 +18,34 @@ package struct CallQueue: Sendable {
   /// The number of calls in the next request. If replies are full, each call would be sent many times.
   private var limit = Bounds.operations - 1
 
-  package init() {}
+  /// After a reply, the number of calls that the next request waits for, and until when.
+  private(set) var pause: (awaited: Int, until: Micros)?
+  private var sentAt: Micros = 0
 
-  package var count: Int { open.count }
+  var count: Int { open.count }
 
   /// Whether there is a request, but no call waits for it any more.
-  package var isAbandoned: Bool { !sent.isEmpty && !sent.contains { open.contains($0.tag) } }
+  var isAbandoned: Bool { !sent.isEmpty && !sent.contains { open.contains($0.tag) } }
 
-  package mutating func add(_ operations: [[UInt8]], tag: UInt64) {
-    waiting.append(Call(tag: tag, operations: operations, isAlone: operations.count != 1))
+  mutating func add(_ operations: [[UInt8]], tag: UInt64, isAlone: Bool = false) {
+    waiting.append(
+      Call(tag: tag, operations: operations, isAlone: isAlone || operations.count != 1))
     open.insert(tag)
   }
 
   /// Ends a call. Returns whether it is part of the present request, and so may still be executed.
-  package mutating func cancel(_ tag: UInt64) -> Bool {
+  mutating func cancel(_ tag: UInt64) -> Bool {
     open.remove(tag)
     if waiting.count > 2 * open.count { waiting = waiting.filter { open.contains($0.tag) }[...] }
     return sent.contains { $0.tag == tag }
   }
 
   /// The operations of the next request, which calls share up to a size. Nil while there is one, or no call waits.
-  package mutating func nextRequest(byteLimit: Int) -> [[UInt8]]? {
+  mutating func nextRequest(byteLimit: Int, at now: Micros) -> [[UInt8]]? {
+    if let pause, open.count < pause.awaited, now < pause.until { return nil }
+    pause = nil
     guard sent.isEmpty else { return nil }
+    sentAt = now
     var size = Request.footprint(of: [Request.separateCalls])
     while let call = waiting.first {
       if open.contains(call.tag) {
@@ -59,9 +65,13 @@ package struct CallQueue: Sendable {
 
   /// Ends the request, and returns its open calls with their results: none if it has no valid reply.
   /// Calls beyond the end of the reply weren't executed, and are sent again: alone, if it is the first.
-  package mutating func finish(reply: [UInt8]?) -> [(tag: UInt64, results: ArraySlice<CallResult>)]
-  {
+  mutating func finish(reply: [UInt8]?, at now: Micros) -> [(
+    tag: UInt64, results: ArraySlice<CallResult>
+  )] {
     defer { sent = [] }
+    // Callers often call again at once. Without a pause, the first would get a request of its own, and delay
+    // the others. A busy machine needs longer for both the request and its callers.
+    pause = (open.count, now + max(.milliseconds(1), min((now - sentAt) / 4, .milliseconds(100))))
     let results = reply.flatMap { try? CallResult.all(in: $0) } ?? []
     var ended = sent.map { (tag: $0.tag, results: results[...]) }
     if sent.count > 1, !results.isEmpty || reply == [] {

@@ -80,7 +80,7 @@ struct ExecutedClaims: Sendable {
 /// The time that a client waits before it repeats a message: a multiple of the response time (RFC
 /// 6298), doubled with each repetition.
 struct ClientPacing: Sendable {
-  private let options: ClientSession.Options
+  private let options: ClientSettings
   private var smoothed: Micros?
   private var deviation: Micros = 0
   /// The number of successive requests that took longer than their time-out. Each doubles that of
@@ -89,7 +89,7 @@ struct ClientPacing: Sendable {
   /// agreement, and don't count.
   var backoff: UInt64 = 0
 
-  init(_ options: ClientSession.Options) { self.options = options }
+  init(_ options: ClientSettings) { self.options = options }
 
   /// Records a response time. Only for messages that weren't repeated: otherwise it is unknown
   /// which one was answered.
@@ -107,7 +107,8 @@ struct ClientPacing: Sendable {
   /// The time to wait after a number of unsuccessful repetitions.
   func wait(after repetitions: UInt64) -> Micros {
     let base =
-      smoothed.map { max(options.minimumTimeout, $0 * 2 + deviation * 4) } ?? options.timeout
-    return min(options.maximumTimeout, base * (1 << min(repetitions, 20)))
+      smoothed.map { max(Micros(options.minimumTimeout), $0 * 2 + deviation * 4) }
+      ?? Micros(options.timeout)
+    return min(Micros(options.maximumTimeout), base * (1 << min(repetitions, 20)))
   }
 }

@@ -1,31 +1,7 @@
 extension ClientSession {
-  /// Local settings of a client. They needn't agree with those of others.
-  public struct Options: Sendable {
-    /// The maximum number of bundles in the queue.
-    public var waitingLimit = 1_024
-    /// The maximum size of all operations in the queue.
-    public var waitingByteLimit = 8 << 20
-    /// The maximum number of reads in progress, including those that wait to be ordered.
-    public var readLimit = 64
-    /// The time to wait for an answer before response times are known.
-    public var timeout: Micros = .seconds(1)
-    /// The minimum time to wait for an answer.
-    public var minimumTimeout: Micros = .milliseconds(50)
-    /// The maximum time between two repetitions.
-    public var maximumTimeout: Micros = .seconds(30)
-    /// The time without an answer after which the session first asks for the network's latest
-    /// sequence. A request that is signed for an old sequence would already be expired.
-    public var probeInterval: Micros = .seconds(5)
-    /// The time for which known members are trusted without news: see ``LightClient``.
-    public var trustingPeriod = LightClient.trustingPeriod
-    /// The number of times that all members are asked for a certified read.
-    public var readRounds: UInt64 = 3
-
-    public init() {}
-  }
 
   /// An input of a session. Tags are chosen by the caller and identify what it submitted.
-  public enum Input: Sendable {
+  package enum Input: Sendable {
     /// Have a bundle of operations executed, as a unit and at most once.
     case submit(tag: UInt64, operations: [[UInt8]])
     /// Read the state.
@@ -40,13 +16,10 @@ extension ClientSession {
   }
 
   /// The consistency of a read.
-  public enum Read: Sendable {
+  package enum Read: Sendable {
     /// Linearisable: equal answers of a quorum from the executed state, in one round trip. If they
-    /// don't agree in time, `operation` is submitted as a request instead: it must return the same
-    /// value. Without one, the read ends unanswered.
-    case fast(operation: [UInt8]?, Agreement = .sameState)
-    /// Linearisable: executed as a request.
-    case ordered(operation: [UInt8])
+    /// don't agree in time, the read ends unanswered.
+    case fast(Agreement = .sameState)
     /// One replica's answer with a proof, from a certified state after `since` or later. It may not
     /// be the latest state, but is never older than one that the session has seen.
     case certified(since: SequenceNumber)
@@ -56,7 +29,7 @@ extension ClientSession {
   }
 
   /// The condition under which answers from executed state are equal.
-  public enum Agreement: Hashable, Sendable {
+  package enum Agreement: Hashable, Sendable {
     /// The same answer after the same sequence.
     case sameState
     /// The same answer. Linearisable only if answers contain a version that changes with every
@@ -66,7 +39,7 @@ extension ClientSession {
   }
 
   /// An instruction from a session to its caller, to be performed in order.
-  public enum Effect: Sendable {
+  package enum Effect: Sendable {
     case broadcast(Request)
     case askAll(Query)
     case ask(Query, ReplicaID)
@@ -89,22 +62,22 @@ extension ClientSession {
   }
 
   /// Identifies a timer. There is at most one for each purpose.
-  public struct Timer: Hashable, Sendable {
-    public enum Purpose: Hashable, Sendable {
+  package struct Timer: Hashable, Sendable {
+    package enum Purpose: Hashable, Sendable {
       /// A request, or the probe before it, wasn't answered in time.
       case request
       /// The read with this number wasn't answered in time.
       case read(UInt64)
     }
 
-    public let purpose: Purpose
+    package let purpose: Purpose
     /// Distinguishes this timer from earlier ones for the same purpose, which are ignored when they
     /// fire.
-    public let generation: UInt64
+    package let generation: UInt64
   }
 
   /// The result of a bundle or read.
-  public enum Completion: Hashable, Sendable {
+  package enum Completion: Hashable, Sendable {
     /// The bundle was executed once, at this sequence. A quorum returned this result.
     case executed([UInt8], at: SequenceNumber)
     /// The bundle was executed once, at this sequence, but its result exceeds the network's limit
@@ -124,39 +97,7 @@ extension ClientSession {
     /// No replica answered the read, or all refused.
     case unanswered(Refusal?)
     /// Nothing was sent.
-    case notTaken(Objection)
+    case notTaken(ClientFailure.Objection)
   }
 
-  /// The reason why a session refuses a bundle or read.
-  public enum Objection: Hashable, Sendable, CustomStringConvertible {
-    /// The queue is full. Continue when something has finished.
-    case queueFull
-    /// There are no operations, or one of them is empty.
-    case empty
-    /// The bundle or query exceeds the network's limits.
-    case tooLarge
-    /// It was abandoned before it was sent.
-    case abandoned
-    /// The session has used all request numbers.
-    case exhausted
-    /// The session's latest news of the members is older than the trusting period.
-    case expired
-    /// A quorum has refused it because of its key. A faulty member could still propose a request
-    /// if the key is permitted before it expires.
-    case forbidden
-
-    public var description: String {
-      switch self {
-      case .queueFull: "the queue is full; continue when something has finished"
-      case .empty: "there are no operations, or one is empty; pass at least one that isn't"
-      case .tooLarge: "it exceeds the network's limits; split it"
-      case .abandoned: "it was cancelled, or its time ran out"
-      case .expired:
-        "the latest trusted state is older than the trusting period; start another session"
-          + " from a recent checkpoint of a trusted source"
-      case .forbidden: "the network doesn't permit this key; use another, or ask an administrator"
-      case .exhausted: "all request numbers are used; continue with another key"
-      }
-    }
-  }
 }

@@ -15,7 +15,7 @@ extension ClientSession {
   struct PendingRead: Sendable {
     enum Kind: Sendable {
       /// An attested read, too.
-      case fast(operation: [UInt8]?, Agreement, ClaimTally<AnswerClaim>)
+      case fast(Agreement, ClaimTally<AnswerClaim>)
       case certified
       /// The session's own query, for the lineage in its answer.
       case lineage
@@ -51,17 +51,16 @@ extension ClientSession {
   mutating func begin(
     _ read: Read, tag: UInt64, question: [UInt8], into effects: inout [Effect]
   ) {
-    if let objection = objection(to: read, question: question) {
+    if let objection = objection(toQuestion: question) {
       effects.append(.finished(tag: tag, .notTaken(objection)))
       return
     }
     switch read {
-    case .ordered(let operation):
-      orderedReads.append(Bundle(tag: tag, operations: [operation], isRead: true))
-    case .fast(let operation, let agreement):
+
+    case .fast(let agreement):
       let pending = PendingRead(
         tag: tag, query: query(.fast, question),
-        kind: .fast(operation: operation, agreement, ClaimTally(peers: members.count)),
+        kind: .fast(agreement, ClaimTally(peers: members.count)),
         seen: max(executed.floor, light.latest?.sequence ?? 0))
       effects.append(.askAll(pending.query))
       reads.append(pending)
@@ -69,7 +68,7 @@ extension ClientSession {
     case .attested(let since):
       let pending = PendingRead(
         tag: tag, query: query(.attested(since: since), question),
-        kind: .fast(operation: nil, .sameState, ClaimTally(peers: members.count)), askedAt: now)
+        kind: .fast(.sameState, ClaimTally(peers: members.count)), askedAt: now)
       effects.append(.askAll(pending.query))
       reads.append(pending)
       setReadTimer(at: reads.count - 1, into: &effects)
@@ -82,16 +81,11 @@ extension ClientSession {
     }
   }
 
-  private func objection(to read: Read, question: [UInt8]) -> Objection? {
+  private func objection(toQuestion question: [UInt8]) -> ClientFailure.Objection? {
     guard question.count <= Bounds.queryBytes else { return .tooLarge }
-    switch read {
-    case .fast(let operation?, _), .ordered(let operation):
-      if let objection = objection(to: [operation]) { return objection }
-    case .fast, .certified, .attested: break
-    }
-    // A fast read may become an ordered one, and needs a place there.
+
     let own = reads.contains { $0.isLineage } ? 1 : 0
-    return reads.count - own + orderedReads.count < options.readLimit ? nil : .queueFull
+    return reads.count - own < options.readLimit ? nil : .queueFull
   }
 
   private mutating func query(_ mode: Query.Mode, _ question: [UInt8]) -> Query {
@@ -110,13 +104,13 @@ extension ClientSession {
     reads[index].generation = timer.generation
     let rounds = reads[index].attempts / UInt64(max(1, members.count))
     // An attested answer may be long, and has no second round.
-    let least = reads[index].isAttested ? options.timeout : 0
+    let least = reads[index].isAttested ? Micros(options.timeout) : 0
     effects.append(.setTimer(timer, after: span ?? max(least, pacing.wait(after: rounds))))
   }
 
   mutating func readTimerFired(at index: Int, into effects: inout [Effect]) {
     if reads[index].isFast {
-      order(readAt: index, into: &effects)
+      giveUp(readAt: index, into: &effects)
     } else {
       if let asked = reads[index].asked { slowMembers.insert(asked) }
       askNext(at: index, into: &effects)
@@ -147,8 +141,8 @@ extension ClientSession {
       return
     }
     switch reads[index].kind {
-    case .fast(let operation, let agreement, let tally):
-      count(answer, readAt: index, operation, agreement, tally, into: &effects)
+    case .fast(let agreement, let tally):
+      count(answer, readAt: index, agreement, tally, into: &effects)
     case .certified: receiveCertified(answer, readAt: index, into: &effects)
     case .lineage: receiveLineage(answer, readAt: index, into: &effects)
     }
@@ -166,7 +160,7 @@ extension ClientSession {
   /// Answers from before a state that the session has seen don't count: new members may not have a
   /// state yet.
   private mutating func count(
-    _ answer: Answer, readAt index: Int, _ operation: [UInt8]?, _ agreement: Agreement,
+    _ answer: Answer, readAt index: Int, _ agreement: Agreement,
     _ tally: ClaimTally<AnswerClaim>, into effects: inout [Effect]
   ) {
     let statement = answer.statement
@@ -192,7 +186,7 @@ extension ClientSession {
     if case .refused(let refusal) = answer.body.outcome { reads[index].refusal = refusal }
     var tally = tally
     let power = tally.record(claim, of: seat, members: members)
-    reads[index].kind = .fast(operation: operation, agreement, tally)
+    reads[index].kind = .fast(agreement, tally)
     if case .result = claim, members.quorum.isReached(by: power),
       case .result(let bytes) = answer.body.outcome
     {
@@ -204,7 +198,7 @@ extension ClientSession {
     } else if claim == .forbidden, members.quorum.isReached(by: power) {
       finish(readAt: index, .notTaken(.forbidden), into: &effects)
     } else if !tally.canAgree(members.quorum) {
-      order(readAt: index, into: &effects)
+      giveUp(readAt: index, into: &effects)
     }
   }
 
@@ -222,7 +216,7 @@ extension ClientSession {
       claim = .refused
     }
     let power = tally.record(claim, of: seat, members: members)
-    reads[index].kind = .fast(operation: nil, .sameState, tally)
+    reads[index].kind = .fast(.sameState, tally)
     if case .result(let bytes) = answer.body.outcome, members.quorum.includesCorrect(power) {
       finish(readAt: index, .answered(bytes, at: sequence), into: &effects)
     } else if members.quorum.isReached(by: power) || tally.heard == members.quorum.total {
@@ -230,7 +224,8 @@ extension ClientSession {
     } else if !hadQuorum, members.quorum.isReached(by: tally.heard) {
       // The others may be silent: they get as long again.
       setReadTimer(
-        at: index, after: max(options.minimumTimeout, now - reads[index].askedAt), into: &effects)
+        at: index, after: max(Micros(options.minimumTimeout), now - reads[index].askedAt),
+        into: &effects)
     }
   }
 
@@ -242,15 +237,9 @@ extension ClientSession {
       answer.statement.digest, after: agreement == .sameState ? sequence : nil)
   }
 
-  /// Turns a fast read without agreement into a request, which no leader can delay for long (F47).
-  /// A single correct replica that is kept behind can prevent fast reads, but not agreement.
-  mutating func order(readAt index: Int, into effects: inout [Effect]) {
-    guard case .fast(let operation?, _, _) = reads[index].kind else {
-      return finish(readAt: index, .unanswered(reads[index].refusal), into: &effects)
-    }
-    let read = reads.remove(at: index)
-    effects.append(.cancelTimer(.read(read.query.number)))
-    orderedReads.append(Bundle(tag: read.tag, operations: [operation], isRead: true))
+  /// Ends a read whose answers don't agree.
+  mutating func giveUp(readAt index: Int, into effects: inout [Effect]) {
+    finish(readAt: index, .unanswered(reads[index].refusal), into: &effects)
   }
 
   // MARK: Certified reads
@@ -294,7 +283,7 @@ extension ClientSession {
     }
     let fault: LightClient.Fault
     do {
-      let bytes = try light.verify(answer, to: query, proving: checkProof)
+      let bytes = try light.verify(answer, to: query)
       executed.raise(to: answer.statement.sequence)
       finish(readAt: index, .answered(bytes, at: answer.statement.sequence), into: &effects)
       if light.epoch > known { enteredEpoch(into: &effects) }

@@ -21,84 +21,46 @@ extension ClientSession {
   // MARK: Bundles
 
   mutating func submit(_ tag: UInt64, _ operations: [[UInt8]], into effects: inout [Effect]) {
-    let bundle = Bundle(tag: tag, operations: operations, isRead: false)
-    var objection = objection(to: operations)
-    if waiting.count >= options.waitingLimit
-      || waitingBytes + bundle.bytes > options.waitingByteLimit
-    {
-      objection = objection ?? .queueFull
+    if let objection = objection(to: operations) {
+      return effects.append(.finished(tag: tag, .notTaken(objection)))
     }
-    if let objection {
-      effects.append(.finished(tag: tag, .notTaken(objection)))
-      return
+    let bundle = Bundle(tag: tag, operations: operations)
+    repetitions = 0
+    if let confirmedAt, now - confirmedAt <= Micros(options.probeInterval) {
+      sign(bundle, into: &effects)
+    } else {
+      executed.forget()
+      phase = .probing(bundle)
+      sendRequest(into: &effects)
     }
-    waiting.append(bundle)
-    waitingBytes += bundle.bytes
   }
 
-  func objection(to operations: [[UInt8]]) -> Objection? {
+  func objection(to operations: [[UInt8]]) -> ClientFailure.Objection? {
     guard !operations.isEmpty, operations.allSatisfy({ !$0.isEmpty }) else { return .empty }
     let bytes = Request.footprint(of: operations)
     // The network's own limit applies when the request is signed: it may have changed.
     guard operations.count <= Bounds.operations, bytes <= Bounds.blockBytes else {
       return .tooLarge
     }
+    guard case .idle = phase else { return .queueFull }
+    // The last number is never used, because there would be none after it.
     return number == .max ? .exhausted : nil
   }
 
   mutating func abandon(_ tag: UInt64, into effects: inout [Effect]) {
     switch phase {
     case .probing(let bundle) where bundle.tag == tag:
-      finish(bundle, bundle.isRead ? .unanswered(nil) : .notTaken(.abandoned), into: &effects)
+      finish(bundle, .notTaken(.abandoned), into: &effects)
     case .requesting(let outstanding) where outstanding.bundle.tag == tag:
       finish(
-        outstanding.bundle, outstanding.bundle.isRead ? .unanswered(nil) : .unknown,
+        outstanding.bundle, .unknown,
         into: &effects)
     default: break
-    }
-    for bundle in waiting where bundle.tag == tag {
-      waitingBytes -= bundle.bytes
-      effects.append(.finished(tag: tag, .notTaken(.abandoned)))
-    }
-    waiting.removeAll { $0.tag == tag }
-    if orderedReads.contains(where: { $0.tag == tag }) {
-      orderedReads.removeAll { $0.tag == tag }
-      effects.append(.finished(tag: tag, .unanswered(nil)))
     }
     abandonReads(tag, into: &effects)
   }
 
   // MARK: Sending
-
-  /// Starts with the next bundle, if there is no current request.
-  mutating func proceed(into effects: inout [Effect]) {
-    while case .idle = phase, let bundle = nextBundle() {
-      // The last number is never used, because there would be none after it.
-      guard number < .max else {
-        let completion: Completion = bundle.isRead ? .unanswered(nil) : .notTaken(.exhausted)
-        effects.append(.finished(tag: bundle.tag, completion))
-        continue
-      }
-      repetitions = 0
-      if let confirmedAt, now - confirmedAt <= options.probeInterval {
-        sign(bundle, into: &effects)
-      } else {
-        executed.forget()
-        phase = .probing(bundle)
-        sendRequest(into: &effects)
-      }
-    }
-  }
-
-  private mutating func nextBundle() -> Bundle? {
-    let takesRead = !orderedReads.isEmpty && (waiting.isEmpty || !lastWasRead)
-    lastWasRead = takesRead
-    if takesRead { return orderedReads.removeFirst() }
-    guard !waiting.isEmpty else { return nil }
-    let bundle = waiting.removeFirst()
-    waitingBytes -= bundle.bytes
-    return bundle
-  }
 
   /// Signs a request that is valid for as long as possible.
   private mutating func sign(_ bundle: Bundle, into effects: inout [Effect]) {
@@ -122,7 +84,7 @@ extension ClientSession {
     case .requesting(let outstanding):
       effects.append(.broadcast(outstanding.request))
       // Replicas ignore it if a later epoch has a lower limit. Asking sooner would add to an overload.
-      if repetitions > 1, now - sentAt > options.probeInterval,
+      if repetitions > 1, now - sentAt > Micros(options.probeInterval),
         outstanding.request.footprint > Governance.leastByteLimit
       {
         followEpochs(asking: members[Seat(Int(repetitions) % members.count)].id, into: &effects)
@@ -198,15 +160,13 @@ extension ClientSession {
     let includesCorrect = members.quorum.includesCorrect(power)
     switch claim {
     case .ran(let sequence, let outcome) where isQuorum:
-      if !outstanding.bundle.isRead {
-        let seats = (0..<members.count).map { Seat($0) }
-        let receipt = Receipt(
-          for: outstanding.request, outcome, at: sequence,
-          replies: seats.compactMap {
-            outstanding.tally.claim(of: $0) == claim ? confirmations[$0] : nil
-          }, lineage: light.lineage)
-        effects.append(.receipt(tag: outstanding.bundle.tag, receipt))
-      }
+      let seats = (0..<members.count).map { Seat($0) }
+      let receipt = Receipt(
+        for: outstanding.request, outcome, at: sequence,
+        replies: seats.compactMap {
+          outstanding.tally.claim(of: $0) == claim ? confirmations[$0] : nil
+        }, lineage: light.lineage)
+      effects.append(.receipt(tag: outstanding.bundle.tag, receipt))
       ran(outstanding.bundle, outcome, at: sequence, into: &effects)
     case .expired where includesCorrect:
       // It wasn't executed and never will be: sign it again with the same number.
@@ -257,7 +217,7 @@ extension ClientSession {
     executed.raise(to: sequence)
     confirmedAt = now
     // A reply can't be older than its request.
-    light.confirm(at: light.timeOfDay - (now - sentAt))
+    light.confirm(at: light.timeOfDay - Duration(now - sentAt))
     if repetitions == 0 {
       pacing.record(now - sentAt)
       pacing.backoff = 0
@@ -268,11 +228,11 @@ extension ClientSession {
     case .result(let bytes):
       finish(
         bundle,
-        bundle.isRead ? .answered(bytes, at: sequence) : .executed(bytes, at: sequence),
+        .executed(bytes, at: sequence),
         into: &effects)
     case .refused:
       finish(
-        bundle, bundle.isRead ? .unanswered(.resultTooLong) : .executedWithoutResult(at: sequence),
+        bundle, .executedWithoutResult(at: sequence),
         into: &effects)
     }
   }

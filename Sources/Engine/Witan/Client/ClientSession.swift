@@ -1,12 +1,12 @@
-/// A client as a value: inputs in, effects out. It has bundles of operations executed exactly once,
+/// The messages of a `ClientEngine`, and their quorums. It has bundles of operations executed exactly once,
 /// and reads the state. It doesn't trust any single replica, and none can block it.
 ///
-/// There is one request at a time; other bundles wait. The effect of each input:
+/// There is one request at a time; the engine keeps the others. The effect of each input:
 ///
 /// ```
 /// input           idle             probing                    requesting
 /// --------------  ---------------  -------------------------  -----------------------------------
-/// submit          probes, or       waits                      waits
+/// submit          probes, or       refused                    refused
 ///                 sends a request
 /// reply           ignored          with a quorum: sends the   with a quorum of equal ones:
 ///                                  request                    finished
@@ -31,14 +31,11 @@
 /// answers a fast read contains one of them. With f + 1 replies, only one correct replica might
 /// know of the write, and a read could miss it (Berger, Reiser & Bessani, *Making Reads in BFT
 /// State Machine Replication Fast, Linearizable, and Live*, 2021).
-public struct ClientSession: Sendable {
+package struct ClientSession: Sendable {
   struct Bundle: Sendable {
     let tag: UInt64
     let operations: [[UInt8]]
-    /// Whether this is an ordered read, whose result is an answer.
-    let isRead: Bool
 
-    var bytes: Int { operations.reduce(0) { $0 + $1.count } }
   }
 
   enum Phase: Sendable {
@@ -49,16 +46,16 @@ public struct ClientSession: Sendable {
 
   let signer: Signer
   /// The parameters of the latest known epoch.
-  public var parameters: Parameters { light.verifier.parameters }
-  let options: Options
-  let checkProof: LightClient.ProofCheck
+  package var parameters: Parameters { light.verifier.parameters }
+  let options: ClientSettings
+
   /// The members by epoch, and the latest certified state that the session has seen.
-  public internal(set) var light: LightClient
+  package internal(set) var light: LightClient
   /// The members of the latest known epoch.
-  public private(set) var members: Membership
+  package private(set) var members: Membership
   var now: Micros = 0
   /// The time of day at the first input, and `now` at that moment.
-  private let startedAt: Micros
+  private let startedAt: Timestamp
   private var origin: Micros?
   var pacing: ClientPacing
 
@@ -70,11 +67,7 @@ public struct ClientSession: Sendable {
   let probe: Request
   /// Each member's latest reply that the current request was executed, for its receipt.
   var confirmations: [Seat: Reply] = [:]
-  var waiting: [Bundle] = []
-  var waitingBytes = 0
-  var orderedReads: [Bundle] = []
-  /// Whether the last request was a read: they alternate with bundles.
-  var lastWasRead = false
+
   var executed: ExecutedClaims
   /// The time at which a quorum last confirmed `executed`.
   var confirmedAt: Micros?
@@ -106,17 +99,14 @@ public struct ClientSession: Sendable {
   ///
   /// A session that starts later than the trusting period after the genesis needs a recent
   /// checkpoint: see ``LightClient``.
-  public init(
+  package init(
     genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil, signer: Signer,
-    timeOfDay: Micros, firstNumber: UInt64 = 1,
-    scheme: SignatureScheme = .ed25519, options: Options = Options(),
-    proving checkProof: @escaping LightClient.ProofCheck = { (_, _, _, _) throws(Unproved) in
-      throw .noCheck
-    }
+    timeOfDay: Timestamp, firstNumber: UInt64 = 1,
+    scheme: SignatureScheme = .ed25519, options: ClientSettings = ClientSettings()
   ) {
     self.signer = signer
     self.options = options
-    self.checkProof = checkProof
+
     light = LightClient(
       genesis: genesis, from: checkpoint, timeOfDay: timeOfDay,
       trustingPeriod: options.trustingPeriod, scheme: scheme)
@@ -131,9 +121,9 @@ public struct ClientSession: Sendable {
     executed = ExecutedClaims(peers: members.count)
   }
 
-  /// The number of bundles and reads in progress or in the queue.
-  public var unfinished: Int {
-    var count = waiting.count + orderedReads.count + reads.count
+  /// The number of bundles and reads in progress .
+  package var unfinished: Int {
+    var count = reads.count
     if case .idle = phase {} else { count += 1 }
     return count
   }
@@ -143,21 +133,21 @@ public struct ClientSession: Sendable {
     if case .idle = phase { number = max(number, next) }
   }
 
-  /// Their tags. The current request is the last, so that abandoning all in order sends nothing.
+  /// The tags of the bundle and the reads in progress.
   package var tags: [UInt64] {
-    let queued = waiting.map(\.tag) + orderedReads.map(\.tag) + reads.map(\.tag)
+    let ofReads = reads.map(\.tag)
     return switch phase {
-    case .idle: queued
-    case .probing(let bundle): queued + [bundle.tag]
-    case .requesting(let outstanding): queued + [outstanding.bundle.tag]
+    case .idle: ofReads
+    case .probing(let bundle): ofReads + [bundle.tag]
+    case .requesting(let outstanding): ofReads + [outstanding.bundle.tag]
     }
   }
 
   /// Handles an input, and appends the resulting effects. `now` is a monotonic clock. It also
   /// measures the trusting period, and should therefore continue while the machine sleeps.
-  public mutating func handle(_ input: Input, at now: Micros, into effects: inout [Effect]) {
+  package mutating func handle(_ input: Input, at now: Micros, into effects: inout [Effect]) {
     self.now = max(self.now, now)
-    light.timeOfDay = startedAt + (self.now - (origin ?? self.now))
+    light.timeOfDay = startedAt + Duration(self.now - (origin ?? self.now))
     origin = origin ?? self.now
     guard !light.isExpired else { return expire(input, into: &effects) }
     switch input {
@@ -169,7 +159,7 @@ public struct ClientSession: Sendable {
     case .answer(let answer): receive(answer, into: &effects)
     case .timer(let timer): fired(timer, into: &effects)
     }
-    proceed(into: &effects)
+
   }
 
   /// The known members are no longer trusted: everything in progress ends.
@@ -249,7 +239,7 @@ public struct ClientSession: Sendable {
       phase = .requesting(outstanding)
     }
     for index in reads.indices.reversed() where reads[index].isFast {
-      order(readAt: index, into: &effects)
+      giveUp(readAt: index, into: &effects)
     }
     if case .idle = phase { return }
     sendRequest(into: &effects)

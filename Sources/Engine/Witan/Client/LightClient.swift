@@ -15,13 +15,6 @@
 /// ``TrustedCheckpoint``. Only networks whose application chooses the members, as by stake, have a
 /// trusting period: see ``Parameters/epochLength``.
 public struct LightClient: Sendable {
-  /// Checks an answer to a query with the application's proof and a certified state. It isn't
-  /// enough that the proven bytes are part of the state: they must be those that the query asks
-  /// for. ``Replicated/check(query:answer:proof:under:)`` has this form.
-  public typealias ProofCheck =
-    @Sendable (
-      _ question: [UInt8], _ answer: [UInt8], _ proof: [UInt8], _ state: CheckpointSummary
-    ) throws(Unproved) -> Void
 
   /// Knows the members of the epochs that were followed.
   public private(set) var verifier: Verifier
@@ -32,18 +25,18 @@ public struct LightClient: Sendable {
 
   /// The default trusting period: two weeks. It must be shorter than the time until a former
   /// member's stake is returned.
-  public static let trustingPeriod: Micros = .seconds(14 * 86_400)
+  public static let trustingPeriod: Duration = .seconds(14 * 86_400)
 
   /// The time of day, as in block timestamps. Update it in a client that runs for days.
-  public var timeOfDay: Micros
+  public var timeOfDay: Timestamp
   /// The last time at which the members of the latest known epoch were known to be in office.
-  public private(set) var trustedAt: Micros
-  private let period: Micros
+  public private(set) var trustedAt: Timestamp
+  private let period: Duration
 
   /// Trusts the genesis from its timestamp on, or the checkpoint.
   public init(
-    genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil, timeOfDay: Micros,
-    trustingPeriod: Micros = Self.trustingPeriod, scheme: SignatureScheme = .ed25519
+    genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil, timeOfDay: Timestamp,
+    trustingPeriod: Duration = Self.trustingPeriod, scheme: SignatureScheme = .ed25519
   ) {
     let checkpoint = checkpoint ?? genesis.checkpoint
     verifier = Verifier(genesis: genesis, from: checkpoint, scheme: scheme)
@@ -59,7 +52,7 @@ public struct LightClient: Sendable {
   }
 
   /// Records that a quorum of the latest known epoch was in office at this time.
-  mutating func confirm(at time: Micros) { trustedAt = max(trustedAt, time) }
+  mutating func confirm(at time: Timestamp) { trustedAt = max(trustedAt, time) }
 
   /// Takes over what another client of the same network, and with the same settings, has verified.
   package mutating func catchUp(with other: LightClient) {
@@ -129,7 +122,7 @@ public struct LightClient: Sendable {
   /// The epoch changes in the answer are applied even if the rest isn't valid, or belongs to a
   /// later epoch. In that case, ask again with the epoch that is now known.
   public mutating func verify(
-    _ answer: Answer, to query: Query, proving check: ProofCheck
+    _ answer: Answer, to query: Query
   ) throws(Fault) -> [UInt8] {
     guard answer.body.client == query.client, answer.body.number == query.number else {
       throw .otherQuestion
@@ -149,7 +142,10 @@ public struct LightClient: Sendable {
         throw .tooOld(certified: state.sequence, asked: since)
       }
       guard !certification.proof.isEmpty else { throw .unproved(.noProof) }
-      do { try check(query.content, bytes, certification.proof, state) } catch {
+      do {
+        try Deployment.check(
+          query: query.content, answer: bytes, proof: certification.proof, under: state)
+      } catch {
         throw .unproved(error)
       }
       try record(certification.certificate)
@@ -197,7 +193,7 @@ extension LightClient {
     case forgotten(Epoch)
     /// The latest trusted state is older than the trusting period: its members may have their
     /// stakes back.
-    case expired(since: Micros, period: Micros)
+    case expired(since: Timestamp, period: Duration)
     /// The lineage lacks the changes between these epochs.
     case gap(from: Epoch, to: Epoch)
     /// A certificate isn't valid.
@@ -231,7 +227,7 @@ extension LightClient {
         "the members of epoch \(epoch) are no longer kept or trusted; only the latest"
           + " \(Verifier.termLimit) epochs are kept; use a client that knows fewer epochs"
       case .expired(let time, let period):
-        "the latest trusted state, from \(time), is older than the trusting period of \(period);"
+        "the latest trusted state, from \(Micros(time)), is older than the trusting period of \(Micros(period));"
           + " start again from a recent checkpoint of a trusted source"
       case .gap(let from, let to):
         "the lineage continues at epoch \(to), but epoch \(from) is the last known one; ask for"

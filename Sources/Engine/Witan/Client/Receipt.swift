@@ -1,5 +1,5 @@
 /// Proof that a request was executed, and of its outcome: the signed replies of a quorum. A
-/// ``ClientSession`` creates one for each bundle that is executed.
+/// ``ClientEngine`` creates one for each request that is executed.
 ///
 /// ```swift
 /// var client = LightClient(genesis: genesis, timeOfDay: 0)

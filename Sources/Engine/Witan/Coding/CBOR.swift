@@ -17,10 +17,26 @@ public enum CBOR {
   public static func decode<Value: Decodable>(
     _ type: Value.Type = Value.self, from bytes: [UInt8]
   ) throws -> Value {
+    try CBORInput(bytes).decode(type)
+  }
+
+  /// Like `decode`, but refuses anything that the type doesn't read. For an unknown field, an unknown case
+  /// or a second case, throws ``Aborted/unexpected(name:)``.
+  ///
+  /// Replicas decode commands this way. A misspelt field would otherwise be dropped without notice.
+  public static func decodeStrictly<Value: Decodable>(
+    _ type: Value.Type = Value.self, from bytes: [UInt8]
+  ) throws -> Value {
     let input = CBORInput(bytes)
-    let end = try input.end(ofItemAt: 0)
-    guard end == bytes.count else { throw Malformed.trailingBytes(bytes.count - end) }
-    return try CBORDecoder(input: input, offset: 0, depth: 0).decode(type)
+    let kind = try input.head(at: 0).kind
+    guard kind == .map || kind == .list else { return try input.decode(type) }
+    input.isRead = [true] + repeatElement(false, count: bytes.count)
+    let value: Value
+    do { value = try input.decode(type) } catch {
+      throw input.surplusCase.map(input.unexpected) ?? error
+    }
+    try input.expectAllRead()
+    return value
   }
 
   /// The major type of an item.
@@ -58,9 +74,50 @@ package final class CBORInput {
   /// The places of the keys of all maps so far. Each value begins where its key ends.
   @exclusivity(unchecked) var names: [Range<Int>] = []
 
+  /// For each offset, whether the type has asked for the item there. Empty unless decoding is strict.
+  @exclusivity(unchecked) var isRead: [Bool] = []
+  /// The key to blame if an enumeration now refuses the keys that it has just listed.
+  @exclusivity(unchecked) var surplusCase: Range<Int>?
+
   package init(_ bytes: [UInt8]) {
     self.bytes = bytes
     budget = 1_024 + 2 * CBOR.depthLimit * bytes.count
+  }
+
+  fileprivate func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
+    let end = try end(ofItemAt: 0)
+    guard end == bytes.count else { throw Malformed.trailingBytes(bytes.count - end) }
+    return try CBORDecoder(input: self, offset: 0, depth: 0).decode(type)
+  }
+
+  func markRead(_ offset: Int) {
+    guard !isRead.isEmpty else { return }
+    isRead[offset] = true
+    surplusCase = nil
+  }
+
+  /// Visits all items in order. Keys aren't marked themselves, only the values after them.
+  fileprivate func expectAllRead() throws {
+    var open = [(isMap: false, left: UInt64(1))]
+    var offset = 0
+    while let (isMap, left) = open.popLast() {
+      guard left > 0 else { continue }
+      open.append((isMap, left - 1))
+      if isMap {
+        let key = try head(at: offset)
+        guard key.kind == .text else { throw Malformed.invalid("a key") }
+        offset = key.end + Int(key.argument)
+        guard isRead[offset] else { throw unexpected(key.end..<offset) }
+      }
+      guard isRead[offset] else { throw Malformed.invalid("a list with further elements") }
+      let (kind, argument, end) = try head(at: offset)
+      offset = end + (kind == .bytes || kind == .text ? Int(argument) : 0)
+      if kind == .map || kind == .list { open.append((kind == .map, argument)) }
+    }
+  }
+
+  fileprivate func unexpected(_ key: Range<Int>) -> any Error {
+    Aborted.unexpected(name: String(decoding: bytes[key].prefix(64), as: UTF8.self))
   }
 
   func charge(_ work: Int) throws {

@@ -110,13 +110,20 @@ struct CBORDecoder: Decoder, SingleValueDecodingContainer {
     var allKeys: [Key] {
       // Each case of an enumeration has one key, and the general way takes several times as long.
       if names.count == 1, let key = Key(stringValue: map.name(names.lowerBound)) { return [key] }
+      if !map.input.isRead.isEmpty {
+        let surplus = names.first { Key(stringValue: map.name($0)) == nil } ?? names.last
+        map.input.surplusCase = surplus.map { map.input.names[$0] }
+      }
       return names.compactMap { Key(stringValue: map.name($0)) }
     }
 
     private func find(_ key: String) -> CBORDecoder? { map.find(key, among: names) }
 
     private func item(_ key: Key) throws -> CBORDecoder {
-      if let item = find(key.stringValue) { return item }
+      if let item = find(key.stringValue) {
+        map.input.markRead(item.offset)
+        return item
+      }
       throw DecodingError.keyNotFound(key, .init(codingPath: [], debugDescription: "it is missing"))
     }
 
@@ -143,6 +150,7 @@ struct CBORDecoder: Decoder, SingleValueDecodingContainer {
 
     func superDecoder() throws -> any Decoder {
       guard let item = find("super") else { throw map.mismatch(Key.self) }
+      map.input.markRead(item.offset)
       return item.deeper
     }
   }
@@ -159,6 +167,7 @@ struct CBORDecoder: Decoder, SingleValueDecodingContainer {
     private mutating func take<Value>(_ read: (CBORDecoder) throws -> Value) throws -> Value {
       guard !isAtEnd else { throw Malformed.truncated }
       let value = try read(next)
+      next.input.markRead(next.offset)
       next = try next.item(at: next.input.end(ofItemAt: next.offset))
       currentIndex += 1
       return value

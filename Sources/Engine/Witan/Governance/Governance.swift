@@ -25,7 +25,7 @@ public struct Governance: Hashable, Codable, Sendable {
   private struct Vote: Hashable, Codable {
     let key: PublicKey
     let change: Digest
-    let time: Micros
+    let time: Timestamp
   }
 
   private struct Refused: Error {
@@ -42,7 +42,7 @@ public struct Governance: Hashable, Codable, Sendable {
   /// The number of changes that one key can approve at a time.
   private static let votesPerKey = 4
   static let leastByteLimit: UInt32 = 4_096
-  private static let voteLifetime = Micros.days(7)
+  private static let voteLifetime = Duration.days(7)
 
   public private(set) var members: Membership
   public private(set) var parameters: Parameters
@@ -151,7 +151,7 @@ public struct Governance: Hashable, Codable, Sendable {
   /// The key of each approval that waits for further ones.
   public var approvers: [PublicKey] { votes.map(\.key) }
 
-  mutating func approve(_ change: NetworkChange, by key: PublicKey, at now: Micros) -> Approval {
+  mutating func approve(_ change: NetworkChange, by key: PublicKey, at now: Timestamp) -> Approval {
     let authorised = administrators + voters.map(\.key)
     guard authorised.contains(key) else {
       return .refused(reason: "the key is neither an administrator nor a member")

@@ -39,19 +39,19 @@ public enum Approval: Hashable, Codable, Sendable {
 }
 
 /// A request that the engine executes, and the application never sees.
-enum Directive: Codable {
+package enum Directive: Codable {
   case approve(NetworkChange)
   /// The sender's node has the state, and a program that can run the pending change with this digest.
   case ready(Digest)
 
   /// The beginning of the operation. Alone, it is the query for the ``Governance``.
-  static let prefix = [0xFE] + Array("witan/1m".utf8)
+  package static let prefix = [0xFE] + Array("witan/1m".utf8)
 
   var operation: [UInt8] { Self.prefix + ((try? CBOR.encode(self)) ?? []) }
 }
 
 extension Request {
-  @usableFromInline package var isDirective: Bool {
+  package var isDirective: Bool {
     operations.count == 1 && operations[0].first == 0xFE
       && operations[0].starts(with: Directive.prefix)
   }

@@ -19,7 +19,7 @@ extension SessionTable {
   mutating func follow(_ request: Request, in header: BlockHeader) -> [UInt8] {
     let bytes = Array(request.operations[0].dropFirst(Directive.prefix.count))
     var approval = Approval.refused(reason: "the replicas can't decode it")
-    switch try? CBOR.decode(Directive.self, from: bytes) {
+    switch try? CBOR.decodeStrictly(Directive.self, from: bytes) {
     case .approve(.permit(let keys)) where keys.allSatisfy(isListed),
       .approve(.revoke(let keys)) where !keys.contains(where: isListed):
       approval = .refused(reason: "it changes nothing")

@@ -40,7 +40,7 @@ public struct Succession {
   /// had their results from replicas that are lost.
   public var blocks: [Block] = []
   /// The last block that is known to be decided. Later ones may be, too.
-  public let lastKnown: SequenceNumber
+  public package(set) var lastKnown: SequenceNumber
   /// The last members that the sources know. An old backup may name keys that were replaced since.
   package let members: [Member]
 
@@ -172,8 +172,8 @@ public struct Succession {
 
   /// Throws if the kept blocks belong to another application, which would refuse their requests and so
   /// drop commands that were acknowledged. A certified state alone is copied without an application.
-  package func check(_ application: some Replicated) throws(OtherApplication) {
-    if !blocks.isEmpty { try genesis.expect(application: application.applicationName) }
+  package func check(_ application: Deployment) throws(OtherApplication) {
+    if !blocks.isEmpty { try genesis.expect(application: application.settings.name) }
   }
 
   /// Executes the kept blocks with the present application, and returns the successor's genesis with the
@@ -182,7 +182,7 @@ public struct Succession {
   /// `application` is in its first state. `members` are by default the last ones, and `adjust` may change
   /// the parameters.
   public func perform(
-    with application: some Replicated, members: [Member]? = nil, at timeOfDay: Micros,
+    with application: Deployment, members: [Member]? = nil, at timeOfDay: Timestamp,
     adjusting adjust: (inout Parameters) -> Void = { _ in }, saving save: (Page) throws -> Void
   ) throws -> (genesis: Genesis, journal: [Journal.Record]) {
     try check(application)
@@ -194,11 +194,11 @@ public struct Succession {
       sessions = SessionTable(StateMap(root: checkpoint.systemRoot, reader), of: genesis)
     }
     guard checkpoint.map({ hosted.install($0) }) ?? (application.root == genesis.applicationRoot)
-    else { throw Host<ByteStore>.Failure.otherState }
+    else { throw Host.Failure.otherState }
     var timestamp = max(timeOfDay, checkpoint?.timestamp ?? 0)
     for block in blocks {
       if let missing = sessions.governance.parameters.missingSupport(
-        ofRevision: application.revision)
+        ofRevision: application.settings.revision) ?? hosted.latest.missingSupport
       {
         throw missing
       }
@@ -213,7 +213,7 @@ public struct Succession {
     adjust(&parameters)
     parameters.keepLifetime(of: governance.parameters)
     if let missing = parameters.missingSupport(
-      ofRevision: max(application.revision, Int(governance.parameters.revision)))
+      ofRevision: max(application.settings.revision, Int(governance.parameters.revision)))
     {
       throw missing
     }

@@ -17,13 +17,15 @@ public struct ClientTurns: RequestQueue {
   public init() {}
 
   /// Adds a request to its client's queue, unless it is already waiting.
-  public mutating func append(_ request: Request, weight: Void = ()) {
+  public mutating func append(_ request: Request) {
     guard positions[request.digest] == nil else { return }
     let size = request.footprint
     let lane = shares.add(size, of: request.client)
     let handle = queue.append(request.digest, size: size, to: lane)
     positions[request.digest] = Position(handle: handle, size: size, client: request.client)
   }
+
+  public mutating func append(_ request: Request, rulings: Rulings) { append(request) }
 
   public mutating func remove(_ digests: [Digest]) {
     for digest in digests {

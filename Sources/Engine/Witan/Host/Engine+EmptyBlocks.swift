@@ -1,9 +1,8 @@
 /// The reasons for a block without requests: a deadline of the application, and writes that no
 /// checkpoint covers. Each empty block is followed by a checkpoint, so that one is enough for both. A
 /// change of the network and a rejoining member need a window of blocks.
-@usableFromInline
 struct EmptyBlocks: Sendable {
-  @usableFromInline var deadline: Micros?
+  var deadline: Timestamp?
   /// The times at which the first and the last block since the latest checkpoint were executed.
   var uncertified: (first: Micros, last: Micros)?
 }
@@ -23,7 +22,7 @@ extension Engine {
   }
 
   private mutating func needsBlock() -> Bool {
-    let delay = replica.parameters.certificationDelay
+    let delay = Micros(replica.parameters.certificationDelay)
     let uncertified = delay > 0 ? emptyBlocks.uncertified : nil
     let isChanging = sessions.governance.plannedEnd > 0 || sessions.governance.hasChanged
     // Backups can't demand blocks for a rejoining member: it may be faulty, and ask only them.
@@ -41,9 +40,9 @@ extension Engine {
     }
     guard next == replica.executed.next else { return false }
     // Backups suspect a leader without that block. Their clocks may be a little ahead.
-    let grace = replica.isLeader ? 0 : replica.parameters.minimumViewTimeout
+    let grace = replica.isLeader ? 0 : Micros(replica.parameters.minimumViewTimeout)
     return fillsWindow && now.uptime >= replica.pacemaker.progressAt + grace
       || uncertified.map { now.uptime >= $0.last + delay + grace } == true
-      || emptyBlocks.deadline.map { now.timeOfDay >= $0 + grace } == true
+      || emptyBlocks.deadline.map { now.timeOfDay >= $0 + Duration(grace) } == true
   }
 }

@@ -17,6 +17,8 @@ struct Queries: Sendable {
     case attested
     /// The state of a checkpoint, for a client that knows the members up to this epoch.
     case certified(CheckpointCertificate, knownEpoch: Epoch)
+
+    var hasProof: Bool { if case .certified = self { true } else { false } }
   }
 
   private var open: [UInt64: (basis: Basis, connection: UInt64, root: Digest)] = [:]
@@ -80,6 +82,7 @@ extension Engine {
   /// does it use one older than a stable checkpoint, which a new member may not have fetched yet. A
   /// certified or attested read uses the latest certified state.
   mutating func receive(_ query: Query, from connection: UInt64) {
+    connections.add(.init(key: query.client, number: query.number, isQuery: true), from: connection)
     guard replica.isServing else { return refuse(query, .notServing) }
     guard sessions.permits(query.client) else { return refuse(query, .forbidden) }
     guard !queries.isWaiting(query, from: connection) else { return report(.duplicate) }
@@ -100,16 +103,16 @@ extension Engine {
       summary = stable.summary
     }
     // The client would ignore the answer, and a former member must not repeat the queries that it saw.
-    if case .certified = basis {
-    } else if query.knownEpoch < replica.epoch {
+    if !basis.hasProof, query.knownEpoch < replica.epoch {
       return refuse(query, .stale)
     }
     let root = (summary ?? saved)?.applicationRoot ?? .zero
     guard
-      let ticket = queries.open(query, from: connection, on: basis, reading: root, at: now.uptime)
+      var ticket = queries.open(query, from: connection, on: basis, reading: root, at: now.uptime)
     else {
       return refuse(query, .busy)
     }
+    ticket.epoch = replica.epoch
     guard query.mode != .fast || query.content != Governance.question else {
       return answer(
         ticket, QueryResult(try? CBOR.encode(sessions.governance), at: replica.executed))
@@ -130,8 +133,11 @@ extension Engine {
   /// Clients can't verify answers of a non-member. It sends only epoch changes, which are
   /// certified: a client may know none of the present members.
   private mutating func send(_ body: AnswerBody, at sequence: SequenceNumber) {
+    let receivers = connections.takeReceivers(
+      for: .init(key: body.client, number: body.number, isQuery: true))
     guard replica.current.seat != nil || !body.lineage.isEmpty else { return }
-    add(.act(.answer(replica.seal(.answer, body, view: replica.view, sequence: sequence))))
+    let answer = replica.seal(.answer, body, view: replica.view, sequence: sequence)
+    add(.act(.answer(answer, to: receivers)))
   }
 
   /// The epoch changes that a client needs to check this replica's signature.
@@ -150,6 +156,10 @@ extension Engine {
     } else if case .executed = basis, replica.endsEpoch(before: result.sequence.next) {
       // The epoch may have ended, and other members may have written since.
       outcome = .refused(.notServing)
+    } else if ticket.epoch != replica.epoch, !basis.hasProof {
+      // The epoch ended while another thread answered. Under the signature of a member of the new epoch, the
+      // old state would count as one of that epoch.
+      outcome = .refused(.stale)
     } else if case .result(let bytes) = outcome, bytes.count > Bounds.replyBytes {
       outcome = .refused(.resultTooLong)
     }

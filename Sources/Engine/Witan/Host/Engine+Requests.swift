@@ -1,5 +1,12 @@
 /// Client requests: admission, proposals and replies.
 extension Engine {
+  mutating func receive(_ request: Request, from connection: UInt64?) {
+    if let connection {
+      connections.add(.init(key: request.client, number: request.number), from: connection)
+    }
+    receive(request, isForwarded: false)
+  }
+
   /// Accepts a request from its client, or forwarded by another replica.
   mutating func receive(_ request: Request, isForwarded: Bool) {
     // A corrected program may get other results for the blocks after a split.
@@ -133,7 +140,7 @@ extension Engine {
     let replies = Reply.signed(
       bodies, epoch: replica.epoch, view: replica.view, sequence: sequence, by: replica.id,
       with: replica.signer, chain: replica.chain)
-    for reply in replies { add(.act(.reply(reply))) }
+    for reply in replies { send(reply) }
     if bodies.contains(where: \.outcome.isExecuted) { recentReplies.add(replies) }
   }
 
@@ -141,7 +148,12 @@ extension Engine {
     guard let signed = recentReplies.reply(with: body, at: sequence, in: replica.epoch) else {
       return reply([body], at: sequence)
     }
-    add(.act(.reply(signed)))
+    send(signed)
+  }
+
+  private mutating func send(_ reply: Reply) {
+    let call = ClientConnections.Call(key: reply.body.client, number: reply.body.number)
+    add(.act(.reply(reply, to: connections.takeReceivers(for: call))))
   }
 }
 

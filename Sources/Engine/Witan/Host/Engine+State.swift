@@ -47,12 +47,12 @@ extension Engine {
       }
       let kept = replica.transfer.isActive ? nil : keptRoots
       let delay = schedule.begin(as: replica.current.seat, at: now.uptime)
-      add(.act(.work(StateJob(.save(maps, kept: kept)), after: delay)))
+      add(.act(.work(StateJob(.save(maps, kept: kept)), after: Duration(delay))))
     } else if let (pages, target) = fetching.take() {
       job = .fetch
       let own = replica.isTrusted ? saved?.roots ?? [] : []
       let fetch = StateJob(.fetch(pages, target: target, own: own, kept: keptRoots))
-      add(.act(.work(fetch, after: schedule.begin(as: nil, at: now.uptime))))
+      add(.act(.work(fetch, after: Duration(schedule.begin(as: nil, at: now.uptime)))))
     }
   }
 

@@ -1,9 +1,7 @@
 /// The part of a ``Host`` that doesn't depend on the application's type: the replica and its
 /// timers, the journal, and the clients' requests, sessions and queries.
-@usableFromInline
 package struct Engine: Sendable {
   /// The host's next step.
-  @usableFromInline
   enum Step: Sendable {
     case act(HostAction)
     /// Take the application's state for the checkpoint after this block.
@@ -28,7 +26,7 @@ package struct Engine: Sendable {
   /// The outputs of the start, and all later ones if a simulator traces them.
   package var outputs: [Output] = [.restart]
   package var isTraced = true
-  @usableFromInline package internal(set) var replica: Replica
+  package internal(set) var replica: Replica
   var now: Moment {
     didSet { replica.timeOfDay = now.timeOfDay }
   }
@@ -38,6 +36,9 @@ package struct Engine: Sendable {
   private(set) var gate: Gate
   /// The time at which the present append to the journal began.
   private var writeBegan: Micros?
+  /// The same for any write to the journal or the archive.
+  private var diskBusySince: Micros?
+  private var isDiskFull = false
   /// The time for which stake can be slashed: an audit may need the records that the journal drops.
   var auditPeriod = Journal.auditPeriod
 
@@ -45,6 +46,7 @@ package struct Engine: Sendable {
   var mempool = Mempool()
   var sessions: SessionTable
   var queries = Queries()
+  var connections = ClientConnections()
   var recentReplies = RecentReplies()
   /// The refusals since the last step. They share a signature, so that overload costs little.
   var refusals: (bodies: [ReplyBody], sequence: SequenceNumber) = ([], 0)
@@ -62,6 +64,8 @@ package struct Engine: Sendable {
   var earlyProofs: [ReplicaID: [Digest]] = [:]
 
   // Execution and states.
+  /// The revisions of the application that this program has.
+  var revisions: [Int] = []
   var executing: ExecutionPlan?
   /// The checksums of the blocks since the last checkpoint.
   var trace: [UInt64] = []
@@ -75,17 +79,13 @@ package struct Engine: Sendable {
   var fetching: (pages: [Page], target: [Digest]?)?
   var job = Job.none
   var schedule = SaveSchedule()
-  @usableFromInline var emptyBlocks = EmptyBlocks()
+  var emptyBlocks = EmptyBlocks()
   /// The number of `.read` actions in progress.
   var reads = 0
   /// The questions to ask again when the state is repaired.
   var postponed: [Question] = []
 
-  /// Frames that wait to be checked, and the number of checks in progress.
-  private(set) var inbox: Inbox<[UInt8]>?
-  private var inboxEpoch: Epoch = 0
-  var checks = 0
-  var checksAtOnce = 1
+  var checks = CheckingQueue()
 
   init(
     _ replica: Replica, _ sessions: SessionTable, recovering records: [Journal.Record],
@@ -121,7 +121,6 @@ package struct Engine: Sendable {
 
   /// Removes and returns the next step without copying it. Writes come last, so that each contains
   /// as many records as possible.
-  @usableFromInline
   mutating func next() -> Step? {
     if job == .none, fetching != nil || !unsaved.isEmpty { beginJob() }
     if let step = gate.next() { return step }
@@ -134,11 +133,13 @@ package struct Engine: Sendable {
       let write = gate.nextWrite(
         reaching: replica.progress, archivingUntil: now.timeOfDay + auditPeriod)
     {
+      diskBusySince = now.uptime
+      isDiskFull = false
       if case .write = write { writeBegan = now.uptime }
       if case .rewrite = write { replica.pacemaker.rewrite = (now.uptime, nil) }
       return .act(write)
     }
-    if inbox != nil, let check = nextCheck() { return check }
+    if checks.isUsed, let check = checks.next(for: &replica) { return .act(check) }
     alarm = replica.timers.first?.due
     return nil
   }
@@ -203,19 +204,28 @@ package struct Engine: Sendable {
 
   // MARK: Events
 
-  @usableFromInline
   mutating func handle(_ event: consuming HostEvent, at moment: Moment) {
-    now = Moment(uptime: max(now.uptime, moment.uptime), timeOfDay: moment.timeOfDay)
+    now = Moment(max(now.uptime, moment.uptime), timeOfDay: moment.timeOfDay)
     switch consume event {
     case .message(let message): receive(message)
-    case .request(let request): receive(request.value, isForwarded: false)
-    case .query(let query, let connection): receive(query.value, from: connection)
+    case .request(let request, let connection):
+      if let connection { connections.open(connection) }
+      receive(request.value, from: connection)
+    case .query(let query, let connection):
+      connections.open(connection)
+      receive(query.value, from: connection)
+    case .clientLeft(let connection): connections.remove(connection)
+    case .diskFull: isDiskFull = true
+    case .solved: break
     case .alarm: fireTimers()
     case .written(let size):
+      diskBusySince = nil
       gate.recordWritten(journalSize: size)
       if let began = writeBegan.take() { replica.pacemaker.addSync(now.uptime - began) }
       if replica.pacemaker.rewrite.ended == nil { feed(.rewritten) }
-    case .archived: gate.recordArchived()
+    case .archived:
+      diskBusySince = nil
+      gate.recordArchived()
     case .worked(let done): finishJob(done)
     case .read(let request):
       reads -= 1
@@ -228,12 +238,11 @@ package struct Engine: Sendable {
   }
 
   /// Returns false if there is neither a step nor a new alarm, as after most votes.
-  @usableFromInline
   mutating func deliver(_ message: Verified<Message>, at moment: Moment) -> Bool {
-    now = Moment(uptime: max(now.uptime, moment.uptime), timeOfDay: moment.timeOfDay)
+    now = Moment(max(now.uptime, moment.uptime), timeOfDay: moment.timeOfDay)
     receive(message)
     recordDemand()
-    return gate.hasWork || inbox != nil || fetching != nil
+    return gate.hasWork || checks.isUsed || fetching != nil
       || alarm != replica.timers.first?.due
   }
 
@@ -266,43 +275,35 @@ package struct Engine: Sendable {
 
   package mutating func isRedundant(_ vote: SignedStatement) -> Bool { replica.isRedundant(vote) }
 
-  private mutating func nextCheck() -> Step? {
-    if inboxEpoch != replica.epoch { inbox?.beginEpoch(replica.members) }
-    inboxEpoch = replica.epoch
-    while checks < checksAtOnce, let (frame, source) = inbox?.next() {
-      let vote = SignedStatement(vote: frame)
-      if let vote, replica.isRedundant(vote) { continue }
-      checks += 1
-      return .act(
-        .check(
-          Unchecked(frame: frame, source: source, verifier: replica.verifier, isVote: vote != nil)))
-    }
-    return nil
-  }
+  /// Whether the frames of replicas are dropped: the records that they cause would fill the memory. The
+  /// replica catches up later.
+  package var isStalled: Bool { isDiskHanging || isDiskFull && diskBusySince != nil }
 
-  /// The inbox is created on first use: a node that checks frames itself needs none.
+  var isDiskHanging: Bool { diskBusySince.map { now.uptime - $0 > .seconds(5) } ?? false }
+
   private mutating func receive(_ frame: [UInt8], from source: Inbox<[UInt8]>.Source) {
-    var inbox = self.inbox.take() ?? Inbox(members: replica.members, parameters: replica.parameters)
-    _ = inbox.add(frame, bytes: frame.count, from: source)
-    self.inbox = consume inbox
+    switch source {
+    case .client(let connection): connections.open(connection)
+    case .replica: if isStalled { return }
+    }
+    checks.add(frame, from: source, to: &replica)
   }
 
   private mutating func receive(_ checked: Checked) {
-    checks = max(0, checks - 1)
-    switch checked.result {
-    case .message(let message): receive(message)
-    case .request(let request): receive(request.value, isForwarded: false)
-    case .query(let query):
-      if case .client(let connection) = checked.source { receive(query.value, from: connection) }
-    case .refused(let rejection):
-      inbox?.charge(rejection, to: checked.source)
-      report(rejection)
+    checks.finish(checked)
+    switch (checked.result, checked.source) {
+    case (.message(let message), _): receive(message)
+    case (.request(let request), .client(let connection)): receive(request.value, from: connection)
+    case (.query(let query), .client(let connection)): receive(query.value, from: connection)
+    case (.refused(let rejection, let kind, let signer), _):
+      if hasReports { add(.act(.report(.rejected(rejection, kind: kind, from: signer)))) }
+    // A replica's frames are checked as messages.
+    case (.request, .replica), (.query, .replica): break
     }
   }
 
   // MARK: The application's responses
 
-  @usableFromInline
   mutating func respond(_ response: Response) {
     switch response {
     case .admitted(let digest):

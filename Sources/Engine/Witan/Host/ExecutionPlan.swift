@@ -9,12 +9,12 @@ public struct Execution: Sendable {
   /// Whether the application may choose other members after the block.
   public let mayEndEpoch: Bool
   /// Nil unless a ``NetworkChange`` or ``Succession`` has taken effect before this block.
-  @usableFromInline package var terms: Terms?
+  package var terms: Terms?
 
   /// A class, so that executions stay small.
-  @usableFromInline package final class Terms: Sendable {
-    @usableFromInline package let parameters: Parameters
-    @usableFromInline package let members: [Member]
+  package final class Terms: Sendable {
+    package let parameters: Parameters
+    package let members: [Member]
 
     init(_ governance: Governance) {
       parameters = governance.parameters
@@ -24,6 +24,13 @@ public struct Execution: Sendable {
 
   /// Whether the block has no requests, not even repeated ones.
   public var isEmpty: Bool { block.requests.isEmpty }
+  /// The block as the application sees it.
+  public var input: BlockInput {
+    var input = BlockInput(header, requests: requests)
+    input.change = terms.map { ($0.members, $0.parameters) }
+    return input
+  }
+
   public var header: BlockHeader { block.header }
   public var sequence: SequenceNumber { block.header.height }
 }

@@ -10,11 +10,13 @@
 /// that they depend on are durable. New events can be handled during a write, and one write
 /// releases everything before it. `Documentation/Build/Embedding.md` lists the duties of the node around
 /// it.
-public struct Host<App: Replicated>: Sendable {
+public struct Host: Sendable {
   /// A stored property: the simulator reads it with every message, and a computed one would copy
   /// the host.
-  @usableFromInline package var engine: Engine
-  @usableFromInline var hosted: HostedApplication<App>
+  package var engine: Engine
+  package var hosted: HostedApplication
+  /// The execution that follows the report of its migration.
+  private var announced: Question?
   /// The checkpoint from which the replica started.
   let trusted: TrustedCheckpoint?
   /// False if the application is a later revision, which can't create the network's first state.
@@ -68,9 +70,9 @@ public struct Host<App: Replicated>: Sendable {
     genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil, identity: ReplicaID,
     signer: Signer, others: [Signer] = [], scheme: SignatureScheme = .ed25519,
     journal records: [Journal.Record] = [], hasLostVotes: Bool = false, nonce: UInt64? = nil,
-    pages: any PageSource = MemoryPages(), at now: Moment, application: App
+    pages: any PageSource = MemoryPages(), at now: Moment, application: Deployment
   ) throws {
-    try genesis.expect(application: application.applicationName)
+    try genesis.expect(application: application.settings.name)
     if hasLostVotes,
       LightClient(genesis: genesis, from: checkpoint, timeOfDay: now.timeOfDay).isExpired
     {
@@ -90,11 +92,14 @@ public struct Host<App: Replicated>: Sendable {
       }
       ?? SessionTable(of: genesis, reading: reader)
     var isWhole = reader.failures == 0 && (hasFirstState || trusted != nil)
-    if let foundation { isWhole = hosted.install(foundation) && reader.failures == 0 }
+    if let foundation {
+      isWhole = hosted.install(foundation) && reader.failures == 0
+      if isWhole, let missing = hosted.latest.missingSupport { throw missing }
+    }
     let replica = Replica(
       genesis: genesis, from: checkpoint, identity: identity, signer: signer, others: others,
       scheme: scheme, recovering: recovery, isTrusted: isWhole, hasLostVotes: hasLostVotes,
-      revision: application.revision)
+      revision: application.settings.revision)
     if let missing = replica.missingSupport { throw missing }
     if recovery.hasVotes(beyond: replica) { throw Failure.missingCheckpoint }
     // The certificate goes into view-changes, and its source may have damaged the signatures.
@@ -107,19 +112,20 @@ public struct Host<App: Replicated>: Sendable {
     engine = Engine(
       replica, sessions, recovering: records, recovery, nonce: nonce ?? now.timeOfDay.rawValue,
       at: now)
+    engine.revisions = application.revisionNumbers
   }
 
   // MARK: State
 
   /// The application in its latest executed state.
-  @inlinable public var application: App { hosted.latest }
-  @inlinable public var replica: Replica { _read { yield engine.replica } }
+  public var application: Deployment { hosted.latest }
+  public var replica: Replica { _read { yield engine.replica } }
   /// Checks messages for this host. Its `horizon` changes when the host learns of new members: copy
   /// it again then.
   public var verifier: Verifier { engine.replica.verifier }
-  /// The time at which the node must handle `.alarm`, or nil if no timer runs. Valid once
+  /// The uptime at which the node must handle `.alarm`, or nil if no timer runs. Valid once
   /// ``next()`` has returned nil.
-  public var alarm: Micros? { engine.alarm }
+  public var alarm: Duration? { engine.alarm.map { Duration($0) } }
   /// The members, parameters and pending changes in the latest executed state.
   public var governance: Governance { engine.sessions.governance }
 
@@ -143,7 +149,7 @@ public struct Host<App: Replicated>: Sendable {
   }
 
   /// The maximum by which a block's timestamp may be ahead of this node's time of day.
-  public var clockTolerance: Micros {
+  public var clockTolerance: Duration {
     get { engine.replica.clockTolerance }
     set { engine.replica.clockTolerance = newValue }
   }
@@ -154,15 +160,37 @@ public struct Host<App: Replicated>: Sendable {
     set { engine.hasReports = newValue }
   }
 
-  /// The maximum number of `.check` actions in progress.
-  public var checksAtOnce: Int {
-    get { engine.checksAtOnce }
-    set { engine.checksAtOnce = newValue }
+  /// The number of threads that perform `.checkInBackground` actions.
+  public var checkingThreads: Int {
+    get { engine.checks.threads }
+    set { engine.checks.threads = max(1, newValue) }
+  }
+
+  /// Whether a write to the journal has taken more than five seconds so far.
+  public var isDiskHanging: Bool { engine.isDiskHanging }
+
+  /// The maximum number of `.solve` actions in progress.
+  public var solverRunsAtOnce: Int {
+    get { hosted.claims.width }
+    set { hosted.claims.width = max(1, newValue) }
+  }
+
+  /// The solver's latest rulings, as far as every replica would reach them.
+  public var rulings: Rulings { hosted.claims.known }
+
+  /// Has a claim judged when nothing else waits for the solver. Its ruling then appears in ``rulings``.
+  public mutating func judgeWhenIdle(_ claim: any Provable) { hosted.claims.judgeWhenIdle(claim) }
+
+  /// The reason why this node can't judge claims at present, or nil.
+  public var solverProblem: String? {
+    let needed = replica.parameters.solver
+    guard needed != .none, solvers?.contains(needed) == false else { return hosted.claims.problem }
+    return "the network uses Z3 \(needed); add its library to this node's solvers, and restart it"
   }
 
   /// The time for which the records that an ``Audit`` needs are archived: as long as stake can be
   /// slashed.
-  public var auditPeriod: Micros {
+  public var auditPeriod: Duration {
     get { engine.auditPeriod }
     set { engine.auditPeriod = newValue }
   }
@@ -180,25 +208,26 @@ public struct Host<App: Replicated>: Sendable {
   // MARK: Events and actions
 
   /// Handles an event. Call ``next()`` for the resulting actions.
-  @inlinable
   public mutating func handle(_ event: consuming HostEvent, at now: Moment) {
     engine.emptyBlocks.deadline = hosted.deadline
+    if case .solved(let run, let ruling, let wasQuick) = event {
+      hosted.claims.finish(run, with: ruling, wasQuick: wasQuick)
+    }
     engine.handle(consume event, at: now)
   }
 
   /// Handles a `.message` event. Returns false if ``next()`` needn't be called.
-  @inlinable
   package mutating func deliver(_ message: Verified<Message>, at now: Moment) -> Bool {
     engine.deliver(message, at: now)
   }
 
   /// Returns the next action, or nil if there is nothing to do until the next event.
-  @inlinable
   public mutating func next() -> HostAction? {
-    while let step = engine.next() {
+    if let question = announced.take(), let action = ask(question) { return action }
+    while let step = engine.next() ?? nextForClaims() {
       switch consume step {
-      case .act(.ask(let question)) where delegated.isDisjoint(with: question.topics):
-        if let response = respond(to: question) { engine.respond(response) }
+      case .act(.ask(let question)):
+        if let action = announceMigration(in: question) ?? ask(question) { return action }
       case .act(let action): return action
       case let step: perform(step)
       }
@@ -206,42 +235,52 @@ public struct Host<App: Replicated>: Sendable {
     return nil
   }
 
-  /// The application's response to a delegated question, or nil if the question needs none.
-  @inlinable
+  private mutating func nextForClaims() -> Engine.Step? {
+    guard !hosted.claims.isIdle else { return nil }
+    if let run = hosted.claims.nextRun() { return .act(.solve(run)) }
+    return hosted.claims.nextQuestion().map { .act(.ask($0)) }
+  }
+
+  /// A migration may occupy the replica's thread for minutes, and the node would look dead.
+  private mutating func announceMigration(in question: Question) -> HostAction? {
+    guard case .execute(let execution) = question, let parameters = execution.terms?.parameters,
+      hasReports, hosted.latest.isMigrationDue(under: parameters)
+    else { return nil }
+    announced = question
+    return .report(.migrating(toRevision: Int(parameters.revision)))
+  }
+
+  /// Has the application respond, or returns the action with which the node does that.
+  private mutating func ask(_ question: Question) -> HostAction? {
+    guard delegated.isDisjoint(with: question.topics) else { return .ask(question) }
+    if case .query = question {
+      return QueryJob(question, to: hosted.latest, after: hosted.executed).map { .query($0) }
+    }
+    if let response = respond(to: question) { engine.respond(response) }
+    return nil
+  }
+
+  /// The application's response to a delegated question. Nil if the question needs none, or waits for the
+  /// solver: ``next()`` then returns it again later.
   public mutating func respond(to question: Question) -> Response? {
     hosted.parameters = engine.replica.parameters
     return hosted.respond(to: question)
   }
 
-  /// Returns a function that answers a delegated query on any thread, so that slow ones don't delay
-  /// votes. Nil for other questions. Call it as soon as ``next()`` has returned the question.
-  public func detach(_ question: Question) -> (@Sendable () -> Response?)? {
-    guard case .query = question else { return nil }
-    var copy = hosted
-    // A second reference to the queue would have it copied.
-    copy.queue = copy.latest.queue
-    return { [copy] in
-      var copy = copy
-      return copy.respond(to: question)
-    }
-  }
-
-  /// The application in its present or its last certified state, whose pages are kept until `release`.
+  /// The application's present or last certified state, whose pages are kept until `release`.
   /// Nil while there is no such state.
   package mutating func retainState(isCertified: Bool) -> (
-    application: App, block: SequenceNumber, root: Digest
+    state: StateMap, block: SequenceNumber, root: Digest
   )? {
     let base = isCertified ? replica.servableCertificate?.summary : engine.saved
     guard replica.isTrusted, isCertified ? base != nil : replica.executed >= engine.executedBefore
     else { return nil }
-    var copy = application
+    var state = application.state
     let root = base?.applicationRoot ?? .zero
-    copy.updateMap { state in
-      state.reader = PageReader(state.reader.source)
-      if isCertified { state = StateMap(root: root, state.reader) }
-    }
+    state.reader = PageReader(state.reader.source)
+    if isCertified { state = StateMap(root: root, state.reader) }
     engine.queries.retained.append(root)
-    return (copy, isCertified ? base?.sequence ?? 0 : hosted.executed, root)
+    return (state, isCertified ? base?.sequence ?? 0 : hosted.executed, root)
   }
 
   package mutating func release(_ root: Digest, isDamaged: Bool) {
@@ -252,7 +291,6 @@ public struct Host<App: Replicated>: Sendable {
   }
 
   @inline(never)
-  @usableFromInline
   mutating func perform(_ step: consuming Engine.Step) {
     switch consume step {
     case .freeze(let execution):
@@ -270,7 +308,11 @@ public struct Host<App: Replicated>: Sendable {
     case .install(let summary):
       // The transfer may have ended while this step waited for the journal.
       guard engine.replica.transfer.isInstalling else { return }
-      engine.recordInstalled(summary, succeeded: hosted.install(summary))
+      let succeeded = hosted.install(summary)
+      if succeeded, let missing = hosted.latest.missingSupport {
+        return engine.add(.act(.report(.outdated(missing))))
+      }
+      engine.recordInstalled(summary, succeeded: succeeded)
     case .rewind:
       guard hasFirstState, !engine.replica.isTrusted, engine.replica.stableSequence == 0 else {
         return
@@ -285,7 +327,7 @@ public struct Host<App: Replicated>: Sendable {
 extension Genesis {
   /// Whether an application may run although its first state isn't the network's. It then needs a stored
   /// or fetched one.
-  package func mayLackFirstState(_ application: some Replicated) -> Bool {
-    predecessor != nil || application.revision != parameters.revision
+  package func mayLackFirstState(_ application: Deployment) -> Bool {
+    predecessor != nil || application.settings.revision != parameters.revision
   }
 }

@@ -8,20 +8,26 @@ public enum HostAction: Sendable {
   case rewrite([Journal.Record])
   /// Append records to the archive, sync it, and report `.archived`. An ``Audit`` needs them until
   /// the given time of day.
-  case archive([Journal.Record], until: Micros)
+  case archive([Journal.Record], until: Timestamp)
   /// Have the replica's `StateWorker` perform this job, on another thread, and report `.worked`. No
   /// other job is requested until then. The delay only keeps the members from saving all at once.
-  indirect case work(StateJob, after: Micros)
+  indirect case work(StateJob, after: Duration)
   /// Read pages for a peer, on any thread, and report the resulting event.
   indirect case read(PageRequest)
   /// Send a message to a replica, or to all other members if `to` is nil. It may be lost.
   case send(Message, to: ReplicaID?)
-  /// Send a client the reply to its request. It may be lost.
-  indirect case reply(Reply)
-  /// Send a client the answer to its query. It may be lost.
-  indirect case answer(Answer)
-  /// Check a received frame, on any thread, and report `.checked`.
+  /// Send the reply to a request over these clients' connections. It may be lost.
+  indirect case reply(Reply, to: [UInt64])
+  /// Send the answer to a query over these clients' connections. It may be lost.
+  indirect case answer(Answer, to: [UInt64])
+  /// Check a small frame now, on this thread, and report `.checked`.
   indirect case check(Unchecked)
+  /// Check frames on another thread, and report `.checked` for each.
+  case checkInBackground([Unchecked])
+  /// Answer a client's query, on any thread, and report the resulting event.
+  indirect case query(QueryJob)
+  /// Have the solver judge a claim, and report the run's event.
+  indirect case solve(SolverRun)
   /// Answer a question with ``Host/respond(to:)``, now or later, and report `.response`.
   case ask(Question)
   /// An event for monitoring and slashing.
@@ -32,40 +38,32 @@ public enum HostAction: Sendable {
 public enum HostEvent: Sendable {
   /// A frame arrived from this replica or client, as authenticated by its connection.
   case frame([UInt8], from: Inbox<[UInt8]>.Source)
-  /// The result of a `.check` action.
+  /// A client's connection has ended.
+  case clientLeft(UInt64)
+  /// The result of a check.
   indirect case checked(Checked)
   /// A message from a replica, checked with ``Host/verifier``.
   case message(Verified<Message>)
-  /// A request from a client, checked with ``Host/verifier``.
-  case request(Verified<Request>)
+  /// A request from a client, checked with ``Host/verifier``, and the connection that gets the reply.
+  case request(Verified<Request>, from: UInt64? = nil)
   /// A query from a client, checked with ``Host/verifier``, and the number of its connection.
   indirect case query(Verified<Query>, from: UInt64)
   /// ``Host/alarm`` is due.
   case alarm
   /// The last `.write` or `.rewrite` is durable. The journal now has this size, in any unit.
   case written(journalSize: Int)
+  /// The write in progress waits, because the disk is full.
+  case diskFull
   /// The last `.archive` is durable.
   case archived
   /// The result of the last `.work` action.
   indirect case worked(StateJob.Done)
   /// The result of a `.read` action.
   indirect case read(PageRequest)
+  /// The result of a `.solve` action.
+  indirect case solved(SolverRun, Ruling, wasQuick: Bool)
   /// The response to an `.ask` action.
   case response(Response)
-}
-
-/// The current time of two clocks.
-public struct Moment: Hashable, Sendable {
-  /// A monotonic clock, for time-outs.
-  public var uptime: Micros
-  /// The time of day, for the timestamps of blocks.
-  public var timeOfDay: Micros
-
-  @inlinable
-  public init(uptime: Micros, timeOfDay: Micros) {
-    self.uptime = uptime
-    self.timeOfDay = timeOfDay
-  }
 }
 
 /// A peer's query for pages, with the store that may have them.
@@ -93,20 +91,21 @@ public struct Unchecked: Sendable {
   let source: Inbox<[UInt8]>.Source
   let verifier: Verifier
 
-  public var byteCount: Int { frame.count }
-  /// Whether the frame claims to be a prepare or commit, which has one signature.
-  public let isVote: Bool
-
   /// Checks all signatures and certificates in the frame. Can run on any thread.
   public func checked() -> Checked {
-    do throws(Rejection) { return Checked(source: source, result: try result()) } catch {
-      return Checked(source: source, result: .refused(error))
+    var signed: SignedStatement?
+    do throws(Rejection) { return Checked(source: source, result: try result(&signed)) } catch {
+      return Checked(
+        source: source,
+        result: .refused(error, kind: signed?.statement.kind, signer: signed?.signer))
     }
   }
 
-  private func result() throws(Rejection) -> Checked.Result {
+  private func result(_ signed: inout SignedStatement?) throws(Rejection) -> Checked.Result {
     if case .replica(let peer) = source {
-      return .message(try verifier.verify(frame: frame, from: peer))
+      let message = try Verifier.decode(frame)
+      signed = message.signed
+      return .message(try verifier.verify(message, from: peer))
     }
     let call: Call
     do { call = try Call(decoding: frame) } catch { throw .malformed(error) }
@@ -123,7 +122,7 @@ public struct Checked: Sendable {
     case message(Verified<Message>)
     case request(Verified<Request>)
     case query(Verified<Query>)
-    case refused(Rejection)
+    case refused(Rejection, kind: StatementKind?, signer: ReplicaID?)
   }
 
   let source: Inbox<[UInt8]>.Source
@@ -134,24 +133,4 @@ public struct Checked: Sendable {
     if case .message(let message) = result { message.value } else { nil }
   }
 
-  /// The client whose signature is in the frame, and the connection that delivered it. Replies can
-  /// be sent back over this connection. Any client can replay another one's frame, so that a key
-  /// may have several connections.
-  public var client: (key: PublicKey, connection: UInt64)? {
-    guard case .client(let connection) = source else { return nil }
-    switch result {
-    case .request(let request): return (request.value.client, connection)
-    case .query(let query): return (query.value.client, connection)
-    case .message, .refused: return nil
-    }
-  }
-
-  /// The number of the client's request or query.
-  package var call: (number: UInt64, isQuery: Bool)? {
-    switch result {
-    case .request(let request): (request.value.number, false)
-    case .query(let query): (query.value.number, true)
-    case .message, .refused: nil
-    }
-  }
 }

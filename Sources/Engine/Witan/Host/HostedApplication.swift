@@ -1,171 +1,134 @@
-/// The application with its queue of requests and its part of the state.
-@usableFromInline
-package struct HostedApplication<App: Replicated>: Sendable {
-  @usableFromInline package private(set) var latest: App
-  @usableFromInline var executed: SequenceNumber = 0
-  @usableFromInline var queue: App.Queue
-  /// The state at the last checkpoint. A ``MapApplication`` has a copy with the changes since.
-  private var saved = StateMap()
-  private let first: App
-  @usableFromInline var deadline: Micros?
+/// The application with its queue of requests, its claims and its part of the state.
+package struct HostedApplication: Sendable {
+  package var latest: Deployment
+  var executed: SequenceNumber = 0
+  var queue: any RequestQueue
+  var claims = ClaimScheduler()
+  private let first: Deployment
+  var deadline: Timestamp?
   /// Those of the replica's epoch, under which claims are judged.
-  @usableFromInline package var parameters = Parameters()
+  package var parameters = Parameters() {
+    didSet { claims.use(parameters.solver) }
+  }
 
   /// The application is in its first state.
-  package init(_ application: App) {
+  package init(_ application: Deployment) {
     first = application
     latest = application
-    queue = application.queue
+    queue = application.makeQueue()
     deadline = application.deadline
   }
 
   /// The number of failed reads. An answer that has changed it is worthless.
-  @usableFromInline var failures: Int { saved.reader.failures }
+  var failures: Int { latest.state.reader.failures }
 
   // MARK: Questions
 
-  /// The application's response to a question, or nil if the question needs none.
-  @inlinable
+  /// The application's response to a question. Nil if the question needs none, or waits for the solver.
   package mutating func respond(to question: Question) -> Response? {
     let failures = failures
     let response = uncheckedResponse(to: question)
+    if response != nil, claims.count > 0, let subject = question.subject {
+      claims.withdraw([subject])
+    }
     guard self.failures != failures else { return response }
     if case .offer(let request) = question { queue.remove([request.digest]) }
     return response == nil ? nil : .damaged(question)
   }
 
-  @inlinable
-  mutating func uncheckedResponse(to question: Question) -> Response? {
+  private mutating func uncheckedResponse(to question: Question) -> Response? {
     switch question {
-    case .offer(let request):
-      guard request.isDirective || latest.isPaid(request) && latest.admits(request) else {
-        return .declined(request.digest)
-      }
-      switch request.isDirective ? .noClaims : latest.judge(request, under: parameters) {
-      case .proved: return .proved(request.digest)
-      case .refused(let reason): return .declined(request.digest, reason: reason)
-      case .noClaims:
-        queue.append(request, weight: latest.weigh(request))
-        return .admitted(request.digest)
-      }
+    case .offer(let request): return offer(request)
     case .returned(let requests):
       queue.remove(requests.map(\.digest))
-      for request in requests { queue.append(request, weight: latest.weigh(request)) }
-    case .withdraw(let digests): queue.remove(digests)
+      for request in requests { queue.append(request, rulings: claims.known) }
+    case .withdraw(let digests):
+      queue.remove(digests)
+      claims.withdraw(digests)
     case .assemble(let count, let bytes): return .assembled(queue.next(count: count, bytes: bytes))
-    case .validate(let block):
-      return .validated(block.digest, verdict(on: block.withoutDirectives))
+    case .validate(let block): return verdict(on: block).map { .validated(block.digest, $0) }
     case .execute(let execution):
       // The state may have been replaced after the question was asked.
       guard execution.sequence == executed.next else { return nil }
       return .executed(execute(execution))
-    case .query(let ticket, let content, let checkpoint?):
-      return answer(content, ticket, under: checkpoint).map { .answered(ticket, $0) }
-        ?? .damaged(question)
-    case .query(let ticket, let content, nil):
-      return .answered(
-        ticket, QueryResult(latest.answer(content, for: ticket.client), at: executed))
+    case .query: return QueryJob(question, to: latest, after: executed)?.response
     }
     return nil
   }
 
-  @inlinable
-  func verdict(on block: Block) -> Verdict {
-    let verdict = latest.validate(block)
-    guard verdict == .valid else { return verdict }
-    guard block.requests.allSatisfy({ latest.admits($0) }) else {
-      return .invalid(InvalidBlock(code: 2, "it contains a request that the application refuses"))
+  private mutating func offer(_ request: Request) -> Response? {
+    guard request.isDirective || latest.admits(request) else { return .declined(request.digest) }
+    guard !request.isDirective,
+      let requirement = latest.requirement(for: [request], under: parameters)
+    else {
+      queue.append(request, rulings: claims.known)
+      return .admitted(request.digest)
     }
-    for request in block.requests {
-      if case .refused = latest.judge(request, under: parameters) {
-        return .invalid(InvalidBlock(code: 3, "it contains a claim that isn't proved"))
-      }
+    guard let rulings = claims.rulings(on: requirement.claims, for: .offer(request)) else {
+      return nil
+    }
+    return requirement.objection(rulings).map { .declined(request.digest, reason: $0) }
+      ?? .proved(request.digest)
+  }
+
+  /// Nil while the solver judges the block's claims.
+  private mutating func verdict(on block: Block) -> Verdict? {
+    let own = block.withoutDirectives
+    let verdict = latest.validate(own)
+    guard verdict == .valid,
+      let requirement = latest.requirement(for: own.requests, under: parameters)
+    else { return verdict }
+    guard let rulings = claims.rulings(on: requirement.claims, for: .validate(block)) else {
+      return nil
+    }
+    guard requirement.objection(rulings) == nil else {
+      return .invalid(InvalidBlock(code: 3, "it contains a claim that isn't proved"))
     }
     return .valid
   }
 
-  @inlinable
   mutating func execute(_ execution: Execution) -> ExecutionResult {
-    var before: UInt64 = 0
-    var failure: String? = nil
-    latest.updateMap { before = $0.checksum }
-    if let terms = execution.terms {
-      latest.appoint(terms.members)
-      do { try latest.adopt(terms.parameters, in: execution.header) } catch { failure = "\(error)" }
-    }
-    latest.begin(execution.requests, in: execution.header)
-    let results = execution.requests.map { latest.apply($0, in: execution.header) }
-    latest.end(execution.header)
+    let before = latest.state.checksum
+    let output = latest.execute(execution.input)
     executed = execution.sequence
     deadline = latest.deadline
-    var result = ExecutionResult(sequence: execution.sequence, results: results)
-    result.checksum = results.reduce(0) { StateMap.mix($1, into: $0) }
-    result.failure = failure
-    latest.updateMap { result.checksum &+= $0.checksum &- before }
+    var result = ExecutionResult(sequence: execution.sequence, results: output.replies)
+    result.checksum = output.replies.reduce(0) { StateMap.mix($1, into: $0) }
+    result.checksum &+= latest.state.checksum &- before
+    result.failure = output.migrationError.map { "\($0)" }
     return result
-  }
-
-  /// Returns nil if the state can't be read.
-  @usableFromInline
-  func answer(_ query: [UInt8], _ ticket: QueryTicket, under checkpoint: CheckpointSummary)
-    -> QueryResult?
-  {
-    let state = StateMap(root: checkpoint.applicationRoot, in: saved.reader.source)
-    if ticket.isAttested {
-      let answer = latest.attestedAnswer(to: query, for: ticket.client, in: state)
-      return state.reader.failures == 0 ? QueryResult(answer, at: checkpoint.sequence) : nil
-    }
-    guard
-      let (answer, proof) = try? state.proving({ try? latest.certifiedAnswer(to: query, in: $0) })
-    else { return nil }
-    return QueryResult(
-      outcome: answer.map { .result($0) } ?? .refused(.unprovable), at: checkpoint.sequence,
-      proof: proof.encoded)
   }
 
   // MARK: States
 
   /// Changes how the state is stored.
-  package mutating func update(_ update: (inout StateMap) -> Void) {
-    update(&saved)
-    latest.updateMap(update)
-  }
+  package mutating func update(_ update: (inout StateMap) -> Void) { update(&latest.state) }
 
   /// The present state as that of a checkpoint, with the members that the application names. Nil if
   /// the state can't be read.
   mutating func freeze(mayEndEpoch: Bool) -> (state: StateMap, nextMembers: [Member]?)? {
-    let reader = saved.reader
     let failures = failures
-    let sequence = executed.rawValue
-    latest.save(to: &saved)
     let members = mayEndEpoch ? latest.nextMembers : nil
-    update { state in
-      state.freeze(as: sequence)
-      state.reader = reader
-    }
-    return reader.failures == failures ? (saved, members) : nil
+    latest.state.freeze(as: executed.rawValue)
+    return self.failures == failures ? (latest.state, members) : nil
   }
 
   mutating func rewind() {
-    let reader = saved.reader
+    let reader = latest.state.reader
     latest = first
-    saved = StateMap()
     executed = 0
     deadline = first.deadline
     update { $0.reader = reader }
   }
 
-  /// Replaces the present state by a stored one. Returns false if the application refuses it.
+  /// Replaces the present state by a stored one. Returns false if it can't be read.
   package mutating func install(_ checkpoint: CheckpointSummary) -> Bool {
-    let state = StateMap(root: checkpoint.applicationRoot, saved.reader)
-    var candidate = latest
-    guard (try? candidate.restore(from: state)) != nil, candidate.root == checkpoint.applicationRoot
-    else { return false }
     let failures = failures
+    var candidate = latest
+    candidate.restore(StateMap(root: checkpoint.applicationRoot, latest.state.reader))
     deadline = candidate.deadline
     guard self.failures == failures else { return false }
     latest = candidate
-    saved = state
     executed = checkpoint.sequence
     return true
   }

@@ -27,13 +27,17 @@ public enum Question: Sendable {
 
     /// The validation of requests and blocks.
     public static let judging = Topics(rawValue: 1)
+    /// The order of proposals, and the execution of blocks.
+    public static let blocks = Topics(rawValue: 2)
+    public static let queries = Topics(rawValue: 4)
     public static let all = Topics(rawValue: 0xFF)
   }
 
-  @usableFromInline var topics: Topics {
+  var topics: Topics {
     switch self {
     case .offer, .withdraw, .validate: .judging
-    case .returned, .assemble, .execute, .query: Topics(rawValue: 2)
+    case .returned, .assemble, .execute: .blocks
+    case .query: .queries
     }
   }
 }
@@ -61,9 +65,9 @@ public struct ExecutionResult: Sendable {
   /// A result for each request that ran, in order.
   public let results: [[UInt8]]
   /// A checksum of the block's writes and results.
-  @usableFromInline var checksum: UInt64 = 0
+  var checksum: UInt64 = 0
   /// The reason why the application couldn't adopt new parameters.
-  @usableFromInline var failure: String?
+  var failure: String?
 
   public init(sequence: SequenceNumber, results: [[UInt8]]) {
     self.sequence = sequence
@@ -80,6 +84,8 @@ public struct QueryTicket: Hashable, Sendable {
   let serial: UInt64
   /// Whether a checkpoint answers without a proof.
   var isAttested = false
+  /// The epoch in which the query arrived.
+  var epoch: Epoch = 0
 }
 
 /// An application's answer to a query.
@@ -96,7 +102,6 @@ public struct QueryResult: Sendable {
     self.proof = proof
   }
 
-  @usableFromInline
   init(_ answer: [UInt8]?, at sequence: SequenceNumber) {
     self.init(outcome: answer.map { .result($0) } ?? .refused(.declined), at: sequence)
   }

@@ -45,6 +45,8 @@ public indirect enum Report: Sendable {
   /// The network has moved on to something that this program lacks. The replica neither votes nor
   /// executes any more, and its node should end.
   case outdated(Outdated)
+  /// The next block begins with a migration. The replica does nothing else until that has ended.
+  case migrating(toRevision: Int)
   /// The application's migration was aborted, so that its previous revision stays in effect.
   case failedMigration(String)
 }
@@ -64,7 +66,7 @@ public struct StateSplit: Hashable, Sendable, CustomStringConvertible {
 /// The reason why a replica asks for another leader.
 public enum Suspicion: Hashable, Sendable, CustomStringConvertible {
   /// No block was executed for this long, although a request or proposal was waiting.
-  case noProgress(waited: Micros)
+  case noProgress(waited: Duration)
   /// The application refused the leader's block.
   case refusedBlock(InvalidBlock)
   /// The leader signed two conflicting statements.
@@ -80,7 +82,7 @@ public enum Suspicion: Hashable, Sendable, CustomStringConvertible {
 
   public var description: String {
     switch self {
-    case .noProgress(let waited): "nothing was executed for \(waited)"
+    case .noProgress(let waited): "nothing was executed for \(Micros(waited))"
     case .refusedBlock(let reason): "its block was refused: \(reason)"
     case .equivocated: "it sent conflicting statements"
     case .broke(let rejection): "it broke the protocol: \(rejection)"

@@ -3,11 +3,10 @@
 /// Every request must be returned eventually, no matter how many are added after it: replicas
 /// replace a leader that keeps a request waiting while nothing else happens.
 public protocol RequestQueue: Sendable {
-  /// A value that the order depends on besides the request itself.
-  associatedtype Weight: Sendable
 
-  /// Adds a new request, or one that was proposed and not decided.
-  mutating func append(_ request: Request, weight: Weight)
+  /// Adds a new request, or one that was proposed and not decided. `rulings` are the solver's latest ones,
+  /// for an order that depends on claims.
+  mutating func append(_ request: Request, rulings: Rulings)
 
   mutating func remove(_ digests: [Digest])
 

@@ -86,7 +86,8 @@ struct Gate: Sendable {
   }
 
   /// The next write, which contains all records that lead to `progress`.
-  mutating func nextWrite(reaching progress: Progress, archivingUntil end: Micros) -> HostAction? {
+  mutating func nextWrite(reaching progress: Progress, archivingUntil end: Timestamp) -> HostAction?
+  {
     writing = progress
     return journal.next(archivingUntil: end)
   }
@@ -130,7 +131,7 @@ extension Engine.Step {
       false
     // These follow from an execution or an installation, which has waited.
     case .act(.reply), .act(.report(.executed)), .freeze: false
-    case .act(.answer(let answer)):
+    case .act(.answer(let answer, _)):
       answer.body.certification != nil || !answer.body.lineage.isEmpty
     case .act(.ask(let question)): if case .execute = question { true } else { false }
     default: true
@@ -142,7 +143,7 @@ extension Engine.Step {
   fileprivate var droppableBytes: Int {
     switch self {
     case .act(.send): 512
-    case .act(.answer(let answer)): 1_024 + 2 * (answer.body.certification?.proof.count ?? 0)
+    case .act(.answer(let answer, _)): 1_024 + 2 * (answer.body.certification?.proof.count ?? 0)
     default: 0
     }
   }

@@ -1,7 +1,7 @@
 /// The records that a replica needs after a restart to never contradict itself.
 public enum Journal {
   /// The default time for which records for audits are kept: as long as a ledger can slash stake.
-  public static let auditPeriod: Micros = .days(21)
+  public static let auditPeriod: Duration = .days(21)
 
   /// An entry of the journal. Large values are indirect, so that effects and lists of records are
   /// small.

@@ -78,7 +78,7 @@ struct JournalWriter: Sendable {
 
   /// The next write, unless one is in progress. New records wait for at most one write to the
   /// archive or rewrite of the journal.
-  mutating func next(archivingUntil end: Micros) -> HostAction? {
+  mutating func next(archivingUntil end: Timestamp) -> HostAction? {
     guard hasWork else { return nil }
     let hasUpkeep = isRewriteDue || isArchiveDue
     // The journal of an earlier run may end with a partial record: rewrite it before appending.

@@ -138,6 +138,14 @@ struct CheckpointBook: Sendable {
     fetched.append((peer, sequence, now))
   }
 
+  /// Keeps the state that a manifest offers. Under load, it would be gone before the peer asks for its pages.
+  mutating func recordOffer(to peer: Seat, at now: Micros) {
+    guard let foundation,
+      !fetched.contains(where: { $0.peer == peer && now - $0.at < Self.askingPause })
+    else { return }
+    recordAsked(for: foundation.summary.sequence, by: peer, at: now)
+  }
+
   /// The state that a quorum voted for at a sequence within the window.
   ///
   /// Votes with an own one for a state that this replica no longer gets don't count: the others may have

@@ -60,21 +60,25 @@ struct Pacemaker: Sendable {
 
   private func viewTimeout(after backoff: UInt64) -> Micros {
     let measured = roundTrip.map {
-      parameters.minimumViewTimeout + ($0 + sync.value) * Self.roundTripsPerTimeout
+      Micros(parameters.minimumViewTimeout) + ($0 + sync.value) * Self.roundTripsPerTimeout
     }
-    return min(parameters.maximumViewTimeout, (measured ?? parameters.viewTimeout) * (1 << backoff))
+    return min(
+      Micros(parameters.maximumViewTimeout),
+      (measured ?? Micros(parameters.viewTimeout)) * (1 << backoff))
   }
 
   /// The additional time to wait if this replica's own application needed `validationTime` for a request or
   /// block: other replicas may need twice as long. The genesis' view time-out limits it, or an
   /// application that hangs would stop the network.
-  func grant(_ validationTime: Micros) -> Micros { min(validationTime, parameters.viewTimeout) * 2 }
+  func grant(_ validationTime: Micros) -> Micros {
+    min(validationTime, Micros(parameters.viewTimeout)) * 2
+  }
 
   /// The time before a message is requested again: two round trips.
   var retransmission: Micros {
-    guard let roundTrip else { return parameters.minimumViewTimeout / 2 }
+    guard let roundTrip else { return Micros(parameters.minimumViewTimeout) / 2 }
     return max(
-      parameters.minimumViewTimeout / 4, min(viewTimeout / 2, (roundTrip + sync.value) * 2))
+      Micros(parameters.minimumViewTimeout) / 4, min(viewTimeout / 2, (roundTrip + sync.value) * 2))
   }
 
   /// The time until the next round. It grows with the number of rounds without progress, up to half
@@ -172,7 +176,7 @@ struct Pacemaker: Sendable {
     if isTimeout {
       failed.insert(leader)
       guard members.quorum.includesCorrect(members.power(of: failed)) else { return }
-      if viewTimeout < parameters.maximumViewTimeout { backoff += 1 }
+      if viewTimeout < Micros(parameters.maximumViewTimeout) { backoff += 1 }
       failed = []
       succeeded = []
     } else if hasExecuted {
@@ -189,7 +193,7 @@ struct Pacemaker: Sendable {
   /// The length of a turn. The end of an epoch ends a fast leader's turn, so that a slow one must not
   /// get more time than an epoch needs.
   var turn: Micros {
-    var turn = parameters.turn
+    var turn = Micros(parameters.turn)
     if parameters.epochLength > 0, hasExecuted, let roundTrip {
       turn = min(turn, (roundTrip + sync.value + validationTime.value) * parameters.epochLength)
     }
@@ -202,7 +206,7 @@ struct Pacemaker: Sendable {
   mutating func count(hasWork: Bool, at now: Micros) {
     used = used + (min(now, stopsAt ?? now) - countedAt)
     countedAt = now
-    stopsAt = hasWork ? nil : stopsAt ?? now + min(turn, parameters.turn) / 8
+    stopsAt = hasWork ? nil : stopsAt ?? now + min(turn, Micros(parameters.turn)) / 8
   }
 
   /// The time at which the turn ends, or nil if its clock stops earlier.

@@ -103,7 +103,7 @@ extension Replica {
   /// Regains the seat when the rejoining is over.
   mutating func endRejoining(into effects: inout Effects) {
     guard let before = rejoining else { return }
-    let lostAt = timeOfDay - (now - run.start)
+    let lostAt = timeOfDay - Duration(now - run.start)
     var rejoining = before
     var isOver = false
     if let limit = rejoining.limit, epoch > limit.epoch {

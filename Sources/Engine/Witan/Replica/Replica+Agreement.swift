@@ -168,7 +168,7 @@ extension Replica {
   /// The block that a proposal must follow.
   struct Parent: Sendable {
     let digest: Digest
-    let timestamp: Micros
+    let timestamp: Timestamp
     /// Whether only a faulty leader of this view proposes a block that doesn't follow it. This
     /// holds for the genesis, the leader's own proposals, the beginning of its view, and blocks
     /// that were decided in this view or earlier.

@@ -36,7 +36,8 @@ extension Replica {
       // A leader doesn't know how long other replicas need to validate its block, nor a replica how
       // long its own application still needs.
       let validationTime =
-        isLeader || proposal.state == .asked ? parameters.viewTimeout : proposal.validationTime
+        isLeader || proposal.state == .asked
+        ? Micros(parameters.viewTimeout) : proposal.validationTime
       return (
         max(pacemaker.progressAt, proposal.acceptedAt),
         pacemaker.viewTimeout + pacemaker.grant(validationTime)
@@ -85,7 +86,7 @@ extension Replica {
   mutating func checkProgress(into effects: inout Effects) {
     guard let wait = wait(), now >= wait.since + wait.limit else { return }
     let suspicion: Suspicion =
-      phase == .active ? .noProgress(waited: now - wait.since) : .viewNeverOpened
+      phase == .active ? .noProgress(waited: Duration(now - wait.since)) : .viewNeverOpened
     leave(for: view.next, because: suspicion, into: &effects)
   }
 

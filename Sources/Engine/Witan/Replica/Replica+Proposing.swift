@@ -87,11 +87,11 @@ extension Replica {
       return
     }
     let gathers =
-      parameters.batchDelay > 0 && proposer.demand.ready < count && index > firstUndecided
+      parameters.batchDelay > .zero && proposer.demand.ready < count && index > firstUndecided
     if gathers, proposer.isWaiting { return }
     if gathers, !proposer.hasWaited {
       proposer.hasWaited = true
-      wait(for: parameters.batchDelay)
+      wait(for: Micros(parameters.batchDelay))
       return
     }
     proposer.isWaiting = false
@@ -123,7 +123,7 @@ extension Replica {
     else {
       if !requests.isEmpty { effects.append(.returned(requests)) }
       // The application may hold requests back for a while: ask again later.
-      if isLeader { wait(for: parameters.minimumViewTimeout / 4) }
+      if isLeader { wait(for: Micros(parameters.minimumViewTimeout) / 4) }
       return nil
     }
     propose(requests, at: sequence, after: parent, into: &effects)

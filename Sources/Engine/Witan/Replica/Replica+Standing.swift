@@ -7,7 +7,7 @@ extension Replica {
   mutating func record(_ standing: StatusBody.Standing, of seat: Seat) {
     if standings.isEmpty { standings = Array(repeating: nil, count: members.count) }
     standings[seat.index] = (standing, now)
-    guard standing == .rejoining, parameters.certificationDelay > 0 else { return }
+    guard standing == .rejoining, parameters.certificationDelay > .zero else { return }
     rejoiningUntil = now + statusInterval * 2
   }
 

@@ -45,7 +45,10 @@ extension Replica {
     let cost = isKept ? PeerAllowances.chunkCost : PeerAllowances.manifestCost
     guard allowances.spend(cost, by: payer, at: now) else { return .overQuota }
     if !isKept { sendManifest(to: query.signer, knownEpoch: query.body.knownEpoch, into: &effects) }
-    guard !pages.isEmpty else { return nil }
+    guard !pages.isEmpty else {
+      checkpoints.recordOffer(to: payer, at: now)
+      return nil
+    }
     checkpoints.recordAsked(for: sequence, by: payer, at: now)
     effects.append(
       .serve(ChunkTicket(sequence: sequence, query: query.body, replica: query.signer)))

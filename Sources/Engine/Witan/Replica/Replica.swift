@@ -57,9 +57,9 @@ public struct Replica: Sendable {
   public internal(set) var phase: Phase = .active
   var now: Micros = 0
   /// The host's time of day, for the timestamps of blocks.
-  var timeOfDay: Micros = 0
+  var timeOfDay: Timestamp = 0
   /// The maximum by which a block's timestamp may be ahead of the time of day.
-  var clockTolerance: Micros = .seconds(5)
+  var clockTolerance: Duration = .seconds(5)
   /// Distinguishes this run of the replica from earlier ones, and the time at which it began.
   var run: (nonce: UInt64, start: Micros) = (0, 0)
 
@@ -186,9 +186,9 @@ public struct Replica: Sendable {
 
   public var gatheredEvidence: [Evidence] { evidence.evidence }
   /// The time that a request, or the opening of a view, may take at present.
-  public var viewTimeout: Micros { pacemaker.viewTimeout }
+  package var viewTimeout: Micros { pacemaker.viewTimeout }
   /// The present length of a leader's turn.
-  public var turn: Micros { pacemaker.turn }
+  package var turn: Micros { pacemaker.turn }
 
   /// The next timer, or nil if none runs.
   package var nextTimer: (kind: Timer, due: Micros)? { timers.first }

@@ -5,7 +5,7 @@ public struct BlockHeader: Hashable, Sendable, Canonical {
   /// The leader that first proposed the block. A later view may propose it again.
   public let proposer: ReplicaID
   /// The proposer's time of day, never earlier than the previous block's.
-  public let timestamp: Micros
+  public let timestamp: Timestamp
   /// The epoch in which it was first proposed.
   public let epoch: Epoch
   /// The digest of the requests in their order.
@@ -14,7 +14,8 @@ public struct BlockHeader: Hashable, Sendable, Canonical {
   public private(set) var digest = Digest.zero
 
   public init(
-    height: SequenceNumber, previous: Digest, proposer: ReplicaID, timestamp: Micros, epoch: Epoch,
+    height: SequenceNumber, previous: Digest, proposer: ReplicaID, timestamp: Timestamp,
+    epoch: Epoch,
     payload: Digest
   ) {
     self.height = height
@@ -67,7 +68,8 @@ public struct Block: Equatable, Sendable, Canonical {
   public var footprint: Int { content.footprint }
 
   public init(
-    height: SequenceNumber, previous: Digest, proposer: ReplicaID, timestamp: Micros, epoch: Epoch,
+    height: SequenceNumber, previous: Digest, proposer: ReplicaID, timestamp: Timestamp,
+    epoch: Epoch,
     requests: [Request]
   ) {
     content = Content(

@@ -5,7 +5,7 @@ public struct CheckpointSummary: Hashable, Sendable, Canonical {
   /// The digest of the block at that sequence.
   public let lastBlock: Digest
   /// That block's timestamp.
-  public let timestamp: Micros
+  public let timestamp: Timestamp
   /// The root of the application's state.
   public let applicationRoot: Digest
   /// The root of the engine's part of the state: sessions, members and parameters.
@@ -20,7 +20,7 @@ public struct CheckpointSummary: Hashable, Sendable, Canonical {
   public private(set) var digest = Digest.zero
 
   public init(
-    sequence: SequenceNumber, lastBlock: Digest, timestamp: Micros, applicationRoot: Digest,
+    sequence: SequenceNumber, lastBlock: Digest, timestamp: Timestamp, applicationRoot: Digest,
     systemRoot: Digest, epoch: Epoch, members: Digest, plannedEnd: SequenceNumber = 0
   ) {
     self.sequence = sequence

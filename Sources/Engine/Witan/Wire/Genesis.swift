@@ -15,7 +15,7 @@ public struct Genesis: Hashable, Sendable, Canonical {
   /// Application data that all replicas must agree on, for example the version of a solver.
   public let applicationData: [UInt8]
   /// The minimum timestamp of the first block.
-  public let timestamp: Micros
+  public let timestamp: Timestamp
   /// The keys of which a majority can make a ``NetworkChange``. A quorum of members always can.
   public let administrators: [PublicKey]
   /// The only clients that are served, or nil if all are.
@@ -30,7 +30,7 @@ public struct Genesis: Hashable, Sendable, Canonical {
   public init(
     name: String, members: [Member], parameters: Parameters = Parameters(),
     applicationName: String = "", applicationRoot: Digest = .zero, applicationData: [UInt8] = [],
-    timestamp: Micros = 0, administrators: [PublicKey] = [], clients: [PublicKey]? = nil
+    timestamp: Timestamp = 0, administrators: [PublicKey] = [], clients: [PublicKey]? = nil
   ) throws(ImpossibleGenesis) {
     let membership: Membership
     do { membership = try Membership(members) } catch { throw .membership(error) }
@@ -73,6 +73,11 @@ public struct Genesis: Hashable, Sendable, Canonical {
     }
   }
 
+  /// The position of the first state: the block before the first one, and the epoch of the first members.
+  package var firstHeight: SequenceNumber { inherited?.sequence ?? 0 }
+  package var firstParent: Digest { inherited?.lastBlock ?? digest }
+  package var firstEpoch: Epoch { inherited?.epoch ?? 0 }
+
   public func encode(to writer: inout ByteWriter) {
     writer.write(ByteWriter.formatVersion)
     writer.write(bytes: Array(name.utf8))
@@ -103,7 +108,7 @@ public struct Genesis: Hashable, Sendable, Canonical {
     let root: Digest = try reader.readFixed()
     let applicationData = try reader.readBytes(
       "bytes of application data", limit: Bounds.genesisBytes)
-    let timestamp = try Micros(from: &reader)
+    let timestamp = try Timestamp(from: &reader)
     let administrators: [PublicKey] = try reader.readArray(
       "administrators", limit: Bounds.administrators, minimumSize: 32)
     let clients: [PublicKey]? =

@@ -24,18 +24,18 @@ public struct Parameters: Hashable, Sendable, Canonical {
   /// The maximum number of sequences for which a request is valid.
   public var sessionHorizon: UInt64 = 1 << 16
   /// The view time-out until round trips are measured. A leader's turn is four times as long.
-  public var viewTimeout: Micros = .seconds(2)
+  public var viewTimeout: Duration = .seconds(2)
   /// The minimum view time-out.
-  public var minimumViewTimeout: Micros = .milliseconds(200)
+  public var minimumViewTimeout: Duration = .milliseconds(200)
   /// The maximum view time-out, however slow the network is and however many views have failed.
-  public var maximumViewTimeout: Micros = .seconds(120)
+  public var maximumViewTimeout: Duration = .seconds(120)
   /// The longest time that a leader gathers requests while its previous block is undecided. An idle
   /// network never waits.
-  public var batchDelay: Micros = .milliseconds(20)
+  public var batchDelay: Duration = .milliseconds(20)
   /// The time after a write at which the leader adds an empty block, so that the write can be read with
   /// a proof, and its events are delivered. With 0, these wait for the checkpoint interval, and a
   /// rejoining member waits for load.
-  public var certificationDelay: Micros = .milliseconds(250)
+  public var certificationDelay: Duration = .milliseconds(250)
   /// The size of a ``ReplicatedApplication``'s rows beyond which commands can't add to them. 0 means no limit.
   public var storageQuota: UInt64 = 0
   /// The revision of the application that is in effect.
@@ -52,7 +52,7 @@ public struct Parameters: Hashable, Sendable, Canonical {
   public static let latestProtocolVersion: UInt32 = 1
 
   /// The length of a leader's turn, unless the network is so slow that two time-outs are longer.
-  public var turn: Micros { viewTimeout * 4 }
+  public var turn: Duration { viewTimeout * 4 }
 
   /// The nominal size of the window: a full block in each slot.
   public var windowBytes: Int {
@@ -74,8 +74,8 @@ public struct Parameters: Hashable, Sendable, Canonical {
   /// The defaults, but leaders propose each request at once, and nothing else. Blocks can then be counted.
   public static var withoutDelays: Parameters {
     var parameters = Parameters()
-    parameters.batchDelay = 0
-    parameters.certificationDelay = 0
+    parameters.batchDelay = .zero
+    parameters.certificationDelay = .zero
     return parameters
   }
 
@@ -118,11 +118,11 @@ public struct Parameters: Hashable, Sendable, Canonical {
       (sessionLimit > 0, .sessionLimit),
       (sessionHorizon >= window && sessionHorizon <= 1 << 40, .sessionHorizon),
       (
-        minimumViewTimeout > 0 && minimumViewTimeout <= viewTimeout
+        minimumViewTimeout >= .microseconds(1) && minimumViewTimeout <= viewTimeout
           && viewTimeout <= maximumViewTimeout
           && maximumViewTimeout <= .seconds(86_400), .viewTimeout
       ),
-      (batchDelay <= minimumViewTimeout, .batchDelay),
+      (batchDelay >= .zero && batchDelay <= minimumViewTimeout, .batchDelay),
       (revision > 0 && protocolVersion > 0, .revision),
     ]
     return rules.first { !$0.0 }.map { .parameter($0.1) }
@@ -172,26 +172,29 @@ extension Parameters {
   ]
 }
 
-extension Micros {
+extension Duration {
   fileprivate var count: UInt64 {
-    get { rawValue }
-    set { self = Micros(newValue) }
+    get { Micros(self).rawValue }
+    set { self = .microseconds(newValue) }
   }
 }
 
 /// The network has moved on to something that this program doesn't implement.
 public enum Outdated: Error, Hashable, Sendable, CustomStringConvertible {
   case revision(Int, own: Int)
+  /// The program no longer has this earlier revision.
+  case formerRevision(Int)
   case protocolVersion(UInt32)
 
   public var description: String {
-    let missing =
-      switch self {
-      case .revision(let needed, let own):
-        "revision \(needed) of the application, and this program has revision \(own)"
-      case .protocolVersion(let needed):
-        "version \(needed) of the protocol, and this program has version \(Parameters.latestProtocolVersion)"
-      }
-    return "the network runs \(missing); install a newer one, and start it with the same data"
+    let remedy = "install a newer one, and start it with the same data"
+    return switch self {
+    case .revision(let needed, let own):
+      "the network runs revision \(needed) of the application, and this program has revision \(own); \(remedy)"
+    case .protocolVersion(let needed):
+      "the network runs version \(needed) of the protocol, and this program has version \(Parameters.latestProtocolVersion); \(remedy)"
+    case .formerRevision(let needed):
+      "the state needs revision \(needed) of the application, which this program lacks; run one that still has it as its `former`"
+    }
   }
 }

@@ -26,7 +26,7 @@ public struct StatusBody: StatementBody {
 
   public init(
     isChangingView: Bool, stable: SequenceNumber, held: UInt64, firstSeat: UInt32 = 0,
-    probe: Probe = Probe(nonce: 0, sentAt: 0), standing: Standing = .voting
+    probe: Probe = Probe(), standing: Standing = .voting
   ) {
     self.standing = standing
     self.isChangingView = isChangingView
@@ -76,11 +76,13 @@ public struct Probe: Equatable, Sendable {
   /// Identifies the run of the replica that asks.
   public let nonce: UInt64
   /// The time of the question, on the monotonic clock of the replica that asks.
-  public let sentAt: Micros
+  package let sentAt: Micros
   /// Whether the status only answers a probe, and asks for nothing.
   public var isAnswer: Bool
 
-  public init(nonce: UInt64, sentAt: Micros, isAnswer: Bool = false) {
+  public init() { self.init(nonce: 0, sentAt: 0) }
+
+  package init(nonce: UInt64, sentAt: Micros, isAnswer: Bool = false) {
     self.nonce = nonce
     self.sentAt = sentAt
     self.isAnswer = isAnswer

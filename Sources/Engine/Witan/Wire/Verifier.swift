@@ -116,7 +116,7 @@ public struct Verifier: Sendable {
     try verify(Self.decode(bytes), from: peer)
   }
 
-  private static func decode(_ frame: [UInt8]) throws(Rejection) -> Message {
+  static func decode(_ frame: [UInt8]) throws(Rejection) -> Message {
     do { return try Message(decoding: frame) } catch { throw .malformed(error) }
   }
 

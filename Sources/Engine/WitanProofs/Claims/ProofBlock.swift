@@ -8,7 +8,7 @@ public struct ProofBlock: Hashable, Sendable, Canonical {
   public let previous: Digest
   public let proposer: PublicKey
   /// The proposer's clock.
-  public let timestamp: Micros
+  public let timestamp: Timestamp
   public let claims: [SignedClaim]
   /// The proposer's signature over the digest.
   public let signature: Signature
@@ -19,7 +19,7 @@ public struct ProofBlock: Hashable, Sendable, Canonical {
 
   /// Creates and signs a block.
   public init(
-    previous: Digest = .zero, timestamp: Micros, claims: [SignedClaim], proposer: Signer,
+    previous: Digest = .zero, timestamp: Timestamp, claims: [SignedClaim], proposer: Signer,
     chain: Digest = .zero
   ) {
     let digest = Self.digest(
@@ -31,7 +31,7 @@ public struct ProofBlock: Hashable, Sendable, Canonical {
   }
 
   private init(
-    previous: Digest, proposer: PublicKey, timestamp: Micros, claims: [SignedClaim],
+    previous: Digest, proposer: PublicKey, timestamp: Timestamp, claims: [SignedClaim],
     signature: Signature, digest: Digest
   ) {
     self.previous = previous
@@ -54,7 +54,7 @@ public struct ProofBlock: Hashable, Sendable, Canonical {
   }
 
   private static func digest(
-    previous: Digest, proposer: PublicKey, timestamp: Micros, claims: [SignedClaim]
+    previous: Digest, proposer: PublicKey, timestamp: Timestamp, claims: [SignedClaim]
   ) -> Digest {
     var writer = ByteWriter()
     writer.write(bytes: Array("witan/1P".utf8))
@@ -76,7 +76,7 @@ public struct ProofBlock: Hashable, Sendable, Canonical {
   public init(from reader: inout ByteReader) throws(Malformed) {
     let previous: Digest = try reader.readFixed()
     let proposer: PublicKey = try reader.readFixed()
-    let timestamp = try Micros(from: &reader)
+    let timestamp = try Timestamp(from: &reader)
     let claims: [SignedClaim] = try reader.readArray(
       "claims of a block", limit: Self.claimLimit, minimumSize: SignedClaim.minimumSize)
     self.init(

@@ -10,12 +10,13 @@ public struct BlockExaminer: Sendable {
   /// The digest of the network's genesis.
   public let chain: Digest
   public let scheme: SignatureScheme
-  public let adjudicator: any Adjudicator
+  public private(set) var adjudicator: any Adjudicator
   private let reading: ClaimReader
 
-  /// Creates an examiner. By default every operation is decoded as a claim.
+  /// Creates an examiner. Without an adjudicator it knows no rulings. By default every operation is decoded as a claim.
   public init(
-    rules: ProofRules, chain: Digest, scheme: SignatureScheme, adjudicator: any Adjudicator,
+    rules: ProofRules, chain: Digest, scheme: SignatureScheme,
+    adjudicator: any Adjudicator = Rulings(),
     reading: @escaping ClaimReader = { (operation) throws(Malformed) in
       try SignedClaim(decoding: operation)
     }
@@ -25,6 +26,13 @@ public struct BlockExaminer: Sendable {
     self.scheme = scheme
     self.adjudicator = adjudicator
     self.reading = reading
+  }
+
+  /// The same examiner with another source of rulings.
+  public func asking(_ adjudicator: some Adjudicator) -> Self {
+    var copy = self
+    copy.adjudicator = adjudicator
+    return copy
   }
 
   public func examine(_ claims: [SignedClaim]) -> Examination {

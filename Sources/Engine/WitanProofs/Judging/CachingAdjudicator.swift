@@ -1,3 +1,5 @@
+import Witan
+
 /// An adjudicator that caches the rulings of another one.
 public struct CachingAdjudicator: Adjudicator {
   private let adjudicator: any Adjudicator

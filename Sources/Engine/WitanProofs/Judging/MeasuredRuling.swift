@@ -4,9 +4,9 @@ import Witan
 public struct MeasuredRuling: Hashable, Sendable {
   public let ruling: Ruling
   /// The elapsed time; zero if it wasn't measured.
-  public let wall: Micros
+  public let wall: Duration
 
-  public init(_ ruling: Ruling, wall: Micros = 0) {
+  public init(_ ruling: Ruling, wall: Duration = .zero) {
     self.ruling = ruling
     self.wall = wall
   }
@@ -15,11 +15,11 @@ public struct MeasuredRuling: Hashable, Sendable {
 extension MeasuredRuling: Canonical {
   public func encode(to writer: inout ByteWriter) {
     writer.write(ruling)
-    writer.write(wall)
+    writer.write(Micros(wall))
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
     ruling = try Ruling(from: &reader)
-    wall = try Micros(from: &reader)
+    wall = try Duration(Micros(from: &reader))
   }
 }

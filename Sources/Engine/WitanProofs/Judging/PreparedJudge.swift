@@ -1,3 +1,5 @@
+import Witan
+
 /// A judge that prepares the solver's next context while it is idle.
 ///
 /// Creating a context takes most of the time for a small claim. A prepared context is as new as any

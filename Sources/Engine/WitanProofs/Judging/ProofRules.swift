@@ -14,8 +14,7 @@ public struct ProofRules: Hashable, Sendable {
 }
 
 extension Claim: Provable {
-  /// Tests and simulations judge in their own process. A node puts its workers here.
-  @TaskLocal package static var adjudicator: any Adjudicator = CachingAdjudicator(Judge())
+  private static let adjudicator = CachingAdjudicator(Judge())
 
   public static var solver: SolverVersion {
     get throws {
@@ -24,17 +23,10 @@ extension Claim: Provable {
     }
   }
 
-  public static func judge(_ claims: [Claim], under parameters: Parameters) -> ProofStatus {
-    let budget = claims.reduce(UInt64(0)) { $0 + UInt64($1.budget) }
-    guard budget <= parameters.claimBudget else {
-      return .refused(
-        reason: "\(BlockFault.blockBudget(budget, limit: UInt64(parameters.claimBudget)))")
-    }
-    let failed = zip(claims, adjudicator.rulings(on: claims)).first { !$1.isProved }
-    return failed.map {
-      .refused(
-        reason: ($1.isReproducible ? "" : ProofStatus.provisional)
-          + "'\($0.title)' is \($1.outcome)")
-    } ?? .proved
-  }
+  public func judgeInThisProcess() -> Ruling { Self.adjudicator.rulings(on: [self])[0] }
+}
+
+extension Rulings: Adjudicator {
+  /// Claims without a ruling are rejected as unavailable, which is evidence against no one.
+  public func rulings(on claims: [Claim]) -> [Ruling] { claims.map { self[$0] ?? .missing } }
 }

@@ -5,7 +5,7 @@ import Witan
 ///
 /// A claim that was skipped too often goes first. Flooding the network with difficult claims
 /// therefore delays easy ones only for a bounded time, and can't make replicas suspect the leader.
-public struct ClaimQueue: RequestQueue {
+public struct ClaimQueue: Sendable {
   /// The total difficulty and cost of a request's claims.
   public struct Weight: Hashable, Sendable {
     /// The total difficulty; zero without claims.
@@ -63,7 +63,7 @@ public struct ClaimQueue: RequestQueue {
   public var waiting: Int { claims.count { !$1.isTaken } }
 
   public mutating func append(_ request: Request, weight: Weight) {
-    guard weight.difficulty > 0 else { return others.append(request, weight: ()) }
+    guard weight.difficulty > 0 else { return others.append(request) }
     arrivals += 1
     let entry = Entry(weight: weight, bytes: request.footprint, arrival: arrivals, turn: turn)
     claims[request.digest, default: entry].isTaken = false

@@ -3,7 +3,7 @@ import WitanText
 
 /// Events as CSV rows or JSON objects.
 package struct EventLines {
-  private static let columns = "timestamp_ms,slot,event_type,actor,subject,value,detail,hops"
+  private static let columns = "timestamp_ms,slot,event_type,actor,subject,value,detail,extra"
 
   /// Nil for JSON.
   package let header: String?
@@ -23,14 +23,16 @@ package struct EventLines {
     }
     guard cells.count == 8, let kind = kinds[cells[2]],
       let time = Double(cells[0]).flatMap({ UInt64(exactly: ($0 * 1e3).rounded()) }),
-      let slot = number(1, or: UInt32.max), let actor = number(3, or: -1),
+      let slot = number(1, or: UInt64.max), let actor = number(3, or: -1),
       let subject = number(4, or: -1),
       let value = number(5, or: UInt64(0)), let detail = number(6, or: UInt8(0)),
-      let hops = number(7, or: UInt16(0))
+      let extra = number(7, or: UInt64(0))
     else { return nil }
-    return Event(
-      kind, at: Micros(time), slot: slot, actor: NodeID(actor), subject: NodeID(subject),
-      value: value, detail: detail, hops: hops)
+    var event = Event(
+      kind, at: Micros(time), actor: NodeID(actor), subject: NodeID(subject), value: value,
+      detail: detail, extra: extra)
+    event.sequence = SequenceNumber(slot)
+    return event
   }
 
   private static let kinds = Dictionary(
@@ -42,11 +44,11 @@ package struct EventLines {
       let name = event.kind.layout.name
       let layout = event.kind.layout
       let cells = event.cells
-      func known(_ number: UInt32, unless nothing: UInt32) -> String {
+      func known<Number: BinaryInteger>(_ number: Number, unless nothing: Number) -> String {
         number != nothing ? "\(number)" : header == nil ? "null" : ""
       }
       let time = event.time.millis
-      let slot = known(event.slot, unless: Event.noSlot)
+      let slot = known(event.sequence?.rawValue ?? .max, unless: .max)
       let actor = known(event.actor.rawValue, unless: NodeID.noNode.rawValue)
       let subject = known(event.subject.rawValue, unless: NodeID.noNode.rawValue)
       func add(_ number: (some BinaryInteger)?, as key: String) {
@@ -59,7 +61,7 @@ package struct EventLines {
         : "\(time),\(slot),\(name),\(actor),\(subject)"
       add(cells.value, as: layout.value ?? "value")
       add(cells.detail, as: layout.detail ?? "detail")
-      add(cells.hops, as: layout.hops ?? "hops")
+      add(cells.extra, as: layout.extra ?? "extra")
       text += header == nil ? "}\n" : "\n"
     }
     return text
@@ -77,12 +79,12 @@ extension Micros {
 
 extension Event {
   /// The numbers of the event as a table has them: nil if they are zero and have no name.
-  package var cells: (value: UInt64?, detail: UInt8?, hops: UInt16?) {
+  package var cells: (value: UInt64?, detail: UInt8?, extra: UInt64?) {
     let layout = kind.layout
     return (
       value != 0 || layout.value != nil ? value : nil,
       detail != 0 || layout.detail != nil ? detail : nil,
-      hops != 0 || layout.hops != nil ? hops : nil
+      extra != 0 || layout.extra != nil ? extra : nil
     )
   }
 

@@ -52,11 +52,11 @@ public struct Monitor: Sendable {
 
   /// The first proposals of blocks that aren't decided yet.
   private var proposals: History<(block: UInt64, time: Micros)>
-  private var epochs: [NodeID: UInt64] = [:]
+  private var epochs: [NodeID: Epoch] = [:]
   /// The last failed views.
-  private var givenUp: History<(epoch: UInt64, view: UInt16)>
+  private var givenUp: History<(epoch: Epoch, view: View)>
   /// The replica whose ledger events count for a block. Those of the others are equal.
-  private var book: (slot: UInt32, reporter: NodeID)?
+  private var book: (block: SequenceNumber, reporter: NodeID)?
   /// The incident to which pieces of evidence are added.
   private var proving: Int?
 
@@ -90,114 +90,108 @@ public struct Monitor: Sendable {
 
   public mutating func record(_ event: Event) {
     now = max(now, event.time)
-    guard Self.sources.contains(event.kind) else { return }
-    switch event.kind {
-    case .machinePresent:
-      roster.record(event)
-      machines[event.actor] = true
-    case .machineStarted, .machineResumed: machines[event.actor] = true
-    case .machineDied, .machineHalted: machines[event.actor] = false
-    case .mempoolChanged:
-      mempools[event.actor] = Mempool(requests: event.value, permille: event.hops)
-    case .misbehaved: roster.record(event)
-    case .faultProved: proved(event)
-    case .evidencePiece: addPiece(event)
-    case .verdictGiven, .rewardPaid, .slashed: recordLedger(event)
-    default: if !roster.isByzantine(event.actor) { recordRound(event) }
+    guard Self.sources.contains(event.kind), let content = event.content else { return }
+    let node = event.actor
+    roster.record(event)
+    switch content {
+    case .machinePresent, .machineStarted, .machineResumed: machines[node] = true
+    case .machineDied, .machineHalted: machines[node] = false
+    case .mempoolChanged(let requests, let permille):
+      mempools[node] = Mempool(requests: requests, permille: permille)
+    case .faultProved(let conviction):
+      add(Incident(time: event.time, witness: node, conviction: conviction))
+    case .evidencePiece(let piece, _): add(piece: piece, from: node)
+    case .rewardPaid(let block, let validator, let units):
+      guard isFirst(node, toReport: block) else { return }
+      earnings[validator, default: Earnings()].earned &+= units
+      rewards.append(Reward(time: event.time, replica: validator, units: units))
+    case .slashed(let block, let validator, let units, _):
+      if isFirst(node, toReport: block) {
+        earnings[validator, default: Earnings()].slashed &+= units
+      }
+    case .verdictGiven(let block, let validator, _, let isRight):
+      if isFirst(node, toReport: block) {
+        recordVerdict(of: validator, isRight: isRight, at: event.time)
+      }
+    default: if !roster.isByzantine(node) { recordRound(content, by: node, at: event.time) }
     }
   }
 
-  private mutating func recordRound(_ event: Event) {
-    switch event.kind {
-    case .epochEntered: epochs[event.actor] = event.value
-    case .proposalAccepted:
-      guard !proposals.contains(where: { $0.block == event.value }) else { return }
-      proposals.append((event.value, event.time))
-    case .decided: decided(event)
-    case .decisionSigned:
-      guard let index = round(of: event), rounds[index].reporter == event.actor else { return }
-      rounds[index].participants += event.value.nonzeroBitCount
-    case .executed:
-      guard let index = round(of: event), !rounds[index].isExecuted else { return }
+  private mutating func recordRound(_ event: ClusterEvent, by node: NodeID, at time: Micros) {
+    switch event {
+    case .epochEntered(let epoch, _): epochs[node] = epoch
+    case .proposalAccepted(_, let block, _):
+      if !proposals.contains(where: { $0.block == block }) { proposals.append((block, time)) }
+    case .decided(let sequence, let block, let view, let proposer):
+      guard round(at: sequence) == nil else { return }
+      let duration = proposals.last { $0.block == block }.map { time - $0.time }
+      totals.duration = totals.duration + (duration ?? 0)
+      rounds.append(
+        Round(
+          sequence: sequence, view: view, proposer: proposer, decidedAt: time, duration: duration,
+          reporter: node))
+    case .decisionSigned(let sequence, let seats, _):
+      guard let index = round(at: sequence), rounds[index].reporter == node else { return }
+      rounds[index].participants += seats.nonzeroBitCount
+    case .executed(let sequence, _, _, let requests):
+      guard let index = round(at: sequence), !rounds[index].isExecuted else { return }
       rounds[index].isExecuted = true
-      rounds[index].requests = Int(event.hops)
-      totals.requests += UInt64(event.hops)
-    case .claimsProved:
-      if let index = round(of: event) {
-        rounds[index].claims = Int(event.hops)
-        rounds[index].difficulty = event.value
+      rounds[index].requests = requests
+      totals.requests += UInt64(requests)
+    case .claimsProved(let sequence, let claims, let difficulty):
+      if let index = round(at: sequence) {
+        rounds[index].claims = claims
+        rounds[index].difficulty = difficulty
       }
-      totals.claims += UInt64(event.hops)
-      totals.difficulty &+= event.value
-    case .leaderSuspected:
-      let view = (epoch: epochs[event.actor] ?? 0, view: event.hops)
+      totals.claims += UInt64(claims)
+      totals.difficulty &+= difficulty
+    case .leaderSuspected(_, let nextView, _, _):
+      let view = (epoch: epochs[node] ?? 0, view: nextView)
       guard !givenUp.contains(where: { $0 == view }) else { return }
       givenUp.append(view)
       failures += 1
-    case .messageRefused:
-      guard event.subject != .noNode, RefusalReason(rawValue: event.detail)?.provesFault == true
-      else { return }
-      refusals[event.subject.replica, default: 0] += 1
+    case .messageRefused(_, let signer, let reason) where signer != .noNode && reason.provesFault:
+      refusals[signer.replica, default: 0] += 1
     default: break
     }
   }
 
-  private mutating func decided(_ event: Event) {
-    guard let sequence = event.sequence, round(of: event) == nil else { return }
-    let proposed = proposals.last { $0.block == event.value }?.time
-    let duration = proposed.map { event.time - $0 }
-    totals.duration = totals.duration + (duration ?? 0)
-    rounds.append(
-      Round(
-        sequence: sequence, view: View(UInt64(event.hops)), proposer: event.subject.replica,
-        decidedAt: event.time, duration: duration, reporter: event.actor))
-  }
-
   /// Blocks are decided in order, so the round is among the last ones.
-  private func round(of event: Event) -> Int? { rounds.lastIndex { $0.sequence == event.sequence } }
+  private func round(at sequence: SequenceNumber) -> Int? {
+    rounds.lastIndex { $0.sequence == sequence }
+  }
 
   // MARK: Faults
 
-  private mutating func proved(_ event: Event) {
-    let culprit = event.subject.replica
-    let fault = ProvedFault(rawValue: event.detail)
+  private mutating func add(_ incident: Incident) {
     proving = nil
-    guard !incidents.contains(where: { $0.culprit == culprit && $0.fault == fault }) else { return }
-    incidents.append(
-      Incident(
-        time: event.time, witness: event.actor, culprit: culprit, fault: fault, event: event))
+    guard
+      !incidents.contains(where: { $0.culprit == incident.culprit && $0.fault == incident.fault })
+    else { return }
+    incidents.append(incident)
     proving = incidents.endIndex - 1
   }
 
   /// The pieces of a proof follow the event of the fault.
-  private mutating func addPiece(_ event: Event) {
-    guard let index = proving, incidents[index].witness == event.actor,
+  private mutating func add(piece: [UInt8], from witness: NodeID) {
+    guard let index = proving, incidents[index].witness == witness,
       incidents[index].proof.count < ReplicaRecorder.proofLimit
     else { return }
-    incidents[index].proof += event.piece
+    incidents[index].proof += piece
   }
 
-  // MARK: Ledger
+  // MARK: Verdicts and rewards
 
-  private mutating func recordLedger(_ event: Event) {
-    if event.slot != Event.noSlot {
-      let isNext = book.map { event.slot > $0.slot } ?? true
-      if isNext { book = (event.slot, event.actor) }
-      guard book?.reporter == event.actor, book?.slot == event.slot else { return }
-    }
-    let replica = event.subject.replica
-    switch event.kind {
-    case .rewardPaid:
-      earnings[replica, default: Earnings()].earned &+= event.value
-      rewards.append(Reward(time: event.time, replica: replica, units: event.value))
-    case .slashed: earnings[replica, default: Earnings()].slashed &+= event.value
-    default:
-      let before = accuracy[replica, default: Accuracy()].permille
-      accuracy[replica, default: Accuracy()].record(
-        event.detail != 0, window: limits.accuracyWindow)
-      let after = accuracy[replica]?.permille ?? 1_000
-      guard after < limits.accuracyFloor, before >= limits.accuracyFloor else { return }
-      alerts.append(Alert(time: event.time, replica: replica, permille: after))
-    }
+  private mutating func isFirst(_ node: NodeID, toReport block: SequenceNumber) -> Bool {
+    if book.map({ block > $0.block }) ?? true { book = (block, node) }
+    return book?.reporter == node && book?.block == block
+  }
+
+  private mutating func recordVerdict(of validator: ReplicaID, isRight: Bool, at time: Micros) {
+    let before = accuracy[validator, default: Accuracy()].permille
+    accuracy[validator, default: Accuracy()].record(isRight, window: limits.accuracyWindow)
+    let after = accuracy[validator]?.permille ?? 1_000
+    guard after < limits.accuracyFloor, before >= limits.accuracyFloor else { return }
+    alerts.append(Alert(time: time, replica: validator, permille: after))
   }
 }

@@ -56,16 +56,15 @@ extension Monitor {
     public let time: Micros
     /// The first replica that had the proof.
     public let witness: NodeID
-    public let culprit: ReplicaID
-    public let fault: ProvedFault
-    /// The event that reported the fault, with its sequence and view.
-    public let event: Event
+    public let conviction: Conviction
+    public var culprit: ReplicaID { conviction.culprit }
+    public var fault: ProvedFault { conviction.fault }
     /// The encoded proof, an `Evidence` unless the fault is a false vote; empty if it was too long
     /// to record.
     public internal(set) var proof: [UInt8] = []
 
     /// A description of the fault that follows the culprit's name.
-    package var deed: String { (try? Evidence(decoding: proof))?.words ?? event.faultDescription }
+    package var deed: String { (try? Evidence(decoding: proof))?.words ?? conviction.words }
   }
 
   /// The share of correct verdicts in a sliding window.
@@ -93,7 +92,7 @@ extension Monitor {
   public struct Mempool: Hashable, Sendable {
     public let requests: UInt64
     /// The share of its capacity that is in use, in thousandths.
-    public let permille: UInt16
+    public let permille: Int
   }
 
   /// Amounts are in the smallest units.

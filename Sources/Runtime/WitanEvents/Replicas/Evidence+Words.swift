@@ -35,51 +35,56 @@ extension Statement {
   }
 }
 
-extension Event {
-  /// The name of the value in `detail`, for an event of a replica.
-  package var meaningAmongReplicas: String? {
-    switch kind {
-    case .messageSent, .messageReceived, .messageLost:
-      StatementKind(rawValue: detail)?.name ?? "request"
-    case .messageRefused: RefusalReason(rawValue: detail)?.words
-    case .leaderSuspected: SuspicionReason(rawValue: detail)?.words
-    case .machineDied: DownCause(rawValue: detail)?.words
-    case .faultPlanned: PlannedFaultKind(rawValue: detail)?.words
-    case .readAsked: ReadKind(rawValue: detail)?.words
-    case .askingEnded: AskingOutcome(rawValue: detail)?.words
-    case .misbehaved: ByzantineAct(rawValue: detail)?.words
-    case .requestSent: detail == 0 ? "" : "no client waits"
-    case .verdictGiven: detail == 0 ? "wrong" : "right"
-    case .machinePresent: detail == 0 ? "" : "Byzantine"
+extension ClusterEvent {
+  /// The name of its code or flag.
+  package var meaning: String? {
+    switch self {
+    case .messageSent(let message, _), .messageReceived(let message, _),
+      .messageLost(let message, _):
+      message.kind?.name ?? "request"
+    case .messageRefused(_, _, let reason): reason.words
+    case .leaderSuspected(_, _, let reason, _): reason.words
+    case .machineDied(let cause): cause.words
+    case .faultPlanned(let fault, _, _): fault.words
+    case .readAsked(let read, _): read.words
+    case .askingEnded(let outcome, _): outcome.words
+    case .misbehaved(let act): act.words
+    case .requestSent(_, _, let isUnawaited): isUnawaited ? "no client waits" : ""
+    case .verdictGiven(_, _, _, let isRight): isRight ? "right" : "wrong"
+    case .machinePresent(_, let isByzantine): isByzantine ? "Byzantine" : ""
     default: nil
     }
   }
 
   /// The part of an event that its numbers don't explain.
-  var shortWords: String {
-    if kind == .leaderSuspected { return suspicion }
-    return kind == .faultProved ? faultDescription : meaningAmongReplicas ?? ""
+  var shortWords: String? {
+    switch self {
+    case .leaderSuspected(_, _, let reason, let measure): reason.words(measure: measure)
+    case .faultProved(let conviction): conviction.words
+    default: meaning
+    }
   }
+}
 
-  /// The reason for which a leader is suspected.
-  package var suspicion: String {
-    switch SuspicionReason(rawValue: detail) {
-    case .noProgress: "nothing was executed for \(Human.time(Micros(value)))"
-    case .refusedBlock: "its block was refused (code \(value))"
+extension SuspicionReason {
+  package func words(measure: UInt64) -> String {
+    switch self {
+    case .noProgress: "nothing was executed for \(Human.time(Micros(measure)))"
+    case .refusedBlock: "its block was refused (code \(measure))"
     case .equivocated: "\(Suspicion.equivocated)"
     case .broke:
-      "it broke the protocol: \(RefusalReason(rawValue: UInt8(clamping: value))?.words ?? "?")"
+      "it broke the protocol: \(RefusalReason(rawValue: UInt8(clamping: measure))?.words ?? "?")"
     case .viewNeverOpened: "\(Suspicion.viewNeverOpened)"
     case .joined: "\(Suspicion.joined)"
     case .superseded: "\(Suspicion.superseded)"
-    case nil: "?"
     }
   }
+}
 
-  /// A description of a proved fault that follows the culprit's name.
-  package var faultDescription: String {
-    let location = "\(sequence.map { " at #\($0)" } ?? "") in view \(hops)"
-    let fault = ProvedFault(rawValue: detail)
+extension Conviction {
+  /// A description of the fault that follows the culprit's name.
+  package var words: String {
+    let location = "\(sequence.map { " at #\($0)" } ?? "") in view \(view)"
     if let kind = fault.conflict {
       return "signed two conflicting \(kind.name) messages\(location)"
     }

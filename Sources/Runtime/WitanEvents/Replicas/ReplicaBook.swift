@@ -41,23 +41,25 @@ public struct ReplicaBook: Sendable {
 
   public mutating func record(_ event: Event) {
     now = max(now, event.time)
-    switch event.kind {
-    case .networkBegan:
-      powerOfOne = max(1, event.value)
-      window = UInt64(event.hops)
-    case .machinePresent:
+    guard let content = event.content else { return }
+    snapshots[event.actor]?.record(content)
+    switch content {
+    case .networkBegan(let power, let size):
+      powerOfOne = max(1, power)
+      window = size
+    case .machinePresent(let name, _):
       roster.record(event)
-      snapshots[event.actor] = ReplicaSnapshot(name: event.subject.replica, window: window)
-    case .memberSeated:
-      if !seatings.isEmpty { seatings[seatings.count - 1].seating.seat(event) }
-    case .epochEntered:
-      let epoch = Epoch(event.value)
+      snapshots[event.actor] = ReplicaSnapshot(name: name, window: window)
+    case .memberSeated(let member, let power, let seat):
+      if !seatings.isEmpty {
+        seatings[seatings.count - 1].seating.add(member, with: power, at: seat)
+      }
+    case .epochEntered(let epoch, _):
       if epoch > seatings.last?.epoch ?? 0 || seatings.isEmpty {
         seatings.append((epoch, Seating()))
         if seatings.count > Self.rememberedEpochs { seatings.removeFirst() }
       }
-      snapshots[event.actor]?.record(event)
-    default: snapshots[event.actor]?.record(event)
+    default: break
     }
   }
 }
@@ -65,7 +67,7 @@ public struct ReplicaBook: Sendable {
 /// The members of an epoch with their voting power.
 public struct Seating: Sendable {
   /// The members, beginning with the leader of view 0.
-  private var lineUp: [(seat: UInt16, name: ReplicaID)] = []
+  private var lineUp: [(seat: Int, name: ReplicaID)] = []
   private var powers: [ReplicaID: VotingPower] = [:]
   private var total: VotingPower = 0
 
@@ -87,10 +89,10 @@ public struct Seating: Sendable {
     return members[order.leader(of: view).index]
   }
 
-  mutating func seat(_ event: Event) {
-    let power = VotingPower(min(event.value, VotingPower.totalLimit.rawValue - total.rawValue))
-    guard powers.updateValue(power, forKey: event.subject.replica) == nil else { return }
-    lineUp.append((event.hops, event.subject.replica))
+  mutating func add(_ member: ReplicaID, with claimed: VotingPower, at seat: Int) {
+    let power = VotingPower(min(claimed.rawValue, VotingPower.totalLimit.rawValue - total.rawValue))
+    guard powers.updateValue(power, forKey: member) == nil else { return }
+    lineUp.append((seat, member))
     total += power
   }
 }

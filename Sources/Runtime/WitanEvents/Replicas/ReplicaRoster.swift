@@ -33,12 +33,14 @@ public struct ReplicaRoster: Sendable {
   }
 
   public mutating func record(_ event: Event) {
-    if event.kind == .misbehaved, event.detail == ByzantineAct.isCorrupted.rawValue {
-      entries[event.actor]?.isByzantine = true
+    guard event.kind == .misbehaved || event.kind == .machinePresent else { return }
+    switch event.content {
+    case .misbehaved(.isCorrupted): entries[event.actor]?.isByzantine = true
+    case .machinePresent(let name, let isByzantine) where event.actor != .noNode:
+      entries[event.actor] = Entry(name: name, isByzantine: isByzantine)
+      end = max(end, Int(event.actor.rawValue) + 1)
+    default: break
     }
-    guard event.kind == .machinePresent, event.actor != .noNode else { return }
-    entries[event.actor] = Entry(name: event.subject.replica, isByzantine: event.detail != 0)
-    end = max(end, Int(event.actor.rawValue) + 1)
   }
 }
 

@@ -34,7 +34,7 @@ public struct ReplicaSnapshot: Sendable {
   /// Its part of a partitioned network.
   public private(set) var part: UInt64 = 0
   /// The number of parts.
-  public private(set) var parts: UInt16 = 1
+  public private(set) var parts = 1
   private var leader: ReplicaID?
   private var book: [SequenceNumber: ReplicaSlot] = [:]
   private let window: UInt64
@@ -51,49 +51,48 @@ public struct ReplicaSnapshot: Sendable {
 
   // MARK: Updates
 
-  mutating func record(_ event: Event) {
-    switch event.kind {
-    case .messageSent: vote(event, of: name)
-    case .messageReceived: vote(event, of: event.subject.replica)
+  mutating func record(_ event: ClusterEvent) {
+    switch event {
+    case .messageSent(let message, _): vote(message, of: name)
+    case .messageReceived(let message, let signer): vote(message, of: signer.replica)
     case .machineStarted, .machineResumed: standing = .running
     case .machineHalted: standing = .halted
     case .machineDied: standing = .down
-    case .machineParted:
-      part = event.value
-      parts = event.hops
-    case .epochEntered: epoch = Epoch(event.value)
-    case .viewEntered: enter(View(event.value), under: event.subject.replica)
-    case .viewAwaited:
-      view = View(event.value)
+    case .machineParted(let own, let count):
+      part = own
+      parts = count
+    case .epochEntered(let next, _): epoch = next
+    case .viewEntered(let next, let leader): enter(next, under: leader)
+    case .viewAwaited(let next):
+      view = next
       isActive = false
-    case .mempoolChanged: waiting = event.value
-    case .faultProved:
-      let culprit = event.subject.replica
-      if !convicted.contains(culprit) { convicted.append(culprit) }
-    default:
-      if let sequence = event.sequence { record(event, at: sequence) }
+    case .mempoolChanged(let requests, _): waiting = requests
+    case .faultProved(let conviction):
+      if !convicted.contains(conviction.culprit) { convicted.append(conviction.culprit) }
+    default: recordProgress(event)
     }
   }
 
-  private mutating func record(_ event: Event, at sequence: SequenceNumber) {
-    let inView = View(UInt64(event.hops))
-    switch event.kind {
-    case .proposalAccepted:
-      book[sequence, default: ReplicaSlot()].propose(event.value, in: inView)
+  private mutating func recordProgress(_ event: ClusterEvent) {
+    switch event {
+    case .proposalAccepted(let sequence, let digest, let inView):
+      book[sequence, default: ReplicaSlot()].propose(digest, in: inView)
       if view == inView, let leader { book[sequence]?.voteOfLeader(leader, in: view) }
-    case .proposalRefused: book[sequence]?.refuse()
-    case .prepared: book[sequence, default: ReplicaSlot()].prepare(in: inView)
-    case .decided: book[sequence, default: ReplicaSlot()].decide(event.value, in: inView)
-    case .executed:
-      book[sequence, default: ReplicaSlot()].execute(event.value)
+    case .proposalRefused(let sequence, _, _): book[sequence]?.refuse()
+    case .prepared(let sequence, _, let inView):
+      book[sequence, default: ReplicaSlot()].prepare(in: inView)
+    case .decided(let sequence, let digest, let inView, _):
+      book[sequence, default: ReplicaSlot()].decide(digest, in: inView)
+    case .executed(let sequence, let digest, _, _):
+      book[sequence, default: ReplicaSlot()].execute(digest)
       executed = sequence
-      block = event.value
-    case .checkpointReached: state = (sequence, event.value)
-    case .checkpointStable:
-      if sequence == executed { block = event.value }
+      block = digest
+    case .checkpointReached(let sequence, let root): state = (sequence, root)
+    case .checkpointStable(let sequence, let digest):
+      if sequence == executed { block = digest }
       settle(upTo: sequence)
-    case .stateInstalled: install(event.value, after: sequence)
-    case .stateRestored: restore(event.value, after: sequence)
+    case .stateInstalled(let sequence, let root): install(root, after: sequence)
+    case .stateRestored(let sequence, let root): restore(root, after: sequence)
     default: break
     }
   }
@@ -109,15 +108,15 @@ public struct ReplicaSnapshot: Sendable {
     }
   }
 
-  private mutating func vote(_ event: Event, of voter: ReplicaID) {
-    guard let kind = StatementKind(rawValue: event.detail), kind == .prepare || kind == .commit
+  private mutating func vote(_ message: MessageSummary, of voter: ReplicaID) {
+    guard let kind = message.kind, kind == .prepare || kind == .commit
     else { return }
     // Keep two windows of votes: a replica that is behind stores early votes.
-    guard let sequence = event.sequence, sequence > stable,
-      sequence <= stable.advanced(by: 2 * window)
+    guard let sequence = message.sequence, sequence > stable,
+      sequence <= stable.advanced(by: window).advanced(by: window)
     else { return }
     book[sequence, default: ReplicaSlot()].vote(
-      .init(kind: kind, view: View(UInt64(event.hops)), block: event.value), of: voter)
+      .init(kind: kind, view: message.view, block: message.digest), of: voter)
   }
 
   private mutating func settle(upTo sequence: SequenceNumber) {

@@ -21,7 +21,7 @@ public enum SuspicionReason: UInt8, Sendable, CaseIterable {
   /// The event's fields for a suspicion.
   static func code(of suspicion: Suspicion) -> (reason: SuspicionReason, measure: UInt64) {
     switch suspicion {
-    case .noProgress(let waited): (.noProgress, waited.rawValue)
+    case .noProgress(let waited): (.noProgress, Micros(waited).rawValue)
     case .refusedBlock(let reason): (.refusedBlock, UInt64(reason.code))
     case .equivocated: (.equivocated, 0)
     case .broke(let rejection): (.broke, UInt64(RefusalReason(rejection).rawValue))
@@ -117,8 +117,7 @@ public enum AskingOutcome: UInt8, Sendable, CaseIterable {
 public enum ReadKind: UInt8, Sendable, CaseIterable {
   /// From the latest executed state.
   case fast = 0
-  /// As a request, in the order of all requests.
-  case ordered = 1
+
   /// From a certified state after the event's value.
   case certified = 2
 }

@@ -41,8 +41,9 @@ package struct ClusterTimeline: EventView {
 
   package mutating func add(_ event: Event) {
     verdict.add(event)
-    guard event.kind != .textPiece else {
-      return texts[count]?.append(contentsOf: event.piece) ?? ()
+    let content = event.content
+    if case .textPiece(let piece) = content {
+      return texts[count]?.append(contentsOf: piece) ?? ()
     }
     count = count + 1
     end = event.time
@@ -51,7 +52,9 @@ package struct ClusterTimeline: EventView {
       row.event.subject = sent.actor
       row.since = sent.time
     }
-    if event.kind == .memberSeated { firstLeader = firstLeader ?? event.subject }
+    if case .memberSeated(let member, _, _) = content {
+      firstLeader = firstLeader ?? NodeID(member)
+    }
     if event.kind == .faultPlanned { texts[count] = [] }
     let isHidden =
       event.actor.rawValue >= Self.laneLimit && event.actor.rawValue < messages.roster.end
@@ -75,8 +78,8 @@ package struct ClusterTimeline: EventView {
       let value = event.kind.layout.value == "digest" ? event.value >> 32 : event.value
       let words = texts[row.number].map { String(decoding: $0, as: UTF8.self).onOneLine }
       return "\(event.time.rawValue) \(event.kind.name) \(event.actor) \(event.subject) "
-        + "\(event.sequence ?? 0) \(event.hops) \(value) \((row.since ?? event.time).rawValue) "
-        + (words ?? event.shortWords)
+        + "\(event.sequence ?? 0) \(event.extra) \(value) \((row.since ?? event.time).rawValue) "
+        + (words ?? event.content?.shortWords ?? "")
     }.joined(separator: "\n")
   }
 
@@ -90,8 +93,8 @@ package struct ClusterTimeline: EventView {
     }
     let violations = JSON.list(verdict.violations) {
       [
-        "time": .unsigned($0.event.value), "actor": .count($0.event.actor.rawValue),
-        "block": .unsigned($0.event.sequence?.rawValue ?? 0), "words": .string($0.text),
+        "time": .unsigned($0.time.rawValue), "actor": .count($0.node.rawValue),
+        "block": .unsigned($0.block?.rawValue ?? 0), "words": .string($0.text),
       ]
     }
     return [

@@ -21,39 +21,45 @@ package struct MessageTracker: Sendable {
   /// The number of machines of each replica.
   private var homes: [NodeID: Int] = [:]
   /// Sendings with copies under way, by their sender's name and their content.
-  private var open: [Event: [Sending]] = [:]
+  private var open: [Key: [Sending]] = [:]
+
+  private struct Key: Hashable {
+    let sender: NodeID
+    let message: MessageSummary
+  }
 
   /// For an arrival or a loss, returns the event of its sending.
   mutating func add(_ event: Event) -> Event? {
     roster.record(event)
-    let kind = Int(event.detail)
-    switch event.kind {
-    case .machinePresent: homes[event.subject, default: 0] += 1
-    case .messageSent:
+    switch event.content {
+    case .machinePresent(let name, _): homes[NodeID(name), default: 0] += 1
+    case .messageSent(let message, let receiver):
       let own = name(of: event.actor)
-      let copies =
-        event.subject == .noNode ? roster.end - (homes[own] ?? 0) : homes[event.subject] ?? 0
-      guard copies > 0, event.subject != own else { break }
-      counts[kind].sent += copies
-      open[key(event, own), default: []].append(Sending(event: event, copies: copies))
-    case .messageReceived, .messageLost:
-      // The subject is the signer, but any member may have forwarded the message.
-      var sending = settle(event, from: name(of: event.subject))
+      let copies = receiver == .noNode ? roster.end - (homes[own] ?? 0) : homes[receiver] ?? 0
+      guard copies > 0, receiver != own else { break }
+      counts[Int(message.kind?.rawValue ?? 0)].sent += copies
+      open[Key(sender: own, message: message), default: []].append(
+        Sending(event: event, copies: copies))
+    case .messageReceived(let message, let signer), .messageLost(let message, let signer):
+      // Any member may have forwarded the message.
+      var sending = settle(message, event, from: name(of: signer))
       for other in 0..<min(roster.end, 64) where sending == nil {
-        sending = settle(event, from: NodeID(other), isForwarded: true)
+        sending = settle(message, event, from: NodeID(other), isForwarded: true)
       }
       let fate = event.kind == .messageLost ? \Counts.lost : \.received
-      counts[kind][keyPath: sending == nil ? \.duplicates : fate] += 1
+      counts[Int(message.kind?.rawValue ?? 0)][keyPath: sending == nil ? \.duplicates : fate] += 1
       return sending
     default: break
     }
     return nil
   }
 
-  private mutating func settle(_ event: Event, from sender: NodeID, isForwarded: Bool = false)
+  private mutating func settle(
+    _ message: MessageSummary, _ event: Event, from sender: NodeID, isForwarded: Bool = false
+  )
     -> Event?
   {
-    let key = key(event, sender)
+    let key = Key(sender: sender, message: message)
     let receiver = name(of: event.actor)
     guard sender != receiver, var sendings = open.removeValue(forKey: key) else { return nil }
     defer { open[key] = sendings.isEmpty ? nil : sendings }
@@ -74,12 +80,4 @@ package struct MessageTracker: Sendable {
 
   private func name(of node: NodeID) -> NodeID { roster.name(of: node).map { NodeID($0) } ?? node }
 
-  private func key(_ event: Event, _ sender: NodeID) -> Event {
-    var key = event
-    key.kind = .messageSent
-    key.time = 0
-    key.actor = sender
-    key.subject = .noNode
-    return key
-  }
 }

@@ -2,6 +2,14 @@ import Witan
 
 /// The checkers' verdict on a recorded run, with which each of its views opens.
 package struct RecordedJudgement: EventView {
+  package struct Finding {
+    package let time: Micros
+    package let node: NodeID
+    package let block: SequenceNumber?
+    package let isSafety: Bool
+    package let text: String
+  }
+
   /// An event with the text that follows it.
   private var entries: [(event: Event, text: [UInt8])] = []
 
@@ -14,12 +22,12 @@ package struct RecordedJudgement: EventView {
   package init() {}
 
   package mutating func add(_ event: Event) {
-    guard event.kind == .textPiece else {
+    guard Self.sources.contains(event.kind), case .textPiece(let piece) = event.content else {
       isReading =
         Self.sources.contains(event.kind) && event.kind != .faultPlanned && entries.count < 2_000
       return isReading ? entries.append((event, [])) : ()
     }
-    if isReading { entries[entries.count - 1].text += event.piece }
+    if isReading { entries[entries.count - 1].text += piece }
   }
 
   private func entries(of kind: EventKind) -> [(event: Event, text: String)] {
@@ -27,7 +35,14 @@ package struct RecordedJudgement: EventView {
   }
 
   /// Those of safety come first.
-  package var violations: [(event: Event, text: String)] { entries(of: .violationFound) }
+  package var violations: [Finding] {
+    entries(of: .violationFound).compactMap { event, text in
+      guard case .violationFound(let block, let time, let isSafety) = event.content else {
+        return nil
+      }
+      return Finding(time: time, node: event.actor, block: block, isSafety: isSafety, text: text)
+    }
+  }
 
   package var scenario: String? { entries(of: .scenarioRun).first?.text }
 
@@ -36,9 +51,11 @@ package struct RecordedJudgement: EventView {
 
   /// The first violation; nil if there is none.
   package var headline: String? {
-    let exceedsFaultBound = entries(of: .scenarioRun).contains { $0.event.detail != 0 }
+    let exceedsFaultBound = entries(of: .scenarioRun).contains {
+      $0.event.content == .scenarioRun(exceedsFaultBound: true)
+    }
     return violations.first.map {
-      Self.headline($1, isSafety: $0.detail != 0, exceedsFaultBound: exceedsFaultBound)
+      Self.headline($0.text, isSafety: $0.isSafety, exceedsFaultBound: exceedsFaultBound)
     }
   }
 

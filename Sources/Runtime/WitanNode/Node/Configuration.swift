@@ -32,10 +32,9 @@ public struct NodeConfiguration: Sendable {
   /// The absolute path of the Z3 library for each version that the network uses or will use, besides the one
   /// that this program has loaded.
   public var solvers: [SolverVersion: String] = [:]
-  /// Creates a ``NodeResponder``, if the application can't answer all questions at once. The responder
-  /// calls `wake`, on any thread, when it has delayed responses.
-  public var responder: (@Sendable (_ wake: @escaping @Sendable () -> Void) -> any NodeResponder)?
-  /// Further questions that clients may ask this node with `ByteClient.ask`, by method. Each handler
+  /// Sends requests with the node's own key.
+  public var agent: (any NodeAgent)?
+  /// Further questions that clients may ask this node with `ApplicationClient.askNodes`, by method. Each handler
   /// gets up to 400 bytes from any stranger, runs on the replica's thread, and returns nil if it has
   /// no answer yet.
   public var questions: [String: @Sendable ([UInt8]) -> [UInt8]?] = [:]

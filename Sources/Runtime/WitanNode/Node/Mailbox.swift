@@ -8,7 +8,7 @@ final class Mailbox: Sendable {
     case checked([Checked])
     /// A signed request that didn't come over a connection.
     case submitted(Verified<Request>)
-    /// A ruling or an inspection is ready.
+    /// An inspection is waiting.
     case wake
     /// A write to the disk failed, and the node has to end.
     case failed(any Error)

@@ -1,16 +1,7 @@
 import Witan
 import WitanText
 
-extension Node where App: Deployment {
-  /// Has no side effects. Throws if the configuration can't work, or the genesis is of another
-  /// application.
-  public convenience init<Rules: ReplicatedApplication>(
-    _ application: Rules, _ configuration: NodeConfiguration
-  ) throws
-  where App == Deployed<Rules> {
-    let revision = Int(configuration.genesis.parameters.revision)
-    try self.init(Deployed(application, revision: revision), configuration)
-  }
+extension Node {
 
   /// Reads this node's latest executed state, which may be behind that of others. All tables can be read.
   ///
@@ -29,11 +20,18 @@ extension Node where App: Deployment {
   }
 
   /// All events after a cursor, as soon as this node has their state certified.
-  public func events(after cursor: EventCursor) -> EventFeed<App.App.Event> {
+  public func events(after cursor: EventCursor) -> EventFeed<App.Event> {
     EventFeed(after: cursor) { [self] cursor in
-      guard let state = try await retainedState(isCertified: true), state.block >= cursor.block
-      else { return nil }
-      return try state.read { _ in try state.map.events(after: cursor) { _ in true } }
+      if let state = try await retainedState(isCertified: true), state.block >= cursor.block,
+        let batch: EventBatch<App.Event> = try state.read({ _ in
+          try state.map.events(after: cursor) { _ in true }
+        }),
+        batch.cursor > cursor
+      {
+        return batch
+      }
+      try await Task.sleep(for: .milliseconds(100))
+      return nil
     }
   }
 
@@ -56,11 +54,11 @@ private final class RetainedState: Sendable {
   let block: SequenceNumber
   private let release: @Sendable (_ isDamaged: Bool) -> Void
 
-  init?<App: Deployment>(of host: inout Host<App>, isCertified: Bool, in node: Node<App>) {
-    guard let (application, block, root) = host.retainState(isCertified: isCertified) else {
+  init?<App>(of host: inout Host, isCertified: Bool, in node: Node<App>) {
+    guard let (state, block, root) = host.retainState(isCertified: isCertified) else {
       return nil
     }
-    map = application.state
+    map = state
     self.block = block
     release = { isDamaged in node.enqueue { $0.release(root, isDamaged: isDamaged) } }
   }

@@ -7,20 +7,26 @@ import WitanText
 /// let node = try Node(Guestbook(), configuration)  // no side effects yet
 /// try await node.run()                             // until the task is cancelled
 /// ```
-public final class Node<App: Replicated>: Sendable {
-  private let application: App
+public final class Node<App: ReplicatedApplication>: Sendable {
+  private let application: Deployment
+  private let solver: (any NodeSolver)?
   private let configuration: NodeConfiguration
   let identity: ReplicaID
   /// Most requests arrive twice: from their client, and in a block.
   private let verified = VerificationCache(capacity: 1 << 16)
   private let mailbox = Mailbox()
   private let published = PublishedState()
-  private let inspections = Inspections<App>()
+  private let inspections = Inspections()
 
-  /// Throws if the configuration can't work. `application` is in its first state, as named by the
-  /// genesis.
-  public init(_ application: App, _ configuration: NodeConfiguration) throws(Diagnostic) {
-    try configuration.genesis.require(application: application.applicationName)
+  /// Has no side effects. Throws if the configuration can't work, or the genesis is of another application.
+  public convenience init(_ application: App, _ configuration: NodeConfiguration) throws {
+    try configuration.genesis.require(application: App.settings.name)
+    try self.init(
+      from: Deployment(application, revision: Int(configuration.genesis.parameters.revision)),
+      configuration)
+  }
+
+  package init(from application: Deployment, _ configuration: NodeConfiguration) throws {
     let identity = try configuration.id
     guard
       configuration.genesis.mayLackFirstState(application)
@@ -30,8 +36,7 @@ public final class Node<App: Replicated>: Sendable {
         "the application's first state isn't the one that the genesis names",
         remedy: "start it as the other members do")
     }
-    var configuration = configuration
-    try (application as? any Deployment)?.addWorkers(to: &configuration)
+    solver = try configuration.makeSolver(for: application)
     self.application = application
     self.configuration = configuration
     self.identity = identity
@@ -85,12 +90,15 @@ public final class Node<App: Replicated>: Sendable {
       application: application)
     let transport = try configuration.makeTransport()
     let mailbox = mailbox
-    let address = try transport.start { mailbox.append($0) }
+    let address = try transport.start { [published] events in
+      mailbox.append(published.answerDuringMigration(events, over: transport))
+    }
     defer { transport.stop() }
     configuration.log(.notice, "\(identity) of \(configuration.genesis.name) listens at \(address)")
     published.update { $0.address = address }
     let loop = try ReplicaLoop(
-      host, worker, configuration, transport: transport, mailbox: mailbox, published: published,
+      host, worker, solver, configuration, transport: transport, mailbox: mailbox,
+      published: published,
       inspections: inspections)
     try loop.run(replacingJournal: records?.isEmpty ?? true)
   }
@@ -127,7 +135,7 @@ public final class Node<App: Replicated>: Sendable {
   /// Runs `body` on the replica's thread, and waits for its result. Nil if that thread doesn't
   /// answer in time. Votes wait meanwhile, so `body` should only copy values.
   package func inspect<Value: Sendable>(
-    within time: Micros = .seconds(2), _ body: @escaping @Sendable (inout Host<App>) -> Value
+    within time: Micros = .seconds(2), _ body: @escaping @Sendable (inout Host) -> Value
   ) -> Value? {
     let result = ConditionLock<Value?>(nil)
     guard status.isRunning, inspections.count < 256 else { return nil }
@@ -136,16 +144,12 @@ public final class Node<App: Replicated>: Sendable {
   }
 
   func enqueue(
-    _ body: @escaping @Sendable (inout Host<App>) -> Void,
+    _ body: @escaping @Sendable (inout Host) -> Void,
     orElse cancel: @escaping @Sendable () -> Void = {}
   ) {
     inspections.append((body, cancel))
     mailbox.append(.wake)
   }
-
-  /// A copy of the application in its latest executed state, or nil if the node doesn't run. Blocks for
-  /// up to two seconds. A `ReplicatedApplication` has ``read(_:)`` instead.
-  public var latest: App? { inspect { $0.application } }
 
   /// Passes a request to this replica and to all others, as its client would.
   package func submit(_ request: Verified<Request>) { mailbox.append(.submitted(request)) }

@@ -7,13 +7,13 @@ package protocol NodeObserver: Sendable {
   func received(_ message: Message)
   func performs(_ action: HostAction)
   /// The host's application is in the state after this block.
-  func executed(_ execution: Execution, with results: [[UInt8]], on host: Host<some Replicated>)
+  func executed(_ execution: Execution, with results: [[UInt8]], on host: Host)
 }
 
 /// Closures of other threads that wait for a look at the host.
-final class Inspections<App: Replicated>: Sendable {
+final class Inspections: Sendable {
   /// `cancel` is called instead of `run` if the node has stopped.
-  typealias Inspection = (run: @Sendable (inout Host<App>) -> Void, cancel: @Sendable () -> Void)
+  typealias Inspection = (run: @Sendable (inout Host) -> Void, cancel: @Sendable () -> Void)
 
   private let waiting = Mutex<[Inspection]?>([])
 

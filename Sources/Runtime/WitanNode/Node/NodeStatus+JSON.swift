@@ -10,12 +10,13 @@ extension NodeStatus {
       "executed": .unsigned(executed.rawValue), "stable": .unsigned(stable.rawValue),
       "connected": .array(connected.sorted().map { .count($0.rawValue) }),
       "waitingRequests": .count(waitingRequests), "votes": .bool(votes),
+      "migration": .optional(migration, JSON.count),
       "solverProblem": .optional(solverProblem, JSON.string),
       "executedRequests": .unsigned(metrics.executedRequests),
       "fetchedBytes": .unsigned(metrics.fetchedBytes),
       "viewChanges": .unsigned(metrics.viewChanges),
       "journalWrites": .unsigned(metrics.journalWrites),
-      "journalMillis": .number(Double(metrics.journalTime.rawValue) / 1e3),
+      "journalMillis": .number(Double(Micros(metrics.journalTime).rawValue) / 1e3),
     ]
   }
 }

@@ -27,6 +27,8 @@ public struct NodeStatus: Sendable {
   /// Whether the state is damaged or outdated. The node has to fetch it before it can answer clients
   /// and vote for checkpoints.
   public internal(set) var lacksState = false
+  /// The revision to which the node is migrating its state. It does nothing else meanwhile.
+  public internal(set) var migration: Int?
   /// Whether the members' states differ, and no quorum has the same one.
   public internal(set) var isSplit = false
   /// Whether the present members know the replica by its ID and key, and it is neither a learner nor following.
@@ -50,7 +52,7 @@ public struct NodeMetrics: Hashable, Sendable {
   public internal(set) var viewChanges: UInt64 = 0
   public internal(set) var journalWrites: UInt64 = 0
   /// The total duration of these writes.
-  public internal(set) var journalTime: Micros = 0
+  public internal(set) var journalTime: Duration = .zero
 }
 
 extension NodeStatus {
@@ -72,7 +74,7 @@ extension NodeStatus {
       ("fetched_bytes", "Bytes of state fetched from peers.", metrics.fetchedBytes),
       ("view_changes", "Views entered, including regular turns.", metrics.viewChanges),
       ("journal_writes", "Synced writes to the journal.", metrics.journalWrites),
-      ("journal_microseconds", "Duration of these writes.", metrics.journalTime.rawValue),
+      ("journal_microseconds", "Duration of these writes.", Micros(metrics.journalTime).rawValue),
     ]
   }
 
@@ -83,6 +85,7 @@ extension NodeStatus {
       ("last_block", "The last executed block.", executed.rawValue),
       ("connected_replicas", "Other replicas with a connection.", UInt64(connected.count)),
       ("waiting_requests", "Requests in the mempool.", UInt64(waitingRequests)),
+      ("migrating", "Whether the node is migrating its state.", migration == nil ? 0 : 1),
       ("votes", "Whether the replica votes.", votes ? 1 : 0),
     ]
   }
@@ -96,6 +99,23 @@ final class PublishedState: Sendable {
   var status: NodeStatus { state.withLock { $0.status } }
 
   func update(_ body: (inout NodeStatus) -> Void) { state.withLock { body(&$0.status) } }
+
+  /// While a migration occupies the replica's thread, answers questions for the status on the calling one.
+  /// Returns the other events.
+  func answerDuringMigration(_ events: [TransportEvent], over transport: any Transport)
+    -> [TransportEvent]
+  {
+    guard state.withLock({ $0.status.migration != nil }) else { return events }
+    return events.filter { event in
+      guard case .frame(let frame, .client(let connection)) = event, NodeQuestion.isQuestion(frame),
+        let (id, question) = NodeQuestion.read(frame), question.method == "status"
+      else { return true }
+      transport.send([
+        OutgoingFrame(NodeQuestion.answer(status.json, to: id), to: .client(connection))
+      ])
+      return false
+    }
+  }
 
   /// Returns false if the node has run before.
   func begin() -> Bool {

@@ -3,20 +3,21 @@ import WitanText
 
 /// Runs a host on the calling thread. This thread never waits for the disk, the network or many
 /// signature checks.
-final class ReplicaLoop<App: Replicated> {
-  private var host: Host<App>
+final class ReplicaLoop {
+  private var host: Host
   private let storage: PatientStorage
   private let worker: ConditionLock<StateWorker<PatientStorage>>
   private let log: LogFunction
   private let transport: any Transport
   private let mailbox: Mailbox
   private let published: PublishedState
-  private let inspections: Inspections<App>
+  private let inspections: Inspections
   private let observer: (any NodeObserver)?
-  private var responder: (any NodeResponder)?
-  private var solver: SolverVersion?
+  private var agent: (any NodeAgent)?
+  private let solver: (any NodeSolver)?
+  private var solverProblem: String?
   private let signer: Signer
-  /// The time at which the responder is asked for a request.
+  /// The time at which the agent is asked for a request.
   private var requestDue: Micros?
   private let handlers: [String: @Sendable ([UInt8]) -> [UInt8]?]
   /// Writes to the journal and the archive, in order.
@@ -28,14 +29,6 @@ final class ReplicaLoop<App: Replicated> {
   /// Answers queries, which may read many rows.
   private let answerers: WorkerPool
   private let checkers: WorkerPool
-  private let checkerCount: Int
-  /// Frames to check after this turn's actions.
-  private var unchecked: [Unchecked] = []
-  /// The number of frames that the checkers have.
-  private var checking = 0
-  /// The number of votes that this thread may still check in this turn. Other frames count as several.
-  private var ownChecks = 0
-  private var clients = ClientConnections()
   private var outgoing: [OutgoingFrame] = []
   private var connected: Set<ReplicaID> = []
   /// Limits the log's lines about connections.
@@ -54,9 +47,9 @@ final class ReplicaLoop<App: Replicated> {
   private var admitted: Epoch = 0
 
   init(
-    _ host: Host<App>, _ worker: StateWorker<PatientStorage>,
-    _ configuration: NodeConfiguration, transport: any Transport,
-    mailbox: Mailbox, published: PublishedState, inspections: Inspections<App>
+    _ host: Host, _ worker: StateWorker<PatientStorage>,
+    _ solver: (any NodeSolver)?, _ configuration: NodeConfiguration, transport: any Transport,
+    mailbox: Mailbox, published: PublishedState, inspections: Inspections
   ) throws(Diagnostic) {
     self.host = host
     storage = worker.store
@@ -68,21 +61,21 @@ final class ReplicaLoop<App: Replicated> {
     owner = Journal.Owner(genesis: configuration.genesis.digest, replica: host.replica.id).record
     self.inspections = inspections
     observer = configuration.observer
-    responder = configuration.responder? { mailbox.append(.wake) }
+    agent = configuration.agent
+    self.solver = solver
     handlers = configuration.questions
     signer = Signer(configuration.key)
-    requestDue = responder == nil ? nil : 0
-    self.host.delegated = .all
-    self.host.solvers = responder?.solvers
+    requestDue = agent == nil ? nil : 0
+    self.host.delegated = [.judging, .blocks]
+    self.host.solvers = solver?.versions
+    self.host.solverRunsAtOnce = solver?.width ?? 1
     self.host.auditPeriod = configuration.auditPeriod
-    checkerCount = max(1, configuration.checkingThreads ?? SystemThread.processors)
+    self.host.checkingThreads = configuration.checkingThreads ?? SystemThread.processors
     journal = try WorkerPool(threads: 1)
     answerers = try WorkerPool(threads: 1)
     states = try WorkerPool(threads: 1)
     readers = try WorkerPool(threads: 1)
-    checkers = try WorkerPool(threads: checkerCount)
-    // Enough that no thread runs out of work during a turn of the loop.
-    self.host.checksAtOnce = 64 * checkerCount
+    checkers = try WorkerPool(threads: self.host.checkingThreads)
   }
 
   /// Returns when the node has to stop. Throws if a write failed.
@@ -96,22 +89,27 @@ final class ReplicaLoop<App: Replicated> {
     }
     performActions()
     while true {
-      for event in mailbox.take(until: requestDue.map { min($0, host.alarm ?? $0) } ?? host.alarm) {
+      for event in mailbox.take(
+        until: requestDue.map { min($0, host.engine.alarm ?? $0) } ?? host.engine.alarm)
+      {
         switch event {
-        case .received(let events): handle(events)
+        case .received(let events):
+          if writeBegan != nil, published.status.isDiskFull {
+            host.handle(.diskFull, at: SystemClock.now)
+          }
+          for event in events { handle(event) }
         case .host(let event): handle(event)
         case .checked(let frames):
-          checking -= frames.count
           for frame in frames { handle(frame) }
         case .submitted(let request):
           host.handle(.request(request), at: SystemClock.now)
           send(.request(request.value), to: nil)
-        case .wake: resume()
+        case .wake: for inspection in inspections.take() { inspection.run(&host) }
         case .failed(let error): throw error
         case .stop: return
         }
       }
-      if let alarm = host.alarm, alarm <= SystemClock.uptime {
+      if let alarm = host.engine.alarm, alarm <= SystemClock.uptime {
         host.handle(.alarm, at: SystemClock.now)
       }
       if let requestDue, requestDue <= SystemClock.uptime { submitOwnRequest() }
@@ -123,7 +121,7 @@ final class ReplicaLoop<App: Replicated> {
     let now = SystemClock.now
     requestDue = now.uptime + .milliseconds(250)
     guard !host.replica.lacksState,
-      let operations = responder?.nextRequest(to: host.application, at: now.timeOfDay),
+      let operations = agent?.nextRequest(on: host, at: now.timeOfDay),
       !operations.isEmpty
     else { return }
     let request = Request(
@@ -133,45 +131,25 @@ final class ReplicaLoop<App: Replicated> {
     if let verified = try? host.verifier.verify(request) { mailbox.append(.submitted(verified)) }
   }
 
-  private func resume() {
-    for response in responder?.resume({ host.respond(to: $0) }) ?? [] {
-      host.handle(.response(response), at: SystemClock.now)
-    }
-    for inspection in inspections.take() { inspection.run(&host) }
-  }
-
   private func handle(_ event: HostEvent) {
     switch event {
     case .written, .archived:
       metrics.journalWrites += 1
-      metrics.journalTime = metrics.journalTime + (SystemClock.uptime - (writeBegan.take() ?? 0))
+      metrics.journalTime += Duration(SystemClock.uptime - (writeBegan.take() ?? 0))
     default: break
     }
     host.handle(event, at: SystemClock.now)
   }
 
   private func handle(_ checked: Checked) {
-    if let (key, connection) = checked.client, let (number, isQuery) = checked.call {
-      clients.add(.init(key: key, number: number, isQuery: isQuery), from: connection)
-    }
     if case .chunk(let chunk)? = checked.message {
       metrics.fetchedBytes += UInt64(chunk.body.byteCount)
     }
     if let observer, let message = checked.message { observer.received(message) }
-    if responder != nil, let signed = checked.message?.signed {
-      responder?.observe(.received(signed), at: SystemClock.timeOfDay)
+    if agent != nil, let signed = checked.message?.signed {
+      agent?.observe(.received(signed), on: &host, at: SystemClock.timeOfDay)
     }
     host.handle(.checked(checked), at: SystemClock.now)
-  }
-
-  /// While the disk is full or hangs, frames are dropped: the records that they cause would fill the
-  /// memory. The replica catches up later.
-  private func handle(_ events: [TransportEvent]) {
-    let isStalled = isDiskHanging || (writeBegan != nil && published.status.isDiskFull)
-    for event in events {
-      if isStalled, case .frame(_, from: .replica) = event { continue }
-      handle(event)
-    }
   }
 
   private func handle(_ event: TransportEvent) {
@@ -179,14 +157,17 @@ final class ReplicaLoop<App: Replicated> {
     case .frame(let frame, .client(let connection)) where NodeQuestion.isQuestion(frame):
       guard questions.take(at: SystemClock.uptime), let (id, question) = NodeQuestion.read(frame)
       else { return }
-      let answer = Array((["id": .unsigned(id), "result": result(of: question)] as JSON).text.utf8)
+      let answer = NodeQuestion.answer(result(of: question), to: id)
       _ = questions.charge(NodeQuestion.surcharge(for: answer), at: SystemClock.uptime)
       outgoing.append(OutgoingFrame(answer, to: .client(connection)))
     case .frame(let frame, let source):
-      metrics.receivedFrames += 1
-      if case .client(let connection) = source { clients.open(connection) }
+      if case .replica = source, host.engine.isStalled {
+        metrics.droppedFrames += 1
+      } else {
+        metrics.receivedFrames += 1
+      }
       host.handle(.frame(frame, from: source), at: SystemClock.now)
-    case .clientLeft(let connection): clients.remove(connection)
+    case .clientLeft(let connection): host.handle(.clientLeft(connection), at: SystemClock.now)
     case .connected(let id):
       connected.insert(id)
       if connectionLines.take(at: SystemClock.uptime) { log(.info, "\(id) is connected") }
@@ -211,16 +192,11 @@ final class ReplicaLoop<App: Replicated> {
   // MARK: Actions
 
   private func performActions() {
-    ownChecks = 64
     while let action = host.next() { perform(action) }
-    if !outgoing.isEmpty {
-      metrics.sentFrames += UInt64(outgoing.count)
-      transport.send(exchange(&outgoing, with: []))
-    }
-    if !unchecked.isEmpty { submitChecks(exchange(&unchecked, with: [])) }
+    flush()
     admitMembers()
     watchDisk()
-    followSolver()
+    watchSolver()
     let replica = host.replica
     published.update { status in
       status.replica = replica.id
@@ -236,14 +212,21 @@ final class ReplicaLoop<App: Replicated> {
       status.hasSeat = replica.hasVotingPower
       status.isDiskHanging = isDiskHanging
       status.waitingRequests = host.waitingRequests
-      status.solverProblem = responder?.problem
+      status.solverProblem = solverProblem
+      status.migration = nil
       status.metrics = metrics
     }
   }
 
+  private func flush() {
+    guard !outgoing.isEmpty else { return }
+    metrics.sentFrames += UInt64(outgoing.count)
+    transport.send(exchange(&outgoing, with: []))
+  }
+
   private func watchDisk() {
     let wasHanging = isDiskHanging
-    isDiskHanging = writeBegan.map { SystemClock.uptime - $0 > .seconds(5) } ?? false
+    isDiskHanging = host.isDiskHanging
     guard isDiskHanging, !wasHanging, !published.status.isDiskFull else { return }
     log(.error, "a write has taken five seconds: the node doesn't vote until it ends")
   }
@@ -257,25 +240,6 @@ final class ReplicaLoop<App: Replicated> {
     }
     transport.limitRequests(to: Int(verifier.parameters.requestByteLimit))
     admitted = verifier.latestEpoch
-  }
-
-  /// Waking two threads takes longer than a few signatures. And votes that are checked one after the other
-  /// reach their quorum before the last ones are checked.
-  private func check(_ frame: Unchecked) {
-    guard ownChecks > 0, frame.isVote || checking == 0 && frame.byteCount < 4_096 else {
-      return unchecked.append(frame)
-    }
-    ownChecks -= frame.isVote ? 1 : 8 + frame.byteCount / 128
-    handle(frame.checked())
-  }
-
-  private func submitChecks(_ frames: [Unchecked]) {
-    checking += frames.count
-    let share = min(16, (frames.count + checkerCount - 1) / checkerCount)
-    for start in stride(from: 0, to: frames.count, by: share) {
-      let part = frames[start..<min(start + share, frames.count)]
-      checkers.submit { [mailbox] in mailbox.append(.checked(part.map { $0.checked() })) }
-    }
   }
 
   private func perform(_ action: HostAction) {
@@ -298,45 +262,47 @@ final class ReplicaLoop<App: Replicated> {
       }
     case .work(let job, let delay):
       submit(to: states) { [worker] in
-        SystemClock.sleep(for: delay)
+        SystemClock.sleep(for: Micros(delay))
         return .worked(try worker.enter { worker in Result { try worker.perform(job) } }.get())
       }
     case .read(let request): submit(to: readers) { request.read() }
     case .send(let message, let replica): send(message, to: replica)
-    case .reply(let reply):
-      send(reply.encoded, for: .init(key: reply.body.client, number: reply.body.number))
-    case .answer(let answer):
-      let body = answer.body
-      send(answer.encoded, for: .init(key: body.client, number: body.number, isQuery: true))
-    case .check(let frame): check(frame)
+    case .reply(let reply, let connections): send(reply.encoded, over: connections)
+    case .answer(let answer, let connections): send(answer.encoded, over: connections)
+    case .check(let frame): handle(frame.checked())
+    case .checkInBackground(let frames):
+      checkers.submit { [mailbox] in mailbox.append(.checked(frames.map { $0.checked() })) }
+    case .query(let job): submit(to: answerers) { job.answer() }
+    case .solve(let run): solver?.begin(run) { [mailbox] in mailbox.append(.host($0)) }
     case .ask(let question): ask(question)
     case .report(let report): record(report)
     }
   }
 
+  /// The questions pass through here only so that the observer and the agent see the responses.
   private func ask(_ question: Question) {
-    if case .query = question, let answer = host.detach(question) {
-      return answerers.submit { [mailbox] in
-        if let response = answer() { mailbox.append(.host(.response(response))) }
+    guard let response = host.respond(to: question) else { return }
+    switch (question, response) {
+    case (.execute(let execution), .executed(let result)):
+      if execution.terms != nil, published.status.migration != nil {
+        log(.notice, "the migration has ended: revision \(host.application.revision) is in effect")
       }
-    }
-    followSolver()
-    let response =
-      responder == nil
-      ? host.respond(to: question)
-      : responder?.respond(to: question) { host.respond(to: $0) }
-    guard let response else { return }
-    if case .execute(let execution) = question, case .executed(let result) = response {
       observer?.executed(execution, with: result.results, on: host)
-      responder?.observe(.executed(execution, host.application), at: SystemClock.timeOfDay)
+      agent?.observe(.executed(execution), on: &host, at: SystemClock.timeOfDay)
+    case (.validate(let block), .validated(_, .invalid)):
+      agent?.observe(.refused(block), on: &host, at: SystemClock.timeOfDay)
+    default: break
     }
     host.handle(.response(response), at: SystemClock.now)
   }
 
-  private func followSolver() {
-    guard case let needed = host.replica.parameters.solver, solver != needed else { return }
-    solver = needed
-    responder?.use(needed)
+  private func watchSolver() {
+    guard solver != nil, case let problem = host.solverProblem, problem != solverProblem else {
+      return
+    }
+    solverProblem = problem
+    guard let problem else { return log(.notice, "this node judges claims again") }
+    log(.error, "this node judges no claims: \(problem)")
   }
 
   private func write(_ work: @escaping @Sendable () throws -> HostEvent) {
@@ -363,8 +329,8 @@ final class ReplicaLoop<App: Replicated> {
     outgoing.append(OutgoingFrame(bytes, to: .replica(receiver), isBulk: isBulk))
   }
 
-  private func send(_ frame: [UInt8], for call: ClientConnections.Call) {
-    for connection in clients.takeReceivers(for: call) {
+  private func send(_ frame: [UInt8], over connections: [UInt64]) {
+    for connection in connections {
       outgoing.append(OutgoingFrame(frame, to: .client(connection)))
     }
   }
@@ -376,7 +342,11 @@ final class ReplicaLoop<App: Replicated> {
       metrics.executedRequests += UInt64(execution.requests.count)
     case .enteredView(_, let view, _) where view > 0: metrics.viewChanges += 1
     case .rejected: metrics.refusedFrames += 1
-    case .evidence(let proof): responder?.observe(.found(proof), at: SystemClock.timeOfDay)
+    case .evidence(let proof): agent?.observe(.found(proof), on: &host, at: SystemClock.timeOfDay)
+    case .migrating(let revision):
+      // The other replicas may need this one's votes to begin their own migrations.
+      flush()
+      published.update { $0.migration = revision }
     case .outdated(let lack): mailbox.append(.failed(lack))
     default: break
     }

@@ -36,6 +36,8 @@ extension Report {
         .critical,
         "\(split); compare two data folders with witan node inspect, and correct the program"
       )
+    case .migrating(let revision):
+      return (.notice, "migrates the state to revision \(revision); clients wait meanwhile")
     case .outdated: return nil
     case .failedMigration(let reason):
       return (

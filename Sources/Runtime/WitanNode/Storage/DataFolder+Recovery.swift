@@ -82,7 +82,7 @@ extension DataFolder {
   /// Fills this folder, which must be new, for any one member of a successor network, and returns that
   /// network's genesis. The others begin with empty folders, and fetch the state.
   public func recover(
-    _ succession: Succession, with application: some Replicated, members: [Member]? = nil,
+    _ succession: Succession, with application: Deployment, members: [Member]? = nil,
     adjusting adjust: (inout Parameters) -> Void = { _ in }
   ) throws -> Genesis {
     try succession.check(application)

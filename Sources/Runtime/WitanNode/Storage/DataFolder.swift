@@ -154,14 +154,14 @@ public final class DataFolder: NodeStorage {
   }
 
   /// Each run begins a new part, so that a large or damaged archive never delays a start.
-  public func archive(_ records: [[UInt8]], until end: Micros) throws {
+  public func archive(_ records: [[UInt8]], until end: Timestamp) throws {
     let day = end.rawValue / Self.day.rawValue
     try state.withLock { state in
       if let part = state.archive, part.day == day, part.records.size < Self.archivePartBytes {
         return try part.records.append(records)
       }
       let parts = try archiveParts()
-      let today = SystemClock.timeOfDay.rawValue / Self.day.rawValue
+      let today = SystemClock.timeOfDay.day
       var room = archiveBytes - Self.archivePartBytes
       for part in parts.sorted(by: { $0.number > $1.number }) {
         room -= witan_stat(part.path).size

@@ -22,5 +22,5 @@ public protocol NodeStorage: PageStore {
   /// a window, and are encoded one by one.
   func replaceJournal(with records: some Sequence<[UInt8]> & Sendable) throws -> Int
   /// Appends records to the archive, which keeps them until this time of day.
-  func archive(_ records: [[UInt8]], until end: Micros) throws
+  func archive(_ records: [[UInt8]], until end: Timestamp) throws
 }

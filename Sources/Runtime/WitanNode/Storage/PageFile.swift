@@ -33,7 +33,7 @@ public final class PageFile: PageStore {
   /// Opens the file, or creates it. Other processes may read it meanwhile, but this process must not
   /// open it twice.
   public init(
-    _ path: String, isReadOnly: Bool = false, compactingAfter delay: Micros = .seconds(20)
+    _ path: String, isReadOnly: Bool = false, compactingAfter delay: Duration = .seconds(20)
   )
     throws
   {
@@ -45,7 +45,7 @@ public final class PageFile: PageStore {
     defer { witan_free(target) }
     let path = target.flatMap { isLink ? String(cString: $0) : nil } ?? path
     self.path = path
-    compactionDelay = delay
+    compactionDelay = Micros(delay)
     guard !isReadOnly else {
       try database.withLock { $0 = try PageDatabase(path, isReadOnly: true) }
       return

@@ -59,7 +59,7 @@ package enum ClientCommand {
       Example("witan client --cluster net status --json", "prints them as JSON Lines"),
     ]
   ) { _, options, output in
-    let client = try options.byteClient()
+    let client = try options.client(of: NoApplication.self)
     // Members that don't answer are a result, and not an error.
     let statuses = try ClientOptions().wait {
       await client.statuses(within: min(options.timeout, .seconds(2)))
@@ -89,11 +89,15 @@ package enum ClientCommand {
           number("stable", "checkpoint"), number("waitingRequests", "waiting"),
           number("executedRequests", "requests"),
           Fact("fetchedBytes", status?["fetchedBytes"] ?? nil),
+          Fact("migration", status?["migration"] ?? nil),
           Fact("solverProblem", status?["solverProblem"] ?? nil),
           Fact("toleratedFailures", .optional(tolerated) { .count($0) }),
         ]
       })
     for id in replicas {
+      if let revision = statuses[id]?["migration"]?.unsigned {
+        output.line("\(id) is migrating its state to revision \(revision).")
+      }
       if let problem = statuses[id]?["solverProblem"]?.string {
         output.line("\(id) judges no claims: \(problem.harmless)")
       }

@@ -81,26 +81,17 @@ package struct ClientOptions: Sendable {
   }
 
   package func client<App>(of _: App.Type) throws -> ApplicationClient<App> {
-    try network().genesis.require(application: App.name)
-    // `wait` ends a call, with a better message.
-    return ApplicationClient(try byteClient(proving: Deployed<App>.check), timeout: .days(7))
-  }
 
-  /// A client for the calls that are the same in the networks of all applications.
-  func byteClient(
-    proving check: @escaping LightClient.ProofCheck = { (_, _, _, _) throws(Unproved) in
-      throw .noCheck
-    }
-  ) throws -> ByteClient {
     let (genesis, peers) = try network()
-    var settings = ClientSession.Options()
+    var settings = ClientSettings()
     // The user of a cluster on this machine has all its keys.
-    if cluster != nil { settings.trustingPeriod = Micros(.max) }
+    if cluster != nil { settings.trustingPeriod = Duration(Micros(.max)) }
     if let trustDays { settings.trustingPeriod = .seconds(trustDays * 86_400) }
-    return try ByteClient(
+    // `wait` ends a call, with a better message.
+    return try ApplicationClient(
       genesis: genesis, from: checkpoint.map { try TrustedCheckpoint(file: $0) }, peers: peers,
-      key: secret(), options: settings,
-      log: { if $0 >= .warning { Log.print($0, $1) } }, proving: check)
+      key: secret(), timeout: .days(7), settings: settings,
+      log: { if $0 >= .warning { Log.print($0, $1) } })
   }
 
   /// Waits for an asynchronous operation. A signal or the time-out cancels it.
@@ -152,7 +143,7 @@ package struct ClientOptions: Sendable {
 }
 
 extension Command {
-  private struct ClientCall<Own: Sendable>: Sendable {
+  private struct Arguments<Own: Sendable>: Sendable {
     var own: Own
     var client = ClientOptions()
   }
@@ -165,7 +156,7 @@ extension Command {
     examples: [Example], run: @escaping @Sendable (Own, ClientOptions, Output) throws -> ExitCode
   ) -> Command {
     Command(
-      name, chapter, summary, discussion: discussion, options: ClientCall(own: options),
+      name, chapter, summary, discussion: discussion, options: Arguments(own: options),
       parameters: parameters.map { $0.lifted(into: \.own) }
         + network.map { $0.lifted(into: \.client) },
       examples: examples

@@ -102,7 +102,7 @@ enum DoctorCommand {
     var members: [Member] = genesis.members.members
     var statuses: [ReplicaID: JSON] = [:]
     if let peers = options.peers, let key = key ?? .random() {
-      let client = try ByteClient(
+      let client = try ApplicationClient<NoApplication>(
         genesis: genesis, from: options.checkpoint.map { try TrustedCheckpoint(file: $0) },
         peers: peers.addresses, key: key)
       statuses = try ClientOptions().wait { await client.statuses(within: .seconds(2)) }

@@ -13,7 +13,7 @@ package struct GenesisDraft: Sendable {
   package var parameters = Parameters()
   /// The operator's changes to the parameters.
   package let settings: [Parameters.Setting]
-  package var timestamp = SystemClock.timeOfDay / 1_000_000 * 1_000_000
+  package var timestamp = Timestamp(SystemClock.timeOfDay.rawValue / 1_000_000 * 1_000_000)
 
   package init(
     name: String, keys: [PublicKey], administrators: [PublicKey], settings: [Parameters.Setting]
@@ -36,7 +36,7 @@ package struct GenesisDraft: Sendable {
 
   /// Completes the genesis. `data` is what the application needs to make its first state again.
   package func genesis<App: NodeApplication>(
-    of _: App.Type, data: [UInt8] = [], firstState: ([Member]) throws -> App.State
+    of _: App.Type, data: [UInt8] = [], application: ([Member]) throws -> App.App
   ) throws(Diagnostic) -> Genesis {
     let members = keys.enumerated().map {
       Member(id: ReplicaID(UInt32($0)), key: $1, power: App.power)
@@ -44,7 +44,8 @@ package struct GenesisDraft: Sendable {
     do {
       return try Genesis(
         name: name, members: members, parameters: parameters, applicationName: App.name,
-        applicationRoot: firstState(members).root, applicationData: data, timestamp: timestamp,
+        applicationRoot: Deployment(application(members)).root, applicationData: data,
+        timestamp: timestamp,
         administrators: administrators, clients: clients)
     } catch {
       throw Diagnostic(

@@ -109,10 +109,10 @@ package enum NetworkCommand {
     },
   ]
 
-  private static func client(_ options: ClientOptions) throws -> ByteClient {
+  private static func client(_ options: ClientOptions) throws -> ApplicationClient<NoApplication> {
     var options = options
     options.key = options.key ?? options.cluster.map { "\($0)/admin.key" }
-    return try options.byteClient()
+    return try options.client(of: NoApplication.self)
   }
 
   private static func change(

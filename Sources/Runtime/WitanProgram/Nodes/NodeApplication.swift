@@ -6,36 +6,41 @@ import WitanText
 /// An application that the commands for nodes can run and recover. Its first state follows from the
 /// genesis.
 package protocol NodeApplication: SendableMetatype {
-  associatedtype State: Replicated
+  associatedtype App: ReplicatedApplication
 
-  /// Its name in a genesis.
-  static var name: String { get }
   /// The voting power of each first member.
   static var power: VotingPower { get }
-  static var hooks: ServiceHooks<State> { get }
+  static var hooks: ServiceHooks<App> { get }
 
-  /// The first state for a node, whose configuration gets the workers that the application needs.
-  static func firstState(for configuration: inout NodeConfiguration) throws -> State
+  static func application(of genesis: Genesis) throws -> App
 
-  /// A first state that can execute blocks without a node.
-  static func firstState(of genesis: Genesis) throws -> State
+  static func agent(for configuration: NodeConfiguration) throws -> (any NodeAgent)?
 }
 
 extension NodeApplication {
   package static var power: VotingPower { 1 }
+  package static var name: String { App.settings.name }
+
+  package static func agent(for configuration: NodeConfiguration) -> (any NodeAgent)? { nil }
+
+  /// A first state that can execute blocks without a node.
+  static func firstState(of genesis: Genesis) throws -> Deployment {
+    try Deployment(application(of: genesis), revision: Int(genesis.parameters.revision))
+  }
 
   /// Runs a node until the task is cancelled.
   package static func run(_ configuration: NodeConfiguration, serving http: ServiceConfiguration?)
     async throws
   {
     var configuration = configuration
-    let state = try firstState(for: &configuration)
+    configuration.agent = try agent(for: configuration)
+    let application = try application(of: configuration.genesis)
     // Buffers are reused under load, but the memory of a burst of frames isn't kept for ever.
     FreedMemory.keep()
     let trimming = Task { try await FreedMemory.giveBackRegularly() }
     defer { trimming.cancel() }
-    guard let http else { return try await Node(state, configuration).run() }
-    try await NodeService(state, configuration, http, hooks: hooks).run()
+    guard let http else { return try await Node(application, configuration).run() }
+    try await NodeService(application, configuration, http, hooks: hooks).run()
   }
 }
 

@@ -202,7 +202,7 @@ enum RecoveryCommands {
       }
       succession.blocks = []
     }
-    let application: any Replicated = try kind?.firstState(of: genesis) ?? ByteStore()
+    let application = try kind?.firstState(of: genesis) ?? Deployment(NoApplication())
     let members = try options.keys?.enumerated().map {
       Member(
         id: ReplicaID(UInt32($0)), key: try PublicKey(argument: $1), power: kind?.power ?? 1)

@@ -1,3 +1,4 @@
+import Witan
 import WitanProofs
 import WitanSystem
 import WitanText

@@ -80,7 +80,9 @@ package enum JudgeCommand {
       Fact(
         "difficulty", .count(ruling.difficulty), "difficulty", ruling.isProved ? nil : ""),
       Fact("resources", .count(ruling.resources)),
-      Fact("wallMillis", .millis(measuredRuling.wall), "time", Human.time(measuredRuling.wall)),
+      Fact(
+        "wallMillis", .millis(Micros(measuredRuling.wall)), "time",
+        Human.time(Micros(measuredRuling.wall))),
       .text("reason", reason.map { String($0.prefix(200)).onOneLine } ?? ""),
     ]
   }

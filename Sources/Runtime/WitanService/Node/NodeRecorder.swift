@@ -17,13 +17,13 @@ final class NodeRecorder: NodeObserver {
     var batch = Batch()
   }
 
-  typealias Hook = @Sendable (any Replicated, Execution, NodeID, inout ReplicaRecorder) -> Void
+  typealias Hook = @Sendable (Host, Execution, NodeID, inout ReplicaRecorder) -> Void
 
   private let node: NodeID
   private let hook: Hook?
   private let state: Mutex<State>
   /// The time of day at uptime zero. The times of events must not go back when the clock is set.
-  private let boot = SystemClock.timeOfDay - SystemClock.uptime
+  private let boot = Micros(SystemClock.timeOfDay) - SystemClock.uptime
 
   /// Limits the memory if no batch is taken for long.
   private static let eventLimit = 1 << 18
@@ -32,7 +32,7 @@ final class NodeRecorder: NodeObserver {
     node = NodeID(replica)
     self.hook = hook
     var first = State()
-    first.recorder.now = SystemClock.timeOfDay
+    first.recorder.now = Micros(SystemClock.timeOfDay)
     first.recorder.began(genesis)
     first.recorder.present(node, as: replica)
     state = Mutex(first)
@@ -66,7 +66,7 @@ final class NodeRecorder: NodeObserver {
 
   func performs(_ action: HostAction) {
     switch action {
-    case .reply(let reply):
+    case .reply(let reply, _):
       guard case .refused = reply.body.outcome else { return }
       record { $0.batch.refusals.append(reply.body) }
     case .send, .report:
@@ -75,7 +75,7 @@ final class NodeRecorder: NodeObserver {
     }
   }
 
-  func executed(_ execution: Execution, with results: [[UInt8]], on host: Host<some Replicated>) {
+  func executed(_ execution: Execution, with results: [[UInt8]], on host: Host) {
     guard let decision = host.decision(at: execution.sequence),
       let members = host.verifier.members(of: decision.certificate.epoch)
     else { return }
@@ -84,7 +84,7 @@ final class NodeRecorder: NodeObserver {
         ExecutedBlock(
           decision: decision, members: members, requests: execution.requests, results: results,
           time: state.recorder.now))
-      hook?(host.application, execution, node, &state.recorder)
+      hook?(host, execution, node, &state.recorder)
     }
   }
 }

@@ -176,7 +176,7 @@ extension ExecutedBlock {
       "previous": .hex(header.previous.bytes), "proposer": .count(header.proposer.rawValue),
       "epoch": .unsigned(header.epoch.rawValue),
       "view": .unsigned(decision.certificate.view.rawValue),
-      "timeMillis": .millis(header.timestamp),
+      "timeMillis": .millis(Micros(header.timestamp)),
       "transactions": .count(decision.block.requests.count),
       "signers": .list(signers) { .count($0.rawValue) },
     ]

@@ -43,7 +43,7 @@ extension NodeService {
     let genesis = configuration.genesis
     let constants: JSON = [
       "network": .string(genesis.name), "chain": .hex(genesis.digest.bytes),
-      "application": .string(hooks.name),
+      "application": .string(App.settings.name),
       "requestLifetime": .unsigned(genesis.parameters.sessionHorizon),
     ]
     let result: Schema = [
@@ -51,7 +51,7 @@ extension NodeService {
       "replica": .optional(.count), "epoch": .count, "view": .count, "leader": .optional(.count),
       "executed": .count, "stable": .count, "connected": [.count], "waitingRequests": .count,
       "votes": .flag, "executedRequests": .count, "fetchedBytes": .count, "viewChanges": .count,
-      "solverProblem": .optional(.text), "journalWrites": .count,
+      "migration": .optional(.count), "solverProblem": .optional(.text), "journalWrites": .count,
       "journalMillis": .number,
     ]
     return RPCMethod(

@@ -11,7 +11,7 @@ import WitanText
 /// let service = try NodeService(Guestbook(), configuration, ServiceConfiguration())
 /// try await service.run()  // runs the node, too, until the task is cancelled
 /// ```
-public final class NodeService<App: Replicated>: Sendable {
+public final class NodeService<App: ReplicatedApplication>: Sendable {
   public let node: Node<App>
   let configuration: NodeConfiguration
   let hooks: ServiceHooks<App>
@@ -25,15 +25,10 @@ public final class NodeService<App: Replicated>: Sendable {
   public init(
     _ application: App, _ configuration: NodeConfiguration, _ http: ServiceConfiguration,
     hooks: ServiceHooks<App> = ServiceHooks()
-  ) throws(Diagnostic) {
+  ) throws {
     let replica = try configuration.id
     var observed = configuration
-    let hook = hooks.record.map { record -> NodeRecorder.Hook in
-      { state, execution, node, recorder in
-        if let state = state as? App { record(state, execution, node, &recorder) }
-      }
-    }
-    recorder = NodeRecorder(of: replica, in: configuration.genesis, hook: hook)
+    recorder = NodeRecorder(of: replica, in: configuration.genesis, hook: hooks.record)
     observed.observer = recorder
     node = try Node(application, observed)
     self.configuration = configuration
@@ -82,10 +77,11 @@ public final class NodeService<App: Replicated>: Sendable {
 
   /// Copies values from the host, on the replica's thread. Votes wait meanwhile.
   public func inspect<Value: Sendable>(
-    _ body: @escaping @Sendable (Host<App>) -> Value
+    _ body: @escaping @Sendable (Host) -> Value
   ) throws(RPCFailure) -> Value {
     guard let value = node.inspect({ body($0) }) else {
-      throw .unavailable("the replica doesn't answer; it may be starting")
+      throw .unavailable(
+        node.status.migrationText ?? "the replica doesn't answer; it may be starting")
     }
     return value
   }
@@ -107,6 +103,8 @@ public final class NodeService<App: Replicated>: Sendable {
 
   private func check(at now: Micros) {
     let needsState = !hooks.alerts.isEmpty || !hooks.gauges.isEmpty
+    // The replica's thread is busy, and has said why.
+    guard node.status.migration == nil else { return }
     let found = node.inspect { host in
       let replica = host.replica
       // A member whose key was replaced is trusted again.
@@ -122,7 +120,7 @@ public final class NodeService<App: Replicated>: Sendable {
       return (inspection, needsState ? host.application : nil)
     }
     var inspection = found?.0
-    if let state = found?.1 {
+    if let state = found?.1?.snapshot {
       inspection?.alerts = hooks.alerts.map {
         NodeHealth.Alert(name: $0.name, rule: $0.rule, problem: try? $0.problem(state))
       }
@@ -141,11 +139,12 @@ public final class NodeService<App: Replicated>: Sendable {
         HTTPResponse(.bytes(Array(metrics.utf8)), type: "text/plain; version=0.0.4; charset=utf-8")
       },
       Service.Route("GET", "/healthz", cost: .low) { [self] _ in
-        health.isResponsive ? .text("ok") : .text("the replica doesn't run", status: 503)
+        if let migration = node.status.migrationText { return .text(migration) }
+        return health.isResponsive ? .text("ok") : .text("the replica doesn't run", status: 503)
       },
       Service.Route("GET", "/readyz", cost: .low) { [self] _ in
         let health = health
-        return health.obstacle.map { .text($0, status: 503) }
+        return (node.status.migrationText ?? health.obstacle).map { .text($0, status: 503) }
           ?? .text(Human.tolerance(health.toleratedFailures))
       },
     ]
@@ -186,19 +185,17 @@ public final class NodeService<App: Replicated>: Sendable {
   }
 }
 
-extension NodeService where App: Deployment {
-  /// Has no side effects. Throws if the node's configuration can't work.
-  public convenience init<Rules: ReplicatedApplication>(
-    _ application: Rules, _ configuration: NodeConfiguration, _ http: ServiceConfiguration,
-    hooks: ServiceHooks<App> = ServiceHooks(name: "\(Rules.self)")
-  ) throws where App == Deployed<Rules> {
-    let revision = Int(configuration.genesis.parameters.revision)
-    try self.init(Deployed(application, revision: revision), configuration, http, hooks: hooks)
-  }
+extension NodeService {
 
   /// Reads the node's latest state for a JSON-RPC method. All tables can be read.
   public func read<Value>(_ body: (Snapshot) throws -> Value) throws -> Value {
     if let value = try node.readBlocking(body) { return value }
     throw RPCFailure.unavailable("the node has no state yet; it may be starting")
+  }
+}
+
+extension NodeStatus {
+  fileprivate var migrationText: String? {
+    migration.map { "the node is migrating its state to revision \($0)" }
   }
 }

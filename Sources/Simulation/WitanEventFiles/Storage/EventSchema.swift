@@ -22,12 +22,12 @@ enum EventSchema {
       """
       CREATE TABLE log (
         id INTEGER PRIMARY KEY, time_us INTEGER NOT NULL, slot INTEGER, kind INTEGER NOT NULL,
-        actor INTEGER, subject INTEGER, value INTEGER, detail INTEGER, hops INTEGER)
+        actor INTEGER, subject INTEGER, value INTEGER, detail INTEGER, extra INTEGER)
       """)
     try database.run(
       """
       CREATE TABLE kinds (
-        kind INTEGER PRIMARY KEY, event_type TEXT NOT NULL, value TEXT, detail TEXT, hops TEXT)
+        kind INTEGER PRIMARY KEY, event_type TEXT NOT NULL, value TEXT, detail TEXT, extra TEXT)
       """)
     // Messages are nine of ten events, and aren't worth an index.
     try database.run("CREATE INDEX by_kind ON log (kind) WHERE kind NOT IN (10, 12, 18, 79, 80)")
@@ -39,7 +39,7 @@ enum EventSchema {
       CREATE VIEW events AS
       SELECT log.time_us / 1000.0 AS timestamp_ms, log.slot AS slot, kinds.event_type AS event_type,
         log.actor AS actor, log.subject AS subject, log.value AS value, log.detail AS detail,
-        log.hops AS hops
+        log.extra AS extra
       FROM log JOIN kinds ON kinds.kind = log.kind ORDER BY log.id
       """)
     for kind in EventKind.allCases {
@@ -48,19 +48,19 @@ enum EventSchema {
       try database.run(
         "INSERT INTO kinds VALUES (?1, ?2, nullif(?3, ''), nullif(?4, ''), nullif(?5, ''))",
         [.integer(Int64(kind.rawValue)), .text(layout.name)]
-          + [layout.value, layout.detail, layout.hops].map { .text($0 ?? "") })
+          + [layout.value, layout.detail, layout.extra].map { .text($0 ?? "") })
     }
     try database.run("COMMIT")
   }
 
-  /// Columns: `id, time_us, kind, slot, actor, subject, value, detail, hops`.
+  /// Columns: `id, time_us, kind, slot, actor, subject, value, detail, extra`.
   static func event(_ row: SQLite.Row, of database: SQLite) throws(Diagnostic) -> Event {
     func number<Number: FixedWidthInteger>(_ column: Int32, or nothing: Number) throws(Diagnostic)
       -> Number
     {
       if row.isEmpty(column) { return nothing }
       if let value = row.whole(column).flatMap(Number.init(exactly:)) { return value }
-      let name = ["slot", "actor", "subject", "value", "detail", "hops"][Int(column) - 3]
+      let name = ["slot", "actor", "subject", "value", "detail", "extra"][Int(column) - 3]
       throw database.unreadable("the \(name) of event \(row.integer(0)) can't be")
     }
     guard let time = row.whole(1), let code = row.whole(2) else {
@@ -70,12 +70,14 @@ enum EventSchema {
       throw database.unreadable(
         "event \(row.integer(0)) is of kind \(code), which this version of Witan doesn't know")
     }
-    return Event(
-      kind, at: Micros(UInt64(bitPattern: time)), slot: try number(3, or: Event.noSlot),
+    var event = Event(
+      kind, at: Micros(UInt64(bitPattern: time)),
       actor: NodeID(Int(try number(4, or: NodeID.noNode.rawValue))),
       subject: NodeID(Int(try number(5, or: NodeID.noNode.rawValue))),
       value: UInt64(bitPattern: try number(6, or: Int64(0))),
-      detail: try number(7, or: 0), hops: try number(8, or: 0))
+      detail: try number(7, or: 0), extra: UInt64(bitPattern: try number(8, or: 0)))
+    event.sequence = SequenceNumber(UInt64(bitPattern: try number(3, or: -1)))
+    return event
   }
 
   /// Whether a file begins as a database of events does.

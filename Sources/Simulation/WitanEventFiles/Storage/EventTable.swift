@@ -97,7 +97,7 @@ extension EventTable {
     }
     let rows = try database.statement(
       """
-      SELECT id, time_us, kind, slot, actor, subject, value, detail, hops FROM log
+      SELECT id, time_us, kind, slot, actor, subject, value, detail, extra FROM log
       WHERE id > ?1 AND id <= ?2 AND (?3 IS NULL OR kind NOT IN (10, 12, 18, 79, 80)
         OR subject = ?3 OR actor = ?3)
       ORDER BY id LIMIT ?4
@@ -138,7 +138,7 @@ extension EventTable {
     for kind in EventKind.allCases where filter.kinds.contains(kind) {
       let rows = try database.statement(
         """
-        SELECT id, time_us, kind, slot, actor, subject, value, detail, hops FROM log
+        SELECT id, time_us, kind, slot, actor, subject, value, detail, extra FROM log
         WHERE kind = ?1 AND kind NOT IN (10, 12, 18, 79, 80) AND id BETWEEN ?2 AND ?3
         ORDER BY id DESC
         """)

@@ -49,13 +49,13 @@ final class EventTableWriter: EventTarget {
       defer { insert.reset() }
       let cells = event.cells
       insert.bind(Int64(bitPattern: event.time.rawValue), at: 1)
-      insert.bind(event.slot == Event.noSlot ? nil : Int64(event.slot), at: 2)
+      insert.bind(event.sequence.map { Int64(bitPattern: $0.rawValue) }, at: 2)
       insert.bind(Int64(event.kind.rawValue), at: 3)
       insert.bind(event.actor == .noNode ? nil : Int64(event.actor.rawValue), at: 4)
       insert.bind(event.subject == .noNode ? nil : Int64(event.subject.rawValue), at: 5)
       insert.bind(cells.value.map { Int64(bitPattern: $0) }, at: 6)
       insert.bind(cells.detail.map { Int64($0) }, at: 7)
-      insert.bind(cells.hops.map { Int64($0) }, at: 8)
+      insert.bind(cells.extra.map { Int64(bitPattern: $0) }, at: 8)
       _ = try insert.next()
     }
     count += Int64(pending.count)

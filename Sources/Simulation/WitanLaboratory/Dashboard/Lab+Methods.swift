@@ -186,7 +186,7 @@ extension Lab {
       return .list(events) { event in
         [
           "timeMillis": .millis(event.time),
-          "slot": event.slot == Event.noSlot ? nil : .count(event.slot),
+          "slot": .optional(event.sequence) { .unsigned($0.rawValue) },
           "kind": .string(event.kind.name), "nodes": .string(event.parties),
           "details": .string(event.particulars(in: laboratory.study)),
         ]

@@ -160,10 +160,11 @@ package final class LabRun: Sendable {
       state.report?.add(event)
       state.end = event.time
       if event.kind == .slotEnd || event.kind == .decided {
-        state.slots = max(state.slots, UInt64(event.slot))
+        state.slots = max(state.slots, event.sequence?.rawValue ?? 0)
       }
       let number =
-        event.kind == .decided ? UInt64(event.slot) : event.kind == .pendingBlock ? event.value : 0
+        event.kind == .decided
+        ? event.sequence?.rawValue ?? 0 : event.kind == .pendingBlock ? event.value : 0
       if number > state.heights.last?.number ?? 0 { state.heights.append((event.time, number)) }
     }
     shared.withLock { [state] in $0 = state }

@@ -16,17 +16,17 @@ extension Event {
 
   /// The event's fields: `relayed by 3, 2 hops`.
   package func particulars(in study: any Study) -> String {
-    if kind == .faultProved { return faultDescription }
+    if case .faultProved(let conviction) = content { return conviction.words }
     let layout = kind.layout
     var parts: [String] = []
     if let name = layout.value, !isFromNobody, !isEmptyMessage {
       parts.append(Self.words(name, value))
     }
     if let name = layout.detail {
-      let meaning = kind.isOfReplicas ? meaningAmongReplicas : study.meaning(of: self)
+      let meaning = kind.isOfReplicas ? content?.meaning : study.meaning(of: self)
       parts.append(meaning ?? Self.words(name, UInt64(detail)))
     }
-    if let name = layout.hops { parts.append(Self.words(name, UInt64(hops))) }
+    if let name = layout.extra { parts.append(Self.words(name, extra)) }
     return parts.filter { !$0.isEmpty }.joined(separator: ", ")
   }
 

@@ -10,7 +10,7 @@ extension Observation {
     case .executed(let execution): return .init(digest: execution.header.digest.hex)
     case .report(let report): return report.remark
     case .denounced(let proof): return .init(detail: proof.words)
-    case .finished(let finished): return finished.completion.words.map { .init(detail: $0) }
+    case .finished(let finished): return finished.result.words.map { .init(detail: $0) }
     case .planned(let index, _):
       guard scenario.faults.indices.contains(index) else { return nil }
       let fault = scenario.faults[index]
@@ -68,11 +68,11 @@ extension Message {
   }
 }
 
-extension ClientSession.Completion {
+extension Result<CallOutcome, ClientFailure> {
   fileprivate var words: String? {
     switch self {
-    case .unanswered(let refusal?): "no answer: \(refusal)"
-    case .notTaken(let objection): "refused by its own session: \(objection)"
+    case .failure(.unanswered(let refusal?)): "no answer: \(refusal)"
+    case .failure(.notSent(let objection)): "refused by its own session: \(objection)"
     default: nil
     }
   }

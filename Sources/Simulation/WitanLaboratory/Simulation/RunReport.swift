@@ -88,7 +88,7 @@ struct RunReport {
           })),
     ] + timing + [
       Fact(
-        "gossiped", .unsigned(cluster.gossiped), scenario.topology == .gossip ? "gossip" : nil,
+        "gossiped", .unsigned(cluster.gossiped), scenario.followers > 0 ? "gossip" : nil,
         "\(Human.count(cluster.gossiped)) messages forwarded"),
       Fact(
         "followers", .count(scenario.followers), scenario.followers > 0 ? "followers" : nil,

@@ -21,14 +21,14 @@ struct Trace {
   /// The width of the column with node names.
   private var width: Int
   private var hasBegun = false
-  /// The last received message, if nothing has followed from it yet.
-  private var arrival: TraceEntry?
+  /// The last message that each node has received, if nothing has followed from it yet.
+  private var arrivals: [NodeID: TraceEntry] = [:]
   private var down: Set<NodeID> = []
-  private var sent: [Route: Event] = [:]
+  private var sent: [Route: MessageSummary] = [:]
 
   private struct Route: Hashable {
     let kind: EventKind
-    let message: UInt8
+    let message: StatementKind?
     let actor: NodeID
     let subject: NodeID
   }
@@ -50,20 +50,20 @@ struct Trace {
       roster.record(event)
       if event.kind == .machinePresent { width = max(width, name(event.actor).displayWidth) }
       if event.kind == .messageReceived {
-        arrival = TraceEntry(event, name, remarks[index], after: [])
+        arrivals[event.actor] = TraceEntry(event, name, remarks[index], after: [])
         continue
       }
-      if event.kind.hasOwnCause { arrival = nil }
+      if event.kind.hasOwnCause { arrivals[event.actor] = nil }
       guard !isRepetition(event),
         let entry = TraceEntry(event, name, remarks[index], after: events[(index + 1)...])
       else { continue }
       if let output {
-        if let arrival, arrival.node == entry.node, arrival.time == entry.time {
+        if let arrival = arrivals[event.actor], arrival.time == entry.time {
           print(arrival, output)
         }
         print(entry, output)
       }
-      arrival = nil
+      arrivals[event.actor] = nil
     }
   }
 
@@ -79,19 +79,16 @@ struct Trace {
   /// Whether a message repeats the previous one of its kind. Replicas send their status, and their
   /// view changes, until they are answered.
   private mutating func isRepetition(_ event: Event) -> Bool {
-    switch event.kind {
+    switch event.content {
     case .machineDied: down.insert(event.actor)
     case .machineStarted: down.remove(event.actor)
     case .messageLost where down.contains(event.actor): return true
-    case .messageSent, .messageLost:
-      let isStatus = event.detail == StatementKind.status.rawValue
-      guard isStatus || event.detail == StatementKind.viewChange.rawValue else { return false }
-      let route = Route(
-        kind: event.kind, message: event.detail, actor: event.actor, subject: event.subject)
-      guard let before = sent.updateValue(event, forKey: route) else { return false }
+    case .messageSent(var message, let peer), .messageLost(var message, let peer):
+      guard message.kind == .status || message.kind == .viewChange else { return false }
       // The digest of a status differs each time.
-      return (isStatus || before.value == event.value)
-        && (before.slot, before.hops) == (event.slot, event.hops)
+      if message.kind == .status { message.digest = 0 }
+      let route = Route(kind: event.kind, message: message.kind, actor: event.actor, subject: peer)
+      return sent.updateValue(message, forKey: route) == message
     default: break
     }
     return false

@@ -29,42 +29,49 @@ extension TraceEntry {
 
   // MARK: Messages
 
-  private static func ofMessage(
-    _ event: Event, _ name: (NodeID) -> String, _ remark: String?
-  ) -> Self? {
-    switch event.kind {
-    case .messageSent:
-      let receiver = event.subject == .noNode ? "all" : name(event.subject)
-      return Self(message: event, mark: "→ \(receiver)", remark)
-    case .messageReceived:
-      return Self(message: event, mark: "← \(name(event.subject))", remark, .faint)
-    case .messageLost:
-      return Self(message: event, mark: "✗ \(name(event.subject))", "lost", .doubtful)
+  private static func ofMessage(_ event: Event, _ name: (NodeID) -> String, _ remark: String?)
+    -> Self?
+  {
+    switch event.content {
+    case .messageSent(let message, let receiver):
+      return Self(event, message, mark: "→ \(receiver == .noNode ? "all" : name(receiver))", remark)
+    case .messageReceived(let message, let signer):
+      return Self(event, message, mark: "← \(name(signer))", remark, .faint)
+    case .messageLost(let message, let signer):
+      return Self(event, message, mark: "✗ \(name(signer))", "lost", .doubtful)
+    case .messageRefused(_, let signer, .falseChunk):
+      return Self(event, "!", "refuses", "a chunk of state from \(signer.replica)", .doubtful)
+    // Correct replicas send the other refused messages too.
+    case .messageRefused(let kind, let signer, let reason) where reason.isNotable:
+      let message =
+        (kind?.name ?? "a message") + (signer == .noNode ? "" : " from \(signer.replica)")
+      return Self(event, "!", "refuses", "\(message): \(remark ?? reason.words)", .doubtful)
     default: return nil
     }
   }
 
-  private init(message event: Event, mark: String, _ detail: String?, _ style: TextStyle? = nil) {
-    let kind = StatementKind(rawValue: event.detail)
-    self.init(event, mark, kind?.name ?? "request", detail ?? "", style)
-    let inView = View(UInt64(event.hops))
-    switch kind {
+  private init(
+    _ event: Event, _ message: MessageSummary, mark: String, _ detail: String?,
+    _ style: TextStyle? = nil
+  ) {
+    self.init(event, mark, message.kind?.name ?? "request", detail ?? "", style)
+    switch message.kind {
     case .prePrepare, .prepare, .commit:
-      view = inView
-      sequence = event.sequence
-      digest = event.value.digits
+      view = message.view
+      sequence = message.sequence
+      digest = message.digest.digits
     case .checkpoint, .block, .fetchBlock:
-      sequence = event.sequence
-      digest = event.value.digits
-    case .decision, .fetchState, .chunk: sequence = event.sequence ?? 0
-    case .viewChange, .newView, .fetchViewChanges: view = inView
+      sequence = message.sequence
+      digest = message.digest.digits
+    case .decision, .fetchState, .chunk: sequence = message.sequence ?? 0
+    case .viewChange, .newView, .fetchViewChanges: view = message.view
     case .status:
-      view = inView
-      sequence = event.sequence ?? 0
-    case .proved: digest = event.value.digits
+      view = message.view
+      sequence = message.sequence ?? 0
+    case .proved: digest = message.digest.digits
     case .manifest, .evidence, .reply, .answer: break
     case nil:
-      digest = event.value.digits
+      digest = message.digest.digits
       self.detail = detail ?? "forwarded"
     }
   }
@@ -72,140 +79,115 @@ extension TraceEntry {
   // MARK: Replicas
 
   private static func ofAgreement(_ event: Event, before rest: ArraySlice<Event>) -> Self? {
-    var entry: Self
-    switch event.kind {
-    case .prepared: entry = Self(event, "·", "prepared")
-    case .decided:
+    switch event.content {
+    case .prepared(let sequence, let block, let view):
+      return Self(event, "·", "prepared").about(sequence, block, in: view)
+    case .decided(let sequence, let block, let view, _):
       // Most blocks are executed at once, which implies the decision.
       let isExecuted = rest.contains {
-        $0.kind == .executed && $0.slot == event.slot && $0.actor == event.actor
+        $0.kind == .executed && $0.sequence == sequence && $0.actor == event.actor
       }
-      guard !isExecuted else { return nil }
-      entry = Self(event, "·", "decided")
-    case .executed: entry = Self(event, "■", "executed", event.hops.counted("request"), .good)
+      return isExecuted ? nil : Self(event, "·", "decided").about(sequence, block, in: view)
+    case .executed(let sequence, let block, _, let requests):
+      return Self(event, "■", "executed", requests.counted("request"), .good).about(sequence, block)
+    case .checkpointStable(let sequence, _):
+      return Self(event, "■", "stable", "", .good).about(sequence)
     default: return nil
     }
-    if event.kind != .executed { entry.view = View(UInt64(event.hops)) }
-    entry.sequence = event.sequence
-    entry.digest = event.value.digits
+  }
+
+  private func about(_ sequence: SequenceNumber, _ block: UInt64? = nil, in view: View? = nil)
+    -> Self
+  {
+    var entry = self
+    entry.sequence = sequence
+    entry.digest = block?.digits
+    entry.view = view
     return entry
   }
 
   private static func ofReplica(_ event: Event, _ remark: String?) -> Self? {
-    let state = "the state after #\(event.slot)"
-    switch event.kind {
-    case .checkpointStable:
-      var entry = Self(event, "■", "stable", "", .good)
-      entry.sequence = event.sequence
-      return entry
-    case .transferStarted: return Self(event, "·", "fetches", state)
-    case .stateInstalled: return Self(event, "■", "installed", state, .good)
-    case .stateDiverged where event.detail == 1:
+    switch event.content {
+    case .transferStarted(let sequence):
+      return Self(event, "·", "fetches", "the state after #\(sequence)")
+    case .stateInstalled(let sequence, _):
+      return Self(event, "■", "installed", "the state after #\(sequence)", .good)
+    case .stateDiverged(_, _, isDamaged: true):
       return Self(event, "✗", "damaged", "its stored state can't be read", .bad)
-    case .stateDiverged: return Self(event, "✗", "diverged", "from \(state)", .bad)
-    case .leaderSuspected:
-      let reason = remark ?? event.suspicion
+    case .stateDiverged(let sequence, _, _):
+      return Self(event, "✗", "diverged", "from the state after #\(sequence)", .bad)
+    case .leaderSuspected(let leader, let view, let reason, let measure):
+      let words = remark ?? reason.words(measure: measure)
       return Self(
-        event, "!", "suspects",
-        "\(event.subject.replica) and asks for view \(event.hops): \(reason)", .doubtful)
-    case .viewEntered:
-      return Self(
-        event, "■", "enters view", "\(event.value), led by \(event.subject.replica)", .strong)
-    case .epochEntered where event.actor != .noNode:
-      let members = event.hops.counted("member")
-      return Self(event, "■", "enters epoch", "\(event.value) with \(members)", .strong)
+        event, "!", "suspects", "\(leader) and asks for view \(view): \(words)", .doubtful)
+    case .viewEntered(let view, let leader):
+      return Self(event, "■", "enters view", "\(view), led by \(leader)", .strong)
+    case .epochEntered(let epoch, let members) where event.actor != .noNode:
+      return Self(event, "■", "enters epoch", "\(epoch) with \(members.counted("member"))", .strong)
     case .membersRefused:
-      let reason = remark.map { ": \($0)" } ?? ""
-      return Self(event, "!", "refuses", "new members\(reason)", .doubtful)
-    case .faultProved:
-      let fault = remark ?? event.faultDescription
-      return Self(event, "!", "convicts", "\(event.subject.replica): \(fault)", .bad)
-    case .messageRefused, .proposalRefused:
-      return event.refusal(remark).map { Self(event, "!", "refuses", $0, .doubtful) }
+      return Self(event, "!", "refuses", "new members\(remark.map { ": \($0)" } ?? "")", .doubtful)
+    case .faultProved(let conviction):
+      return Self(
+        event, "!", "convicts", "\(conviction.culprit): \(remark ?? conviction.words)", .bad)
+    case .proposalRefused(let sequence, _, let code):
+      let reason = remark ?? "refused by the application (code \(code))"
+      return Self(event, "!", "refuses", "the block at #\(sequence): \(reason)", .doubtful)
     default: return nil
     }
   }
 
   // MARK: Clients and machines
 
-  private static func ofClient(
-    _ event: Event, _ name: (NodeID) -> String, _ remark: String?
-  ) -> Self? {
-    switch event.kind {
-    case .requestSent:
-      let count = event.hops.counted("operation")
-      return Self(event, "→ all", "request", "number \(event.value), \(count)")
-    case .readAsked: return Self(event, "?", "reads", event.readWords)
-    case .replySent:
-      return Self(event, "→ \(name(event.subject))", "reply", "to number \(event.value)")
-    case .askingEnded: return Self(event, "✓", "completed", remark ?? event.outcomeWords, .good)
-    default: return nil
+  private static func ofClient(_ event: Event, _ name: (NodeID) -> String, _ remark: String?)
+    -> Self?
+  {
+    switch event.content {
+    case .requestSent(let number, let operations, _):
+      Self(event, "→ all", "request", "number \(number), \(operations.counted("operation"))")
+    case .readAsked(.fast, _): Self(event, "?", "reads", "executed state")
+    case .readAsked(.certified, let since):
+      Self(event, "?", "reads", "a certified state after #\(since)")
+    case .replySent(let number, let client):
+      Self(event, "→ \(name(client))", "reply", "to number \(number)")
+    case .askingEnded(let outcome, let block):
+      Self(event, "✓", "completed", remark ?? outcome.words(at: block), .good)
+    default: nil
     }
   }
 
   private static func ofMachine(_ event: Event, _ remark: Trace.Remark?) -> Self? {
-    switch event.kind {
-    case .machineStarted:
-      return Self(event, "✓", "restarts", "start \(event.value &+ 1)", .good)
+    switch event.content {
+    case .machineStarted(let earlierStarts):
+      return Self(event, "✓", "restarts", "start \(earlierStarts &+ 1)", .good)
     case .machineHalted: return Self(event, "✗", "pauses", "", .bad)
     case .machineResumed: return Self(event, "✓", "resumes", "", .good)
-    case .machineDied:
-      switch DownCause(rawValue: event.detail) {
-      case .refused: return Self(event, "✗", "stays down", "its program or disk doesn't fit", .bad)
-      case .journalDamaged: return Self(event, "✗", "stays down", "its journal is damaged", .bad)
-      case .notStarted: return nil
-      case .killed, nil: return Self(event, "✗", "crashes", "", .bad)
-      }
-    case .faultPlanned:
-      let title = remark?.title ?? event.plannedWords
-      guard event.hops != 0 else { return Self(event, "✓", "end of \(title)", "", .good) }
-      return Self(event, "✗", title, remark?.detail ?? "", .bad)
+    case .machineDied(.refused):
+      return Self(event, "✗", "stays down", "its program or disk doesn't fit", .bad)
+    case .machineDied(.journalDamaged):
+      return Self(event, "✗", "stays down", "its journal is damaged", .bad)
+    case .machineDied(.killed): return Self(event, "✗", "crashes", "", .bad)
+    case .faultPlanned(let fault, let machines, let begins):
+      let numbers = (0..<64).filter { machines >> UInt64($0) & 1 == 1 }.map { "\($0)" }
+      let title = remark?.title ?? ([fault.words] + numbers).joined(separator: " ")
+      return begins
+        ? Self(event, "✗", title, remark?.detail ?? "", .bad)
+        : Self(event, "✓", "end of \(title)", "", .good)
     default: return nil
     }
   }
 }
 
-extension Event {
-
-  /// The refused message with the reason; nil if correct replicas send such messages too.
-  fileprivate func refusal(_ reason: String?) -> String? {
-    if kind == .proposalRefused {
-      return "the block at #\(slot): \(reason ?? "refused by the application (code \(hops))")"
-    }
-    guard let code = RefusalReason(rawValue: detail) else { return nil }
-    if code == .falseChunk { return "a chunk of state from \(subject.replica)" }
-    guard code.isNotable else { return nil }
-    let message = StatementKind(rawValue: UInt8(clamping: hops))?.name ?? "a message"
-    let sender = subject == .noNode ? "" : " from \(subject.replica)"
-    return "\(message)\(sender): \(reason ?? code.words)"
-  }
-
-  fileprivate var readWords: String {
-    switch ReadKind(rawValue: detail) {
-    case .fast: "executed state"
-    case .ordered: "as a request"
-    case .certified, nil: "a certified state after #\(value)"
-    }
-  }
-
-  fileprivate var outcomeWords: String {
-    let location = sequence.map { "#\($0)" } ?? "?"
-    return
-      switch AskingOutcome(rawValue: detail)
-    {
+extension AskingOutcome {
+  fileprivate func words(at block: SequenceNumber?) -> String {
+    let location = block.map { "#\($0)" } ?? "?"
+    return switch self {
     case .executed: "executed at \(location)"
     case .declined: "declined by the application"
     case .superseded: "superseded by a later request"
     case .answered: "answered as of \(location)"
     case .unanswered: "no answer"
     case .notTaken: "refused by its own session"
-    case .unknown, nil: "unknown whether it was executed"
+    case .unknown: "unknown whether it was executed"
     }
-  }
-
-  fileprivate var plannedWords: String {
-    let kind = PlannedFaultKind(rawValue: detail)?.words ?? "fault"
-    let machines = (0..<64).filter { value >> UInt64($0) & 1 == 1 }
-    return ([kind] + machines.map { "\($0)" }).joined(separator: " ")
   }
 }

@@ -24,8 +24,8 @@ package struct ClusterReport: EventReport {
   package mutating func add(_ event: Event) {
     events += 1
     timeline.add(event)
-    switch event.kind {
-    case .requestSent where event.detail == 0:
+    switch event.content {
+    case .requestSent(_, _, isUnawaited: false):
       waits.recordRequest(of: Int(event.actor.rawValue), at: event.time)
     case .askingEnded: waits.recordEnd(of: Int(event.actor.rawValue), at: event.time)
     default:

@@ -19,9 +19,9 @@ struct MempoolHistory: EventView {
       let height = waiting.values.max() ?? 0
       heights += Array(repeating: height, count: index + 1 - heights.count)
     }
-    guard event.kind == .mempoolChanged else { return }
-    waiting[event.actor] = event.value
-    heights[index] = max(heights[index], event.value)
+    guard case .mempoolChanged(let requests, _) = event.content else { return }
+    waiting[event.actor] = requests
+    heights[index] = max(heights[index], requests)
   }
 
   private mutating func coarsen() {

@@ -84,7 +84,7 @@ extension Digest {
 
 extension Block {
   func with(
-    previous: Digest? = nil, proposer: ReplicaID? = nil, timestamp: Micros? = nil,
+    previous: Digest? = nil, proposer: ReplicaID? = nil, timestamp: Timestamp? = nil,
     epoch: Epoch? = nil, requests: [Request]? = nil
   ) -> Block {
     Block(

@@ -48,12 +48,13 @@ public struct AdversaryContext: Sendable {
   /// The digest of the genesis.
   public let chain: Digest
   public let parameters: Parameters
-  /// Examines claims; nil if the application has none.
-  let examiner: (any ClaimExaminer)?
+  let application: SimulatedApplication
+  /// Whether clients send claims.
+  package let hasClaims: Bool
   /// Whether the application asks clients for a deposit.
-  public let needsDeposit: Bool
+  public var needsDeposit: Bool { application == .deposits }
   /// The application's state, after a block with a checkpoint.
-  var state: AnyReplicated?
+  var state: Deployment?
   /// The victims that the role names, if any.
   public internal(set) var victims: NodeSet?
   /// The last term in which it served, if it acts after its retirement.
@@ -68,12 +69,13 @@ public struct AdversaryContext: Sendable {
   /// The machine isn't changed. It is `inout` since the compiler would copy it otherwise.
   init(
     of machine: inout Machine, at index: Int, homes: [[Int]], now: Micros, genesis: Genesis,
-    needsDeposit: Bool = false, coalition: consuming Coalition
+    application: SimulatedApplication = .store, hasClaims: Bool = false,
+    coalition: consuming Coalition
   ) {
     self.init(
       machine: index, replica: machine.host.engine.replica, draw: machine.adversaryDraw,
-      homes: homes, now: now, genesis: genesis, examiner: machine.examiner,
-      needsDeposit: needsDeposit, coalition: coalition)
+      homes: homes, now: now, genesis: genesis, application: application, hasClaims: hasClaims,
+      coalition: coalition)
     lastDecision = machine.host.decision(at: executed)
     stableCheckpoint = machine.host.stableCheckpoint
   }
@@ -81,7 +83,7 @@ public struct AdversaryContext: Sendable {
   @inline(never)
   init(
     machine index: Int, replica: borrowing Replica, draw: Draw, homes: [[Int]], now: Micros,
-    genesis: Genesis, examiner: (any ClaimExaminer)?, needsDeposit: Bool = false,
+    genesis: Genesis, application: SimulatedApplication = .store, hasClaims: Bool = false,
     coalition: consuming Coalition
   ) {
     self.now = now
@@ -101,8 +103,8 @@ public struct AdversaryContext: Sendable {
     viewTimeout = replica.viewTimeout
     chain = genesis.digest
     parameters = replica.parameters
-    self.examiner = examiner
-    self.needsDeposit = needsDeposit
+    self.application = application
+    self.hasClaims = hasClaims
     self.draw = draw
     // Moved, not copied: it holds thousands of messages.
     self.coalition = consume coalition

@@ -41,7 +41,7 @@ extension AdversaryContext {
     let parent = coalition.secondBlocks[before]?.body.header
     let block = proposal.body.with(
       previous: parent?.digest,
-      timestamp: max(proposal.body.header.timestamp + 1, parent?.timestamp ?? 0),
+      timestamp: max(proposal.body.header.timestamp + .microseconds(1), parent?.timestamp ?? 0),
       requests: proposal.body.requests.reversed())
     guard let second = reseal(proposal, block) else { return nil }
     coalition.propose(second, at: index)

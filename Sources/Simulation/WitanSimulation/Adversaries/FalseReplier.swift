@@ -7,16 +7,14 @@ struct FalseReplier: Adversary {
   /// The state at a checkpoint, with its certificate once there is one.
   private struct Past {
     let sequence: SequenceNumber
-    let state: AnyReplicated
+    let state: StateMap
     var certificate: CheckpointCertificate?
 
     /// The answer and proof that a correct replica gave for this state.
     func answer(_ question: [UInt8]) -> Claimed? {
-      var map = StateMap()
-      state.save(to: &map)
       guard let certificate,
-        case (let answer?, let proof)? = try? map.proving({
-          try state.certifiedAnswer(to: question, in: $0)
+        case (let answer?, let proof)? = try? state.proving({
+          try Deployment.certifiedAnswer(to: question, in: $0)
         })
       else { return nil }
       return (.result(answer), .init(certificate: certificate, proof: proof.encoded))
@@ -31,6 +29,14 @@ struct FalseReplier: Adversary {
   private var asked: (ticket: QueryTicket, question: [UInt8])?
 
   private static let memory = 8
+  private static let invented = (try? CBOR.encode(Array("no such thing".utf8))) ?? []
+
+  private static func rows(_ values: [[UInt8]]) -> [UInt8] {
+    var list = RowList()
+    list.keys = values
+    list.values = values
+    return CallResult.success((try? CBOR.encode(list)) ?? []).encoded
+  }
 
   mutating func answer(
     _ question: Question, honestly response: Response?, _ context: inout AdversaryContext
@@ -44,7 +50,7 @@ struct FalseReplier: Adversary {
     case .execute(let execution):
       guard let state = context.state else { break }
       if past.count == Self.memory { past.removeFirst() }
-      past.append(Past(sequence: execution.sequence, state: state))
+      past.append(Past(sequence: execution.sequence, state: state.state))
     case .query(let ticket, let question, under: .some): asked = (ticket, question)
     default: break
     }
@@ -83,7 +89,7 @@ struct FalseReplier: Adversary {
 
   private func falsified(_ context: inout AdversaryContext) -> Outcome {
     context.draw.chance(0.5)
-      ? .result(Array("no such thing".utf8))
+      ? .result(CallResult.success(Self.invented).encoded)
       : .refused(context.draw.pick(Refusal.allCases) ?? .busy)
   }
 
@@ -98,11 +104,11 @@ struct FalseReplier: Adversary {
     switch context.draw.integer(in: 0...6) {
     case 0, 1: claimed = context.draw.pick(past.filter { $0.sequence < now })?.answer(question)
     case 2:
-      let other = question.dropLast() + question.suffix(1).map { $0 ^ 1 }
-      claimed = past.last { $0.sequence == now }?.answer(Array(other))
-    case 3, 4: claimed = (.result(ByteStore.Finding.absent.bytes), shortened(honest))
+      let other = KeyValueStore.values[[context.draw.integer(in: 0...7)]]
+      claimed = past.last { $0.sequence == now }?.answer(other.question)
+    case 3, 4: claimed = (.result(Self.rows([])), shortened(honest))
     case 5:
-      claimed = (.result(ByteStore.Finding.value(Array("no such thing".utf8)).bytes), honest)
+      claimed = (.result(Self.rows([Self.invented])), honest)
     default: claimed = (outcome, nil)
     }
     return claimed ?? (outcome, honest)

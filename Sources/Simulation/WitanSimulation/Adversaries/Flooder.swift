@@ -20,7 +20,7 @@ struct Flooder: Adversary {
   mutating func wake(_ context: inout AdversaryContext) {
     for _ in 0..<Self.atOnce { say(&context) }
     number += 1
-    let operation = ByteStore.Operation.put(key: [1], value: [1])
+    let operation = KeyValueStore.Command.put(key: [1], value: [1])
     if let request = context.request(number, [operation.bytes]) { context.ask(request) }
     context.wake(after: Self.period)
   }
@@ -57,7 +57,7 @@ struct Flooder: Adversary {
     let sequence = context.executed.advanced(by: step % (2 * context.parameters.window) + 1)
     let block = Block(
       height: sequence, previous: context.lastBlock.madeUp, proposer: context.id,
-      timestamp: context.now,
+      timestamp: Timestamp(context.now),
       epoch: context.epoch, requests: request.map { [$0] } ?? [])
     let sealed = context.seal(kind, block, view: nextOwnView(step, context), sequence: sequence)
     return kind == .block ? sealed.map(Message.block) : sealed.map(Message.prePrepare)

@@ -13,7 +13,7 @@ struct Forger: Adversary {
       if let other = context.reseal(sealed, body) { context.pass(.viewChange(other), to: audience) }
     case .decision(let sealed):
       let honest = sealed.body
-      let altered = honest.block.with(timestamp: honest.block.header.timestamp + 1)
+      let altered = honest.block.with(timestamp: honest.block.header.timestamp + .microseconds(1))
       let body =
         context.draw.chance(0.5)
         ? Decision(certificate: forged(honest.certificate, &context), block: honest.block)
@@ -84,7 +84,7 @@ struct Forger: Adversary {
     let old = body.locks[index].header
     let header = BlockHeader(
       height: old.height, previous: old.previous, proposer: old.proposer,
-      timestamp: old.timestamp + 1, epoch: old.epoch, payload: old.payload)
+      timestamp: old.timestamp + .microseconds(1), epoch: old.epoch, payload: old.payload)
     let view = View(offset.view.rawValue - 1)
     let vote = Statement(
       .prepare, epoch: offset.epoch, view: view, sequence: header.height, digest: header.digest)

@@ -31,7 +31,8 @@ struct InvalidNewViewLeader: Adversary {
   ) {
     let last = newView.statement.sequence.advanced(by: UInt64(newView.body.proposals.count))
     for case .prePrepare(let old) in context.coalition.heard where old.statement.sequence == last {
-      let block = old.body.with(proposer: context.id, timestamp: old.body.header.timestamp + 1)
+      let block = old.body.with(
+        proposer: context.id, timestamp: old.body.header.timestamp + .microseconds(1))
       guard context.draw.chance(0.8),
         let rival = context.seal(.prePrepare, block, view: newView.statement.view, sequence: last)
       else { break }

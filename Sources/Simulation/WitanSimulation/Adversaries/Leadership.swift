@@ -74,8 +74,7 @@ struct InvalidProposer: Adversary {
     default:
       number += 1
       let operations =
-        context.examiner?.falseClaims(number, context)
-        ?? [SimulatedStore.impossible]
+        context.application.workload.invalidOperations(number, context)
       let limit = max(1, Int(context.parameters.blockRequestLimit))
       return context.request(number, operations).map {
         block.with(requests: block.requests.prefix(limit - 1) + [$0])
@@ -167,7 +166,7 @@ struct EpochChurner: Adversary {
       if member.id == context.id { power = power.isMultiple(of: 2) ? power - 1 : power + 1 }
       return Member(id: member.id, key: member.key, power: VotingPower(power))
     }
-    let operation = ByteStore.Operation.reconfigure(next).bytes
+    let operation = KeyValueStore.Command.reconfigure(next).bytes
     if let request = context.request(context.epoch.rawValue + 1, [operation]) {
       context.ask(request, of: .one(context.id))
     }

@@ -49,7 +49,7 @@ struct Replayer: Adversary {
     }
     guard number < Self.asks else { return }
     number += 1
-    let operation = ByteStore.Operation.put(
+    let operation = KeyValueStore.Command.put(
       key: Array("again".utf8), value: [UInt8(truncatingIfNeeded: number)])
     asked = context.request(
       number, [operation.bytes], expiry: execution.sequence.next.advanced(by: horizon))

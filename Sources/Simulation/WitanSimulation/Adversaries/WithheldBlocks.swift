@@ -13,9 +13,11 @@ import Witan
 struct BlockWithholder: Adversary {
   private static let period: Micros = .milliseconds(500)
   private static let requests: UInt64 = 64
-  private static let write = ByteStore.Operation.put(key: Array("withheld".utf8), value: [1])
+  private static let write = KeyValueStore.Command.put(key: Array("withheld".utf8), value: [1])
     .bytes
-  private static let withdrawal = [SimulatedStore.deposit, SimulatedStore.withdraw]
+  private static let withdrawal = [
+    KeyValueStore.Command.deposit.bytes, KeyValueStore.Command.withdraw.bytes,
+  ]
 
   /// The certificate that its view-changes contain.
   private var certificate: PreparedCertificate?

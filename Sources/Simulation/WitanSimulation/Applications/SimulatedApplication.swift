@@ -1,7 +1,7 @@
 import Witan
 import WitanDraw
 
-/// An application with the operations that its clients send. Clusters and scenarios run one.
+/// An application with the commands that its clients send. Clusters and scenarios run one.
 ///
 /// ```swift
 /// var scenario = Scenario()
@@ -21,19 +21,21 @@ public struct SimulatedApplication: Hashable, Sendable {
     self.workload = workload
   }
 
-  /// An application whose clients draw each operation from the run's seed.
-  public init(
-    _ name: String, _ application: some Replicated,
-    operation: @escaping @Sendable (inout Draw) -> [UInt8]
+  /// An application whose clients draw each command from the run's seed.
+  public init<App: ReplicatedApplication>(
+    _ name: String, _ application: App,
+    command: @escaping @Sendable (inout Draw) -> App.Command
   ) {
-    self.init(name, workload: OperationWorkload(application: application) { operation(&$1) })
+    self.init(name, workload: CommandWorkload(application: application) { command(&$1) })
   }
 
-  /// An application whose clients send these operations in turn, and then start again. Without
-  /// operations they send nothing.
-  public init(_ name: String, _ application: some Replicated, operations: [[UInt8]]) {
-    let workload = OperationWorkload(application: application) { number, _ in
-      operations.isEmpty ? nil : operations[Int(number % UInt64(operations.count))]
+  /// An application whose clients send these commands in turn, and then start again. Without
+  /// commands they send nothing.
+  public init<App: ReplicatedApplication>(
+    _ name: String, _ application: App, commands: [App.Command]
+  ) {
+    let workload = CommandWorkload(application: application) { number, _ in
+      commands.isEmpty ? nil : commands[Int(number % UInt64(commands.count))]
     }
     self.init(name, workload: workload)
   }
@@ -47,8 +49,8 @@ public struct SimulatedApplication: Hashable, Sendable {
 
   public func hash(into hasher: inout Hasher) { hasher.combine(name) }
 
-  /// Whether it is the built-in ledger.
-  var hasClaims: Bool { workload.hasClaims }
+  /// Whether scenarios can use the commands of the store.
+  var isStore: Bool { workload is StoreWorkload }
 
   var isBuiltIn: Bool { workload.isBuiltIn }
 }

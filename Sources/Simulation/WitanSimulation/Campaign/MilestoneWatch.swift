@@ -37,8 +37,8 @@ package struct MilestoneWatch: Sendable {
   mutating func observe(_ observation: Observation) {
     let node = observation.node
     if case .finished(let finished) = observation.event {
-      if case .unknown = finished.completion { record(.unknownFate) }
-      if case .unanswered = finished.completion { record(.unanswered) }
+      if case .failure(.unknown) = finished.result { record(.unknownFate) }
+      if case .failure(.unanswered) = finished.result { record(.unanswered) }
     }
     guard positions.indices.contains(node) else { return }
     switch observation.event {
@@ -119,7 +119,7 @@ package struct MilestoneWatch: Sendable {
     case .invalidChunk: record(.falseState)
     case .refusedBlock: record(.blockRefused)
     case .rejected(let rejection, _, _): if rejection.provesFault { record(.refusal) }
-    case .decided, .executed, .impossibleMembers, .diverged, .failedMigration: break
+    case .decided, .executed, .impossibleMembers, .diverged, .migrating, .failedMigration: break
     }
   }
 

@@ -16,7 +16,7 @@ extension ScenarioShrinker {
     let together: [[String]] = [
       ["checkpoint", "window", "epoch"], ["gst", "bound"], ["epoch", "reserve"],
       ["costs", "cores"],
-      ["checkpoint", "window", "epoch", "horizon"], ["topology"] + Scenario.gossipOnly.map(\.name),
+      ["checkpoint", "window", "epoch", "horizon"], ["followers"] + Scenario.gossipOnly.map(\.name),
     ]
     let single = Scenario.plainSettings.map { [$0.name] }
     var plain = Scenario()
@@ -264,7 +264,7 @@ extension Fault.Effect {
     case .flip(let nodes): return changed(nodes).map { .flip($0) }
     case .cutClients(let nodes): return changed(nodes).map { .cutClients($0) }
     case .operate(let operation, let nodes): return changed(nodes).map { .operate(operation, $0) }
-    case .restartClients, .reconfigure, .set: return self
+    case .restartClients, .reconfigure, .set, .cancel, .restrict: return self
     }
   }
 

@@ -64,10 +64,7 @@ public struct Trial: Sendable {
     // Replicas that have broken safety by themselves may never come to rest, and that takes long.
     let isDecided = kind == nil && !run.isSafe && scenario.isWithinFaultBound
     if !run.hasFound, !isDecided { Self.settle(&run, scenario) }
-    // With checked claims, nothing else is settled.
-    if scenario.judge != .none, try run.workload.hasPaidClaim(in: run) {
-      run.milestones?.record(.claimPaid)
-    }
+    for milestone in try run.workload.milestones(in: run) { run.milestones?.record(milestone) }
     if demandsService, run.violations.isEmpty { run.expectRemedies() }
     // The final requests aren't part of the scenario.
     reached = run.milestones?.reached ?? Milestones()

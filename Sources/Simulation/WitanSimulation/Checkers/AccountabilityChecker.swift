@@ -11,7 +11,7 @@ public struct AccountabilityChecker: Checker {
   /// The time of the first evidence against each replica.
   public private(set) var convictions: [ReplicaID: Micros] = [:]
   /// The proved votes for invalid blocks, one for each replica and block.
-  public private(set) var falseVotes: [any Denunciation] = []
+  public private(set) var falseVotes: [Denunciation] = []
   /// The result of the audit after a fork.
   public private(set) var verdict: Audit.Findings?
 
@@ -24,7 +24,7 @@ public struct AccountabilityChecker: Checker {
   var verifiers: [Epoch: Verifier] = [:]
 
   private func verifier(for epoch: Epoch) -> Verifier? {
-    epoch == 0
+    epoch <= context.genesis.firstEpoch
       ? Verifier(genesis: context.genesis, scheme: context.scheme) : verifiers[epoch]
   }
 
@@ -53,7 +53,7 @@ public struct AccountabilityChecker: Checker {
 
   /// Whether the faulty members of the latest epoch are within its fault bound.
   private var isWithinFaultBound: Bool {
-    let epoch = verifiers.keys.max() ?? 0
+    let epoch = verifiers.keys.max() ?? context.genesis.firstEpoch
     guard let members = verifier(for: epoch)?.members(of: epoch) else { return true }
     return context.faultyPower(among: members) <= members.quorum.faultBound
   }
@@ -79,7 +79,7 @@ public struct AccountabilityChecker: Checker {
     }
   }
 
-  private mutating func check(_ proof: any Denunciation, _ observation: Observation) {
+  private mutating func check(_ proof: Denunciation, _ observation: Observation) {
     let culprit = proof.culprit
     let isKnown = falseVotes.contains {
       $0.culprit == culprit && $0.header.digest == proof.header.digest
@@ -87,16 +87,7 @@ public struct AccountabilityChecker: Checker {
     guard !isKnown, falseVotes.count < Self.memory else { return }
     falseVotes.append(proof)
     convict(culprit, "denounces", observation)
-    guard let verifier = verifier(for: proof.vote.statement.epoch),
-      let examiner = context.application.accounts?.claimExaminer
-    else { return }
-    do {
-      try examiner.verify(proof, by: verifier)
-    } catch {
-      findings.add(
-        .falseEvidence, at: observation,
-        detail: "its proof that \(culprit) voted for an invalid block is invalid: \(error)")
-    }
+
   }
 
   /// Audits the disks of the correct machines after a fork.

@@ -10,7 +10,7 @@ public struct AgreementChecker: Checker {
     let block: Digest
     /// The digests of the requests that ran, in order.
     let runs: [Digest]
-    let timestamp: Micros
+    let timestamp: Timestamp
   }
 
   /// The state of a machine's application.
@@ -25,22 +25,23 @@ public struct AgreementChecker: Checker {
 
   public var context: CheckerContext
   public private(set) var findings = Findings()
-  private var order: [Position?] = []
+  private var order: [SequenceNumber: Position] = [:]
   private var standings: [Standing]
   /// The sequence numbers at which correct machines executed different blocks.
   public private(set) var forks: [SequenceNumber] = []
 
   public init(_ context: CheckerContext) {
     self.context = context
-    let origin = Standing(last: context.genesis.digest)
+    length = context.genesis.firstHeight
+    let origin = Standing(executed: length, last: context.genesis.firstParent, furthest: length)
     standings = Array(repeating: origin, count: context.names.count)
   }
 
   /// The highest sequence number that a correct machine executed.
-  public var length: SequenceNumber { SequenceNumber(UInt64(order.count)) }
+  public private(set) var length: SequenceNumber
 
   /// The block executed at a sequence number.
-  public func block(at sequence: SequenceNumber) -> Digest? { position(at: sequence)?.block }
+  public func block(at sequence: SequenceNumber) -> Digest? { order[sequence]?.block }
 
   /// The last sequence number executed by a machine.
   public func executed(by node: Int) -> SequenceNumber { standings[node].executed }
@@ -59,11 +60,6 @@ public struct AgreementChecker: Checker {
     case .restored(let sequence, _): restored(sequence, observation)
     default: break
     }
-  }
-
-  private func position(at sequence: SequenceNumber) -> Position? {
-    let index = Int(clamping: sequence.rawValue) - 1
-    return order.indices.contains(index) ? order[index] : nil
   }
 
   private mutating func executed(_ execution: Execution, _ observation: Observation) {
@@ -89,7 +85,7 @@ public struct AgreementChecker: Checker {
 
   private mutating func compare(_ execution: Execution, _ observation: Observation) {
     let (sequence, header) = (execution.sequence, execution.header)
-    guard let known = position(at: sequence) else {
+    guard let known = order[sequence] else {
       return append(execution, observation)
     }
     guard known.block == header.digest else {
@@ -111,8 +107,8 @@ public struct AgreementChecker: Checker {
 
   private mutating func append(_ execution: Execution, _ observation: Observation) {
     let (sequence, header) = (execution.sequence, execution.header)
-    let before = position(at: sequence.previous)
-    if sequence > 1, before == nil {
+    let before = order[sequence.previous]
+    if sequence > context.genesis.firstHeight.next, before == nil {
       findings.add(
         .order, at: observation, sequence,
         detail: "no correct machine executed the previous sequence number")
@@ -121,10 +117,8 @@ public struct AgreementChecker: Checker {
       findings.add(
         .invalid, at: observation, sequence, detail: "its timestamp is before its parent's")
     }
-    // A sequence number far ahead must not exhaust memory.
-    guard sequence.distance(after: length) <= 1 << 20 else { return }
-    while length < sequence { order.append(nil) }
-    order[Int(sequence.rawValue) - 1] = Position(
+    length = max(length, sequence)
+    order[sequence] = Position(
       block: header.digest, runs: execution.requests.map(\.digest), timestamp: header.timestamp)
   }
 
@@ -136,7 +130,8 @@ public struct AgreementChecker: Checker {
           "restarts at \(sequence), but had only executed \(standings[observation.node].furthest)"
       )
     }
-    let last = sequence == 0 ? context.genesis.digest : position(at: sequence)?.block
+    let last =
+      sequence == context.genesis.firstHeight ? context.genesis.firstParent : order[sequence]?.block
     stand(at: sequence, last: last, observation)
   }
 
@@ -156,7 +151,7 @@ public struct AgreementChecker: Checker {
   private mutating func stand(
     at sequence: SequenceNumber, last: Digest?, _ observation: Observation
   ) {
-    if let last, let known = position(at: sequence), known.block != last {
+    if let last, let known = order[sequence], known.block != last {
       findings.add(
         .fork, at: observation, sequence,
         detail: "installed a state after block \(last.short), others executed \(known.block.short)")

@@ -28,7 +28,9 @@ public struct CertificateChecker: Checker {
 
   public init(_ context: CheckerContext) {
     self.context = context
-    lights = [LightClient(genesis: context.genesis, timeOfDay: 0, scheme: context.scheme)]
+    let first = LightClient(genesis: context.genesis, timeOfDay: 0, scheme: context.scheme)
+    lights = Array(repeating: first, count: Int(first.epoch.rawValue) + 1)
+    decided = context.genesis.firstHeight
   }
 
   /// The latest verified epoch.
@@ -107,7 +109,9 @@ public struct CertificateChecker: Checker {
   }
 
   private mutating func check(_ certificate: CheckpointCertificate, _ observation: Observation) {
-    guard certificate.epoch <= epoch else { return }
+    guard certificate.epoch <= epoch, certificate != context.genesis.checkpoint?.certificate else {
+      return
+    }
     let index = Int(certificate.epoch.rawValue)
     do throws(LightClient.Fault) {
       try lights[index].verify(certificate)

@@ -7,23 +7,26 @@ public struct CheckerContext: Sendable {
   /// The replica ID of each machine.
   public let names: [ReplicaID]
   /// The application in its first state.
-  public let application: AnyReplicated
+  public let application: Deployment
   /// The keys of the correct clients.
   public let clients: [PublicKey]
   /// The machines that are exempt from checks: once a machine was Byzantine, its earlier and later
   /// messages prove nothing.
   public private(set) var faulty: NodeSet
+  var solver: @Sendable (any Provable) -> Ruling = { $0.judgeInThisProcess() }
+  var keepsHistory = false
+  var isOfStore = true
   private var faultyNames: Set<ReplicaID> = []
 
   public init(
     genesis: Genesis, scheme: SignatureScheme, names: [ReplicaID], clients: [PublicKey] = [],
-    application: AnyReplicated = .init(SimulatedStore()), faulty: NodeSet = []
+    application: Deployment? = nil, faulty: NodeSet = []
   ) {
     self.genesis = genesis
     self.scheme = scheme
     self.names = names
     self.clients = clients
-    self.application = application
+    self.application = application ?? .store
     self.faulty = []
     distrust(faulty)
   }
@@ -34,6 +37,9 @@ public struct CheckerContext: Sendable {
       names: (0..<cluster.machineCount).map(cluster.name(of:)),
       clients: cluster.clients.map(\.signer.publicKey), application: cluster.application,
       faulty: cluster.faulty)
+    solver = cluster.configuration.solver
+    keepsHistory = cluster.configuration.keepsHistory
+    isOfStore = cluster.configuration.application.isStore
   }
 
   /// Exempts machines from now on.

@@ -116,7 +116,7 @@ private struct Inspection {
   var demand: String? {
     let waiting = correct.filter { cluster.machines[$0].host.waitingRequests > 0 }
     let most = waiting.map { cluster.machines[$0].host.waitingRequests }.max() ?? 0
-    let clients = cluster.clients.indices.filter { cluster.clients[$0].session.unfinished > 0 }
+    let clients = cluster.clients.indices.filter { cluster.clients[$0].engine.unfinished > 0 }
     guard most > 0 || !clients.isEmpty else { return "Nothing is asked that isn't answered." }
     var parts: [String] = []
     if most > 0 {

@@ -1,163 +1,146 @@
 import Witan
 
-/// Linearisability: the clients' requests and answers are explained by an order in which each
-/// operation takes effect at one moment between request and answer. The order is searched for each
-/// key (see `RegisterHistory`), without the replicas' sequence numbers.
+/// Linearisability, as an application's callers see it: each call takes effect at one moment between its
+/// beginning and its end.
 ///
-/// Certified reads may be stale; ``StateChecker`` covers them.
+/// ``StateChecker`` compares each result with the block that it names. The agreed order is then a
+/// linearisation if each call follows all that had ended when it began. For the store, an order is also searched
+/// for each key (see `RegisterHistory`), without any sequence numbers. Proved reads may be stale.
 public struct LinearisabilityChecker: Checker {
-  private struct Call {
-    /// The keys that it touches, and the key whose earlier value is its result.
+  private struct OpenCall {
+    let call: ClientCall
+    let name: UInt64
+    /// The latest block of any call that had ended when this one began.
+    let before: SequenceNumber
+    /// The rows that it touches.
     var keys: [[UInt8]] = []
-    var answered: [UInt8]?
-    var isRead = false
   }
 
   public var context: CheckerContext
   public private(set) var findings = Findings()
   private var histories: [[UInt8]: RegisterHistory] = [:]
-  private var calls: [CallName: (name: UInt64, call: Call)] = [:]
+  private var calls: [CallName: OpenCall] = [:]
   private var names: UInt64 = 0
   private let honest: Set<PublicKey>
-  private let isOfRegisters: Bool
-  /// The latest block of any finished request: now, and when each open request began.
   private var latest: SequenceNumber = 0
-  private var latestAtCall: [CallName: SequenceNumber] = [:]
   public private(set) var checked = 0
 
   public init(_ context: CheckerContext) {
     self.context = context
     honest = Set(context.clients)
-    isOfRegisters = context.application.store != nil
   }
 
   public mutating func observe(_ observation: Observation) {
-    guard isOfRegisters else { return checkRealTime(observation) }
     switch observation.event {
-    case .called(.submit(let tag, let operations)):
-      begin(operations, client: observation.node, tag: tag)
-    case .called(.read(let tag, let question, let read)):
-      begin(question, read, client: observation.node, tag: tag)
-    case .finished(let finished): end(finished, observation)
-    default: break
-    }
-  }
-
-  /// For other applications, ``StateChecker`` compares the results with the agreed order. That order
-  /// is a linearisation if each request follows all that had finished when it began.
-  private mutating func checkRealTime(_ observation: Observation) {
-    switch observation.event {
-    case .called(.submit(let tag, _)):
-      latestAtCall[CallName(client: observation.node, tag: tag)] = latest
+    case .called(let call, let tag) where call.provedAfter == nil && call != .governance:
+      names += 1
+      var open = OpenCall(call: call, name: names, before: latest)
+      for (key, action) in context.isOfStore ? Self.effects(of: call) : [] {
+        histories[key, default: RegisterHistory()].begin(names, action)
+        open.keys.append(key)
+      }
+      calls[CallName(client: observation.node, tag: tag)] = open
     case .finished(let finished):
-      let name = CallName(client: observation.node, tag: finished.tag)
-      guard let before = latestAtCall.removeValue(forKey: name),
-        case .executed(_, let sequence) = finished.completion
+      guard
+        let open = calls.removeValue(forKey: CallName(client: observation.node, tag: finished.tag))
       else { return }
-      checked += 1
-      latest = max(latest, sequence)
-      guard sequence <= before else { return }
-      findings.add(
-        .linearisability, at: observation, sequence,
-        detail: "the request began after one in block \(before) had finished")
+      end(open, finished.result, observation)
     default: break
     }
   }
 
   /// A request of an unknown or hostile client runs: its writes may take effect from now on.
   mutating func record(stray request: Request) {
-    guard isOfRegisters, !honest.contains(request.client) else { return }
+    guard context.isOfStore, !honest.contains(request.client) else { return }
     names += 1
-    for (key, action) in Self.effects(of: request.operations) {
-      if action != .read { histories[key, default: RegisterHistory()].begin(names, action) }
-    }
-  }
-
-  /// The effect of a request on each key: the last value written, or a read.
-  private static func effects(
-    of operations: [[UInt8]]
-  ) -> [(key: [UInt8], action: RegisterHistory.Action)] {
-    var effects: [(key: [UInt8], action: RegisterHistory.Action)] = []
-    for bytes in operations {
-      let (key, action): ([UInt8], RegisterHistory.Action)
-      switch ByteStore.Operation(bytes) {
-      case .put(let name, let value):
-        key = name
-        action = .write(value)
-      case .get(let name):
-        key = name
-        action = .read
-      case .reconfigure, nil: continue
-      }
-      if let index = effects.firstIndex(where: { $0.key == key }) {
-        if action != .read { effects[index].action = action }
-      } else {
-        effects.append((key, action))
-      }
-    }
-    return effects
-  }
-
-  private mutating func begin(_ operations: [[UInt8]], client: Int, tag: UInt64) {
-    names += 1
-    var call = Call()
-    for (key, action) in Self.effects(of: operations) {
+    for (key, action) in Self.effects(of: ClientCall(.commands(request.commands))) {
       histories[key, default: RegisterHistory()].begin(names, action)
-      call.keys.append(key)
-    }
-    // The result is that of the last operation. It is the key's value before the request only if no
-    // other operation touches the key.
-    let keys = operations.map(Self.key(of:))
-    if let last = keys.last, !keys.dropLast().contains(last) { call.answered = last }
-    calls[CallName(client: client, tag: tag)] = (names, call)
-  }
-
-  private static func key(of operation: [UInt8]) -> [UInt8]? {
-    switch ByteStore.Operation(operation) {
-    case .put(let key, _), .get(let key): key
-    default: nil
     }
   }
 
-  private mutating func begin(
-    _ question: [UInt8], _ read: ClientSession.Read, client: Int, tag: UInt64
+  private mutating func end(
+    _ open: OpenCall, _ result: Result<CallOutcome, ClientFailure>, _ observation: Observation
   ) {
-    if case .certified = read { return }
-    if case .attested = read { return }
-    names += 1
-    let call = Call(keys: [question], answered: question, isRead: true)
-    histories[question, default: RegisterHistory()].begin(names, .read)
-    calls[CallName(client: client, tag: tag)] = (names, call)
-  }
-
-  private mutating func end(_ finished: Cluster.Finished, _ observation: Observation) {
-    let position = CallName(client: observation.node, tag: finished.tag)
-    guard let (name, call) = calls.removeValue(forKey: position) else { return }
-    switch finished.completion {
-    case .executed(let result, let sequence): settle(call, name, result, sequence, observation)
-    case .executedWithoutResult(let sequence): settle(call, name, nil, sequence, observation)
-    case .answered(let answer, let sequence): settle(call, name, answer, sequence, observation)
-    case .unanswered, .notTaken:
-      for key in call.keys { histories[key]?.cancel(name) }
-    case .declined, .superseded, .unknown:
-      // It may have taken effect, or still do.
-      if call.isRead { for key in call.keys { histories[key]?.cancel(name) } }
+    switch result {
+    case .success(let outcome): settle(open, outcome, observation)
+    case .failure(let failure) where open.call.isRead || failure.isFinal:
+      for key in open.keys { histories[key]?.cancel(open.name) }
+    // It may have taken effect, or still do.
+    case .failure: break
     }
   }
 
-  private mutating func settle(
-    _ call: Call, _ name: UInt64, _ result: [UInt8]?, _ sequence: SequenceNumber,
-    _ observation: Observation
-  ) {
+  private mutating func settle(_ open: OpenCall, _ outcome: CallOutcome, _ observation: Observation)
+  {
     checked += 1
-    for key in call.keys {
-      let answer = key == call.answered ? result : nil
-      guard histories[key]?.end(name, answer) == false else { continue }
-      findings.add(
-        .linearisability, at: observation, sequence,
-        detail:
-          "no order explains the answer \(answer.map { "\($0.prefix(8))…" } ?? "of a write") for key \(key)"
-      )
+    let seen = open.keys.isEmpty ? [:] : Self.values(seenBy: open.call, in: outcome)
+    for key in open.keys where histories[key]?.end(open.name, seen[key]) == false {
+      let answer = seen[key].map { "\($0.prefix(8))…" } ?? "of a write"
+      return findings.add(
+        .linearisability, at: observation, outcome.block,
+        detail: "no order explains the answer \(answer) for row \(key)")
+    }
+    latest = max(latest, outcome.block)
+    guard outcome.block < (open.call.isRead ? open.before : open.before.next) else { return }
+    findings.add(
+      .linearisability, at: observation, outcome.block,
+      detail: "the call began after one in block \(open.before) had ended")
+  }
+
+  // MARK: The store's calls
+
+  /// The effect of a call on each row: the last value written, or a read. An absent value is empty.
+  private static func effects(of call: ClientCall) -> [(
+    key: [UInt8], action: RegisterHistory.Action
+  )] {
+    switch call.kind {
+    case .row(let key): return [(key, .read)]
+    case .read(.rows(let range, _), _) where range.end == range.start + [0]:
+      return [(range.start, .read)]
+    case .commands(let commands):
+      var effects: [(key: [UInt8], action: RegisterHistory.Action)] = []
+      for command in commands.compactMap({ KeyValueStore.Command($0) }) where !command.isSignal {
+        let key = KeyValueStore.values[command.entry.key].key
+        effects.removeAll { $0.key == key }
+        effects.append((key, .write(command.entry.value ?? [])))
+      }
+      return effects
+    default: return []
+    }
+  }
+
+  /// The values that rows had before a call, as far as its results show them.
+  private static func values(seenBy call: ClientCall, in outcome: CallOutcome) -> [[UInt8]: [UInt8]]
+  {
+    func value(_ result: CallResult?) -> [UInt8] {
+      (try? result?.get(or: Never.self) as [UInt8]?) ?? []
+    }
+    switch call.kind {
+    case .row(let key): return [key: value(outcome.results.first)]
+    case .read(.rows(let range, _), _):
+      let list = try? outcome.value(or: Never.self) as RowList
+      return [range.start: value(list?.values.first.map(CallResult.success))]
+    case .commands(let commands):
+      var seen: [[UInt8]: [UInt8]] = [:]
+      // Only the first command for a row sees the earlier value.
+      for (bytes, result) in zip(commands, outcome.results).reversed() {
+        guard let command = KeyValueStore.Command(bytes) else { continue }
+        seen[KeyValueStore.values[command.entry.key].key] =
+          if case .swap = command { value(result) } else { nil }
+      }
+      return seen
+    default: return [:]
+    }
+  }
+}
+
+extension ClientFailure {
+  /// Whether the command hasn't run, and never will.
+  fileprivate var isFinal: Bool {
+    switch self {
+    case .notSent(let objection): objection != .forbidden
+    case .declined(let reason): !reason.isEmpty && !reason.hasPrefix(Ruling.provisional)
+    default: false
     }
   }
 }

@@ -12,7 +12,7 @@ public struct MemoryChecker: Sendable {
   public init() {}
 
   /// Inspects a replica.
-  mutating func inspect(at host: Host<AnyReplicated>, of node: Int, at time: Micros) {
+  mutating func inspect(at host: Host, of node: Int, at time: Micros) {
     looks += 1
     for count in host.resourceUsage.exceeded { record(count, of: node, at: time) }
     if let fault = host.replica.invariantFault {

@@ -69,7 +69,7 @@ struct Connections: Sendable {
 
   /// Whether messages between two nodes get through in both directions.
   static func areConnected(_ a: Int, _ b: Int, in cluster: Cluster) -> Bool {
-    cluster.network.carries(from: a, to: b) && cluster.network.carries(from: b, to: a)
+    cluster.fabric.network.carries(from: a, to: b) && cluster.fabric.network.carries(from: b, to: a)
   }
 
   /// Whether a quorum of correct members is connected.
@@ -88,11 +88,11 @@ public enum NoProgressReason: Hashable, Sendable, CustomStringConvertible {
   public init?(for cluster: Cluster) {
     let connections = Connections(in: cluster)
     let quorum = connections.members.quorum
-    let faulty = Array(cluster.faulty) + cluster.discredited
+    let faulty = Array(cluster.faulty) + cluster.attackers.discredited
     let power = connections.members.power(of: Set(faulty.map(cluster.name(of:))))
     // Members that lost their journal count as faulty until they vote again.
     let voters = connections.core.filter {
-      !cluster.replica(at: $0).hasLostVotes && cluster.machines[$0].program.bug == nil
+      !cluster.replica(at: $0).hasLostVotes && cluster.machines[$0].bug == nil
     }
     let voting = connections.members.power(of: voters.map(cluster.name(of:)))
     if power > quorum.faultBound {

@@ -55,7 +55,7 @@ public struct Oracle: Sendable {
   /// needs.
   public init(watching cluster: inout Cluster) {
     self.init(CheckerContext(of: cluster))
-    corruptions = cluster.corruptions
+    corruptions = cluster.attackers.changes
     cluster.watch.formUnion(Self.watch)
     cluster.beginConformance()
   }
@@ -119,11 +119,11 @@ public struct Oracle: Sendable {
   /// Exempts machines that became faulty.
   mutating func recordCorruptions(in cluster: inout Cluster) {
     if let nodes = certificates.discredited.take() {
-      cluster.discredited = nodes
+      cluster.attackers.discredited = nodes
       accountability.context.distrust(nodes)
     }
-    guard cluster.corruptions != corruptions else { return }
-    corruptions = cluster.corruptions
+    guard cluster.attackers.changes != corruptions else { return }
+    corruptions = cluster.attackers.changes
     distrust(cluster.faulty)
   }
 
@@ -136,11 +136,11 @@ public struct Oracle: Sendable {
     if let fork = unaudited.take() {
       accountability.audit(fork: fork.height, in: fork.epoch, of: cluster)
     }
-    if let due = progress?.due, cluster.now >= due { inspectProgress(of: cluster) }
+    if let due = progress?.due, cluster.fabric.now >= due { inspectProgress(of: cluster) }
     if let node = suspecting.take() { memory.inspect(at: [node], of: cluster, context: context) }
     let pause = max(128, cluster.configuration.parameters.window) * UInt64(cluster.machineCount)
-    guard cluster.events - inspectedAt >= pause else { return }
-    inspectedAt = cluster.events
+    guard cluster.fabric.events - inspectedAt >= pause else { return }
+    inspectedAt = cluster.fabric.events
     memory.inspect(at: CollectionOfOne(nextInspected), of: cluster, context: context)
     nextInspected = (nextInspected + 1) % cluster.machineCount
   }
@@ -148,7 +148,7 @@ public struct Oracle: Sendable {
   /// Checks the bounds on progress, if the faults have ended.
   mutating func inspectProgress(of cluster: Cluster) {
     guard isSafe, let detail = progress?.inspect(cluster, context) else { return }
-    recordStall("\(detail): \(Diagnosis(of: cluster))", at: cluster.now)
+    recordStall("\(detail): \(Diagnosis(of: cluster))", at: cluster.fabric.now)
   }
 
   /// Inspects all replicas.

@@ -1,4 +1,5 @@
 import Witan
+import WitanDraw
 
 /// An upper bound for the time until all pending requests are executed by all connected replicas,
 /// after the faults have ended or become permanent. It follows from the network's conditions, the
@@ -7,13 +8,11 @@ import Witan
 /// The parts, each an upper bound:
 ///
 /// * **Exchange**: the time until a message gets through. One attempt takes the longest latency, a
-///   disk's sync, the application's longest validation, and the work for a full block and a
+///   disk's sync, the longest validation, save, query and solver runs, and the work for a full block and a
 ///   view-change with a window of locks. Retransmission intervals are at most 16
 ///   latencies (`Pacemaker`: latency plus four deviations of at most three latencies each) and half
 ///   the maximum view time-out. With loss p, r attempts fail with probability p^r; r is chosen so that
 ///   this is below one in a million.
-/// * **Finding neighbours**: with discovery, each node asks the bootstrap nodes in turn: once to
-///   announce itself, and once to learn of the others.
 /// * **Coming together**: the measured delays may be anything up to the ceiling. Within two
 ///   ceilings replicas exchange their status and every fourth time their view-changes, and join the
 ///   highest view.
@@ -52,10 +51,10 @@ public struct ProgressBound: Sendable {
   public init(for cluster: Cluster) {
     let parameters = cluster.parameters
     let connections = Connections(in: cluster)
-    repetitions = cluster.network.qualities.map(Self.repetitions).max() ?? 1
+    repetitions = cluster.fabric.network.qualities.map(Self.repetitions).max() ?? 1
     let delay = Self.delay(in: cluster)
-    let ceiling = Self.slowed(parameters.maximumViewTimeout, in: cluster)
-    let interval = min(ceiling / 2, delay * 16 + parameters.minimumViewTimeout)
+    let ceiling = Self.slowed(Micros(parameters.maximumViewTimeout), in: cluster)
+    let interval = min(ceiling / 2, delay * 16 + Micros(parameters.minimumViewTimeout))
     exchange = delay + interval * (repetitions - 1)
     // The leaders whose views may fail: those outside the core, and as many more as the fault bound
     // tolerates.
@@ -74,28 +73,21 @@ public struct ProgressBound: Sendable {
     let waiting = cluster.machines.reduce(0) { max($0, $1.host.waitingRequests) }
     let blocks =
       UInt64(waiting + cluster.clients.count) / UInt64(parameters.blockRequestLimit) + 2
-    let turn = Self.slowed(parameters.turn, in: cluster)
+    let turn = Self.slowed(Micros(parameters.turn), in: cluster)
     let slow = cluster.faulty.isEmpty ? 0 : (turn + turn / 2 + ceiling) * (missing + tolerated)
     // A small state has two levels of pages, and each takes an exchange and a write.
     let pages = cluster.machines.reduce(0) { max($0, $1.disk.worker.store.pages.count) }
     let catching = 6 + UInt64(pages) / 64 + parameters.window / 4
     catchingUp = exchange * catching + ceiling
     workingOff = exchange * 4 * blocks
-    var acquaintance: [Part] = []
-    if case .gossip(let gossip) = cluster.configuration.topology, gossip.bootstrap > 0 {
-      let round = gossip.discoveryInterval + Self.delay(in: cluster) * 2
-      let span = round * (2 * UInt64(gossip.bootstrap) * repetitions)
-      acquaintance.append(Part(name: "finding neighbours", span: span))
-    }
-    parts =
-      acquaintance + [
-        Part(name: "coming together", span: (ceiling + exchange) * 2),
-        Part(name: "views that fail", span: (ceiling + exchange) * (missing + tolerated)),
-        Part(name: "a view that opens", span: exchange * 3 + exchange * 16),
-        Part(name: "catching up", span: catchingUp),
-        Part(name: "working off", span: workingOff + slow),
-        Part(name: "clients", span: (.seconds(30) + exchange) * (2 * repetitions)),
-      ]
+    parts = [
+      Part(name: "coming together", span: (ceiling + exchange) * 2),
+      Part(name: "views that fail", span: (ceiling + exchange) * (missing + tolerated)),
+      Part(name: "a view that opens", span: exchange * 3 + exchange * 16),
+      Part(name: "catching up", span: catchingUp),
+      Part(name: "working off", span: workingOff + slow),
+      Part(name: "clients", span: (.seconds(30) + exchange) * (2 * repetitions)),
+    ]
   }
 
   /// The number of attempts that fail with a probability below one in a million.
@@ -113,22 +105,21 @@ public struct ProgressBound: Sendable {
   /// The longest time that one attempt takes, except for one in a million.
   private static func delay(in cluster: Cluster) -> Micros {
     let conditions = cluster.conditions
-    let latencies = cluster.network.qualities.map { $0.latency.sample(.max - .max >> 20) }
+    let latencies = cluster.fabric.network.qualities.map { $0.latency.sample(.max - .max >> 20) }
     var delay = Micros(latencies.max() ?? 0)
     if let stabilisation = conditions.stabilisation {
       delay = min(delay, conditions.bound)
       if cluster.now < stabilisation { delay = delay + (stabilisation - cluster.now) }
     }
     if conditions.quality.reorder > 0 { delay = delay + conditions.reorderSpan }
-    if case .gossip(let gossip) = cluster.configuration.topology {
-      // Eight hops cross any reasonable mesh. Lost messages are announced, and can be requested,
-      // while they are in the history.
-      let parameters = gossip.parameters
-      delay = delay * 8 + (parameters.heartbeat + delay * 2) * UInt64(parameters.historyLength)
-    }
     let sync = cluster.machines.map(\.disk.syncTime).max() ?? 0
+    func longest(_ time: Distribution?) -> Micros { Micros(time?.sample(.max - .max >> 20) ?? 0) }
+    let times = cluster.configuration
+    // A question with claims is asked before and after the solver's runs.
     let validationTime =
-      cluster.configuration.validationTime.map { Micros($0.sample(.max - .max >> 20)) } ?? 0
+      longest(times.validationTime) * (times.judging == .none ? 1 : 2) + longest(times.solverTime)
+      * 4
+      + max(longest(times.saveTime), longest(times.queryTime))
     let parameters = cluster.parameters
     let signatures =
       parameters.window * UInt64(cluster.machines.count) + UInt64(parameters.blockRequestLimit)

@@ -76,9 +76,9 @@ struct ProgressChecker: Sendable {
   init(for cluster: Cluster, from calm: Micros) {
     self.calm = calm
     due = calm
-    interval = cluster.parameters.minimumViewTimeout / 2 + 1
+    interval = Micros(cluster.parameters.minimumViewTimeout) / 2 + 1
     turns = Array(repeating: Turn(), count: cluster.machineCount)
-    decided = Array(repeating: 0, count: cluster.machineCount)
+    decided = Array(repeating: cluster.genesis.firstHeight, count: cluster.machineCount)
     rejoining = Array(repeating: nil, count: cluster.machineCount)
     clients = Array(repeating: (nil, 0), count: cluster.clients.count)
   }
@@ -134,7 +134,7 @@ struct ProgressChecker: Sendable {
       return nil
     }
     var pace = Pace()
-    var shortest = cluster.parameters.viewTimeout
+    var shortest = Micros(cluster.parameters.viewTimeout)
     for node in voters.core {
       let clock = cluster.machines[node].clock
       let viewTimeout = cluster.replica(at: node).viewTimeout
@@ -313,12 +313,13 @@ private struct Voters {
     core = connections.core
     epoch = core.map { cluster.replica(at: $0).epoch }.max() ?? 0
     nodes = core.filter { !cluster.replica(at: $0).hasLostVotes }
-    guard core.allSatisfy({ cluster.machines[$0].program.bug == nil }) else { return nil }
+    guard core.allSatisfy({ cluster.machines[$0].bug == nil }) else { return nil }
     names = nodes.map(cluster.name(of:))
     let times = core.map { cluster.machines[$0].clock.timeOfDay(at: cluster.now) }
     guard members.quorum.isReached(by: members.power(of: names)),
       context.faultyPower(among: members) <= members.quorum.faultBound,
-      (times.max() ?? 0) - (times.min() ?? 0) <= cluster.machines[0].host.clockTolerance
+      (times.max() ?? Timestamp(0)) - (times.min() ?? Timestamp(0))
+        <= cluster.machines[0].host.clockTolerance
     else { return nil }
   }
 

@@ -6,33 +6,41 @@ import Witan
 public struct StateChecker: Checker {
   private struct Result {
     let request: Digest
+    let operations: [[UInt8]]
     let number: UInt64
     let sequence: SequenceNumber
     let bytes: [UInt8]
   }
 
-  private struct Question {
-    let key: [UInt8]
-    /// The oldest state that may answer it.
-    let since: SequenceNumber
-    /// The client of an attested read.
-    var reader: PublicKey?
+  private struct OpenCall {
+    let call: ClientCall
+    /// The latest certified state that its client had read when it began.
+    let shown: SequenceNumber
+  }
+
+  private struct Command: Hashable {
+    let client: PublicKey
+    let bytes: [UInt8]
   }
 
   public var context: CheckerContext
   public private(set) var findings = Findings()
   /// The application after all agreed blocks.
-  public private(set) var reference: AnyReplicated
-  /// The state transitions of a ledger, if it records them.
-  package private(set) var transitions: [any Sendable] = []
+  public private(set) var reference: Deployment
+  /// The agreed blocks, if the cluster keeps its history.
+  package private(set) var history: [BlockInput] = []
   /// The last sequence number that the reference application executed.
   public private(set) var frontier: SequenceNumber = 0
   private var roots: [SequenceNumber: Digest]
   /// The states of the latest checkpoints, oldest first.
-  private var states: [(sequence: SequenceNumber, application: AnyReplicated)] = []
+  private var states: [(sequence: SequenceNumber, application: Deployment)] = []
   /// The digest of each checkpoint's summary, as the first correct machine signed it.
   private var summaries: [SequenceNumber: Digest] = [:]
-  private var questions: [CallName: Question] = [:]
+  /// The states after the latest blocks, oldest first.
+  private var recent: [(sequence: SequenceNumber, application: Deployment)] = []
+  private var calls: [CallName: OpenCall] = [:]
+  /// The number of times that each command of a correct client may still be executed.
+  private var credit: [Command: Int] = [:]
   /// The latest certified state that each client read.
   private var shown: [Int: SequenceNumber] = [:]
   private var results: [PublicKey: [Result]] = [:]
@@ -55,14 +63,17 @@ public struct StateChecker: Checker {
   public init(_ context: CheckerContext) {
     self.context = context
     reference = context.application
+    frontier = context.genesis.firstHeight
     roots = [0: context.genesis.applicationRoot]
-    states = [(0, reference)]
+    roots[frontier] = context.genesis.applicationRoot
+    states = [(frontier, reference)]
     parameters = [(0, context.genesis.parameters)]
   }
 
-  /// The state of a checkpoint, while it is kept.
-  public func state(at sequence: SequenceNumber) -> AnyReplicated? {
-    states.last { $0.sequence == sequence }?.application
+  /// The state after a block, while it is kept.
+  public func state(at sequence: SequenceNumber) -> Deployment? {
+    (recent.last { $0.sequence == sequence } ?? states.last { $0.sequence == sequence })?
+      .application
   }
 
   public mutating func observe(_ observation: Observation) {
@@ -77,7 +88,7 @@ public struct StateChecker: Checker {
         directives.insert(request.digest)
       }
       checkPlace(of: execution, observation)
-      if execution.sequence == frontier.next { run(execution) }
+      if execution.sequence == frontier.next { run(execution, observation) }
     case .reached(let sequence, let root): compare(root, at: sequence, "reached", observation)
     case .restored(let sequence, let root):
       compare(root, at: sequence, "restored from its disk", observation)
@@ -107,20 +118,17 @@ public struct StateChecker: Checker {
   private mutating func observe(client observation: Observation) {
     let node = observation.node
     switch observation.event {
-    case .called(.read(let tag, let key, .certified(let since))):
-      questions[CallName(client: node, tag: tag)] = Question(
-        key: key, since: max(since, shown[node] ?? 0))
-    case .called(.read(let tag, let key, .attested(let since))):
-      questions[CallName(client: node, tag: tag)] = Question(
-        key: key, since: since, reader: context.clients[node - context.names.count])
+    case .called(let call, let tag):
+      calls[CallName(client: node, tag: tag)] = OpenCall(call: call, shown: shown[node] ?? 0)
+      changeCredit(for: call, of: node, by: 1)
     case .clientRestarted: shown[node] = nil
     case .finished(let finished):
-      let question = questions.removeValue(forKey: CallName(client: node, tag: finished.tag))
-      switch finished.completion {
-      case .executed(let result, let sequence): check(result, at: sequence, observation)
-      case .answered(let answer, let sequence):
-        if let question { check(answer, to: question, at: sequence, observation) }
-      default: break
+      guard let open = calls.removeValue(forKey: CallName(client: node, tag: finished.tag)) else {
+        return
+      }
+      if let fault = fault(in: finished.result, of: open, node) {
+        findings.add(
+          .state, at: observation, (try? finished.result.get().block) ?? 0, detail: fault)
       }
     case .presented(let receipt, let isForged, let start):
       check(receipt, isForged: isForged, from: start, observation)
@@ -150,72 +158,126 @@ public struct StateChecker: Checker {
       detail: "has a valid receipt for a request \(request.number) that didn't have that outcome")
   }
 
-  /// Checks that one of the client's requests had this result at this sequence number.
-  private mutating func check(
-    _ result: [UInt8], at sequence: SequenceNumber, _ observation: Observation
-  ) {
-    let client = observation.node - context.names.count
-    guard context.clients.indices.contains(client) else { return }
-    // A quorum of replies includes a correct machine, which has executed the request.
-    guard sequence <= frontier else {
-      return findings.add(
-        .state, at: observation, sequence,
-        detail: "accepts a result at a sequence number that no correct machine has executed")
+  /// Returns false if a command has run more often than it was called.
+  @discardableResult
+  private mutating func changeCredit(for call: ClientCall, of node: Int, by change: Int) -> Bool {
+    guard case .commands(let commands) = call.kind else { return true }
+    if credit.count > 1 << 16 { credit = credit.filter { $0.value > 0 } }
+    let all = commands.map {
+      Command(client: context.clients[node - context.names.count], bytes: $0)
     }
-    let kept = results[context.clients[client]] ?? []
-    // Results before the oldest kept one, or in the same block, may be forgotten.
-    if kept.count == Self.resultsKept, sequence <= kept[0].sequence { return }
-    if !kept.contains(where: { $0.sequence == sequence && $0.bytes == result }) {
-      findings.add(
-        .state, at: observation, sequence,
-        detail: "accepts a result that none of its requests had")
-    }
+    for command in all { credit[command, default: 0] += change }
+    return all.allSatisfy { credit[$0, default: 0] >= 0 }
   }
 
-  /// Checks a certified read: its checkpoint must not be older than requested, nor than an earlier
-  /// read of the client.
-  private mutating func check(
-    _ answer: [UInt8], to question: Question, at sequence: SequenceNumber,
-    _ observation: Observation
-  ) {
-    let fault: String
-    if sequence < question.since {
-      fault = "a state before \(question.since), the oldest allowed"
-    } else if roots[sequence] == nil {
-      fault = "a sequence number without a checkpoint"
-    } else {
-      if question.reader == nil {
-        shown[observation.node] = max(sequence, shown[observation.node] ?? 0)
+  /// What is wrong with the result that a caller gets, or nil.
+  private mutating func fault(
+    in result: Swift.Result<CallOutcome, ClientFailure>, of open: OpenCall, _ node: Int
+  ) -> String? {
+    let client = context.clients[node - context.names.count]
+    if case .failure(.notSent(.abandoned)) = result, !changeCredit(for: open.call, of: node, by: -1)
+    {
+      return "is told that a command wasn't sent, although it ran"
+    }
+    guard case .success(let outcome) = result else { return nil }
+    // A quorum of replies includes a correct machine, which has executed the block.
+    guard outcome.block <= frontier else {
+      return "accepts a result at a sequence number that no correct machine has executed"
+    }
+    switch open.call.kind {
+    case .commands(let commands): return fault(in: outcome, of: commands, by: client)
+    case .row(let key) where outcome.receipt != nil:
+      return fault(in: outcome, of: [Request.separateCalls + key], by: client)
+    case .row(let key):
+      return fault(
+        in: outcome, answering: Reading.question(for: [Request.separateCalls + key]), for: client)
+    case .governance, .approval: return nil
+    case .read, .events: break
+    }
+    if let since = open.call.provedAfter.map({ max($0, open.shown) }) {
+      guard outcome.block >= since else {
+        return "a certified read returns a state before \(since), the oldest allowed"
       }
-      guard let state = state(at: sequence),
-        answer != state.finding(question.key, for: question.reader)
-      else { return }
-      fault = "a wrong value"
+      guard roots[outcome.block] != nil else {
+        return "a certified read returns a sequence number without a checkpoint"
+      }
+      shown[node] = max(outcome.block, shown[node] ?? 0)
     }
-    findings.add(
-      .state, at: observation, sequence,
-      detail: "a certified read of key \(question.key) returns \(fault)")
+    return open.call.reading.flatMap { fault(in: outcome, answering: $0.question, for: client) }
   }
 
-  private mutating func run(_ execution: Execution) {
-    frontier = execution.sequence
-    if let terms = execution.terms {
-      reference.appoint(terms.members)
-      try? reference.adopt(terms.parameters, in: execution.header)
+  private func fault(in outcome: CallOutcome, answering question: [UInt8], for client: PublicKey)
+    -> String?
+  {
+    guard let state = state(at: outcome.block) else { return nil }
+    return state.answer(question, for: client) == outcome.results.flatMap(\.encoded)
+      ? nil : "a read returns a wrong value"
+  }
+
+  /// Checks that the operations had these results, alone or in a shared request.
+  private func fault(in outcome: CallOutcome, of operations: [[UInt8]], by client: PublicKey)
+    -> String?
+  {
+    let kept = results[client] ?? []
+    // Results before the oldest kept one, or in the same block, may be forgotten.
+    if kept.count == Self.resultsKept, outcome.block <= kept[0].sequence { return nil }
+    let isRight = kept.contains { ran in
+      guard ran.sequence == outcome.block, let all = try? CallResult.all(in: ran.bytes) else {
+        return false
+      }
+      guard ran.operations.first == Request.separateCalls else {
+        return ran.operations == operations && all == outcome.results
+      }
+      return zip(ran.operations.dropFirst(), all).contains {
+        [$0] == operations && [$1] == outcome.results
+      }
     }
-    reference.begin(execution.requests, in: execution.header)
-    for request in execution.requests {
-      let bytes = reference.apply(request, in: execution.header)
+    return isRight ? nil : "accepts a result that none of its requests had"
+  }
+
+  /// Checks that each command which ran was called, and that its claims are true.
+  private mutating func check(_ request: Request, reply: [UInt8], _ observation: Observation) {
+    var alone = [request]
+    if request.operations.first == Request.separateCalls,
+      let count = try? CallResult.all(in: reply).count
+    {
+      alone = request.operations.dropFirst().prefix(count).map {
+        Request(
+          client: request.client, number: 0, expiry: 0, operations: [$0], signature: Signature())
+      }
+    }
+    if let reason = reference.objection(
+      to: alone, under: parameters[parameters.count - 1].value, judge: context.solver)
+    {
+      findings.add(.invalid, at: observation, frontier, detail: "a command ran although \(reason)")
+    }
+    for bytes in alone.flatMap(\.operations) {
+      let command = Command(client: request.client, bytes: bytes)
+      credit[command]? -= 1
+      guard credit[command] == -1 else { continue }
+      findings.add(
+        .sessions, at: observation, frontier,
+        detail: "a command ran more often than its client sent it")
+    }
+  }
+
+  private mutating func run(_ execution: Execution, _ observation: Observation) {
+    frontier = execution.sequence
+    if context.keepsHistory { history.append(execution.input) }
+    for (request, bytes) in zip(execution.requests, reference.execute(execution.input).replies) {
+      check(request, reply: bytes, observation)
       var kept = results[request.client] ?? []
       if kept.count >= Self.resultsKept { kept.removeFirst() }
       kept.append(
-        Result(request: request.digest, number: request.number, sequence: frontier, bytes: bytes))
+        Result(
+          request: request.digest, operations: request.operations, number: request.number,
+          sequence: frontier, bytes: bytes))
       results[request.client] = kept
     }
-    reference.end(execution.header)
-    if let transition = reference.accounts?.lastTransition { transitions.append(transition) }
+    if recent.count >= Self.statesKept { recent.removeFirst() }
+    recent.append((frontier, reference))
     guard execution.isCheckpoint else { return }
-    reference.updateMap { try? $0.commit() }
+    try? reference.state.commit()
     roots[frontier] = reference.root
     if states.count >= Self.statesKept { states.removeFirst() }
     states.append((frontier, reference))
@@ -228,7 +290,7 @@ public struct StateChecker: Checker {
     let isDue = sequence.isMultiple(of: parameters.checkpointInterval) || execution.isEmpty
     let mayEnd = parameters.epochLength > 0 && sequence.isMultiple(of: parameters.epochLength)
     if execution.isEmpty, !hadRejoining, directives.isEmpty, execution.sequence == frontier.next,
-      roots[frontier] != nil,
+      roots[frontier] != nil, execution.terms == nil,
       reference.deadline == nil, !context.isFaulty(execution.header.proposer)
     {
       findings.add(

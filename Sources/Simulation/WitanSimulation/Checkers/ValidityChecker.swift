@@ -20,6 +20,7 @@ public struct ValidityChecker: Checker {
   private var askedLimit = 1 << 16
   private var memberships: [Epoch: Membership]
   private var model: SessionModel
+  private var access: AccessModel
   /// The highest number that ran for each correct client.
   private var highest: [PublicKey: UInt64] = [:]
   private var frontier: SequenceNumber = 0
@@ -27,13 +28,12 @@ public struct ValidityChecker: Checker {
   public init(_ context: CheckerContext) {
     self.context = context
     let application = context.application
-    judge = { block in
-      block.requests.allSatisfy(application.admits)
-        ? application.validate(block) : .invalid(InvalidBlock(code: 2, "it may not be proposed"))
-    }
+    judge = { application.validate($0) }
     verifier = Verifier(genesis: context.genesis, scheme: context.scheme)
     honest = Set(context.clients)
-    memberships = [0: context.genesis.members]
+    access = AccessModel(context)
+    memberships = [context.genesis.firstEpoch: context.genesis.members]
+    frontier = context.genesis.firstHeight
     model = SessionModel(context.genesis.parameters)
   }
 
@@ -83,7 +83,10 @@ public struct ValidityChecker: Checker {
     checkForm(of: approval.block, observation)
     for request in approval.block.requests { check(request, observation) }
     if let parameters = execution.terms?.parameters { model.parameters = parameters }
-    let due = model.run(approval.block.requests, at: sequence).filter { !$0.isDirective }
+    let ran = model.run(
+      approval.block.requests.filter { access.permits($0, in: execution) }, at: sequence)
+    for request in ran where request.isDirective { access.follow(request) }
+    let due = ran.filter { !$0.isDirective }
     if !due.elementsEqual(execution.requests, by: { $0.digest == $1.digest }) {
       findings.add(
         .sessions, at: observation, sequence,

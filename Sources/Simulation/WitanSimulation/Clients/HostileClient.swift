@@ -51,7 +51,7 @@ struct HostileClient: Sendable {
     for machines: Range<Int>, expiry: SequenceNumber, chain: Digest
   ) -> [(request: Request, receivers: Range<Int>)] {
     func request(_ value: UInt8) -> Request {
-      let operation = ByteStore.Operation.put(key: [UInt8(ascii: "r")], value: [value])
+      let operation = KeyValueStore.Command.put(key: [UInt8(ascii: "r")], value: [value])
       return Request(
         number: number, expiry: expiry, operations: [operation.bytes], signer: signer,
         chain: chain)

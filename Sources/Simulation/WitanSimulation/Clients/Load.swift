@@ -1,7 +1,7 @@
 import Witan
 import WitanDraw
 
-/// The load that a correct client generates. The shipped session sends and repeats the requests,
+/// The load that a correct client generates. The shipped client sends and repeats the requests,
 /// and checks every reply.
 public struct Load: Hashable, Sendable {
   /// When the next request follows.
@@ -39,6 +39,9 @@ public struct Load: Hashable, Sendable {
 
 /// The state of a client under load.
 struct LoadedClient: Sendable {
+  /// Beyond the tags of a run's own calls.
+  static let firstTag: UInt64 = 1 << 32
+
   let load: Load
   /// The number of requests so far.
   var asked: UInt64 = 0
@@ -75,7 +78,7 @@ struct LoadedClient: Sendable {
       var key = ByteWriter()
       key.write(draw.choice(upTo: max(1, load.keys) - 1))
       let value = [UInt8](repeating: UInt8(truncatingIfNeeded: asked), count: load.valueSize)
-      return ByteStore.Operation.put(key: key.bytes, value: value).bytes
+      return KeyValueStore.Command.put(key: key.bytes, value: value).bytes
     }
   }
 

@@ -1,22 +1,35 @@
 import Witan
 import WitanEvents
 
+/// What the adversaries of a cluster share.
+struct Attackers: Sendable {
+  var coalitions: [Coalition] = []
+  /// The roles that begin after the start.
+  var laterRoles: [AdversaryRole] = []
+  /// The number of times that the set of faulty machines changed.
+  var changes = 0
+  /// The machines whose bugs have let two states be certified.
+  var discredited = NodeSet()
+}
+
 /// Adversaries in a cluster.
 extension Cluster {
   /// Gives an adversary control of a machine, in the coalition with this number.
   public mutating func corrupt(
     _ machine: Int, with adversary: any Adversary, coalition: Int = 0
   ) {
-    while coalitions.count <= coalition { coalitions.append(Coalition()) }
+    while attackers.coalitions.count <= coalition { attackers.coalitions.append(Coalition()) }
     let id = machines[machine].id
-    if coalitions[coalition].signers[id] == nil {
-      coalitions[coalition].signers[id] =
+    if attackers.coalitions[coalition].signers[id] == nil {
+      attackers.coalitions[coalition].signers[id] =
         [machines[machine].signer] + machines[machine].laterSigners
     }
     machines[machine].coalition = coalition
     machines[machine].adversary = adversary
-    corruptions += 1
-    if let trigger = adversary.gossipTrigger { misbehaveAsNeighbour(machine, when: trigger) }
+    recordCorruption()
+    if let trigger = adversary.gossipTrigger {
+      overlay?.misbehaveAsNeighbour(machine, when: trigger)
+    }
     act(at: machine) { $0.begin(&$1) }
   }
 
@@ -26,28 +39,28 @@ extension Cluster {
 
   /// Gives each machine the strategy that consists of its roles, in the coalition of the first.
   public mutating func cast(_ roles: [AdversaryRole]) {
-    for role in roles where role.corruptedAt > now {
-      laterRoles.append(role)
-      queue.schedule(
-        .adversary, node: 0, number: Self.restartNumber + UInt32(laterRoles.count),
+    for role in roles where role.corruptedAt > fabric.now {
+      attackers.laterRoles.append(role)
+      fabric.queue.schedule(
+        .adversary, node: 0, number: Self.restartNumber + UInt32(attackers.laterRoles.count),
         at: role.corruptedAt)
     }
     let roles = roles.filter {
-      $0.corruptedAt <= now && $0.trigger.chance > 0 && $0.behaviour != nil
+      $0.corruptedAt <= fabric.now && $0.trigger.chance > 0 && $0.behaviour != nil
     }
     var done: NodeSet = []
     for role in roles {
-      for name in role.machines where homes.indices.contains(name) && !done.contains(name) {
+      for name in role.machines where fabric.homes.indices.contains(name) && !done.contains(name) {
         done.insert(name)
         let rules = roles.filter { $0.machines.contains(name) }.compactMap {
           $0.behaviour?.make($0)
         }
         // Both twins have the same adversary.
-        for machine in homes[name] {
+        for machine in fabric.homes[name] {
           let rules =
             (role.corruptedAt > 0 ? [machines[machine].adversary].compactMap(\.self) : []) + rules
-          if now > 0, machines[machine].isHonest {
-            emit(.figures, machine, .misbehaved(.isCorrupted))
+          if fabric.now > 0, machines[machine].isHonest {
+            fabric.emit(.figures, machine, .misbehaved(.isCorrupted))
           }
           corrupt(
             machine, with: rules.count == 1 ? rules[0] : Strategy(rules), coalition: role.coalition)
@@ -64,7 +77,7 @@ extension Cluster {
   /// The machines exempt from all guarantees: those with faulty adversaries, and all twins.
   public var faulty: NodeSet {
     var faulty = corrupted
-    for home in homes where home.count > 1 {
+    for home in fabric.homes where home.count > 1 {
       for machine in home { faulty.insert(machine) }
     }
     return faulty
@@ -74,14 +87,14 @@ extension Cluster {
   var hostileKeys: [PublicKey] {
     let hostile = clients.filter { if case .behaviour = $0.activity { true } else { false } }
     return corrupted.flatMap { machine in
-      coalitions[machines[machine].coalition].signers[machines[machine].id] ?? []
+      attackers.coalitions[machines[machine].coalition].signers[machines[machine].id] ?? []
     }.map(\.publicKey) + hostile.map(\.signer.publicKey)
   }
 
   /// The misbehaviour of a machine so far.
   public func misbehaviour(of machine: Int) -> MisbehaviourCounts {
     var misbehaviour = machines[machine].misbehaviour
-    misbehaviour.fabricated += gossipMisbehaviour(of: machine)
+    misbehaviour.fabricated += overlay?.gossipMisbehaviour(of: machine) ?? 0
     return misbehaviour
   }
 
@@ -90,12 +103,17 @@ extension Cluster {
     get { machines[index].misbehaviour }
     set {
       let old = exchange(&machines[index].misbehaviour, with: newValue)
-      guard observed.contains(.figures), old != newValue else { return }
+      guard fabric.log.observed.contains(.figures), old != newValue else { return }
       for (act, counts) in zip(ByzantineAct.allCases, zip(old.byAct, newValue.byAct))
       where counts.0 != counts.1 {
-        emit(.figures, index, .misbehaved(act))
+        fabric.emit(.figures, index, .misbehaved(act))
       }
     }
+  }
+
+  private mutating func recordCorruption() {
+    attackers.changes += 1
+    if conformance != nil { exempt(faulty) }
   }
 
   // MARK: Interception
@@ -107,7 +125,7 @@ extension Cluster {
       adversary.send(message, to: Audience(receiver), &context)
     }
     let own = machines[index].id
-    let others = homes.indices.lazy.map { ReplicaID(UInt32($0)) }.filter { $0 != own }
+    let others = fabric.homes.indices.lazy.map { ReplicaID(UInt32($0)) }.filter { $0 != own }
     self[countsOf: index].record(
       acts, insteadOf: message, for: Audience(receiver), among: others)
   }
@@ -135,7 +153,7 @@ extension Cluster {
     _ answer: Response?, to question: Question, at index: Int
   ) -> Response? {
     var given = answer
-    var state: AnyReplicated?
+    var state: Deployment?
     if case .execute(let execution) = question, execution.isCheckpoint {
       state = machines[index].host.application
     }
@@ -164,7 +182,7 @@ extension Cluster {
   /// Wakes an adversary, restarts a machine that it crashed, or casts a later role.
   mutating func wakeAdversary(_ event: ScheduledEvent) {
     if event.number > Self.restartNumber {
-      return cast(laterRoles[Int(event.number - Self.restartNumber) - 1])
+      return cast(attackers.laterRoles[Int(event.number - Self.restartNumber) - 1])
     }
     if isPaused(event.node, for: event) { return }
     if event.number == Self.restartNumber {
@@ -184,17 +202,18 @@ extension Cluster {
   ) -> [AdversaryContext.Act] {
     guard var adversary = machines[index].adversary.take() else { return [] }
     var coalition = Coalition()
-    swap(&coalition, &coalitions[machines[index].coalition])
+    swap(&coalition, &attackers.coalitions[machines[index].coalition])
     var context = AdversaryContext(
-      of: &machines[index], at: index, homes: homes, now: now, genesis: genesis,
-      needsDeposit: configuration.application == .deposits, coalition: consume coalition)
+      of: &machines[index], at: index, homes: fabric.homes, now: fabric.now, genesis: genesis,
+      application: configuration.application, hasClaims: configuration.judging != .none,
+      coalition: consume coalition)
     let wasFaulty = adversary.isFaulty
     body(&adversary, &context)
 
     machines[index].adversaryDraw = context.draw
     machines[index].adversary = adversary
-    if adversary.isFaulty != wasFaulty { corruptions += 1 }
-    coalitions[machines[index].coalition] = context.coalition
+    if adversary.isFaulty != wasFaulty { recordCorruption() }
+    attackers.coalitions[machines[index].coalition] = context.coalition
     for act in context.acts { perform(act, at: index) }
     return context.acts
   }
@@ -204,32 +223,34 @@ extension Cluster {
     case .send(let message, let audience, let delay):
       guard machines[index].state == .running else { return }
       switch audience {
-      case .all: transmit(message, from: index, to: nil, at: now + delay)
-      case .one(let id): transmit(message, from: index, to: id, at: now + delay)
+      case .all: fabric.transmit(message, from: index, to: nil, at: fabric.now + delay)
+      case .one(let id): fabric.transmit(message, from: index, to: id, at: fabric.now + delay)
       case .only, .allBut:
         for id in receivers(of: audience, from: index) {
-          transmit(message, from: index, to: id, at: now + delay)
+          fabric.transmit(message, from: index, to: id, at: fabric.now + delay)
         }
       }
     case .ask(let request, let audience, let delay):
       guard machines[index].state == .running else { return }
       // A request to its own machine arrives directly.
       if audience == .one(machines[index].id) {
-        let position = packets.add(.request(request), from: index, size: Self.clientMessageSize)
-        return schedule(position, for: index, at: now + delay)
+        let position = fabric.packets.add(
+          .request(request), from: index, size: Fabric.clientMessageSize)
+        return fabric.schedule(position, for: index, at: fabric.now + delay)
       }
-      let targets = receivers(of: audience, from: index).flatMap(homes(of:))
-      post(.request(request), from: index, to: targets, at: now + delay)
+      let targets = receivers(of: audience, from: index).flatMap(fabric.homes(of:))
+      fabric.post(.request(request), from: index, to: targets, at: fabric.now + delay)
     case .wake(let delay):
-      queue.schedule(.adversary, node: index, at: now + delay)
+      fabric.queue.schedule(.adversary, node: index, at: fabric.now + delay)
     case .crash(let span):
       die(index)
-      queue.schedule(.adversary, node: index, number: Self.restartNumber, at: now + span)
+      fabric.queue.schedule(
+        .adversary, node: index, number: Self.restartNumber, at: fabric.now + span)
     }
   }
 
   private func receivers(of audience: Audience, from index: Int) -> [ReplicaID] {
-    homes.indices.lazy.map { ReplicaID(UInt32($0)) }.filter {
+    fabric.homes.indices.lazy.map { ReplicaID(UInt32($0)) }.filter {
       $0 != machines[index].id && audience.includes($0)
     }
   }

@@ -18,27 +18,37 @@ extension Cluster {
     public var conditions = Conditions()
     /// The protocol parameters.
     public var parameters = Parameters.withoutDelays
-    /// The way in which messages are broadcast.
-    public var topology = Topology.full
+    /// The gossip among machines and followers; nil if there is none.
+    public var gossip: Gossip?
     /// The number of nodes that follow the decisions over gossip without a vote.
     public var followers = 0
     /// The application of the replicas.
     public var application = SimulatedApplication.store
-    /// The judge of a ledger's claims.
+    /// The judge of the clients' claims.
     public var judging = ClaimJudge.none
     /// The time that applications need to validate a request or block, in microseconds; nil is
     /// none.
     public var validationTime: Distribution?
+    /// The times that a save of the state, the answer to a query and a run of the solver take; nil is none.
+    public var saveTime: Distribution?
+    public var queryTime: Distribution?
+    public var solverTime: Distribution?
+    /// The number of keys that administer the network.
+    public var administrators = 1
+    /// The keys that approve changes of members and parameters.
+    public var approvers = Scenario.Approvers.administrators
+
     /// The share of requests of which the application accepts only one in a block.
     public var exclusive = 0.0
     /// The starting point of a machine that restarts without a journal.
     public var start = Scenario.Start.genesis
+    public var origin = Origin()
     /// The way in which frames reach a host.
     public var delivery = Scenario.Delivery.direct
-    /// The number of entries or accounts that the store or the ledger begins with.
+    /// The number of entries that a built-in application begins with.
     public var entries = 0
-    /// Whether ``StateChecker`` records a ledger's state transitions.
-    public var leavesTransitions = false
+    /// Whether ``StateChecker`` keeps all agreed blocks.
+    public var keepsHistory = false
     /// The number of clients with sessions.
     public var clients = 0
     /// Whether traffic is counted, and events are recorded and digested.
@@ -57,14 +67,20 @@ extension Cluster {
     public var watch: Watch = [.reports, .clients]
     /// The machines that aren't started.
     public var asleep: NodeSet = []
+    /// Whether the hosts are checked against the specification from their first step on.
+    var isChecked = false
     /// Set by the cluster, for its genesis.
-    package var administrators: [PublicKey] = []
+    package var administratorKeys: [PublicKey] = []
     /// The genesis of a network that continues another.
     var successor: Genesis?
 
     public init(replicas: Int = 4, seed: UInt64 = 0) {
       self.replicas = replicas
       self.seed = seed
+    }
+
+    var solver: @Sendable (any Provable) -> Ruling {
+      { [application, judging] in application.workload.ruling(on: $0, by: judging) }
     }
 
     /// The time for a sync while the disk has no fault.

@@ -9,9 +9,9 @@ import Witan
 extension Cluster {
   /// Queues a packet for verification.
   mutating func enqueue(_ position: UInt32, at index: Int) {
-    let sender = packets[position].sender
+    let sender = fabric.packets[position].sender
     guard machines[index].processor.enqueue(position, from: sender, limit: queueLimit) else {
-      return drop(position, at: index)
+      return fabric.drop(position, at: index)
     }
     startVerifying(at: index)
   }
@@ -25,13 +25,13 @@ extension Cluster {
       machines[index].processor.running.append(position)
       let work = work(on: position, at: index)
       let thread = machines[index].processor.busyUntil
-      let end = cores == 1 ? max(now, thread) + work : max(now + work, thread)
-      queue.schedule(.verified, node: index, number: position, at: end)
+      let end = cores == 1 ? max(fabric.now, thread) + work : max(fabric.now + work, thread)
+      fabric.queue.schedule(.verified, node: index, number: position, at: end)
     }
   }
 
   mutating func work(on position: UInt32, at index: Int) -> Micros {
-    let content = packets.content(at: position)
+    let content = fabric.packets.content(at: position)
     if case .message(let message) = content, let vote = message.signed,
       machines[index].host.engine.isRedundant(vote)
     {
@@ -44,7 +44,7 @@ extension Cluster {
   mutating func endVerifying(_ event: ScheduledEvent) {
     let (index, offset) = (event.node, event.number)
     guard let core = machines[index].processor.running.firstIndex(of: offset) else {
-      return packets.settle(offset)
+      return fabric.packets.settle(offset)
     }
     guard isAwake(index, for: event) else { return }
     machines[index].processor.running.remove(at: core)
@@ -55,8 +55,8 @@ extension Cluster {
   /// Occupies the replica's thread; returns the time at which it is done.
   @discardableResult
   mutating func spend(_ work: Micros, at index: Int) -> Micros {
-    guard machines[index].isHonest else { return now }
-    let end = max(now, machines[index].processor.busyUntil) + work
+    guard machines[index].isHonest else { return fabric.now }
+    let end = max(fabric.now, machines[index].processor.busyUntil) + work
     machines[index].processor.busyUntil = end
     return end
   }
@@ -72,7 +72,7 @@ extension Cluster {
 
   /// Drops the work of a machine that crashed.
   mutating func resetProcessor(at index: Int) {
-    for offset in machines[index].processor.waiting { packets.settle(offset) }
+    for offset in machines[index].processor.waiting { fabric.packets.settle(offset) }
     machines[index].processor = Processor()
   }
 }

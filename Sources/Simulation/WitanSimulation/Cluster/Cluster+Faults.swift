@@ -13,18 +13,18 @@ extension Cluster {
 
   /// The conditions of the network.
   public var conditions: Conditions {
-    get { network.conditions }
-    set { network.set(newValue) }
+    get { fabric.network.conditions }
+    set { fabric.network.set(newValue) }
   }
 
   /// Splits the network into groups. Replicas in no group are isolated.
   public mutating func partition(_ groups: [[ReplicaID]]) {
-    partition(groups.map { NodeSet($0.flatMap(homes(of:))) }, cause: Self.byHand)
+    partition(groups.map { NodeSet($0.flatMap(fabric.homes(of:))) }, cause: Self.byHand)
   }
 
   /// Splits the network into groups, in addition to other cuts.
   mutating func partition(_ groups: [NodeSet], cause: Int) {
-    network.cut(Cut.between(groups, of: machines.count, cause: cause))
+    fabric.network.cut(Cut.between(groups, of: machines.count, cause: cause))
     emitParts()
   }
 
@@ -34,7 +34,7 @@ extension Cluster {
   }
 
   mutating func cut(from senders: NodeSet, to receivers: NodeSet, cause: Int) {
-    network.cut([Cut(cause: cause, senders: senders, receivers: receivers)])
+    fabric.network.cut([Cut(cause: cause, senders: senders, receivers: receivers)])
     emitParts()
   }
 
@@ -44,13 +44,13 @@ extension Cluster {
   }
 
   mutating func clog(from senders: NodeSet, to receivers: NodeSet, cause: Int) {
-    network.clog(Clog(cause: cause, senders: senders, receivers: receivers))
+    fabric.network.clog(Clog(cause: cause, senders: senders, receivers: receivers))
     emitParts()
   }
 
   /// Changes the quality of some links.
   public mutating func set(_ quality: LinkQuality, from senders: NodeSet, to receivers: NodeSet) {
-    network.set(quality, from: senders, to: receivers, cause: Self.byHand)
+    fabric.network.set(quality, from: senders, to: receivers, cause: Self.byHand)
   }
 
   /// Changes the quality of all links of a node, replacing an earlier change; nil removes it.
@@ -58,9 +58,9 @@ extension Cluster {
     let cause = Self.byHand - 1 - node
     mend(cause)
     guard let quality else { return }
-    let all = NodeSet(0..<network.nodes)
-    network.set(quality, from: [node], to: all, cause: cause)
-    network.set(quality, from: all, to: [node], cause: cause)
+    let all = NodeSet(0..<fabric.network.nodes)
+    fabric.network.set(quality, from: [node], to: all, cause: cause)
+    fabric.network.set(quality, from: all, to: [node], cause: cause)
   }
 
   /// Removes all cuts, clogs and changes of links. Held messages are sent.
@@ -68,24 +68,9 @@ extension Cluster {
 
   /// Removes the network faults of a cause, or all of them.
   mutating func mend(_ cause: Int?) {
-    let freed = network.mend(cause)
+    fabric.mend(cause)
+    overlay?.release(on: &fabric)
     emitParts()
-    gossipNetwork?.transport.release(at: now, over: &network, into: &queue)
-    discoveryNetwork?.transport.release(at: now, over: &network, into: &queue)
-    directMessages.release(at: now, over: &network, into: &queue)
-    for (index, receiver) in freed {
-      let sender = packets[index].sender
-      let message = network.nextMessage(from: sender)
-      let fate = network.fate(
-        of: message, from: sender, to: receiver, bytes: packets[index].size, at: now)
-      if let clog = fate.clog {
-        network.hold(index, for: receiver, in: clog)
-      } else if let arrival = fate.arrival {
-        queue.schedule(.delivery, node: receiver, number: index, at: arrival)
-      } else {
-        packets.settle(index)
-      }
-    }
   }
 
   /// The cause of faults that aren't planned.
@@ -128,29 +113,30 @@ extension Cluster {
   public mutating func pause(_ machine: Int) {
     guard machines[machine].state == .running else { return }
     machines[machine].state = .paused
-    emit(.reports, machine, .paused)
+    fabric.emit(.reports, machine, .paused)
   }
 
   /// Resumes a machine, which now processes what it missed.
   public mutating func resume(_ machine: Int) {
     guard machines[machine].state == .paused else { return }
     machines[machine].state = .running
-    emit(.reports, machine, .resumed)
-    for ticket in machines[machine].missed { queue.schedule(ticket, at: now) }
+    fabric.emit(.reports, machine, .resumed)
+    for ticket in machines[machine].missed { fabric.queue.schedule(ticket, at: fabric.now) }
     machines[machine].missed.removeAll()
   }
 
   /// Changes a machine's clock: `drift` in millionths, `step` in microseconds.
   public mutating func setClock(_ machine: Int, drift: Int64? = nil, step: Int64 = 0) {
-    if let drift { machines[machine].clock.set(drift: drift, at: now) }
+    if let drift { machines[machine].clock.set(drift: drift, at: fabric.now) }
     machines[machine].clock.step(by: step)
   }
 
-  /// Fills a machine's disk, or frees it. Like a node, a machine waits for space, and drops the
-  /// messages of replicas meanwhile.
+  /// Fills a machine's disk, or frees it. Like a node, a machine waits for space.
   public mutating func setDisk(_ machine: Int, isFull: Bool) {
     machines[machine].disk.isFull = isFull
-    for event in machines[machine].disk.stalled { queue.schedule(event.ticket, at: now) }
+    for event in machines[machine].disk.stalled {
+      fabric.queue.schedule(event.ticket, at: fabric.now)
+    }
     machines[machine].disk.stalled = []
   }
 
@@ -180,21 +166,19 @@ extension Cluster {
     for ticket in machines[index].missed {
       guard let event = ScheduledEvent(ticket: ticket) else { continue }
       switch event.kind {
-      case .delivery, .receipt, .verified: packets.settle(event.number)
+      case .delivery, .receipt, .verified: fabric.packets.settle(event.number)
       // Adversaries survive a crash.
-      case .adversary: queue.schedule(ticket, at: now)
-      case .gossip: _ = gossipNetwork?.transport.take(event.number, over: network)
-      case .relay: _ = directMessages.take(event.number, over: network)
-      case .acquaintance: _ = discoveryNetwork?.transport.take(event.number, over: network)
-      case .alarm, .clientTimer, .clientTurn, .written, .saved, .planned, .heartbeat,
-        .publication, .discovery, .churn, .validated, .checked:
+      case .adversary: fabric.queue.schedule(ticket, at: fabric.now)
+      case .gossip, .relay, .acquaintance: overlay?.discard(event, on: fabric)
+      case .alarm, .clientAlarm, .brokenConnection, .clientTurn, .task, .turn, .planned, .heartbeat,
+        .publication, .discovery, .churn:
         break
       }
     }
     machines[index].die()
     resetProcessor(at: index)
-    leaveGossip(index)
-    emit(.reports, index, .died)
+    overlay?.leave(index, on: &fabric)
+    fabric.emit(.reports, index, .died)
   }
 
   /// The latest stable checkpoint of a running correct machine, as an operator would fetch it.
@@ -209,24 +193,30 @@ extension Cluster {
     }.max { $0.certificate.sequence < $1.certificate.sequence }
   }
 
+  mutating func startThreads(at index: Int) {
+    machines[index].host.checkingThreads = configuration.cores
+    machines[index].host.solverRunsAtOnce = configuration.cores
+  }
+
   mutating func restart(_ index: Int) -> Observation.Unfitness? {
     machines[index].actionsLeft = nil
     guard !machines[index].isUp else { return nil }
     let recent = configuration.start == .checkpoint ? recentCheckpoint : nil
     let unfitness = machines[index].restore(
-      genesis: genesis, trusting: recent, scheme: scheme, at: now)
+      genesis: genesis, trusting: recent, scheme: scheme, at: fabric.now)
     if let unfitness {
-      emit(.reports, index, .unfit(unfitness))
+      fabric.emit(.reports, index, .unfit(unfitness))
       guard unfitness == .journalDamaged else { return unfitness }
     }
     let life = machines[index].life
-    emit(.reports, index, .started(life: life))
-    if observed.contains(.seam), machines[index].host.engine.replica.isTrusted {
+    fabric.emit(.reports, index, .started(life: life))
+    if fabric.log.observed.contains(.seam), machines[index].host.engine.replica.isTrusted {
       let executed = machines[index].host.engine.replica.executed
       let root = machines[index].host.application.root
-      emit(.seam, index, .restored(executed, root: root))
+      fabric.emit(.seam, index, .restored(executed, root: root))
     }
-    enterGossip(index)
+    overlay?.enter(index, on: &fabric)
+    startThreads(at: index)
     perform(at: index)
     return nil
   }
@@ -254,7 +244,7 @@ extension Machine {
       return switch error {
       case is Outdated: .outdatedProgram
       case Journal.Owner.Failure.otherReplica: .foreignJournal
-      case Host<AnyReplicated>.Failure.outdatedStart: .outdatedStart
+      case Host.Failure.outdatedStart: .outdatedStart
       default: .journalUnreadable
       }
     }

@@ -1,62 +1,49 @@
 import Witan
 import WitanEvents
 
-/// A ledger's result for a block.
-public struct BlockAccount: Sendable {
-  /// The block's sequence number.
-  public let sequence: SequenceNumber
-  /// The number of claims that were proved.
-  public let claims: Int
-  /// Their total difficulty.
-  public let difficulty: UInt64
-  /// The verdicts, rewards and penalties.
-  let entries: [Entry]
-
-  package typealias Entry = (kind: EventKind, subject: ReplicaID, value: UInt64, detail: UInt8)
-
-  package init(sequence: SequenceNumber, claims: Int, difficulty: UInt64, entries: [Entry]) {
-    self.sequence = sequence
-    self.claims = claims
-    self.difficulty = difficulty
-    self.entries = entries
-  }
-}
-
 /// Observations for metrics.
 extension Cluster {
   /// Reports changes of the pending requests and the awaited view.
   @inline(__always)
   mutating func emitGauges(at index: Int) {
-    guard observed.contains(.figures) else { return }
+    guard fabric.log.observed.contains(.figures) else { return }
     let isActive = machines[index].host.engine.replica.phase == .active
     let gauges = ReplicaGauges(
       waiting: machines[index].host.waitingRequests,
       awaited: isActive ? nil : machines[index].host.engine.replica.view)
     guard gauges != machines[index].gauges else { return }
     machines[index].gauges = gauges
-    emit(.figures, index, .stands(gauges))
+    fabric.emit(.figures, index, .stands(gauges))
   }
 
   /// Reports the stable checkpoint of a restarted machine, once its journal is synced again.
   mutating func emitStableCheckpoint(at index: Int) {
-    guard observed.contains(.figures), let stable = machines[index].host.stableCheckpoint else {
+    guard fabric.log.observed.contains(.figures), let stable = machines[index].host.stableCheckpoint
+    else {
       return
     }
-    emit(.figures, index, .report(.stable(stable)))
+    fabric.emit(.figures, index, .report(.stable(stable)))
   }
 
-  /// Reports a ledger's result for a block, once, since it is the same at all correct machines.
+  /// Reports the application's events of a block, once, since they are the same at all correct machines.
   mutating func emitAccount(of execution: Execution, at index: Int) {
-    guard execution.sequence > accounted, machines[index].isHonest,
-      let ledger = machines[index].host.application.accounts
-    else { return }
-    accounted = execution.sequence
-    emit(.figures, index, .accounted(ledger.blockAccount(of: execution)))
+    guard execution.sequence > fabric.log.accounted, machines[index].isHonest else { return }
+    fabric.log.accounted = execution.sequence
+    var recorder = ReplicaRecorder()
+    recorder.now = fabric.now
+    configuration.application.workload.record(
+      machines[index].host, after: execution, by: NodeID(index), in: &recorder)
+    if !recorder.events.isEmpty { fabric.emit(.figures, index, .accounted(recorder.events)) }
+  }
+
+  /// Adds something that an application's workload has seen.
+  package mutating func observe(_ event: Observation.Event, at node: Int) {
+    fabric.emit(.reports, node, event)
   }
 
   /// Reports which machines are connected, directly or through others, if that changed.
   mutating func emitParts() {
-    guard observed.contains(.figures) else { return }
+    guard fabric.log.observed.contains(.figures) else { return }
     var parts = [Int](repeating: -1, count: machines.count)
     var count = 0
     for first in machines.indices where parts[first] < 0 {
@@ -71,8 +58,20 @@ extension Cluster {
       }
       count += 1
     }
-    let before = self.parts.isEmpty ? parts.map { _ in 0 } : self.parts
-    self.parts = parts
-    if parts != before { emit(.figures, 0, .parted(parts)) }
+    let before = fabric.parts.isEmpty ? parts.map { _ in 0 } : fabric.parts
+    fabric.parts = parts
+    if parts != before { fabric.emit(.figures, 0, .parted(parts)) }
   }
+}
+
+extension Cluster {
+  /// The voting power for a weight of one in the scenario. An application may scale the weights.
+  var powerOfOne: UInt64 {
+    guard let first = genesis.members.members.first else { return 1 }
+    let weight = configuration.powers.first?.rawValue ?? 1
+    return max(1, first.power.rawValue / max(1, weight))
+  }
+
+  /// A voting power as a weight of the scenario, in decimal.
+  public func weight(of power: VotingPower) -> String { power.votes(ofOne: powerOfOne) }
 }

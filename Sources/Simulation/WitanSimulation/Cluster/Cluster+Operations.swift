@@ -16,21 +16,90 @@ extension Cluster {
     }
   }
 
-  var parameters: Parameters { isGoverned ? governance.parameters : configuration.parameters }
+  var parameters: Parameters {
+    administration.isActive ? governance.parameters : configuration.parameters
+  }
 
-  /// Approves a change as the network's only administrator.
-  public mutating func approve(_ change: NetworkChange) {
-    isGoverned = true
-    submit(bytes: change.operation)
+  /// Has all administrators, or all correct members, approve a change, one after the other.
+  public mutating func approve(_ change: NetworkChange, by approvers: Scenario.Approvers? = nil) {
+    administration.isActive = true
+    var signers = administration.administrators
+    if approvers ?? configuration.approvers == .members {
+      let keys = governance.members.members.map(\.key)
+      let faulty = faulty
+      signers = machines.indices.filter { !faulty.contains($0) }.flatMap {
+        [machines[$0].signer] + machines[$0].laterSigners
+      }
+      .filter { keys.contains($0.publicKey) }
+    }
+    for (turn, signer) in signers.enumerated() {
+      let request = administration.request(
+        change.operation, by: signer, from: fabric.now.rawValue, expiry: usualExpiry,
+        chain: genesis.digest)
+      send(request, after: typicalLatency * UInt64(1 + turn))
+    }
+  }
+
+  /// Sends a command to all replicas without a client, and returns the number of its request.
+  @discardableResult
+  public mutating func submit(_ command: KeyValueStore.Command) -> UInt64 {
+    let request = administration.request(
+      command.bytes, by: administration.administrators[0], expiry: usualExpiry,
+      chain: genesis.digest)
+    send(request, after: typicalLatency)
+    return request.number
+  }
+
+  /// Delivers a signed request to some replicas, by default to all, after a delay.
+  public mutating func send(
+    _ request: Request, to receivers: [ReplicaID]? = nil, after delay: Micros = 0
+  ) {
+    fabric.emit(.clients, machines.count + clients.count, .asked(request))
+    let position = fabric.packets.add(.request(request), from: 0, size: Fabric.clientMessageSize)
+    for index in receivers?.flatMap(fabric.homes(of:)) ?? Array(machines.indices) {
+      fabric.schedule(position, for: index, at: fabric.now + delay)
+    }
+    fabric.settleUnsent(position)
+  }
+
+  private var usualExpiry: SequenceNumber {
+    machines[0].host.engine.replica.executed.advanced(
+      by: configuration.parameters.sessionHorizon / 2)
+  }
+
+  /// The median latency.
+  private var typicalLatency: Micros {
+    Micros(fabric.network.conditions.quality.latency.sample(1 << 63))
+  }
+
+  /// Gives a replica an additional key, for a later epoch.
+  public mutating func give(_ signer: Signer, to id: ReplicaID) {
+    for index in fabric.homes(of: id) {
+      machines[index].host.add(signer)
+      machines[index].laterSigners.append(signer)
+    }
+    for index in attackers.coalitions.indices {
+      attackers.coalitions[index].signers[id]?.append(signer)
+    }
+    connectionKeys = connectionKeys ?? ConnectionKeys()
+    connectionKeys?.count += 1
+  }
+
+  mutating func replaceKey(of machine: Int) {
+    let index = 1 << 24 + (connectionKeys?.count ?? 0)
+    let authority = SimulatedAuthority(seed: configuration.seed)
+    for signer in Self.signers(index..<index + 1, configuration, authority: authority) {
+      give(signer, to: machines[machine].id)
+    }
   }
 
   mutating func begin(_ operation: Fault.Operation, at index: Int, cause: Int) {
     switch operation {
     case .install:
-      restart(index) { ($0.program, $0.program.bug) = ($0.latestProgram, $0.program.bug) }
+      restart(index) { $0.program = $0.latestProgram }
     case .bug:
-      emit(.reports, index, .flawed)
-      restart(index) { $0.program.bug = cause }
+      fabric.emit(.reports, index, .flawed)
+      restart(index) { $0.bug = cause }
     case .rollBack:
       var copy = machines[index].disk
       // An older copy may be admitted until the replica votes again.
@@ -52,7 +121,7 @@ extension Cluster {
       let own = machines[index].disk
       machines[index].disk = other.disk
       if restart(index) == nil {
-        emit(.reports, index, .lapsed("it runs with another replica's journal"))
+        fabric.emit(.reports, index, .lapsed("it runs with another replica's journal"))
       }
       machines[index].disk = own
     }
@@ -61,7 +130,7 @@ extension Cluster {
   mutating func end(_ operation: Fault.Operation, at index: Int, cause: Int) {
     switch operation {
     case .install, .misplace: _ = restart(index)
-    case .bug: restart(index) { $0.program.bug = nil }
+    case .bug: restart(index) { $0.bug = nil }
     case .wipe, .rollBack:
       restart(index) { $0.mount($0.copies.removeValue(forKey: cause) ?? $0.disk) }
     }
@@ -69,8 +138,10 @@ extension Cluster {
 
   /// The runbook's remedy for a program with a bug, and for one that the network has left behind.
   mutating func correctProgram(at index: Int) {
-    if machines[index].program.bug != nil { end(.bug, at: index, cause: Self.byHand) }
-    if machines[index].program.revision < (governance.pending?.parameters ?? parameters).revision {
+    if machines[index].bug != nil { end(.bug, at: index, cause: Self.byHand) }
+    if machines[index].program.settings.revision
+      < (governance.pending?.parameters ?? parameters).revision
+    {
       begin(.install, at: index, cause: Self.byHand)
     }
   }
@@ -88,16 +159,20 @@ extension Cluster {
     var pages = MemoryPages()
     var configuration = old.configuration
     let (genesis, journal) = try succession.perform(
-      with: old.application, members: old.genesis.members.members, at: old.now,
+      with: old.application, members: old.genesis.members.members,
+      at: Timestamp(configuration.origin.time + old.now),
       adjusting: { $0.epochLength = 0 }, saving: { pages.write([$0], deleting: []) })
     configuration.adversaryRoles = []
     configuration.twins = []
     configuration.followers = 0
     configuration.conditions = Conditions()
-    configuration.topology = .full
+    configuration.gossip = nil
     configuration.start = .genesis
+    configuration.origin.height = 0
+    configuration.origin.view = 0
     configuration.watch = .clients
     configuration.keepsLog = false
+    configuration.isChecked = false
     configuration.parameters = genesis.parameters
     configuration.successor = genesis
     configuration.asleep = [0]

@@ -1,15 +1,12 @@
 import Witan
+import WitanDraw
 
 /// The actions of the machines' hosts.
 extension Cluster {
-  func homes(of id: ReplicaID) -> [Int] {
-    let index = Int(id.rawValue)
-    return homes.indices.contains(index) ? homes[index] : []
-  }
 
   /// Passes an event to a machine's host, and performs the resulting actions.
   mutating func handle(_ event: consuming HostEvent, at index: Int) {
-    machines[index].host.handle(consume event, at: machines[index].clock.moment(at: now))
+    machines[index].host.handle(consume event, at: machines[index].clock.moment(at: fabric.now))
     perform(at: index)
   }
 
@@ -17,8 +14,8 @@ extension Cluster {
   @inline(__always)
   mutating func deliver(_ message: Verified<Message>, at index: Int) {
     let hasActions = machines[index].host.deliver(
-      message, at: machines[index].clock.moment(at: now))
-    if hasActions || observed.contains(.figures) || machines[index].alarm == nil {
+      message, at: machines[index].clock.moment(at: fabric.now))
+    if hasActions || fabric.log.observed.contains(.figures) || machines[index].alarm == nil {
       perform(at: index)
     } else {
       prepare(index)
@@ -31,14 +28,15 @@ extension Cluster {
   @inline(__always)
   private mutating func prepare(_ index: Int) {
     let isObserved =
-      observed.contains(.reports) || !lightClients.isEmpty || machines[index].actionsLeft != nil
+      fabric.log.observed.contains(.reports) || configuration.followers > 0
+      || machines[index].actionsLeft != nil
       || !machines[index].isHonest
     let isAsked =
-      observed.contains(.seam) || hasCosts || !machines[index].isHonest
-      || machines[index].falseVoteDetector != nil
+      fabric.log.observed.contains(.seam) || hasCosts || machines[index].bug != nil
       || machines[index].actionsLeft != nil
     let topics: Question.Topics =
-      isAsked ? .all : configuration.validationTime == nil ? [] : .judging
+      !machines[index].isHonest
+      ? .all : isAsked ? [.judging, .blocks] : configuration.validationTime == nil ? [] : .judging
     guard machines[index].isObserved != isObserved || machines[index].host.delegated != topics
     else {
       return
@@ -66,143 +64,145 @@ extension Cluster {
   }
 
   private mutating func perform(_ action: consuming HostAction, at index: Int) {
-    switch consume action {
-    case .write(let records): write(records, isWhole: false, at: index)
-    case .rewrite(let records): write(records, isWhole: true, at: index)
-    case .archive(let records, _):
-      if observed.contains(.messages) { machines[index].disk.archive(records) }
-      machines[index].host.handle(.archived, at: machines[index].clock.moment(at: now))
-    case .work(let job, let delay): begin(job, after: delay, at: index)
-    case .read(let request):
-      machines[index].host.handle(request.read(), at: machines[index].clock.moment(at: now))
+    switch copy action {
     case .send(let message, let receiver): send(message, from: index, to: receiver)
-    case .reply(let reply): send(reply, from: index)
-    case .answer(let answer): send(answer, from: index)
-    case .ask(let question): ask(question, at: index)
+    case .reply(let reply, let connections): send(reply, from: index, over: connections)
+    case .answer(let answer, let connections): send(answer, from: index, over: connections)
     case .report(let report): record(report, at: index)
-    case .check(let frame): beginCheck(of: frame, at: index)
+    default: begin(action, at: index)
     }
   }
 
   private mutating func record(_ report: Report, at index: Int) {
-    emit(.reports, index, .report(report))
+    fabric.emit(.reports, index, .report(report))
     if case .outdated = report {
       machines[index].isOutdated = true
       return die(index)
     }
-    if case .transferEnded(let summary) = report { emit(.seam, index, .installed(summary)) }
+    if case .transferEnded(let summary) = report { fabric.emit(.seam, index, .installed(summary)) }
     if case .damaged = report, !machines[index].wasDamaged {
-      emit(.reports, index, .lapsed("it lacks pages of its state, although its disk is intact"))
+      fabric.emit(
+        .reports, index, .lapsed("it lacks pages of its state, although its disk is intact"))
     }
-    guard !lightClients.isEmpty else { return }
-    if case .executed(let execution) = report { schedulePublication(execution.sequence, at: index) }
-    if case .enteredEpoch(let epoch, _) = report, epoch > 0,
-      let change = machines[index].host.change(to: epoch)
-    {
-      record(change)
+    if configuration.followers > 0 {
+      let host = machines[index].host
+      overlay?.follow(report, of: host, at: index, on: &fabric)
     }
   }
 
-  // MARK: Disks
+  // MARK: Work
 
-  private mutating func write(_ records: [Journal.Record], isWhole: Bool, at index: Int) {
-    machines[index].disk.write(records, isWhole: isWhole)
-    for case .checkpoint(let own) in records where !isWhole && observed.contains(.seam) {
-      emit(.seam, index, .reached(own.summary.sequence, root: own.summary.applicationRoot))
+  /// Begins the work of an action, and completes it now or when its time has passed.
+  private mutating func begin(_ action: HostAction, at index: Int) {
+    switch action {
+    case .write(let records):
+      for case .checkpoint(let own) in records where fabric.log.observed.contains(.seam) {
+        fabric.emit(.seam, index, .reached(own.summary.sequence, root: own.summary.applicationRoot))
+      }
+    case .archive: machines[index].disk.keepsArchive = fabric.log.observed.contains(.messages)
+    case .ask(.withdraw(let digests)) where configuration.validationTime != nil:
+      machines[index].tasks = machines[index].tasks.filter {
+        if case .ask(let question) = $0.value, let subject = question.subject {
+          !digests.contains(subject)
+        } else {
+          true
+        }
+      }
+    default: break
     }
-    if machines[index].disk.syncTime == 0, !machines[index].disk.isFull {
-      finishWriting(at: index)
-    } else {
-      schedule(.written, at: index)
+    machines[index].begin(action)
+    guard let span = duration(of: action, at: index) else { return complete(action, at: index) }
+    machines[index].lastTask &+= 1
+    let number = machines[index].lastTask
+    machines[index].tasks[number] = action
+    fabric.queue.schedule(.task, node: index, number: number, at: fabric.now + span)
+  }
+
+  /// Nil for work that takes no time. Other work ends in any order, as on a node's threads.
+  private mutating func duration(of action: HostAction, at index: Int) -> Micros? {
+    func sample(_ time: Distribution?) -> Micros? {
+      time.map { Micros(machines[index].taskDraw.sample($0)) }
+    }
+    func onDisk(after delay: Micros) -> Micros? {
+      let span = delay + machines[index].disk.syncTime
+      return span == 0 && !machines[index].disk.isFull ? nil : span
+    }
+    switch action {
+    case .write, .rewrite: return onDisk(after: 0)
+    case .work(_, let delay):
+      return onDisk(after: Micros(delay) + (sample(configuration.saveTime) ?? 0))
+    // Up to the time of two signatures.
+    case .checkInBackground: return sample(.uniform(low: 0, high: 150))
+    case .query: return sample(configuration.queryTime)
+    case .solve: return sample(configuration.solverTime)
+    // A block is delayed even if its requests were checked before: an immediate response would test less.
+    case .ask(.offer), .ask(.validate): return sample(configuration.validationTime)
+    default: return nil
     }
   }
 
-  private mutating func finishWriting(at index: Int) {
-    if let (records, isWhole) = machines[index].disk.writing {
-      let end = machines[index].writes + 1
-      machines[index].writes = end
-      machines[index].disk.end = end
-      machines[index].ends.record([end], after: records, isWhole: isWhole)
-    }
-    let size = machines[index].disk.finishWriting()
-    if machines[index].host.engine.isTraced { checkSteps(at: index) }
-    let hadCheckpoint = machines[index].life == 0 || machines[index].host.stableCheckpoint != nil
-    machines[index].host.handle(
-      .written(journalSize: size), at: machines[index].clock.moment(at: now))
-    if !hadCheckpoint { emitStableCheckpoint(at: index) }
-  }
-
-  private mutating func begin(_ job: StateJob, after delay: Micros, at index: Int) {
-    machines[index].disk.job = job
-    if delay == 0, machines[index].disk.syncTime == 0, !machines[index].disk.isFull {
-      finishJob(at: index)
-    } else {
-      schedule(.saved, after: delay, at: index)
-    }
-  }
-
-  private mutating func finishJob(at index: Int) {
-    guard let done = machines[index].disk.finishJob() else { return }
-    machines[index].host.handle(.worked(done), at: machines[index].clock.moment(at: now))
-  }
-
-  private mutating func schedule(
-    _ kind: ScheduledEvent.Kind, after delay: Micros = 0, at index: Int
-  ) {
-    queue.schedule(
-      kind, node: index, number: machines[index].life,
-      at: now + delay + machines[index].disk.syncTime)
-  }
-
-  /// A disk has finished a write, unless it is full.
-  mutating func written(_ event: ScheduledEvent) {
-    guard machines[event.node].life == event.number, isAwake(event.node, for: event) else {
+  /// The time of a task has passed. Writes wait while the disk is full.
+  mutating func endTask(_ event: ScheduledEvent) {
+    let index = event.node
+    guard let action = machines[index].tasks[event.number], isAwake(index, for: event) else {
       return
     }
-    guard !machines[event.node].disk.isFull else {
-      emit(.reports, event.node, .diskFull)
-      return machines[event.node].disk.stalled.append(event)
+    switch action {
+    case .write, .rewrite, .work:
+      guard machines[index].disk.isFull else { break }
+      fabric.emit(.reports, index, .diskFull)
+      machines[index].host.handle(.diskFull, at: machines[index].clock.moment(at: fabric.now))
+      return machines[index].disk.stalled.append(event)
+    default: break
     }
-    if event.kind == .written {
-      finishWriting(at: event.node)
-    } else {
-      finishJob(at: event.node)
+    machines[index].tasks[event.number] = nil
+    complete(action, at: index)
+    if machines[index].isUp { perform(at: index) }
+  }
+
+  private mutating func complete(_ action: HostAction, at index: Int) {
+    let moment = machines[index].clock.moment(at: fabric.now)
+    switch action {
+    case .ask(let question):
+      guard let response = response(to: question, at: index) else { return }
+      machines[index].host.handle(.response(response), at: moment)
+    case .write, .rewrite:
+      let hadCheckpoint = machines[index].life == 0 || machines[index].host.stableCheckpoint != nil
+      machines[index].recordEndOfJournal()
+      machines[index].complete(action, at: moment)
+      if machines[index].host.engine.isTraced { checkSteps(at: index) }
+      if !hadCheckpoint { emitStableCheckpoint(at: index) }
+    default: machines[index].complete(action, at: moment)
     }
-    perform(at: event.node)
   }
 
   // MARK: Clients
 
-  private mutating func send(_ meant: consuming Reply, from index: Int) {
+  private mutating func send(_ meant: consuming Reply, from index: Int, over connections: [UInt64])
+  {
     if !machines[index].isHonest {
-      guard let observed = dishonest(meant, at: index) else { return }
-      meant = observed
+      guard let lie = dishonest(meant, at: index) else { return }
+      meant = lie
     } else if meant.statement.sequence > machines[index].host.engine.replica.executed.next {
       // The replies to a checkpoint's block leave before the replica counts it as executed.
-      emit(.reports, index, .lapsed("it replies from sessions that are newer than its state"))
+      fabric.emit(
+        .reports, index, .lapsed("it replies from sessions that are newer than its state"))
     }
-    if observed.contains(.messages) { emit(.messages, index, .replied(copy meant)) }
-    guard let client = clientIndices[meant.body.client] else { return }
-    send(.reply(meant), from: index, client)
+    if fabric.log.observed.contains(.messages) {
+      fabric.emit(.messages, index, .replied(copy meant))
+    }
+    send(.reply(meant), from: index, over: connections)
   }
 
-  private mutating func send(_ meant: Answer, from index: Int) {
-    let observed = machines[index].isHonest ? meant : dishonest(meant, at: index)
-    guard let answer = observed, let client = clientIndices[answer.body.client] else { return }
-    emit(.messages, index, .answered(answer))
+  private mutating func send(_ meant: Answer, from index: Int, over connections: [UInt64]) {
+    let sent = machines[index].isHonest ? meant : dishonest(meant, at: index)
+    guard let answer = sent else { return }
+    fabric.emit(.messages, index, .answered(answer))
     if hasCosts { spend(costs.sign, at: index) }
-    send(.answer(answer), from: index, client)
+    send(.answer(answer), from: index, over: connections)
   }
 
   // MARK: Applications
-
-  /// Passes a question to the application or its adversary, at once or after a delay.
-  private mutating func ask(_ question: Question, at index: Int) {
-    guard !setAside(question, at: index), let response = response(to: question, at: index) else {
-      return
-    }
-    machines[index].host.handle(.response(response), at: machines[index].clock.moment(at: now))
-  }
 
   /// The response of the application, or of the adversary in its place.
   mutating func response(to question: Question, at index: Int) -> Response? {
@@ -213,16 +213,19 @@ extension Cluster {
     }
     if !machines[index].isHonest {
       response = dishonest(response, to: question, at: index)
-    } else if case .validate(let block) = question, case .validated(_, .invalid)? = response {
-      denounce(block, at: index)
+    }
+    if let bug = machines[index].bug, case .executed? = response {
+      machines[index].host.hosted.update {
+        try? $0.set([0xFF, 0xFF, 0xFF], to: UInt64(bug).encoded)
+      }
     }
     switch (question, response) {
     case (.validate(let block), .validated(_, let verdict)?):
-      emit(.seam, index, .validated(block, verdict))
+      fabric.emit(.seam, index, .validated(block, verdict))
     case (_, .damaged?): break
     case (.execute(let execution), _):
-      emit(.seam, index, .executed(execution))
-      if observed.contains(.figures) { emitAccount(of: execution, at: index) }
+      fabric.emit(.seam, index, .executed(execution))
+      if fabric.log.observed.contains(.figures) { emitAccount(of: execution, at: index) }
     default: break
     }
     return response
@@ -238,9 +241,9 @@ extension Cluster {
     machines[index].alarms &+= 1
     let number = machines[index].life << 24 | machines[index].alarms & 0xFF_FFFF
     machines[index].alarm = (due, number)
-    let local = machines[index].clock.monotonic(at: now)
-    queue.schedule(
-      .alarm, node: index, number: number, at: now + machines[index].clock.span(due - local))
+    let local = machines[index].clock.monotonic(at: fabric.now)
+    fabric.queue.schedule(
+      .alarm, node: index, number: number, at: fabric.now + machines[index].clock.span(due - local))
   }
 
   mutating func wake(_ event: ScheduledEvent) {
@@ -250,15 +253,22 @@ extension Cluster {
     }
     machines[index].alarm = nil
     if let timer = machines[index].host.engine.replica.nextTimer,
-      timer.due <= machines[index].clock.monotonic(at: now)
+      timer.due <= machines[index].clock.monotonic(at: fabric.now)
     {
-      emit(.deliveries, index, .fired(timer.kind.rawValue))
+      fabric.emit(.deliveries, index, .fired(timer.kind.rawValue))
     }
     handle(.alarm, at: index)
   }
 
   /// Whether a machine is running. `mutating` only to avoid copying the cluster.
   mutating func isAwake(_ index: Int) -> Bool { machines[index].state == .running }
+
+  /// Whether a node is suspended. The event then waits for it.
+  mutating func isPaused(_ node: Int, for event: ScheduledEvent) -> Bool {
+    guard node < machines.count, machines[node].state == .paused else { return false }
+    machines[node].missed.append(event.ticket)
+    return true
+  }
 
   mutating func isAwake(_ index: Int, for event: ScheduledEvent) -> Bool {
     !isPaused(index, for: event) && isAwake(index)

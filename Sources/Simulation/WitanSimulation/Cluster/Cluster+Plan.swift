@@ -3,58 +3,17 @@ import WitanDraw
 
 /// Planned faults.
 extension Cluster {
-  /// A part of a planned fault.
-  struct PlannedFault: Sendable {
-    let effect: Fault.Effect
-    let begins: Micros
-    let ends: Micros?
-    /// The index of the fault in the plan.
-    let origin: Int
-  }
 
   /// Schedules faults; past ones begin at once.
   public mutating func plan(_ faults: [Fault]) {
-    for fault in faults {
-      let origin = self.faults.count
-      self.faults.append(fault)
-      statistics.recorder?.add(fault)
-      for part in parts(of: fault, origin: origin) {
-        let number = UInt32(planned.count)
-        planned.append(part)
-        queue.schedule(.planned, node: 1, number: number, at: part.begins)
-        if let end = part.ends, part.effect.mayLast {
-          queue.schedule(.planned, node: 0, number: number, at: end)
-        }
-      }
-    }
-  }
-
-  private func parts(of fault: Fault, origin: Int) -> [PlannedFault] {
-    guard case .swizzle(let nodes) = fault.effect else {
-      return [
-        PlannedFault(
-          effect: fault.effect, begins: fault.begins, ends: fault.ends, origin: origin)
-      ]
-    }
-    var draw = draw.split("swizzle", UInt64(origin))
-    let (first, last) = (draw.shuffled(nodes), draw.shuffled(nodes))
-    let end = fault.ends ?? fault.begins + .seconds(UInt64(2 * nodes.count))
-    let step = (end - fault.begins) / UInt64(2 * first.count + 1)
-    return first.enumerated().map { index, node in
-      let release = last.firstIndex(of: node) ?? index
-      let others = NodeSet(machines.indices.filter { $0 != node })
-      return PlannedFault(
-        effect: .clog(from: [node], to: others),
-        begins: fault.begins + step * UInt64(index),
-        ends: fault.begins + step * UInt64(first.count + 1 + release), origin: origin)
-    }
+    for fault in faults { faultPlan.add(fault, on: &fabric) }
   }
 
   /// A planned fault begins or ends.
   mutating func changeFault(_ event: ScheduledEvent) {
-    let fault = planned[Int(event.number)]
+    let fault = faultPlan.parts[Int(event.number)]
     let begins = event.node == 1
-    emit(.reports, 0, .planned(fault.origin, begins: begins))
+    fabric.emit(.reports, 0, .planned(fault.origin, begins: begins))
     if begins {
       begin(fault, cause: Int(event.number))
     } else {
@@ -72,7 +31,7 @@ extension Cluster {
       var quality = conditions.quality
       if let latency = change.latency { quality.latency = latency }
       if let loss = change.loss { quality.loss = loss }
-      network.set(quality, from: from, to: to, cause: cause)
+      fabric.network.set(quality, from: from, to: to, cause: cause)
     case .crash(let nodes, let count):
       for node in nodes {
         if let count, machines[node].isUp {
@@ -91,13 +50,19 @@ extension Cluster {
     case .damage(let nodes): for node in nodes { damageState(node) }
     case .cutClients(let nodes):
       let all = NodeSet(machines.count..<machines.count + clients.count)
-      network.cut([
+      fabric.network.cut([
         Cut(cause: cause, senders: all, receivers: nodes),
         Cut(cause: cause, senders: nodes, receivers: all),
       ])
-    case .restartClients: for client in clients.indices { restart(client: client) }
+    case .restartClients:
+      clients.restart(
+        from: configuration.start == .checkpoint ? recentCheckpoint : nil, on: &fabric)
     case .reconfigure(let seats): reconfigure(seats)
     case .set(let name, let value): approve(.set([name: value]))
+    case .cancel: approve(.cancel)
+    case .restrict(let count):
+      approve(.permit(clients.prefix(count).map(\.signer.publicKey)), by: .administrators)
+      approve(.restrict(true), by: .administrators)
     case .operate(let operation, let nodes):
       for node in nodes { begin(operation, at: node, cause: cause) }
     }
@@ -115,7 +80,8 @@ extension Cluster {
     case .step(let nodes, let micros): for node in nodes { setClock(node, step: 0 &- micros) }
     case .operate(let operation, let nodes):
       for node in nodes { end(operation, at: node, cause: cause) }
-    case .swizzle, .flip, .damage, .restartClients, .reconfigure, .set: break
+    case .restrict: approve(.restrict(false), by: .administrators)
+    case .cancel, .swizzle, .flip, .damage, .restartClients, .reconfigure, .set: break
     }
   }
 

@@ -14,6 +14,9 @@ import WitanGossip
 ///
 /// Nodes are numbered: machines first (one for each replica, then the second machines of twins),
 /// then clients, then followers.
+///
+/// The cluster passes each event to the part that owns its state: the `Fabric` (time, network and
+/// observations), the `Machines`, the `Clients`, the `FaultPlan`, the `Attackers` and the gossip `Overlay`.
 public struct Cluster: Sendable {
   public let configuration: Configuration
   /// The genesis of its network.
@@ -25,74 +28,22 @@ public struct Cluster: Sendable {
   /// The number of packets of one sender that may wait for a machine's cores.
   let queueLimit: Int
   /// The application in its first state.
-  package let application: AnyReplicated
+  package let application: Deployment
+  let draw: Draw
+
+  var fabric: Fabric
   package var machines = Machines()
-  /// The machines of each replica.
-  private(set) var homes: [[Int]]
-  var queue = EventQueue()
-  var packets = PacketStore()
-  var network: Network
-  /// The machines' keys in connections. Nil until a key is replaced.
-  var connectionKeys: ConnectionKeys?
-  package var connections: (any SimulatedConnections)?
-  public internal(set) var now: Micros = 0
-  /// The number of events so far.
-  public private(set) var events: UInt64 = 0
-  /// The number of delivered messages.
-  public internal(set) var delivered = 0
-  /// The traffic, and the digest of the event log.
-  public package(set) var statistics = TrafficStatistics()
-  package var clients: [ClientMachine] = []
-  private(set) var clientIndices: [PublicKey: Int] = [:]
-  var clientTimers: [ClientSession.Timer?] = []
-  var freeClientTimers: [UInt32] = []
-  /// The kinds of observation to keep.
-  public var watch: Watch {
-    didSet { observed = watch.union(statistics.recorder == nil ? [] : ClusterRecorder.watch) }
-  }
-  /// The kinds of observation to keep or record.
-  private(set) var observed: Watch
-  /// Observations from before the recorder started.
-  private var early: [Observation] = []
-  /// Whether recorded events are delivered.
-  private var isRecording = false
-  var observations: [Observation] = []
-  /// Whether there are observations other than mere records.
-  private(set) var hasNews = false
-  var coalitions: [Coalition] = []
-  /// The roles that begin after the start.
-  var laterRoles: [AdversaryRole] = []
-  /// The number of times that the set of faulty machines changed.
-  var corruptions = 0 { didSet { if conformance != nil { exempt(faulty) } } }
-  /// The machines whose bugs have let two states be certified.
-  var discredited = NodeSet()
+  package var clients: Clients
+  var administration: Administration
+  var faultPlan: FaultPlan
+  var attackers = Attackers()
+  /// Nil without gossip.
+  var overlay: Overlay?
   /// Nil unless the hosts are checked against the specification.
   var conformance: Conformance?
-  /// The gossip routers; nil in a full mesh.
-  var gossipNetwork: GossipNetwork?
-  /// Peer discovery; nil if nodes know their neighbours from the start.
-  var discoveryNetwork: DiscoveryNetwork?
-  var directMessages = Transport<DirectMessage>(.relay)
-  var broadcasts: UInt64 = 0
-  var lightClients: [Follower] = []
-  var lineage: [EpochChange] = []
-  var churns: [Churn] = []
-  var sentMessages: UInt64 = 0
-  var receivedMessages: [ReceivedMessage] = []
-  var acquaintanceDraw: Draw
-  let followerSigners: [Signer]
-  var planned: [PlannedFault] = []
-  var faults: [Fault] = []
-  /// The last block with a reported ledger result.
-  var accounted: SequenceNumber = 0
-  /// The last reported partition of the machines.
-  var parts: [Int] = []
-  /// Sends the requests without a session, and is the administrator.
-  private let bystander: Signer
-  /// Whether the administrator has approved a change.
-  var isGoverned = false
-  private var nextNumber: UInt64 = 1
-  let draw: Draw
+  /// Nil until a key is replaced.
+  var connectionKeys: ConnectionKeys?
+  package var connections: (any SimulatedConnections)?
 
   /// Creates a cluster, and starts its replicas.
   public init(_ configuration: Configuration) throws {
@@ -101,84 +52,85 @@ public struct Cluster: Sendable {
     hasCosts = configuration.costs != .free
     queueLimit =
       InboxRoom(members: configuration.replicas, parameters: configuration.parameters).replicaFrames
-    watch = configuration.watch
-    observed = configuration.watch.union(configuration.keepsLog ? ClusterRecorder.watch : [])
     draw = Draw(seed: configuration.seed)
-    acquaintanceDraw = draw.split("acquaintance")
     let authority = SimulatedAuthority(seed: configuration.seed)
     scheme =
       configuration.usesRealSignatures ? .remembered(VerificationCache()) : .simulated(authority)
-    let names = configuration.replicas + configuration.reserve
-    var signers = Self.signers(
-      0..<names + configuration.clients + 1 + configuration.followers, configuration,
-      authority: authority)
-    followerSigners = Array(signers.suffix(configuration.followers))
-    signers.removeLast(configuration.followers)
-    bystander = signers.removeLast()
-    for (index, key) in zip(names..<signers.count, configuration.application.workload.clientKeys) {
-      signers[index] =
+
+    var used = 0
+    func keys(_ count: Int) -> [Signer] {
+      used += count
+      return Self.signers(used - count..<used, configuration, authority: authority)
+    }
+    let replicas = keys(configuration.replicas + configuration.reserve)
+    var callers = keys(configuration.clients)
+    for (index, key) in zip(callers.indices, configuration.application.workload.clientKeys) {
+      callers[index] =
         configuration.usesRealSignatures ? Signer(key) : authority.signer(for: key.publicKey)
     }
-    (genesis, application) = try Self.beginning(
-      configuration, signers, bystander.publicKey, scheme: scheme)
-    let former = configuration.application.workload.predecessor(of: application.machine)
-      .flatMap {
-        configuration.successor == nil
-          ? AnyReplicated($0, exclusive: configuration.exclusive) : nil
-      }
-    let twins = Self.twins(configuration).filter { $0 < names }
-    homes = (0..<names).map { [$0] }
-    for (index, name) in twins.enumerated() { homes[name].append(names + index) }
-    let machineCount = names + twins.count
-    network = Network(
-      nodes: machineCount + configuration.clients + configuration.followers,
-      conditions: configuration.conditions, draw: draw)
-    for (index, name) in (Array(0..<names) + twins).enumerated() {
-      var machine = try Machine(
-        id: ReplicaID(UInt32(name)), signer: signers[name], genesis: genesis, scheme: scheme,
-        application: application.replicated(judging: configuration.judging), beginningWith: former,
-        diskDraw: draw.split("machine", UInt64(index)))
-      machine.disk.syncTime = configuration.usualSyncTime
-      // Offset the twin's clock so that the two copies propose different blocks.
-      if index >= names { machine.clock.step(by: Self.twinOffset) }
-      machines.append(machine)
+    administration = Administration(keys(max(1, configuration.administrators)))
+    let first: Genesis
+    let disk: Disk
+    (first, application) = try Self.beginning(
+      configuration, replicas, callers, administration, scheme: scheme)
+    (genesis, disk) = try configuration.origin.network(after: first, with: application)
+    clients = Clients(
+      callers, of: application.settings, genesis: genesis, scheme: scheme,
+      firstNumber: configuration.successor == nil ? 1 : 1 << 62,
+      firstTime: configuration.origin.time)
+    let names = Array(replicas.indices) + Self.twins(configuration).filter { $0 < replicas.count }
+    fabric = Fabric(configuration, names: names.map { ReplicaID(UInt32($0)) }, draw: draw)
+    faultPlan = FaultPlan(draw: draw)
+
+    for name in names { try addMachine(with: replicas[name], on: disk) }
+    if let gossip = configuration.gossip {
+      overlay = try Overlay(
+        gossip, of: genesis, scheme: scheme,
+        signers: machines.map(\.signer) + keys(configuration.followers),
+        asleep: configuration.asleep, draw: draw, on: &fabric)
     }
-    for (index, signer) in signers.dropFirst(names).enumerated() {
-      let session = ClientSession(
-        genesis: genesis, signer: signer, timeOfDay: 0,
-        firstNumber: configuration.successor == nil ? 1 : 1 << 62, scheme: scheme,
-        proving: application.proofCheck)
-      clients.append(ClientMachine(signer: signer, session: session))
-      clientIndices[signer.publicKey] = index
-    }
-    for index in configuration.asleep where machines.indices.contains(index) {
-      machines[index].state = .down
-    }
-    if case .gossip(let gossip) = configuration.topology { try beginGossip(gossip) }
     cast(configuration.adversaryRoles)
+    if configuration.isChecked { beginConformance() }
     for index in machines.indices where machines[index].isUp { perform(at: index) }
-    if configuration.keepsLog { startRecorder() }
+    if configuration.keepsLog { fabric.log.start(ClusterRecorder(of: self)) }
+  }
+
+  private mutating func addMachine(with signer: Signer, on disk: consuming Disk) throws {
+    let index = machines.count
+    disk.journal += configuration.origin.records(
+      of: fabric.names[index], signer: signer, in: genesis)
+    let awaitsUpgrade =
+      configuration.successor == nil && application.revision < application.settings.revision
+    var machine = try Machine(
+      id: fabric.names[index], signer: signer, genesis: genesis, scheme: scheme,
+      application: application,
+      beginningWith: awaitsUpgrade ? application.predecessor : nil,
+      disk: disk, clock: LocalClock(from: configuration.origin.time),
+      diskDraw: draw.split("machine", UInt64(index)))
+    machine.solver = configuration.solver
+    machine.disk.syncTime = configuration.usualSyncTime
+    // Offset the twin's clock so that the two copies propose different blocks.
+    if index >= fabric.homes.count { machine.clock.step(by: Self.twinOffset) }
+    if configuration.asleep.contains(index) { machine.state = .down }
+    machines.append(machine)
+    startThreads(at: index)
   }
 
   /// The genesis, and the application in its first state.
   private static func beginning(
-    _ configuration: Configuration, _ signers: [Signer], _ administrator: PublicKey,
-    scheme: SignatureScheme
-  ) throws -> (Genesis, AnyReplicated) {
+    _ configuration: Configuration, _ replicas: [Signer], _ clients: [Signer],
+    _ administration: Administration, scheme: SignatureScheme
+  ) throws -> (Genesis, Deployment) {
     var configuration = configuration
-    configuration.administrators = [administrator]
-    let members = signers.prefix(configuration.replicas).enumerated().map { index, signer in
+    configuration.administratorKeys = administration.administrators.map(\.publicKey)
+    let members = replicas.prefix(configuration.replicas).enumerated().map { index, signer in
       Member(
         id: ReplicaID(UInt32(index)), key: signer.publicKey,
         power: configuration.powers.indices.contains(index) ? configuration.powers[index] : 1)
     }
-    let clients = signers.dropFirst(configuration.replicas + configuration.reserve)
     let (genesis, application) = try configuration.application.workload.beginning(
       configuration, members: members, clients: clients.map(\.publicKey), scheme: scheme)
-    return (
-      configuration.successor ?? genesis,
-      AnyReplicated(application, exclusive: configuration.exclusive)
-    )
+    return (configuration.successor ?? genesis, application)
   }
 
   /// The offset of the second twins' clocks, in microseconds.
@@ -206,11 +158,36 @@ public struct Cluster: Sendable {
 
   // MARK: Inspecting
 
+  public var now: Micros { fabric.now }
+
+  /// The number of events so far.
+  public var events: UInt64 { fabric.events }
+
+  /// The number of delivered messages.
+  public var delivered: Int { fabric.delivered }
+
+  /// The traffic, and the digest of the event log.
+  public package(set) var statistics: TrafficStatistics {
+    get { fabric.log.statistics }
+    _modify { yield &fabric.log.statistics }
+  }
+
+  /// The kinds of observation to keep.
+  public var watch: Watch {
+    get { fabric.log.watch }
+    set { fabric.log.watch = newValue }
+  }
+
+  /// The number of requests in a recent block.
+  func requests(at sequence: SequenceNumber, of machine: Int) -> Int {
+    machines[machine].host.decision(at: sequence)?.block.requests.count ?? 0
+  }
+
   /// The replicas by machine, including crashed ones.
   public var replicas: [Replica] { machines.map(\.host.engine.replica) }
 
-  /// The key-value stores by machine; empty for another application.
-  public var applications: [ByteStore] { machines.compactMap(\.host.application.store) }
+  /// The applications with their states, by machine.
+  public var applications: [Deployment] { machines.map(\.host.application) }
 
   /// Whether each machine is running or suspended.
   public var liveness: [Bool] { machines.map(\.isUp) }
@@ -237,41 +214,17 @@ public struct Cluster: Sendable {
 
   /// Removes and returns the new observations.
   public mutating func takeObservations() -> [Observation] {
-    defer { observations.removeAll(keepingCapacity: true) }
-    hasNews = false
-    return observations
+    var list: [Observation] = []
+    fabric.log.take(into: &list)
+    return list
   }
 
   /// Whether there are new observations. `mutating` only to avoid copying the cluster.
-  public var hasObservations: Bool { mutating get { !observations.isEmpty } }
+  public var hasObservations: Bool { mutating get { !fabric.log.observations.isEmpty } }
 
   /// Moves the new observations into a list, whose capacity is reused.
   public mutating func takeObservations(into list: inout [Observation]) {
-    list.removeAll(keepingCapacity: true)
-    swap(&list, &observations)
-    hasNews = false
-  }
-
-  @inline(__always)
-  mutating func emit(_ watched: Watch, _ node: Int, _ event: @autoclosure () -> Observation.Event) {
-    guard observed.contains(watched) else { return }
-    let observation = Observation(time: now, node: node, event: event())
-    if statistics.recorder != nil {
-      write(observation)
-    } else if configuration.keepsLog {
-      early.append(observation)
-    }
-    guard watch.contains(watched) else { return }
-    observations.append(observation)
-    if !Watch.records.contains(watched) { hasNews = true }
-  }
-
-  /// Reports a delivery. The fast path records it without creating an observation.
-  mutating func emitDelivery(_ message: Message, from sender: Int, to node: Int) {
-    statistics.recorder?.recordDelivery(of: message, from: sender, to: node, at: now)
-    guard watch.contains(.deliveries) else { return }
-    observations.append(
-      Observation(time: now, node: node, event: .delivered(message, from: sender)))
+    fabric.log.take(into: &list)
   }
 
   // MARK: Recording
@@ -279,134 +232,73 @@ public struct Cluster: Sendable {
   /// Records all events from now on, and those of pending observations. They are delivered in batches
   /// among the observations: see ``Observation/batch``.
   public mutating func record() {
-    if statistics.recorder == nil { startRecorder() }
-    isRecording = true
-  }
-
-  private mutating func startRecorder() {
-    statistics.recorder = ClusterRecorder(of: self)
-    let past = configuration.keepsLog ? early : observations
-    statistics.recorder?.record(past)
-    early = []
-    observed.formUnion(ClusterRecorder.watch)
+    if statistics.recorder == nil { fabric.log.start(ClusterRecorder(of: self)) }
+    fabric.log.isRecording = true
   }
 
   /// Stops recording, and returns the events since the last batch.
   public mutating func endRecord(with verdict: [Event] = []) -> [Event] {
-    guard isRecording, var last = statistics.recorder else { return [] }
-    isRecording = false
-    last.finish(at: now, with: verdict)
-    _ = statistics.takeEvents()
-    if !configuration.keepsLog {
-      statistics.recorder = nil
-      observed = watch
-    }
-    return last.events
-  }
-
-  @inline(never)
-  private mutating func write(_ observation: Observation) {
-    statistics.recorder?.record(observation)
-    // The first batch waits for the first event, so that a record can begin after the setup.
-    guard events > 0, statistics.recorder?.hasBatch ?? false else { return }
-    let batch = statistics.takeEvents()
-    guard isRecording else { return }
-    observations.append(Observation(time: now, node: observation.node, event: .written(batch)))
-    hasNews = true
+    fabric.log.endRecord(with: verdict, at: fabric.now)
   }
 
   // MARK: Time
 
-  public mutating func run(for span: Micros) { run(until: now + span) }
+  public mutating func run(for span: Micros) { run(until: fabric.now + span) }
 
   public mutating func run(until limit: Micros) {
-    while let time = queue.nextTime(), time <= limit { step() }
-    now = max(now, limit)
+    while let time = fabric.queue.nextTime(), time <= limit { step() }
+    fabric.now = max(fabric.now, limit)
   }
 
   /// Runs until a time, or until a condition holds; returns whether it holds.
   @discardableResult
   public mutating func run(until limit: Micros, or isDone: (Cluster) -> Bool) -> Bool {
-    while let time = queue.nextTime(), time <= limit {
+    while let time = fabric.queue.nextTime(), time <= limit {
       if isDone(self) { return true }
       step()
     }
-    now = max(now, limit)
+    fabric.now = max(fabric.now, limit)
     return isDone(self)
   }
 
   /// The time of the next event; nil if there is none.
-  public mutating func nextTime() -> Micros? { queue.nextTime() }
+  public mutating func nextTime() -> Micros? { fabric.queue.nextTime() }
 
   /// Advances the time without events.
   mutating func wait(until moment: Micros) {
-    assert(queue.nextTime().map { $0 > moment } ?? true, "something happens before \(moment)")
-    now = max(now, moment)
+    assert(
+      fabric.queue.nextTime().map { $0 > moment } ?? true, "something happens before \(moment)")
+    fabric.now = max(fabric.now, moment)
   }
 
   /// Processes the next event; returns false if there is none.
   @discardableResult
   public mutating func step() -> Bool {
-    guard let (time, ticket) = queue.next() else { return false }
-    now = time
-    events &+= 1
+    guard let (time, ticket) = fabric.queue.next() else { return false }
+    fabric.now = time
+    fabric.events &+= 1
     guard let event = ScheduledEvent(ticket: ticket) else { return true }
     switch event.kind {
     case .delivery: arrive(event)
     case .receipt: receive(event)
     case .alarm: wake(event)
-    case .clientTimer: fireClientTimer(event)
-    case .clientTurn: clientTurn(event)
-    case .written, .saved: written(event)
+    case .turn: takeTurn(event)
+    case .task: endTask(event)
+    case .clientAlarm: clients.wake(event.node, on: &fabric)
+    case .brokenConnection: ask(event.node, .disconnected(fabric.names[Int(event.number)]))
+    case .clientTurn:
+      clients.takeTurn(event, executed: machines[0].host.engine.replica.executed, on: &fabric)
     case .adversary: wakeAdversary(event)
     case .planned: changeFault(event)
-    case .gossip: receiveGossip(event)
-    case .heartbeat: heartbeat(event)
-    case .relay: receiveDirect(event)
-    case .publication: publishDecision(event)
-    case .acquaintance: receiveDiscovery(event)
-    case .discovery: discoverPeers(event)
-    case .churn: comeOrGo(event)
-    case .checked: endCheck(event)
-    case .validated: endValidation(event)
+    case .gossip, .heartbeat, .relay, .acquaintance, .discovery, .churn:
+      if !isPaused(event.node, for: event) { overlay?.handle(event, on: &fabric) }
+    case .publication:
+      guard isAwake(event.node, for: event), machines[event.node].isHonest else { break }
+      let host = machines[event.node].host
+      overlay?.publishDecision(event, of: host, on: &fabric)
     case .verified: endVerifying(event)
     }
     return true
   }
 
-  // MARK: Requests without a session
-
-  /// Sends an operation to all replicas as a client without a session, and returns its number.
-  @discardableResult
-  public mutating func submit(_ operation: ByteStore.Operation) -> UInt64 {
-    submit(bytes: operation.bytes)
-  }
-
-  @discardableResult
-  mutating func submit(bytes operation: [UInt8]) -> UInt64 {
-    let request = Request(
-      number: nextNumber,
-      expiry: SequenceNumber(configuration.parameters.sessionHorizon / 2)
-        .advanced(by: machines[0].host.engine.replica.executed.rawValue),
-      operations: [operation], signer: bystander, chain: genesis.digest)
-    nextNumber += 1
-    send(request, to: homes.indices.map { ReplicaID(UInt32($0)) }, after: typicalLatency)
-    return request.number
-  }
-
-  /// Delivers a signed request to some replicas after a delay.
-  public mutating func send(_ request: Request, to receivers: [ReplicaID], after delay: Micros = 0)
-  {
-    emit(.clients, machines.count + clients.count, .asked(request))
-    let position = packets.add(.request(request), from: 0, size: Self.clientMessageSize)
-    for receiver in receivers {
-      for index in homes(of: receiver) { schedule(position, for: index, at: now + delay) }
-    }
-    settleUnsent(position)
-  }
-
-  /// The median latency.
-  private var typicalLatency: Micros {
-    Micros(network.conditions.quality.latency.sample(1 << 63))
-  }
 }

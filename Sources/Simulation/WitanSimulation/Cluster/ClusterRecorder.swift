@@ -37,16 +37,16 @@ public struct ClusterRecorder: Sendable {
     clients = Dictionary(
       cluster.clients.enumerated().map { ($1.signer.publicKey, NodeID(count + $0)) },
       uniquingKeysWith: { first, _ in first })
-    for fault in cluster.faults { add(fault) }
+    for fault in cluster.faultPlan.faults { add(fault) }
     replicas.now = cluster.now
-    replicas.record(.simulationStart, value: UInt64(count))
+    replicas.record(event: .simulationStart(machines: UInt64(count)))
     replicas.began(cluster.genesis, powerOfOne: cluster.powerOfOne)
     for machine in 0..<count {
       let party = NodeID(machine)
       replicas.present(
         party, as: cluster.name(of: machine), isByzantine: attackers.contains(machine))
       if cluster.standing(of: machine) == .down {
-        replicas.record(.machineDied, actor: party, detail: DownCause.notStarted.rawValue)
+        replicas.record(event: .machineDied(.notStarted), by: party)
       }
     }
   }
@@ -73,7 +73,7 @@ public struct ClusterRecorder: Sendable {
   public mutating func finish(at time: Micros, with last: [Event] = []) {
     replicas.events += last
     replicas.now = time
-    replicas.record(.simulationEnd, value: UInt64(taken + replicas.events.count))
+    replicas.record(event: .simulationEnd(events: UInt64(taken + replicas.events.count)))
   }
 
   /// Records a delivery.
@@ -102,29 +102,29 @@ public struct ClusterRecorder: Sendable {
       break
     case .misbehaved(let act):
       if act == .isCorrupted { attackers.insert(observation.node) }
-      replicas.record(.misbehaved, actor: actor, detail: act.rawValue)
+      replicas.record(event: .misbehaved(act), by: actor)
     case .report(let report): replicas.record(report, by: actor)
     case .stands(let gauges): replicas.record(gauges, by: actor)
     case .requested(let request):
       replicas.record(
-        .requestReceived, actor: actor, subject: clients[request.client] ?? .noNode,
-        value: request.number)
-    case .fired(let timer): replicas.record(.timerFired, actor: actor, detail: timer)
+        event: .requestReceived(number: request.number, client: clients[request.client] ?? .noNode),
+        by: actor)
+    case .fired(let timer): replicas.record(event: .timerFired(timer), by: actor)
     // The replica's reports cover blocks, batches contain events already, and lost state,
     // receipts, answers and waiting writes concern checkers only.
     case .validated, .executed, .written, .lapsed, .flawed, .presented, .answered, .diskFull,
       .clientRestarted:
       break
     case .reached(let sequence, let root):
-      replicas.record(.checkpointReached, slot: sequence, actor: actor, value: root.mark)
+      replicas.record(event: .checkpointReached(sequence, root: root.mark), by: actor)
     case .installed(let state):
       replicas.record(
-        .stateInstalled, slot: state.sequence, actor: actor, value: state.applicationRoot.mark)
+        event: .stateInstalled(state.sequence, root: state.applicationRoot.mark), by: actor)
     case .restored(let sequence, let root):
-      replicas.record(.stateRestored, slot: sequence, actor: actor, value: root.mark)
+      replicas.record(event: .stateRestored(sequence, root: root.mark), by: actor)
     case .denounced(let proof):
       replicas.proved(.falseVote, proof.vote, proof: proof.encoded, by: actor)
-    case .accounted(let account): record(account, by: actor)
+    case .accounted(let events): replicas.events += events
     case .started, .died, .unfit, .paused, .resumed, .planned, .parted:
       recordMachine(observation.event, actor)
     case .replied, .called, .asked, .finished: recordClient(observation.event, actor)
@@ -133,28 +133,28 @@ public struct ClusterRecorder: Sendable {
 
   private mutating func recordMachine(_ event: Observation.Event, _ actor: NodeID) {
     func died(_ cause: DownCause) {
-      replicas.record(.machineDied, actor: actor, detail: cause.rawValue)
+      replicas.record(event: .machineDied(cause), by: actor)
     }
     switch event {
     case .started(let life):
-      replicas.record(.machineStarted, actor: actor, value: UInt64(life))
+      replicas.record(event: .machineStarted(earlierStarts: UInt64(life)), by: actor)
     case .died: died(.killed)
     case .unfit(.outdatedProgram), .unfit(.foreignJournal): died(.refused)
     case .unfit(.journalDamaged), .unfit(.journalUnreadable), .unfit(.outdatedStart):
       died(.journalDamaged)
-    case .paused: replicas.record(.machineHalted, actor: actor)
-    case .resumed: replicas.record(.machineResumed, actor: actor)
+    case .paused: replicas.record(event: .machineHalted, by: actor)
+    case .resumed: replicas.record(event: .machineResumed, by: actor)
     case .planned(let index, let begins):
       guard faults.indices.contains(index) else { return }
       replicas.record(
-        .faultPlanned, value: faults[index].machines.mask,
-        detail: PlannedFaultKind(faults[index]).rawValue,
-        hops: begins ? 1 : 0)
+        event: .faultPlanned(
+          PlannedFaultKind(faults[index]), machines: faults[index].machines.mask, begins: begins))
       replicas.record(text: "\(faults[index])")
     case .parted(let parts):
       let count = (parts.max() ?? 0) + 1
       for (machine, part) in parts.enumerated() {
-        replicas.record(.machineParted, actor: NodeID(machine), value: UInt64(part), hops: count)
+        replicas.record(
+          event: .machineParted(part: UInt64(part), parts: count), by: NodeID(machine))
       }
     default: break
     }
@@ -164,62 +164,38 @@ public struct ClusterRecorder: Sendable {
     switch event {
     case .replied(let reply):
       replicas.record(
-        .replySent, actor: actor, subject: clients[reply.body.client] ?? .noNode,
-        value: reply.body.number)
+        event: .replySent(number: reply.body.number, client: clients[reply.body.client] ?? .noNode),
+        by: actor)
     case .asked(let request):
       replicas.record(
-        .requestSent, actor: actor, value: request.number,
-        detail: clients[request.client] == actor ? 0 : 1, hops: request.operations.count)
-    case .called(.read(_, _, let read)):
-      var since: SequenceNumber = 0
-      if case .certified(let sequence) = read { since = sequence }
-      if case .attested(let sequence) = read { since = sequence }
-      replicas.record(
-        .readAsked, actor: actor, value: since.rawValue, detail: ReadKind(read).rawValue)
+        event: .requestSent(
+          number: request.number, operations: request.operations.count,
+          isUnawaited: clients[request.client] != actor), by: actor)
+    case .called(let call, _) where call.isRead:
+      let kind: ReadKind = call.provedAfter == nil ? .fast : .certified
+      replicas.record(event: .readAsked(kind, since: call.provedAfter ?? 0), by: actor)
     case .finished(let finished):
-      let (outcome, sequence) = AskingOutcome.code(of: finished.completion)
-      replicas.record(.askingEnded, slot: sequence, actor: actor, detail: outcome.rawValue)
+      let (outcome, sequence) = AskingOutcome.code(of: finished.result)
+      replicas.record(event: .askingEnded(outcome, sequence), by: actor)
     default: break
     }
   }
 
-  private mutating func record(_ account: BlockAccount, by actor: NodeID) {
-    if account.claims > 0 {
-      replicas.record(
-        .claimsProved, slot: account.sequence, actor: actor, value: account.difficulty,
-        hops: account.claims)
-    }
-    for entry in account.entries {
-      replicas.record(
-        entry.kind, slot: account.sequence, actor: actor, subject: NodeID(entry.subject),
-        value: entry.value, detail: entry.detail)
-    }
-  }
-}
-
-extension ReadKind {
-  fileprivate init(_ read: ClientSession.Read) {
-    self =
-      switch read {
-      case .fast: .fast
-      case .ordered: .ordered
-      case .certified, .attested: .certified
-      }
-  }
 }
 
 extension AskingOutcome {
   fileprivate static func code(
-    of completion: ClientSession.Completion
+    of result: Result<CallOutcome, ClientFailure>
   ) -> (AskingOutcome, SequenceNumber?) {
-    switch completion {
-    case .executed(_, let sequence), .executedWithoutResult(let sequence): (.executed, sequence)
-    case .declined: (.declined, nil)
-    case .superseded: (.superseded, nil)
-    case .unknown: (.unknown, nil)
-    case .answered(_, let sequence): (.answered, sequence)
-    case .unanswered: (.unanswered, nil)
-    case .notTaken: (.notTaken, nil)
+    switch result {
+    case .success(let outcome): (outcome.receipt == nil ? .answered : .executed, outcome.block)
+    case .failure(.resultTooLong(let block)), .failure(.unreadableReply(_, let block)):
+      (.executed, block)
+    case .failure(.declined), .failure(.unreadableRefusal): (.declined, nil)
+    case .failure(.superseded): (.superseded, nil)
+    case .failure(.unknown): (.unknown, nil)
+    case .failure(.unanswered): (.unanswered, nil)
+    case .failure(.notSent): (.notTaken, nil)
     }
   }
 }
@@ -244,7 +220,7 @@ extension PlannedFaultKind {
       case .cutClients: .cutClients
       case .restartClients: .restartClients
       case .reconfigure: .reconfigure
-      case .set: .set
+      case .set, .cancel, .restrict: .set
       case .operate(.wipe, _): .wipe
       case .operate(.misplace, _): .misplace
       case .operate(.bug, _): .bug

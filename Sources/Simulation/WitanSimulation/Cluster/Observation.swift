@@ -23,7 +23,7 @@ public struct Observation: Sendable {
     /// A replica's report.
     case report(Report)
     /// A machine has proof that a replica voted for a block with false claims.
-    indirect case denounced(any Denunciation)
+    indirect case denounced(Denunciation)
     /// A machine started; `life` counts its restarts.
     case started(life: UInt32)
     /// A machine runs a program with a bug from now on.
@@ -46,8 +46,8 @@ public struct Observation: Sendable {
     indirect case replied(Reply)
     /// A replica answered a client's read.
     indirect case answered(Answer)
-    /// A client's user submits, reads or abandons something.
-    indirect case called(ClientSession.Input)
+    /// A client's user makes a call.
+    indirect case called(ClientCall, tag: UInt64)
     /// A client was restarted, and remembers nothing.
     case clientRestarted
     /// A client sent a request to the replicas.
@@ -64,8 +64,8 @@ public struct Observation: Sendable {
     case fired(UInt8)
     /// The pending requests or the awaited view of a replica changed.
     case stands(ReplicaGauges)
-    /// A ledger's result for a block, reported by the first correct machine.
-    indirect case accounted(BlockAccount)
+    /// The application's own events of a block, reported by the first correct machine.
+    indirect case accounted([WitanEvents.Event])
     /// The partition of the machines changed: the part of each machine.
     indirect case parted([Int])
     /// A machine's adversary deviated from the protocol.
@@ -118,7 +118,7 @@ public struct Watch: OptionSet, Sendable {
   public static let deliveries = Watch(rawValue: 8)
   /// The clients' requests and their results.
   public static let clients = Watch(rawValue: 16)
-  /// Metrics: pending requests, ledger results, and connected machines.
+  /// Metrics: pending requests, the application's events, and connected machines.
   public static let figures = Watch(rawValue: 32)
 
   /// The kinds that nothing in the simulation reacts to, and that may be processed later.

@@ -35,7 +35,7 @@ private struct OwnStatements {
   mutating func add(_ action: borrowing HostAction) {
     switch copy action {
     case .send(let message, _): add(message)
-    case .answer(let answer):
+    case .answer(let answer, _):
       add(answer.body.certification?.certificate, after: answer.body.lineage)
     case .report(.decided(let certificate, _)): add(certificate)
     case .report(.stable(let certificate)): add(certificate)
@@ -65,10 +65,14 @@ private struct OwnStatements {
 extension Cluster {
   /// Checks all hosts against the specification from now on, unless one has already voted.
   mutating func beginConformance() {
-    guard conformance == nil, machines.allSatisfy(\.disk.isUnused) else { return }
-    conformance = Conformance(genesis, members: homes.count)
+    guard conformance == nil, configuration.isChecked || machines.allSatisfy(\.disk.isUnused) else {
+      return
+    }
+    conformance = Conformance(genesis, members: fabric.homes.count)
     for index in machines.indices {
-      machines[index].journalWatch = JournalWatch()
+      let journal = machines[index].disk.journal
+      machines[index].journalWatch = JournalWatch(journal)
+      for case .leftView(let change) in journal { conformance?.assume(change) }
       machines[index].host.engine.isTraced = true
     }
     exempt(faulty)
@@ -128,7 +132,7 @@ extension Cluster {
       return exempt([index])
     }
     let detail = "\(machines[index].id) breaks the rule \(rule): it \(step())"
-    emit(.reports, index, .lapsed(detail, kind: .conformance))
+    fabric.emit(.reports, index, .lapsed(detail, kind: .conformance))
     exempt([index])
   }
 
@@ -139,7 +143,7 @@ extension Cluster {
       let journal = machines[index].journalWatch?.journal,
       let loss = machines[index].host.loss(inRestartFrom: journal)
     {
-      emit(.reports, index, .lapsed("in a restart it would forget \(loss)"))
+      fabric.emit(.reports, index, .lapsed("in a restart it would forget \(loss)"))
     }
     // A node may read certificates from its host while the write is in progress.
     for record in records {

@@ -39,6 +39,20 @@ package struct Conformance: Sendable {
   init(_ genesis: Genesis, members: Int) {
     model = Interpreter(Facts(genesis, members: members))
     journals = Array(repeating: (0, [:]), count: members)
+    for n in 0..<members { enterFirstEpoch(n) }
+  }
+
+  /// The specification begins in epoch 0, and a successor genesis in a later one.
+  private mutating func enterFirstEpoch(_ n: Int) {
+    allows(.enter, n, model.facts.subjects[0].epochAfter * Facts.viewsPerEpoch, 0)
+  }
+
+  /// A member had sent this view-change before the run began.
+  mutating func assume(_ change: ViewChange) {
+    let n = Int(change.signer.rawValue)
+    let subject = model.facts.number(change)
+    _ = model.perform(.leave, SIMD4(n, change.statement.place, subject, 0), isChecked: false)
+    send(change.statement, of: n)
   }
 
   @discardableResult
@@ -197,6 +211,7 @@ package struct Conformance: Sendable {
   private mutating func certify(_ proof: CheckpointCertificate, by n: Int?) {
     let summary = proof.summary
     let block = model.facts.subjects[model.facts.number(summary)].block
+    guard block != 0 else { return }
     let subject = model.facts.subjects[block]
     if n != nil || !proof.endsEpoch || subject.watermark == 0 {
       count(.certify, proof.statement, proof.signatures, by: n)
@@ -278,7 +293,7 @@ package struct Conformance: Sendable {
   private func chain(to block: Int, above height: Int) -> [Int] {
     let subjects = model.facts.subjects
     return sequence(first: block) { subjects[$0].block }.prefix {
-      subjects[$0].height > max(0, height)
+      subjects[$0].height > max(subjects[0].height, height)
     }.reversed()
   }
 
@@ -290,7 +305,8 @@ package struct Conformance: Sendable {
     let former = exchange(&journals[n].number, with: number)
     journals[n].lost[former] = model.tables
     guard let tables = journals[n].lost.removeValue(forKey: number) else {
-      return demand(.loseJournal, n)
+      demand(.loseJournal, n)
+      return enterFirstEpoch(n)
     }
     for place in model.places(of: n, where: { $0.place == .memory }) {
       model.tables[place] = tables[place]

@@ -38,11 +38,14 @@ struct Facts: Sendable {
   private let parameters: Parameters
 
   init(_ genesis: Genesis, members count: Int) {
-    numbers = [genesis.digest: 0]
+    numbers = [genesis.firstParent: 0]
     parameters = genesis.parameters
     isCorrect = Array(repeating: true, count: count)
     signers = Array(repeating: nil, count: count)
-    recordState(after: 0, epoch: 0, of: genesis.members, plannedEnd: 0)
+    subjects[0].height = Int(genesis.firstHeight.rawValue)
+    for epoch in 0...Int(genesis.firstEpoch.rawValue) {
+      recordState(after: 0, epoch: epoch, of: genesis.members, plannedEnd: 0)
+    }
   }
 
   static func number(_ view: View, in epoch: Epoch) -> Int {

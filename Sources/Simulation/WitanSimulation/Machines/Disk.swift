@@ -5,7 +5,7 @@ import WitanDraw
 ///
 /// Writes take time. A crash meanwhile loses all records from some point on, and may leave a torn
 /// record, which its checksum reveals. Only the replacement of the whole journal is atomic.
-struct Disk: Sendable {
+package struct Disk: Sendable {
   /// The reason why a journal can't be read.
   enum Damage: Error, Equatable, Sendable {
     /// The checksum of a record is wrong.
@@ -26,7 +26,7 @@ struct Disk: Sendable {
   }
 
   var owner: Journal.Owner?
-  private var journal: [Journal.Record] = []
+  package var journal: [Journal.Record] = []
   /// The number of the last synced write.
   var end: UInt64 = 0
   /// The readable records of the journals that weren't trusted.
@@ -39,13 +39,17 @@ struct Disk: Sendable {
   private var torn: Line?
   private(set) var writing: (records: [Journal.Record], isWhole: Bool)?
   /// The shipped worker, with the pages.
-  private(set) var worker = StateWorker(MemoryPages())
-  var job: StateJob?
+  package var worker = StateWorker(MemoryPages())
+  package var job: StateJob?
   /// The latest records that were archived for audits.
   private var archived: [Journal.Record] = []
   /// The duration of a write.
   var syncTime: Micros = 0
   var isFull = false
+  /// A journal that doesn't seem to grow is never replaced, so that a test sees all that was written.
+  package var reportsSize = true
+  /// Whether archived records are kept.
+  var keepsArchive = true
   /// The ends of the writes that wait for space.
   var stalled: [ScheduledEvent] = []
 
@@ -56,7 +60,7 @@ struct Disk: Sendable {
   var steps: [Engine.Output] = []
   private var stepCounts = (synced: 0, stored: 0, writing: 0)
 
-  init(_ journal: [Journal.Record] = [], _ pages: MemoryPages = MemoryPages()) {
+  package init(_ journal: [Journal.Record] = [], _ pages: MemoryPages = MemoryPages()) {
     self.journal = journal
     worker = StateWorker(pages)
   }
@@ -82,7 +86,7 @@ struct Disk: Sendable {
   mutating func finishWriting() -> Int {
     if let (records, isWhole) = writing.take() { settle(records, isWhole: isWhole) }
     stepCounts = (stepCounts.writing, 0, 0)
-    return journal.count
+    return reportsSize ? journal.count : 0
   }
 
   /// Removes the steps before the first record that isn't synced.
@@ -115,7 +119,11 @@ struct Disk: Sendable {
   }
 
   /// Completes the job.
-  mutating func finishJob() -> StateJob.Done? { job.take().flatMap { try? worker.perform($0) } }
+  package mutating func finishJob() -> StateJob.Done? {
+    do { return try job.take().map { try worker.perform($0) } } catch {
+      preconditionFailure("a job on pages in memory fails: \(error)")
+    }
+  }
 
   // MARK: Audits
 
@@ -123,6 +131,7 @@ struct Disk: Sendable {
   private static let archiveLimit = 8_192
 
   mutating func archive(_ records: [Journal.Record]) {
+    guard keepsArchive else { return }
     if archived.count >= 2 * Self.archiveLimit { archived.removeFirst(Self.archiveLimit) }
     archived += records
   }
@@ -135,7 +144,7 @@ struct Disk: Sendable {
   /// Interrupts the writes in progress, and keeps a random part of them. Returns whether nothing
   /// was lost.
   @discardableResult
-  mutating func losePower(_ draw: inout Draw) -> Bool {
+  package mutating func losePower(_ draw: inout Draw) -> Bool {
     var store = worker.store
     if finishJob() != nil {
       let share = draw.pick([0, 0.5, 1]) ?? 0

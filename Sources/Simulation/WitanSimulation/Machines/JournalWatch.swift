@@ -7,6 +7,8 @@ struct JournalWatch: Sendable {
   private(set) var journal = Journal.Recovery()
   private var uncompared = 0
 
+  init(_ records: [Journal.Record] = []) { for record in records { journal.absorb(record) } }
+
   /// A write begins. Returns whether to compare now.
   ///
   /// That costs as much as the journal has sequences, so that most writes of votes are skipped. What

@@ -3,7 +3,7 @@ import WitanDraw
 import WitanEvents
 
 /// A simulated machine: the shipped host with its application, a disk and a clock.
-package struct Machine: Sendable {
+package struct Machine: HostHarness, Sendable {
   enum State: Equatable, Sendable {
     case running
     /// Suspended: events wait for it.
@@ -20,13 +20,16 @@ package struct Machine: Sendable {
   var laterSigners: [Signer] = []
   /// The checkpoint from which it started without a journal; every later start needs it, too.
   var trusted: TrustedCheckpoint?
-  package var host: Host<AnyReplicated>
+  package var host: Host
   /// The installed application and its latest revision, in their first state.
-  var program: AnyReplicated
-  let latestProgram: AnyReplicated
+  var program: Deployment
+  let latestProgram: Deployment
+  /// Programs with different bugs have different states, but the same replies.
+  var bug: Int?
+  var solver: @Sendable (any Provable) -> Ruling = { $0.judgeInThisProcess() }
   /// Whether it is down because of its program.
   var isOutdated = false
-  var disk = Disk()
+  package var disk = Disk()
   /// The copies of its disk, by the fault that took them.
   var copies: [Int: Disk] = [:]
   /// The ends of its journal, which are the numbers of its writes.
@@ -49,12 +52,12 @@ package struct Machine: Sendable {
   var journalWatch: JournalWatch?
   /// The events that occurred while it was suspended.
   var missed: [UInt64] = []
-  /// The requests and blocks that its application is validating, by number.
-  var validations: [UInt32: Question] = [:]
-  /// The frames from its inbox that are being checked, by number.
-  var checks: [UInt32: Unchecked] = [:]
-  /// The number of the last validation or check, in all lives.
-  var lastValidation: UInt32 = 0
+  /// The actions in progress, by number.
+  var tasks: [UInt32: HostAction] = [:]
+  /// The number of the last task, in all lives.
+  var lastTask: UInt32 = 0
+  /// Whether frames have arrived that the host's next turn will look at.
+  var hasTurn = false
   /// The time and number of the next alarm.
   var alarm: (due: Micros, number: UInt32)?
   var alarms: UInt32 = 0
@@ -62,10 +65,6 @@ package struct Machine: Sendable {
   var gauges = ReplicaGauges()
   /// Whether pages on its disk were ever damaged.
   var wasDamaged = false
-  /// The votes for blocks with claims; nil without claims.
-  var falseVoteDetector: (any VoteWatch)?
-  /// Examines claims; nil if the application has none.
-  var examiner: (any ClaimExaminer)?
   var adversary: (any Adversary)? {
     didSet { isHonest = adversary == nil }
   }
@@ -79,27 +78,38 @@ package struct Machine: Sendable {
   var adversaryDraw: Draw
   /// The random failures of the disk.
   var diskDraw: Draw
-  /// The random durations of validations.
-  var validationDraw: Draw
+  /// The random durations of tasks.
+  var taskDraw: Draw
 
   init(
     id: ReplicaID, signer: Signer, genesis: Genesis, scheme: SignatureScheme,
-    application: AnyReplicated, beginningWith former: AnyReplicated? = nil,
-    diskDraw: Draw
+    application: Deployment, beginningWith former: Deployment? = nil,
+    disk: Disk, clock: LocalClock, diskDraw: Draw
   ) throws {
+    self.disk = disk
+    self.clock = clock
     self.id = id
     self.signer = signer
     host = try Host(
       genesis: genesis, identity: id, signer: signer, scheme: scheme,
-      at: Moment(uptime: 0, timeOfDay: 0), application: former ?? application)
+      journal: disk.journal, pages: disk.worker.pages, at: clock.moment(at: 0),
+      application: former ?? application)
     program = former ?? application
     latestProgram = application
-    disk.owner = Journal.Owner(genesis: genesis.digest, replica: id)
-    examiner = application.accounts?.claimExaminer
-    falseVoteDetector = examiner?.voteWatch
+    self.disk.owner = Journal.Owner(genesis: genesis.digest, replica: id)
     self.diskDraw = diskDraw.split("disk")
     adversaryDraw = diskDraw.split("malice")
-    validationDraw = diskDraw.split("attention")
+    taskDraw = diskDraw.split("attention")
+  }
+
+  package func ruling(on claim: any Provable) -> Ruling { solver(claim) }
+
+  /// Notes where the journal ends after the write in progress.
+  mutating func recordEndOfJournal() {
+    guard let (records, isWhole) = disk.writing else { return }
+    writes += 1
+    disk.end = writes
+    ends.record([writes], after: records, isWhole: isWhole)
   }
 
   /// Crashes the machine.
@@ -108,9 +118,8 @@ package struct Machine: Sendable {
     actionsLeft = nil
     disk.losePower(&diskDraw)
     missed.removeAll()
-    validations = [:]
-    checks = [:]
-    falseVoteDetector = examiner?.voteWatch
+    tasks = [:]
+    hasTurn = false
     alarm = nil
   }
 }

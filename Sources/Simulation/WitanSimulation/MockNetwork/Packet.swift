@@ -40,6 +40,8 @@ struct PacketStore: Sendable {
   /// The valid messages between replicas: nearly all packets.
   private var messages: [Verified<Message>?] = []
   private var verifications: [Packet.Verification?] = []
+  /// The bytes of each packet, once an inbox has needed them.
+  private var frames: [[UInt8]?] = []
   private var free: [UInt32] = []
 
   /// The number of packets on their way.
@@ -57,6 +59,7 @@ struct PacketStore: Sendable {
     contents.append(content)
     horizons.append(nil)
     messages.append(nil)
+    frames.append(nil)
     verifications.append(nil)
     return UInt32(labels.count - 1)
   }
@@ -72,6 +75,22 @@ struct PacketStore: Sendable {
   /// The content of a packet.
   @inline(__always)
   func content(at index: UInt32) -> Packet.Content { contents[Int(index)] }
+
+  /// The bytes of a packet, as they would travel.
+  mutating func frame(at index: UInt32) -> [UInt8] {
+    if let frame = frames[Int(index)] { return frame }
+    let frame: [UInt8] =
+      switch contents[Int(index)] {
+      case .message(let message): message.encoded
+      case .frame(let bytes): bytes
+      case .request(let request): Call.request(request).encoded
+      case .query(let query): Call.query(query).encoded
+      case .reply(let reply): reply.encoded
+      case .answer(let answer): answer.encoded
+      }
+    frames[Int(index)] = frame
+    return frame
+  }
 
   /// Whether the result of a verifier with this horizon is stored.
   @inline(__always)
@@ -112,6 +131,7 @@ struct PacketStore: Sendable {
     // Usually the last receiver has moved them out; a check is cheaper than a write.
     if messages[Int(index)] != nil { messages[Int(index)] = nil }
     if verifications[Int(index)] != nil { verifications[Int(index)] = nil }
+    if frames[Int(index)] != nil { frames[Int(index)] = nil }
     free.append(index)
   }
 }

@@ -44,7 +44,7 @@ extension Run {
       guard isWaiting || rounds > 0 else { return }
       if isUnderLoad { askIdleClients() }
       // Floods are slow to simulate, so keep the first rounds short.
-      let floor = cluster.configuration.parameters.minimumViewTimeout
+      let floor = Micros(cluster.configuration.parameters.minimumViewTimeout)
       pass(until: cluster.now + (rounds > 0 ? min(interval, floor / 2) : interval))
       if rounds > 0 {
         since = cluster.now

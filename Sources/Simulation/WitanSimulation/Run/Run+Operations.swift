@@ -3,13 +3,23 @@ import Witan
 /// Checks that changes take effect, and that the runbook's remedies work.
 extension Run {
   mutating func expectRemedies() {
+    liftRestriction()
     expectRecovery()
     if violations.isEmpty { expectOperations() }
   }
 
+  /// Approvals are sent only once, and may have been lost.
+  private mutating func liftRestriction() {
+    for _ in 0..<3 where cluster.governance.isRestricted && violations.isEmpty {
+      cluster.approve(.restrict(false), by: .administrators)
+      pass(until: cluster.now + .seconds(2))
+      _ = settle(.healed)
+    }
+  }
+
   /// Demands that changes take effect and members rejoin, without requests, once all programs are up to date.
   private mutating func expectOperations() {
-    if cluster.isGoverned { _ = settle(.healed) }
+    if cluster.administration.isActive { _ = settle(.healed) }
     guard unfinishedOperation != nil else { return }
     let bound = ProgressBound(for: cluster)
     let limit = cluster.now + bound.total * 4
@@ -32,11 +42,11 @@ extension Run {
     for node in core {
       let id = cluster.name(of: node)
       if cluster.replica(at: node).hasLostVotes {
-        if governance.parameters.certificationDelay > 0 {
+        if governance.parameters.certificationDelay > .zero {
           return "\(id) doesn't rejoin an idle network"
         }
       } else if governance.awaited.contains(where: { $0.id == id }),
-        cluster.machines[node].program.revision >= revision
+        cluster.machines[node].program.settings.revision >= revision
       {
         return "\(id) doesn't report that it is ready"
       }
@@ -47,7 +57,7 @@ extension Run {
   /// After operators' mistakes, demands that a successor network keeps each block that a correct machine
   /// still has, and serves all clients. It starts from copies of the disks.
   private mutating func expectRecovery() {
-    guard cluster.faults.contains(where: { [.mistake, .bug].contains($0.feature) }),
+    guard cluster.faultPlan.faults.contains(where: { [.mistake, .bug].contains($0.feature) }),
       cluster.machines.allSatisfy({ $0.trusted == nil })
     else { return }
     do {
@@ -63,7 +73,8 @@ extension Run {
     var honest = cluster.machines.indices.filter { !cluster.faulty.contains($0) }.map {
       cluster.machines[$0]
     }
-    if !cluster.discredited.isEmpty, let latest = cluster.mostAdvanced(of: cluster.machines.indices)
+    if !cluster.attackers.discredited.isEmpty,
+      let latest = cluster.mostAdvanced(of: cluster.machines.indices)
     {
       honest = [cluster.machines[latest]]
     }
@@ -90,11 +101,12 @@ extension Run {
     let first = successor.replica(at: 0).executed
     let members = 0..<cluster.genesis.members.count
     for client in successor.clients.indices {
-      successor.ask(client, .submit(tag: 0, operations: workload.write(0, by: client, in: self)))
+      successor.ask(
+        client, .call(ClientCall(.commands(workload.write(0, by: client, in: self))), tag: 0))
     }
     while successor.now < .minutes(5) {
       successor.run(for: .milliseconds(100))
-      if successor.clients.allSatisfy({ $0.session.unfinished == 0 }),
+      if successor.clients.allSatisfy({ $0.engine.unfinished == 0 }),
         members.allSatisfy({ successor.replica(at: $0).executed > first })
       {
         return nil

@@ -12,13 +12,13 @@ extension Run {
     for proof in proofs.dropFirst(evidence.count) { verdict.record(.evidence(proof), by: .noNode) }
     for found in violations?.safetyFirst ?? [] {
       verdict.record(
-        .violationFound, slot: found.sequence == 0 ? nil : found.sequence,
-        actor: NodeID(found.node),
-        value: found.time.rawValue, detail: found.kind.isSafety ? 1 : 0)
+        event: .violationFound(
+          found.sequence == 0 ? nil : found.sequence, instant: found.time,
+          isSafety: found.kind.isSafety), by: NodeID(found.node))
       verdict.record(text: text(of: found))
     }
-    if let violations { verdict.record(.runJudged, value: UInt64(violations.count)) }
-    verdict.record(.scenarioRun, detail: scenario.isWithinFaultBound ? 0 : 1)
+    if let violations { verdict.record(event: .runJudged(violations: UInt64(violations.count))) }
+    verdict.record(event: .scenarioRun(exceedsFaultBound: !scenario.isWithinFaultBound))
     verdict.record(text: scenario.description)
     return (recorded ?? []) + cluster.endRecord(with: verdict.events)
   }

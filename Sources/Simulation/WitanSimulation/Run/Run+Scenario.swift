@@ -15,15 +15,14 @@ extension Run {
     public let diagnosis: Diagnosis?
   }
 
-  /// Creates a run for a scenario. With `keepsHistory`, ``StateChecker`` records a ledger's state
-  /// transitions.
+  /// Creates a run for a scenario. With `keepsHistory`, ``StateChecker`` keeps all agreed blocks.
   public init(
     _ scenario: Scenario, isChecked: Bool = true, keepsLog: Bool = true,
     keepsHistory: Bool = false
   ) throws {
     var configuration = scenario.configuration
     configuration.keepsLog = keepsLog
-    configuration.leavesTransitions = keepsHistory
+    configuration.keepsHistory = keepsHistory
     var load = Load()
     load.operations = scenario.operations
     load.calls = scenario.calls
@@ -47,7 +46,8 @@ extension Run {
   public var blocksPerSecond: Double? {
     let span = targetDecidedAt ?? cluster.now
     return span > 0
-      ? Double(min(decidedFinally, target).rawValue) * 1e6 / Double(span.rawValue) : nil
+      ? Double(min(decidedFinally, target).distance(after: cluster.genesis.firstHeight)) * 1e6
+        / Double(span.rawValue) : nil
   }
 
   /// Stops the clients.

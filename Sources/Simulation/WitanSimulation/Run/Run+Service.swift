@@ -19,12 +19,12 @@ extension Run {
   /// Demands that all correct members get a certificate for the last write, and that a deadline which
   /// is near on all their clocks gets its block, without further requests.
   private mutating func expectIdleWork() {
-    let delay = cluster.genesis.parameters.certificationDelay
+    let delay = Micros(cluster.genesis.parameters.certificationDelay)
     guard delay > 0 else { return }
     let bound = ProgressBound(for: cluster)
     let written = oracle.state.frontier
-    let limit = cluster.now + delay * 4 + bound.total * 2
-    let clocks = cluster.machines.map { $0.clock.timeOfDay(at: cluster.now + delay * 4) }
+    let limit = cluster.now + delay * 4 + .seconds(1) + bound.total * 2
+    let clocks = cluster.machines.map { $0.clock.timeOfDay(at: cluster.now + .seconds(1)) }
     let deadline = oracle.state.reference.deadline.flatMap { $0 <= clocks.min() ?? 0 ? $0 : nil }
     var pause = delay
     while noProgressReason == nil {
@@ -46,15 +46,15 @@ extension Run {
 
   private mutating func expectWrites() {
     var refused = Array(cluster.clients.indices)
-    var outcomes: [ClientSession.Completion?] = []
+    var outcomes: [Result<CallOutcome, ClientFailure>?] = []
     // The first request of a client that was cut off for long may have expired; its refusal
     // contains the current sequence number.
     for attempt in 0..<UInt8(3) where !refused.isEmpty {
       let writes = refused.map { ($0, workload.write(attempt, by: $0, in: self)) }
-      outcomes = ask(writes.filter { !$1.isEmpty }.map { ($0, .submit(tag: .max, operations: $1)) })
+      outcomes = ask(writes.filter { !$1.isEmpty }.map { ($0, ClientCall(.commands($1))) })
       refused.removeAll { client in
         switch outcomes[client] {
-        case .executed?, .executedWithoutResult?, nil: true
+        case .success?, .failure(.resultTooLong)?, nil: true
         default: false
         }
       }
@@ -62,53 +62,43 @@ extension Run {
     if let client = refused.first { recordRefusal(outcomes[client], of: client, "write anything") }
   }
 
-  /// Repeats certified reads with growing pauses: lost checkpoint votes are repeated in answer to
-  /// status messages, which idle replicas send rarely.
+  /// Demands that each client can read a certified state.
   private mutating func expectReads() {
     let isCertified = Connections(in: cluster).core.contains {
       cluster.machines[$0].host.stableCheckpoint != nil
     }
     guard isCertified else { return }
-    let bound = ProgressBound(for: cluster)
-    let limit = cluster.now + bound.total
-    var pause = bound.exchange
-    var refused = Array(cluster.clients.indices)
-    while true {
-      let questions = refused.compactMap { client in
-        workload.question(by: client, in: self).map { (client, $0) }
+    let reads = cluster.clients.indices.compactMap { client in
+      workload.publicRows(of: client, in: self).map {
+        (client, ClientCall.read($0, limit: 1, provedAfter: 1))
       }
-      guard !questions.isEmpty else { return }
-      let outcomes = ask(
-        questions.map { ($0, .read(tag: .max, question: $1, .certified(since: 0))) })
-      refused.removeAll { if case .unanswered? = outcomes[$0] { false } else { true } }
-      guard let client = refused.first else { return }
-      guard cluster.now < limit else {
-        return recordRefusal(outcomes[client], of: client, "read what is certified")
-      }
-      pass(until: cluster.now + pause)
-      pause = pause * 2
+    }
+    for case (let client, .failure(let failure)?) in ask(reads).enumerated() {
+      return recordRefusal(.failure(failure), of: client, "read what is certified")
     }
   }
 
   /// The results of inputs that some clients give at the same time, by client; nil if there is
   /// none.
   private mutating func ask(
-    _ inputs: [(client: Int, input: ClientSession.Input)]
-  ) -> [ClientSession.Completion?] {
-    var outcomes = [ClientSession.Completion?](repeating: nil, count: cluster.clients.count)
-    for (client, input) in inputs { cluster.ask(client, input) }
+    _ inputs: [(client: Int, input: ClientCall)]
+  ) -> [Result<CallOutcome, ClientFailure>?] {
+    var outcomes = [Result<CallOutcome, ClientFailure>?](
+      repeating: nil, count: cluster.clients.count)
+    asked += 1
+    for (client, input) in inputs { cluster.ask(client, .call(input, tag: asked)) }
     _ = settle(
       .frozen,
       onObservations: { observations in
         for case .finished(let finished) in observations.map(\.event) {
-          outcomes[finished.client] = finished.completion
+          outcomes[finished.client] = finished.result
         }
       })
     return outcomes
   }
 
   private mutating func recordRefusal(
-    _ refusal: ClientSession.Completion?, of client: Int, _ what: String
+    _ refusal: Result<CallOutcome, ClientFailure>?, of client: Int, _ what: String
   ) {
     let reason = refusal.map { "\($0)" } ?? "missing"
     oracle.recordStall(

@@ -44,7 +44,7 @@ extension Run {
       let connections = Connections(in: cluster)
       isSettled = isAtRest(connections, goal)
       // A change of the network may leave machines behind.
-      if cluster.isGoverned {
+      if cluster.administration.isActive {
         noProgressReason = noProgressReason ?? NoProgressReason(for: cluster)
       }
       goal = furthest(in: connections)
@@ -110,7 +110,7 @@ extension Run {
       let isHeard = connections.core.allSatisfy {
         Connections.areConnected($0, node, in: cluster)
       }
-      return !isHeard || cluster.clients[client].session.unfinished == 0
+      return !isHeard || cluster.clients[client].engine.unfinished == 0
     }
   }
 }

@@ -54,7 +54,7 @@ public struct Run: Sendable {
     public var asks = UInt64.max
     /// The number of keys, at most 256. With few keys, concurrent requests conflict.
     public var keys: UInt64 = 8
-    /// The share of reads: fast, ordered and certified ones.
+    /// The share of reads: of the latest state, of a certified one, and of events.
     public var reads = 0.25
     /// The number of bytes in a value, at least eight. Each value is unique, so that reads identify
     /// the write.
@@ -80,7 +80,7 @@ public struct Run: Sendable {
   /// The cluster. Inject adversaries and faults here.
   public var cluster: Cluster
   public var oracle: Oracle
-  /// The number of blocks to decide.
+  /// The last block to decide.
   public let target: SequenceNumber
   public let load: Load
   /// Whether the checkers observe the run.
@@ -113,13 +113,16 @@ public struct Run: Sendable {
   private var mayBeDone = false
   private var observations: [Observation] = []
   package var draw: Draw
-  package private(set) var asked: UInt64 = 0
-  /// Evidence to submit to the ledger.
-  package var charges: [Charge] = []
+  package internal(set) var asked: UInt64 = 0
   let workload: any Workload
+  private let isOfStore: Bool
+  /// The latest stable checkpoint of a correct machine.
+  package private(set) var certified: SequenceNumber = 0
+  /// The place up to which each client has received events, and the open calls for further ones.
+  private var cursors: [Int: EventCursor] = [:]
+  private var feeds: Set<UInt64> = []
   /// The workload's own state.
   package var workloadState: (any Sendable)?
-  private var denounced: Set<Digest> = []
   var isAsking = true
   /// The pausing clients, and the last block when their pause began.
   private var resting: [(client: Int, since: SequenceNumber)] = []
@@ -140,11 +143,13 @@ public struct Run: Sendable {
     var configuration = configuration
     configuration.clients = max(1, configuration.clients)
     configuration.watch.formUnion([.reports, .seam, .clients])
+    configuration.isChecked = isChecked
     cluster = try Cluster(configuration)
     oracle = isChecked ? Oracle(watching: &cluster) : Oracle(CheckerContext(of: cluster))
-    target = SequenceNumber(blocks)
+    target = cluster.genesis.firstHeight.advanced(by: blocks)
     self.load = load
     workload = configuration.application.workload
+    isOfStore = configuration.application.isStore
     self.isChecked = isChecked
     members = cluster.genesis.members
     executed = Array(repeating: 0, count: cluster.machineCount)
@@ -157,10 +162,14 @@ public struct Run: Sendable {
   // MARK: Results
 
   /// Whether every running correct member has executed the target.
-  public var isDone: Bool { decided >= target }
+  public var isDone: Bool { executedByAwaited >= target }
 
   /// The number of blocks executed by every running correct member.
   public var decided: SequenceNumber {
+    SequenceNumber(executedByAwaited.distance(after: cluster.genesis.firstHeight))
+  }
+
+  private var executedByAwaited: SequenceNumber {
     executed.indices.lazy.filter(isAwaited).map { executed[$0] }.min() ?? 0
   }
 
@@ -224,7 +233,7 @@ public struct Run: Sendable {
     onObservations: ([Observation]) -> Void = { _ in }
   ) -> Bool {
     guard cluster.step() else { return false }
-    if cluster.hasNews {
+    if cluster.fabric.log.hasNews {
       processObservations(onDecision: onDecision, onObservations: onObservations)
     }
     return true
@@ -247,23 +256,24 @@ public struct Run: Sendable {
       for observation in batch {
         if isChecked { oracle.observe(observation) }
         record(observation, onDecision)
+        if !isOfStore { workload.observe(observation, in: &self) }
         if milestones != nil, !oracle.context.faulty.contains(observation.node) {
           milestones?.observe(observation)
         }
       }
       if isChecked { oracle.inspectPeriodically(at: &cluster) }
       if let sought { hasFound = oracle.hasFound(sought) }
-      if cluster.events >= nextLook {
+      if cluster.fabric.events >= nextLook {
         hasFound = !oracle.isSafe
-        nextLook = cluster.events + 128
+        nextLook = cluster.fabric.events + 128
       }
       swap(&batch, &observations)
     }
   }
 
   private mutating func recordCorruptions() {
-    guard cluster.corruptions != corruptions else { return }
-    corruptions = cluster.corruptions
+    guard cluster.attackers.changes != corruptions else { return }
+    corruptions = cluster.attackers.changes
     if !isChecked { oracle.distrust(cluster.faulty) }
     for machine in cluster.faulty where indexes[machine] == nil {
       indexes[machine] = culprits.count
@@ -278,6 +288,11 @@ public struct Run: Sendable {
       waits.recordRequest(of: observation.node, at: observation.time)
     case .finished(let finished):
       waits.recordEnd(of: observation.node, at: observation.time)
+      if feeds.remove(finished.tag) != nil,
+        let batch: EventBatch<Never> = try? finished.result.get().value(or: Never.self)
+      {
+        cursors[finished.client] = batch.cursor
+      }
       guard isAsking else { return }
       if load.rest == 0 || finished.client == 0 { return askNext(finished.client) }
       resting.append((finished.client, decidedFinally))
@@ -294,7 +309,9 @@ public struct Run: Sendable {
     case .report(let report):
       if oracle.context.isCorrect(observation.node) { record(report, observation) }
     case .denounced(let proof):
-      if oracle.context.isCorrect(observation.node) { charge(proof, at: observation.time) }
+      if oracle.context.isCorrect(observation.node) {
+        blame(proof.culprit) { $0.convictedAt = $0.convictedAt ?? observation.time }
+      }
     default: break
     }
   }
@@ -318,6 +335,7 @@ public struct Run: Sendable {
       pending[header.height]?.voters = certificate.commits.seats.compactMap { seat in
         seat.index < members.count ? members[seat].id : nil
       }
+    case .stable(let certificate): certified = max(certified, certificate.sequence)
     case .suspected(let leader, let view, _):
       suspicions.insert(ViewID(view, in: cluster.replica(at: observation.node).epoch))
       blame(leader) { $0.suspicions += 1 }
@@ -326,7 +344,6 @@ public struct Run: Sendable {
     case .rejected(let rejection, _, let sender?) where rejection.provesFault:
       blame(sender) { $0.refusals += 1 }
     case .evidence(let proof):
-      charges.append(.evidence(proof))
       blame(proof.culprit) { $0.convictedAt = $0.convictedAt ?? observation.time }
     case .enteredEpoch(let epoch, let members):
       guard epoch > self.epoch else { return }
@@ -335,13 +352,6 @@ public struct Run: Sendable {
       mayBeDone = true
     default: break
     }
-  }
-
-  /// Every correct replica has this proof; it is submitted once.
-  private mutating func charge(_ proof: any Denunciation, at time: Micros) {
-    guard denounced.insert(proof.offenceDigest).inserted else { return }
-    charges.append(.falseVote(proof))
-    blame(proof.culprit) { $0.convictedAt = $0.convictedAt ?? time }
   }
 
   private mutating func blame(_ name: ReplicaID, _ record: (inout Culprit) -> Void) {
@@ -427,9 +437,16 @@ public struct Run: Sendable {
   private mutating func askNext(_ client: Int) {
     guard asked < load.asks else { return }
     asked += 1
-    if let clientTimeout = load.clientTimeout {
-      cluster.limitWait(of: client, for: asked, to: clientTimeout)
-    }
-    workload.ask(client, in: &self)
+    guard let call = workload.nextCall(of: client, in: &self) else { return }
+    if case .events = call.kind { feeds.insert(asked) }
+    // Such a read may wait for a write that only this client would make.
+    let limit = call.provedAfter == nil ? nil : Micros.milliseconds(500)
+    cluster.ask(
+      client, .call(call, tag: asked, timeout: (load.clientTimeout ?? limit).map { Duration($0) }))
   }
+
+  package func eventCursor(of client: Int) -> EventCursor { cursors[client] ?? .start }
+
+  /// A block for a proved read: the latest certified one, or any, so that the client must not go back.
+  package mutating func recentlyCertified() -> SequenceNumber { draw.chance(0.5) ? certified : 0 }
 }

@@ -100,6 +100,12 @@ package struct FaultForm: Sendable {
     FaultForm.onNodes("cut-clients", "1,2", "no messages between these replicas and the clients") {
       .cutClients($0)
     },
+    FaultForm("cancel", "", "withdraw the changes that haven't taken effect") { _ in .cancel },
+    FaultForm("restrict", "1", "permit only this many of the clients") {
+      (words) throws(Diagnostic) in
+      .restrict(
+        clients: try words.value("a number of clients", as: ValueKind<Int>.integer(1...1_000)))
+    },
     FaultForm("restart-clients", "", "the clients lose everything but their keys") { _ in
       .restartClients
     },
@@ -203,6 +209,8 @@ extension Fault.Effect: CustomStringConvertible {
     case .flip(let nodes): "flip \(nodes)"
     case .damage(let nodes): "damage \(nodes)"
     case .cutClients(let nodes): "cut-clients \(nodes)"
+    case .cancel: "cancel"
+    case .restrict(let count): "restrict \(count)"
     case .restartClients: "restart-clients"
     case .set(let name, let value): "set \(name) \(value)"
     case .operate(let operation, let nodes): "\(operation.rawValue) \(nodes)"

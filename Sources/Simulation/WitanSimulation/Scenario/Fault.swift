@@ -35,10 +35,14 @@ public struct Fault: Hashable, Sendable {
     case cutClients(NodeSet)
     /// Restarts all clients. They keep only their keys.
     case restartClients
-    /// Requests other members: of the application if there are epochs, and otherwise as the administrator.
+    /// Requests other members: of the application if there are epochs, and otherwise by approvals.
     case reconfigure([Seat])
-    /// The administrator changes a parameter, by its name in `Parameters.fields`.
+    /// Changes a parameter, by its name in `Parameters.fields`.
     case set(String, UInt64)
+    /// Withdraws the changes that haven't taken effect.
+    case cancel
+    /// Permits only the first clients until the fault ends.
+    case restrict(clients: Int)
     /// Restarts machines with another disk or program.
     case operate(Operation, NodeSet)
 
@@ -107,7 +111,8 @@ extension Fault.Effect {
   /// Whether it needs no duration.
   public var isMomentary: Bool {
     switch self {
-    case .step, .flip, .damage, .restartClients, .reconfigure, .set, .operate(.install, _): true
+    case .step, .flip, .damage, .restartClients, .reconfigure, .set, .cancel, .operate(.install, _):
+      true
     default: false
     }
   }
@@ -126,7 +131,7 @@ extension Fault.Effect {
       .damage(let nodes), .operate(_, let nodes),
       .cutClients(let nodes):
       nodes
-    case .restartClients, .set: []
+    case .restartClients, .set, .cancel, .restrict: []
     case .reconfigure(let seats): NodeSet(seats.map(\.machine))
     }
   }

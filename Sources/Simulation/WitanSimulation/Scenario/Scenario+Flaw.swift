@@ -13,10 +13,16 @@ extension Scenario {
         ["weights"], "there \(verb) \(count) for \(replicas) replicas", remedy: "give one for each")
     }
     if let flaw = gossipFlaw { return flaw }
-    if judge == .real || judge == .simulated && !application.isBuiltIn, !application.hasClaims {
+    if judge == .real && application.isStore || judge != .none && !application.isBuiltIn {
       return Diagnostic(
         ["judge", "application"], "the \(application.name) application has no claims",
-        remedy: "set application ledger, or judge none")
+        remedy: "choose a built-in application with claims, or judge none")
+    }
+    if origin.height > 0 || origin.time > 0, !application.isStore || followers > 0 {
+      return Diagnostic(
+        ["first-height", "first-time"],
+        "only a store without followers can begin at a later height or time",
+        remedy: "leave out the application and the followers")
     }
     if costs == .free, cores != Scenario().cores {
       return Diagnostic(["cores", "costs"], "cores requires costs", remedy: "set costs measured")
@@ -55,12 +61,12 @@ extension Scenario {
   }
 
   private var gossipFlaw: Diagnostic? {
-    guard topology == .gossip else {
+    guard followers > 0 else {
       let plain = Scenario()
       return Self.gossipOnly.first { $0.write(self) != $0.write(plain) }.map { setting in
         Diagnostic(
-          [setting.name, "topology"], "\(setting.name) requires gossip",
-          remedy: "set topology gossip")
+          [setting.name, "followers"], "\(setting.name) requires followers",
+          remedy: "set followers 10")
       }
     }
     do throws(InvalidGossipParameters) { try gossip.parameters.check() } catch {

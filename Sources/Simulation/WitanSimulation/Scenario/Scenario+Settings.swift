@@ -39,7 +39,19 @@ extension Scenario {
       "exclusive", \.exclusive, .probability,
       "share of requests of which the application accepts only one in a block"),
     Setting("start", \.start, .oneOf(), "starting point of a replica without a journal"),
-    Setting("delivery", \.delivery, .oneOf(), "whether frames pass through a node's inbox"),
+    Setting(
+      "delivery", \.delivery, .oneOf(),
+      "whether frames pass through a node's inbox; automatic: up to \(Delivery.inboxLimit) replicas"
+    ),
+    Setting(
+      "save-time", \.saveTime, .distribution, "time a save of the state takes, besides its sync"),
+    Setting(
+      "query-time", \.queryTime, .distribution, "time an application needs to answer a query"),
+    Setting("solver-time", \.solverTime, .distribution, "time the solver needs for a claim"),
+    Setting(
+      "administrators", \.administrators, .integer(1...16), "keys that administer the network"),
+    Setting(
+      "approvers", \.approvers, .oneOf(), "keys that approve changes of members and parameters"),
     Setting("sync", \.sync, .duration(), "time a disk needs for a sync"),
     Setting(
       "costs", \.costs, .costs,
@@ -78,10 +90,14 @@ extension Scenario {
   ]
 
   private static let gossip: [Setting<Scenario>] =
-    [Setting("topology", \.topology, .oneOf(), "direct links between all replicas, or gossip")]
+    [
+      Setting(
+        "followers", \.followers, .integer(0...100_000),
+        "nodes that follow the decisions over gossip")
+    ]
     + gossipOnly
 
-  /// The settings that have no effect without gossip.
+  /// The settings that have no effect without followers.
   static let gossipOnly: [Setting<Scenario>] = [
     Setting("mesh", \.mesh, .mesh, "mesh sizes: D, D_low, D_high and D_lazy"),
     Setting("heartbeat", \.heartbeat, .duration(), "interval of mesh maintenance"),
@@ -92,7 +108,6 @@ extension Scenario {
     Setting(
       "bootstrap", \.bootstrap, .integer(0...1_000),
       "nodes that all others know at the start, to discover the rest; 0: no discovery"),
-    Setting("followers", \.followers, .integer(0...100_000), "nodes that follow without a vote"),
     Setting("stay", \.stay, .distribution, "time that followers stay online, if they leave at all"),
     Setting("absence", \.absence, .distribution, "time that they are offline in between"),
   ]
@@ -125,6 +140,11 @@ extension Scenario {
     Setting(
       "limit", \.limit, .duration(.milliseconds(1)...Micros.longestGiven),
       "virtual time after which the run is stopped"),
+    Setting(
+      "first-height", \.origin.height, .integer(0...(1 << 56)),
+      "block after which the network begins"),
+    Setting("first-view", \.origin.view, .integer(0...(1 << 39)), "view in which it begins"),
+    Setting("first-time", \.origin.time, .duration(), "uptime and time of day at which it begins"),
     Setting("seed", \.seed, .seed, "seed of all random choices"),
   ]
 }

@@ -15,13 +15,8 @@ import WitanDraw
 /// There is one statement on each line. Omitted settings have their defaults, and `#` begins a
 /// comment.
 public struct Scenario: Hashable, Sendable {
-  /// The way in which messages are broadcast.
-  public enum Topology: String, CaseIterable, Sendable {
-    /// Direct links between all nodes.
-    case full
-    /// Gossip among a few neighbours (GossipSub).
-    case gossip
-  }
+  /// The keys that approve a change.
+  public enum Approvers: String, CaseIterable, Sendable { case administrators, members }
 
   /// The signature scheme.
   public enum Signatures: String, CaseIterable, Sendable {
@@ -44,6 +39,11 @@ public struct Scenario: Hashable, Sendable {
     case direct
     /// As bytes through the host's `Inbox`, with several checks at once, as on a node.
     case inbox
+    /// Through the inbox, unless the cluster has more than ``inboxLimit`` replicas.
+    case automatic
+
+    /// In an inbox each receiver decodes and verifies each frame, which is slow in large clusters.
+    public static let inboxLimit = 16
   }
 
   /// The comment at the beginning of the text.
@@ -67,7 +67,8 @@ public struct Scenario: Hashable, Sendable {
   /// have ended.
   public var sustain: Micros = 0
   public var start = Start.genesis
-  public var delivery = Delivery.direct
+  public var origin = Origin()
+  public var delivery = Delivery.automatic
   /// The share of requests of which the application accepts only one in a block.
   public var exclusive = 0.0
   /// The quality of all links.
@@ -78,8 +79,7 @@ public struct Scenario: Hashable, Sendable {
   public var stabilisation: Micros?
   /// The maximum latency from then on.
   public var bound = Micros.seconds(1)
-  public var topology = Topology.full
-  /// The share of nodes that can't be dialled. Requires gossip.
+  /// The share of nodes that can't be dialled. Requires followers.
   public var nat = 0.0
   /// The share of those that can't be reached by hole punching either.
   public var symmetric = 0.25
@@ -87,10 +87,19 @@ public struct Scenario: Hashable, Sendable {
   public var followers = 0
   /// The application of the replicas.
   public var application = SimulatedApplication.store
-  /// The judge of a ledger's claims.
+  /// The judge of the clients' claims.
   public var judge = ClaimJudge.none
   /// The time that applications need to validate a request or block; nil is none.
   public var validationTime: Distribution?
+  /// The times that a save of the state, the answer to a query and a run of the solver take; nil is none.
+  public var saveTime: Distribution?
+  public var queryTime: Distribution?
+  public var solverTime: Distribution?
+  /// The number of keys that administer the network.
+  public var administrators = 1
+  /// The keys that approve changes of members and parameters.
+  public var approvers = Approvers.administrators
+
   /// The number of bootstrap nodes; 0 disables discovery: nodes know some neighbours from the
   /// start.
   public var bootstrap = 0
@@ -113,10 +122,10 @@ public struct Scenario: Hashable, Sendable {
   /// The maximum size of a block's requests.
   public var blockBytes: UInt64 = 1 << 20
   /// The longest time that a leader gathers requests while its previous block is undecided.
-  public var batchDelay: Micros = 0
-  /// The time after which an empty block certifies a write; 0 is never. The store then has deadlines, too.
-  public var certificationDelay: Micros = 0
-  /// The number of entries or accounts that the store or the ledger begins with.
+  public var batchDelay = Micros(Parameters().batchDelay)
+  /// The time after which an empty block certifies a write; 0 is never.
+  public var certificationDelay = Micros(Parameters().certificationDelay)
+  /// The number of entries that a built-in application begins with.
   public var entries = 0
   /// The number of sequence numbers after which requests expire.
   public var horizon: UInt64 = 65_536
@@ -164,11 +173,17 @@ public struct Scenario: Hashable, Sendable {
     configuration.application = application
     configuration.judging = judge
     configuration.validationTime = validationTime
-    configuration.delivery = delivery
+    configuration.delivery = usesInbox ? .inbox : .direct
+    configuration.saveTime = saveTime
+    configuration.queryTime = queryTime
+    configuration.solverTime = solverTime
+    configuration.administrators = administrators
+    configuration.approvers = approvers
     configuration.start = start
+    configuration.origin = origin
     configuration.exclusive = exclusive
-    if topology == .gossip {
-      configuration.topology = .gossip(gossip)
+    if followers > 0 {
+      configuration.gossip = gossip
       configuration.followers = followers
     }
     configuration.usesRealSignatures = signatures == .real
@@ -186,15 +201,25 @@ public struct Scenario: Hashable, Sendable {
     configuration.parameters.blockByteLimit = UInt32(clamping: blockBytes)
     configuration.parameters.requestByteLimit = min(
       configuration.parameters.requestByteLimit, configuration.parameters.blockByteLimit)
-    configuration.parameters.batchDelay = batchDelay
-    configuration.parameters.certificationDelay = certificationDelay
+    configuration.parameters.batchDelay = Duration(batchDelay)
+    configuration.parameters.certificationDelay = Duration(certificationDelay)
     configuration.entries = entries
     configuration.parameters.sessionHorizon = horizon
     configuration.parameters.sessionLimit = sessions
-    configuration.parameters.viewTimeout = viewTimeout
+    configuration.parameters.viewTimeout = Duration(viewTimeout)
     configuration.parameters.minimumViewTimeout = min(
-      configuration.parameters.minimumViewTimeout, viewTimeout)
+      configuration.parameters.minimumViewTimeout, Duration(viewTimeout))
     return configuration
+  }
+
+  var usesInbox: Bool {
+    delivery == .automatic ? replicas <= Delivery.inboxLimit : delivery == .inbox
+  }
+
+  /// Whether frames pass through the inbox, and blocks and checkpoints have a node's default delays.
+  public var hasNodeSettings: Bool {
+    usesInbox && batchDelay == Micros(Parameters().batchDelay)
+      && certificationDelay == Micros(Parameters().certificationDelay)
   }
 
   /// Makes all work free.

@@ -74,10 +74,11 @@ public enum Feature: String, CaseIterable, Sendable {
   case trigger
   /// Adversaries attack only some replicas.
   case victims
-  case ledger
+  /// Another built-in application than the store.
+  case otherApplication = "other-application"
   /// Clients pay a deposit, so that validity depends on the state.
   case deposits
-  /// The ledger receives claims, and each replica checks them before it votes.
+  /// That application receives claims, and each replica checks them before it votes.
   case judgedClaims = "judged-claims"
   /// Requests to the store that wait for the proofs of a quorum.
   case provedRequests = "proved-requests"
@@ -85,7 +86,7 @@ public enum Feature: String, CaseIterable, Sendable {
   case slowVerdicts = "slow-verdicts"
   /// Requests expire soon, and all clients but one pause until their sessions are evicted.
   case shortMemory = "short-memory"
-  /// Replicas broadcast over gossip.
+  /// Followers receive the decisions over gossip.
   case gossip
   /// Byzantine replicas follow random rules.
   case strategy
@@ -97,10 +98,10 @@ public enum Feature: String, CaseIterable, Sendable {
   case trustedStart = "trusted-start"
   /// A block has room for few bytes.
   case smallBlocks = "small-blocks"
-  /// Busy leaders gather requests.
+  /// Another batch delay than a node's default, or none.
   case batchDelay = "batch-delay"
-  /// Leaders propose empty blocks, for deadlines and to certify writes.
-  case emptyBlocks = "empty-blocks"
+  /// Another certification delay than a node's default, or none.
+  case certificationDelay = "certification-delay"
   /// The application refuses some requests together that it accepts alone.
   case exclusiveRequests = "exclusive-requests"
   /// Clients can't reach some replicas for a while.
@@ -109,8 +110,10 @@ public enum Feature: String, CaseIterable, Sendable {
   case restartClients = "restart-clients"
   /// Each client has several requests and reads at once.
   case manyCalls = "many-calls"
-  /// Frames pass through a node's inbox.
-  case inbox
+  /// Messages bypass the inbox.
+  case directDelivery = "direct-delivery"
+  /// Saves, queries and solver runs take time.
+  case slowWork = "slow-work"
   /// The state has hundreds of pages, which some replica has to fetch.
   case largeState = "large-state"
   /// Pages of stored states are damaged.
@@ -122,6 +125,8 @@ public enum Feature: String, CaseIterable, Sendable {
   case upgrade
   /// Operators lose, mix up and restore the disks of any members.
   case mistake
+  /// The network begins at a large height, view or time.
+  case oldNetwork = "old-network"
   /// The programs of any members have bugs, until they are corrected.
   case bug
 
@@ -129,7 +134,7 @@ public enum Feature: String, CaseIterable, Sendable {
   var usualShare: Double {
     switch self {
     case .smallWindow: 0.8
-    case .ledger: 0.25
+    case .otherApplication: 0.25
     case .manyClients, .shortViewTimeout, .jitter, .adversary, .manyReplicas, .costs: 0.5
     case .coalition, .trigger, .strategy: 0.4
     case .trustedStart: 0.5
@@ -140,11 +145,14 @@ public enum Feature: String, CaseIterable, Sendable {
     // Such runs last longer.
     case .shortMemory: 0.1
     // Each message arrives several times.
-    case .gossip: 0.05
-    // Each receiver decodes and verifies each frame.
-    case .inbox: 0.05
+    case .gossip: 0.02
+    // Most scenarios have a node's settings.
+    case .directDelivery, .batchDelay: 0.03
+    case .certificationDelay: 0.06
+    case .manyCalls, .slowWork: 0.5
     // Each takes some windows of blocks.
-    case .governance, .upgrade, .mistake, .bug: 0.05
+    case .governance: 0.1
+    case .upgrade, .mistake, .bug: 0.05
     // Each replica stores it.
     case .largeState: 0.12
     case .bandwidth, .death, .lateSynchrony: 0.15
@@ -154,8 +162,8 @@ public enum Feature: String, CaseIterable, Sendable {
     }
   }
 
-  /// The features before the ledger. The others are drawn later, so that these don't depend on them.
-  static let drawnFirst: [Feature] = Array(allCases.prefix { $0 != .ledger })
+  /// The features before the application. The others are drawn later, so that these don't depend on them.
+  static let drawnFirst: [Feature] = Array(allCases.prefix { $0 != .otherApplication })
 
   static let ofLinks: Set<Feature> = [
     .jitter, .loss, .duplicates, .reordering, .corruption, .lateSynchrony, .partition, .cut, .clog,
@@ -202,24 +210,26 @@ extension Scenario {
     case .coalition: return adversaries.contains { $0.machines.count > 1 }
     case .trigger: return adversaries.contains { $0.trigger != .always }
     case .victims: return adversaries.contains { $0.victims != nil }
-    case .ledger: return application.hasClaims
+    case .otherApplication: return application.isBuiltIn && !application.isStore
     case .deposits: return application == .deposits
-    case .judgedClaims: return judge != .none && application.hasClaims
-    case .provedRequests: return judge != .none && !application.hasClaims
+    case .judgedClaims: return judge != .none && !application.isStore
+    case .provedRequests: return judge != .none && application.isStore
     case .slowVerdicts: return validationTime != nil
     case .shortMemory: return horizon < plain.horizon
-    case .gossip: return topology == .gossip
+    case .gossip: return followers > 0
     case .strategy: return adversaries.contains { $0.tactic != nil }
     case .costs: return costs != .free
     case .sustainedLoad: return sustain > 0
     case .trustedStart: return start == .checkpoint
     case .smallBlocks: return blockBytes < plain.blockBytes
-    case .batchDelay: return batchDelay > 0
-    case .emptyBlocks: return certificationDelay > 0
+    case .batchDelay: return batchDelay != plain.batchDelay
+    case .certificationDelay: return certificationDelay != plain.certificationDelay
     case .exclusiveRequests: return exclusive > 0
     case .manyCalls: return calls > 1
+    case .oldNetwork: return origin != Origin()
     case .largeState: return entries > 0
-    case .inbox: return delivery == .inbox
+    case .directDelivery: return !usesInbox
+    case .slowWork: return saveTime != nil || queryTime != nil || solverTime != nil
     default: return faults.contains { $0.feature == feature }
     }
   }
@@ -245,7 +255,7 @@ extension Fault {
     case .cutClients: .cutClients
     case .restartClients: .restartClients
     case .set("revision", _), .operate(.install, _): .upgrade
-    case .set: .governance
+    case .set, .cancel, .restrict: .governance
     case .operate(.bug, _): .bug
     case .operate: .mistake
     case .reconfigure: .reconfiguration

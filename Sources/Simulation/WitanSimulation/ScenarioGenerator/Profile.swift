@@ -58,7 +58,7 @@ public enum Profile: String, CaseIterable, Sendable {
       case .smallWindow, .shortViewTimeout, .deposits: feature.usualShare
       // These take long, and have little to do with strategies.
       case .realSignatures, .judgedClaims, .gossip: 0
-      case .ledger: 0.02
+      case .otherApplication: 0.02
       default: feature.usualShare / 2
       }
     case .forks:
@@ -70,7 +70,7 @@ public enum Profile: String, CaseIterable, Sendable {
     case .operations:
       switch feature {
       case .smallWindow: 1
-      case .governance, .upgrade, .mistake, .bug, .reconfiguration, .emptyBlocks: 0.5
+      case .governance, .upgrade, .mistake, .bug, .reconfiguration: 0.5
       case .shortViewTimeout: 0.8
       case .realSignatures, .gossip, .shortMemory: 0
       default: feature.usualShare / 2

@@ -34,7 +34,7 @@ extension Scenario {
     draft.drawSustainedLoad(&draw)
     draft.drawValidationTimes(&draw)
     draft.drawMemory(&draw)
-    draft.drawTopology(&draw)
+    draft.drawFollowers(&draw)
     draft.drawCustomAdversaries(&draw)
     draft.drawBlocks(&draw)
     draft.drawStart(&draw)
@@ -43,16 +43,18 @@ extension Scenario {
     draft.drawCosts(&draw)
     draft.drawClients(&draw)
     draft.drawState(&draw)
-    if draw.chance(profile.share(of: .emptyBlocks)) {
-      draft.scenario.certificationDelay = .milliseconds(draw.pick([250, 50, 5]) ?? 250)
+    if draw.chance(profile.share(of: .certificationDelay)) {
+      draft.scenario.certificationDelay = .milliseconds(draw.pick([0, 50, 5]) ?? 0)
     }
     draft.drawOperations(&draw)
     if draw.chance(profile.share(of: .provedRequests)), !draft.isCustom,
-      !draft.scenario.application.hasClaims
+      draft.scenario.application.isStore
     {
       draft.scenario.judge = .simulated
     }
     draft.drawSequence(&draw)
+    draft.drawWorkTimes(&draw)
+    draft.drawOrigin(&draw)
     self = draft.scenario
   }
 }
@@ -185,44 +187,39 @@ struct ScenarioDraft {
     }
   }
 
-  /// Gossip among a few neighbours.
-  ///
-  /// If all replicas and links are reliable, each node has few neighbours, so that relaying
-  /// matters. With false neighbours and enough others, it has two more neighbours than there are
-  /// unreliable replicas, which keeps the others connected. Otherwise each has many. Discovery is
-  /// drawn only where answers arrive once and in time.
-  mutating func drawTopology(_ draw: inout Draw) {
-    let hasFalseNeighbours = scenario.cast.contains(FalseNeighbour.name)
-    // Newcomers could only be reached through the former members.
-    guard !isCustom, draw.chance(profile.share(of: .gossip)) || hasFalseNeighbours,
-      scenario.replicas <= Self.gossipLimit, !scenario.cast.contains(FormerMember.name)
+  /// Followers, which false neighbours need to do any harm.
+  mutating func drawFollowers(_ draw: inout Draw) {
+    guard !isCustom,
+      draw.chance(profile.share(of: .gossip)) || scenario.cast.contains(FalseNeighbour.name)
     else { return }
-    scenario.topology = .gossip
-    let quality = scenario.quality
-    let isSteady = scenario.stabilisation == nil
-    let least = unreliable.count + 2
-    let most = hasFalseNeighbours ? min(least + 2, (scenario.machines - 2) / 2) : 4
-    if unreliable.isEmpty || hasFalseNeighbours, least <= most, isSteady, quality.loss == 0,
-      quality.corrupt == 0
-    {
-      let degree = draw.integer(in: least...most)
-      scenario.mesh.degree = degree
-      scenario.mesh.low = least
-      scenario.mesh.high = degree + 2
-      scenario.mesh.lazy = degree
-      // Discovery through false neighbours may find too few nodes.
-      guard !hasFalseNeighbours else { return }
+    scenario.followers = draw.integer(in: 1...4)
+  }
+
+  /// Times for the work that a node does on other threads.
+  mutating func drawWorkTimes(_ draw: inout Draw) {
+    guard draw.chance(profile.share(of: .slowWork)) else { return }
+    func time(upTo most: Micros) -> Distribution {
+      .uniform(low: 0, high: min(most, .milliseconds(draw.pick([2, 20, 200]) ?? 2)).rawValue)
     }
-    // At least one bootstrap node is reliable.
-    let guide = (0..<scenario.replicas).first { !unreliable.contains($0) }
-    if let guide, isSteady, quality.duplicate == 0, draw.chance(0.25) {
-      scenario.bootstrap = guide + 1
+    scenario.saveTime = time(upTo: scenario.viewTimeout / 4)
+    scenario.queryTime = time(upTo: .seconds(1))
+    if scenario.judge != .none || isCustom {
+      scenario.solverTime = time(upTo: scenario.viewTimeout / 4)
     }
   }
 
-  /// With more replicas, each message arrives a dozen times, which costs more than all other
-  /// features.
-  private static let gossipLimit = 13
+  /// Numbers just below a power of two, so that the run crosses it.
+  mutating func drawOrigin(_ draw: inout Draw) {
+    guard draw.chance(profile.share(of: .oldNetwork)), scenario.application.isStore,
+      scenario.followers == 0
+    else { return }
+    func below(_ bits: [UInt64], by most: UInt64) -> UInt64 {
+      draw.chance(0.7) ? 1 << (draw.pick(bits) ?? 32) - draw.integer(in: 1...most) : 0
+    }
+    scenario.origin.height = below([16, 31, 32, 53], by: 16)
+    scenario.origin.view = below([16, 31, 32], by: 3)
+    scenario.origin.time = .milliseconds(below([22, 31, 32, 38], by: 2_000))
+  }
 
   // MARK: The network
 
@@ -322,7 +319,7 @@ struct ScenarioDraft {
       switch $0 {
       case FormerMember.name: false
       case EpochChurner.name: !isCustom
-      case FalseNeighbour.name: scenario.replicas <= Self.gossipLimit && !isCustom
+      case FalseNeighbour.name: !isCustom
       // A dozen floods cost too much.
       case Flooder.name, Repeater.name: light.isEmpty && !isCustom
       default: true

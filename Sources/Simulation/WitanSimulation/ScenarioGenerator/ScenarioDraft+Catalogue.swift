@@ -1,30 +1,30 @@
 import WitanDraw
 
 extension ScenarioDraft {
-  /// Drawn last, so that all else is the same for each application. A ledger isn't reconfigured:
-  /// its members follow from the stakes.
+  /// Drawn last, so that all else is the same for each application. Only the store is reconfigured:
+  /// other applications choose their members themselves.
   mutating func drawApplication(_ draw: inout Draw) {
     if let custom = draw.pick(catalogue.applications.filter { !$0.isBuiltIn }) {
       scenario.application = custom
       scenario.operations = draw.integer(in: 1...3)
       return
     }
-    guard draw.chance(profile.share(of: .ledger)), !has(.reconfiguration),
-      let ledger = catalogue.applications.first(where: \.hasClaims)
+    guard draw.chance(profile.share(of: .otherApplication)), !has(.reconfiguration),
+      let other = draw.pick(catalogue.applications.filter { !$0.isStore })
     else {
       if draw.chance(profile.share(of: .deposits)), catalogue.applications.contains(.deposits) {
         scenario.application = .deposits
       }
       return
     }
-    scenario.application = ledger
+    scenario.application = other
     drawJudging(&draw)
   }
 
   /// Few scenarios check claims, and few of those with Z3, since each replica checks each claim.
   /// Half of their adversaries attack claims.
   private mutating func drawJudging(_ draw: inout Draw) {
-    let share = profile.share(of: .judgedClaims) / profile.share(of: .ledger)
+    let share = profile.share(of: .judgedClaims) / profile.share(of: .otherApplication)
     guard scenario.replicas <= 7, draw.chance(share) else { return }
     scenario.judge = .simulated
     scenario.operations = 1

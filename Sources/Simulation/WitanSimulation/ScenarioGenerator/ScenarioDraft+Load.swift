@@ -17,15 +17,15 @@ extension ScenarioDraft {
 
   /// Limits on blocks, and what the adversaries that attack them need.
   mutating func drawBlocks(_ draw: inout Draw) {
-    let isStore = !isCustom && !scenario.application.hasClaims
+    let isStore = !isCustom && scenario.application.isStore
     let fillsWindow = scenario.cast.contains(WindowFiller.name)
     if draw.chance(profile.share(of: .smallBlocks)) || fillsWindow, isStore {
       // A request of a client, or a list of all members, must fit.
-      let largest = 512 + 128 * UInt64(scenario.operations) + 48 * UInt64(scenario.machines)
+      let largest = 512 + 128 * UInt64(scenario.operations) + 64 * UInt64(scenario.machines)
       scenario.blockBytes = max(1_024, largest) * draw.integer(in: 1...3)
     }
     if draw.chance(profile.share(of: .batchDelay)) {
-      scenario.batchDelay = .milliseconds(draw.integer(in: 1...20))
+      scenario.batchDelay = .milliseconds(draw.pick([0, 0, 1, 5]) ?? 0)
     }
     if draw.chance(profile.share(of: .exclusiveRequests)), isStore {
       scenario.exclusive = draw.pick([1, 0.5]) ?? 1
@@ -59,7 +59,7 @@ extension ScenarioDraft {
     if scenario.checkpoint <= 8, draw.chance(0.75) { scenario.epoch = scenario.checkpoint }
   }
 
-  /// Faults of clients, several calls at once, and delivery through the inbox.
+  /// Faults of clients, several calls at once, and direct delivery.
   mutating func drawClients(_ draw: inout Draw) {
     if draw.chance(profile.share(of: .cutClients)) {
       let all = 0..<scenario.machines
@@ -71,13 +71,13 @@ extension ScenarioDraft {
       scenario.faults.append(Fault(.restartClients, from: moment(&draw)))
     }
     scenario.faults.sort { $0.begins < $1.begins }
-    // The ledger's clients wait for each result, and so do those that pause.
-    if draw.chance(profile.share(of: .manyCalls)), !scenario.application.hasClaims,
+    // The clients of other built-in applications wait for each result, and so do those that pause.
+    if draw.chance(profile.share(of: .manyCalls)), isCustom || scenario.application.isStore,
       !scenario.features.contains(.shortMemory), scenario.clients <= 5
     {
       scenario.calls = draw.integer(in: 2...4)
     }
-    if draw.chance(profile.share(of: .inbox)), scenario.replicas <= 7 { scenario.delivery = .inbox }
+    if draw.chance(profile.share(of: .directDelivery)) { scenario.delivery = .direct }
   }
 
   /// Starts from trusted checkpoints. The reserve then starts late, without a journal.

@@ -5,12 +5,12 @@ extension ScenarioDraft {
   /// Changes, upgrades, bugs and operators' mistakes. Unlike other faults, they ignore the fault bound.
   mutating func drawOperations(_ draw: inout Draw) {
     let isExpensive = scenario.cast.contains { [Flooder.name, Repeater.name].contains($0) }
-    guard !isCustom, scenario.checkpoint <= 8, scenario.replicas <= 13, scenario.topology == .full,
+    guard !isCustom, scenario.checkpoint <= 8, scenario.replicas <= 13,
       !isExpensive, !scenario.cast.contains(FormerMember.name),
       !scenario.features.contains(.shortMemory)
     else { return }
     if draw.chance(profile.share(of: .governance)) { drawChanges(&draw) }
-    if draw.chance(profile.share(of: .upgrade)), !scenario.application.hasClaims {
+    if draw.chance(profile.share(of: .upgrade)), scenario.application.isStore {
       scenario.drawUpgrade(to: 2, within: moment(&draw), &draw)
     }
     if draw.chance(profile.share(of: .mistake)) { drawMistakes(&draw) }
@@ -24,8 +24,17 @@ extension ScenarioDraft {
   }
 
   private mutating func drawChanges(_ draw: inout Draw) {
-    if !scenario.application.hasClaims, !scenario.cast.contains(EpochChurner.name) {
+    if scenario.application.isStore, !scenario.cast.contains(EpochChurner.name) {
       scenario.epoch = 0
+    }
+    scenario.administrators = draw.integer(in: 1...4)
+    if draw.chance(0.3) { scenario.approvers = .members }
+    if draw.chance(0.3) { add(.cancel, from: moment(&draw), until: nil) }
+    if draw.chance(0.3) {
+      let begins = moment(&draw)
+      add(
+        .restrict(clients: draw.integer(in: 1...scenario.clients)), from: begins,
+        until: end(of: begins, &draw))
     }
     for _ in 0..<draw.integer(in: 1...3) {
       let change: Fault.Effect =

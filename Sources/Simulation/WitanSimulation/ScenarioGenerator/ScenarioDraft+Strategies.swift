@@ -25,7 +25,7 @@ extension ScenarioDraft {
   /// large clusters.
   private func limit(_ rule: inout AdversaryRole, period: Micros) {
     let copies = UInt64(rule.machines.count * scenario.machines * scenario.machines)
-    let least = Micros.milliseconds(isCustom || scenario.topology == .gossip ? 200 : copies / 8)
+    let least = Micros.milliseconds(isCustom ? 200 : copies / 8)
     rule.tactic = rule.tactic?.with(period: max(period, least))
     if period < .milliseconds(200), rule.trigger.until == nil {
       rule.trigger.until = rule.trigger.from + .seconds(2)

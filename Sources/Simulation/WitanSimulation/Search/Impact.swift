@@ -136,7 +136,7 @@ package struct Impact: Checker {
   package mutating func observe(_ observation: Observation) {
     let node = observation.node
     switch observation.event {
-    case .called(.submit), .called(.read(_, _, .fast)), .called(.read(_, _, .ordered)):
+    case .called(let call, _) where call.provedAfter == nil:
       waitingSince[node] = observation.time
     case .finished:
       if executed.count <= blocks { finished = (finished.count + 1, observation.time) }

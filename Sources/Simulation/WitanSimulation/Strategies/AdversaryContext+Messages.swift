@@ -18,7 +18,7 @@ extension AdversaryContext {
   private func withOtherContent(_ message: Message) -> Message? {
     switch message {
     case .prePrepare(let sealed):
-      let block = sealed.body.with(timestamp: sealed.body.header.timestamp + 1)
+      let block = sealed.body.with(timestamp: sealed.body.header.timestamp + .microseconds(1))
       return reseal(sealed, block).map(Message.prePrepare)
     case .viewChange(let sealed):
       let body = ViewChangeBody(stable: sealed.body.stable, locks: sealed.body.locks.dropLast())
@@ -65,7 +65,7 @@ extension AdversaryContext {
     let next = executed.rawValue / interval + draw.integer(in: 1...1_000)
     let madeUp = lastBlock.madeUp
     let summary = CheckpointSummary(
-      sequence: SequenceNumber(next &* interval), lastBlock: madeUp, timestamp: now,
+      sequence: SequenceNumber(next &* interval), lastBlock: madeUp, timestamp: Timestamp(now),
       applicationRoot: madeUp, systemRoot: madeUp,
       epoch: epoch, members: members.digest)
     let statement = Statement(
@@ -79,10 +79,11 @@ extension AdversaryContext {
 
   /// A block that follows the last one, certified by those of the coalition that served in a term.
   func falseDecision(certifiedIn term: Term) -> Sealed<Decision>? {
-    let operation = ByteStore.Operation.put(key: [1], value: [1])
+    let operation = KeyValueStore.Command.put(key: [1], value: [1])
     guard let request = request(1, [operation.bytes]) else { return nil }
     let block = Block(
-      height: executed.next, previous: lastBlock, proposer: id, timestamp: now, epoch: term.epoch,
+      height: executed.next, previous: lastBlock, proposer: id, timestamp: Timestamp(now),
+      epoch: term.epoch,
       requests: [request])
     let statement = Statement(
       .commit, epoch: term.epoch, sequence: block.header.height, digest: block.digest)

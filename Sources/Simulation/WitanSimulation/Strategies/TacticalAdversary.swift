@@ -110,8 +110,8 @@ struct TacticalAdversary: Adversary {
     requests += 1
     let key = Array("submitted".utf8)
     let operations =
-      [ByteStore.Operation.put(key: key, value: [1]), .get(key: key)].map(\.bytes)
-      + [SimulatedStore.deposit, SimulatedStore.withdraw]
+      [KeyValueStore.Command.put(key: key, value: [1]), .swap(key: key, value: nil)].map(\.bytes)
+      + [KeyValueStore.Command.deposit.bytes, KeyValueStore.Command.withdraw.bytes]
     guard let operation = context.draw.pick(operations),
       let request = context.request(requests, [operation])
     else { return }

@@ -14,7 +14,7 @@ package struct LocalClock: Equatable, Sendable {
   package static let driftLimit: Int64 = 500_000
 
   /// A correct clock.
-  package init() {}
+  package init(from first: Micros = 0) { base = first.rawValue }
 
   /// The monotonic clock at a virtual time.
   package func monotonic(at now: Micros) -> Micros {
@@ -23,15 +23,15 @@ package struct LocalClock: Equatable, Sendable {
   }
 
   /// The time of day at a virtual time.
-  package func timeOfDay(at now: Micros) -> Micros {
+  package func timeOfDay(at now: Micros) -> Timestamp {
     let steady = monotonic(at: now)
-    return offset >= 0
-      ? steady + Micros(UInt64(offset)) : steady - Micros(offset.magnitude)
+    return Timestamp(
+      offset >= 0 ? steady + Micros(UInt64(offset)) : steady - Micros(offset.magnitude))
   }
 
   /// Both clocks at a virtual time.
   func moment(at now: Micros) -> Moment {
-    Moment(uptime: monotonic(at: now), timeOfDay: timeOfDay(at: now))
+    Moment(monotonic(at: now), timeOfDay: timeOfDay(at: now))
   }
 
   /// The virtual duration of a span on this clock. It is rounded up: on a fast clock a timer of one

@@ -8,14 +8,16 @@ struct ScheduledEvent: Equatable, Sendable {
     case receipt
     /// A machine's alarm fires. The number identifies the alarm.
     case alarm
-    /// A client's timer fires. The number is the timer's index.
-    case clientTimer
+    /// A client's alarm fires.
+    case clientAlarm
+    /// A client notices that a connection broke. The number is the machine at the other end.
+    case brokenConnection
+    /// An action of a machine's host is complete. The number identifies the task.
+    case task
+    /// A machine's host looks at the frames that have arrived.
+    case turn
     /// It is the turn of a client with an activity. The number identifies the turn.
     case clientTurn
-    /// A disk has written journal records. The number is the machine's life.
-    case written
-    /// A disk has saved a state. The number is the machine's life.
-    case saved
     /// An adversary wakes, or restarts a machine that it crashed. The number says which.
     case adversary
     /// A planned fault begins (node 1) or ends (node 0). The number is its index.
@@ -34,12 +36,8 @@ struct ScheduledEvent: Equatable, Sendable {
     case discovery
     /// A follower comes (1) or goes (0).
     case churn
-    /// An application has validated something. The number identifies the validation.
-    case validated
     /// A core has verified a packet. The number is the packet's index.
     case verified
-    /// A frame from a host's inbox was checked. The number identifies the check.
-    case checked
   }
 
   let kind: Kind

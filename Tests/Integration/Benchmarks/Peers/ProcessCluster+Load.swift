@@ -15,21 +15,23 @@ extension ProcessCluster {
     -> StoreLoad.Tally
   {
     let clients = try clients(load.hasOwnKeys ? load.callers : 1)
-    let count = clients[0].bytes.members.count
+    let count = clients[0].members.count
     let awaitSaved: @Sendable () async throws -> Void = {
       for _ in 0..<2_000 {
-        let all = await clients[0].bytes.statuses(within: .seconds(2)).values
+        let all = await clients[0].statuses(within: .seconds(2)).values
         if all.count(where: { $0["stable"] == $0["executed"] }) == count { return }
         try await Task.sleep(for: .milliseconds(50))
       }
       try require(false, "the nodes don't come to rest")
     }
     try wait {
-      for first in stride(from: 0, to: clients.count, by: ByteClient.sharingLimit) {
-        _ = await clients[first].bytes.statuses(within: .seconds(10))
+      for first in stride(
+        from: 0, to: clients.count, by: ApplicationClient<NoApplication>.sharingLimit)
+      {
+        _ = await clients[first].statuses(within: .seconds(10))
         // A key's first request takes a probe.
         try await withThrowingDiscardingTaskGroup { group in
-          for client in clients[first...].prefix(ByteClient.sharingLimit) {
+          for client in clients[first...].prefix(ApplicationClient<NoApplication>.sharingLimit) {
             group.addTask { try await client.submit(.put(key: [0], value: nil)) }
           }
         }
@@ -52,7 +54,7 @@ extension ProcessCluster {
     var clients: [Client] = []
     while clients.count < count, let key = Ed25519.SecretKey.random() {
       clients.append(
-        try clients.count.isMultiple(of: ByteClient.sharingLimit)
+        try clients.count.isMultiple(of: ApplicationClient<NoApplication>.sharingLimit)
           ? Client(genesis: folder.genesis, peers: folder.addresses, key: key)
           : Client(key: key, sharing: clients[clients.count - 1]))
     }

@@ -133,7 +133,7 @@ struct EventsCommandTests {
     let file = try path("\(question).sqlite")
     let writer = try EventWriter(path: file)
     for sequence in 1...10 as ClosedRange<UInt64> {
-      let (time, slot) = (Micros.seconds(sequence), Event.slot(SequenceNumber(sequence)))
+      let (time, slot) = (Micros.seconds(sequence), UInt32(sequence))
       writer.write([
         Event(.machinePresent, at: time, actor: NodeID(0), subject: NodeID(0)),
         Event(.decided, at: time, slot: slot, actor: NodeID(0), value: sequence),
@@ -204,7 +204,7 @@ struct EventsCommandTests {
           [0, 1, 70, .max].map { value in
             Event(
               kind, at: 0, slot: number, actor: node, subject: node, value: value,
-              detail: UInt8(truncatingIfNeeded: value), hops: UInt16(truncatingIfNeeded: number))
+              detail: UInt8(truncatingIfNeeded: value), extra: UInt64(truncatingIfNeeded: number))
           }[...])
       }
     }

@@ -124,7 +124,7 @@ struct RollupCommandTests {
       #expect(lines.count == count + (ending == "csv" ? 1 : 0))
       if ending == "csv" {
         #expect(lines.allSatisfy { $0.count { $0 == "," } == 7 })
-        #expect(lines[0] == "timestamp_ms,slot,event_type,actor,subject,value,detail,hops")
+        #expect(lines[0] == "timestamp_ms,slot,event_type,actor,subject,value,detail,extra")
       } else {
         let first = try JSONSerialization.jsonObject(with: Data(lines[0].utf8)) as? [String: Any]
         #expect(first?["event_type"] as? String == "SIMULATION_START")

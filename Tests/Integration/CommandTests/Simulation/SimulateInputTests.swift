@@ -31,9 +31,9 @@ struct SimulateInputTests {
     ("--crash 9@1s", "--crash 9@1s: "),
     ("--crash 2", "--crash 2 has no time; give it like 2@1s..4s"),
     ("--crash x@1s", "--crash x@1s "),
-    ("--followers 5", "--followers 5: "),
+    ("--bootstrap 5", "--bootstrap 5: "),
     ("--gst 5", "--gst 5 has no unit; add one of us, ms, s or m, like 20ms"),
-    ("--topology mesh", "--topology mesh is unknown; give full or gossip"),
+    ("--start now", "--start now is unknown; give genesis or checkpoint"),
     ("--scenario /no/such", "/no/such: can't open it: No such file or directory; check the path"),
     ("--scenario /", "/: can't read it: Is a directory; check the path"),
     (
@@ -52,7 +52,7 @@ struct SimulateInputTests {
 
   @Test(arguments: [
     ("replicas 4\nloss 1.2\n", "2:6: "), ("# A story\n\n1s..3s partition 0,1 | 2,9\n", "3:1: "),
-    ("replcas 7\n", "1:1: "), ("followers 3\n", "1:1: "),
+    ("replcas 7\n", "1:1: "), ("bootstrap 3\n", "1:1: "),
   ])
   func `errors in a scenario file name its line and column`(
     _ text: String, _ place: String

@@ -62,11 +62,11 @@ struct SimulateTests {
   }
 
   @Test func `replicas agree over gossip, and followers receive the blocks`() throws {
-    let session = Session(line: "simulate --json --topology gossip --followers 9 --blocks 4")
+    let session = Session(line: "simulate --json --followers 9 --blocks 4")
     let result = try RunResult(session)
     #expect(session.code == .success && result.gossiped > 0)
     #expect(result.followers == 9 && result.following > 0)
-    let text = Session(line: "simulate --topology gossip --followers 9 --blocks 4").output
+    let text = Session(line: "simulate --followers 9 --blocks 4").output
     #expect(text.contains(" messages forwarded"))
     #expect(text.contains("9 of 9 online"))
   }

@@ -29,7 +29,9 @@ struct TraceTests {
   private static let leaderDies = "--blocks 3 --crash 0@150ms..4s"
 
   @Test func `a trace shows the messages of a decision in order`() {
-    let lines = trace("--blocks 1").filter { $0.rest.contains("#1") || $0.who == "c0" }
+    let lines = trace("--blocks 1 --delivery direct").filter {
+      $0.rest.contains("#1") || $0.who == "c0"
+    }
     #expect(lines.first?.who == "c0")
     let talk = lines.filter { $0.who == "r1" || $0.mark == "→ all" && $0.who == "r0" }
     let told = talk.map { "\($0.who) \($0.mark) \($0.rest.prefix(20))".trimmed }

@@ -15,7 +15,7 @@ enum Example {
       blocks.append(
         Block(
           height: SequenceNumber(height), previous: blocks.last?.digest ?? network.chain,
-          proposer: 0, timestamp: Micros(height), epoch: 0, requests: requests))
+          proposer: 0, timestamp: Timestamp(height), epoch: 0, requests: requests))
     }
     return blocks
   }()

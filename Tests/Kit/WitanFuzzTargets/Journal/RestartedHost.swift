@@ -1,11 +1,12 @@
 import Witan
 import WitanCrypto
+import WitanSimulation
 
 /// A host that starts from a journal, and the messages that it sends before it receives any.
-struct RestartedHost {
-  private(set) var host: Host<ByteStore>
+struct RestartedHost: HostHarness {
+  var host: Host
   /// It has all states that a drawn journal can name.
-  private var worker = StateWorker(MemoryPages((0...2).compactMap(TestNetwork.leaf)))
+  var disk = Disk([], MemoryPages((0...2).compactMap(TestNetwork.leaf) + TestNetwork.state.pages))
   private var sent: [Message] = []
 
   /// Nil if the host refuses the journal because of votes that need a trusted checkpoint.
@@ -13,9 +14,9 @@ struct RestartedHost {
     do {
       host = try Host(
         genesis: network.genesis, identity: 0, signer: network.signers[0], scheme: network.scheme,
-        journal: records, pages: worker.pages, at: Moment(uptime: 1, timeOfDay: 1),
-        application: ByteStore())
-    } catch Host<ByteStore>.Failure.missingCheckpoint {
+        journal: records, pages: disk.worker.pages, at: Moment(1, timeOfDay: 1),
+        application: Deployment.store)
+    } catch Host.Failure.missingCheckpoint {
       return nil
     } catch { throw Finding("start", "\(error)") }
     try perform(at: 1)
@@ -24,19 +25,14 @@ struct RestartedHost {
   /// Lets all timers expire.
   mutating func expireTimers() throws(Finding) {
     let late = Micros.seconds(3_600)
-    host.handle(.alarm, at: Moment(uptime: late, timeOfDay: late))
+    host.handle(.alarm, at: Moment(late, timeOfDay: Timestamp(late)))
     try perform(at: late)
   }
 
   private mutating func perform(at now: Micros) throws(Finding) {
-    let now = Moment(uptime: now, timeOfDay: now)
-    while let action = host.next() {
+    let now = Moment(now, timeOfDay: Timestamp(now))
+    for action in run(at: now) {
       switch action {
-      case .write, .rewrite: host.handle(.written(journalSize: 0), at: now)
-      case .archive: host.handle(.archived, at: now)
-      case .work(let job, _):
-        guard let done = try? worker.perform(job) else { throw Finding("state", "a job fails") }
-        host.handle(.worked(done), at: now)
       case .report(.damaged): throw Finding("state", "an intact state is reported as damaged")
       case .send(let message, _): sent.append(message)
       default: break

@@ -9,15 +9,15 @@ extension TestNetwork {
   ) -> Request {
     Request(
       number: number, expiry: executed.advanced(by: genesis.parameters.sessionHorizon / 2),
-      operations: [self.operation(operation)?.bytes ?? SimulatedStore.impossible],
+      operations: [self.operation(operation)?.bytes ?? KeyValueStore.Command.impossible.bytes],
       signer: self.client(UInt64(client)),
       chain: chain)
   }
 
-  private func operation(_ operation: Int) -> ByteStore.Operation? {
+  private func operation(_ operation: Int) -> KeyValueStore.Command? {
     switch operation {
     case 0...3: .put(key: [UInt8(operation)], value: Array(repeating: 7, count: operation * 9))
-    case 4: .get(key: [1])
+    case 4: .swap(key: [1], value: nil)
     case 5: .reconfigure(members(weighing: [1, 2, 1, 1]))
     case 6: .reconfigure(members(weighing: [1, 1, 1]))
     default: nil
@@ -32,15 +32,22 @@ extension TestNetwork {
 
   /// A store with one long value: a leaf, and the page of the value.
   static let state: PageTree = {
-    var store: ByteStore = ByteStore()
+    var state = StateMap()
     var pages: [Page] = []
-    store[[1]] = Array(repeating: 7, count: 1_025)
-    let root = try? store.state.save { pages.append($0) }
+    try? state.set(
+      KeyValueStore.values[[1]].key, to: CBOR.encode([UInt8](repeating: 7, count: 1_025)))
+    let root = try? state.save { pages.append($0) }
     return PageTree(root: root ?? .zero, pages: pages)
   }()
 
   /// The only page of a state with one key.
-  static func leaf(_ key: UInt8) -> Page? { Page([0, 0, 1, 0, 0, key]) }
+  static func leaf(_ key: UInt8) -> Page? {
+    var state = StateMap()
+    var page: Page?
+    try? state.set(KeyValueStore.values[[key]].key, to: CBOR.encode([key]))
+    _ = try? state.save { page = $0 }
+    return page
+  }
 
   /// A checkpoint without sessions.
   func summary(
@@ -49,7 +56,7 @@ extension TestNetwork {
   ) -> CheckpointSummary {
     CheckpointSummary(
       sequence: height, lastBlock: block,
-      timestamp: Micros(height.rawValue & 0xFFFF), applicationRoot: applicationRoot,
+      timestamp: Timestamp(height.rawValue & 0xFFFF), applicationRoot: applicationRoot,
       systemRoot: .zero, epoch: epoch,
       members: (members ?? self.members).digest)
   }

@@ -1,5 +1,6 @@
 import Witan
 import WitanCrypto
+import WitanSimulation
 
 /// A network whose keys are all known here, so that messages can be signed for any member.
 struct TestNetwork: Sendable {
@@ -10,7 +11,8 @@ struct TestNetwork: Sendable {
   let verifier: Verifier
 
   /// Nil when members with these weights can't form a network.
-  init?(weights: [UInt64], parameters: Parameters, applicationRoot: Digest = .zero) {
+  init?(weights: [UInt64], parameters: Parameters, applicationRoot: Digest = Deployment.store.root)
+  {
     let authority = SimulatedAuthority(seed: 0xf022)
     let signers = weights.indices.map { authority.signer(UInt64($0)) }
     let members = zip(signers, weights).enumerated().map { index, member in
@@ -19,7 +21,8 @@ struct TestNetwork: Sendable {
     }
     guard
       let genesis = try? Genesis(
-        name: "town", members: members, parameters: parameters, applicationRoot: applicationRoot)
+        name: "town", members: members, parameters: parameters, applicationName: "store",
+        applicationRoot: applicationRoot)
     else { return nil }
     self.authority = authority
     self.signers = signers

@@ -55,7 +55,8 @@ extension ReplicaDriver {
     let block = Block(
       height: height, previous: parent?.digest ?? network.chain,
       proposer: ReplicaID(UInt32(seat)),
-      timestamp: timestamp(after: parent?.timestamp ?? 0, proposal.time), epoch: epoch,
+      timestamp: Timestamp(
+        timestamp(after: Micros(parent?.timestamp ?? Timestamp(0)), proposal.time)), epoch: epoch,
       requests: requests)
     remember(block)
     let kind: StatementKind = proposal.isAnswer ? .block : .prePrepare
@@ -139,7 +140,7 @@ extension ReplicaDriver {
   private func chunk(_ by: Int, _ index: Int, _ isCorrect: Bool) -> [Message] {
     guard let (query, peer) = pageQueries.fromEnd(index / 2) else { return [] }
     let forged = MemoryPages(TestNetwork.state.pages)
-    var pages = query.body.pages.compactMap { forged.page($0) ?? worker.pages.page($0) }
+    var pages = query.body.pages.compactMap { forged.page($0) ?? disk.worker.pages.page($0) }
     if !isCorrect { pages += [TestNetwork.leaf(0)].compactMap(\.self) }
     let chunk = StateChunk(query: query.body.statementDigest, pages: pages)
     return [

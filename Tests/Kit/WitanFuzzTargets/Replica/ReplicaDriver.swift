@@ -1,25 +1,25 @@
 import Witan
 import WitanCrypto
+import WitanDraw
 import WitanSimulation
 
 /// A replica on a machine whose peers, clients, disk and clock belong to an adversary.
-struct ReplicaDriver {
+struct ReplicaDriver: HostHarness {
   /// The seat of the replica under attack, and those of its peers.
   static let target = 0
   static let peers = [1, 2, 3]
 
   let network: TestNetwork
-  private(set) var host: Host<SimulatedStore>
+  var host: Host
   private(set) var now: Micros = 0
   private var checker: StatementChecker
 
   // The machine.
-  private var journal: [Journal.Record] = []
+  var disk = Disk()
   /// The journal write in progress.
   private var writing: HostAction?
   /// The job on the stored state that is in progress.
-  private var job: StateJob?
-  private(set) var worker = StateWorker(MemoryPages())
+  private var job: HostAction?
   /// Whether the replica has reported damage, although this disk never has any.
   private var hasReportedDamage = false
   private var questions: [Question] = []
@@ -36,13 +36,13 @@ struct ReplicaDriver {
   private(set) var pageQueries: [(query: Sealed<StateQuery>, peer: Int)] = []
 
   var replica: Replica { host.replica }
-  private var moment: Moment { Moment(uptime: now, timeOfDay: now) }
+  private var moment: Moment { Moment(now, timeOfDay: Timestamp(now)) }
 
   init?(_ parameters: Parameters) {
-    let start = Moment(uptime: 0, timeOfDay: 0)
+    let start = Moment(0, timeOfDay: 0)
     guard
       let network = TestNetwork(
-        weights: [1, 1, 1, 1], parameters: parameters, applicationRoot: SimulatedStore().root),
+        weights: [1, 1, 1, 1], parameters: parameters, applicationRoot: Deployment.store.root),
       let host = try? Self.host(network, at: start)
     else { return nil }
     self.network = network
@@ -54,12 +54,12 @@ struct ReplicaDriver {
   private static func host(
     _ network: TestNetwork, journal: [Journal.Record] = [], pages: any PageSource = MemoryPages(),
     at now: Moment
-  ) throws -> Host<SimulatedStore> {
+  ) throws -> Host {
     var host = try Host(
       genesis: network.genesis, identity: ReplicaID(UInt32(target)),
       signer: network.signers[target], scheme: network.scheme, journal: journal, pages: pages,
       at: now,
-      application: SimulatedStore())
+      application: Deployment.store)
     host.delegated = .all
     return host
   }
@@ -69,20 +69,20 @@ struct ReplicaDriver {
   mutating func perform(_ step: ReplicaStep) throws(Finding) {
     switch step {
     case .alarm(let isEarly):
-      if !isEarly, let due = host.alarm { now = max(now, due) }
+      if !isEarly, let due = host.engine.alarm { now = max(now, due) }
       handle(.alarm)
     case .answers(let count, let place, let refuses):
       for _ in 0...count { answer(from: place, refuses) }
-    case .sync: try finishWriting()
+    case .sync: finishWriting()
     case .crash(let kept): try crash(kept)
     case .wait(let span): now = now + span
     case .request(let client, let number, let operation): request(client, number, operation)
     case .query(let client, let isCertified): query(client, isCertified)
     case .chunk(_, let index, _) where index < 2:
       // The replica asks for pages once a job has found them missing.
-      try finishJob()
+      finishJob()
       for message in messages(step) { deliver(message) }
-      if index == 1 { try finishJob() }
+      if index == 1 { finishJob() }
     case .again(_, let bit) where bit > 0:
       for message in messages(step) { try expectRejection(of: message, flipping: bit) }
     default: for message in messages(step) { deliver(message) }
@@ -95,7 +95,7 @@ struct ReplicaDriver {
   mutating func conclude() throws(Finding) {
     for _ in 0..<64 {
       if !questions.isEmpty { answer(from: 0, false) }
-      try finishWriting()
+      finishWriting()
     }
     try checkInvariants()
     try checker.conclude(replica)
@@ -145,7 +145,8 @@ struct ReplicaDriver {
   private mutating func query(_ client: Int, _ isCertified: Bool) {
     let query = Query(
       number: UInt64(sent.count), mode: isCertified ? .certified(since: 0) : .fast,
-      content: [1], signer: network.client(UInt64(client)), chain: network.chain)
+      content: KeyValueStore.values[[1]].question, signer: network.client(UInt64(client)),
+      chain: network.chain)
     guard let verified = try? replica.verifier.verify(query) else { return }
     handle(.query(verified, from: 0))
   }
@@ -154,17 +155,17 @@ struct ReplicaDriver {
 
   private mutating func performActions() {
     while let action = host.next() {
+      begin(action)
       switch action {
       case .write(let records), .rewrite(let records):
         for record in records { checker.record(record) }
         writing = action
       case .archive: writing = action
-      case .work(let job, _): self.job = job
-      case .read(let request): host.handle(request.read(), at: moment)
+      case .work: job = action
       case .send(let message, let peer): record(message, to: peer)
       case .report(.damaged): hasReportedDamage = true
       case .ask(let question): questions.append(question)
-      case .reply, .answer, .report, .check: break
+      default: complete(action, at: moment)
       }
     }
   }
@@ -198,45 +199,35 @@ struct ReplicaDriver {
     if let response { handle(.response(response)) }
   }
 
-  private mutating func finishWriting() throws(Finding) {
-    try finishJob()
-    switch writing.take() {
-    case .write(let records)?:
-      journal += records
-      handle(.written(journalSize: journal.count))
-    case .rewrite(let records)?:
-      journal = records
-      handle(.written(journalSize: journal.count))
-    case .archive?: handle(.archived)
-    default: break
-    }
+  private mutating func finishWriting() {
+    finishJob()
+    guard let write = writing.take() else { return }
+    complete(write, at: moment)
+    performActions()
   }
 
-  private mutating func finishJob() throws(Finding) {
+  private mutating func finishJob() {
     guard let job = job.take() else { return }
-    guard let done = try? worker.perform(job) else { throw Finding("state", "a job fails") }
-    handle(.worked(done))
+    complete(job, at: moment)
+    performActions()
   }
 
   /// Restarts the replica. `kept` selects the part of an unfinished write that reached the disk.
   private mutating func crash(_ kept: Int) throws(Finding) {
-    switch writing.take() {
-    case .write(let records)?: journal += records.prefix(kept)
-    case .rewrite(let records)? where kept % 2 == 1: journal = records
-    default: break
-    }
-    if let job = job.take(), kept % 3 == 1 { _ = try? worker.perform(job) }
-    worker = StateWorker(worker.store)
+    var draw = Draw(seed: UInt64(kept))
+    disk.losePower(&draw)
+    writing = nil
+    job = nil
     questions = []
     postponed = []
     do {
       // The host reads only the pages that it needs.
-      let summary = Journal.Recovery(journal).foundation?.summary
+      let summary = Journal.Recovery(disk.journal).foundation?.summary
       for root in summary.map({ [$0.applicationRoot, $0.systemRoot] }) ?? [] {
-        var entries = StateMap(root: root, in: worker.pages).entries()
+        var entries = StateMap(root: root, in: disk.worker.pages).entries()
         while try entries.next() != nil {}
       }
-      host = try Self.host(network, journal: journal, pages: worker.pages, at: moment)
+      host = try Self.host(network, journal: disk.journal, pages: disk.worker.pages, at: moment)
     } catch { throw Finding("state", "the replica can't restart: \(error)") }
     performActions()
   }

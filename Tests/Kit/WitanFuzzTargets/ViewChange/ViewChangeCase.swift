@@ -98,7 +98,8 @@ struct BlockTree: Sendable {
           return Block(
             height: SequenceNumber(height),
             previous: parent < before.count ? before[parent].digest : network.chain,
-            proposer: ReplicaID(UInt32(variant)), timestamp: Micros(height), epoch: 0, requests: []
+            proposer: ReplicaID(UInt32(variant)), timestamp: Timestamp(height), epoch: 0,
+            requests: []
           ).header
         })
     }

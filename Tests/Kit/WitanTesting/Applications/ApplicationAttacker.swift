@@ -10,7 +10,6 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
   typealias Chooser = @Sendable (inout Draw, Sandbox<App>) throws -> Step<App>
 
   private let make: @Sendable () -> App
-  private let former: (any ReplicatedApplication)?
   private let clients: [TestClient]
   private let checks: Checks<App>
   private let location: SourceLocation
@@ -20,10 +19,12 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
   /// Once two runs have differed, each is repeated often enough for that to recur.
   private let isThorough = Atomic(false)
 
+  private var isUpgrade: Bool { App.Former.self != NoApplication.self }
+
   private static var kinds: [String] { EnumCases<App.Command>()?.names ?? ["\(App.Command.self)"] }
 
   init(
-    _ make: @escaping @Sendable () -> App, _ former: (any ReplicatedApplication)?,
+    _ make: @escaping @Sendable () -> App,
     _ clients: [TestClient],
     _ list: [Check<App>],
     at location: SourceLocation
@@ -32,11 +33,18 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
     self.clients = clients
     self.location = location
     checks = list.reduce(into: Checks()) { $1.add(&$0) }
-    self.former = former
-    if let former, type(of: former).revision >= App.revision {
-      throw Diagnostic(
-        "the earlier program has revision \(type(of: former).revision), and the new one \(App.revision)",
-        remedy: "raise `static let revision` of the new one")
+    do { _ = try Deployment(make(), state: StateMap()) } catch {
+      throw Diagnostic("\(error)", remedy: "see Documentation/Build/Upgrades.md")
+    }
+    var taken = Set(Adversaries.all.map(\.name) + [""])
+    for name in checks.adversaries.map(\.name) {
+      guard name.allSatisfy({ $0.isLetter || $0.isNumber || $0 == "-" }),
+        taken.insert(name).inserted
+      else {
+        throw Diagnostic(
+          "\(name.quoted) can't name an adversary",
+          remedy: "give one word that no other adversary has, like late-voter")
+      }
     }
     guard !clients.isEmpty, Set(clients).count == clients.count else {
       throw Diagnostic(
@@ -80,9 +88,11 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
     return report
   }
 
-  func run(_ steps: [Step<App>]) async -> PropertyReport {
+  func run(_ steps: [Step<App>], in text: String?) async throws -> PropertyReport {
     var options = PropertyOptions()
-    options.replay = Self.choices(0, nil, steps).token
+    options.replay = try Self.choices(
+      0, text.map { try Scenario(parsing: $0, in: catalogue()) }, steps
+    ).token
     options.choices = 1 << 22
     isThorough.store(true, ordering: .relaxed)
     return await property("with fixed steps", options) { [self] in
@@ -130,22 +140,20 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
     let text = draw.bytes(suggesting: inCluster ? draw.suggestion(drawScenario) : nil)
     let length = draw.suggestion { $0.integer(in: 8...64) } ?? 0
     var run = try CheckedRun(
-      make, former, clients, checks, draw, repetitions: isThorough.load(ordering: .relaxed) ? 16 : 1
+      make, clients, checks, draw, repetitions: isThorough.load(ordering: .relaxed) ? 16 : 1
     )
     var steps: [Step<App>] = []
     var count: Int = 0
     while let step = try nextStep(
       &draw, count < length ? choose : nil, in: run.state,
-      isEarly: former != nil && count < length / 2)
+      isEarly: run.state.isEarly && count < length / 2)
     {
-      if step.isEarly == nil { try run.upgrade(seed: seed) }
+      if !step.isEarly { try run.upgrade() }
+      guard step.isEarly == run.state.isEarly else { continue }
       let succeeded = try run.perform(step)
       count += 1
       if succeeded { steps.append(step) }
-      if let old = run.former {
-        try run.compareCommand(of: old, seed: seed)
-        continue
-      }
+      if step.isEarly { continue }
       if succeeded, choose == nil || steps.count.isMultiple(of: 3) {
         try run.checkReads(isFinal: false, seed: seed)
       }
@@ -158,11 +166,12 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
         }
       }
     }
-    try run.upgrade(seed: seed)
+    try run.upgrade()
+    if let last = steps.last { run.checkMalformed(last) }
     try run.checkReads(isFinal: true, seed: seed)
     let reached = run.state
     try run.wait(.days(36_500))
-    if reached.deployed.deadline != nil { try run.checkReads(isFinal: true, seed: seed) }
+    if reached.deployment.deadline != nil { try run.checkReads(isFinal: true, seed: seed) }
     alarms.add(run.alarms, ordering: .relaxed)
     guard text.isEmpty || steps.isEmpty else {
       return try check(steps, reaching: reached, in: String(decoding: text, as: UTF8.self), draw)
@@ -185,10 +194,15 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
     _ draw: inout Draw, _ choose: Chooser?, in state: Sandbox<App>, isEarly: Bool
   ) throws -> Step<App>? {
     let chosen = choose.flatMap { choose in
-      draw.suggestion { seed in Result { try choose(&seed, state) } }
+      draw.suggestion { seed in
+        Result {
+          try isEarly
+            ? earlyStep(like: choose(&seed, state), in: state, &seed) : choose(&seed, state)
+        }
+      }
     }
     let bytes = try draw.bytes(
-      suggesting: chosen.map { try CBOR.encode(isEarly ? $0.get().beforeUpgrade : $0.get()) })
+      suggesting: chosen.map { try CBOR.encode($0.get()) })
     guard !bytes.isEmpty else { return nil }
     guard let step = try? CBOR.decode(Step<App>.self, from: bytes) else {
       // A saved case may be from an earlier version of the commands.
@@ -198,12 +212,22 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
     return step
   }
 
+  /// The chosen command if the former revision has it too, and otherwise a random one of that revision.
+  private func earlyStep(like step: Step<App>, in state: Sandbox<App>, _ draw: inout Draw) throws
+    -> Step<App>
+  {
+    let same = try? CBOR.decodeStrictly(App.Former.Command.self, from: step.operation)
+    let random =
+      same == nil || draw.chance(0.25) ? try? state.random(App.Former.Command.self, &draw) : nil
+    return (random ?? same).map { Step(by: step.sender, former: $0, after: step.delay) } ?? step
+  }
+
   // MARK: Clusters
 
   private func catalogue(_ workload: StepWorkload<App>? = nil) -> Catalogue {
     let application = workload.map { SimulatedApplication(name, workload: $0) }
     return Catalogue(
-      applications: [application ?? SimulatedApplication(name, ByteStore(), operations: [])],
+      applications: [application ?? SimulatedApplication(name, make(), commands: [])],
       adversaries: checks.adversaries)
   }
 
@@ -211,12 +235,15 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
     let profile = seed.pick([Profile.default, .byzantine, .crash]) ?? .default
     var scenario = Scenario(drawing: &seed, profile: profile, in: catalogue())
     scenario.clients = max(scenario.clients, clients.count)
-    scenario.certificationDelay = Parameters().certificationDelay
-    if former != nil {
+    scenario.certificationDelay = Micros(Parameters().certificationDelay)
+    // Only the cluster's machines can be members.
+    scenario.epoch = 0
+    if isUpgrade {
       // Clients continue until some blocks after the upgrade.
       scenario.blocks += 8 + scenario.window
       scenario.drawUpgrade(
-        to: App.revision, within: Micros(20 * scenario.quality.latency.sample(1 << 63)), &seed)
+        to: App.settings.revision, within: Micros(20 * scenario.quality.latency.sample(1 << 63)),
+        &seed)
     }
     for condition in checks.conditions { condition.apply(to: &scenario, &seed) }
     return scenario.description.utf8Bytes
@@ -228,19 +255,16 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
     draw.show("scenario, whose clients repeat the steps that succeeded:\n" + text)
     draw.begin(activity: "in a cluster")
     let prefixes = try Set(state.entries.map { RowRange(prefix: $0.key).prefix })
-    let first = try CheckedRun(make, former, clients, checks, draw, repetitions: 0).state.deployed
-      .state
-    let span = state.now - Sandbox<App>.beginning
-    func accelerated(_ old: some ReplicatedApplication) -> any Replicated {
-      Accelerated(old, first, through: span)
-    }
+    var first = try Deployment(make(), revision: isUpgrade ? App.Former.settings.revision : nil)
+    first.timeScale = TimeScale(
+      from: Sandbox<App>.beginning, through: state.now - Sandbox<App>.beginning)
     let workload = StepWorkload(
-      application: Accelerated(make(), first, through: span),
-      former: former.map { accelerated($0) },
+      application: first,
       clients: clients, steps: steps,
       tables: prefixes.sorted { $0.lexicographicallyPrecedes($1) }.map(RowRange.init(prefix:)))
     try draw.trial(of: Scenario(parsing: text, in: catalogue(workload))) {
-      [AgreedOrder(context: $0)]
+      context in
+      [AgreedOrder(context: context)] + checks.checkers.map { $0(context) }
     } judge: {
       try judge($0, of: workload, draw)
     }
@@ -249,17 +273,20 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
   private func judge(_ trial: Trial, of workload: StepWorkload<App>, _ draw: Draw) throws {
     // The application alone explains a violation better than the checkers.
     var run = try CheckedRun(
-      make, former, clients, checks, draw, repetitions: trial.verdict == nil ? 0 : 16)
+      make, clients, checks, draw, repetitions: trial.verdict == nil ? 0 : 16)
     for block in (trial.checkers.first as? AgreedOrder)?.blocks ?? [] {
-      let header = workload.application.translated(block.header)
+      let header = workload.application.timeScale?.scaled(block.header) ?? block.header
       try run.wait(header.timestamp - run.state.now)
       // Time has passed faster than the alarms could follow.
       guard run.state.now == header.timestamp else { break }
-      if block.isUpgrade { try run.upgrade(seed: 0) }
+      if block.change != nil { try run.upgrade() }
       for request in block.requests {
-        for command in request.commands.compactMap({ try? CBOR.decode(App.Command.self, from: $0) })
-        {
-          _ = try run.perform(Step(by: request.client, command))
+        for bytes in request.commands {
+          let step: Step<App>? =
+            try? run.state.isEarly
+            ? Step(by: request.client, former: CBOR.decodeStrictly(from: bytes))
+            : Step(by: request.client, CBOR.decodeStrictly(from: bytes))
+          if let step { _ = try run.perform(step) }
         }
       }
     }
@@ -297,5 +324,29 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
     var shrinker = StepShrinker(best: steps) { [scenario] in fails(Self.choices(seed, scenario, $0))
     }
     shrinker.shrink()
+  }
+}
+
+extension Draw {
+  /// Records bytes as choices, their number first. Without a suggestion, replays them.
+  mutating func bytes(suggesting suggested: [UInt8]?) -> [UInt8] {
+    let count = choice(upTo: 1 << 17) { _ in UInt64(suggested?.count ?? 0) }
+    return (0..<Int(count)).map { index in
+      UInt8(choice(upTo: 255) { _ in UInt64(suggested?[index] ?? 0) })
+    }
+  }
+}
+
+/// Collects the blocks that a cluster agrees on.
+private struct AgreedOrder: Checker {
+  var context: CheckerContext
+  let findings = Findings()
+  private(set) var blocks: [BlockInput] = []
+
+  mutating func observe(_ observation: Observation) {
+    guard case .executed(let execution) = observation.event, context.isCorrect(observation.node),
+      execution.sequence.rawValue == blocks.count + 1
+    else { return }
+    blocks.append(execution.input)
   }
 }

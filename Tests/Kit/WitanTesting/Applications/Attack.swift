@@ -11,48 +11,50 @@ import Testing
 ///   .invariant("no account is empty") { $0[Bank.balances.all].allSatisfy { $0.value > 0 } })
 /// ```
 ///
+/// If the application has a former revision, each run begins with that one, and then upgrades. The checks apply
+/// from then on.
+///
 /// - Parameters:
 ///   - application: The expression is evaluated for each run.
-///   - former: An earlier revision. Each run then begins with it, demands that both programs behave
-///     alike, and upgrades. The checks apply from then on.
 ///   - step: Chooses the next step in a state. By default that is ``Sandbox/randomStep(_:)``.
 public func attack<App: ReplicatedApplication>(
   _ application: @autoclosure @escaping @Sendable () -> App,
-  upgradingFrom former: (any ReplicatedApplication)? = nil,
   clients: [TestClient] = ["ada", "bob", "eve"], _ checks: Check<App>...,
   sourceLocation: SourceLocation = #_sourceLocation,
   step: @escaping @Sendable (inout Draw, Sandbox<App>) throws -> Step<App> = {
     try $1.randomStep(&$0)
   }
 ) async throws {
-  try await ApplicationAttacker(application, former, clients, checks, at: sourceLocation).search(
+  try await ApplicationAttacker(application, clients, checks, at: sourceLocation).search(
     step
   )
   .record(at: sourceLocation)
 }
 
-/// Runs fixed steps under all checks, without a cluster. The report of a failure lists its steps.
+/// Runs fixed steps under all checks: alone, and then in a scenario if its text is given. The report of a
+/// failure lists both.
 public func attack<App: ReplicatedApplication>(
   _ application: @autoclosure @escaping @Sendable () -> App,
-  upgradingFrom former: (any ReplicatedApplication)? = nil,
   clients: [TestClient] = ["ada", "bob", "eve"], _ checks: Check<App>..., steps: [Step<App>],
+  scenario: String? = nil,
   sourceLocation: SourceLocation = #_sourceLocation
 ) async throws {
-  try await ApplicationAttacker(application, former, clients, checks, at: sourceLocation).run(steps)
-    .record(at: sourceLocation)
+  try await ApplicationAttacker(application, clients, checks, at: sourceLocation).run(
+    steps, in: scenario
+  )
+  .record(at: sourceLocation)
 }
 
 /// Runs an attack, and returns a report instead of recording an issue.
 public func examineAttack<App: ReplicatedApplication>(
   _ application: @autoclosure @escaping @Sendable () -> App,
-  upgradingFrom former: (any ReplicatedApplication)? = nil,
   clients: [TestClient] = ["ada", "bob", "eve"], _ checks: Check<App>...,
   sourceLocation: SourceLocation = #_sourceLocation,
   step: @escaping @Sendable (inout Draw, Sandbox<App>) throws -> Step<App> = {
     try $1.randomStep(&$0)
   }
 ) async throws -> PropertyReport {
-  try await ApplicationAttacker(application, former, clients, checks, at: sourceLocation).search(
+  try await ApplicationAttacker(application, clients, checks, at: sourceLocation).search(
     step)
 }
 
@@ -81,28 +83,62 @@ public struct TestClient: Hashable, Sendable, ExpressibleByStringLiteral, Custom
 
 /// A command of a client, after some time has passed.
 public struct Step<App: ReplicatedApplication>: Codable, Sendable {
-  public var sender: PublicKey
-  public var command: App.Command
-  /// The alarms within this time are handled first.
-  public var delay: Micros
-  /// True if an attack with an upgrade runs it under the earlier revision.
-  var isEarly: Bool?
+  enum Action: Codable {
+    case command(App.Command)
+    case former(App.Former.Command)
+  }
 
-  public init(by client: TestClient, _ command: App.Command, after delay: Micros = 0) {
+  public var sender: PublicKey
+  private(set) var action: Action
+  /// The alarms within this time are handled first.
+  public var delay: Duration
+
+  public init(by client: TestClient, _ command: App.Command, after delay: Duration = .zero) {
     self.init(by: client.key, command, after: delay)
   }
 
   /// The key must be that of one of the attack's clients.
-  public init(by sender: PublicKey, _ command: App.Command, after delay: Micros = 0) {
+  public init(by sender: PublicKey, _ command: App.Command, after delay: Duration = .zero) {
     self.sender = sender
-    self.command = command
+    action = .command(command)
     self.delay = delay
   }
 
-  /// The same step under the earlier revision. The upgrade follows the last of these at the beginning.
-  public var beforeUpgrade: Step {
-    var step = self
-    step.isEarly = true
-    return step
+  /// A command of the former revision. The upgrade follows the last of these at the beginning.
+  public init(
+    by client: TestClient, former command: App.Former.Command, after delay: Duration = .zero
+  ) {
+    self.init(by: client.key, former: command, after: delay)
   }
+
+  init(by sender: PublicKey, former command: App.Former.Command, after delay: Duration = .zero) {
+    self.sender = sender
+    action = .former(command)
+    self.delay = delay
+  }
+
+  /// Checks see only steps after the upgrade, and only those have a command of this revision.
+  public var command: App.Command {
+    guard case .command(let command) = action else {
+      preconditionFailure("the step is one of the former revision")
+    }
+    return command
+  }
+
+  var isEarly: Bool { if case .former = action { true } else { false } }
+
+  /// The command of either revision.
+  var value: any Codable & Sendable {
+    switch action {
+    case .command(let command): command
+    case .former(let command): command
+    }
+  }
+
+  var operation: [UInt8] { (try? CBOR.encode(value)) ?? [] }
+}
+
+extension StringProtocol {
+  /// The text as bytes.
+  public var utf8Bytes: [UInt8] { Array(utf8) }
 }

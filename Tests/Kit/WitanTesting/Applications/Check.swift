@@ -58,6 +58,30 @@ public struct Check<App: ReplicatedApplication>: Sendable {
     Self { $0.receivers = may }
   }
 
+  /// A simpler application that gives the same replies and errors.
+  public static func model<Model: ReplicatedApplication>(_ model: Model) -> Self
+  where Model.Command == App.Command {
+    Self { $0.models.append { try Deployment(model, revision: $0) } }
+  }
+
+  /// Pairs of commands whose order doesn't affect the tables.
+  public static func commuting(_ commute: @escaping @Sendable (App.Command, App.Command) -> Bool)
+    -> Self
+  {
+    Self { $0.commutations.append(commute) }
+  }
+
+  /// The processor time that a command may use.
+  public static func timeLimit(_ limit: Duration) -> Self { Self { $0.timeLimit = limit } }
+
+  /// The largest size of all rows. By default they may grow by 1 MiB, and by 16 bytes for each byte of the commands.
+  public static func stateLimit(bytes: Int) -> Self { Self { $0.stateLimit = bytes } }
+
+  /// A checker for each cluster.
+  public static func checker(_ make: @escaping @Sendable (CheckerContext) -> any Checker) -> Self {
+    Self { $0.checkers.append(make) }
+  }
+
   /// Commands whose values random ones should use, because they are hard to guess: a few for each field.
   public static func examples(_ commands: App.Command...) -> Self {
     Self { $0.examples += commands }
@@ -91,6 +115,12 @@ struct Checks<App: ReplicatedApplication>: Sendable {
   var alarmRules: [(name: String, holds: @Sendable (Sandbox<App>, Sandbox<App>) -> Bool)] = []
   var answers: [@Sendable (PublicKey, App.Query, App.Answer, Sandbox<App>) -> Bool] = []
   var migrationRules: [(name: String, holds: @Sendable (Sandbox<App>, Sandbox<App>) -> Bool)] = []
+  /// Each returns the first state of a revision, by default the latest.
+  var models: [@Sendable (Int?) throws -> Deployment] = []
+  var commutations: [@Sendable (App.Command, App.Command) -> Bool] = []
+  var timeLimit: Duration?
+  var stateLimit: Int?
+  var checkers: [@Sendable (CheckerContext) -> any Checker] = []
   var excused: [String] = []
   var examples: [App.Command] = []
   var adversaries: [Adversaries.Behaviour] = []

@@ -28,7 +28,7 @@ extension CheckedRun {
     let ballast = Ballast()
     let answers = (0...repetitions).map { _ in
       ballast.grow()
-      return state.deployed.answer(question, for: reader.key) ?? []
+      return state.deployment.answer(question, for: reader.key) ?? []
     }
     guard Set(answers).count == 1 else {
       throw Failure(
@@ -74,18 +74,18 @@ extension CheckedRun {
   /// The proof of a public table gives its rows, and no private one. A private table has no proof.
   private func checkProof(of table: RowRange) throws {
     let question = Reading.rows(range: table, limit: .max).question
-    let map = state.deployed.state
-    var isRight = try Deployed<App>.certifiedAnswer(to: question, in: map) == nil
+    let map = state.deployment.state
+    var isRight = try Deployment.certifiedAnswer(to: question, in: map) == nil
     if table.isPublic {
       let (root, proof) = try map.proving {
-        _ = try Deployed<App>.certifiedAnswer(to: question, in: $0)
+        _ = try Deployment.certifiedAnswer(to: question, in: $0)
         return try $0.root
       }
       let shown = StateMap(root: root, in: proof.source)
       var hidden = shown.entries(from: [Access.private.rawValue])
       isRight =
-        try Deployed<App>.certifiedAnswer(to: question, in: shown)
-        == state.deployed.answer(question, for: PublicKey())
+        try Deployment.certifiedAnswer(to: question, in: shown)
+        == state.deployment.answer(question, for: PublicKey())
         && (try? hidden.next()) == nil
     }
     if !isRight {
@@ -94,8 +94,8 @@ extension CheckedRun {
   }
 
   private func checkFeed(as reader: TestClient) throws {
-    let application = state.deployed.application
-    guard application.keptEvents > 0 else { return }
+    let application = state.application
+    guard App.settings.keptEvents > 0, App.Former.settings.keptEvents > 0 else { return }
     var first: EventCursor = .start
     var cursor: EventCursor = .start
     var received: Set<UInt64> = []
@@ -120,7 +120,7 @@ extension CheckedRun {
     for (number, event) in zip(UInt64(1)..., state.events) where number > first.number {
       let may =
         checks.receivers?(reader.key, event, state)
-        ?? application.mayReceive(event, by: reader.key, in: state.deployed.snapshot)
+        ?? application.mayReceive(event, by: reader.key, in: state.deployment.snapshot)
       guard may != received.contains(number) else { continue }
       throw Failure(
         check: "receivers",
@@ -137,7 +137,7 @@ extension Sandbox {
   /// The rows of all tables, as bytes.
   var entries: [(key: [UInt8], value: [UInt8])] {
     get throws {
-      var cursor = deployed.state.entries()
+      var cursor = deployment.state.entries()
       var all = [(key: [UInt8], value: [UInt8])]()
       while let entry = try cursor.next() {
         if RowRange(prefix: entry.key).isValid { all.append(entry) }

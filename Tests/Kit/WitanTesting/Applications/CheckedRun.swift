@@ -1,9 +1,11 @@
 import CWitanInterception
+import CWitanSystem
 
 /// The results and changes of a block.
 struct BlockEffect: Equatable {
   let results: [CallResult]
   let changes: [StateMap.Change]
+  let members: [Member]?
 
   /// The name of a part that differs.
   func difference(from other: Self) -> String {
@@ -11,7 +13,8 @@ struct BlockEffect: Equatable {
       !changes.contains($0) || !other.changes.contains($0)
     }
     let table = row.map { RowRange(prefix: $0.key).table }
-    return table.map { $0.isEmpty ? "events or alarms" : "rows of '\($0)'" } ?? "replies"
+    return table.map { $0.isEmpty ? "events or alarms" : "rows of '\($0)'" }
+      ?? (members == other.members ? "replies" : "next members")
   }
 }
 
@@ -23,7 +26,11 @@ struct CheckedRun<App: ReplicatedApplication> {
   let draw: Draw
   var state: Sandbox<App>
   /// The earlier revision, until the upgrade.
-  var former: (any ReplicatedApplication)?
+  var models: [Deployment]
+  /// The last step that succeeded, and the state before it.
+  var previous: (step: Step<App>, before: Sandbox<App>)?
+  /// The size of each row and of all, and the default limit.
+  var sizes: (rows: [[UInt8]: Int], total: Int, limit: Int) = ([:], 0, 1 << 20)
   /// The number of times that each block with changes is repeated.
   let repetitions: Int
   /// A digest of all effects.
@@ -32,7 +39,7 @@ struct CheckedRun<App: ReplicatedApplication> {
   private(set) var alarms = 0
 
   init(
-    _ make: @escaping @Sendable () -> App, _ former: (any ReplicatedApplication)?,
+    _ make: @escaping @Sendable () -> App,
     _ clients: [TestClient],
     _ checks: Checks<App>,
     _ draw: Draw, repetitions: Int
@@ -41,12 +48,17 @@ struct CheckedRun<App: ReplicatedApplication> {
     self.checks = checks
     self.draw = draw
     self.repetitions = repetitions
-    func installed(on old: some ReplicatedApplication) throws -> Sandbox<App> {
-      Sandbox(make(), continuing: try Sandbox(old, clients: clients))
-    }
-    state = try former.map { try installed(on: $0) } ?? Sandbox(make(), clients: clients)
-    self.former = former
-    digest = state.deployed.root
+    let application = make()
+    let isUpgrade = App.Former.self != NoApplication.self
+    state =
+      try isUpgrade
+      ? Sandbox(application, continuing: Sandbox(application.former, clients: clients))
+      : Sandbox(application, clients: clients)
+    models = try checks.models.map { try $0(isUpgrade ? App.Former.settings.revision : nil) }
+    for (key, value) in try state.entries { sizes.rows[key] = key.count + value.count }
+    sizes.total = sizes.rows.values.reduce(0, +)
+    sizes.limit += sizes.total
+    digest = state.deployment.root
     for command in checks.examples { state.known.add(command) }
     try checkInvariants("in the first state")
   }
@@ -54,34 +66,53 @@ struct CheckedRun<App: ReplicatedApplication> {
   /// Returns whether the command succeeded.
   mutating func perform(_ step: Step<App>) throws -> Bool {
     draw.show(
-      "Step(by: \(text(step.sender).replacing(".key", with: "")), \(text(step.command))"
-        + (step.delay == 0 ? ")" : ", after: \(step.delay.literal))")
-        + (former == nil ? "," : ".beforeUpgrade,"))
+      "Step(by: \(text(step.sender).replacing(".key", with: "")), \(step.isEarly ? "former: " : "")\(text(step.value))"
+        + (step.delay == .zero ? ")" : ", after: \(step.delay.literal))")
+        + ",")
     try wait(step.delay)
     // Otherwise a rule would take the effects of overdue alarms for those of the command.
-    if state.deployed.deadline ?? Micros(.max) <= state.now { try wait(1) }
+    if state.deployment.deadline ?? .distantFuture <= state.now { try wait(.microseconds(1)) }
     let before = state
-    let block = state.block(of: [try CBOR.encode(step.command)], by: step.sender)
+    let block = state.block(of: [step.operation], by: step.sender)
     draw.begin(activity: "in `claims` for the last step")
-    guard state.objection(to: block) == nil else { return false }
+    guard state.admits(block), state.objection(to: block) == nil else { return false }
     draw.begin(activity: "in `apply` for the last step")
     let result = try execute(block)[0]
-    if former != nil, result == .aborted(.malformed) { return false }
+    if step.isEarly {
+      guard let reply = try? result.get(or: App.Former.Failure.self) as App.Former.Reply else {
+        return false
+      }
+      state.known.add(reply)
+      state.known.add(step.value)
+      return true
+    }
     do { state.known.add(try result.get(or: App.Failure.self) as App.Reply) } catch is App.Failure {
       return false
     } catch { throw Failure(check: "aborted", "the last step was aborted: \(error)") }
     state.known.add(step.command)
     for event in state.events[before.events.count...] { state.known.add(event) }
-    for (name, holds) in checks.rules where former == nil && !holds(step, before, state) {
+    for (name, holds) in checks.rules where !holds(step, before, state) {
       throw Failure(
         check: "rule \(name)", "the last step succeeded, and broke the rule \"\(name)\"")
     }
+    try checkCommuting(step, from: before)
     return true
   }
 
+  /// Migrates the data, unless that has happened.
+  mutating func upgrade() throws {
+    guard state.isEarly else { return }
+    draw.begin(activity: "in `migrate`")
+    let before = state
+    try execute(state.blockForUpgrade)
+    for (name, holds) in checks.migrationRules where !holds(before, state) {
+      throw Failure(check: "rule \(name)", "`migrate` broke the rule \"\(name)\"")
+    }
+  }
+
   /// Ends early if alarms keep setting further ones.
-  mutating func wait(_ span: Micros) throws {
-    guard span > 0 else { return }
+  mutating func wait(_ span: Duration) throws {
+    guard span > .zero else { return }
     let end = state.now + span
     var overdue = 0
     for _ in 0..<48 {
@@ -92,11 +123,11 @@ struct CheckedRun<App: ReplicatedApplication> {
       draw.begin(activity: "in `wake`")
       let before = state
       try execute(block)
-      for (name, holds) in checks.alarmRules where former == nil && !holds(before, state) {
+      for (name, holds) in checks.alarmRules where !state.isEarly && !holds(before, state) {
         throw Failure(check: "rule \(name)", "an alarm broke the rule \"\(name)\"")
       }
       alarms += 1
-      if state.deployed.deadline ?? Micros(.max) <= state.now { overdue += 1 }
+      if state.deployment.deadline ?? .distantFuture <= state.now { overdue += 1 }
     }
     guard overdue > 40 else { return }
     throw Failure(
@@ -105,28 +136,30 @@ struct CheckedRun<App: ReplicatedApplication> {
   }
 
   @discardableResult
-  mutating func execute(_ block: ExecutedBlock) throws -> [CallResult] {
+  mutating func execute(_ block: BlockInput) throws -> [CallResult] {
     let before = state
+    let began = witan_thread_time()
     let effect = try Self.effect(of: block, on: &state, clock: 0)
+    try checkTime(.nanoseconds(witan_thread_time() - began), of: block)
     for bytes in effect.results.map(\.encoded)
       + effect.changes.flatMap({ [$0.key, $0.value ?? []] })
     {
       digest = SHA256.hash(digest.bytes + bytes)
     }
     try checkRepeating(block, from: before, effect)
-    if let former {
-      try compare(
-        block, with: former, in: before, block.requests.isEmpty ? "an alarm" : "the last step")
-    }
+    try checkModels(block, effect)
+    try checkSize(after: block, effect)
     if !effect.changes.isEmpty {
-      try checkInvariants(block.requests.isEmpty ? "after an alarm" : "after the last step")
+      try checkInvariants(
+        block.change != nil
+          ? "after the upgrade" : block.requests.isEmpty ? "after an alarm" : "after the last step")
     }
     return effect.results
   }
 
   func checkInvariants(_ moment: @autoclosure () -> String) throws {
     draw.begin(activity: "in an invariant")
-    for (name, holds) in checks.invariants where former == nil && !holds(state) {
+    for (name, holds) in checks.invariants where !state.isEarly && !holds(state) {
       throw Failure(
         check: "invariant \(name)", "the invariant \"\(name)\" doesn't hold \(moment())")
     }
@@ -134,12 +167,12 @@ struct CheckedRun<App: ReplicatedApplication> {
 
   // MARK: Determinism
 
-  static func effect(of block: ExecutedBlock, on state: inout Sandbox<App>, clock: Int64) throws
+  static func effect(of block: BlockInput, on state: inout Sandbox<App>, clock: Int64) throws
     -> BlockEffect
   {
     var results: [CallResult] = []
     let changes = try changes(of: &state, clock: clock) { results = try $0.execute(block) }
-    return BlockEffect(results: results, changes: changes)
+    return BlockEffect(results: results, changes: changes, members: state.deployment.nextMembers)
   }
 
   static func changes(
@@ -148,14 +181,14 @@ struct CheckedRun<App: ReplicatedApplication> {
     // A step of the clock is about ten years, and changes every smaller unit.
     witan_freeze_clocks(1_700_000_000_000_000_000 + clock * 334_609_999_123_456_789)
     defer { witan_freeze_clocks(0) }
-    state.deployed.state.beginTransaction()
+    state.deployment.state.beginTransaction()
     try body(&state)
-    return state.deployed.state.endTransaction(keeping: true)
+    return state.deployment.state.endTransaction(keeping: true)
   }
 
   /// Executes a block again as another replica would, which has restarted and has another clock.
   private func checkRepeating(
-    _ block: ExecutedBlock, from before: Sandbox<App>, _ effect: BlockEffect
+    _ block: BlockInput, from before: Sandbox<App>, _ effect: BlockEffect
   )
     throws
   {
@@ -163,13 +196,13 @@ struct CheckedRun<App: ReplicatedApplication> {
     func again(clock: Int64) throws -> BlockEffect {
       ballast.grow()
       var other = before
-      other.deployed = Deployed(make(), state: before.deployed.state)
+      other.deployment = try Deployment(make(), state: before.deployment.state)
       return try Self.effect(of: block, on: &other, clock: clock)
     }
     for _ in 0..<(effect.changes.isEmpty ? min(1, repetitions) : repetitions) {
       let other = try again(clock: 1)
       guard other != effect else { continue }
-      let part = effect.difference(from: other)
+      let part = effect.difference(from: other) + (block.change == nil ? "" : " in `migrate`")
       let cause =
         try (0..<32).allSatisfy { _ in try again(clock: 0) == effect }
         ? "it reads the clock: use `tx.now`"
@@ -180,13 +213,13 @@ struct CheckedRun<App: ReplicatedApplication> {
 
   /// A value as Swift source, with the names of the clients.
   func text(_ value: some Any) -> String {
-    let units: [Substring: UInt64] = ["us": 1, "ms": 1_000, "s": 1_000_000]
+
     return state.clients.reduce(swiftLiteral(value)) { $0.replacing($1.key.hex, with: "\($1).key") }
       .replacing(/[0-9A-F]{8}(?:-[0-9A-F]{4}){3}-[0-9A-F]{12}(?!")/) {
         "UUID(uuidString: \"\($0.0)\")!"
       }
-      .replacing(/\b(\d+)(us|ms|s)(?=[,)\]])/) {
-        (Micros(UInt64($0.1) ?? 0) * (units[$0.2] ?? 1)).literal
+      .replacing(/(-?\d[\d.e+-]*) seconds(?=[,)\]])/) {
+        Duration.microseconds(((Double($0.1) ?? 0) * 1e6).rounded()).literal
       }
   }
 }
@@ -200,13 +233,13 @@ final class Ballast {
   deinit { for pointer in pointers { pointer.deallocate() } }
 }
 
-extension Micros {
+extension Duration {
   fileprivate var literal: String {
+    let count = Micros(self < .zero ? .zero - self : self).rawValue
     let units: [(String, Micros)] = [
       ("days", .days(1)), ("hours", .hours(1)), ("seconds", .seconds(1)),
     ]
-    return units.first { self > 0 && rawValue.isMultiple(of: $1.rawValue) }.map {
-      ".\($0)(\(rawValue / $1.rawValue))"
-    } ?? "\(rawValue)"
+    let (name, unit) = units.first { count.isMultiple(of: $1.rawValue) } ?? ("microseconds", 1)
+    return count == 0 ? ".zero" : ".\(name)(\(self < .zero ? "-" : "")\(count / unit.rawValue))"
   }
 }

@@ -3,7 +3,7 @@ import Foundation
 extension Sandbox {
   /// A random command of a random client, sometimes after a time between a microsecond and years.
   public func randomStep(_ draw: inout Draw) throws -> Step<App> {
-    let delay = draw.chance(0.85) ? 0 : draw.time(upTo: .days(3_650))
+    let delay = draw.chance(0.85) ? .zero : draw.time(upTo: .days(3_650))
     return try Step(
       by: random(PublicKey.self, &draw), random(App.Command.self, &draw), after: delay)
   }
@@ -24,9 +24,11 @@ extension Sandbox {
 
 extension Draw {
   /// A duration. Microseconds, seconds, hours and years are about equally likely.
-  public mutating func time(upTo limit: Micros) -> Micros {
-    let units: [Micros] = [1, .seconds(1), .minutes(1), .hours(1), .days(1), .days(30), .days(365)]
-    return min(limit, (pick(units.filter { $0 <= limit }) ?? 0) * integer(in: 1...10))
+  public mutating func time(upTo limit: Duration) -> Duration {
+    let units: [Duration] = [
+      .microseconds(1), .seconds(1), .minutes(1), .hours(1), .days(1), .days(30), .days(365),
+    ]
+    return min(limit, (pick(units.filter { $0 <= limit }) ?? .zero) * integer(in: 1...10))
   }
 }
 
@@ -41,7 +43,8 @@ struct KnownValues: @unchecked Sendable {
       values[ObjectIdentifier(type(of: value)), default: [:]][name] = earlier.suffix(5) + [value]
     }
     let mirror = Mirror(reflecting: value)
-    guard !(value is any FixedBytes || value is Micros), mirror.displayStyle != .set,
+    guard !(value is any FixedBytes || value is Timestamp || value is Duration),
+      mirror.displayStyle != .set,
       mirror.displayStyle != .dictionary
     else { return }
     for child in mirror.children.prefix(16) { add(child.value, named: child.label) }
@@ -57,10 +60,10 @@ private struct RandomDecoder: Decoder, SingleValueDecodingContainer {
   final class Source {
     var draw: Draw
     let keys: [PublicKey]
-    let now: Micros
+    let now: Timestamp
     let known: KnownValues
 
-    init(_ draw: Draw, keys: [PublicKey], now: Micros, known: KnownValues) {
+    init(_ draw: Draw, keys: [PublicKey], now: Timestamp, known: KnownValues) {
       self.draw = draw
       self.keys = keys
       self.now = now
@@ -114,15 +117,14 @@ private struct RandomDecoder: Decoder, SingleValueDecodingContainer {
     case is Double.Type:
       return source.draw.pick([0, 1, 1, 2, 0.1, -1, 1e300, .infinity, Double.nan])
     case is Float.Type: return Float(try decode(Double.self))
-    // Either a duration or a time of day.
-    case is Micros.Type:
-      return source.draw.time(upTo: .days(3_650)) + (source.draw.chance(0.5) ? 0 : source.now)
+    case is Timestamp.Type:
+      return (source.draw.chance(0.2) ? 0 : source.now) + source.draw.time(upTo: .days(3_650))
     case is Date.Type:
       return Date(
         timeIntervalSince1970: Double((source.now + source.draw.time(upTo: .days(3_650))).rawValue)
           / 1e6)
     case is Duration.Type:
-      return Duration.microseconds(source.draw.time(upTo: .days(3_650)).rawValue)
+      return source.draw.time(upTo: .days(3_650)) * (source.draw.chance(0.05) ? -1 : 1)
     case is Decimal.Type: return Decimal(try decode(Int.self))
     case is UUID.Type:
       return UUID(

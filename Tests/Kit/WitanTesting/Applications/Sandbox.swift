@@ -10,76 +10,107 @@ public struct Sandbox<App: ReplicatedApplication>: Sendable {
   /// The clients of the attack.
   public let clients: [TestClient]
   /// The time of day. It begins in 2030.
-  public internal(set) var now: Micros = Self.beginning
+  public internal(set) var now: Timestamp = Self.beginning
   /// All events so far.
   public private(set) var events: [App.Event] = []
 
-  var deployed: Deployed<App>
+  let application: App
+  var deployment: Deployment
   private var height: SequenceNumber = 0
   /// The parts of successful commands, their replies and events.
   var known = KnownValues()
 
-  static var beginning: Micros { .seconds(1_900_000_000) }
+  static var beginning: Timestamp { Timestamp(since1970: .seconds(1_900_000_000)) }
 
   public init(_ application: App, clients: [TestClient] = []) throws {
-    deployed = try Deployed(application)
+    self.application = application
+    deployment = try Deployment(application)
     self.clients = clients
   }
 
-  /// Installs another program on a state, whose revision stays in effect until ``upgrade()``.
-  public init(_ application: App, continuing other: Sandbox<some ReplicatedApplication>) {
-    deployed = Deployed(application, state: other.deployed.state)
+  /// Installs the next revision. The former one stays in effect until ``upgrade()``.
+  public init(_ application: App, continuing other: Sandbox<App.Former>) throws {
+    self.application = application
+    deployment = try Deployment(application, state: other.deployment.state)
     clients = other.clients
     now = other.now
     height = other.height
     known = other.known
-    events = other.events.compactMap { try? CBOR.decode(from: CBOR.encode($0)) }
+    try add(other.events)
   }
 
   /// Moves on to the application's latest revision, which calls `migrate`.
   public mutating func upgrade() throws {
-    do { events += try deployed.migrate(to: App.revision, in: header(at: now)) } catch {
-      throw Failure(check: "migration", "`migrate` was aborted: \(error)")
+    try execute(blockForUpgrade)
+  }
+
+  var blockForUpgrade: BlockInput {
+    var block = BlockInput(header(at: now))
+    var parameters = Parameters()
+    parameters.revision = UInt32(clamping: App.settings.revision)
+    block.change = ([], parameters)
+    return block
+  }
+
+  /// Whether the former revision is in effect.
+  var isEarly: Bool { deployment.revision < App.settings.revision }
+
+  /// Stored events aren't migrated.
+  private mutating func add(_ former: [App.Former.Event]) throws {
+    for event in former {
+      guard let same = try? CBOR.decode(App.Event.self, from: CBOR.encode(event)) else {
+        throw Failure(
+          check: "upgrade",
+          "the new revision can't decode the stored event \(swiftLiteral(event)); keep its case and fields"
+        )
+      }
+      events.append(same)
     }
   }
 
-  public subscript<Value>(row: Row<Value>) -> Value? { deployed.snapshot[row] }
+  public subscript<Value>(row: Row<Value>) -> Value? { deployment.snapshot[row] }
 
   public subscript<Value>(row: Row<Value>, default value: @autoclosure () -> Value) -> Value {
     self[row] ?? value()
   }
 
   public subscript<Key, Value>(rows: Rows<Key, Value>) -> [(key: Key, value: Value)] {
-    Array(deployed.snapshot[rows])
+    Array(deployment.snapshot[rows])
   }
 
   /// Executes a command in a block of its own. Throws as a client would.
   @discardableResult
   public mutating func submit(_ command: App.Command, by client: TestClient) throws -> App.Reply {
     let block = block(of: [try CBOR.encode(command)], by: client.key)
+    guard admits(block) else { throw ClientFailure.declined(reason: "") }
     if let reason = objection(to: block) { throw Aborted.unproved(reason: reason) }
     return try execute(block)[0].get(or: App.Failure.self)
   }
 
   /// The reason why replicas wouldn't vote for the claims of a command's block.
-  func objection(to block: ExecutedBlock) -> String? {
-    if case .refused(let reason) = deployed.judge(block.requests[0], under: Parameters()) {
-      reason
-    } else {
-      nil
-    }
+  func objection(to block: BlockInput) -> String? {
+    deployment.objection(to: block.requests)
+  }
+
+  /// Whether the application's admission policy lets the block's requests in.
+  func admits(_ block: BlockInput) -> Bool {
+    guard application is any AdmissionPolicy || isEarly else { return true }
+    let proposal = Block(
+      height: block.header.height, previous: .zero, proposer: 0, timestamp: now, epoch: 0,
+      requests: block.requests)
+    return block.requests.allSatisfy(deployment.admits) && deployment.validate(proposal) == .valid
   }
 
   /// Lets time pass in an idle network, which makes a block for each deadline.
-  public mutating func wait(_ span: Micros) throws {
-    let end = now + span
+  public mutating func wait(_ span: Duration) throws {
+    let end = max(now, now + span)
     while let block = blockForAlarm(until: end) { try execute(block) }
     now = end
   }
 
   /// Reads a row with a client's permissions.
   public func read<Value>(_ row: Row<Value>, as client: TestClient) throws -> Value? {
-    try Row<Value>.value(in: deployed.answer(row.question, for: client.key) ?? [])
+    try Row<Value>.value(in: deployment.answer(row.question, for: client.key) ?? [])
   }
 
   /// Reads the first 64 KiB of a range with a client's permissions.
@@ -98,42 +129,47 @@ public struct Sandbox<App: ReplicatedApplication>: Sendable {
   // MARK: Blocks
 
   func read<Value: Decodable>(_ reading: Reading, as reader: PublicKey) throws -> Value {
-    try CallResult(decoding: deployed.answer(reading.question, for: reader) ?? []).get(
+    try CallResult(decoding: deployment.answer(reading.question, for: reader) ?? []).get(
       or: App.Failure.self)
   }
 
-  func block(of operations: [[UInt8]], by sender: PublicKey) -> ExecutedBlock {
+  func block(of operations: [[UInt8]], by sender: PublicKey) -> BlockInput {
     let request = Request(
       client: sender, number: height.rawValue, expiry: 0, operations: operations,
       signature: Signature())
-    return ExecutedBlock(header: header(at: now), requests: [request])
+    return BlockInput(header(at: now), requests: [request])
   }
 
   /// An alarm that is overdue waits for the leader's next round.
-  func blockForAlarm(until end: Micros) -> ExecutedBlock? {
-    guard let deadline = deployed.deadline, deadline <= end, now < end else { return nil }
-    return ExecutedBlock(
-      header: header(at: deadline > now ? deadline : min(end, now + .milliseconds(50))),
+  func blockForAlarm(until end: Timestamp) -> BlockInput? {
+    guard let deadline = deployment.deadline, deadline <= end, now < end else { return nil }
+    return BlockInput(
+      header(at: deadline > now ? deadline : min(end, now + .milliseconds(50))),
       requests: [])
   }
 
-  private func header(at time: Micros) -> BlockHeader {
+  private func header(at time: Timestamp) -> BlockHeader {
     BlockHeader(
       height: height.next, previous: .zero, proposer: 0, timestamp: time, epoch: 0, payload: .zero)
   }
 
   /// Throws if an alarm is aborted, which no client of a network would learn.
   @discardableResult
-  mutating func execute(_ block: ExecutedBlock) throws -> [CallResult] {
+  mutating func execute(_ block: BlockInput) throws -> [CallResult] {
     now = block.header.timestamp
     height = block.header.height
-    let woken = deployed.wake(before: block.requests, in: block.header)
-    if let error = woken.error { throw Failure(check: "alarm", "an alarm was lost: \(error)") }
-    events += woken.events
-    return try block.requests.flatMap { request in
-      let (reply, emitted) = deployed.execute(request, in: block.header)
-      events += emitted
-      return try CallResult.all(in: reply)
+    let output = deployment.execute(block)
+    if let error = output.migrationError {
+      throw Failure(check: "migration", "`migrate` was aborted: \(error)")
     }
+    if let error = output.alarmError {
+      throw Failure(check: "alarm", "an alarm was lost: \(error)")
+    }
+    if isEarly {
+      try add(output.events(of: App.Former.self))
+    } else {
+      events += output.events(of: App.self)
+    }
+    return try output.replies.flatMap(CallResult.all)
   }
 }

@@ -25,7 +25,7 @@ struct StepShrinker<App: ReplicatedApplication> {
     var steps = best
     steps.removeSubrange(range)
     if range.upperBound < best.count {
-      steps[range.lowerBound].delay = best[range.lowerBound...range.upperBound].reduce(0) {
+      steps[range.lowerBound].delay = best[range.lowerBound...range.upperBound].reduce(.zero) {
         $0 + $1.delay
       }
     }

@@ -126,14 +126,14 @@ public final class TestNetwork {
 
   // MARK: Time
 
-  public var now: Micros { cluster.now }
+  public var now: Duration { Duration(cluster.now) }
 
-  public func run(for span: Micros) { _ = run(for: span) { false } }
+  public func run(for span: Duration) { _ = run(for: span) { false } }
 
   /// Runs until a condition holds, at most for a span; returns whether it holds.
   @discardableResult
-  public func run(for span: Micros, until isDone: () -> Bool) -> Bool {
-    let limit = cluster.now + span
+  public func run(for span: Duration, until isDone: () -> Bool) -> Bool {
+    let limit = cluster.now + Micros(span)
     while true {
       if isDone() { return true }
       guard let next = cluster.nextTime(), next <= limit else { break }
@@ -161,7 +161,7 @@ public final class TestNetwork {
   public func heal() { cluster.heal() }
 
   /// Sends an operation to all replicas, which execute it in the agreed order.
-  public func submit(_ operation: ByteStore.Operation) { cluster.submit(operation) }
+  public func submit(_ operation: KeyValueStore.Command) { cluster.submit(operation) }
 
   // MARK: Receiving
 
@@ -199,7 +199,7 @@ public final class TestNetwork {
       let node = received.node
       let message = TestMessage(
         sender: received.message.author, topic: name(of: received.message.topic),
-        content: received.message.content, time: received.time)
+        content: received.message.content, time: Duration(received.time))
       let handler =
         message.topic.map { listeners[node].topics[$0] } ?? listeners[node].direct
       if let handler {
@@ -228,7 +228,7 @@ extension TestNetwork.Configuration {
     var cluster = Cluster.Configuration(replicas: nodes, seed: seed)
     var gossip = gossip
     gossip.bootstrap = bootstrap
-    cluster.topology = .gossip(gossip)
+    cluster.gossip = gossip
     cluster.conditions = conditions
     cluster.parameters = parameters
     cluster.asleep = NodeSet(0..<nodes)

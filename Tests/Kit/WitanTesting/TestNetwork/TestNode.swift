@@ -96,7 +96,7 @@ public struct TestMessage: Hashable, Sendable {
   public let topic: String?
   public let content: [UInt8]
   /// The time of arrival.
-  public let time: Micros
+  public let time: Duration
 }
 
 extension TestNetwork {

@@ -37,7 +37,7 @@ struct ToyNetwork {
       Event(
         kind, at: Micros(UInt64(slot) * Self.slotLength + delay), slot: slot,
         actor: actor.map { NodeID($0) } ?? .noNode, subject: subject.map { NodeID($0) } ?? .noNode,
-        value: value, detail: detail, hops: hops))
+        value: value, detail: detail, extra: UInt64(hops)))
   }
 
   private mutating func run(_ slot: UInt32, _ draw: inout Draw) throws {

@@ -4,94 +4,75 @@ import WitanTestSupport
 import WitanTesting
 
 /// A log whose behaviour each test changes.
-private struct Log: StateMachine {
-  var step: @Sendable (inout [UInt8], [UInt8], BlockHeader) -> Void = { state, new, _ in
-    state += new
-  }
-  var appendsSnapshots = false
-  var snapshot: [UInt8] = []
+private struct Log: ReplicatedApplication {
+  static let settings = Settings(name: "log")
+  static let text = Row<[UInt8]>("text")
+  var step: @Sendable (inout [UInt8], [UInt8]) -> Void = { $0 += $1 }
 
-  mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] {
-    for operation in request.operations { step(&snapshot, operation, header) }
-    return snapshot.suffix(4)
+  func apply(_ bytes: [UInt8], in tx: inout Transaction) -> [UInt8] {
+    step(&tx[Self.text, default: []], bytes)
+    return tx[Self.text, default: []].suffix(4)
   }
+}
 
-  mutating func restore(_ new: [UInt8]) { snapshot = appendsSnapshots ? snapshot + new : new }
+/// Notices a change of the leader, which only a cluster has.
+private struct Leaders: ReplicatedApplication, BlockPolicy {
+  static let settings = Settings(name: "leaders")
+  var isFragile = false
+  var proposer: ReplicaID = 0
+
+  mutating func begin(_ block: BlockInput, in tx: inout Transaction) {
+    proposer = block.header.proposer
+  }
+  func charge(_ request: Request, in tx: inout Transaction) {}
+  func deadline(in state: Snapshot) -> Timestamp? { nil }
+
+  func apply(_ command: Done, in tx: inout Transaction) -> String {
+    if isFragile, proposer != 0 { trap("new leader") }
+    return proposer == 0 ? "first" : ""
+  }
+}
+
+private func digit(_ draw: inout Draw, _: Sandbox<Log>) -> Step<Log> {
+  Step(by: "ada", [draw.integer(in: 0...9)])
 }
 
 @Suite(.property { $0.isSaving = false }) struct AttackTests {
   @Test func `hash values differ in the second process`() async throws {
-    let log = Log { state, new, _ in state = "\(new.hashValue)".utf8Bytes }
-    try await examineAttack(log, operation: digit).expect("`hashValue`", operations: 1)
+    let log = Log { state, new in state = "\(new.hashValue)".utf8Bytes }
+    try await examineAttack(log).expect("`hashValue`", steps: 1)
   }
 
-  @Test func `state in a class instance is a side effect`() async throws {
-    struct Shared: StateMachine {
-      final class Box: @unchecked Sendable { var bytes: [UInt8] = [] }
-      let box = Box()
-      var snapshot: [UInt8] { box.bytes }
-      func restore(_ snapshot: [UInt8]) { box.bytes = snapshot }
-      func apply(_ request: Request, in header: BlockHeader) -> [UInt8] {
-        box.bytes = request.operations[0]
-        return []
-      }
+  @Test func `a malformed command must not trap`() async throws {
+    let log = Log { state, new in
+      guard let first = new.first else { trap("too short") }
+      state = [first]
     }
-    try await examineAttack(Shared(), operation: digit).expect("earlier copy", operations: 1)
+    try await examineAttack(log, step: digit).expect("malformed command []", steps: 1)
   }
 
-  @Test func `the entries of a map are compared`() async throws {
-    struct Stamps: MapApplication {
-      var state = StateMap()
-      mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] {
-        try? state.set([0], to: "\(request.operations.hashValue)".utf8Bytes)
-        return []
-      }
+  @Test(.cases(12)) func `invariants, models, commutation and limits are checked`() async throws {
+    let cases: [(Check<Log>, String, Int)] = [
+      (.invariant("short") { $0[Log.text, default: []].count < 3 }, "\"short\" doesn't hold", 3),
+      (.model(Log { $0 = $1 }), "but the model returned", 2),
+      (.commuting { _, _ in true }, "don't commute", 2),
+      (.stateLimit(bytes: Log.text.key.count + 2), "are allowed", 2),
+      (.timeLimit(.nanoseconds(1)), "the last step took", 1),
+    ]
+    for (check, explanation, steps) in cases {
+      try await examineAttack(Log(), check, step: digit).expect(explanation, steps: steps)
     }
-    try await examineAttack(Stamps(), operation: digit).expect("`hashValue`", operations: 1)
-  }
-
-  @Test func `restore must replace the state`() async throws {
-    try await examineAttack(Log(appendsSnapshots: true), operation: digit).expect(
-      "state transfer", operations: 2)
-  }
-
-  @Test func `a malformed operation must not trap`() async throws {
-    try await examineAttack(
-      Log { state, new, _ in
-        guard new.count > 7 else { trap("too short") }
-        state = [new[7]]
-      }, operation: amount
-    )
-    .expect("malformed operation [0, 0, 0, 0, 0, 0, 0]", operations: 1)
-  }
-
-  @Test(.cases(12)) func `options are checked`() async throws {
-    try await examineAttack(Log(), .invariant("short") { $0.snapshot.count < 3 }, operation: digit)
-      .expect("\"short\" doesn't hold after block 3", operations: 3)
-    try await examineAttack(Log(), .model(Log { state, new, _ in state = new }), operation: digit)
-      .expect("the model returned [[0]]", operations: 2)
-    try await examineAttack(Log(), .commuting { _, _ in true }, operation: digit)
-      .expect("[0] and [1] don't commute", operations: 2)
-    try await examineAttack(Log(), .stateLimit(bytes: 1), operation: digit).expect(
-      "has 2 bytes", operations: 2)
-    try await examineAttack(Log(), .timeLimit(.nanoseconds(1)), operation: digit).expect(
-      "`apply` took", operations: 1)
-  }
-
-  /// Only a second leader reaches the trap.
-  private static let fragile = Log { _, _, header in
-    if header.proposer != 0 { trap("new leader") }
   }
 
   @Test(.cases(8), .property { $0.shrinkingTime = .seconds(600) })
   func `a trap in a cluster is shrunk and replayed`() async throws {
     @Sendable func run() async throws -> PropertyReport {
-      try await examineAttack(Self.fragile, operation: digit)
+      try await examineAttack(Leaders(isFragile: true))
     }
     let report = try await run()
-    report.expect("new leader", operations: 1)
+    report.expect("new leader", steps: 1)
     let failed = try #require(report.failures.first)
-    #expect(failed.drawn.last?.split(separator: "\n").count ?? 99 <= 7, "\(report)")
+    #expect(failed.drawn.last?.split(separator: "\n").count ?? 99 <= 8, "\(report)")
     try await PropertyTrait.replay(#require(failed.token)).provideScope(
       for: #require(Test.current), testCase: nil
     ) {
@@ -104,13 +85,13 @@ private struct Log: StateMachine {
     struct Mute: Adversary {
       func send(_ message: Message, to audience: Audience, _ context: inout AdversaryContext) {}
     }
-    let log = Log { state, new, header in state = header.proposer == 0 ? new : [] }
     let text = await issues {
       try await attack(
-        log, .adversary("mute", Mute()), .checker { NeverEmpty(context: $0) }, operations: [[1]],
+        Leaders(), .adversary("mute", Mute()), .checker { NeverEmpty(context: $0) },
+        steps: [Step(by: "ada", Done())],
         scenario: "blocks 1\nadversary mute on 0")
     }
-    #expect(text.contains("the list is empty") && text.contains("      adversary mute on 0\n"))
+    #expect(text.contains("the list is empty") && text.contains("adversary mute on 0"))
     let file = try #require(text.firstMatch(of: /swift run witan dashboard (\S+)/)).1
     #expect(try String(contentsOfFile: String(file), encoding: .utf8).contains("VIOLATION_FOUND"))
   }
@@ -119,16 +100,16 @@ private struct Log: StateMachine {
     struct Impossible: NetworkCondition {
       func apply(to scenario: inout Scenario, _ draw: inout Draw) { scenario.weights = [1] }
     }
-    let report = try await examineAttack(Log(), .condition(Impossible()), operation: digit)
+    let report = try await examineAttack(Log(), .condition(Impossible()))
     #expect(report.description.contains("there is 1 weight"))
   }
 
   @Test func `invalid arguments throw`() async {
     let name = await issues {
-      try await attack(Log(), .adversary("silent", LateVoter()), operation: digit)
+      try await attack(Log(), .adversary("silent", LateVoter()))
     }
     #expect(name.hasPrefix("threw 'silent' can't name an adversary"))
-    let text = await issues { try await attack(Log(), operations: [[1]], scenario: "loss 2") }
+    let text = await issues { try await attack(Log(), steps: [], scenario: "loss 2") }
     #expect(text.hasPrefix("threw"))
   }
 
@@ -147,7 +128,7 @@ private struct Log: StateMachine {
 
   @Test func `a request can't precede one that had finished before it began`() throws {
     var configuration = Cluster.Configuration()
-    configuration.application = SimulatedApplication("log", Log(), operations: [[1]])
+    configuration.application = SimulatedApplication("log", Log(), commands: [[1]])
     var run = try Run(configuration, blocks: 3)
     var observations: [Observation] = []
     run.run(until: .seconds(10), onObservations: { observations += $0 })

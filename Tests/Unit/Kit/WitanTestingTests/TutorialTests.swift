@@ -5,44 +5,28 @@ import WitanTesting
 
 // page
 /// Clients sign in with a name, and receive the list of guests.
-struct GuestList: StateMachine {
-  var names: Set<String> = []
+struct GuestList: ReplicatedApplication {
+  static let settings = Settings(name: "guests")
+  static let names = Row<Set<String>>("names")
 
-  mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] {
-    for name in request.operations { names.insert(String(decoding: name, as: UTF8.self)) }
-    return names.joined(separator: ",").utf8Bytes
-  }
-
-  var snapshot: [UInt8] { names.sorted().joined(separator: ",").utf8Bytes }
-
-  mutating func restore(_ snapshot: [UInt8]) {
-    names = Set(snapshot.split(separator: 44).map { String(decoding: $0, as: UTF8.self) })
+  func apply(_ name: String, in tx: inout Transaction) -> String {
+    tx[Self.names, default: []].insert(name)
+    return tx[Self.names, default: []].joined(separator: ",")
   }
 }
 
-func guest(_ draw: inout Draw) throws -> [UInt8] {
-  try draw(.strings(of: .letters(), count: 1...8)).utf8Bytes
-}
-
-func attackGuestList() async throws { try await attack(GuestList(), operation: guest) }
+func attackGuestList() async throws { try await attack(GuestList()) }
 // page
-struct SortedGuestList: StateMachine {
-  var names: Set<String> = []
+struct SortedGuestList: ReplicatedApplication {
+  struct EmptyName: Codable, Error {}
 
-  /// A comma in a name would split it in `restore`.
-  func admits(_ request: Request) -> Bool {
-    request.operations.joined().allSatisfy { (97...122).contains($0) }
-  }
+  static let settings = Settings(name: "guests")
+  static let names = Row<Set<String>>("names")
 
-  mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] {
-    for name in request.operations { names.insert(String(decoding: name, as: UTF8.self)) }
-    return snapshot
-  }
-
-  var snapshot: [UInt8] { names.sorted().joined(separator: ",").utf8Bytes }
-
-  mutating func restore(_ snapshot: [UInt8]) {
-    names = Set(snapshot.split(separator: 44).map { String(decoding: $0, as: UTF8.self) })
+  func apply(_ name: String, in tx: inout Transaction) throws(EmptyName) -> String {
+    guard !name.isEmpty else { throw EmptyName() }
+    tx[Self.names, default: []].insert(name)
+    return tx[Self.names, default: []].sorted().joined(separator: ",")
   }
 }
 // page
@@ -68,8 +52,8 @@ struct NeverEmpty: Checker {
   var findings = Findings()
 
   mutating func observe(_ observation: Observation) {
-    guard case .finished(let request) = observation.event,
-      case .executed([], _) = request.completion
+    guard case .finished(let call) = observation.event,
+      let list: String = try? call.result.get().value(or: Never.self), list.isEmpty
     else { return }
     findings.add(.invariant, at: observation, detail: "the list is empty")
   }
@@ -78,12 +62,11 @@ struct NeverEmpty: Checker {
 func attackSortedGuestList() async throws {
   try await attack(
     SortedGuestList(),
-    .invariant("no name is empty") { !$0.names.contains("") },
+    .invariant("no name is empty") { !$0[SortedGuestList.names, default: []].contains("") },
     .commuting { _, _ in true },
     .adversary("late-voter", LateVoter()),
     .condition(Satellite()),
-    .checker { NeverEmpty(context: $0) },
-    operation: guest)
+    .checker { NeverEmpty(context: $0) })
 }
 // page
 
@@ -100,15 +83,15 @@ func attackSortedGuestList() async throws {
 
   @Test func `break it`() async {
     let text = await issues(of: attackGuestList)
-    #expect(text.contains("order of a `Dictionary` or `Set`"))
-    #expect(text.contains(#"operations: ["a".utf8Bytes, "b".utf8Bytes])"#))
+    #expect(text.contains("order of a `Set` or `Dictionary`"))
+    #expect(text.ranges(of: "Step(by:").count == 2)
   }
 
-  @Test func `the test in the report fails too`() async {
+  @Test func `the steps in the report fail too`() async {
     let text = await issues {
-      try await attack(GuestList(), operations: ["a".utf8Bytes, "b".utf8Bytes])
+      try await attack(GuestList(), steps: [Step(by: "ada", "a"), Step(by: "ada", "b")])
     }
-    #expect(text.contains("order of a `Dictionary` or `Set`"))
+    #expect(text.contains("order of a `Set` or `Dictionary`"))
   }
 
   @Test(.cases(4)) func `fix it`() async throws { try await attackSortedGuestList() }

@@ -40,7 +40,7 @@ struct EventTests {
       let numbers = part.map { Int($0.rawValue) }
       #expect(numbers == Array(numbers[0]..<numbers[0] + part.count))
     }
-    #expect(MemoryLayout<Event>.size == 32 && MemoryLayout<Event>.stride == 32)
+    #expect(MemoryLayout<Event>.size == 48 && MemoryLayout<Event>.stride == 48)
   }
 
   @Test func `events are sorted by time, and stable for equal times`() {

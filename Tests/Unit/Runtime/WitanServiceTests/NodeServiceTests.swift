@@ -4,6 +4,7 @@ import Witan
 import WitanEvents
 import WitanLedger
 import WitanNode
+import WitanStore
 import WitanText
 
 @testable import WitanLedgerNode
@@ -25,7 +26,7 @@ struct NodeServiceTests {
     start.balances = [(keys[1].publicKey, .tokens(100))]
     let ledger = try Ledger(start)
     let genesis = try Genesis(
-      name: "one", members: [members[0]], applicationName: ledger.applicationName,
+      name: "one", members: [members[0]], applicationName: Ledger.Rules.settings.name,
       applicationRoot: ledger.root)
     let folder = "/tmp/witan-\(keys[0].publicKey.hex)"
     try DataFolder.create(folder)
@@ -34,7 +35,7 @@ struct NodeServiceTests {
     var http = ServiceConfiguration(address: anywhere)
     http.token = "0123456789abcdef"
     let service = try NodeService(
-      ledger,
+      Ledger.Rules(start),
       NodeConfiguration(
         genesis: genesis, key: keys[0], folder: folder, listeningAt: anywhere, peers: [:]), http,
       hooks: .ledger)
@@ -84,9 +85,11 @@ struct NodeServiceTests {
   @Test func `low accuracy and a nearly full disk raise alerts`() throws {
     let genesis = try Genesis(name: "one", members: [members[0]])
     let status = try Node(
-      ByteStore(),
+      KeyValueStore(),
       NodeConfiguration(
-        genesis: Genesis(name: "one", members: [members[0]], applicationRoot: ByteStore().root),
+        genesis: Genesis(
+          name: "one", members: [members[0]], applicationName: "store",
+          applicationRoot: Deployment(KeyValueStore()).root),
         key: keys[0], folder: "",
         listeningAt: Address(host: "127.0.0.1", port: 0), peers: [:])
     ).status
@@ -96,7 +99,7 @@ struct NodeServiceTests {
       var health = NodeHealth(genesis, status)
       health.update(
         at: 1, status, .init(members: genesis.members, evidence: []), disk: (free << 30, 100 << 30))
-      let isInaccurate = ServiceHooks<Ledger>.inaccuracy(of: [validator]) != nil
+      let isInaccurate = ServiceHooks<Ledger.Rules>.inaccuracy(of: [validator]) != nil
       return (isInaccurate ? ["low_accuracy"] : [])
         + health.alerts.filter { $0.problem != nil && $0.name != "no_quorum" }.map(\.name)
     }

@@ -38,7 +38,7 @@ struct IncidentTests {
     var cluster = try makeCluster(.ledger)
     cluster.plan([Fault(.reconfigure([.init(0, hasNewKey: true), .init(1), .init(2)]), from: 0)])
     cluster.run(for: .seconds(10))
-    let ledger = try #require(cluster.machines[0].host.application.ledger)
+    let ledger = try #require(cluster.ledgers.first)
     #expect(try ledger.epochMembers()?.seats.map(\.id) == [0, 1, 2])
     #expect(try ledger.validator(0)?.key == cluster.machines[0].laterSigners[0].publicKey)
   }
@@ -48,11 +48,11 @@ struct IncidentTests {
     for size in [1, 8_000] {
       cluster.ask(
         0,
-        .submit(
-          tag: 0,
-          operations: [
-            ByteStore.Operation.put(key: [1], value: Array(repeating: 1, count: size)).bytes
-          ]))
+        .call(
+          ClientCall(
+            .commands([
+              KeyValueStore.Command.put(key: [1], value: Array(repeating: 1, count: size)).bytes
+            ])), tag: 0))
       cluster.approve(.set(["request-byte-limit": 4_096]))
       cluster.run(for: .seconds(20))
     }
@@ -93,7 +93,8 @@ struct IncidentTests {
         of: cluster.genesis, sources: [other.machines[0].disk.remains], scheme: cluster.scheme)
     }
     #expect(!succession.blocks.contains(block))
-    #expect(try Cluster(succeeding: cluster, by: succession).genesis.timestamp <= cluster.now)
+    #expect(
+      try Cluster(succeeding: cluster, by: succession).genesis.timestamp <= Timestamp(cluster.now))
   }
 
   @Test func `a member rejoins an idle network within a minute, which then falls silent`() throws {

@@ -31,9 +31,9 @@ public struct Economy: Equatable, Sendable, CanonicalAsCBOR {
   /// The time for which stake stays slashable after the last epoch in which it voted, measured by
   /// block timestamps. During that time a signature on a false state costs the validator its stake,
   /// so clients may rely on it: see ``trustingPeriod``.
-  public var unstakeDelay: Micros = .seconds(21 * 86_400)
+  public var unstakeDelay: Duration = .seconds(21 * 86_400)
   /// The time at which the emission schedule begins.
-  public var start: Micros = 0
+  public var start: Timestamp = 0
   /// The emission schedule, by ascending time. By default it halves each year, and ends after three.
   public var emission: [Emission] = zip(UInt64(0)..., [100, 50, 25, 0]).map {
     Emission(from: $0 * 31_536_000, perSecond: .tokens($1))
@@ -47,9 +47,9 @@ public struct Economy: Equatable, Sendable, CanonicalAsCBOR {
   /// The reporter's bounty, in basis points of the penalty. The culprit pays it in addition.
   public var whistleblowerShare: UInt64 = 1_000
   /// The age that a reporter's deposit must have to earn the bounty.
-  public var reportDelay: Micros = .minutes(15)
+  public var reportDelay: Duration = .minutes(15)
   /// The time after a settlement in which missing verdicts can be added.
-  public var verdictPeriod: Micros = .minutes(15)
+  public var verdictPeriod: Duration = .minutes(15)
   public var fees = Fees()
   /// The use of slashed stake.
   public var forfeit = Forfeit.burnt
@@ -62,7 +62,7 @@ public struct Economy: Equatable, Sendable, CanonicalAsCBOR {
 
   /// The trusting period for a `LightClient` of this ledger: two thirds of the unstake delay,
   /// which leaves time to prove fraud before the stake is returned.
-  public var trustingPeriod: Micros { unstakeDelay / 3 * 2 }
+  public var trustingPeriod: Duration { unstakeDelay / 3 * 2 }
 
   /// The reward for a claim of this difficulty, before the emission limit. It is monotone in
   /// the difficulty.
@@ -70,15 +70,15 @@ public struct Economy: Equatable, Sendable, CanonicalAsCBOR {
     baseReward.times(difficulty, over: difficultyUnit)
   }
 
-  func second(at time: Micros) -> UInt64 { (time - start).rawValue / 1_000_000 }
+  func second(at time: Timestamp) -> UInt64 { Micros(time - start).rawValue / 1_000_000 }
 
   /// The most that can be issued in the second with this timestamp.
-  public func emissionLimit(at time: Micros) -> Amount {
+  public func emissionLimit(at time: Timestamp) -> Amount {
     emission.last { $0.from <= second(at: time) }?.perSecond ?? 0
   }
 
   /// The rewards that may have been issued up to the end of the second with this timestamp.
-  public func allowance(at time: Micros) -> Amount {
+  public func allowance(at time: Timestamp) -> Amount {
     let end = second(at: time) + 1
     return zip(emission, emission.dropFirst().map(\.from) + [end]).reduce(0) { sum, step in
       sum.tallied(with: step.0.perSecond.times(min(end, step.1) - min(end, step.1, step.0.from)))

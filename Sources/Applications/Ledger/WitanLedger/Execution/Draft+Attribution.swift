@@ -33,20 +33,6 @@ extension Draft {
 }
 
 extension Ledger {
-  /// Sells places among the block's attributions. The fee is kept even if the request is refused,
-  /// and a client that can't pay takes no place.
-  mutating func reserveAttributions(of request: Request, in header: BlockHeader) throws {
-    let count = request.operations.count { LedgerOperation.matches($0, "attribute") }
-    guard count > 0 else { return }
-    guard block.attributions + count <= Self.attributionLimit else { throw LedgerRefusal.crowded }
-    try transact(by: request.client, in: header.height, at: header.timestamp) { [application] tx in
-      let context = application.context(of: tx)
-      try Draft.run(in: &tx) { (draft) throws(LedgerRefusal) in
-        try draft.charge(context.economy.fees.attribution.times(UInt64(count)), in: context)
-      }
-    }
-    block.attributions += count
-  }
 
   /// The maximum number in a block. Verifying one takes as long as hundreds of signatures.
   static let attributionLimit = 16

@@ -53,7 +53,7 @@ extension Draft {
   /// use.
   mutating func useDeposit(
     for operation: LedgerOperation, in context: Context
-  ) throws(LedgerRefusal) -> (since: SequenceNumber, paidAt: Micros, held: Amount) {
+  ) throws(LedgerRefusal) -> (since: SequenceNumber, paidAt: Timestamp, held: Amount) {
     let required = operation.requiredDeposit(context.economy.fees)
     let key = StateKey.deposit(context.client, commitment: operation.commitment(by: context.client))
     let found = try record(key).deposit

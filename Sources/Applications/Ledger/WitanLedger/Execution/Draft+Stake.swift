@@ -100,7 +100,7 @@ extension Draft {
 
 extension Validator {
   /// Starts the delay of withdrawals that no longer back a vote.
-  mutating func release(power: VotingPower?, after delay: Micros, at timestamp: Micros) {
+  mutating func release(power: VotingPower?, after delay: Duration, at timestamp: Timestamp) {
     guard power ?? 0 <= VotingPower(stake.units) else { return }
     for index in leaving.indices where leaving[index].due == nil {
       leaving[index].due = timestamp + delay

@@ -16,61 +16,36 @@ extension Ledger {
   public mutating func execute(
     _ requests: [Request], in header: BlockHeader
   ) throws(LedgerRefusal) -> [LedgerReceipt] {
-    let before = state
-    begin(requests, in: header)
-    let receipts = requests.compactMap { LedgerReceipt(apply($0, in: header)) }
-    end(header)
-    do { try state.commit() } catch {
-      state = before
-      events = []
-      transition = nil
-      throw .unreadable
-    }
-    return receipts
+    try execute(BlockInput(header, requests: requests))
   }
 
-  /// Detects double spends before the first request runs: if an account uses one nonce for two
-  /// different operations within a block, both are refused.
-  public mutating func begin(_ requests: [Request], in header: BlockHeader) {
-    block = (leavesTransitions ? state : nil, 0, [])
+  /// The same for a block that may follow a change of the network.
+  @discardableResult
+  public mutating func execute(_ block: BlockInput) throws(LedgerRefusal) -> [LedgerReceipt] {
+    events = []
     transition = nil
-    if leavesTransitions { state.beginTransaction() }
-    var seen: [AccountNonce: LedgerOperation] = [:]
-    var found: [Event] = []
-    let counts = Dictionary(requests.map { ($0.client, $0.operations.count) }, uniquingKeysWith: +)
-    for request in requests where counts[request.client] != 1 {
-      for operation in (try? Self.operations(of: request)) ?? [] {
-        guard let nonce = operation.spends else { continue }
-        let used = AccountNonce(account: request.client, nonce: nonce)
-        guard let other = seen.updateValue(operation, forKey: used), other != operation,
-          block.conflicts.insert(used).inserted
-        else { continue }
-        found.append(.doubleSpent(request.client, nonce: nonce))
-      }
+    var after = state
+    if leavesTransitions { after.beginTransaction() }
+    var deployment = Deployment(application, state: after)
+    let output = deployment.execute(block)
+    after = deployment.state
+    let changes = leavesTransitions ? after.endTransaction(keeping: true) : nil
+    do { try after.commit() } catch { throw .unreadable }
+    if let changes {
+      transition = try? StateTransition(
+        height: block.header.height, from: state, changes: changes,
+        chain: network?.genesis.digest ?? .zero)
     }
-    let installed = records(beginningEpochOf: header)
-    let members = appointed.take() ?? []
-    events = found
-    _ = try? transact(by: PublicKey(), in: header.height, at: header.timestamp) { tx in
-      for event in found { tx.emit(event) }
-      for (key, record) in installed { tx[key.row] = record }
-      // A change of the network may have added members, or replaced their keys.
-      for member in members {
-        var validator =
-          tx[StateKey.validator(member.id).row].validator
-          ?? Validator(id: member.id, key: member.key, owner: member.key)
-        validator.key = member.key
-        tx[StateKey.validator(member.id).row] = .validator(validator)
-        tx[StateKey.validatorKey(member.key).row] = .name(member.id)
-      }
-    }
+    state = after
+    events = output.events(of: Rules.self)
+    return output.replies.compactMap { LedgerReceipt($0) }
   }
-
-  public mutating func appoint(_ members: [Member]) { appointed = members }
 
   /// The changes in the first block of an epoch. Its members follow from the state that the last
   /// checkpoint certified, unless a change of the network began it.
-  private func records(beginningEpochOf header: BlockHeader) -> [(StateKey, Record)] {
+  fileprivate func records(beginningEpochOf header: BlockHeader, appointed: [Member]?) -> [(
+    StateKey, Record
+  )] {
     guard let former = try? epochMembers(), header.epoch > former.epoch else { return [] }
     let next =
       (appointed ?? nextMembers).map { EpochMembers(epoch: header.epoch, members: $0) }
@@ -86,23 +61,65 @@ extension Ledger {
     return records
   }
 
-  /// Runs a request. ``LedgerReceipt`` reads the reply.
-  public mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] {
-    do { try reserveAttributions(of: request, in: header) } catch {
-      return CallResult.failure((try? CBOR.encode(LedgerRefusal(error))) ?? []).encoded
+}
+
+extension Ledger.Rules: BlockPolicy {
+  public mutating func begin(_ block: BlockInput, in tx: inout Transaction) {
+    findDoubleSpends(in: block.requests, &tx)
+    let records = Ledger(self, tx.state).records(
+      beginningEpochOf: block.header, appointed: block.change?.members)
+    for (key, record) in records { tx[key.row] = record }
+    guard let (members, parameters) = block.change else { return }
+    // A change of the network may have added members, or replaced their keys.
+    for member in members {
+      var validator =
+        tx[StateKey.validator(member.id).row].validator
+        ?? Validator(id: member.id, key: member.key, owner: member.key)
+      validator.key = member.key
+      tx[StateKey.validator(member.id).row] = .validator(validator)
+      tx[StateKey.validatorKey(member.key).row] = .name(member.id)
     }
-    let (reply, emitted) = execute(request, in: header)
-    events += emitted
-    return reply
+    // Votes before this block may have been right or wrong by other proof rules.
+    if let first = network?.genesis.parameters,
+      first.solver != parameters.solver || first.claimBudget != parameters.claimBudget
+        || tx[StateKey.rulesChange.row] != nil
+    {
+      tx[StateKey.rulesChange.row] = .mark(block.header.height)
+    }
   }
 
-  public mutating func end(_ header: BlockHeader) {
-    guard let before = block.before.take() else { return }
-    transition = try? StateTransition(
-      height: header.height, from: before, changes: state.endTransaction(keeping: true),
-      chain: network?.genesis.digest ?? .zero)
-    // The next transition then hashes only its own changes.
-    try? state.commit()
+  /// If an account uses one nonce for two different operations within a block, both are refused.
+  private mutating func findDoubleSpends(in requests: [Request], _ tx: inout Transaction) {
+    var seen: [AccountNonce: LedgerOperation] = [:]
+    let counts = Dictionary(requests.map { ($0.client, $0.operations.count) }, uniquingKeysWith: +)
+    for request in requests where counts[request.client] != 1 {
+      for operation in (try? Ledger.operations(of: request)) ?? [] {
+        guard let nonce = operation.spends else { continue }
+        let used = AccountNonce(account: request.client, nonce: nonce)
+        guard let other = seen.updateValue(operation, forKey: used), other != operation,
+          conflicts.insert(used).inserted
+        else { continue }
+        tx.emit(.doubleSpent(request.client, nonce: nonce))
+      }
+    }
+  }
+
+  /// Sells places among the block's attributions. The fee is kept even if the request is refused,
+  /// and a client that can't pay takes no place.
+  public mutating func charge(_ request: Request, in tx: inout Transaction) throws(LedgerRefusal) {
+    let count = request.operations.count { LedgerOperation.matches($0, "attribute") }
+    guard count > 0 else { return }
+    guard attributions + count <= Ledger.attributionLimit else { throw .crowded }
+    let context = context(of: tx)
+    try Draft.run(in: &tx) { (draft) throws(LedgerRefusal) in
+      try draft.charge(context.economy.fees.attribution.times(UInt64(count)), in: context)
+    }
+    attributions += count
+  }
+
+  /// An idle network makes blocks until a change of stakes has taken effect.
+  public func deadline(in state: Snapshot) -> Timestamp? {
+    network?.genesis.parameters.epochLength ?? 0 > 0 && nextMembers(in: state) != nil ? 0 : nil
   }
 }
 
@@ -114,15 +131,27 @@ struct AccountNonce: Hashable, Sendable {
 extension Ledger {
   /// The ledger's commands and table. Its client is an `ApplicationClient<Ledger.Rules>`.
   public struct Rules: ReplicatedApplication {
-    public static let name = "ledger"
-
     public static let records = Table<StateKey, Record>("r", .public)
     /// A refused operation pays nothing for the signatures that it had verified.
-    public static let sharesRequests = false
+    public static let settings = Settings(name: "ledger", sharesRequests: false)
 
-    let economy: Economy
+    let founding: LedgerGenesis
     let network: Network?
-    let conflicts: Set<AccountNonce>
+    /// The double spends of the present block, and its attributions, including refused ones.
+    var conflicts: Set<AccountNonce> = []
+    var attributions = 0
+
+    /// The first state doesn't depend on the network, whose genesis names that state.
+    public init(_ founding: LedgerGenesis, network: Network? = nil) {
+      self.founding = founding
+      self.network = network
+    }
+
+    var economy: Economy { founding.economy }
+
+    public func start(in tx: inout Transaction) throws { try Draft.run(in: &tx, founding.write) }
+
+    public func nextMembers(in state: Snapshot) -> [Member]? { Ledger(self, state).nextMembers }
 
     public func apply(_ operation: LedgerOperation, in tx: inout Transaction) throws(LedgerRefusal)
       -> Done
@@ -148,8 +177,11 @@ extension Ledger {
     }
   }
 
-  public var application: Rules {
-    Rules(economy: economy, network: network, conflicts: block.conflicts)
+  /// The rules, without what they need only for the first state.
+  var application: Rules {
+    var founding = LedgerGenesis()
+    founding.economy = economy
+    return Rules(founding, network: network)
   }
 }
 
@@ -157,7 +189,7 @@ extension Ledger {
 struct Context {
   let client: PublicKey
   let height: SequenceNumber
-  let timestamp: Micros
+  let timestamp: Timestamp
   let economy: Economy
   let network: Ledger.Network?
 

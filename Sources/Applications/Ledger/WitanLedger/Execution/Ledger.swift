@@ -1,8 +1,8 @@
 import Witan
 import WitanProofs
 
-/// The ledger: accounts, stakes, claims, rewards and slashing. It runs in replicas, or standalone
-/// in one process.
+/// The ledger: accounts, stakes, claims, rewards and slashing. Replicas run its ``Rules``.
+/// This type reads its state, and executes blocks in one process.
 ///
 /// ```swift
 /// var ledger = try Ledger(ledgerGenesis)
@@ -18,19 +18,12 @@ public struct Ledger: Sendable {
   public struct Network: Sendable {
     public let genesis: Genesis
     public let scheme: SignatureScheme
-    /// Judges claims before a vote. Without it, no request with a claim is admitted.
-    public let examiner: BlockExaminer?
+    /// Checks claims, apart from what the solver decides.
+    public let examiner: BlockExaminer
 
-    /// A network without claims.
-    public init(genesis: Genesis, scheme: SignatureScheme = .ed25519) {
-      self.genesis = genesis
-      self.scheme = scheme
-      examiner = nil
-    }
-
-    /// A network whose replicas judge claims. Its parameters must name a solver.
+    /// For claims, the parameters must name a solver.
     public init(
-      genesis: Genesis, scheme: SignatureScheme = .ed25519, adjudicator: some Adjudicator,
+      genesis: Genesis, scheme: SignatureScheme = .ed25519,
       blockBudget: UInt64 = ProofRules().blockBudget
     ) {
       self.genesis = genesis
@@ -39,7 +32,6 @@ public struct Ledger: Sendable {
         rules: ProofRules(claimBudget: genesis.parameters.claimBudget, blockBudget: blockBudget),
         chain: genesis.digest,
         scheme: scheme,
-        adjudicator: adjudicator,
         reading: LedgerOperation.claim(in:))
     }
   }
@@ -70,13 +62,8 @@ public struct Ledger: Sendable {
   public internal(set) var events: [Event] = []
   /// Whether each block records a verifiable ``StateTransition``.
   public var leavesTransitions = false
-  /// The members of the epoch that the next block begins, if the ledger didn't choose them.
-  var appointed: [Member]?
   /// The transition of the last block, if they are recorded.
   public internal(set) var transition: StateTransition?
-  /// The current block's first state if transitions are recorded, its attributions, including refused
-  /// ones, and its double spends.
-  var block: (before: StateMap?, attributions: Int, conflicts: Set<AccountNonce>) = (nil, 0, [])
 
   /// Opens an existing state.
   public init(state: StateMap, network: Network? = nil) throws(LedgerRefusal) {
@@ -88,6 +75,25 @@ public struct Ledger: Sendable {
     }
     self.economy = economy
   }
+
+  /// The ledger that a host runs, with the events of its last block; nil for another application.
+  public init?(_ deployment: Deployment) {
+    guard let rules = deployment.application as? Rules else { return nil }
+    self.init(rules, deployment.snapshot)
+    events = deployment.output.events(of: Rules.self)
+  }
+
+  init(_ rules: Rules, _ snapshot: Snapshot) {
+    state = snapshot.map
+    economy = rules.economy
+    network = rules.network
+  }
+
+  /// The rules with this state, as a host runs them.
+  public var deployment: Deployment { Deployment(application, state: state) }
+
+  /// Commits to the whole state. Zero if the state is damaged.
+  public var root: Digest { (try? state.root) ?? .zero }
 
   static func record(_ key: StateKey, in state: StateMap) throws(LedgerRefusal) -> Record? {
     do {

@@ -34,32 +34,33 @@ public struct LedgerGenesis: Sendable {
 extension Ledger {
   /// Creates the initial state; throws for duplicate names or keys, and if a limit is exceeded.
   public init(_ ledgerGenesis: LedgerGenesis, network: Network? = nil) throws(LedgerRefusal) {
-    guard ledgerGenesis.economy.fault == nil, ledgerGenesis.seats.count <= EpochMembers.limit else {
+    let rules = Rules(ledgerGenesis, network: network)
+    do { self.init(rules, try Deployment(rules).snapshot) } catch { throw LedgerRefusal(error) }
+  }
+}
+
+extension LedgerGenesis {
+  func write(_ draft: inout Draft) throws(LedgerRefusal) {
+    guard economy.fault == nil, seats.count <= EpochMembers.limit else {
       throw .malformed
     }
-    economy = ledgerGenesis.economy
-    self.network = network
-    state = StateMap()
-    func write(_ draft: inout Draft) throws(LedgerRefusal) {
-      var supply = Supply()
-      try draft.set(.economy, .economy(ledgerGenesis.economy))
-      for (key, amount) in ledgerGenesis.balances {
-        try draft.pay(amount, to: key)
-        supply.issued = try supply.issued.plus(amount)
-      }
-      for seat in ledgerGenesis.seats {
-        var validator = try draft.addValidator(seat.id, key: seat.key, owner: seat.owner)
-        validator.stake = seat.stake
-        // An owner needs an account to send requests.
-        try draft.pay(0, to: seat.owner)
-        supply.issued = try supply.issued.plus(seat.stake)
-        try draft.set(.validator(seat.id), .validator(validator))
-      }
-      try draft.set(.roster, .roster(ledgerGenesis.seats.map(\.id).sorted()))
-      try draft.set(
-        .epochMembers, .epochMembers(EpochMembers(epoch: 0, members: ledgerGenesis.members)))
-      try draft.set(.supply, .supply(supply))
+    var supply = Supply()
+    try draft.set(.economy, .economy(economy))
+    for (key, amount) in balances {
+      try draft.pay(amount, to: key)
+      supply.issued = try supply.issued.plus(amount)
     }
-    do { try start { try Draft.run(in: &$0, write) } } catch { throw LedgerRefusal(error) }
+    for seat in seats {
+      var validator = try draft.addValidator(seat.id, key: seat.key, owner: seat.owner)
+      validator.stake = seat.stake
+      // An owner needs an account to send requests.
+      try draft.pay(0, to: seat.owner)
+      supply.issued = try supply.issued.plus(seat.stake)
+      try draft.set(.validator(seat.id), .validator(validator))
+    }
+    try draft.set(.roster, .roster(seats.map(\.id).sorted()))
+    try draft.set(
+      .epochMembers, .epochMembers(EpochMembers(epoch: 0, members: members)))
+    try draft.set(.supply, .supply(supply))
   }
 }

@@ -31,7 +31,7 @@ public struct Supply: Equatable, Sendable, Canonical {
   /// Deposits that weren't returned, and shares of rewards that weren't earned.
   public var held: Amount = 0
   /// The timestamp of the latest reward, and the rewards of that second.
-  public var rewardedAt: Micros = 0
+  public var rewardedAt: Timestamp = 0
   public var recent: Amount = 0
 
   public init() {}

@@ -4,7 +4,7 @@ import Witan
 public struct Deposit: Equatable, Sendable, CanonicalAsCBOR {
   /// The block of the first payment, and its timestamp.
   public let height: SequenceNumber
-  public let time: Micros
+  public let time: Timestamp
   /// The sum of all payments.
   public internal(set) var amount: Amount = 0
   /// Whether the operation has run.

@@ -7,14 +7,14 @@ public struct Validator: Equatable, Sendable, Canonical {
     /// The amount, which can be slashed until it is paid out.
     public var amount: Amount
     /// The block timestamp from which it can be paid out; nil while it still backs a vote.
-    public var due: Micros?
+    public var due: Timestamp?
 
     public func encode(to writer: inout ByteWriter) {
       writer.write(amount)
       writer.write(due)
     }
 
-    public init(amount: Amount, due: Micros?) {
+    public init(amount: Amount, due: Timestamp?) {
       self.amount = amount
       self.due = due
     }

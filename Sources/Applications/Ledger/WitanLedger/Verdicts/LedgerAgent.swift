@@ -6,29 +6,30 @@ import WitanProofs
 /// Each operation is tried on a copy of the ledger, and sent again until the ledger has no use for it.
 /// The agent therefore needs no replies, and doesn't repeat what another validator has reported.
 public struct LedgerAgent: Sendable {
-  private var waiting: [(operation: LedgerOperation, due: Micros, retry: Micros, expiry: Micros)] =
-    []
+  private var waiting:
+    [(operation: LedgerOperation, due: Timestamp, retry: Duration, expiry: Timestamp)] =
+      []
   /// A report whose block is being judged. A later request would replace it.
-  private var awaited: (vote: FalseVote, until: Micros)?
+  private var awaited: (vote: FalseVote, until: Timestamp)?
 
   /// After many verdicts it gathers the next ones for longer, because each request may cost a block.
-  private var restsUntil: Micros = 0
-  private let batchDelay: Micros
+  private var restsUntil: Timestamp = 0
+  private let batchDelay: Duration
 
   private static let limit = 16_384
 
   /// `batchDelay` is the longest time for which it gathers verdicts under load.
-  public init(batchDelay: Micros = .seconds(4)) { self.batchDelay = batchDelay }
+  public init(batchDelay: Duration = .seconds(4)) { self.batchDelay = batchDelay }
 
   /// Adds an operation that is due at a time of day, and given up an hour later.
-  public mutating func add(_ operation: LedgerOperation, at time: Micros) {
+  public mutating func add(_ operation: LedgerOperation, at time: Timestamp) {
     if waiting.count == Self.limit { waiting.removeFirst(Self.limit / 16) }
     waiting.append((operation, time, .seconds(2), time + .hours(1)))
   }
 
   /// The operations of the validator's next request; none if nothing is due. A report travels alone, since
   /// another one may come first, and a refusal rolls back the whole request.
-  public mutating func nextRequest(by client: PublicKey, to ledger: Ledger, at now: Micros)
+  public mutating func nextRequest(by client: PublicKey, to ledger: Ledger, at now: Timestamp)
     -> [LedgerOperation]
   {
     if let awaited, now < awaited.until, !ledger.hasPunished(awaited.vote) { return [] }
@@ -80,10 +81,10 @@ extension Ledger {
   }
 
   fileprivate mutating func attempt(
-    _ operation: LedgerOperation, by client: PublicKey, at now: Micros
+    _ operation: LedgerOperation, by client: PublicKey, at now: Timestamp
   ) -> LedgerRefusal? {
     do {
-      try transact(by: client, in: 0, at: now) { [application] in
+      try application.transact(on: &state, by: client, at: now) { [application] in
         _ = try application.apply(operation, in: &$0)
       }
       return nil

@@ -120,7 +120,7 @@ public struct SettledClaim: Equatable, Sendable, CanonicalAsCBOR {
   public let outcome: ClaimOutcome
   /// The block in which it was settled.
   public let height: SequenceNumber
-  public let time: Micros
+  public let time: Timestamp
   /// The epoch whose members share the reward.
   public let epoch: Epoch
   /// The reward for all members together.

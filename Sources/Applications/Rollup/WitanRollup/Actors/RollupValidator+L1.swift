@@ -54,7 +54,8 @@ extension RollupValidator {
     if let claims = session?.claims, !claims.isEmpty, let last = session.take()?.sent.last {
       let signed = claims.map { SignedClaim($0, author: signer, chain: state.chain) }
       let block = ProofBlock(
-        previous: last.archive, timestamp: now, claims: signed, proposer: signer, chain: state.chain
+        previous: last.archive, timestamp: Timestamp(now), claims: signed, proposer: signer,
+        chain: state.chain
       )
       return [.processProvenBlock(last.number, archive: last.archive, proof: EpochProof(block))]
     }

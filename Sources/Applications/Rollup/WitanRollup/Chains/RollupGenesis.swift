@@ -39,7 +39,7 @@ public struct RollupGenesis: Hashable, Sendable, CanonicalAsCBOR {
   }
 
   public func contracts(
-    judgedBy adjudicator: any Adjudicator = Judge(), scheme: SignatureScheme = .ed25519
+    scheme: SignatureScheme = .ed25519
   ) throws(ContractRefusal) -> Contracts {
     var genesis = Contracts.Genesis()
     genesis.validators = validators.map { ($0, Self.stake) }
@@ -49,6 +49,6 @@ public struct RollupGenesis: Hashable, Sendable, CanonicalAsCBOR {
     genesis.randomness = chain
     return try Contracts(
       rules(), genesis: genesis,
-      network: .init(chain: chain, scheme: scheme, adjudicator: adjudicator))
+      network: .init(chain: chain, scheme: scheme))
   }
 }

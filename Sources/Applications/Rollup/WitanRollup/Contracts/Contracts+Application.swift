@@ -1,10 +1,9 @@
 import Witan
 import WitanLedger
+import WitanProofs
 
 /// The calls and tables of the contracts. Their client is an `ApplicationClient<L1>`.
 public struct L1: ReplicatedApplication {
-  public static let name = "rollup"
-
   public static let clock = Row<L1Block>("clock", .public)
   public static let head = Row<ChainHead>("head", .public)
   public static let treasury = Row<Treasury>("treasury", .public)
@@ -21,9 +20,10 @@ public struct L1: ReplicatedApplication {
   static let rounds = Table<SlotNumber, SlotRound>("rounds", .public)
   static let proposals = Table<UInt64, Proposal>("proposals", .public)
   /// A refused call pays nothing for the signatures and proofs that it had verified.
-  public static let sharesRequests = false
+  public static let settings = Settings(name: "rollup", sharesRequests: false)
 
   let rules: RollupRules
+  let genesis: Contracts.Genesis
   let network: Contracts.Network
 
   public func apply(_ call: ContractCall, in tx: inout Transaction) throws(ContractRefusal) -> Done
@@ -71,23 +71,42 @@ public struct L1Status: Codable, Sendable {
 }
 
 /// A cluster as an L1 chain: its blocks are L1 blocks, and requests are transactions of their signers.
-extension Contracts: Deployment {
-  public var application: L1 { L1(rules: rules, network: network) }
-
-  public mutating func begin(_ requests: [Request], in header: BlockHeader) {
-    _ = try? begin(L1Block(header))
+extension L1: BlockPolicy {
+  public func begin(_ block: BlockInput, in tx: inout Transaction) throws {
+    try run(in: &tx) { (draft) throws(ContractRefusal) in try draft.begin(L1Block(block.header)) }
   }
 
-  /// L1 has no fees, so it serves only keys with a role or with tokens. A withdrawn stake leaves an account.
-  public func isPaid(_ request: Request) -> Bool {
-    let key = request.client
-    return rules.owners.contains(key) || key == rules.slasher || stake(of: key) != nil
-      || snapshot[L1.accounts[key]] != nil
-  }
+  /// L1 has no fees.
+  public func charge(_ request: Request, in tx: inout Transaction) throws(ContractRefusal) {}
 
   /// Each epoch needs a block that draws its committee.
-  public var deadline: Micros? {
-    rules.timetable.start(of: rules.timetable.firstSlot(of: head.nextEpoch))
+  public func deadline(in state: Snapshot) -> Timestamp? {
+    state[L1.head].map {
+      Timestamp(rules.timetable.start(of: rules.timetable.firstSlot(of: $0.nextEpoch)))
+    }
+  }
+}
+
+extension L1: AdmissionPolicy {
+  /// Without fees, L1 serves only keys with a role or with tokens. A withdrawn stake leaves an account.
+  public func isPaid(_ request: Request, in state: Snapshot) -> Bool {
+    let key = request.client
+    return rules.owners.contains(key) || key == rules.slasher || state[L1.stakes[key]] != nil
+      || state[L1.accounts[key]] != nil
+  }
+
+  public func admits(_ request: Request, in state: Snapshot) -> Bool { true }
+
+  public func validate(_ block: Block, in state: Snapshot) -> Verdict { .valid }
+
+  public func makeQueue() -> any RequestQueue { ClientTurns() }
+}
+
+extension L1: ProofPolicy {
+  /// The claims of an epoch's proof. Execution checks that they are those of the pending blocks.
+  public func claims(for call: ContractCall) -> [Claim] {
+    guard case .processProvenBlock(_, _, let proof) = call else { return [] }
+    return proof.block.claims.map(\.claim)
   }
 }
 
@@ -102,7 +121,7 @@ extension ContractRefusal {
 
   init(_ error: any Error) {
     switch error as? Aborted {
-    case .malformed: self = .malformed
+    case .malformed, .unexpected: self = .malformed
     case .unwritable: self = .tooLarge
     default: self = error as? Self ?? .unreadable
     }
@@ -111,6 +130,6 @@ extension ContractRefusal {
 
 extension L1Block {
   public init(_ header: BlockHeader) {
-    self.init(height: L1Height(header.height.rawValue), time: header.timestamp)
+    self.init(height: L1Height(header.height.rawValue), time: Micros(header.timestamp))
   }
 }

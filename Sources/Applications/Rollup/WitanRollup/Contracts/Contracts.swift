@@ -19,14 +19,8 @@ public struct Contracts: Sendable {
     /// Verified lottery scores, shared by all replicas in a process.
     let scores = VerificationCache()
 
-    /// Creates a network. By default each claim is judged once and cached.
-    public init(
-      chain: Digest, scheme: SignatureScheme,
-      adjudicator: any Adjudicator = CachingAdjudicator(Judge())
-    ) {
-      examiner = BlockExaminer(
-        rules: ProofRules(), chain: chain, scheme: scheme,
-        adjudicator: adjudicator)
+    public init(chain: Digest, scheme: SignatureScheme) {
+      examiner = BlockExaminer(rules: ProofRules(), chain: chain, scheme: scheme)
     }
 
     public var chain: Digest { examiner.chain }
@@ -50,17 +44,65 @@ public struct Contracts: Sendable {
     public init() {}
   }
 
-  public var state = StateMap()
-  public let rules: RollupRules
-  public let network: Network
+  public var state: StateMap
+  /// The rules that the nodes of L1 run.
+  public let application: L1
+  /// Judges claims in ``perform(_:from:)``, as the replicas of L1 do before they vote. Nil trusts all claims.
+  public var adjudicator: (any Adjudicator)? = CachingAdjudicator(Judge())
+  public var rules: RollupRules { application.rules }
+  public var network: Network { application.network }
+  public var snapshot: Snapshot { Snapshot(state) }
+  /// Commits to the whole state. Zero if the state is damaged.
+  public var root: Digest { (try? state.root) ?? .zero }
 
   /// Creates the initial state. Throws if the rules are invalid or a limit is exceeded.
-  public init(
-    _ rules: RollupRules, genesis: Genesis, network: Network
-  ) throws(ContractRefusal) {
+  public init(_ rules: RollupRules, genesis: Genesis, network: Network) throws(ContractRefusal) {
+    application = L1(rules: rules, genesis: genesis, network: network)
+    do { state = try Deployment(application).state } catch { throw ContractRefusal(error) }
+  }
+
+  /// The contracts that a host runs; nil for another application.
+  public init?(_ deployment: Deployment) {
+    guard let application = deployment.application as? L1 else { return nil }
+    self.application = application
+    state = deployment.state
+  }
+
+  mutating func change(
+    in block: L1Block, _ body: (inout ContractDraft) throws(ContractRefusal) -> Void
+  ) throws(ContractRefusal) -> [ContractEvent] {
+    let application = application
+    let height = SequenceNumber(block.height.rawValue)
+    do {
+      return try application.transact(on: &state, in: height, at: Timestamp(block.time)) {
+        try application.run(in: &$0, body)
+      }
+    } catch { throw ContractRefusal(error) }
+  }
+
+  /// Starts an L1 block.
+  @discardableResult
+  public mutating func begin(_ block: L1Block) throws(ContractRefusal) -> [ContractEvent] {
+    try change(in: block) { (draft) throws(ContractRefusal) in
+      try draft.begin(block)
+    }
+  }
+
+  /// Executes calls of a sender atomically.
+  public mutating func perform(
+    _ calls: [ContractCall], from sender: PublicKey
+  ) throws(ContractRefusal) -> [ContractEvent] {
+    let claims = calls.flatMap(application.claims)
+    return try change(in: clock) { [adjudicator] (draft) throws(ContractRefusal) in
+      for call in calls { try draft.perform(call, from: sender) }
+      guard adjudicator?.rulings(on: claims).allSatisfy(\.isProved) ?? true else { throw .badProof }
+    }
+  }
+}
+
+extension L1 {
+  public func start(in tx: inout Transaction) throws(ContractRefusal) {
     guard rules.fault == nil else { throw .malformed }
-    self.rules = rules
-    self.network = network
     var head = ChainHead()
     var treasury = Treasury()
     var registry = Registry()
@@ -78,65 +120,38 @@ public struct Contracts: Sendable {
     guard Set(genesis.validators.map(\.key)).count == genesis.validators.count,
       Set(genesis.balances.map(\.key)).count == genesis.balances.count
     else { throw .duplicateKey }
-    do {
-      try start { tx in
-        tx[L1.clock] = L1Block(height: 0, time: 0)
-        tx[L1.head] = head
-        tx[L1.treasury] = treasury
-        tx[L1.registry] = registry
-        tx[L1.seed] = NextSeed(value: genesis.randomness)
-        for (key, amount) in genesis.balances {
-          tx[L1.accounts[key], default: L1Account()].balance = amount
-        }
-        for (index, (key, stake)) in zip(UInt64(0)..., genesis.validators) {
-          guard stake >= rules.minimumStake else { throw ContractRefusal.belowMinimum }
-          guard stake <= rules.maximumStake else { throw ContractRefusal.aboveMaximum }
-          tx[L1.stakes[key]] = StakeRecord(
-            amount: stake, state: .active(index: index), lastSeen: 0,
-            id: ReplicaID(UInt32(clamping: index)))
-          tx[L1.seats[index]] = key
-        }
-      }
-      try begin(clock)
-      try state.commit()
-    } catch { throw ContractRefusal(error) }
-  }
-
-  mutating func change(
-    in block: L1Block, _ body: (inout ContractDraft) throws(ContractRefusal) -> Void
-  ) throws(ContractRefusal) -> [ContractEvent] {
-    let application = application
-    let height = SequenceNumber(block.height.rawValue)
-    do {
-      return try transact(by: PublicKey(), in: height, at: block.time) {
-        try application.run(in: &$0, body)
-      }
-    } catch { throw ContractRefusal(error) }
-  }
-
-  /// Starts an L1 block: draws the committee in the first block of an epoch, from the state before
-  /// it, then settles passed deadlines.
-  @discardableResult
-  public mutating func begin(_ block: L1Block) throws(ContractRefusal) -> [ContractEvent] {
-    try change(in: block) { (draft) throws(ContractRefusal) in
-      try draft.drawCommittee(of: draft.rules.timetable.epoch(at: block.time))
-      let past = try draft.slot()
-      draft.tx[L1.clock] = block
-      try draft.settle(since: past)
+    tx[L1.clock] = L1Block(height: 0, time: 0)
+    tx[L1.head] = head
+    tx[L1.treasury] = treasury
+    tx[L1.registry] = registry
+    tx[L1.seed] = NextSeed(value: genesis.randomness)
+    for (key, amount) in genesis.balances {
+      tx[L1.accounts[key], default: L1Account()].balance = amount
     }
-  }
-
-  /// Executes calls of a sender atomically.
-  public mutating func perform(
-    _ calls: [ContractCall], from sender: PublicKey
-  ) throws(ContractRefusal) -> [ContractEvent] {
-    try change(in: clock) { (draft) throws(ContractRefusal) in
-      for call in calls { try draft.perform(call, from: sender) }
+    for (index, (key, stake)) in zip(UInt64(0)..., genesis.validators) {
+      guard stake >= rules.minimumStake else { throw .belowMinimum }
+      guard stake <= rules.maximumStake else { throw .aboveMaximum }
+      tx[L1.stakes[key]] = StakeRecord(
+        amount: stake, state: .active(index: index), lastSeen: 0,
+        id: ReplicaID(UInt32(clamping: index)))
+      tx[L1.seats[index]] = key
+    }
+    try run(in: &tx) { (draft) throws(ContractRefusal) in
+      try draft.begin(L1Block(height: 0, time: 0))
     }
   }
 }
 
 extension ContractDraft {
+  /// Draws the committee in the first block of an epoch, from the state before it, and then settles
+  /// passed deadlines.
+  mutating func begin(_ block: L1Block) throws(ContractRefusal) {
+    try drawCommittee(of: rules.timetable.epoch(at: block.time))
+    let past = try slot()
+    tx[L1.clock] = block
+    try settle(since: past)
+  }
+
   /// Settles the deadlines that passed since the last L1 block.
   fileprivate mutating func settle(since past: SlotNumber) throws(ContractRefusal) {
     let now = try slot()

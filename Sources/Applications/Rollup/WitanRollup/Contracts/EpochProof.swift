@@ -75,7 +75,7 @@ public struct EpochStatement: Hashable, Sendable {
 /// A proof of an epoch: a `ProofBlock` that claims the conservation of value for its blocks.
 ///
 /// It refers to the archive of the last block, so it can't be reused for other blocks with the same
-/// amounts. The contract refuses it if the adjudicator finds a reproducible fault.
+/// amounts. The replicas of L1 judge its claims before they vote.
 public struct EpochProof: Hashable, Sendable, CodableAsBytes {
   /// The claims, signed by the prover.
   public let block: ProofBlock
@@ -85,15 +85,14 @@ public struct EpochProof: Hashable, Sendable, CodableAsBytes {
     _ statement: EpochStatement, archive: Digest, at time: Micros, by signer: Signer, chain: Digest
   ) throws(Malformed) {
     block = ProofBlock(
-      previous: archive, timestamp: time,
+      previous: archive, timestamp: Timestamp(time),
       claims: try statement.claims.map { SignedClaim($0, author: signer, chain: chain) },
       proposer: signer, chain: chain)
   }
 
   public init(_ block: ProofBlock) { self.block = block }
 
-  /// Whether the proof is for this statement, signed by its prover, and confirmed by the
-  /// adjudicator.
+  /// Whether the proof is for this statement, and signed by its prover.
   func verifies(
     _ statement: EpochStatement, archive: Digest, before examiner: BlockExaminer
   ) -> Bool {
@@ -101,9 +100,8 @@ public struct EpochProof: Hashable, Sendable, CodableAsBytes {
       block.claims.map(\.claim) == claims,
       block.claims.allSatisfy({ $0.author == block.proposer })
     else { return false }
-    // This runs during execution, where a crash of one machine's solver must not change the
-    // result. The signatures were verified before the solver ran, and `holds` decides the same.
-    return examiner.examine(block).fault?.isReproducible != true
+    return block.isSigned(chain: examiner.chain, scheme: examiner.scheme)
+      && examiner.screen(block.claims) == nil
   }
 
   public func encode(to writer: inout ByteWriter) { writer.write(block) }

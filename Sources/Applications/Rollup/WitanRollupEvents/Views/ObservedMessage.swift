@@ -14,7 +14,7 @@ public struct ObservedMessage: Hashable, Sendable {
   public let time: Micros
   public let way: Way
   /// The number of hops from its author.
-  public let hops: UInt16
+  public let hops: Int
   /// The peer that forwarded it, if recorded.
   public let relay: NodeID
 
@@ -22,7 +22,7 @@ public struct ObservedMessage: Hashable, Sendable {
     author = event.actor
     time = event.time
     way = EventKinds.arrivals.contains(event.kind) ? .received : .made
-    hops = way == .received ? event.hops : 0
+    hops = way == .received ? event.count : 0
     relay = way == .received ? NodeID(Int(truncatingIfNeeded: event.value)) : .noNode
   }
 }

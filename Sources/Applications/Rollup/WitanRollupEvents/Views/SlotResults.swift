@@ -59,7 +59,7 @@ public struct SlotResults: EventView {
   public mutating func add(_ event: Event) {
     switch event.kind {
     case .epochStart: epoch = event.value
-    case .committeeSelected: committee = Int(event.hops)
+    case .committeeSelected: committee = event.count
     case .slotStart:
       change(event) {
         $0.start = event.time

@@ -50,7 +50,7 @@ public struct Timeline: Sendable {
 
   /// Updates the timeline; returns an entry if the event belongs to it.
   public mutating func add(_ event: Event) -> Entry? {
-    if event.kind == .committeeSelected { committee = Int(event.hops) }
+    if event.kind == .committeeSelected { committee = event.count }
     if let slots, event.slot == Event.noSlot || !slots.contains(event.slot) { return nil }
     if let validator {
       guard event.concerns(validator) || EventKinds.known.contains(event.kind) else { return nil }

@@ -53,7 +53,7 @@ public struct ValidatorView: EventView {
     case .provenBlock: learn(event.value, \.proven)
     case .finalisedBlock: learn(event.value, \.finalised)
     case .partitionChanged:
-      partition = Partition(parts: Int(event.hops), largest: event.value)
+      partition = Partition(parts: event.count, largest: event.value)
     case .nodeOffline where event.subject == validator: change(false, at: event.time)
     case .nodeOnline where event.subject == validator: change(true, at: event.time)
     case .nodeSynced where event.subject == validator: isCatchingUp = false

@@ -117,7 +117,7 @@ extension SlotHistory.Record {
       if event.actor == proposer { arrivals.append(event.time) }
     case .attestationReceived: arrivals.append(event.time)
     case .signaturesCollected:
-      threshold = Int(event.hops)
+      threshold = event.count
       collecting = Micros(event.value)
     default: break
     }

@@ -3,14 +3,14 @@ import WitanProofs
 
 /// A bank with private balances, escrows that expire, and spending rules that need a proof.
 struct Bank: ReplicatedApplication {
-  static let name = "bank"
+  static let settings = Settings(name: "bank")
 
   enum Command: Codable {
     /// Only the administrator may create money.
     case mint(to: PublicKey, amount: UInt64)
     case transfer(to: PublicKey, amount: UInt64)
     /// Holds money until its payer releases it, or the time is over.
-    case escrow(to: PublicKey, amount: UInt64, for: Micros)
+    case escrow(to: PublicKey, amount: UInt64, for: Duration)
     case release(id: UInt64)
     /// Lets a payee take money whenever the rule holds. It must permit the `example` as a day's first amount.
     case permit(payee: PublicKey, rule: String, example: UInt64)
@@ -41,7 +41,7 @@ struct Bank: ReplicatedApplication {
   struct Escrow: Codable, Equatable {
     let payee: PublicKey
     let amount: UInt64
-    let expiry: Micros
+    let expiry: Timestamp
   }
 
   static let balances = Table<PublicKey, UInt64>("balances")
@@ -120,7 +120,7 @@ struct Bank: ReplicatedApplication {
   }
 }
 
-extension Bank {
+extension Bank: ProofPolicy {
   /// A customer's rule for one payee, who has taken `spent` on that `day`.
   struct Mandate: Codable {
     var rule: String?
@@ -158,7 +158,7 @@ extension Bank {
     throws(Denied)
   {
     let row = Self.mandates[Pair(payer, tx.sender)]
-    let today = tx.now.rawValue / Micros.days(1).rawValue
+    let today = tx.now.day
     var mandate = tx[row, default: Mandate()]
     if mandate.day != today { (mandate.day, mandate.spent) = (today, 0) }
     guard mandate.permits(amount) else { throw .againstRule }

@@ -7,7 +7,7 @@ struct Folder {
   let path: String
   /// That of the first node. HTTP is served ten ports further.
   var port: UInt16 = 7700
-  var timeout = Micros.minutes(1)
+  var timeout = Duration.minutes(1)
 
   var peers: [ReplicaID: Address] {
     let all = (0..<4 as Range<UInt16>).map {
@@ -39,14 +39,14 @@ struct Folder {
     for index in 0..<4 { try DataFolder.create("\(path)/node\(index)") }
   }
 
-  func server(_ index: UInt16) throws -> NodeService<Deployed<Bank>> {
+  func server(_ index: UInt16) throws -> NodeService<Bank> {
     var configuration = try NodeConfiguration(
       genesis: genesis(), key: key(of: "node\(index)"), folder: "\(path)/node\(index)",
       listeningAt: Address(host: "127.0.0.1", port: port + index), peers: peers)
     configuration.log = { level, text in if level >= .error { print(text) } }
 
-    var hooks = ServiceHooks<Deployed<Bank>>(name: "bank")
-    hooks.gauges = [.init("bank_supply", "All money.") { $0.snapshot[Bank.supply, default: 0] }]
+    var hooks = ServiceHooks<Bank>()
+    hooks.gauges = [.init("bank_supply", "All money.") { $0[Bank.supply, default: 0] }]
     hooks.methods = { service in
       let held = RPCMethod("bank_getHeld", "The money in escrow.", returns: .count) { _ in
         .count(try service.read { $0[Bank.escrows.all].reduce(0) { $0 + $1.value.amount } })

@@ -7,7 +7,7 @@ import WitanService
 #endif
 
 /// Runs four nodes in this process.
-func withBank(port: UInt16, _ body: (Folder, [NodeService<Deployed<Bank>>]) async throws -> Void)
+func withBank(port: UInt16, _ body: (Folder, [NodeService<Bank>]) async throws -> Void)
   async throws
 {
   // Other tests may occupy all threads for a long time.
@@ -39,7 +39,7 @@ func withBank(port: UInt16, _ body: (Folder, [NodeService<Deployed<Bank>>]) asyn
     }
 
     try await client.submit(.escrow(to: bob, amount: 20, for: .seconds(1)))
-    for try await emitted in client.events(after: .start) where emitted.event.cause == .refund {
+    for try await emitted in client.events(after: .start) where emitted.event?.cause == .refund {
       #expect(try await client.read(Bank.balances[ada], provedAfter: emitted.cursor.block) == 95)
       break
     }
@@ -56,7 +56,7 @@ func withBank(port: UInt16, _ body: (Folder, [NodeService<Deployed<Bank>>]) asyn
     }
 
     let node = servers[0].node
-    for try await emitted in node.events(after: .start) where emitted.event.to == bob {
+    for try await emitted in node.events(after: .start) where emitted.event?.to == bob {
       #expect(try await node.read { $0[Bank.balances[bob]] } == 5)
       break
     }

@@ -12,14 +12,14 @@ struct EngineTests {
     for key in [StateKey.account(Bank.key(1)), .account(Bank.key(77)), .validator(2), .supply] {
       let query = key.row.question
       let proved = try bank.ledger.prove(query)
-      #expect(proved.answer == bank.ledger.answer(query, for: PublicKey()) ?? [])
-      try Ledger.check(query: query, answer: proved.answer, proof: proved.proof, under: state)
+      #expect(proved.answer == bank.ledger.deployment.answer(query, for: PublicKey()) ?? [])
+      try Deployment.check(query: query, answer: proved.answer, proof: proved.proof, under: state)
       for (wrongQuery, wrongAnswer) in [
         (query, proved.answer + [0]), (query, proved.answer == [0] ? [1] : [0]),
         (StateKey.account(Bank.key(3)).row.question, proved.answer),
       ] {
         #expect(throws: Unproved.self) {
-          try Ledger.check(
+          try Deployment.check(
             query: wrongQuery, answer: wrongAnswer, proof: proved.proof, under: state)
         }
       }
@@ -61,12 +61,12 @@ struct EngineTests {
       }
       outcome = try fetch(pages)
     }
-    var target = HostedApplication(try Bank().ledger)
+    var target = HostedApplication(try Bank().ledger.deployment)
     target.update { $0.reader = PageReader(worker.pages, isHosted: true) }
     let isInstalled = target.install(state)
     #expect(isInstalled)
     #expect(target.latest.root == bank.ledger.root)
-    #expect(try target.latest.audit() == bank.ledger.audit())
+    #expect(try Ledger(state: target.latest.state).audit() == bank.ledger.audit())
   }
 
   @Test("5.4: stored states can be opened again, at any stored height")

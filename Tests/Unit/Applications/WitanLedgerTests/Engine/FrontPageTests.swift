@@ -61,11 +61,12 @@ struct FrontPageTests {
     parameters.window = 4
     let genesis = try Genesis(
       name: "one", members: ledgerGenesis.members, parameters: parameters,
-      applicationName: ledger.applicationName, applicationRoot: ledger.root)
+      applicationName: Ledger.Rules.settings.name, applicationRoot: ledger.root)
     ledger.network = Ledger.Network(genesis: genesis, scheme: scheme)
-    let now = Moment(uptime: 1, timeOfDay: 1)
+    let now = Moment(1, timeOfDay: 1)
     var host = try Host(
-      genesis: genesis, identity: 0, signer: signer, scheme: scheme, at: now, application: ledger)
+      genesis: genesis, identity: 0, signer: signer, scheme: scheme, at: now,
+      application: ledger.deployment)
     var worker = StateWorker(MemoryPages())
 
     func receipts(for request: Request) throws -> [LedgerReceipt?] {
@@ -76,7 +77,7 @@ struct FrontPageTests {
         case .write, .rewrite: host.handle(.written(journalSize: 0), at: now)
         case .archive: host.handle(.archived, at: now)
         case .work(let job, _): host.handle(.worked(try worker.perform(job)), at: now)
-        case .reply(let reply):
+        case .reply(let reply, _):
           if case .result(let bytes) = reply.body.outcome { receipts.append(LedgerReceipt(bytes)) }
         default: break
         }
@@ -95,7 +96,7 @@ struct FrontPageTests {
     #expect(try receipts(for: second) == [.done])
     // A repeated request isn't executed again.
     _ = try receipts(for: first)
-    #expect(try host.application.account(of: bob).balance == .tokens(11))
+    #expect(try Ledger(host.application)?.account(of: bob).balance == .tokens(11))
     let forged = Request(
       number: 3, expiry: 100, operations: first.operations, signer: authority.signer(9),
       chain: SHA256.hash([1]))

@@ -75,11 +75,11 @@ struct IncentiveTests {
 
   @Test func `T6 unused emission lapses`() throws {
     var bank = try Bank()
-    bank.time = .seconds(1_000)
+    bank.time = Timestamp(since1970: .seconds(1_000))
     for number in 0..<3 {
       try bank.ask(0, bank.settle(bank.outcome(number, difficulty: 11_000_000), by: [0, 1, 2]))
       // All three blocks are in one second.
-      bank.time = .seconds(1_000)
+      bank.time = Timestamp(since1970: .seconds(1_000))
     }
     let supply = try bank.ledger.supply()
     #expect(supply.rewarded == .tokens(100))
@@ -106,7 +106,7 @@ struct IncentiveTests {
         bank.epoch = bank.epoch.next
         try bank.block([])
       }
-      bank.time = .seconds(UInt64(seconds))
+      bank.time = Timestamp(since1970: .seconds(UInt64(seconds)))
       try bank.ask(0, bank.settle(bank.outcome(1), by: [3]))
       #expect(try bank.earned(3) == (isPaid ? 2_500_000 : 0))
     }
@@ -137,7 +137,7 @@ struct IncentiveTests {
   @Test func `T10 a key without an account is declined, but doesn't invalidate a block`() throws {
     var bank = try Bank(fees: Fees())
     let request = bank.request(77, [.withdraw(0)])
-    var host = HostedApplication(bank.ledger)
+    var host = HostedApplication(bank.ledger.deployment)
     let block = Block(
       height: 1, previous: .zero, proposer: 0, timestamp: 1, epoch: 0, requests: [request])
     guard case .declined? = host.respond(to: .offer(request)),
@@ -167,7 +167,7 @@ struct IncentiveTests {
     for client in [101, 0] { try bank.announce(client, report) }
     #expect(try bank.ask(101, report) == .done)
     try bank.announce(2, report)
-    bank.time = .hours(1)
+    bank.time = Timestamp(since1970: .hours(1))
     let punished = LedgerReceipt.refused(.punished, operation: 0)
     #expect(
       try bank.block([101, 2, 0, 0].map { ($0, [report]) }) == [

@@ -12,7 +12,7 @@ struct LedgerAgentTests {
     var parameters = Parameters()
     parameters.epochLength = 64
     var bank = try Bank(balance: .tokens(20_000), parameters: parameters)
-    #expect(bank.ledger.deadline == nil)
+    #expect(bank.ledger.deployment.deadline == nil)
     let stakes = (4...5).map {
       (
         $0,
@@ -24,14 +24,13 @@ struct LedgerAgentTests {
     }
     #expect(
       try bank.block(stakes) == [.done, .refused(.sudden, operation: 1)]
-        && bank.ledger.deadline == 0)
+        && bank.ledger.deployment.deadline == 0)
   }
 
   /// Validator 3 equivocates, signs a false verdict, and votes for a false claim. Requests are lost or overtaken.
   @Test func `validators settle a claim and report each offence once, and then fall silent`() {
-    let judge = CachingAdjudicator(Judge())
     property(cases: 20) { draw in
-      var bank = try Bank(fees: Fees()).judging(by: judge)
+      var bank = try Bank(fees: Fees()).judging()
       let claims = try ["(assert false)", "(assert true)"].map {
         try Claim("claim", script: Array($0.utf8))
       }

@@ -61,7 +61,7 @@ struct ProvedClaimTests {
     let hostile = try LedgerOperation.prove(claim(bank, "a", "(reset)(assert false)"))
     #expect(!bank.ledger.accepts(bank.request(1, [hostile])))
     var blind = bank.ledger
-    blind.network = bank.ledger.network.map { .init(genesis: $0.genesis, scheme: $0.scheme) }
+    blind.network = nil
     #expect(!blind.accepts(bank.request(1, [good])))
     #expect(blind.accepts(bank.request(1, [try bank.transfer(1, 2, 5)])))
   }
@@ -76,9 +76,9 @@ struct ProvedClaimTests {
     }
     for request in requests {
       #expect(bank.ledger.accepts(request))
-      #expect(bank.ledger.validate(block([request])) == .valid)
+      #expect(bank.ledger.deployment.validate(block([request])) == .valid)
     }
-    guard case .invalid(let reason) = bank.ledger.validate(block(requests)) else {
+    guard case .invalid(let reason) = bank.ledger.deployment.validate(block(requests)) else {
       Issue.record("the block is valid")
       return
     }
@@ -89,7 +89,7 @@ struct ProvedClaimTests {
   func twins() throws {
     var bank = try bank()
     let proof = try LedgerOperation.prove(claim(bank, "a"))
-    var host = HostedApplication(bank.ledger)
+    var host = HostedApplication(bank.ledger.deployment)
     for client in 1...2 {
       _ = host.respond(to: .returned([bank.request(client, [proof])]))
     }
@@ -155,17 +155,17 @@ struct ProvedClaimTests {
     }
     let charges = (UInt32(1)...2).map { denunciation(bank, of: $0, for: lies) }
     let requests = [bank.request(1, [charges[0]]), bank.request(2, [charges[1]])]
-    var host = HostedApplication(bank.ledger)
+    var host = HostedApplication(bank.ledger.deployment)
     for request in requests {
-      guard case .proved? = host.respond(to: .offer(request)),
+      guard bank.ledger.accepts(request),
         host.respond(to: .returned([request])) == nil
       else {
         Issue.record("the request isn't admitted")
         return
       }
-      #expect(bank.ledger.validate(block([request])) == .valid)
+      #expect(bank.ledger.deployment.validate(block([request])) == .valid)
     }
-    #expect(bank.ledger.validate(block(requests)) != .valid)
+    #expect(bank.ledger.deployment.validate(block(requests)) != .valid)
     #expect(!bank.ledger.accepts(bank.request(1, charges)))
     // A correct leader proposes them in different blocks.
     for _ in requests {
@@ -202,10 +202,11 @@ struct ProvedClaimTests {
     var bank = try bank()
     var parameters = try #require(bank.ledger.network).genesis.parameters
     if changes { parameters.solver.rawValue += 1 }
-    try bank.ledger.adopt(
-      parameters,
-      in: BlockHeader(
-        height: 1_000, previous: .zero, proposer: 0, timestamp: 0, epoch: 1, payload: .zero))
+    var upgrade = BlockInput(
+      BlockHeader(
+        height: 1_000, previous: .zero, proposer: 0, timestamp: 0, epoch: 0, payload: .zero))
+    upgrade.change = ([], parameters)
+    try bank.ledger.execute(upgrade)
     let report = denunciation(bank, of: 2, for: [try claim(bank, "c", "(assert true)")])
     #expect(try bank.ask(1, report) == (changes ? .refused(.noOffence, operation: 0) : .done))
   }
@@ -213,6 +214,6 @@ struct ProvedClaimTests {
 
 extension Ledger {
   fileprivate func accepts(_ request: Request) -> Bool {
-    admits(request) && [.noClaims, .proved].contains(judge(request, under: Parameters()))
+    deployment.admits(request) && deployment.objection(to: [request]) == nil
   }
 }

@@ -78,7 +78,7 @@ struct SlashingTests {
   @Test("Slashed stake can go to the reporter and to later rewards, if the rules say so")
   func redistributed() throws {
     var economy = Economy()
-    economy.reportDelay = 1
+    economy.reportDelay = .microseconds(1)
     economy.forfeit = .redistributed
     var bank = try Bank(economy: economy)
     try bank.announce(0, bank.doubleSigning(1))

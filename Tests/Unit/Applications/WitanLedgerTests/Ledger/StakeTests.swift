@@ -91,7 +91,7 @@ struct StakeTests {
   func trustingPeriod() {
     var economy = Economy()
     #expect(economy.trustingPeriod == LightClient.trustingPeriod)
-    for delay in [Micros(1), .seconds(10), Micros(.max)] {
+    for delay in [Duration.microseconds(1), .seconds(10), .microseconds(UInt64.max)] {
       economy.unstakeDelay = delay
       #expect(economy.trustingPeriod < delay)
     }
@@ -128,8 +128,8 @@ struct StakeTests {
     #expect(ledger.nextMembers == nil)
     let query = StateKey.epochMembers.row.question
     let proof = try ledger.prove(query).proof
-    try Ledger.check(
-      query: query, answer: ledger.answer(query, for: PublicKey()) ?? [], proof: proof,
+    try Deployment.check(
+      query: query, answer: ledger.deployment.answer(query, for: PublicKey()) ?? [], proof: proof,
       under: ledger.summary)
   }
 

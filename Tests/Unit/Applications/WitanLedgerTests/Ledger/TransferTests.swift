@@ -28,7 +28,7 @@ struct TransferTests {
     #expect(try bank.ask(0, bank.transfer(0, 1, 0)) == .refused(.nothing, operation: 0))
     let alien = Request(
       number: 99, expiry: 99, operations: [[77]], signer: Bank.signer(0), chain: bank.chain)
-    #expect(!bank.ledger.admits(alien))
+    #expect(!bank.ledger.deployment.admits(alien))
     let header = Block(
       height: 9, previous: .zero, proposer: 0, timestamp: 1, epoch: 0, requests: [alien]
     ).header

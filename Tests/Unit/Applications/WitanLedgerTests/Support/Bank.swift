@@ -11,14 +11,14 @@ struct Bank {
   var height: SequenceNumber = 0
   var epoch: Epoch = 0
   /// The latest block's timestamp; each block takes a second.
-  var time: Micros = 0
+  var time: Timestamp = 0
   private var numbers: UInt64 = 0
   private(set) var transitions: [StateTransition] = []
   let genesisRoot: Digest
 
   init(
     validators: Int = 4, stakes: [Amount]? = nil, economy: Economy = Economy(),
-    balance: Amount = .tokens(1_000), unstakeDelay: Micros? = nil,
+    balance: Amount = .tokens(1_000), unstakeDelay: Duration? = nil,
     parameters: Parameters = Parameters(), fees: Fees = .free
   ) throws {
     var ledgerGenesis = LedgerGenesis()
@@ -36,7 +36,7 @@ struct Bank {
     genesisRoot = ledger.root
     let genesis = try Genesis(
       name: "bank", members: ledgerGenesis.members, parameters: parameters,
-      applicationName: ledger.applicationName, applicationRoot: ledger.root)
+      applicationName: Ledger.Rules.settings.name, applicationRoot: ledger.root)
     ledger.network = Ledger.Network(genesis: genesis, scheme: .simulated(authority))
     ledger.leavesTransitions = true
   }
@@ -49,16 +49,16 @@ struct Bank {
   var chain: Digest { ledger.network?.genesis.digest ?? .zero }
 
   /// The same bank on a network whose replicas judge claims.
-  func judging(by adjudicator: some Adjudicator = Judge()) throws -> Bank {
+  func judging() throws -> Bank {
     var bank = self
     let network = try #require(ledger.network)
     var parameters = Parameters()
     parameters.solver = .linked
     let genesis = try Genesis(
       name: "bank", members: network.genesis.members.members, parameters: parameters,
-      applicationName: ledger.applicationName, applicationRoot: ledger.root)
+      applicationName: Ledger.Rules.settings.name, applicationRoot: ledger.root)
     bank.ledger.network = Ledger.Network(
-      genesis: genesis, scheme: network.scheme, adjudicator: adjudicator)
+      genesis: genesis, scheme: network.scheme)
     return bank
   }
 

@@ -19,7 +19,7 @@ extension Ledger {
 
   /// The answer to a certified read, and its encoded proof.
   func prove(_ query: [UInt8]) throws -> (answer: [UInt8], proof: [UInt8]) {
-    let (answer, proof) = try state.proving { try Ledger.certifiedAnswer(to: query, in: $0) }
+    let (answer, proof) = try state.proving { try Deployment.certifiedAnswer(to: query, in: $0) }
     return (answer ?? [], proof.encoded)
   }
 }

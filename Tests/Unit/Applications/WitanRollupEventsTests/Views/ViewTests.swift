@@ -118,7 +118,7 @@ struct ViewTests {
       Event(.attestationCreated, at: 1, slot: 1, actor: NodeID(1)),
       Event(.attestationCreated, at: 1, slot: 1, actor: NodeID(2)),
       Event(.attestationCreated, at: 1, slot: 1, actor: NodeID(3)),
-      Event(.attestationReceived, at: 4, slot: 1, actor: NodeID(1), subject: NodeID(0), hops: 2),
+      Event(.attestationReceived, at: 4, slot: 1, actor: NodeID(1), subject: NodeID(0), extra: 2),
       Event(.attestationOnL1, at: 9, slot: 1, actor: NodeID(3)),
     ]
     var everybody = ObservedSlots()
@@ -135,7 +135,7 @@ struct ViewTests {
   @Test func `a timeline counts each attestation once`() {
     let events = [
       Event(.epochStart, at: 0, slot: 1),
-      Event(.committeeSelected, at: 0, slot: 1, hops: 48),
+      Event(.committeeSelected, at: 0, slot: 1, extra: 48),
       Event(.slotStart, at: 10, slot: 1),
       Event(.blockReceived, at: 12, slot: 1, actor: NodeID(3), subject: NodeID(5)),
       Event(.attestationReceived, at: 13, slot: 1, actor: NodeID(3), subject: NodeID(5)),

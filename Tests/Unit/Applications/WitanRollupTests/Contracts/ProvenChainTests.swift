@@ -146,7 +146,7 @@ struct ProvenChainTests {
     let coordinator = try rollup().coordinator(of: 0)
     func contracts(_ adjudicator: some Adjudicator) throws -> Contracts {
       var other = try rollup()
-      other.contracts = try other.contracts.judged(by: adjudicator)
+      other.contracts.adjudicator = adjudicator
       return other.contracts
     }
     for outcome in [Ruling.Outcome.refuted("no"), .undecided(.overBudget), .undecided(.incomplete)]
@@ -156,10 +156,19 @@ struct ProvenChainTests {
         try contracts.perform([call], from: coordinator)
       }
     }
-    // T11: a replica whose solver crashes reaches the same state as the others.
-    var crashing = try contracts(StubAdjudicator(.rejected(.crashed(signal: 11))))
-    _ = try crashing.perform([call], from: coordinator)
-    #expect(crashing.head.proven == 2)
+    // T11: replicas ask their solvers before they vote, and execution asks none.
+    let state = try rollup().contracts
+    var replica = Deployment(state.application, state: state.state)
+    let request = Request(
+      client: coordinator, number: 1, expiry: 9, operations: [call.encoded], signature: Signature())
+    #expect(replica.objection(to: [request]) == nil)
+    #expect(
+      replica.objection(to: [request]) { _ in Ruling(.rejected(.crashed(signal: 11))) } != nil)
+    let header = BlockHeader(
+      height: 999, previous: .zero, proposer: 0, timestamp: Timestamp(state.clock.time), epoch: 0,
+      payload: .zero)
+    replica.execute(BlockInput(header, requests: [request]))
+    #expect(Contracts(replica)?.head.proven == 2)
     let stub = StubAdjudicator(.proved)
     let before = try contracts(CachingAdjudicator(stub))
     for _ in 0..<3 {
@@ -238,16 +247,5 @@ struct ProvenChainTests {
     let verdicts = TestRollup.adjudicator.rulings(on: try EpochStatement(headers).claims).map(
       \.isProved)
     #expect(verdicts == [true, false, true])
-  }
-}
-
-extension Contracts {
-  /// The same state with another adjudicator.
-  fileprivate func judged(by adjudicator: some Adjudicator) throws -> Contracts {
-    var contracts = try Contracts(
-      rules, genesis: Genesis(),
-      network: .init(chain: network.chain, scheme: network.scheme, adjudicator: adjudicator))
-    contracts.restore(from: state)
-    return contracts
   }
 }

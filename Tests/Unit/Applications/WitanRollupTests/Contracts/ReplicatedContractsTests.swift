@@ -11,7 +11,7 @@ struct ReplicatedContractsTests {
   private func header(_ height: UInt64, at time: Micros) -> BlockHeader {
     BlockHeader(
       height: SequenceNumber(height), previous: SHA256.hash(height.description.utf8.map { $0 }),
-      proposer: ReplicaID(0), timestamp: time, epoch: 0, payload: .zero)
+      proposer: ReplicaID(0), timestamp: Timestamp(time), epoch: 0, payload: .zero)
   }
 
   private func request(_ calls: [ContractCall], by signer: Signer, _ number: UInt64 = 1) -> Request
@@ -24,9 +24,7 @@ struct ReplicatedContractsTests {
     var contracts = try TestRollup().contracts
     let header = header(3, at: .seconds(50))
     let wish = request([.stake(TestRollup.user, .tokens(100))], by: TestRollup.signer(500))
-    contracts.begin([wish], in: header)
-    #expect(ContractRefusal(reply: contracts.apply(wish, in: header)) == nil)
-    contracts.end(header)
+    #expect(ContractRefusal(reply: contracts.execute([wish], in: header)) == nil)
     #expect(contracts.clock == L1Block(height: 3, time: .seconds(50)))
     #expect(contracts.currentSlot == 4)
     #expect(contracts.stake(of: TestRollup.user)?.state == .queued)
@@ -39,11 +37,12 @@ struct ReplicatedContractsTests {
     // Vary the content of the last block before the epoch.
     let committees = (UInt8(0)..<20).map { word in
       let header = BlockHeader(
-        height: 3, previous: .zero, proposer: 0, timestamp: .seconds(40) + Micros(UInt64(word)),
+        height: 3, previous: .zero, proposer: 0,
+        timestamp: Timestamp(since1970: .seconds(40)) + .microseconds(word),
         epoch: 0,
         payload: SHA256.hash([word]))
       var contracts = contracts
-      contracts.begin([], in: header)
+      contracts.execute([], in: header)
       return contracts.committeeToBe(of: 1)?.members
     }
     #expect(Set(committees).count == 1)
@@ -51,6 +50,7 @@ struct ReplicatedContractsTests {
 
   @Test func `a refused request changes nothing and returns the rule`() throws {
     var contracts = try TestRollup().contracts
+    contracts.execute([], in: header(1, at: 5))
     let root = contracts.root
     let wishes: [(Request, ContractRefusal)] = [
       (request([.stake(TestRollup.user, .tokens(100))], by: TestRollup.signer(1)), .notYourKey),
@@ -58,13 +58,13 @@ struct ReplicatedContractsTests {
       (request([.pullRewards], by: TestRollup.signer(1)), .nothingToPull),
     ]
     for (wish, refusal) in wishes {
-      #expect(ContractRefusal(reply: contracts.apply(wish, in: header(1, at: 5))) == refusal)
+      #expect(ContractRefusal(reply: contracts.execute([wish], in: header(1, at: 5))) == refusal)
       #expect(contracts.root == root)
     }
     let nonsense = Request(
       number: 1, expiry: 9, operations: [[99, 1]], signer: TestRollup.signer(1), chain: .zero)
     #expect(
-      ContractRefusal(reply: contracts.apply(nonsense, in: header(1, at: 5)))
+      ContractRefusal(reply: contracts.execute([nonsense], in: header(1, at: 5)))
         == ContractRefusal.malformed)
     #expect(contracts.root == root)
   }
@@ -80,12 +80,22 @@ struct ReplicatedContractsTests {
       var pages: [Page] = []
       let root = try contracts.state.save { pages.append($0) }
       var copy = try TestRollup().contracts
-      copy.restore(from: StateMap(root: root, in: MemoryPages(pages)))
+      copy.state = StateMap(root: root, in: MemoryPages(pages))
       #expect(copy.root == contracts.root)
       let next = header(99, at: contracts.clock.time + TestRollup.slotLength)
-      rollup.contracts.begin([], in: next)
-      copy.begin([], in: next)
+      rollup.contracts.execute([], in: next)
+      copy.execute([], in: next)
       #expect(copy.root == rollup.contracts.root)
     }
+  }
+}
+
+extension Contracts {
+  /// Executes a block as a replica does, and returns the first reply.
+  @discardableResult
+  fileprivate mutating func execute(_ requests: [Request], in header: BlockHeader) -> [UInt8] {
+    var deployment = Deployment(application, state: state)
+    defer { state = deployment.state }
+    return deployment.execute(BlockInput(header, requests: requests)).replies.first ?? []
   }
 }

@@ -67,7 +67,8 @@ struct TestRollup {
     self.validators = validators
     contracts = try Contracts(
       rules, genesis: genesis,
-      network: .init(chain: Self.chain, scheme: scheme, adjudicator: Self.adjudicator))
+      network: .init(chain: Self.chain, scheme: scheme))
+    contracts.adjudicator = Self.adjudicator
   }
 
   var timetable: Timetable { contracts.rules.timetable }

@@ -77,7 +77,8 @@ struct ClaimTests {
     let signed = try sample()
     #expect(try SignedClaim(decoding: signed.encoded) == signed)
     let block = ProofBlock(
-      previous: SHA256.hash([9]), timestamp: .seconds(7), claims: [signed, signed], proposer: author
+      previous: SHA256.hash([9]), timestamp: Timestamp(since1970: .seconds(7)),
+      claims: [signed, signed], proposer: author
     )
     #expect(try ProofBlock(decoding: block.encoded) == block)
     #expect(try ProofBlock(file: block.file) == block)
@@ -111,7 +112,8 @@ struct ClaimTests {
 
   @Test func `the encoding doesn't change between versions`() throws {
     let signed = try sample()
-    let block = ProofBlock(timestamp: .seconds(7), claims: [signed], proposer: author)
+    let block = ProofBlock(
+      timestamp: Timestamp(since1970: .seconds(7)), claims: [signed], proposer: author)
     #expect(signed.claim.encodedDigest.hex == Golden.claim)
     #expect(signed.digest.hex == Golden.signedClaim)
     #expect(block.digest.hex == Golden.block)

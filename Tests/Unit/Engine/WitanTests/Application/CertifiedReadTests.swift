@@ -1,5 +1,6 @@
 import Testing
 import WitanCrypto
+import WitanSimulation
 
 @testable import Witan
 
@@ -27,7 +28,7 @@ struct CertifiedReadTests {
     _ cluster: inout ManualCluster, _ key: UInt8, since: SequenceNumber = 0
   ) throws -> (Query, Answer) {
     let number = UInt64(cluster.nodes[3].answers.count + 1)
-    let query = cluster.query([key], number: number, mode: .certified(since: since))
+    let query = cluster.query(storeQuestion(key), number: number, mode: .certified(since: since))
     return (query, try ask(&cluster, query))
   }
 
@@ -36,26 +37,20 @@ struct CertifiedReadTests {
     var cluster = try cluster()
     var client = LightClient(genesis: cluster.genesis, timeOfDay: 0, scheme: cluster.scheme)
     for (key, finding) in [
-      (1, .value([8])), (2, .value([2])), (0, .absent), (3, .absent),
-    ] as [(UInt8, ByteStore.Finding)] {
+      (1, [8]), (2, [2]), (0, nil), (3, nil),
+    ] as [(UInt8, [UInt8]?)] {
       let (query, answer) = try ask(&cluster, key)
-      let bytes = try client.verify(answer, to: query, proving: ByteStore.check)
-      #expect(ByteStore.Finding(bytes) == finding)
+      let bytes = try client.verify(answer, to: query)
+      #expect(bytes == storeAnswer(key, finding))
     }
     #expect(client.latest?.sequence == 8)
   }
 
-  @Test("An application without certified answers refuses the read")
+  @Test("A private row has no proof")
   func withoutProofs() throws {
-    struct Plain: MapApplication {
-      var state = StateMap()
-
-      func apply(_ request: Request, in header: BlockHeader) -> [UInt8] { [] }
-    }
-    let result = HostedApplication(Plain()).answer(
-      [1], QueryTicket(client: PublicKey(), number: 1, serial: 1),
-      under: try Network().summary(at: 4))
-    #expect(result?.outcome == .refused(.unprovable))
+    var cluster = try cluster()
+    let query = cluster.query(Row<Int>("private").question, number: 1, mode: .certified(since: 0))
+    #expect(try ask(&cluster, query).body.outcome == .refused(.unprovable))
   }
 
   // Red if the application's check isn't called, or gets another question or state.
@@ -70,7 +65,7 @@ struct CertifiedReadTests {
     func refusal(_ answer: Answer) -> LightClient.Fault? {
       var client = client
       do throws(LightClient.Fault) {
-        _ = try client.verify(answer, to: first, proving: ByteStore.check)
+        _ = try client.verify(answer, to: first)
         return nil
       } catch {
         #expect(client.latest == nil, "an unproved state isn't remembered")
@@ -80,7 +75,7 @@ struct CertifiedReadTests {
     func refusal(_ outcome: Outcome, _ proof: AnswerBody.Certification?) -> LightClient.Fault? {
       refusal(cluster.answer(to: first, outcome, at: 8, by: 3, certification: proof))
     }
-    let absent = Outcome.result(ByteStore.Finding.absent.bytes)
+    let absent = Outcome.result(storeAnswer(1, nil))
     let empty = AnswerBody.Certification(certificate: own.certificate, proof: [])
     let malformed = AnswerBody.Certification(certificate: own.certificate, proof: [1])
     #expect(refusal(right) == nil)
@@ -117,13 +112,14 @@ struct CertifiedReadTests {
     #expect(old.certificate.sequence == 4 && new.certificate.sequence == 8)
     func read(_ answer: Answer, _ query: Query) throws -> [UInt8] {
       var client = LightClient(genesis: cluster.genesis, timeOfDay: 0, scheme: cluster.scheme)
-      return try client.verify(answer, to: query, proving: ByteStore.check)
+      return try client.verify(answer, to: query)
     }
-    let query = cluster.query([1], number: 70, mode: .certified(since: 4))
-    let late = cluster.query([1], number: 71, mode: .certified(since: 5))
-    let four = Outcome.result(ByteStore.Finding.value([4]).bytes)
+    let query = cluster.query(storeQuestion(1), number: 70, mode: .certified(since: 4))
+    let late = cluster.query(storeQuestion(1), number: 71, mode: .certified(since: 5))
+    let four = Outcome.result(storeAnswer(1, [4]))
     #expect(
-      try read(cluster.answer(to: query, four, at: 4, by: 3, certification: old), query) == [1, 4],
+      try read(cluster.answer(to: query, four, at: 4, by: 3, certification: old), query)
+        == storeAnswer(1, [4]),
       "the state is recent enough")
     #expect(throws: LightClient.Fault.tooOld(certified: 4, asked: 5)) {
       try read(cluster.answer(to: late, four, at: 4, by: 3, certification: old), late)
@@ -158,7 +154,8 @@ struct CertifiedReadTests {
       ),
     ]
     for (number, (result, outcome)) in results.enumerated() {
-      let query = cluster.query([1], number: UInt64(number + 1), mode: .certified(since: 0))
+      let query = cluster.query(
+        storeQuestion(1), number: UInt64(number + 1), mode: .certified(since: 0))
       try cluster.ask(query, at: 3)
       guard case .query(let ticket, _, _)? = cluster.withheld.last?.question else {
         Issue.record("the application wasn't asked")
@@ -175,18 +172,18 @@ struct CertifiedReadTests {
   func nextReplica() throws {
     var cluster = try cluster()
     var session = ClientSession(
-      genesis: cluster.genesis, signer: cluster.client(), timeOfDay: 0, scheme: cluster.scheme,
-      proving: ByteStore.check)
+      genesis: cluster.genesis, signer: cluster.client(), timeOfDay: 0, scheme: cluster.scheme)
     var effects: [ClientSession.Effect] = []
-    session.handle(.read(tag: 1, question: [1], .certified(since: 8)), at: 1, into: &effects)
+    session.handle(
+      .read(tag: 1, question: storeQuestion(1), .certified(since: 8)), at: 1, into: &effects)
     guard case .ask(let query, let replica)? = effects.first else {
       Issue.record("no replica was asked")
       return
     }
-    let other = cluster.query([2], number: 99, mode: .certified(since: 8))
+    let other = cluster.query(storeQuestion(2), number: 99, mode: .certified(since: 8))
     let proof = try #require(try ask(&cluster, other).body.certification)
     let wrong = cluster.answer(
-      to: query, .result(ByteStore.Finding.value([2]).bytes), at: 8, by: replica,
+      to: query, .result(storeAnswer(1, [2])), at: 8, by: replica,
       certification: proof)
     effects = []
     session.handle(.answer(wrong), at: 2, into: &effects)
@@ -195,7 +192,7 @@ struct CertifiedReadTests {
     let right = try ask(&cluster, query)
     effects = []
     session.handle(.answer(right), at: 3, into: &effects)
-    guard case .finished(1, .answered([1, 8], at: 8))? = effects.last else {
+    guard case .finished(1, .answered(storeAnswer(1, [8]), at: 8))? = effects.last else {
       Issue.record("\(effects)")
       return
     }
@@ -212,8 +209,8 @@ struct CertifiedReadTests {
     }
     let (query, answer) = try ask(&cluster, 1, since: 8)
     var client = LightClient(genesis: cluster.genesis, timeOfDay: 0, scheme: cluster.scheme)
-    let bytes = try client.verify(answer, to: query, proving: ByteStore.check)
-    #expect(ByteStore.Finding(bytes) == .value([8]))
+    let bytes = try client.verify(answer, to: query)
+    #expect(bytes == storeAnswer(1, [8]))
   }
 
   // Red if only members answer.
@@ -223,7 +220,7 @@ struct CertifiedReadTests {
     try cluster.reconfigure(to: cluster.reweighted([1, 1, 1, 1, 1]).filter { $0.id != 0 })
     cluster.elapse(.seconds(5))
     #expect(cluster[0].epoch == 1)
-    let query = cluster.query([1], number: 1, mode: .certified(since: 0))
+    let query = cluster.query(storeQuestion(1), number: 1, mode: .certified(since: 0))
     let answer = try #require(try cluster.ask(query, at: 0))
     #expect(answer.body.lineage.count == 1)
   }
@@ -237,7 +234,7 @@ struct CertifiedReadTests {
     #expect(answer.body.outcome == .refused(.notYetCertified))
     var client = LightClient(genesis: cluster.genesis, timeOfDay: 0, scheme: cluster.scheme)
     #expect(throws: LightClient.Fault.refused(.notYetCertified)) {
-      try client.verify(answer, to: query, proving: ByteStore.check)
+      try client.verify(answer, to: query)
     }
     #expect(client.epoch == 1)
   }

@@ -16,10 +16,10 @@ struct ClientTurnsTests {
   func returning() {
     var queue = ClientTurns()
     let (first, second) = ([request(1, 1), request(2, 1)], [request(2, 2), request(1, 2)])
-    for request in first { queue.append(request, weight: ()) }
+    for request in first { queue.append(request, rulings: Rulings()) }
     #expect(queue.next(count: 9, bytes: 999) == first.map(\.digest))
     queue.remove(first.map(\.digest))
-    for request in second { queue.append(request, weight: ()) }
+    for request in second { queue.append(request, rulings: Rulings()) }
     #expect(queue.next(count: 9, bytes: 999) == second.map(\.digest))
   }
 
@@ -30,7 +30,7 @@ struct ClientTurnsTests {
       for first in stride(from: UInt64(0), to: 300, by: 100) {
         let clients = first..<first + 100
         let requests = clients.flatMap { [request($0, 2 * round), request($0, 2 * round + 1)] }
-        for request in requests { queue.append(request, weight: ()) }
+        for request in requests { queue.append(request, rulings: Rulings()) }
         // No client gets a second request before each has one.
         let (early, late) = (
           queue.next(count: 100, bytes: 100_000), queue.next(count: 200, bytes: 100_000)
@@ -48,12 +48,12 @@ struct ClientTurnsTests {
   func forgotten() {
     var queue = ClientTurns()
     let requests = (UInt64(1)...40).map { request($0 % 4, $0) }
-    for request in requests { queue.append(request, weight: ()) }
+    for request in requests { queue.append(request, rulings: Rulings()) }
     queue.remove(requests.filter { $0.number % 3 == 0 }.map(\.digest))
     let taken = queue.next(count: 99, bytes: 100_000)
     #expect(Set(taken) == Set(requests.filter { $0.number % 3 != 0 }.map(\.digest)))
-    queue.append(requests[0], weight: ())
-    queue.append(requests[0], weight: ())
+    queue.append(requests[0], rulings: Rulings())
+    queue.append(requests[0], rulings: Rulings())
     #expect(queue.next(count: 9, bytes: 999) == [requests[0].digest])
   }
 
@@ -61,7 +61,7 @@ struct ClientTurnsTests {
   func smallBlocks() {
     var queue = ClientTurns()
     for number in UInt64(1)...10 {
-      for client in UInt64(0)..<10 { queue.append(request(client, number), weight: ()) }
+      for client in UInt64(0)..<10 { queue.append(request(client, number), rulings: Rulings()) }
     }
     let first = Set((UInt64(0)..<10).map { request($0, 1).digest })
     let taken = (0..<5).flatMap { _ in queue.next(count: 2, bytes: 999) }
@@ -75,7 +75,7 @@ struct ClientTurnsTests {
     let large = Request(
       number: 1, expiry: 100, operations: [Array(repeating: 1, count: 100)],
       signer: authority.signer(1), chain: .zero)
-    for request in [large, request(2, 1)] { queue.append(request, weight: ()) }
+    for request in [large, request(2, 1)] { queue.append(request, rulings: Rulings()) }
     #expect(queue.next(count: 9, bytes: 419).isEmpty)
     #expect(queue.next(count: 1, bytes: 420) == [large.digest])
   }

@@ -6,7 +6,7 @@ import WitanStore
 
 /// Writes, emits and sets an alarm with each command.
 private struct Notes: ReplicatedApplication {
-  static let name = "notes"
+  static let settings = Settings(name: "notes")
   struct Command: Codable {
     var id: UInt64
     var size = 0
@@ -18,14 +18,13 @@ private struct Notes: ReplicatedApplication {
 
   static let open = Table<UInt64, [UInt8]>("open", .public)
   static let secrets = Table<UInt64, String>("secrets")
-  var keptEvents: UInt64 = 10_000
 
   func apply(_ command: Command, in tx: inout Transaction) throws(Failure) -> [UInt8] {
     let filler = [UInt8](repeating: UInt8(command.id % 256), count: command.size)
     tx[Self.secrets[command.id]] = "hidden"
     if command.size > 0 { tx[Self.open[command.id]] = filler }
     tx.emit(command.id)
-    tx.wake(at: command.due, with: command.id)
+    tx.wake(at: Timestamp(command.due), with: command.id)
     if command.fails { throw Failure(id: command.id) }
     return filler
   }
@@ -40,17 +39,17 @@ private struct Notes: ReplicatedApplication {
   }
 }
 
-extension Deployed<Notes> {
+extension Deployment {
   private func header(at time: Micros) -> BlockHeader {
-    BlockHeader(height: 1, previous: .zero, proposer: 0, timestamp: time, epoch: 0, payload: .zero)
+    BlockHeader(
+      height: 1, previous: .zero, proposer: 0, timestamp: Timestamp(time), epoch: 0, payload: .zero)
   }
 
   @discardableResult
   fileprivate mutating func run(_ operations: [[UInt8]]) -> [UInt8] {
-    apply(
-      Request(
-        client: PublicKey(), number: 1, expiry: 1, operations: operations, signature: Signature()),
-      in: header(at: 0))
+    let request = Request(
+      client: PublicKey(), number: 1, expiry: 1, operations: operations, signature: Signature())
+    return execute(BlockInput(header(at: 0), requests: [request])).replies[0]
   }
 
   @discardableResult
@@ -59,7 +58,7 @@ extension Deployed<Notes> {
   }
 
   fileprivate mutating func wake(at time: Micros) -> [UInt64] {
-    wake(before: [], in: header(at: time)).events
+    execute(BlockInput(header(at: time))).events(of: Notes.self)
   }
 
   fileprivate func read<Value: Decodable>(_ reading: Reading, as _: Value.Type) throws -> Value {
@@ -70,7 +69,7 @@ extension Deployed<Notes> {
 
   fileprivate func events(after cursor: EventCursor) throws -> [UInt64] {
     let batch = try read(.events(after: cursor), as: EventBatch<UInt64>.self)
-    return try batch.events.map(\.event)
+    return try batch.events.compactMap(\.event)
       + (batch.cursor == batch.latest ? [] : events(after: batch.cursor))
   }
 }
@@ -78,7 +77,7 @@ extension Deployed<Notes> {
 struct DeploymentTests {
   @Test func `queued calls run in order and once, unless they fail or weren't sent`() {
     property { draw in
-      var (notes, queue) = (try Deployed(Notes()), CallQueue())
+      var (notes, queue) = (try Deployment(Notes()), CallQueue())
       var (commands, open, unsent): ([Notes.Command], Set<UInt64>, Set<UInt64>) = ([], [], [])
       var succeeded: [UInt64] = []
       while commands.count < 12 || !open.isEmpty {
@@ -89,15 +88,16 @@ struct DeploymentTests {
           queue.add([try CBOR.encode(commands[Int(id)])], tag: id)
           open.insert(id)
         }
-        var request = draw.chance(0.5) ? queue.nextRequest(byteLimit: 1 << 16) : nil
+        var request =
+          draw.chance(0.5) ? queue.nextRequest(byteLimit: 1 << 16, at: .seconds(1)) : nil
         if draw.chance(0.3), let id = draw.pick(open.sorted()) {
           open.remove(id)
           if !queue.cancel(id) { unsent.insert(id) }
         }
-        request = request ?? queue.nextRequest(byteLimit: 1 << 16)
+        request = request ?? queue.nextRequest(byteLimit: 1 << 16, at: .seconds(1))
         let reply = request.map { notes.run($0) }
         try expect(reply?.count ?? 0 <= Bounds.replyBytes)
-        for (id, results) in queue.finish(reply: reply) {
+        for (id, results) in queue.finish(reply: reply, at: 0) {
           let command = commands[Int(id)]
           let expected =
             command.fails
@@ -117,7 +117,7 @@ struct DeploymentTests {
   }
 
   @Test func `a transaction that fails leaves nothing`() throws {
-    var notes = try Deployed(Notes())
+    var notes = try Deployment(Notes())
     let root = notes.root
     #expect(
       try notes.run([.init(id: 1), .init(id: 2, size: 70_000)]) == [
@@ -135,7 +135,7 @@ struct DeploymentTests {
   }
 
   @Test func `alarms fire once, by their time, and a bounded number in a block`() throws {
-    var notes = try Deployed(Notes())
+    var notes = try Deployment(Notes())
     try notes.run([.init(id: 0, due: 10)] + (1...1_100).map { .init(id: $0) })
     #expect(notes.wake(at: 8) == [] && notes.deadline == 9)
     #expect(notes.wake(at: 10) == Array(1...1_024) && notes.deadline == 9)
@@ -144,7 +144,15 @@ struct DeploymentTests {
   }
 
   @Test func `a cursor before or after the kept events is refused`() throws {
-    var notes = try Deployed(Notes(keptEvents: 3))
+    struct Forgetful: ReplicatedApplication {
+      static let settings = Settings(name: "notes", keptEvents: 3)
+      func mayReceive(_ id: UInt64, by reader: PublicKey, in state: Snapshot) -> Bool { true }
+      func apply(_ command: Notes.Command, in tx: inout Transaction) -> Done {
+        tx.emit(command.id)
+        return Done()
+      }
+    }
+    var notes = try Deployment(Forgetful())
     for id in [1, 3, 5] as [UInt64] { try notes.run([.init(id: id), .init(id: id + 1)]) }
     let cursors = (0...7).map { EventCursor(number: $0, block: 1) }
     #expect(throws: Aborted.eventsLost(oldest: cursors[2])) { try notes.events(after: cursors[1]) }
@@ -156,7 +164,7 @@ struct DeploymentTests {
 
   @Test func `no proof shows a private row, and no range leaves its table`() {
     property { draw in
-      var notes = try Deployed(Notes())
+      var notes = try Deployment(Notes())
       try notes.run(
         (0...draw.integer(in: 0...9)).map { .init(id: $0, size: draw.pick([0, 1, 900]) ?? 0) })
       let (open, secrets) = (Notes.open.all.range, Notes.secrets.all.range)
@@ -166,7 +174,7 @@ struct DeploymentTests {
       ] {
         let reading = Reading.rows(range: range, limit: .max)
         let (answer, proof) = try notes.state.proving {
-          try Deployed<Notes>.certifiedAnswer(to: reading.question, in: $0)
+          try Deployment.certifiedAnswer(to: reading.question, in: $0)
         }
         try expect((answer != nil) == range.areWithin(Notes.open.all))
         try expect(
@@ -183,13 +191,13 @@ struct DeploymentTests {
   @Test func `after a full reply, the next request has few calls`() {
     var queue = CallQueue()
     for tag in UInt64(0)..<400 { queue.add([[1]], tag: tag) }
-    #expect(queue.nextRequest(byteLimit: .max)?.count == 401)
-    _ = queue.finish(reply: CallResult.success([]).encoded)
-    #expect(queue.nextRequest(byteLimit: .max)?.count == 11)
+    #expect(queue.nextRequest(byteLimit: .max, at: .seconds(1))?.count == 401)
+    _ = queue.finish(reply: CallResult.success([]).encoded, at: 0)
+    #expect(queue.nextRequest(byteLimit: .max, at: .seconds(1))?.count == 11)
   }
 
   @Test func `a request can read single rows, and nothing else`() throws {
-    var notes = try Deployed(Notes())
+    var notes = try Deployment(Notes())
     let others = [Reading.events(after: nil).question, ReservedKey.totals(), []]
     let operations = [Notes.open[1].operation] + others.map { Request.separateCalls + $0 }
     let results = try CallResult.all(in: notes.run([Request.separateCalls] + operations))
@@ -200,10 +208,10 @@ struct DeploymentTests {
   func `a question reads as many rows as fit, each with its own permission`(size: Int, count: Int)
     throws
   {
-    var store = try Deployed(KeyValueStore())
+    var store = try Deployment(KeyValueStore())
     let (row, value) = (KeyValueStore.values[[1]], [UInt8](repeating: 7, count: size))
     let secret = Row<Int>("secret")
-    try store.start { ($0[row], $0[secret]) = (value, 1) }
+    try KeyValueStore().transact(on: &store.state) { ($0[row], $0[secret]) = (value, 1) }
     func read(_ operations: [[UInt8]]) throws -> [CallResult] {
       try CallResult.all(
         in: store.answer(Reading.question(for: operations), for: PublicKey()) ?? [])
@@ -217,13 +225,13 @@ struct DeploymentTests {
 
   @Test func `an event that is accepted can be delivered, however deep it is`() throws {
     struct Deep: ReplicatedApplication {
-      static let name = "deep"
+      static let settings = Settings(name: "deep")
       indirect enum Event: Codable, Sendable { case leaf, node(Event) }
       func apply(_ command: Done, in tx: inout Transaction) -> Done { command }
       func mayReceive(_ event: Event, by reader: PublicKey, in state: Snapshot) -> Bool { true }
     }
-    var (deep, event) = (try Deployed(Deep()), Deep.Event.leaf)
-    while (try? deep.transact(by: PublicKey(), in: 1, at: 0) { $0.emit(event) }) != nil {
+    var (deep, event) = (try Deployment(Deep()), Deep.Event.leaf)
+    while (try? Deep().transact(on: &deep.state) { $0.emit(event) }) != nil {
       event = .node(event)
     }
     let answer = deep.answer(Reading.events(after: .start).question, for: PublicKey()) ?? []
@@ -233,7 +241,7 @@ struct DeploymentTests {
   }
 
   @Test func `a query knows who asks, and can be refused`() throws {
-    let (notes, key) = (try Deployed(Notes()), SimulatedAuthority(seed: 0).signer(0).publicKey)
+    let (notes, key) = (try Deployment(Notes()), SimulatedAuthority(seed: 0).signer(0).publicKey)
     #expect(notes.answer(Reading.query(bytes: [1]).question, for: key) == CallResult(key).encoded)
     #expect(throws: Notes.Failure(id: 0)) { try notes.read(.query(bytes: [0]), as: PublicKey.self) }
   }

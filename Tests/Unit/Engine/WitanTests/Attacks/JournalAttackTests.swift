@@ -26,7 +26,7 @@ struct JournalAttackTests {
     cluster.elapse { $0[1].executed == 2 }
     let locks = cluster[3].locks
     var host = cluster.nodes[3].host
-    #expect(host.loss(inRestartFrom: cluster.nodes[3].disk) == nil)
+    #expect(host.loss(inRestartFrom: cluster.nodes[3].recovery) == nil)
     try cluster.restart(3)
     #expect(locks.count == 2 && cluster[3].locks == locks)
     // Its next view-change shows them, so that it can't hide its commit.
@@ -110,11 +110,11 @@ struct JournalAttackTests {
         .message(try host.verifier.verify(#require(cluster.last(.prepare, by: 1)))),
         at: cluster.moment)
     } else {
-      let saved = cluster.work(at: 3)
+      let saved = cluster.nodes[3].disk.finishJob().map(HostEvent.worked)
       host.handle(try #require(saved), at: cluster.moment)
     }
     let query = Query(
-      number: 1, mode: .certified(since: 0), content: [1], signer: cluster.client(0),
+      number: 1, mode: .certified(since: 0), content: storeQuestion(1), signer: cluster.client(0),
       chain: cluster.chain)
     host.delegated = []
     host.handle(.query(try host.verifier.verify(query), from: 0), at: cluster.moment)
@@ -126,7 +126,7 @@ struct JournalAttackTests {
         switch action {
         case .send, .report(.decided), .report(.stable): count += 1
         case .archive: host.handle(.archived, at: cluster.moment)
-        case .answer(let answer) where answer.body.certification != nil: count += 1
+        case .answer(let answer, _) where answer.body.certification != nil: count += 1
         default: break
         }
       }
@@ -166,16 +166,17 @@ struct JournalAttackTests {
     let trusted = try TrustedCheckpoint(#require(cluster[0].stable), members: cluster[0].members)
     try cluster.restart(4, from: isControl ? nil : trusted)
     let query = Query(
-      number: 1, mode: .fast, knownEpoch: 1, content: [1], signer: cluster.client(0),
+      number: 1, mode: .fast, knownEpoch: 1, content: storeQuestion(1), signer: cluster.client(0),
       chain: cluster.chain)
     let outcome = try cluster.ask(query, at: 4)?.body.outcome
     #expect(outcome == (isControl ? nil : .refused(.notServing)))
     cluster.delivers = { _ in true }
     cluster.elapse { $0[4].executed == 4 }
-    #expect(try cluster.ask(query, at: 4)?.body.outcome == .result([1]))
+    #expect(try cluster.ask(query, at: 4)?.body.outcome == .found([1]))
     // The former member has seen queries of its own epoch.
     let old = Query(
-      number: 1, mode: .fast, content: [1], signer: cluster.client(0), chain: cluster.chain)
+      number: 1, mode: .fast, content: storeQuestion(1), signer: cluster.client(0),
+      chain: cluster.chain)
     #expect(try cluster.ask(old, at: 4)?.body.outcome == .refused(.stale))
   }
 
@@ -200,7 +201,7 @@ struct JournalAttackTests {
     }
     try cluster.submit(request, to: [3])
     let reply = try #require(cluster.nodes[3].replies.last)
-    #expect(reply.body.outcome == (isInstalled ? .refused(.forgotten) : .result([])))
+    #expect(reply.body.outcome == (isInstalled ? .refused(.forgotten) : .previous(nil)))
     #expect(reply.statement.sequence == (isInstalled ? 80 : 1))
   }
 
@@ -241,7 +242,7 @@ struct JournalAttackTests {
     cluster.handle(.frame([0], from: .replica(1)), at: 0)
     try cluster.reconfigure(to: [0, 1, 2, 4].map { cluster.member($0) }, at: [0, 1, 2, 3])
     cluster.handle(.frame([0], from: .replica(4)), at: 0)
-    let inbox = try #require(cluster.nodes[0].host.engine.inbox)
+    let inbox = try #require(cluster.nodes[0].host.engine.checks.inbox)
     #expect(inbox.tally(of: .replica(4)).kept == 1 && inbox.tally(of: .replica(9)).kept == 0)
   }
 }
@@ -250,7 +251,7 @@ extension ManualCluster {
   fileprivate var sample: SignedStatement { vote(.commit, for: chain, at: 1, by: 3) }
 
   /// The host of a replica that has lost the votes for its last proposal, and then receives these.
-  fileprivate func restarted(_ index: Int, receiving votes: [Message]) throws -> Host<ByteStore> {
+  fileprivate func restarted(_ index: Int, receiving votes: [Message]) throws -> Host {
     var cluster = self
     cluster.nodes[index].records.removeAll {
       $0.position == 4

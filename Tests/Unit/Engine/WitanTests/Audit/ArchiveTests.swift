@@ -52,7 +52,7 @@ struct ArchiveTests {
     let cluster = try fork()
     let archived = verdict(on: cluster) { cluster.nodes[$0].records.filter(\.isForAudits) }
     #expect(archived.violations.count == 1 && archived.culprits == [1, 3])
-    let compacted = verdict(on: cluster) { cluster.nodes[$0].disk.compacted }
+    let compacted = verdict(on: cluster) { cluster.nodes[$0].recovery.compacted }
     #expect(compacted.violations.count == 1 && compacted.culprits.isEmpty)
   }
 }

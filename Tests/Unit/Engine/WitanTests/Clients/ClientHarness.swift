@@ -9,17 +9,16 @@ struct ClientHarness {
   private(set) var effects: [ClientSession.Effect] = []
 
   init(
-    _ network: Network, options: ClientSession.Options = .init(),
-    proving check: @escaping LightClient.ProofCheck = { _, _, _, _ in }
+    _ network: Network, options: ClientSettings = .init()
   ) {
     self.network = network
     session = ClientSession(
       genesis: network.genesis, signer: network.client(), timeOfDay: 0, scheme: network.scheme,
-      options: options, proving: check)
+      options: options)
   }
 
   /// A client of `count` replicas of equal weight.
-  init(_ count: Int = 4, options: ClientSession.Options = .init()) throws {
+  init(_ count: Int = 4, options: ClientSettings = .init()) throws {
     self.init(try Network(count), options: options)
   }
 

@@ -6,7 +6,7 @@ struct ClientReadTests {
   @Test("F48: a fast read needs equal answers from a quorum, not from f + 1")
   func fast() throws {
     var client = try ClientHarness()
-    client.handle(.read(tag: 1, question: [5], .fast(operation: [2])))
+    client.handle(.read(tag: 1, question: [5], .fast()))
     let query = try #require(client.query).query
     #expect(query.mode == .fast && query.content == [5])
     client.receive(.result([7]), to: query, at: 9, from: [0, 1])
@@ -34,40 +34,36 @@ struct ClientReadTests {
   func olderState(sequence: UInt64) throws {
     var client = try ClientHarness()
     client.synchronize(at: 10)
-    client.handle(.read(tag: 1, question: [5], .fast(operation: [2])))
+    client.handle(.read(tag: 1, question: [5], .fast()))
     client.receive(
       .result([7]), to: client.query?.query, at: SequenceNumber(sequence), from: [0, 1, 2])
-    #expect(client.finished[1] == (sequence < 11 ? nil : .answered([7], at: 11)))
-    #expect((client.request != nil) == (sequence < 11), "it is ordered instead")
+    #expect(client.finished[1] == (sequence < 11 ? .unanswered(nil) : .answered([7], at: 11)))
+
   }
 
-  @Test("A fast read is ordered as soon as no quorum of equal answers is possible")
+  @Test("A fast read fails as soon as no quorum of equal answers is possible")
   func blocked() throws {
     var client = try ClientHarness()
-    client.handle(.read(tag: 1, question: [5], .fast(operation: [2])))
+    client.handle(.read(tag: 1, question: [5], .fast()))
     let query = client.query?.query
     client.receive(.result([6]), to: query, at: 8, from: [0])
     client.receive(.result([7]), to: query, at: 9, from: [1])
-    #expect(client.request == nil)
+    #expect(client.finished.isEmpty)
     client.receive(.result([0]), to: query, at: 9, from: [3])
-    #expect(client.request != nil, "no quorum of equal answers is possible")
-    client.receive(.refused(.expired), to: client.request, at: 9, from: [0, 1, 2])
-    #expect(client.request?.operations == [[2]])
-    client.receive(.result([7]), to: client.request, at: 10, from: [0, 1, 2])
-    #expect(client.finished[1] == .answered([7], at: 10))
+    #expect(client.finished[1] == .unanswered(nil))
   }
 
-  @Test("A fast read is ordered when it times out")
+  @Test("A fast read fails when it times out")
   func timeOut() throws {
     var client = try ClientHarness()
-    client.handle(.read(tag: 1, question: [5], .fast(operation: [2])))
+    client.handle(.read(tag: 1, question: [5], .fast()))
     let query = client.query?.query
     let timer = try #require(client.timers.last)
     client.receive(.result([6]), to: query, at: 8, from: [0])
     client.receive(.result([7]), to: query, at: 9, from: [1, 2])
     client.now = timer.span
     client.handle(.timer(timer.timer))
-    #expect(client.request != nil)
+    #expect(client.finished[1] == .unanswered(nil))
     client.receive(.result([7]), to: query, at: 9, from: [3])
     #expect(client.finished.isEmpty, "the fast read is over")
   }
@@ -76,7 +72,7 @@ struct ClientReadTests {
   func comingBack() throws {
     for agreement in [ClientSession.Agreement.sameState, .sameAnswer] {
       var client = try ClientHarness()
-      client.handle(.read(tag: 1, question: [5], .fast(operation: [2], agreement)))
+      client.handle(.read(tag: 1, question: [5], .fast(agreement)))
       let query = client.query?.query
       client.receive(.result([1]), to: query, at: 5, from: [0])
       client.receive(.result([1]), to: query, at: 9, from: [1, 2])
@@ -86,23 +82,19 @@ struct ClientReadTests {
 
   @Test("A certified read accepts one replica's proved answer")
   func certified() throws {
+    let row = try ProvedRow()
     let network = try Network(4)
-    let root = SHA256.hash([1])
-    var client = ClientHarness(network) { (question, answer, proof, state) throws(Unproved) in
-      guard question == [5], answer == [7], proof == [8], state.applicationRoot == root else {
-        throw .otherAnswer
-      }
-    }
-    client.handle(.read(tag: 1, question: [5], .certified(since: 60)))
+    var client = ClientHarness(network)
+    client.handle(.read(tag: 1, question: row.question, .certified(since: 60)))
     let (query, to) = try #require(client.query)
     let replica = try #require(to)
     #expect(query.mode == .certified(since: 60))
-    let certificate = network.certificate(network.summary(at: 64, root: root))
+    let certificate = network.certificate(network.summary(at: 64, root: row.root))
     client.receive(
-      .result([7]), to: query, at: 64, from: [replica],
-      certification: .init(certificate: certificate, proof: [8]))
-    #expect(client.finished[1] == .answered([7], at: 64))
-    client.handle(.read(tag: 2, question: [5], .certified(since: 0)))
+      .result(row.answer), to: query, at: 64, from: [replica],
+      certification: .init(certificate: certificate, proof: row.proof))
+    #expect(client.finished[1] == .answered(row.answer, at: 64))
+    client.handle(.read(tag: 2, question: row.question, .certified(since: 0)))
     #expect(
       client.query?.query.mode == .certified(since: 64),
       "certified reads don't return to earlier states")
@@ -110,24 +102,24 @@ struct ClientReadTests {
 
   @Test("A replica whose proof is false is reported, and another is asked")
   func unproved() throws {
+    let row = try ProvedRow()
     let network = try Network(4)
-    let good = network.certificate(network.summary(at: 64))
-    let few = network.certificate(network.summary(at: 64), by: [0, 1])
-    let old = network.certificate(network.summary(at: 32))
-    let elsewhere = network.certificate(network.summary(at: 96))
+    let good = network.certificate(network.summary(at: 64, root: row.root))
+    let few = network.certificate(network.summary(at: 64, root: row.root), by: [0, 1])
+    let old = network.certificate(network.summary(at: 32, root: row.root))
+    let elsewhere = network.certificate(network.summary(at: 96, root: row.root))
     for (certificate, proof, isFalse) in [
-      (good, [9] as [UInt8], true), (good, [], true), (few, [8], true), (old, [8], false),
-      (elsewhere, [8], true),
+      (good, [9] as [UInt8], true), (good, [], true), (few, row.proof, true),
+      (old, row.proof, false),
+      (elsewhere, row.proof, true),
     ] {
-      var client = ClientHarness(network) { (_, _, proof, _) throws(Unproved) in
-        guard proof == [8] else { throw .otherAnswer }
-      }
-      client.handle(.read(tag: 1, question: [5], .certified(since: 60)))
+      var client = ClientHarness(network)
+      client.handle(.read(tag: 1, question: row.question, .certified(since: 60)))
       let (query, to) = try #require(client.query)
       let replica = try #require(to)
       let at: SequenceNumber = certificate == old ? 32 : 64
       client.receive(
-        .result([7]), to: query, at: at, from: [replica],
+        .result(row.answer), to: query, at: at, from: [replica],
         certification: .init(certificate: certificate, proof: proof))
       #expect(client.finished.isEmpty)
       #expect(client.reports == (isFalse ? [replica] : []))
@@ -163,59 +155,45 @@ struct ClientReadTests {
 
   @Test("A certified answer from a later epoch is accepted with its lineage")
   func laterEpoch() throws {
+    let row = try ProvedRow()
     let network = try Network(4)
     var client = ClientHarness(network)
-    client.handle(.read(tag: 1, question: [5], .certified(since: 0)))
+    client.handle(.read(tag: 1, question: row.question, .certified(since: 0)))
     let (query, to) = try #require(client.query)
     let replica = try #require(to)
     let lineage = [try network.renewal(in: 1, at: 128), try network.renewal(in: 2, at: 256)]
     let certificate = network.withKeys(of: 2).certificate(
-      network.summary(at: 300, epoch: 2, members: try network.members(of: 2)), epoch: 2)
+      network.summary(at: 300, root: row.root, epoch: 2, members: try network.members(of: 2)),
+      epoch: 2)
     // The first answer has room for one epoch change. The same replica is asked again from there.
     client.receive(
-      .result([7]), to: query, at: 300, from: [replica], lineage: [lineage[0]],
-      certification: .init(certificate: certificate, proof: [8]), epoch: 2)
+      .result(row.answer), to: query, at: 300, from: [replica], lineage: [lineage[0]],
+      certification: .init(certificate: certificate, proof: row.proof), epoch: 2)
     #expect(client.session.light.epoch == 1)
     let again = try #require(client.query)
     #expect(again.to == replica && again.query.knownEpoch == 1)
     client.receive(
-      .result([7]), to: again.query, at: 300, from: [replica], lineage: [lineage[1]],
-      certification: .init(certificate: certificate, proof: [8]), epoch: 2)
-    #expect(client.finished[1] == .answered([7], at: 300))
+      .result(row.answer), to: again.query, at: 300, from: [replica], lineage: [lineage[1]],
+      certification: .init(certificate: certificate, proof: row.proof), epoch: 2)
+    #expect(client.finished[1] == .answered(row.answer, at: 300))
     #expect(client.session.light.epoch == 2)
   }
 
   @Test("The number of unfinished reads is limited")
   func limit() throws {
-    var options = ClientSession.Options()
+    var options = ClientSettings()
     options.readLimit = 2
     var client = try ClientHarness(options: options)
     client.handle([
-      .read(tag: 1, question: [], .fast(operation: [2])),
+      .read(tag: 1, question: [], .fast()),
       .read(tag: 2, question: [], .certified(since: 0)),
-      .read(tag: 3, question: [], .ordered(operation: [2])),
+      .read(tag: 3, question: [], .fast()),
     ])
     #expect(client.finished == [3: .notTaken(.queueFull)])
     client.handle(.abandon(tag: 1))
     #expect(client.finished == [1: .unanswered(nil)])
-    client.handle(.read(tag: 4, question: [], .ordered(operation: [2])))
+    client.handle(.read(tag: 4, question: [], .fast()))
     #expect(client.finished.isEmpty)
   }
 
-  @Test("Ordered reads and submissions take turns")
-  func turns() throws {
-    var client = try ClientHarness()
-    client.synchronize(at: 1)
-    client.handle([
-      .submit(tag: 1, operations: [[1]]), .submit(tag: 2, operations: [[2]]),
-      .read(tag: 3, question: [], .ordered(operation: [3])),
-      .read(tag: 4, question: [], .ordered(operation: [4])),
-    ])
-    var order: [[UInt8]] = []
-    while let request = client.request {
-      order += request.operations
-      client.receive(.result([]), to: request, at: 9, from: client.network.ids)
-    }
-    #expect(order == [[1], [3], [2], [4]])
-  }
 }

@@ -279,28 +279,11 @@ struct ClientRequestTests {
     #expect(client.finished[1] == completion)
   }
 
-  @Test("Submissions are sent one by one, and the queue is limited")
+  @Test("There is one request at a time")
   func queue() throws {
-    var options = ClientSession.Options()
-    options.waitingLimit = 3
-    options.waitingByteLimit = 10
-    var client = try ClientHarness(options: options)
-    client.handle(.submit(tag: 0, operations: [[1]]))
-    client.handle((1...4).map { .submit(tag: $0, operations: [[UInt8($0)]]) })
-    #expect(client.finished == [4: .notTaken(.queueFull)])
-    client.receive(
-      .refused(.expired), to: client.session.unfinished == 4 ? void(client) : nil, at: 1,
-      from: client.network.ids)
-    for number in UInt64(1)...4 {
-      let request = try #require(client.request)
-      #expect(request.number == number)
-      #expect(request.operations == [[UInt8(max(1, number - 1))]])
-      client.receive(
-        .result([]), to: request, at: SequenceNumber(number + 1), from: client.network.ids)
-    }
-    #expect(client.session.unfinished == 0)
-    client.handle(.submit(tag: 9, operations: [Array(repeating: 1, count: 11)]))
-    #expect(client.finished[9] == .notTaken(.queueFull), "bytes are limited too")
+    var client = try ClientHarness.submitting(after: 1)
+    client.handle(.submit(tag: 2, operations: [[2]]))
+    #expect(client.finished == [2: .notTaken(.queueFull)] && client.request == nil)
   }
 
   private func void(_ client: ClientHarness) -> Request {
@@ -314,7 +297,7 @@ struct ClientRequestTests {
     var client = try ClientHarness()
     let large = [UInt8](repeating: 1, count: Bounds.blockBytes + 1)
     for (operations, objection) in [
-      ([], ClientSession.Objection.empty), ([[]], .empty), ([[1], []], .empty),
+      ([], ClientFailure.Objection.empty), ([[]], .empty), ([[1], []], .empty),
       ([large], .tooLarge), (Array(repeating: [1], count: 4_097), .tooLarge),
     ] {
       client.handle(.submit(tag: 1, operations: operations))
@@ -327,13 +310,8 @@ struct ClientRequestTests {
   func abandon() throws {
     var client = try ClientHarness()
     client.synchronize(at: 100)
-    client.handle([
-      .submit(tag: 1, operations: [[1]]), .submit(tag: 2, operations: [[2]]),
-      .submit(tag: 3, operations: [[3]]),
-    ])
-    client.handle(.abandon(tag: 2))
-    #expect(client.finished == [2: .notTaken(.abandoned)])
-    client.handle(.abandon(tag: 1))
+    client.handle(
+      .submit(tag: 1, operations: [[1]]), .abandon(tag: 1), .submit(tag: 3, operations: [[3]]))
     #expect(client.finished == [1: .unknown])
     #expect(client.request?.operations == [[3]])
     #expect(client.request?.number == 3)
@@ -403,7 +381,7 @@ struct ClientRequestTests {
     client.session = ClientSession(
       genesis: network.genesis, signer: network.client(), timeOfDay: 0, firstNumber: 1_000,
       scheme: network.scheme)
-    client.handle(.read(tag: 1, question: [1], .fast(operation: [1])))
+    client.handle(.read(tag: 1, question: [1], .fast()))
     #expect(client.query?.query.number == 1_000)
   }
 
@@ -414,12 +392,12 @@ struct ClientRequestTests {
     client.session = ClientSession(
       genesis: network.genesis, signer: network.client(), timeOfDay: 0, firstNumber: .max - 1,
       scheme: network.scheme)
-    client.handle((1...3).map { .submit(tag: $0, operations: [[1]]) })
+    client.handle(.submit(tag: 1, operations: [[1]]))
     client.receive(.refused(.expired), to: client.request, at: 10, from: network.ids)
     client.receive(.result([7]), to: client.request, at: 11, from: network.ids)
     #expect(
       client.finished == [
-        1: .executed([7], at: 11), 2: .notTaken(.exhausted), 3: .notTaken(.exhausted),
+        1: .executed([7], at: 11)
       ])
     client.handle(.submit(tag: 4, operations: [[1]]))
     #expect(client.finished == [4: .notTaken(.exhausted)])

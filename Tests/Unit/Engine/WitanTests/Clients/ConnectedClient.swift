@@ -1,76 +1,86 @@
 import Witan
+import WitanSimulation
 
-/// A client's session that is connected to the replicas of a cluster.
+/// A client's engine that is connected to the replicas of a cluster.
 struct ConnectedClient {
   var cluster: ManualCluster
-  var session: ClientSession
-  private(set) var completions: [UInt64: [ClientSession.Completion]] = [:]
+  var engine: ClientEngine
+  private(set) var completions: [UInt64: [Result<CallOutcome, ClientFailure>]] = [:]
   private(set) var requestsSent = 0
   var losesRequests = false
   var losesReplies = false
   /// Replicas that receive no queries.
   var unreachable: Set<Int> = []
-  private var timers: [(due: Micros, timer: ClientSession.Timer)] = []
 
   init(_ adjust: (inout Parameters) -> Void = { $0 = Parameters.withoutDelays }) throws {
     cluster = try ManualCluster(4, adjust)
-    session = ClientSession(
-      genesis: cluster.genesis, signer: cluster.client(), timeOfDay: cluster.now,
-      scheme: cluster.scheme, proving: ByteStore.check)
+    engine = ClientEngine(
+      of: KeyValueStore.settings, genesis: cluster.genesis, signer: cluster.client(),
+      timeOfDay: Timestamp(cluster.now), scheme: cluster.scheme)
   }
 
-  mutating func handle(_ input: ClientSession.Input) throws {
-    var effects: [ClientSession.Effect] = []
-    session.handle(input, at: cluster.now, into: &effects)
-    for effect in effects {
-      switch effect {
-      case .broadcast(let request):
-        requestsSent += 1
-        if !losesRequests { try cluster.submit(request) }
-      case .askAll(let query): for index in cluster.correct { try ask(query, index) }
-      case .ask(let query, let replica): try ask(query, Int(replica.rawValue))
-      case .setTimer(let timer, let span): timers.append((cluster.now + span, timer))
-      case .finished(let tag, let completion): completions[tag, default: []].append(completion)
-      case .cancelTimer, .receipt, .congested, .relieved, .enteredEpoch, .report: break
+  mutating func handle(_ event: ClientEngine.Event) throws {
+    engine.handle(event, at: cluster.moment)
+    while let action = engine.next() {
+      switch action {
+      case .broadcast(let call, let excepted):
+        try send(call, to: cluster.correct.filter { !excepted.contains($0.replicaID) })
+      case .send(let call, let replica): try send(call, to: [Int(replica.rawValue)])
+      case .finished(let tag, let result): completions[tag, default: []].append(result)
+      case .congested, .enteredEpoch, .ignored: break
       }
     }
   }
 
-  private mutating func ask(_ query: Query, _ index: Int) throws {
-    if cluster.nodes[index].isUp, !unreachable.contains(index) { try cluster.ask(query, at: index) }
+  private mutating func send(_ call: Call, to receivers: [Int]) throws {
+    switch call {
+    case .request(let request):
+      if !receivers.isEmpty { requestsSent += 1 }
+      if !losesRequests { try cluster.submit(request, to: receivers) }
+    case .query(let query):
+      for index in receivers where cluster.nodes[index].isUp && !unreachable.contains(index) {
+        try cluster.ask(query, at: index)
+      }
+    }
   }
 
-  /// Runs for a minute, or until a tag is finished.
-  mutating func wait(for tag: UInt64) throws -> ClientSession.Completion? {
+  /// Runs for a minute, or until a call has ended.
+  @discardableResult
+  mutating func outcome(of tag: UInt64) throws -> CallOutcome {
     try run(for: .seconds(60), until: tag)
-    return completions[tag]?.last
+    return try (completions[tag]?.last ?? .failure(.unknown)).get()
+  }
+
+  /// The value that a call has returned, and its block.
+  @discardableResult
+  mutating func wait(for tag: UInt64) throws -> ([UInt8], SequenceNumber) {
+    let outcome = try outcome(of: tag)
+    return (try outcome.value(or: Never.self) as [UInt8]? ?? [], outcome.block)
   }
 
   mutating func run(for span: Micros, until tag: UInt64? = nil) throws {
     let end = cluster.now + span
     while true {
       cluster.run()
-      let inputs = takeInputs()
-      for input in inputs { try handle(input) }
+      let events = takeEvents()
+      for event in events { try handle(event) }
       if let tag, completions[tag] != nil { return }
-      guard inputs.isEmpty else { continue }
+      guard events.isEmpty else { continue }
       guard cluster.now < end else { return }
       cluster.elapse(.milliseconds(10))
     }
   }
 
-  /// What the replicas sent to the client, and the timers that are due.
-  private mutating func takeInputs() -> [ClientSession.Input] {
-    var inputs: [ClientSession.Input] = []
+  /// What the replicas sent to the client, and its alarm.
+  private mutating func takeEvents() -> [ClientEngine.Event] {
+    var events: [ClientEngine.Event] = []
     for index in cluster.nodes.indices {
-      if !losesReplies { inputs += cluster.nodes[index].replies.map { .reply($0) } }
-      inputs += cluster.nodes[index].answers.map { .answer($0) }
+      if !losesReplies { events += cluster.nodes[index].replies.map { .reply($0) } }
+      events += cluster.nodes[index].answers.map { .answer($0) }
       cluster.nodes[index].replies = []
       cluster.nodes[index].answers = []
     }
-    let now = cluster.now
-    inputs += timers.filter { $0.due <= now }.map { .timer($0.timer) }
-    timers.removeAll { $0.due <= now }
-    return inputs
+    if let alarm = engine.alarmMicros, alarm <= cluster.now { events.append(.alarm) }
+    return events
   }
 }

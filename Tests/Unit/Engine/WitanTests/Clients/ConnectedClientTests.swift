@@ -1,31 +1,32 @@
 import Testing
 import Witan
 import WitanCrypto
+import WitanSimulation
 
 struct ConnectedClientTests {
-  private func put(_ key: UInt8, _ value: UInt8) -> [[UInt8]] {
-    [ByteStore.Operation.put(key: [key], value: [value]).bytes]
+  private func put(_ key: UInt8, _ value: UInt8) throws -> ClientCall {
+    try .submit([KeyValueStore.Command.swap(key: [key], value: [value])])
   }
 
-  private func get(_ key: UInt8) -> [UInt8] { ByteStore.Operation.get(key: [key]).bytes }
+  private let row = KeyValueStore.values[[1]]
 
   private func counts(_ client: ConnectedClient) -> Set<Int?> {
     let cluster = client.cluster
     return Set(cluster.correct.filter { cluster.nodes[$0].isUp }.map(cluster.requestCount))
   }
 
-  @Test("Each submission is executed once and completes once")
+  @Test("Concurrent calls share a request, and each is executed once, in order")
   func executed() throws {
     var client = try ConnectedClient()
     for tag in UInt64(1)...20 {
-      try client.handle(.submit(tag: tag, operations: put(1, UInt8(tag))))
+      try client.handle(.call(put(1, UInt8(tag)), tag: tag))
     }
-    #expect(try client.wait(for: 20) == .executed([19], at: 20))
+    #expect(try client.wait(for: 20) == ([19], 2))
     try client.run(for: .seconds(5))
     #expect(client.completions.count == 20)
     #expect(client.completions.values.allSatisfy { $0.count == 1 })
-    #expect(client.requestsSent == 21, "a request to learn the sequence, then each once")
-    #expect(counts(client) == [20])
+    #expect(client.requestsSent == 3, "a probe, the first call, and all others")
+    #expect(counts(client) == [2])
   }
 
   @Test("With one replica down, requests are executed once", arguments: [0, 3])
@@ -33,23 +34,23 @@ struct ConnectedClientTests {
     var client = try ConnectedClient()
     client.cluster.crash(index)
     for tag in UInt64(1)...5 {
-      try client.handle(.submit(tag: tag, operations: put(1, UInt8(tag))))
+      try client.handle(.call(put(1, UInt8(tag)), tag: tag))
     }
-    #expect(try client.wait(for: 5) == .executed([4], at: 5))
-    #expect(counts(client) == [5])
+    #expect(try client.wait(for: 5) == ([4], 2))
+    #expect(counts(client) == [2])
   }
 
   @Test("A request whose replies were lost is sent again and returns its first result")
   func lostReplies() throws {
     var client = try ConnectedClient()
-    try client.handle(.submit(tag: 1, operations: put(1, 1)))
-    _ = try client.wait(for: 1)
+    try client.handle(.call(put(1, 1), tag: 1))
+    try client.wait(for: 1)
     client.losesReplies = true
-    try client.handle(.submit(tag: 2, operations: put(1, 2)))
+    try client.handle(.call(put(1, 2), tag: 2))
     try client.run(for: .milliseconds(500))
     #expect(counts(client) == [2] && client.completions[2] == nil)
     client.losesReplies = false
-    #expect(try client.wait(for: 2) == .executed([1], at: 2))
+    #expect(try client.wait(for: 2) == ([1], 2))
     #expect(counts(client) == [2])
   }
 
@@ -57,14 +58,11 @@ struct ConnectedClientTests {
   func fastRead() throws {
     var client = try ConnectedClient()
     for tag in UInt64(1)...5 {
-      try client.handle(.submit(tag: tag, operations: put(1, UInt8(tag))))
-      guard case .executed(_, let sequence)? = try client.wait(for: tag) else {
-        Issue.record("the write didn't complete")
-        return
-      }
+      try client.handle(.call(put(1, UInt8(tag)), tag: tag))
+      let sequence = try client.outcome(of: tag).block
       let (time, requests) = (client.cluster.now, client.requestsSent)
-      try client.handle(.read(tag: 100 + tag, question: [1], .fast(operation: get(1))))
-      #expect(try client.wait(for: 100 + tag) == .answered([UInt8(tag)], at: sequence))
+      try client.handle(.call(.read(row), tag: 100 + tag))
+      #expect(try client.wait(for: 100 + tag) == ([UInt8(tag)], sequence))
       #expect(client.cluster.now == time && client.requestsSent == requests)
     }
   }
@@ -72,29 +70,67 @@ struct ConnectedClientTests {
   @Test("A fast read without a quorum of answers is ordered instead")
   func blockedRead() throws {
     var client = try ConnectedClient()
-    try client.handle(.submit(tag: 1, operations: put(1, 7)))
-    _ = try client.wait(for: 1)
+    try client.handle(.call(put(1, 7), tag: 1))
+    try client.wait(for: 1)
     client.cluster.crash(3)
     client.unreachable = [2]
-    try client.handle(.read(tag: 2, question: [1], .fast(operation: get(1))))
-    #expect(try client.wait(for: 2) == .answered([7], at: 2))
+    try client.handle(.call(.read(row), tag: 2))
+    #expect(try client.wait(for: 2) == ([7], 2))
+  }
+
+  @Test(
+    "A range without a quorum of answers is read from a state that is certified after a barrier")
+  func barrier() throws {
+    var client = try ConnectedClient { $0.certificationDelay = .milliseconds(250) }
+    try client.handle(.call(put(1, 7), tag: 1))
+    try client.wait(for: 1)
+    client.unreachable = [2, 3]
+    try client.handle(.call(.read(row.range), tag: 2))
+    let batch = try client.outcome(of: 2).rows(of: KeyValueStore.values.all)
+    #expect(batch.rows.map(\.value) == [[7]] && batch.block > 2)
+  }
+
+  @Test("A request is repeated early only after a connection has broken")
+  func patience() throws {
+    var client = try ConnectedClient()
+    try client.handle(.call(put(1, 1), tag: 1))
+    try client.wait(for: 1)
+    client.losesRequests = true
+    try client.handle(.call(put(1, 2), tag: 2))
+    try client.run(for: .milliseconds(500))
+    #expect(client.requestsSent == 3)
+    try client.handle(.disconnected(0))
+    try client.run(for: .seconds(1))
+    #expect(client.requestsSent == 4)
+  }
+
+  @Test("A call that ends early says whether it may still be executed")
+  func cancellation() throws {
+    var client = try ConnectedClient()
+    try client.handle(.call(put(1, 0), tag: 0))
+    try client.run(for: .seconds(1))
+    client.losesRequests = true
+    try client.handle(.call(put(1, 1), tag: 1, timeout: .seconds(1)))
+    try client.handle(.call(put(1, 2), tag: 2))
+    try client.handle(.cancel(tag: 2))
+    try client.run(for: .seconds(2))
+    #expect(client.completions[1] == [.failure(.unknown)])
+    #expect(client.completions[2] == [.failure(.notSent(.abandoned))])
+    #expect(client.engine.unfinished == 0 && client.engine.alarm == nil)
   }
 
   @Test("A certified read is answered by one replica once a checkpoint covers it")
   func certifiedRead() throws {
     var client = try ConnectedClient { ($0.checkpointInterval, $0.window) = (4, 8) }
     for tag in UInt64(1)...4 {
-      try client.handle(.submit(tag: tag, operations: put(1, UInt8(tag))))
-      _ = try client.wait(for: tag)
+      try client.handle(.call(put(1, UInt8(tag)), tag: tag))
+      try client.wait(for: tag)
     }
-    for (tag, key, since, completion) in [
-      (10, 1, 4, .answered(ByteStore.Finding.value([4]).bytes, at: 4)),
-      (11, 2, 4, .answered(ByteStore.Finding.absent.bytes, at: 4)),
-      (12, 1, 5, .unanswered(.notYetCertified)),
-    ] as [(UInt64, UInt8, SequenceNumber, ClientSession.Completion)] {
-      try client.handle(.read(tag: tag, question: [key], .certified(since: since)))
-      #expect(try client.wait(for: tag) == completion)
-    }
+    try client.handle(.call(.read(row.range, provedAfter: 4), tag: 10))
+    #expect(
+      try client.outcome(of: 10).rows(of: KeyValueStore.values.all).rows.map(\.value) == [[4]])
+    try client.handle(.call(.read(row.range, provedAfter: 5), tag: 11, timeout: .seconds(1)))
+    #expect(throws: ClientFailure.unanswered(nil)) { try client.outcome(of: 11) }
   }
 
   @Test("A request that expires before any replica receives it is signed again and executed once")
@@ -102,10 +138,10 @@ struct ConnectedClientTests {
     var client = try ConnectedClient {
       ($0.checkpointInterval, $0.window, $0.sessionHorizon) = (4, 8, 16)
     }
-    try client.handle(.submit(tag: 1, operations: put(1, 1)))
-    _ = try client.wait(for: 1)
+    try client.handle(.call(put(1, 1), tag: 1))
+    try client.wait(for: 1)
     client.losesRequests = true
-    try client.handle(.submit(tag: 2, operations: put(2, 2)))
+    try client.handle(.call(put(2, 2), tag: 2))
     for number in UInt64(1)...12 {
       try client.cluster.submit(
         client.cluster.request(number, by: 1, expiry: SequenceNumber(number + 8)))
@@ -113,10 +149,7 @@ struct ConnectedClientTests {
     }
     #expect(client.cluster.haveExecuted(13))
     client.losesRequests = false
-    guard case .executed([], _)? = try client.wait(for: 2) else {
-      Issue.record("\(String(describing: client.completions[2]))")
-      return
-    }
+    #expect(try client.wait(for: 2).0 == [])
     try client.run(for: .seconds(1))
     #expect(counts(client) == [14])
   }
@@ -136,9 +169,9 @@ struct ConnectedClientTests {
         client.cluster.run()
       }
       try client.run(for: .seconds(60))
-      try client.handle(.submit(tag: tag, operations: put(2, UInt8(tag))))
+      try client.handle(.call(put(2, UInt8(tag)), tag: tag))
       #expect(
-        try client.wait(for: tag) == .executed(tag == 1 ? [] : [1], at: SequenceNumber(13 * tag)))
+        try client.wait(for: tag) == (tag == 1 ? [] : [1], SequenceNumber(13 * tag)))
     }
     #expect(counts(client) == [26])
   }
@@ -150,16 +183,13 @@ struct ConnectedClientTests {
     }
     let heavier = client.cluster.reweighted([2, 2, 2, 2])
     try client.handle(
-      .submit(tag: 1, operations: [ByteStore.Operation.reconfigure(heavier).bytes]))
+      .call(.submit([KeyValueStore.Command.reconfigure(heavier)]), tag: 1))
     for tag in UInt64(2)...9 {
-      try client.handle(.submit(tag: tag, operations: put(1, UInt8(tag))))
-      guard case .executed? = try client.wait(for: tag) else {
-        Issue.record("\(tag): \(String(describing: client.completions[tag]))")
-        return
-      }
+      try client.handle(.call(put(1, UInt8(tag)), tag: tag))
+      try client.wait(for: tag)
     }
-    #expect(client.session.light.epoch > 0)
-    #expect(client.session.members.quorum.total == 8)
+    #expect(client.engine.session.light.epoch > 0)
+    #expect(client.engine.members.quorum.total == 8)
     try client.run(for: .seconds(1))
     #expect(counts(client) == [9])
   }

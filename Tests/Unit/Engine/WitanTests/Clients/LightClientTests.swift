@@ -97,53 +97,49 @@ struct LightClientTests {
 
   @Test("A certified answer must match the question, be recent and be proved")
   func answers() throws {
+    let row = try ProvedRow()
     var client = client
     let query = Query(
-      number: 3, mode: .certified(since: 64), content: [5], signer: network.client(),
+      number: 3, mode: .certified(since: 64), content: row.question, signer: network.client(),
       chain: network.chain)
-    let certificate = network.certificate(network.summary(at: 64))
+    let certificate = network.certificate(network.summary(at: 64, root: row.root))
     func answer(
-      _ outcome: Outcome = .result([7]), certification: AnswerBody.Certification? = nil,
+      _ outcome: Outcome = .result(row.answer), certification: AnswerBody.Certification? = nil,
       at sequence: SequenceNumber = 64
     ) -> Answer {
       network.answer(to: query, outcome, at: sequence, by: 2, certification: certification)
     }
-    let proved = AnswerBody.Certification(certificate: certificate, proof: [1])
-    let check: LightClient.ProofCheck = { (question, answer, proof, state) throws(Unproved) in
-      guard question == [5], answer == [7], proof == [1], state.sequence == 64 else {
-        throw .otherAnswer
-      }
-    }
-    #expect(try client.verify(answer(certification: proved), to: query, proving: check) == [7])
+    let proved = AnswerBody.Certification(certificate: certificate, proof: row.proof)
+    #expect(try client.verify(answer(certification: proved), to: query) == row.answer)
     #expect(throws: LightClient.Fault.unproved(.noProof)) {
-      try client.verify(answer(), to: query, proving: check)
+      try client.verify(answer(), to: query)
     }
     let empty = AnswerBody.Certification(certificate: certificate, proof: [])
     #expect(throws: LightClient.Fault.unproved(.noProof)) {
-      try client.verify(answer(certification: empty), to: query, proving: check)
+      try client.verify(answer(certification: empty), to: query)
     }
     #expect(throws: LightClient.Fault.answer(.contradictory("proof of a refusal"))) {
       try client.verify(
-        answer(.refused(.unprovable), certification: proved), to: query, proving: check)
+        answer(.refused(.unprovable), certification: proved), to: query)
     }
     #expect(throws: LightClient.Fault.unproved(.otherAnswer)) {
-      try client.verify(answer(.result([8]), certification: proved), to: query, proving: check)
+      try client.verify(answer(.result([8]), certification: proved), to: query)
     }
     #expect(throws: LightClient.Fault.refused(.busy)) {
-      try client.verify(answer(.refused(.busy)), to: query, proving: check)
+      try client.verify(answer(.refused(.busy)), to: query)
     }
     #expect(throws: LightClient.Fault.self) {
-      try client.verify(answer(certification: proved, at: 65), to: query, proving: check)
+      try client.verify(answer(certification: proved, at: 65), to: query)
     }
     let old = AnswerBody.Certification(
-      certificate: network.certificate(network.summary(at: 32)), proof: [1])
+      certificate: network.certificate(network.summary(at: 32, root: row.root)), proof: row.proof)
     #expect(throws: LightClient.Fault.tooOld(certified: 32, asked: 64)) {
-      try client.verify(answer(certification: old, at: 32), to: query, proving: check)
+      try client.verify(answer(certification: old, at: 32), to: query)
     }
     let another = Query(
-      number: 4, mode: .fast, content: [5], signer: network.client(), chain: network.chain)
+      number: 4, mode: .fast, content: row.question, signer: network.client(), chain: network.chain)
     #expect(throws: LightClient.Fault.otherQuestion) {
-      try client.verify(answer(certification: proved), to: another, proving: check)
+      try client.verify(answer(certification: proved), to: another)
     }
   }
 }

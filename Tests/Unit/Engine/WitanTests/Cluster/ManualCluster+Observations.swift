@@ -1,4 +1,5 @@
 import WitanCrypto
+import WitanSimulation
 
 @testable import Witan
 
@@ -81,18 +82,20 @@ extension ManualCluster {
     try nodes[index].host.engine.sessions.state.root
   }
 
-  /// The number of requests in the history of a replica's application, also in a fetched state. Nil
-  /// if the executed blocks don't lead to that history.
+  /// The number of requests that a node's state reflects; nil if the executed blocks don't lead to that state.
   func requestCount(at index: Int) -> Int? {
-    var blocks: [SequenceNumber: [Request]] = [:]
+    var blocks: [SequenceNumber: BlockInput] = [:]
     for case .executed(let execution) in nodes.flatMap(\.reports) {
-      blocks[execution.sequence] = execution.requests
+      blocks[execution.sequence] = execution.input
     }
-    var histories = [Digest.zero]
-    for request in blocks.sorted(by: { $0.key < $1.key }).flatMap(\.value) {
-      histories.append(SHA256.hash(histories[histories.count - 1].bytes + request.digest.bytes))
+    let root = nodes[index].host.application.root
+    var store = Deployment.store
+    var count = 0
+    for (_, block) in blocks.sorted(by: { $0.key < $1.key }) where store.root != root {
+      store.execute(block)
+      count += block.requests.count
     }
-    return histories.firstIndex(of: nodes[index].host.application.history)
+    return store.root == root ? count : nil
   }
 
   func hasReportedDamage(_ index: Int) -> Bool {
@@ -103,7 +106,7 @@ extension ManualCluster {
   var isConsistent: Bool {
     let running = correct.filter { nodes[$0].isUp && $0 < count }
     return Set(running.map { self[$0].executed }).count == 1
-      && Set(running.map { nodes[$0].host.application.history }).count == 1
+      && Set(running.map { nodes[$0].host.application.root }).count == 1
   }
 
   /// The first broken invariant of any replica.

@@ -1,11 +1,12 @@
 import WitanCrypto
+import WitanSimulation
 
 @testable import Witan
 
 extension ManualCluster {
   func request(
     _ number: UInt64, by client: UInt64 = 0, expiry: SequenceNumber = 10_000,
-    _ operation: ByteStore.Operation = .put(key: [1], value: [1])
+    _ operation: KeyValueStore.Command = .swap(key: [1], value: [1])
   ) -> Request {
     Request(
       number: number, expiry: expiry, operations: [operation.bytes], signer: self.client(client),
@@ -14,11 +15,11 @@ extension ManualCluster {
 
   func block(
     _ height: SequenceNumber, after previous: Digest? = nil, by proposer: Int = 0,
-    timestamp: Micros? = nil, epoch: Epoch = 0, _ requests: [Request]
+    timestamp: Timestamp? = nil, epoch: Epoch = 0, _ requests: [Request]
   ) -> Block {
     Block(
       height: height, previous: previous ?? chain, proposer: proposer.replicaID,
-      timestamp: timestamp ?? now, epoch: epoch, requests: requests)
+      timestamp: timestamp ?? Timestamp(now), epoch: epoch, requests: requests)
   }
 
   /// A chain of blocks with one request each.
@@ -52,7 +53,7 @@ extension ManualCluster {
   /// Submits one request after the other and delivers what follows from each.
   mutating func execute(
     _ numbers: ClosedRange<UInt64>, by client: UInt64 = 0, at receivers: [Int]? = nil,
-    _ operation: (UInt64) -> ByteStore.Operation = { _ in .put(key: [1], value: [1]) }
+    _ operation: (UInt64) -> KeyValueStore.Command = { _ in .swap(key: [1], value: [1]) }
   ) throws {
     for number in numbers {
       try submit(request(number, by: client, operation(number)), to: receivers)
@@ -79,7 +80,7 @@ extension ManualCluster {
     for request in requests {
       _ = try? nodes[index].host.engine.mempool.add(request, at: now)
       nodes[index].host.engine.mempool.admit(request.digest, at: now)
-      nodes[index].host.hosted.queue.append(request, weight: ())
+      nodes[index].host.hosted.queue.append(request, rulings: Rulings())
     }
   }
 

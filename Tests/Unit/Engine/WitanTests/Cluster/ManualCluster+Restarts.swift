@@ -1,4 +1,5 @@
 import WitanCrypto
+import WitanSimulation
 
 @testable import Witan
 
@@ -15,10 +16,10 @@ extension ManualCluster {
     _ index: Int, from checkpoint: TrustedCheckpoint? = nil, hasLostVotes: Bool = false
   ) throws {
     let node = nodes[index]
-    (nodes[index].worker, nodes[index].job) = (StateWorker(node.worker.store), nil)
+    (nodes[index].disk.worker, nodes[index].job) = (StateWorker(node.disk.worker.store), nil)
     nodes[index].host = try host(
       node.id, node.signer, from: checkpoint, journal: node.records, hasLostVotes: hasLostVotes,
-      pages: nodes[index].worker.pages)
+      pages: nodes[index].disk.worker.pages)
     nodes[index].isUp = true
     nodes[index].actionsLeft = nil
     nodes[index].latest = []
@@ -29,7 +30,7 @@ extension ManualCluster {
   /// Starts a replica that has lost its disk. Messages from before don't arrive any more.
   mutating func restartWithoutDisk(_ index: Int) throws {
     crash(index)
-    (nodes[index].records, nodes[index].worker) = ([], StateWorker(RecordedPages()))
+    (nodes[index].records, nodes[index].disk.worker) = ([], StateWorker(MemoryPages()))
     inFlight.removeAll { $0.to == index }
     try restart(index, hasLostVotes: true)
   }
@@ -60,11 +61,11 @@ extension ManualCluster {
 
   /// Replaces a replica's state, as a faulty disk or application would.
   mutating func replaceState(
-    of index: Int, by state: ByteStore = ByteStore(), at sequence: SequenceNumber
+    of index: Int, by state: Deployment = Deployment.store, at sequence: SequenceNumber
   ) {
     nodes[index].host.hosted = HostedApplication(state)
     nodes[index].host.hosted.executed = sequence
-    nodes[index].host.read(from: nodes[index].worker.pages)
+    nodes[index].host.read(from: nodes[index].disk.worker.pages)
   }
 
   /// A cluster where the state of r3 is damaged after the second block. It finds out after `last`
@@ -118,7 +119,7 @@ extension ManualCluster {
     cluster.nodes[index].sent = kept.map { node.sent[$0] }
     cluster.nodes[index].recordsWhenSent = kept.map { _ in 0 }
     cluster.nodes[index].records = Array(node.records.prefix(count))
-    cluster.nodes[index].worker.store.undelete()
+    cluster.nodes[index].undeletePages()
     try cluster.restart(index)
     return cluster
   }

@@ -1,5 +1,6 @@
 import Testing
 import WitanCrypto
+import WitanSimulation
 
 @testable import Witan
 
@@ -17,12 +18,17 @@ struct ManualCluster: MessageForger {
   }
 
   /// A host with its disk, and a record of what it did.
-  struct Node {
+  struct Node: HostHarness {
     let id: ReplicaID
     var signer: Signer
-    var host: Host<ByteStore>
-    var records: [Journal.Record] = []
-    var worker = StateWorker(RecordedPages())
+    var host: Host
+    var disk: Disk = {
+      var disk = Disk()
+      disk.reportsSize = false
+      return disk
+    }()
+    /// The pages before each job, for restarts from earlier records.
+    var earlierPages: [MemoryPages] = []
     var reports: [Report] = []
     var replies: [Reply] = []
     var answers: [Answer] = []
@@ -40,13 +46,18 @@ struct ManualCluster: MessageForger {
     var prevented: HostAction?
     /// Whether a job of the worker lasts until `finishJob`.
     var worksSlowly = false
-    var job: StateJob?
+    var job: HostAction?
 
     var replica: Replica {
       get { host.engine.replica }
       set { host.engine.replica = newValue }
     }
-    var disk: Journal.Recovery { Journal.Recovery(records) }
+    var records: [Journal.Record] {
+      get { disk.journal }
+      set { disk.journal = newValue }
+    }
+
+    var recovery: Journal.Recovery { Journal.Recovery(records) }
   }
 
   let authority: SimulatedAuthority
@@ -94,7 +105,8 @@ struct ManualCluster: MessageForger {
     self.now = now
     count = powers.count
     genesis = try Genesis(
-      name: name, members: members, parameters: parameters, applicationRoot: ByteStore().root)
+      name: name, members: members, parameters: parameters, applicationName: "store",
+      applicationRoot: Deployment.store.root)
     for index in 0..<count + observers {
       let (id, signer) = (index.replicaID, authority.signer(UInt64(index)))
       nodes.append(Node(id: id, signer: signer, host: try host(id, signer)))
@@ -106,18 +118,18 @@ struct ManualCluster: MessageForger {
     _ id: ReplicaID, _ signer: Signer, from checkpoint: TrustedCheckpoint? = nil,
     journal: [Journal.Record] = [], hasLostVotes: Bool = false,
     pages: any PageSource = MemoryPages()
-  ) throws -> Host<ByteStore> {
+  ) throws -> Host {
     var host = try Host(
       genesis: genesis, from: checkpoint, identity: id, signer: signer, scheme: scheme,
       journal: journal, hasLostVotes: hasLostVotes, pages: pages, at: moment,
-      application: ByteStore())
+      application: .store)
     host.delegated = .all
     return host
   }
 
   /// The nodes that run a replica.
   var correct: [Int] { nodes.indices.filter { !faulty.contains($0) } }
-  var moment: Moment { Moment(uptime: now, timeOfDay: now + clockOffset) }
+  var moment: Moment { Moment(now, timeOfDay: Timestamp(now + clockOffset)) }
 
   subscript(index: Int) -> Replica { nodes[index].replica }
 
@@ -192,7 +204,7 @@ struct ManualCluster: MessageForger {
   private var nextAlarm: (Int, Micros)? {
     var next: (Int, Micros)?
     for index in correct where nodes[index].isUp {
-      guard let due = nodes[index].host.alarm else { continue }
+      guard let due = nodes[index].host.engine.alarm else { continue }
       if let next, next.1 <= due { continue }
       next = (index, due)
     }
@@ -224,7 +236,7 @@ struct ManualCluster: MessageForger {
     let replica = self[index]
     leave(
       index, for: replica.view.next,
-      because: .noProgress(waited: replica.viewTimeout))
+      because: .noProgress(waited: Duration(replica.viewTimeout)))
   }
 
   // MARK: Actions
@@ -234,7 +246,7 @@ struct ManualCluster: MessageForger {
   }
 
   private mutating func act(
-    at index: Int, _ body: (inout Host<ByteStore>, Moment) -> Void
+    at index: Int, _ body: (inout Host, Moment) -> Void
   ) {
     nodes[index].latest = []
     nodes[index].responses = [:]
@@ -251,34 +263,27 @@ struct ManualCluster: MessageForger {
 
   private mutating func perform(_ action: HostAction, at index: Int) {
     nodes[index].latest.append(action)
+    nodes[index].begin(action)
     switch action {
-    case .write(let records): write(nodes[index].records + records, at: index)
-    case .rewrite(let records): write(records, at: index)
-    case .archive: nodes[index].host.handle(.archived, at: moment)
-    case .work(let job, _):
+    case .work:
       if nodes[index].job != nil { Issue.record("r\(index) has two jobs at once") }
-      nodes[index].job = job
-      if !nodes[index].worksSlowly, let event = work(at: index) {
-        nodes[index].host.handle(event, at: moment)
+      nodes[index].earlierPages.append(nodes[index].disk.worker.store)
+      if nodes[index].worksSlowly {
+        nodes[index].job = action
+      } else {
+        nodes[index].complete(action, at: moment)
       }
-    case .read(let request): nodes[index].host.handle(request.read(), at: moment)
     case .send(let message, let receiver): send(message, from: index, to: receiver)
-    case .reply(let reply): nodes[index].replies.append(reply)
-    case .answer(let answer): nodes[index].answers.append(answer)
+    case .reply(let reply, _): nodes[index].replies.append(reply)
+    case .answer(let answer, _): nodes[index].answers.append(answer)
     case .ask(let question):
       if let response = respond(to: question, at: index) {
         nodes[index].responses[nodes[index].latest.count - 1] = response
         nodes[index].host.handle(.response(response), at: moment)
       }
     case .report(let report): nodes[index].reports.append(report)
-    case .check(let unchecked): nodes[index].host.handle(.checked(unchecked.checked()), at: moment)
+    default: nodes[index].complete(action, at: moment)
     }
-  }
-
-  private mutating func write(_ records: [Journal.Record], at index: Int) {
-    nodes[index].records = records
-    // A journal that never grows is never replaced, so tests can see everything that was written.
-    nodes[index].host.handle(.written(journalSize: 0), at: moment)
   }
 
   private mutating func send(_ message: Message, from index: Int, to receiver: ReplicaID?) {

@@ -63,10 +63,11 @@ struct EmbeddingTests {
   @Test("A host refuses to start with a first state that differs from its genesis")
   func otherState() throws {
     let signer = SimulatedAuthority(seed: 1).signer(0)
-    #expect(throws: Witan.Host<Guestbook>.Failure.otherState) {
+    #expect(throws: Witan.Host.Failure.otherState) {
       try Witan.Host(
         genesis: Guestbook.genesis([signer.publicKey]), identity: 0, signer: signer,
-        at: Moment(uptime: 0, timeOfDay: 0), application: Guestbook(text: [1]))
+        at: Moment(0, timeOfDay: 0), application: Deployment(Guestbook(), state: StateMap())
+      )
     }
   }
 

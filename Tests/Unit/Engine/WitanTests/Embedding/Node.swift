@@ -9,18 +9,15 @@ import struct Witan.Host
 
 // page
 /// A guest book: clients add lines and receive the latest text.
-struct Guestbook: StateMachine {
-  var text: [UInt8] = []
+struct Guestbook: ReplicatedApplication {
+  static let settings = Settings(name: "guestbook")
+  static let text = Row<[UInt8]>("text", .public)
 
-  /// Executes a request and returns its result.
-  mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] {
-    for line in request.operations { text += line }
-    return Array(text.suffix(1_000))
+  func apply(_ line: [UInt8], in tx: inout Transaction) -> [UInt8] {
+    let text = Array((tx[Self.text, default: []] + line).suffix(1_000))
+    tx[Self.text] = text
+    return text
   }
-
-  /// The whole state as bytes, and back.
-  var snapshot: [UInt8] { text }
-  mutating func restore(_ snapshot: [UInt8]) { text = snapshot }
 }
 // page
 extension Guestbook {
@@ -31,7 +28,8 @@ extension Guestbook {
     try Genesis(
       name: "guestbook",
       members: keys.enumerated().map { Member(id: ReplicaID(UInt32($0)), key: $1) },
-      parameters: parameters, applicationRoot: Guestbook().root)
+      parameters: parameters, applicationName: Guestbook.settings.name,
+      applicationRoot: Deployment(Guestbook()).root)
   }
 }
 // page
@@ -44,7 +42,7 @@ protocol Environment {
   /// Replaces the journal atomically. Returns its size in bytes.
   func replaceJournal(with records: [[UInt8]]) throws -> Int
   /// Appends records to the archive, which keeps them until this time of day.
-  func archive(_ records: [[UInt8]], until end: Micros) throws
+  func archive(_ records: [[UInt8]], until end: Timestamp) throws
 
   associatedtype Pages: PageStore
   /// The pages of the state: a table from digests to bytes.
@@ -60,12 +58,10 @@ protocol Environment {
 }
 // page
 struct Node<World: Environment> {
-  private(set) var host: Host<Guestbook>
+  private(set) var host: Host
   private let world: World
   /// Saves checkpoints, deletes old pages and stores fetched ones.
   private var worker: StateWorker<World.Pages>
-  /// The connections of each client.
-  private var connections: [PublicKey: Set<UInt64>] = [:]
 
   init(genesis: Genesis, id: ReplicaID, signer: Signer, in world: World) throws {
     self.world = world
@@ -73,11 +69,11 @@ struct Node<World: Environment> {
     let journal = try world.journal().map { try Journal.Record(decoding: $0) }
     host = try Host(
       genesis: genesis, identity: id, signer: signer, journal: journal, pages: worker.pages,
-      at: world.now, application: Guestbook())
+      at: world.now, application: Deployment(Guestbook()))
     try performActions()
   }
 
-  /// Call this for each received frame, and with `.alarm` when `host.alarm` is due.
+  /// Call this for each received frame and closed connection, and with `.alarm` when `host.alarm` is due.
   mutating func handle(_ event: HostEvent) throws {
     host.handle(event, at: world.now)
     try performActions()
@@ -102,21 +98,19 @@ struct Node<World: Environment> {
     case .work(let job, _): return .worked(try worker.perform(job))
     case .read(let request): return request.read()
     case .send(let message, let replica): world.send(message.encoded, to: replica)
-    case .reply(let reply): send(reply.encoded, to: reply.body.client)
-    case .answer(let answer): send(answer.encoded, to: answer.body.client)
-    case .check(let frame):
-      let checked = frame.checked()
-      if let (key, connection) = checked.client {
-        connections[key, default: []].insert(connection)
-      }
-      return .checked(checked)
+    case .reply(let reply, let connections):
+      for connection in connections { world.send(reply.encoded, over: connection) }
+    case .answer(let answer, let connections):
+      for connection in connections { world.send(answer.encoded, over: connection) }
+    case .check(let frame): return .checked(frame.checked())
+    case .checkInBackground(let frames):
+      for frame in frames { host.handle(.checked(frame.checked()), at: world.now) }
+    case .query(let job): return job.answer()
+    case .solve(let run): return run.finished(with: run.claim.judgeInThisProcess())
     case .ask, .report: break
     }
     return nil
   }
 
-  private func send(_ frame: [UInt8], to client: PublicKey) {
-    for connection in connections[client] ?? [] { world.send(frame, over: connection) }
-  }
 }
 // page

@@ -55,7 +55,7 @@ final class MemoryMachine: Environment {
     return size
   }
 
-  func archive(_ records: [[UInt8]], until end: Micros) throws {
+  func archive(_ records: [[UInt8]], until end: Timestamp) throws {
     try write()
     #expect(end > now.timeOfDay)
     archived += records.count
@@ -92,11 +92,12 @@ final class MemoryMachine: Environment {
     guard connection == 7, let reply = try? Reply(decoding: frame),
       case .result(let result) = reply.body.outcome
     else { return }
-    results[reply.body.number] = result
+    results[reply.body.number] = try? CallResult(decoding: result).get(or: Never.self)
   }
 
   var now: Moment {
-    Moment(uptime: age + elapsed, timeOfDay: .seconds(1_800_000_000) + elapsed)
+    Moment(
+      age + elapsed, timeOfDay: Timestamp(since1970: .seconds(1_800_000_000)) + Duration(elapsed))
   }
 }
 
@@ -132,7 +133,8 @@ struct NodeNetwork {
   /// Sends a client's request until all nodes have replied, and returns their results.
   mutating func write(_ number: UInt8) throws -> [[UInt8]] {
     let request = Request(
-      number: UInt64(number), expiry: 1_000, operations: [[number]], signer: client,
+      number: UInt64(number), expiry: 1_000, operations: [try CBOR.encode([number])],
+      signer: client,
       chain: genesis.digest)
     for _ in 0..<1_000 {
       for index in machines.indices {
@@ -161,7 +163,7 @@ struct NodeNetwork {
     for (index, machine) in machines.enumerated() {
       machine.elapsed = machine.elapsed + .milliseconds(50)
       try run(index) { try $0.handle(.alarm) }
-      #expect(nodes[index].host.alarm.map { $0 > machine.now.uptime } == true)
+      #expect(nodes[index].host.engine.alarm.map { $0 > machine.now.uptime } == true)
     }
   }
 

@@ -32,7 +32,8 @@ struct OneSlot {
     }
     network = Network(
       authority: authority,
-      genesis: try Genesis(name: "one slot", members: members, applicationRoot: Idle().root))
+      genesis: try Genesis(
+        name: "one slot", members: members, applicationRoot: Deployment(NoApplication()).root))
     // The leader proposes the first block itself, at time 0.
     blocks = (0..<count).map { [network] index in
       Block(
@@ -60,7 +61,7 @@ struct OneSlot {
   func participant(seat: Int) throws -> Participant {
     let host = try Host(
       genesis: network.genesis, identity: seat.replicaID, signer: network.signer(seat),
-      scheme: network.scheme, at: Participant.moment, application: Idle())
+      scheme: network.scheme, at: Participant.moment, application: Deployment(NoApplication()))
     var participant = Participant(seat: seat, host: host, digests: blocks.map(\.digest))
     if seat == 0 {
       participant.handle(.request(try host.verifier.verify(blocks[0].requests[0])))
@@ -71,12 +72,6 @@ struct OneSlot {
   func apply(_ event: Event, to participant: inout Participant) {
     if let observation = observations[event] { participant.handle(observation) }
   }
-}
-
-struct Idle: StateMachine {
-  var snapshot: [UInt8] { [] }
-  mutating func restore(_ snapshot: [UInt8]) {}
-  mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] { [] }
 }
 
 /// A host with a record of its broadcasts. Its disk and application respond at once, except for
@@ -121,10 +116,10 @@ struct Participant {
     }
   }
 
-  static let moment = Moment(uptime: 0, timeOfDay: 0)
+  static let moment = Moment(0, timeOfDay: 0)
 
   let seat: Int
-  private var host: Host<Idle>
+  private var host: Host
   let digests: [Digest]
   private(set) var sent: Sent = []
   private(set) var decided: Int?
@@ -135,7 +130,7 @@ struct Participant {
   /// The last block whose lock was written.
   private var locked: Digest?
 
-  init(seat: Int, host: Host<Idle>, digests: [Digest]) {
+  init(seat: Int, host: Host, digests: [Digest]) {
     self.seat = seat
     self.host = host
     self.digests = digests

@@ -1,5 +1,6 @@
 import Testing
 import WitanCrypto
+import WitanSimulation
 
 @testable import Witan
 
@@ -154,7 +155,7 @@ struct BlameFaults {
     let request = try cluster.submit(cluster.request(1))
     cluster.run()
     // The value that the other clients wrote.
-    #expect(cluster.results(for: request, from: 1) == [.result([1])])
+    #expect(cluster.results(for: request, from: 1) == [.previous([1])])
   }
 
   // Red if the time that a request waits for earlier ones counts against the leader.
@@ -205,9 +206,9 @@ struct BlameFaults {
   // Red if the host ignores the application's `admits`.
   @Test("F44: a request that the application never admits causes no view change")
   func f44PoisonIsDeclined() throws {
-    var host = HostedApplication(SelectiveApplication())
+    var host = HostedApplication(.store)
     let cluster = try ManualCluster()
-    let poison = cluster.request(1, by: 3, .put(key: [66], value: []))
+    let poison = cluster.request(1, by: 3, .impossible)
     let good = cluster.request(1)
     guard case .declined(poison.digest, _)? = host.respond(to: .offer(poison)) else {
       Issue.record("the poison wasn't declined")
@@ -236,10 +237,4 @@ struct BlameFaults {
     #expect(replicas.results(for: poison, from: 2) == [.refused(.declined)])
   }
 
-  private struct SelectiveApplication: StateMachine {
-    var snapshot: [UInt8] { [] }
-    mutating func restore(_ snapshot: [UInt8]) throws {}
-    mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] { [] }
-    func admits(_ request: Request) -> Bool { request.operations.allSatisfy { !$0.contains(66) } }
-  }
 }

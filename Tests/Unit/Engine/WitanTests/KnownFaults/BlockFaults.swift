@@ -86,7 +86,7 @@ struct BlockFaults {
     let request = cluster.request(1)
     cluster.send(cluster.decide(cluster.block(1, [request, request])), to: 3)
     #expect(cluster.requestCount(at: 3) == 1)
-    #expect(Set(cluster.results(for: request, from: 3)) == [.result([])])
+    #expect(Set(cluster.results(for: request, from: 3)) == [.previous(nil)])
   }
 
   // Red if `SessionTable.judge` compares only the numbers.
@@ -103,7 +103,7 @@ struct BlockFaults {
       #expect(cluster.results(for: other, from: index) == [.refused(.stale)])
       cluster.nodes[index].replies = []
       try cluster.submit(first, to: [index])
-      #expect(cluster.results(for: first, from: index) == [.result([])])
+      #expect(cluster.results(for: first, from: index) == [.previous(nil)])
     }
   }
 
@@ -146,7 +146,7 @@ struct BlockFaults {
   // Red if a leader always proposes together what must be in separate blocks.
   @Test("F44: requests that are invalid in one block are proposed in several")
   func f44RefusedTogether() throws {
-    var cluster = try ManualCluster { $0.batchDelay = 10_000 }
+    var cluster = try ManualCluster { $0.batchDelay = .microseconds(10_000) }
     cluster.verdict = { _, block in
       block.requests.count > 1 ? .invalid(InvalidBlock("together")) : .valid
     }
@@ -211,7 +211,7 @@ struct BlockFaults {
   // Red if a leader waits for the batch delay although none of its blocks is undecided.
   @Test("Requests gather only while a block is undecided")
   func gathering() throws {
-    var cluster = try ManualCluster { $0.batchDelay = 10_000 }
+    var cluster = try ManualCluster { $0.batchDelay = .microseconds(10_000) }
     for client in UInt64(1)...5 { try cluster.submit(cluster.request(1, by: client)) }
     cluster.run()
     #expect([1, 2].map { cluster[1].decision(at: $0)?.block.requests.count } == [1, 4])

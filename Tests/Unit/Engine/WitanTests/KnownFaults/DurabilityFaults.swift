@@ -72,7 +72,7 @@ struct DurabilityFaults {
     replaced.elapse(.seconds(1))
     for cluster in [restarted, replaced] {
       for node in cluster.nodes {
-        let foundation = try #require(node.disk.foundation)
+        let foundation = try #require(node.recovery.foundation)
         for cut in (0...node.records.count).sweep(every: 3) {
           let whole = Journal.Recovery(node.records.prefix(cut))
           var rewritten = Journal.Recovery(whole.compacted)

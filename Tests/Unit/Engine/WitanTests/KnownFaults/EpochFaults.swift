@@ -85,7 +85,7 @@ struct EpochFaults {
       let isFirst = number % 4 == 1
       try cluster.submit(
         cluster.request(
-          number, isFirst ? .reconfigure(cluster.reweighted(powers)) : .get(key: [1])),
+          number, isFirst ? .reconfigure(cluster.reweighted(powers)) : .swap(key: [1], value: nil)),
         to: [0, 1, 2])
       // r3 may be the first to lead an epoch.
       cluster.elapse(.seconds(5))

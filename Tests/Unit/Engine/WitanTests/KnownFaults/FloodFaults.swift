@@ -17,18 +17,18 @@ struct FloodFaults {
   @Test("F46: a connection that floods queries is refused, and others are served")
   func f46OneConnectionFloods() throws {
     var cluster = try ManualCluster()
-    let flood = cluster.query([1])
+    let flood = cluster.query(storeQuestion(1))
     var outcomes: [Outcome?: Int] = [:]
     for _ in 0..<2_000 { outcomes[try ask(flood, of: 0, in: &cluster), default: 0] += 1 }
-    #expect(outcomes[.result([])] == Queries.limit / 2)
+    #expect(outcomes[.found(nil)] == Queries.limit / 2)
     #expect(outcomes[.refused(.busy)] == 2_000 - Queries.limit / 2)
     #expect(cluster.rejections(at: 0).contains(.refused(.busy)))
     for connection in UInt64(1)...50 {
-      let query = cluster.query([1], number: connection + 1)
-      #expect(try ask(query, from: connection, of: 0, in: &cluster) == .result([]))
+      let query = cluster.query(storeQuestion(1), number: connection + 1)
+      #expect(try ask(query, from: connection, of: 0, in: &cluster) == .found(nil))
     }
     cluster.now = cluster.now + Queries.span
-    #expect(try ask(flood, of: 0, in: &cluster) == .result([]))
+    #expect(try ask(flood, of: 0, in: &cluster) == .found(nil))
   }
 
   // Red if waiting certified reads are counted only in total.
@@ -38,13 +38,13 @@ struct FloodFaults {
     try cluster.execute(1...4)
     cluster.withhold(.query)
     for number in UInt64(1)...1_100 {
-      let query = cluster.query([1], number: number, mode: .certified(since: 0))
+      let query = cluster.query(storeQuestion(1), number: number, mode: .certified(since: 0))
       _ = try ask(query, of: 0, in: &cluster)
       cluster.now = cluster.now + .milliseconds(1)
     }
     #expect(cluster.rejections(at: 0).contains(.refused(.busy)))
     let other = Query(
-      number: 1, mode: .certified(since: 0), content: [1], signer: cluster.client(7),
+      number: 1, mode: .certified(since: 0), content: storeQuestion(1), signer: cluster.client(7),
       chain: cluster.chain)
     #expect(try ask(other, from: 7, of: 0, in: &cluster) == nil, "accepted and not answered yet")
     cluster.answerWithheld()
@@ -56,7 +56,7 @@ struct FloodFaults {
   func f48LateAnswers() throws {
     var cluster = try ManualCluster()
     try cluster.execute(1)
-    let query = cluster.query([1])
+    let query = cluster.query(storeQuestion(1))
     cluster.withhold(.query)
     _ = try ask(query, of: 0, in: &cluster)
     let question = try #require(cluster.withheld.last).question
@@ -68,7 +68,7 @@ struct FloodFaults {
     #expect(cluster[0].executed == 2)
     cluster.handle(.response(early), at: 0)
     let answer = try #require(cluster.nodes[0].answers.last)
-    #expect(answer.body.outcome == .result([1]) && answer.statement.sequence == 1)
+    #expect(answer.body.outcome == .found([1]) && answer.statement.sequence == 1)
     cluster.handle(.response(early), at: 0)
     #expect(cluster.nodes[0].answers.count == 1)
     #expect(cluster.rejections(at: 0).last == .unexpectedAnswer)
@@ -80,7 +80,7 @@ struct FloodFaults {
     var cluster = try ManualCluster()
     cluster.withhold(.query)
     for length in [Bounds.replyBytes, Bounds.replyBytes + 1] {
-      _ = try ask(cluster.query([1]), of: 0, in: &cluster)
+      _ = try ask(cluster.query(storeQuestion(1)), of: 0, in: &cluster)
       guard case (_, .query(let ticket, _, _))? = cluster.withheld.last else {
         Issue.record("nothing was asked")
         return
@@ -99,7 +99,7 @@ struct FloodFaults {
   @Test("A replica that isn't a member doesn't answer clients")
   func strangersSayNothing() throws {
     var cluster = try ManualCluster(observers: 1)
-    try cluster.ask(cluster.query([1]), at: 4)
+    try cluster.ask(cluster.query(storeQuestion(1)), at: 4)
     try cluster.submit(cluster.request(1), to: [4])
     #expect(cluster.nodes[4].answers.isEmpty && cluster.nodes[4].replies.isEmpty)
     #expect(cluster.rejections(at: 4) == [.refused(.notServing), .refused(.notServing)])

@@ -68,7 +68,8 @@ struct InputFaults {
           .status(cluster.seal(.status, status, view: View(view), at: position, by: 2)), to: 0)
         let query = StateQuery(knownEpoch: Epoch(view))
         cluster.send(.fetchState(cluster.seal(.fetchState, query, at: position, by: 2)), to: 0)
-        let block = cluster.block(position, by: 1, timestamp: Micros(.max), [cluster.request(.max)])
+        let block = cluster.block(
+          position, by: 1, timestamp: Timestamp(.max), [cluster.request(.max)])
         cluster.send(cluster.propose(block, by: 1, view: View(view)), to: 0)
         cluster.send(cluster.decide(block, view: View(view), by: [1, 2, 3]), to: 0)
       }

@@ -31,7 +31,7 @@ struct LeaderFaults {
       ($0.checkpointInterval, $0.window) = (256, 512)
     }
     cluster.elapse(.seconds(2))
-    let turn = cluster.genesis.parameters.turn
+    let turn = Micros(cluster.genesis.parameters.turn)
     let (began, left) = (cluster.now, try cluster.submit(cluster.request(1, by: 9)))
     var last: Block?
     while cluster.views == [0, 0, 0], cluster.now - began < turn * 2 {
@@ -43,7 +43,7 @@ struct LeaderFaults {
       cluster.elapse(
         misbehaviour == .waitsForLong ? cluster[1].viewTimeout * 3 / 4 : .milliseconds(100))
       let block = cluster.block(
-        height, after: last?.digest, timestamp: misbehaviour == .holdsTimeStill ? .seconds(1) : nil,
+        height, after: last?.digest, timestamp: misbehaviour == .holdsTimeStill ? 1_000_000 : nil,
         requests)
       cluster.broadcast(cluster.propose(block, by: 0))
       last = block
@@ -76,7 +76,8 @@ struct LeaderFaults {
       cluster.run()
       height = height.next
     }
-    #expect(longest == cluster.genesis.parameters.minimumViewTimeout && cluster[1].view > 0)
+    #expect(
+      Duration(longest) == cluster.genesis.parameters.minimumViewTimeout && cluster[1].view > 0)
   }
 
   // Red if backups don't watch a client's requests.
@@ -87,7 +88,8 @@ struct LeaderFaults {
     try cluster.submit(request)
     cluster.elapse(.seconds(10))
     #expect(cluster.haveExecuted(1))
-    #expect(cluster.correct.allSatisfy { cluster.results(for: request, from: $0) == [.result([])] })
+    #expect(
+      cluster.correct.allSatisfy { cluster.results(for: request, from: $0) == [.previous(nil)] })
   }
 
   // Red if a request counts as proposed although another block was decided in its place.

@@ -22,10 +22,10 @@ struct ReadFaults {
     cluster.delivers = { _ in true }
     cluster.elapse(.seconds(20))
     #expect(cluster[3].executed == 6)
-    let query = cluster.query([1])
+    let query = cluster.query(storeQuestion(1))
     var answers: [Answer] = []
     for index in 1...3 { answers.append(try #require(try cluster.ask(query, at: index))) }
-    #expect(answers.map(\.body.outcome) == [.result([1]), .result([1]), .result([1])])
+    #expect(answers.map(\.body.outcome) == [.found([1]), .found([1]), .found([1])])
     #expect(Set(answers.map(\.statement.sequence)) == [6])
     #expect(cluster.genesis.members.quorum.isReached(by: 3), "without the leader")
     #expect(cluster[3].view == 0, "no view change was needed")
@@ -37,7 +37,9 @@ struct ReadFaults {
     cluster.delivers = { $0.to != 3 || $0.kind != .checkpoint }
     try cluster.reconfigure(to: cluster.reweighted([2, 2, 2, 2]), until: 4)
     #expect(cluster[3].executed == 4 && cluster[3].epoch == 0)
-    #expect(try cluster.ask(cluster.query([1]), at: 3)?.body.outcome == .refused(.notServing))
+    #expect(
+      try cluster.ask(cluster.query(storeQuestion(1)), at: 3)?.body.outcome == .refused(.notServing)
+    )
   }
 
   // Red if a restarted replica counts its decisions from its last saved state.
@@ -51,33 +53,33 @@ struct ReadFaults {
     // After slow saves, a journal has an old state, and only the records near its stable checkpoint.
     let recent = cluster.nodes[3].records.filter { $0.position ?? 0 > stable.sequence }
     cluster.nodes[3].records = saved + [.stable(stable)] + recent
-    cluster.nodes[3].worker.store.undelete()
+    cluster.nodes[3].undeletePages()
     cluster.withhold(.execute, at: [3])
     try cluster.restart(3)
     cluster.elapse { $0[3].executed == 24 }
     try #require(cluster[3].executed == 24)
-    #expect(try cluster.ask(cluster.query([1]), at: 3)?.body.outcome != .result([1]))
+    #expect(try cluster.ask(cluster.query(storeQuestion(1)), at: 3)?.body.outcome != .result([1]))
     cluster.answerWithheld()
-    #expect(try cluster.ask(cluster.query([1]), at: 3)?.body.outcome == .result([1]))
+    #expect(try cluster.ask(cluster.query(storeQuestion(1)), at: 3)?.body.outcome == .found([1]))
   }
 
   // Red if a query is answered from a proposed, prepared or decided block.
   @Test("F48: a fast read returns executed state only")
   func f48OnlyExecutedState() throws {
     var cluster = try ManualCluster(faulty: [0, 1, 2])
-    let query = cluster.query([1])
-    #expect(try cluster.ask(query, at: 3)?.body.outcome == .result([]))
+    let query = cluster.query(storeQuestion(1))
+    #expect(try cluster.ask(query, at: 3)?.body.outcome == .found(nil))
     let block = cluster.blocks(1...1)[0]
     cluster.send(cluster.propose(block, by: 0), to: 3)
-    #expect(try cluster.ask(query, at: 3)?.body.outcome == .result([]), "proposed")
+    #expect(try cluster.ask(query, at: 3)?.body.outcome == .found(nil), "proposed")
     for index in 1...2 { cluster.send(cluster.prepare(block, by: index), to: 3) }
-    #expect(try cluster.ask(query, at: 3)?.body.outcome == .result([]), "prepared")
+    #expect(try cluster.ask(query, at: 3)?.body.outcome == .found(nil), "prepared")
     cluster.withhold(.execute)
     for index in 0...2 { cluster.send(cluster.commit(block, by: index), to: 3) }
     #expect(cluster.decided(by: 3).count == 1)
-    #expect(try cluster.ask(query, at: 3)?.body.outcome == .result([]), "decided")
+    #expect(try cluster.ask(query, at: 3)?.body.outcome == .found(nil), "decided")
     cluster.answerWithheld()
-    #expect(try cluster.ask(query, at: 3)?.body.outcome == .result([1]), "executed")
+    #expect(try cluster.ask(query, at: 3)?.body.outcome == .found([1]), "executed")
   }
 
   // Red if a replica answers from a diverged state.
@@ -90,7 +92,7 @@ struct ReadFaults {
       cluster.send(.checkpoint(other), to: 3)
     }
     #expect(cluster.hasDiverged(3))
-    let query = cluster.query([1])
+    let query = cluster.query(storeQuestion(1))
     #expect(try cluster.ask(query, at: 3)?.body.outcome == .refused(.notServing))
   }
 
@@ -108,7 +110,7 @@ struct ReadFaults {
     #expect(cluster[3].executed == 5)
     let state = try #require(cluster.nodes[3].host.state(at: 4))
     #expect(try state.root == cluster.nodes[0].host.state(at: 4)?.root)
-    #expect(try ByteStore.certifiedAnswer(to: [1], in: state) == [1, 1])
+    #expect(try Deployment.certifiedAnswer(to: storeQuestion(1), in: state) == storeAnswer(1, [1]))
   }
 
   // Red if a replica that returns to an earlier state forgets how far it had executed.
@@ -118,11 +120,11 @@ struct ReadFaults {
     cluster.withhold(.execute)
     cluster.elapse(.seconds(1))
     #expect(cluster[3].executed == 4)
-    let query = cluster.query([1])
+    let query = cluster.query(storeQuestion(1))
     #expect(try cluster.ask(query, at: 3)?.body.outcome == .refused(.notServing))
     cluster.answerWithheld()
     #expect(cluster[3].executed == 6)
-    #expect(try cluster.ask(query, at: 3)?.body.outcome == .result([1]))
+    #expect(try cluster.ask(query, at: 3)?.body.outcome == .found([1]))
   }
 
   // Red if a restarted replica answers before it has executed all that it had.
@@ -132,7 +134,7 @@ struct ReadFaults {
     try cluster.execute(1...6) { .put(key: [1], value: [UInt8($0)]) }
     #expect(cluster.haveExecuted(6))
     cluster.withhold(.execute)
-    let query = cluster.query([1])
+    let query = cluster.query(storeQuestion(1))
     for index in 0...3 {
       cluster.crash(index)
       try cluster.restart(index)
@@ -140,6 +142,6 @@ struct ReadFaults {
       #expect(try cluster.ask(query, at: index)?.body.outcome == .refused(.notServing))
     }
     cluster.answerWithheld()
-    #expect(try cluster.ask(query, at: 0)?.body.outcome == .result([6]))
+    #expect(try cluster.ask(query, at: 0)?.body.outcome == .found([6]))
   }
 }

@@ -13,7 +13,7 @@ struct StateFaults {
     var sizes: [Int] = []
     for number in UInt64(1)...80 {
       try cluster.execute(number)
-      if number % 20 == 0 { sizes.append(cluster.nodes[1].disk.compacted.count) }
+      if number % 20 == 0 { sizes.append(cluster.nodes[1].recovery.compacted.count) }
     }
     #expect(cluster.haveExecuted(80))
     #expect(cluster.correct.allSatisfy { cluster[$0].stableCheckpoint?.sequence == 80 })

@@ -32,7 +32,7 @@ struct TermFaults {
     at sequence: SequenceNumber, by voters: [ReplicaID] = [0, 1, 2], next: [Member]? = nil
   ) throws -> CheckpointCertificate {
     let summary = cluster.summary(
-      at: sequence, timestamp: cluster.now, root: SHA256.hash(Array("forged".utf8)),
+      at: sequence, timestamp: Timestamp(cluster.now), root: SHA256.hash(Array("forged".utf8)),
       epoch: next == nil ? 0 : 1, members: try next.map { try Membership($0) })
     return cluster.certificate(summary, by: voters)
   }

@@ -19,17 +19,18 @@ struct TrustFaults {
     at time: Micros, from checkpoint: TrustedCheckpoint? = nil
   ) -> LightClient {
     LightClient(
-      genesis: network.genesis, from: checkpoint, timeOfDay: time, scheme: network.scheme)
+      genesis: network.genesis, from: checkpoint, timeOfDay: Timestamp(time), scheme: network.scheme
+    )
   }
 
   // Red if the age of a client's knowledge isn't checked.
   @Test("F67: a client without news for the trusting period follows no members")
   func f67Expiry() throws {
     let change = try network.renewal(in: 1, at: 64)
-    var inTime = client(at: LightClient.trustingPeriod)
+    var inTime = client(at: Micros(LightClient.trustingPeriod))
     try inTime.follow([change])
     #expect(inTime.epoch == 1)
-    var late = client(at: LightClient.trustingPeriod + 1)
+    var late = client(at: Micros(LightClient.trustingPeriod) + 1)
     let fault = LightClient.Fault.expired(since: 0, period: .seconds(14 * 86_400))
     #expect(throws: fault) { try late.follow([change]) }
     #expect(throws: fault) { try late.verify(network.certificate(network.summary(at: 32))) }
@@ -41,23 +42,24 @@ struct TrustFaults {
     // A network whose members never change has no former ones.
     let fixed = try Network(4)
     var eternal = LightClient(
-      genesis: fixed.genesis, timeOfDay: Self.day * 1_000, scheme: fixed.scheme)
+      genesis: fixed.genesis, timeOfDay: Timestamp(Self.day * 1_000), scheme: fixed.scheme)
     try eternal.verify(fixed.certificate(fixed.summary(at: 32)))
   }
 
   @Test("F67: a late session trusts what another client of its process has followed")
   func f67CatchingUp() throws {
-    let late = LightClient.trustingPeriod + Self.day
+    let late = Micros(LightClient.trustingPeriod) + Self.day
     var other = client(at: Self.day)
     try other.follow([network.renewal(in: 1, at: 64)])
-    other.confirm(at: late)
+    other.confirm(at: Timestamp(late))
     var session = ClientSession(
-      genesis: network.genesis, signer: network.client(), timeOfDay: late, scheme: network.scheme)
+      genesis: network.genesis, signer: network.client(), timeOfDay: Timestamp(late),
+      scheme: network.scheme)
     #expect(session.light.isExpired)
     var effects: [ClientSession.Effect] = []
     session.catchUp(with: other, into: &effects)
     session.catchUp(with: client(at: late), into: &effects)
-    session.light.timeOfDay = late
+    session.light.timeOfDay = Timestamp(late)
     #expect(session.light.epoch == 1 && !session.light.isExpired && effects.count == 1)
   }
 
@@ -93,7 +95,7 @@ struct TrustFaults {
       client.handle(.submit(tag: 7, operations: [[1]]))
       #expect(client.finished.isEmpty)
       client.now = client.now + Self.day * days
-      client.handle(.submit(tag: 8, operations: [[1]]))
+      client.handle(.read(tag: 8, question: [1], .fast()))
       #expect(client.finished[8] == (days < 14 ? nil : .notTaken(.expired)))
       #expect((client.finished[7] == nil) == (days < 14))
       #expect(client.session.unfinished == (days < 14 ? 2 : 0))

@@ -27,7 +27,7 @@ struct EmptyBlockTests {
     let retained = cluster.nodes[0].host.retainState(isCertified: true)
     let (store, _, root) = try #require(retained)
     try cluster.execute(5...40)
-    #expect(cluster.pages(of: 0).contains(store.root) && !cluster.pages(of: 1).contains(root))
+    #expect(try cluster.pages(of: 0).contains(store.root) && !cluster.pages(of: 1).contains(root))
     cluster.nodes[0].host.release(root, isDamaged: false)
     try cluster.execute(41...60)
     #expect(!cluster.pages(of: 0).contains(root))

@@ -70,7 +70,8 @@ struct TurnTests {
     var previous = cluster.chain
     for height in UInt64(1)...4 {
       let block = cluster.block(
-        SequenceNumber(height), after: previous, timestamp: cluster.now + Micros(variant),
+        SequenceNumber(height), after: previous,
+        timestamp: Timestamp(cluster.now + Micros(variant)),
         [cluster.request(height, .reconfigure(next))])
       cluster.broadcast(cluster.propose(block, by: 0))
       previous = block.digest
@@ -119,7 +120,7 @@ struct TurnTests {
   @Test("Requests that are refused only together delay no other request", arguments: [true, false])
   func refusedTogether(doClash: Bool) throws {
     var cluster = try ManualCluster { $0 = Parameters.withoutDelays }
-    let clashing = (UInt64(1)...8).map { cluster.request(1, by: $0, .get(key: [1])) }
+    let clashing = (UInt64(1)...8).map { cluster.request(1, by: $0, .swap(key: [1], value: nil)) }
     let others = (UInt64(9)...16).map { cluster.request(1, by: $0) }
     cluster.verdict = { _, block in
       doClash && block.requests.count(where: clashing.contains) > 1

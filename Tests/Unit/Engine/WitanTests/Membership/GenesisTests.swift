@@ -108,11 +108,11 @@ struct GenesisTests {
     let viewTimeout =
       "view-timeout must be at least minimum-view-timeout (itself above 0) and at most maximum-view-timeout, "
       + "and that at most a day"
-    expect(viewTimeout) { ($0.minimumViewTimeout, $0.batchDelay) = (0, 0) }
+    expect(viewTimeout) { ($0.minimumViewTimeout, $0.batchDelay) = (.zero, .zero) }
     expect(viewTimeout) { $0.viewTimeout = .milliseconds(199) }
     expect(viewTimeout) { $0.viewTimeout = .seconds(121) }
     expect(viewTimeout) { $0.maximumViewTimeout = .seconds(86_401) }
-    expect(viewTimeout) { $0.maximumViewTimeout = Micros(.max) }
+    expect(viewTimeout) { $0.maximumViewTimeout = Duration(Micros(.max)) }
     expect("batch-delay must be at most minimum-view-timeout") {
       $0.batchDelay = .milliseconds(201)
     }
@@ -156,7 +156,7 @@ struct GenesisTests {
   func identity() throws {
     let members = [member(0), member(1)]
     var parameters = Parameters()
-    parameters.batchDelay = 1
+    parameters.batchDelay = .microseconds(1)
     let all = try [
       Genesis(name: "a", members: members), Genesis(name: "b", members: members),
       Genesis(name: "a", members: [member(0), member(1, power: 2)]),

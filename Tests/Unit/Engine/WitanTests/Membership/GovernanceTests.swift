@@ -61,7 +61,9 @@ private struct GovernanceTests {
 
   @Test mutating func `an approval expires, and a larger window shortens no request's life`() {
     let change = NetworkChange.set(["window": 256])
-    let results = [(10, 0), (11, .days(8)), (12, .days(9))].map {
+    let results = [
+      (10, 0), (11, Timestamp(since1970: .days(8))), (12, Timestamp(since1970: .days(9))),
+    ].map {
       governance.approve(change, by: Self.key($0), at: $1)
     }
     #expect(results == [.counted, .counted, .adopted])
@@ -105,18 +107,21 @@ private struct GovernanceTests {
   }
 
   @Test func `a quota counts earlier rows, and deleting makes room`() throws {
-    var (store, parameters) = (try Deployed(KeyValueStore()), Parameters())
+    var (store, parameters) = (try Deployment(KeyValueStore()), Parameters())
     func put(_ key: UInt8, _ size: Int?) throws -> Bool {
       let command = KeyValueStore.Command.put(
         key: [key], value: size.map { Array(repeating: 7, count: $0) })
       let request = Request(
         client: PublicKey(), number: 1, expiry: 1, operations: [try CBOR.encode(command)],
         signature: Signature())
-      return try CallResult.all(in: store.apply(request, in: header)) != [.aborted(.overQuota)]
+      return try CallResult.all(
+        in: store.execute(BlockInput(header, requests: [request])).replies[0]) != [
+          .aborted(.overQuota)
+        ]
     }
     _ = try put(5, 600)
     parameters.storageQuota = 1_000
-    try store.adopt(parameters, in: header)
+    store.limitStorage(to: parameters.storageQuota)
     #expect(try [put(6, 600), put(6, 300), put(5, nil), put(7, 600)] == [false, true, true, true])
   }
 }

@@ -46,13 +46,14 @@ struct PaperClaimTests {
   @Test("OSDI §4.6: replicas execute a block with its own time, not with their clocks'")
   func oneTimeForAll() throws {
     var cluster = try ManualCluster(faulty: [0, 1, 2])
-    let block = cluster.block(1, timestamp: .milliseconds(700), [cluster.request(1)])
+    let block = cluster.block(
+      1, timestamp: Timestamp(since1970: .milliseconds(700)), [cluster.request(1)])
     cluster.now = .seconds(5_000)
     cluster.send(cluster.decide(block), to: 3)
     let times = cluster.nodes[3].latest.compactMap {
       if case .ask(.execute(let execution)) = $0 { execution.header.timestamp } else { nil }
     }
-    #expect(times == [.milliseconds(700)])
+    #expect(times == [700_000])
   }
 
   // MARK: Checkpoints
@@ -73,7 +74,7 @@ struct PaperClaimTests {
 
     try cluster.execute(14...16)
     for node in cluster.nodes {
-      let sequences = node.disk.compacted.compactMap { record -> SequenceNumber? in
+      let sequences = node.recovery.compacted.compactMap { record -> SequenceNumber? in
         switch record {
         case .block(let block): block.header.height
         case .locked(let lock): lock.header.height
@@ -111,7 +112,7 @@ struct PaperClaimTests {
     cluster.elapse { $0[3].executed == 40 }
     #expect(cluster[3].executed == 40)
     let last = try cluster.submit(cluster.request(40), to: [3])
-    #expect(cluster.results(for: last, from: 3) == [.result([1])])
+    #expect(cluster.results(for: last, from: 3) == [.previous([1])])
   }
 
   // MARK: View changes

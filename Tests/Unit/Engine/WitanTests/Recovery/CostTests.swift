@@ -52,7 +52,7 @@ struct CostTests {
       host.handle(.request(expired), at: cluster.moment)
     }
     while let action = host.next() {
-      if case .reply(let reply) = action { replies.append(try Reply(decoding: reply.encoded)) }
+      if case .reply(let reply, _) = action { replies.append(try Reply(decoding: reply.encoded)) }
     }
     #expect(replies.count == 3 && replies.allSatisfy { $0.signed == replies[0].signed })
   }

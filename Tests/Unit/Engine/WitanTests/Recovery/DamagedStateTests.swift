@@ -17,7 +17,7 @@ struct DamagedStateTests {
   init() throws {
     cluster = try ManualCluster()
     try cluster.store(1...8)
-    read = cluster.request(9, .get(key: [2]))
+    read = cluster.request(9, .swap(key: [2], value: ManualCluster.longValue(2)))
   }
 
   @discardableResult
@@ -42,7 +42,7 @@ struct DamagedStateTests {
     try cluster.submit(read)
     cluster.run()
     let results = cluster.results(for: read, from: 3).filter { $0 != .refused(.notServing) }
-    #expect(!results.isEmpty && results.allSatisfy { $0 == .result(ManualCluster.longValue(2)) })
+    #expect(!results.isEmpty && results.allSatisfy { $0 == .previous(ManualCluster.longValue(2)) })
     try cluster.store(10...12)
     #expect(cluster.haveExecuted(12) && cluster.isConsistent)
     let votes = [0, 3].map { Set(cluster.sent(.checkpoint, by: $0).map(\.statement)) }
@@ -87,7 +87,7 @@ struct DamagedStateTests {
     cluster.nodes[3].worksSlowly = true
     try cluster.store(5...8)
     cluster.damage([ManualCluster.page(of: 2)], of: 3)
-    _ = try cluster.ask(cluster.query([2], mode: .fast), at: 3)
+    _ = try cluster.ask(cluster.query(storeQuestion(2), mode: .fast), at: 3)
     #expect(cluster.hasReportedDamage(3))
     // The save of 8 succeeds when the replica waits for that of 4 again.
     let page = Page([0xFF] + ManualCluster.longValue(2))
@@ -102,7 +102,7 @@ struct DamagedStateTests {
     [Query.Mode.fast, .certified(since: 0)])
   mutating func query(part: Part, mode: Query.Mode) throws {
     let page = try damage(part)
-    let answer = try cluster.ask(cluster.query([2], mode: mode), at: 3)
+    let answer = try cluster.ask(cluster.query(storeQuestion(2), mode: mode), at: 3)
     #expect(answer?.body.outcome == .refused(.notServing))
     try expectRepair(of: page)
   }

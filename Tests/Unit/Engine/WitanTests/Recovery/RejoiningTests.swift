@@ -121,8 +121,8 @@ struct RejoiningTests {
   func outdatedStart() throws {
     var cluster = try ManualCluster { $0.epochLength = 4 }
     try cluster.restartWithoutDisk(3)
-    cluster.clockOffset = LightClient.trustingPeriod
-    #expect(throws: Host<ByteStore>.Failure.outdatedStart) { try cluster.restartWithoutDisk(3) }
+    cluster.clockOffset = Micros(LightClient.trustingPeriod)
+    #expect(throws: Host.Failure.outdatedStart) { try cluster.restartWithoutDisk(3) }
   }
 
   /// Six of seven are honest, but r6 has lost its journal. r5 claims that it has executed far more

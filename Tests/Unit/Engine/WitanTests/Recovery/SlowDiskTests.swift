@@ -1,5 +1,6 @@
 import Testing
 import WitanCrypto
+import WitanSimulation
 
 @testable import Witan
 
@@ -86,7 +87,7 @@ struct SlowDiskTests {
     var host = try Host(
       genesis: cluster.genesis, identity: 3, signer: cluster.nodes[3].signer,
       scheme: cluster.scheme,
-      journal: cluster.nodes[3].records, at: cluster.moment, application: ByteStore())
+      journal: cluster.nodes[3].records, at: cluster.moment, application: Deployment.store)
     // A block is proposed while the archive is written.
     while host.next() != nil {}
     let proposal = try host.verifier.verify(cluster.propose(blocks[2], by: 0), from: 0)

@@ -10,7 +10,9 @@ extension ManualCluster {
   }
 
   /// The digest of that page.
-  static func page(of number: UInt64) -> Digest { SHA256.hash([0xFF] + longValue(number)) }
+  static func page(of number: UInt64) -> Digest {
+    SHA256.hash([0xFF] + ((try? CBOR.encode(longValue(number))) ?? []))
+  }
 
   /// Executes requests that each store a long value under their number.
   mutating func store(_ numbers: ClosedRange<UInt64>, at receivers: [Int]? = nil) throws {
@@ -48,7 +50,7 @@ struct TransferTests {
   }
 
   private mutating func restoreLostPage() {
-    let page = Page([0xFF] + ManualCluster.longValue(32))
+    let page = try? Page([0xFF] + CBOR.encode(ManualCluster.longValue(32)))
     for index in 0...2 { cluster.damage([ManualCluster.page(of: 32)], of: index, with: page) }
   }
 
@@ -68,7 +70,9 @@ struct TransferTests {
   mutating func difference() throws {
     fetch()
     expectEachValueOnce(upTo: 32)
-    #expect(cluster.pagesSent(by: [0, 1, 2]).count == 24 + 2, "the values and the two roots")
+    #expect(
+      cluster.pagesSent(by: [0, 1, 2]).count == 24 + 4,
+      "the values, the two roots, and the public and private leaf")
   }
 
   // Red if the pages of an abandoned state are deleted, or aren't looked for.

@@ -52,7 +52,7 @@ extension Draw {
 
   mutating func block() -> Block {
     Block(
-      height: counter(), previous: fixed(), proposer: replica(), timestamp: micros(),
+      height: counter(), previous: fixed(), proposer: replica(), timestamp: Timestamp(micros()),
       epoch: counter(), requests: several(0...3) { $0.request() })
   }
 
@@ -89,7 +89,8 @@ extension Draw {
   mutating func checkpointCertificate(next: Membership? = nil) -> CheckpointCertificate {
     let epoch = Epoch(min(number(), .max - 1))
     let summary = CheckpointSummary(
-      sequence: counter(), lastBlock: fixed(), timestamp: micros(), applicationRoot: fixed(),
+      sequence: counter(), lastBlock: fixed(), timestamp: Timestamp(micros()),
+      applicationRoot: fixed(),
       systemRoot: fixed(),
       epoch: next == nil ? epoch : epoch.next, members: next?.digest ?? fixed())
     return CheckpointCertificate(summary: summary, epoch: epoch, signatures: signatures())

@@ -182,7 +182,7 @@ extension MessageForger {
   }
 
   func summary(
-    at sequence: SequenceNumber, lastBlock: Digest = .zero, timestamp: Micros = 0,
+    at sequence: SequenceNumber, lastBlock: Digest = .zero, timestamp: Timestamp = 0,
     root: Digest = .zero, systemRoot: Digest = .zero, epoch: Epoch = 0, members: Membership? = nil
   ) -> CheckpointSummary {
     CheckpointSummary(

@@ -13,7 +13,7 @@ extension Network {
   /// Replicas r0, r1, … of these weights, or of weight 1.
   init(
     _ count: Int = 4, powers: [UInt64]? = nil, parameters: Parameters = Parameters.withoutDelays,
-    name: String = "fixture", seed: UInt64 = 1, timestamp: Micros = 0
+    name: String = "fixture", seed: UInt64 = 1, timestamp: Timestamp = 0
   ) throws {
     let authority = SimulatedAuthority(seed: seed)
     let members = (powers ?? Array(repeating: 1, count: count)).enumerated().map {
@@ -47,7 +47,7 @@ extension Network {
   ) -> Block {
     Block(
       height: height, previous: previous ?? chain, proposer: proposer ?? leader(of: 0),
-      timestamp: Micros(1_000) * height.rawValue, epoch: epoch,
+      timestamp: Timestamp(1_000 &* height.rawValue), epoch: epoch,
       requests: requests ?? [request(height.rawValue)])
   }
 

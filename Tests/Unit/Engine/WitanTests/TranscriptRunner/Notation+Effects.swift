@@ -32,16 +32,17 @@ extension Notation {
       return EffectLine(
         kind: .journal, verb: "reads", rest: pages(request.ticket.query.pages.count))
     case .send(let message, let to): return sends("-> \(to.map { "\($0)" } ?? "all")", message)
-    case .reply(let reply):
+    case .reply(let reply, _):
       let body = reply.body
       let place = "v\(reply.statement.view) n\(reply.statement.sequence)"
       let name = "\(names.name(ofClient: body.client))#\(body.number)"
       return EffectLine(
         kind: .clients, verb: "replies", rest: "\(name) \(place) \(outcome(body.outcome))")
-    case .answer(let answer): return answers(answer)
+    case .answer(let answer, _): return answers(answer)
     case .report(let report): return line(report)
     case .ask(let question): return line(question, response)
-    case .check: return EffectLine(kind: .messages, verb: "checks", rest: "a frame")
+    case .check, .checkInBackground, .query, .solve:
+      return EffectLine(kind: .messages, verb: "checks", rest: "a frame")
     }
   }
 
@@ -101,7 +102,11 @@ extension Notation {
     case .execute(let execution):
       let name = names.name(of: execution.header.digest)
       return ("executes", "n\(execution.sequence) \(name) \(requests(execution.requests))")
-    case .query(_, let content, let checkpoint):
+    case .query(_, let question, let checkpoint):
+      guard case .rows(let range, _)? = try? CBOR.decode(Reading.self, from: question) else {
+        return ("reads", "something")
+      }
+      let content = range.start.dropFirst(range.prefix.count).dropLast()
       let place = checkpoint.map { " at n\($0.sequence)" } ?? ""
       return ("looks up", "\"\(String(decoding: content, as: UTF8.self))\"\(place)")
     }
@@ -134,7 +139,7 @@ extension Notation {
     case .enteredEpoch(let epoch, let members):
       return ("enters", "e\(epoch) of \(self.members(members))")
     case .split(let split): return ("reports", "\(split)")
-    case .outdated, .failedMigration: return ("reports", "\(report)")
+    case .outdated, .migrating, .failedMigration: return ("reports", "\(report)")
     case .impossibleMembers(let sequence, let fault):
       return ("refuses", "the members named after n\(sequence): \(fault)")
     case .evidence(let evidence): return ("convicts", conviction(evidence))

@@ -147,7 +147,8 @@ struct Notation {
   func outcome(_ outcome: Outcome) -> String {
     switch outcome {
     case .result(let bytes):
-      "\"" + bytes.map { $0 < 32 ? "<\($0)>" : String(UnicodeScalar($0)) }.joined() + "\""
+      "\"" + storedValue(in: bytes).map { $0 < 32 ? "<\($0)>" : String(UnicodeScalar($0)) }.joined()
+        + "\""
     case .refused(let refusal): "refused: \(refusal)"
     }
   }
@@ -170,4 +171,10 @@ struct Notation {
     case .rejoining(let rejoining): return rejoining == nil ? "votes again" : "is silent"
     }
   }
+}
+
+/// The value in the store's reply or answer; empty if there is none.
+private func storedValue(in bytes: [UInt8]) -> [UInt8] {
+  let answered = try? Row<[UInt8]>.value(in: bytes)
+  return answered ?? (try? CallResult.all(in: bytes).last?.get(or: Never.self) as [UInt8]?) ?? []
 }

@@ -1,4 +1,5 @@
 import WitanCrypto
+import WitanSimulation
 
 @testable import Witan
 
@@ -53,11 +54,11 @@ extension ScriptedNetwork {
   private func operation(_ text: String) throws -> [UInt8] {
     let parts = text.split(separator: " ").map { Array($0.utf8) }
     switch (text.split(separator: " ").first, parts.count) {
-    case ("put"?, 3): return ByteStore.Operation.put(key: parts[1], value: parts[2]).bytes
-    case ("get"?, 2): return ByteStore.Operation.get(key: parts[1]).bytes
+    case ("put"?, 3): return KeyValueStore.Command.swap(key: parts[1], value: parts[2]).bytes
+    case ("get"?, 2): return KeyValueStore.values[parts[1]].operation
     case ("members"?, 2...):
       let members = try text.split(separator: " ").dropFirst().map { try member(String($0)) }
-      return ByteStore.Operation.reconfigure(members).bytes
+      return KeyValueStore.Command.reconfigure(members).bytes
     default: return Array(text.utf8)
     }
   }
@@ -149,7 +150,8 @@ extension ScriptedNetwork {
     guard isFast != (since != nil) else { throw CommandError("expected fast, or since=<n>") }
     let query = Query(
       number: number, mode: since.map { .certified(since: SequenceNumber($0)) } ?? .fast,
-      knownEpoch: Epoch(known), content: content, signer: signer, chain: cluster.chain)
+      knownEpoch: Epoch(known), content: KeyValueStore.values[content].question, signer: signer,
+      chain: cluster.chain)
     let key = String(decoding: content, as: UTF8.self)
     for id in try targets(&words) {
       let index = try index(of: id)
@@ -188,7 +190,8 @@ extension ScriptedNetwork {
       return request
     }
     let block = Block(
-      height: height, previous: previous, proposer: proposer, timestamp: time ?? cluster.now,
+      height: height, previous: previous, proposer: proposer,
+      timestamp: Timestamp(time ?? cluster.now),
       epoch: Epoch(epoch), requests: requests)
     names.add(block)
     output.append("\(notation.proposal(block)) by \(proposer)")

@@ -38,7 +38,7 @@ extension ScriptedNetwork {
     parameters.blockRequestLimit = UInt32(try words.option("requests").map(Words.count) ?? 4)
     parameters.replyByteLimit = UInt32(try words.option("reply").map(Words.count) ?? 64)
     parameters.requestByteLimit = UInt32(try words.option("bytes").map(Words.count) ?? 4_096)
-    parameters.batchDelay = try words.option("batch").map(Words.span) ?? 0
+    parameters.batchDelay = Duration(try words.option("batch").map(Words.span) ?? 0)
     let weights = try words.option("weights")?.split(separator: ",")
       .map { VotingPower(try Words.count(String($0))) }
     let outsiders = Int(try words.option("outsiders").map(Words.count) ?? 0)

@@ -90,10 +90,7 @@ struct ScriptedNetwork {
   mutating func corrupt(_ id: ReplicaID) throws {
     let index = try index(of: id)
     var store = cluster.nodes[index].host.application
-    let header = BlockHeader(
-      height: 0, previous: .zero, proposer: 0, timestamp: 0, epoch: 0, payload: .zero)
-    _ = store.apply(
-      cluster.request(1, by: 8_999, expiry: 1, .put(key: [0xff], value: [0xff])), in: header)
+    try store.state.set([0xFF], to: [0xFF])
     cluster.replaceState(of: index, by: store, at: cluster[index].executed)
   }
 

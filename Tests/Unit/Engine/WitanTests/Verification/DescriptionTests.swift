@@ -25,14 +25,15 @@ struct DescriptionTests {
       ] as [EvidenceFault])
     expectDistinct(
       [
-        .ahead(of: 1, 2), .forgotten(1), .expired(since: 1, period: 2), .gap(from: 1, to: 3),
+        .ahead(of: 1, 2), .forgotten(1), .expired(since: 1, period: .seconds(2)),
+        .gap(from: 1, to: 3),
         .certificate(.wrongSignatureCount), .otherBlock(certified: 1, shown: 2),
         .brokenChain(below: 3), .otherQuestion, .answer(.badSignature), .refused(.busy),
         .unproved(.noProof), .tooOld(certified: 1, asked: 2), .split(certificate, certificate),
       ] as [LightClient.Fault])
     expectDistinct(
       [
-        .noProof, .noCheck, .malformed(.truncated), .incomplete, .otherAnswer,
+        .noProof, .malformed(.truncated), .incomplete, .otherAnswer,
       ] as [Unproved])
   }
 }

@@ -77,7 +77,7 @@ struct VerifierTests {
   @Test("Signatures for another network are refused")
   func otherNetwork() throws {
     var parameters = Parameters()
-    parameters.batchDelay = 1
+    parameters.batchDelay = .microseconds(1)
     let others = try [Network(name: "other"), Network(parameters: parameters), Network(5)]
     for other in others {
       let vote = other.vote(.commit, for: block.digest, by: 1)

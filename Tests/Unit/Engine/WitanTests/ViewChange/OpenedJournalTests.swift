@@ -135,7 +135,7 @@ struct OpenedJournalTests {
     for index in cluster.correct {
       #expect(cluster[index].epoch == 1 && cluster[index].view == 0)
       #expect(
-        !cluster.nodes[index].disk.compacted.contains {
+        !cluster.nodes[index].recovery.compacted.contains {
           switch $0 {
           case .viewChange, .opened, .leftView: true
           default: false

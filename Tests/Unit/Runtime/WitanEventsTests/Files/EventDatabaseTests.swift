@@ -34,7 +34,7 @@ struct EventDatabaseTests {
     try database.run(
       """
       SELECT * FROM events WHERE event_type = 'BLOCK_PROPOSED' AND timestamp_ms = slot AND actor = 1
-      AND subject IS NULL AND value = 9 AND detail = 0 AND hops IS NULL
+      AND subject IS NULL AND value = 9 AND detail = 0 AND extra IS NULL
       """
     ) { _ in count += 1 }
     #expect(count == events.count)
@@ -57,7 +57,7 @@ struct EventDatabaseTests {
       return Event(
         draw.pick(EventKind.allCases) ?? .slotEnd, at: Micros(UInt64(number) << 40),
         slot: UInt32(truncatingIfNeeded: bits), actor: NodeID(number), value: bits,
-        detail: UInt8(truncatingIfNeeded: number), hops: UInt16(truncatingIfNeeded: bits))
+        detail: UInt8(truncatingIfNeeded: number), extra: UInt64(truncatingIfNeeded: bits))
     }
     let path = folder.path("pages.sqlite")
     let writer = try EventWriter(path: path)
@@ -168,7 +168,7 @@ struct EventDatabaseTests {
         """
         CREATE VIEW log AS WITH RECURSIVE n(id) AS (SELECT 1 UNION ALL SELECT id + 1 FROM n)
         SELECT id, 1 AS time_us, 1 AS kind, 1 AS slot, 1 AS actor, 1 AS subject, 1 AS value, 1 AS detail,
-        1 AS hops FROM n
+        1 AS extra FROM n
         """,
       ],
       [

@@ -44,13 +44,13 @@ struct EventFileTests {
       Event(
         .blockReceived, at: Micros(12_340_050), slot: 1, actor: NodeID(2), subject: NodeID(3),
         value: 7,
-        hops: 2),
+        extra: 2),
       // Values without a name are written as well.
       Event(.nodeOnline, at: .seconds(13), slot: 1, subject: NodeID(3), value: 5),
     ]
     #expect(
       try String(contentsOfFile: write(events, to: "a.csv"), encoding: .utf8) == """
-        timestamp_ms,slot,event_type,actor,subject,value,detail,hops
+        timestamp_ms,slot,event_type,actor,subject,value,detail,extra
         0,,SIMULATION_START,,,4,,
         12340.05,1,BLOCK_RECEIVED_P2P,2,3,7,,2
         13000,1,NODE_ONLINE,,3,5,,
@@ -140,7 +140,7 @@ struct EventFileTests {
 
   @Test func `the fields of a kind have different names`() {
     for kind in EventKind.allCases {
-      let keys = Event(kind, at: 0, value: 1, detail: 1, hops: 1).json.members.map(\.key)
+      let keys = Event(kind, at: 0, value: 1, detail: 1, extra: 1).json.members.map(\.key)
       #expect(Set(keys).count == keys.count, "\(kind.name)")
     }
     #expect(Set(EventKind.allCases.map(\.name)).count == EventKind.allCases.count)

@@ -7,15 +7,15 @@ struct MonitorTests {
   private func round(
     _ sequence: UInt64, at time: Micros, by reporter: Int = 0, requests: Int = 2
   ) -> [Event] {
-    let slot = Event.slot(SequenceNumber(sequence))
-    func event(_ kind: EventKind, _ value: UInt64, hops: UInt16 = 0) -> Event {
-      Event(kind, at: time, slot: slot, actor: NodeID(reporter), value: value, hops: hops)
+    let slot = UInt32(sequence)
+    func event(_ kind: EventKind, _ value: UInt64, extra: UInt64 = 0) -> Event {
+      Event(kind, at: time, slot: slot, actor: NodeID(reporter), value: value, extra: extra)
     }
     var proposal = event(.proposalAccepted, sequence * 7)
     proposal.time = time - .milliseconds(40)
     return [
       proposal, event(.decided, sequence * 7), event(.decisionSigned, 0b1011),
-      event(.executed, sequence * 7, hops: UInt16(requests)),
+      event(.executed, sequence * 7, extra: UInt64(requests)),
     ]
   }
 
@@ -65,12 +65,39 @@ struct MonitorTests {
     #expect(monitor.requestsPerSecond == 3)
   }
 
+  @Test(arguments: [1_000, 70_000, 1 << 40] as [UInt64])
+  func `failed views and blocks are counted, however large their numbers are`(_ first: UInt64) {
+    var recorder = ReplicaRecorder()
+    for number in first..<first + 100 {
+      recorder.record(.suspected(leader: 1, asks: View(number), because: .joined), by: NodeID(0))
+      recorder.record(
+        event: .decided(SequenceNumber(number), block: 1, View(number), proposer: 1), by: NodeID(0))
+    }
+    var monitor = Monitor()
+    for row in EventLines(.csv).text(of: recorder.events).split(separator: "\n") {
+      if let event = EventLines.event(inRow: row) { monitor.record(event) }
+    }
+    #expect(monitor.failures == 100 && monitor.rounds.total == 100)
+    #expect(
+      monitor.rounds.first?.view == View(first)
+        && monitor.rounds.first?.sequence == SequenceNumber(first))
+  }
+
+  @Test(arguments: EventKind.allCases.filter(\.isOfReplicas))
+  func `each typed event survives its row`(_ kind: EventKind) throws {
+    var row = Event(kind, at: 5, subject: NodeID(3), value: 1 << 50 + 7, detail: 2, extra: 1 << 40)
+    row.sequence = SequenceNumber(1 << 45)
+    let content = try #require(row.content)
+    let written = Event(content, at: 5, by: NodeID(1))
+    #expect(written.kind == kind && written.content == content)
+  }
+
   /// The used part of the grammar of Prometheus' text format.
   @Test func `metrics have Prometheus' text format`() throws {
     var monitor = Monitor()
     monitor.record(Event(.machinePresent, at: 0, actor: NodeID(0), subject: NodeID(0)))
     for event in round(1, at: .seconds(1)) { monitor.record(event) }
-    monitor.record(Event(.mempoolChanged, at: .seconds(2), actor: NodeID(0), value: 7, hops: 12))
+    monitor.record(Event(.mempoolChanged, at: .seconds(2), actor: NodeID(0), value: 7, extra: 12))
     monitor.record(Event(.verdictGiven, at: .seconds(2), slot: 1, subject: NodeID(3), detail: 0))
     let text = monitor.metrics
     #expect(text.hasSuffix("\n"))
@@ -106,7 +133,7 @@ struct MonitorTests {
           let event = Event(
             kind, at: Micros(value), slot: number, actor: NodeID(Int(number)),
             subject: NodeID(Int(number)), value: value, detail: UInt8(truncatingIfNeeded: value),
-            hops: UInt16(truncatingIfNeeded: number))
+            extra: UInt64(truncatingIfNeeded: number))
           monitor.record(event)
           book.record(event)
           _ = (book.leader(at: event.actor), book.roster.label(of: event.actor))

@@ -8,36 +8,26 @@ import WitanCrypto
 struct ReplicaRecorderTests {
   /// Four replicas with recorders in one process. Messages arrive at once.
   private struct Quartet {
-    struct Counter: StateMachine {
-      var count: UInt8 = 0
-      mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] {
-        count &+= 1
-        return [count]
-      }
-      func answer(_ query: [UInt8], for reader: PublicKey) -> [UInt8]? { [count] }
-      var snapshot: [UInt8] { [count] }
-      mutating func restore(_ snapshot: [UInt8]) throws { count = snapshot.first ?? 0 }
-    }
 
     let authority = SimulatedAuthority(seed: 5)
     let genesis: Genesis
-    var hosts: [Host<Counter>] = []
+    var hosts: [Host] = []
     var recorders: [ReplicaRecorder] = []
     private var inbox: [(Int, HostEvent)] = []
-    private static let now = Moment(uptime: 2, timeOfDay: 2)
+    private static let now = Moment(2, timeOfDay: 2)
 
     init() throws {
       let authority = authority
       let members = (0..<4 as Range<UInt32>).map {
         Member(id: ReplicaID($0), key: authority.signer(UInt64($0)).publicKey, power: 1)
       }
-      let root = Counter().root
+      let root = try Deployment(NoApplication()).root
       genesis = try Genesis(name: "quartet", members: members, applicationRoot: root)
       for index in 0..<4 as Range<UInt32> {
         hosts.append(
           try Host(
             genesis: genesis, identity: ReplicaID(index), signer: authority.signer(UInt64(index)),
-            scheme: .simulated(authority), at: Self.now, application: Counter()))
+            scheme: .simulated(authority), at: Self.now, application: Deployment(NoApplication())))
         var recorder = ReplicaRecorder()
         recorder.began(genesis)
         recorder.present(NodeID(ReplicaID(index)), as: ReplicaID(index))
@@ -122,7 +112,7 @@ struct ReplicaRecorderTests {
     for event in recorder.events { monitor.record(event) }
     let incident = try #require(monitor.incidents.first)
     #expect(monitor.incidents.count == 1 && incident.culprit == 3)
-    #expect(incident.fault.conflict == .prepare && incident.event.sequence == 7)
+    #expect(incident.fault.conflict == .prepare && incident.conviction.sequence == 7)
     #expect(try Evidence(decoding: incident.proof) == proof)
   }
 

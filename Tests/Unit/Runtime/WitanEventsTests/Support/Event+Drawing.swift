@@ -12,7 +12,7 @@ extension Generator where Value == Event {
         actor: NodeID(Int(try draw(.integers(in: 0...UInt32.max)))),
         subject: NodeID(Int(try draw(.integers(in: 0...UInt32.max)))),
         value: try draw(.integers(in: 0...(.max))), detail: try draw(.integers(in: 0...(.max))),
-        hops: try draw(.integers(in: 0...(.max))))
+        extra: try draw(.integers(in: 0...(.max))))
     }
   }
 }

@@ -105,7 +105,8 @@
         during.pages.removeFirst(deleted.count)
         during.uncertain = added + deleted
         expected.pages = during.pages + added
-      case .archive(let sizes): try storage.archive(records(sizes), until: .seconds(1 << 33))
+      case .archive(let sizes):
+        try storage.archive(records(sizes), until: Timestamp(since1970: .seconds(1 << 33)))
       case .reopen:
         storage.close()
         storage = try make(folder.path)

@@ -68,7 +68,7 @@
         names.compactMap { Digest(hex: $0) }.filter { $0 > digest }.sorted().prefix(limit))
     }
 
-    func archive(_ records: [[UInt8]], until end: Micros) {}
+    func archive(_ records: [[UInt8]], until end: Timestamp) {}
     func close() {}
   }
 

@@ -10,31 +10,35 @@ import WitanCrypto
 @testable import WitanSystem
 
 /// A guest book: clients add lines and receive the latest text.
-struct Guestbook: StateMachine {
-  var text: [UInt8] = []
+struct Guestbook: ReplicatedApplication {
+  static let settings = Settings(name: "guestbook")
+  static let text = Row<[UInt8]>("text", .public)
 
-  mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] {
-    for line in request.operations { text += line }
-    return Array(text.suffix(1_000))
+  func apply(_ line: [UInt8], in tx: inout Transaction) -> [UInt8] {
+    let text = Array((tx[Self.text, default: []] + line).suffix(1_000))
+    tx[Self.text] = text
+    return text
   }
-
-  var snapshot: [UInt8] { text }
-  mutating func restore(_ snapshot: [UInt8]) { text = snapshot }
 }
 
 /// Nodes that listen on free ports of this machine.
 final class LocalNetwork: Sendable {
   let genesis: Genesis
   let keys: [Ed25519.SecretKey]
+  let administrator: Ed25519.SecretKey
   let addresses: [ReplicaID: Address]
   let folder: String
 
-  init(_ count: Int, parameters: Parameters = Parameters()) throws {
+  init(
+    _ count: Int, parameters: Parameters = Parameters(),
+    running application: some ReplicatedApplication = Guestbook()
+  ) throws {
     keys = try (0..<count).map { _ in try #require(Ed25519.SecretKey.random()) }
+    administrator = try #require(Ed25519.SecretKey.random())
     genesis = try Genesis(
       name: "local",
-      members: keys.enumerated().map { Member(id: ReplicaID(UInt32($0)), key: $1.publicKey) },
-      parameters: parameters, applicationRoot: Guestbook().root)
+      members: keys.map(\.publicKey), running: application,
+      administrators: [administrator.publicKey], parameters: parameters)
     var template = Array("/tmp/witan-XXXXXX\0".utf8.map { CChar(bitPattern: $0) })
     folder = String(cString: try #require(mkdtemp(&template)))
     addresses = Dictionary(
@@ -65,16 +69,19 @@ final class LocalNetwork: Sendable {
       listeningAt: try #require(addresses[id]), peers: addresses)
   }
 
-  func client(log: @escaping LogFunction = { _, _ in }) throws -> ByteClient {
-    try ByteClient(
-      genesis: genesis, peers: addresses, key: try #require(Ed25519.SecretKey.random()), log: log)
+  func client(timeout: Micros = .minutes(10), log: @escaping LogFunction = { _, _ in }) throws
+    -> ApplicationClient<Guestbook>
+  {
+    try ApplicationClient<Guestbook>(
+      genesis: genesis, peers: addresses, key: try #require(Ed25519.SecretKey.random()),
+      timeout: Duration(timeout), log: log)
   }
 
   /// Runs the nodes while `body` uses a client.
   func run(
     besides offline: Set<ReplicaID> = [],
     adjusting adjust: (inout NodeConfiguration) -> Void = { _ in },
-    _ body: (ByteClient, [Node<Guestbook>]) async throws -> Void
+    _ body: (ApplicationClient<Guestbook>, [Node<Guestbook>]) async throws -> Void
   ) async throws {
     let nodes = try addresses.keys.sorted().map {
       var configuration = try configuration(of: $0)

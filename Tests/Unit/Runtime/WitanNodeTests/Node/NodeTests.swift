@@ -21,7 +21,7 @@ struct NodeTests {
         for line in ["one ", "two "] {
           text += Array(line.utf8)
           let reply = try await client.submit(Array(line.utf8))
-          #expect(reply == text)
+          #expect(reply.reply == text)
         }
       }
     }
@@ -31,9 +31,10 @@ struct NodeTests {
   func sharing() async throws {
     let network = try LocalNetwork(4)
     try await network.run { _, _ in
-      var first: ByteClient? = try network.client()
+      var first: ApplicationClient<Guestbook>? = try network.client()
       let clients = try (0..<8).map { _ in
-        try ByteClient(key: #require(Ed25519.SecretKey.random()), sharing: #require(first))
+        try ApplicationClient<Guestbook>(
+          key: #require(Ed25519.SecretKey.random()), sharing: #require(first))
       }
       _ = try await first?.submit([255])
       first = nil
@@ -41,7 +42,7 @@ struct NodeTests {
         for (number, client) in zip(UInt8(0)..., clients) {
           group.addTask {
             let reply = try await client.submit([number])
-            #expect(reply.last == number)
+            #expect(reply.reply.last == number)
           }
         }
       }
@@ -51,14 +52,21 @@ struct NodeTests {
   @Test("Connections are shared by a limited number of clients, each with its own key")
   func sharingLimit() throws {
     let first = try LocalNetwork(1).client()
-    let keys = try (0..<ByteClient.sharingLimit).map { _ in try #require(Ed25519.SecretKey.random())
+    let keys = try (0..<ApplicationClient<Guestbook>.sharingLimit).map { _ in
+      try #require(Ed25519.SecretKey.random())
     }
-    var others = [try ByteClient(key: keys[0], sharing: first)]
-    #expect(throws: Diagnostic.self) { try ByteClient(key: keys[0], sharing: first) }
-    others += try keys.dropFirst(2).map { try ByteClient(key: $0, sharing: first) }
-    #expect(throws: Diagnostic.self) { try ByteClient(key: keys[1], sharing: first) }
+    var others = [try ApplicationClient<Guestbook>(key: keys[0], sharing: first)]
+    #expect(throws: Diagnostic.self) {
+      try ApplicationClient<Guestbook>(key: keys[0], sharing: first)
+    }
+    others += try keys.dropFirst(2).map {
+      try ApplicationClient<Guestbook>(key: $0, sharing: first)
+    }
+    #expect(throws: Diagnostic.self) {
+      try ApplicationClient<Guestbook>(key: keys[1], sharing: first)
+    }
     others.removeFirst()
-    others.append(try ByteClient(key: keys[0], sharing: first))
+    others.append(try ApplicationClient<Guestbook>(key: keys[0], sharing: first))
     withExtendedLifetime(others) {}
   }
 
@@ -72,7 +80,7 @@ struct NodeTests {
     try await network.run { client, nodes in
       while nodes[3].status.executed < 10 { try await Task.sleep(for: .milliseconds(10)) }
       let reply = try await client.submit([10])
-      #expect(reply == Array(0...10))
+      #expect(reply.reply == Array(0...10))
     }
   }
 
@@ -80,10 +88,13 @@ struct NodeTests {
   func receipt() async throws {
     let network = try LocalNetwork(4)
     try await network.run { client, nodes in
-      let reply = try await client.submit([[1], [2]])
-      #expect(nodes.count { $0.latest?.text == [1, 2] } >= 3)
-      let receipt = try #require(reply.receipt)
-      #expect(receipt.request.operations == [[1], [2]] && receipt.outcome == .result([1, 2]))
+      let reply = try await client.submit(atomically: [[1], [2]])
+      var texts: [[UInt8]?] = []
+      for node in nodes { texts.append(try await node.read { $0[Guestbook.text] }) }
+      #expect(texts.count { $0 == [1, 2] } >= 3 && reply.reply == [[1], [1, 2]])
+      let receipt = reply.receipt
+      #expect(
+        try receipt.request.operations == ([[1], [2]] as [[UInt8]]).map { try CBOR.encode($0) })
       var light = LightClient(genesis: network.genesis, timeOfDay: 0)
       #expect(throws: Never.self) { try light.verify(Receipt(decoding: receipt.encoded)) }
       let other = try LocalNetwork(4)
@@ -117,7 +128,7 @@ struct NodeTests {
     let call = Task { try await client.submit([2]) }
     while !node.status.isDiskFull { try await Task.sleep(for: .milliseconds(10)) }
     storage.fault.withLock { $0 = nil }
-    #expect(try await call.value == [1, 2])
+    #expect(try await call.value.reply == [1, 2])
     storage.fault.withLock { $0 = Diagnostic("the sync failed", remedy: "replace the disk") }
     let last = Task { try await client.submit([3]) }
     await #expect(throws: Diagnostic.self) { try await run.value }
@@ -130,7 +141,7 @@ struct NodeTests {
     var parameters = Parameters()
     (parameters.checkpointInterval, parameters.window) = (2, 4)
     // Empty blocks would fill the window.
-    parameters.certificationDelay = 0
+    parameters.certificationDelay = .zero
     let network = try LocalNetwork(1, parameters: parameters)
     let storage = FaultyStorage(DataFolder("\(network.folder)/r0"))
     storage.isFullForPages.store(true, ordering: .relaxed)
@@ -148,7 +159,9 @@ struct NodeTests {
   func impossible() throws {
     let network = try LocalNetwork(1)
     var configuration = try network.configuration(of: 0)
-    #expect(throws: Diagnostic.self) { try Node(Guestbook(text: [1]), configuration) }
+    #expect(throws: Diagnostic.self) {
+      try Node<Guestbook>(from: Deployment(Guestbook(), state: StateMap()), configuration)
+    }
     configuration.key = try #require(Ed25519.SecretKey.random())
     #expect(throws: Diagnostic.self) { try Node(Guestbook(), configuration) }
   }
@@ -159,8 +172,9 @@ struct NodeTests {
     let peers = network.addresses.filter { $0.key == known }
     try await network.run(adjusting: { $0.peers = peers }) { _, nodes in
       let key = try #require(Ed25519.SecretKey.random())
-      let client = try ByteClient(genesis: network.genesis, peers: peers, key: key)
-      #expect(try await client.submit([1]) == [1])
+      let client = try ApplicationClient<Guestbook>(
+        genesis: network.genesis, peers: peers, key: key)
+      #expect(try await client.submit([1]).reply == [1])
       while nodes.contains(where: { $0.status.connected.count < 3 }) {
         try await Task.sleep(for: .milliseconds(10))
       }
@@ -210,9 +224,13 @@ struct NodeTests {
     try await network.run(adjusting: { if $0.address == bad { $0.transport = transport } }) {
       _, _ in
       let messages = Mutex<[String]>([])
-      let client = try network.client { _, text in messages.withLock { $0.append(text) } }
+      let client = try network.client(timeout: .seconds(1)) { _, text in
+        messages.withLock { $0.append(text) }
+      }
       // Each member is asked in turn, and has no certified state yet.
-      await #expect(throws: ClientFailure.self) { try await client.read([], .certified(since: 1)) }
+      await #expect(throws: ClientFailure.self) {
+        try await client.read(Guestbook.text, provedAfter: 1)
+      }
       #expect(messages.withLock { $0 }.filter { $0.hasPrefix("ignored") } == [])
     }
   }
@@ -263,7 +281,7 @@ struct NodeTests {
     }
     try await network.run(adjusting: { $0.transport = transport }) { client, _ in
       let reply = try await client.submit([1])
-      #expect(reply == [1])
+      #expect(reply.reply == [1])
     }
   }
 
@@ -303,7 +321,7 @@ struct NodeTests {
       return [OutgoingFrame(padding + frame.bytes.dropFirst(), to: frame.receiver)]
     }
     try await network.run(adjusting: { $0.transport = transport }) { client, _ in
-      _ = try await client.submit([[1]])
+      _ = try await client.submit([1])
       #expect(await client.statuses(within: .seconds(5)).count == (values == 1 ? 1 : 0))
     }
   }
@@ -381,8 +399,8 @@ struct NodeTests {
         }
         #expect(!nodes[3].status.votes)
       }
-      let reply = try await client.submit([[1]])
-      while !nodes[3].status.votes || nodes[3].status.executed < reply.sequence {
+      let reply = try await client.submit([1])
+      while !nodes[3].status.votes || nodes[3].status.executed < reply.block {
         try await Task.sleep(for: .milliseconds(10))
       }
     }
@@ -417,7 +435,7 @@ private final class FaultyStorage: NodeStorage {
     return try disk.replaceJournal(with: records)
   }
 
-  func archive(_ records: [[UInt8]], until end: Micros) throws {
+  func archive(_ records: [[UInt8]], until end: Timestamp) throws {
     try disk.archive(records, until: end)
   }
 

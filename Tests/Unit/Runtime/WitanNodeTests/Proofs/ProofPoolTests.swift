@@ -89,7 +89,7 @@ struct ProofPoolTests {
           kill(worker, SIGKILL)
           killed.withLock { _ = $0.insert(worker) }
         }
-        results.enter { $0[first] = rulings }
+        results.enter { $0[first] = rulings.map(\.ruling) }
       }
     }
     let rulings = results.wait { $0.count == claims.count / 5 ? $0 : nil }
@@ -130,11 +130,9 @@ struct ProofPoolTests {
     let endless = try claim(0, script, budget: 1_000)
     let results = ConditionLock<[Ruling]?>(nil)
     let pool = try pool(lanes: 1)
-    pool.judge([endless], isOffer: true) { rulings in results.enter { $0 = rulings } }
+    pool.judge([endless], isOffer: true) { rulings in results.enter { $0 = rulings.map(\.ruling) } }
     let rulings = results.wait { $0 }
     #expect(rulings.map(\.isReproducible) == [false], "\(rulings)")
-    #expect(pool.knownRulings(on: [endless], isOffer: true) == rulings, "an offer is tried once")
-    #expect(pool.knownRulings(on: [endless]) == [nil], "a block gets its own attempt")
     let seconds = [true, false].map {
       ProofWorker.Limit.processorSeconds(for: endless, isOffer: $0)
     }
@@ -151,7 +149,7 @@ struct ProofPoolTests {
     let silent = ProofPool(.processes(executable: "/bin/sleep", arguments: ["600"]), lanes: 1)
     let asked = [try claim(1)]
     let rulings: [Ruling] = await withCheckedContinuation { results in
-      silent.judge(asked, isOffer: true) { results.resume(returning: $0) }
+      silent.judge(asked, isOffer: true) { results.resume(returning: $0.map(\.ruling)) }
     }
     #expect(rulings.map(\.outcome) == [.rejected(.timedOut)])
     // A released pool aborts its current claims.
@@ -166,7 +164,7 @@ struct ProofPoolTests {
     let pool = ProofPool(.processes(executable: "/bin/sh", arguments: ["-c", starved]), lanes: 1)
     let asked = [try Claim("small", script: Array("(assert false)".utf8), budget: 1_000)]
     let rulings: [Ruling] = await withCheckedContinuation { results in
-      pool.judge(asked, isOffer: true) { results.resume(returning: $0) }
+      pool.judge(asked, isOffer: true) { results.resume(returning: $0.map(\.ruling)) }
     }
     withExtendedLifetime(pool) { #expect(rulings.map(\.outcome) == [.proved]) }
   }
@@ -253,7 +251,9 @@ extension ProofPool.Isolation {
     saying rulings: [Ruling], after command: String = "true", wall: Micros = 0
   ) -> Self {
     var writer = ByteWriter()
-    for ruling in rulings { writer.write(bytes: MeasuredRuling(ruling, wall: wall).encoded) }
+    for ruling in rulings {
+      writer.write(bytes: MeasuredRuling(ruling, wall: Duration(wall)).encoded)
+    }
     let bytes = writer.bytes.map { byte in
       let digits = String(byte, radix: 8)
       return "\\" + String(repeating: "0", count: 3 - digits.count) + digits

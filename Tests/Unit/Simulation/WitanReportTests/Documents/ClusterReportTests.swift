@@ -14,7 +14,7 @@ struct ClusterReportTests {
     }
     for block in 1...blocks {
       let start = Micros.milliseconds(40) * block
-      let slot = Event.slot(SequenceNumber(block))
+      let slot = UInt32(block)
       func record(
         _ kind: EventKind, _ millis: UInt64, _ actor: Int, _ subject: NodeID, _ detail: UInt8 = 0
       ) {
@@ -87,7 +87,7 @@ struct ClusterReportTests {
             Event(
               kind, at: Micros(value), slot: number, actor: NodeID(Int(number)),
               subject: NodeID(Int(number)), value: value, detail: UInt8(truncatingIfNeeded: value),
-              hops: UInt16(truncatingIfNeeded: number)))
+              extra: UInt64(truncatingIfNeeded: number)))
         }
       }
     }

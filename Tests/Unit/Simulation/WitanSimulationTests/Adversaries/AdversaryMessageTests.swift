@@ -20,7 +20,7 @@ struct AdversaryMessageTests {
     }
     var coalition = Coalition()
     coalition.signers[1] = [cluster.machines[1].signer]
-    let (homes, now, genesis) = (cluster.homes, cluster.now, cluster.genesis)
+    let (homes, now, genesis) = (cluster.fabric.homes, cluster.now, cluster.genesis)
     return AdversaryContext(
       of: &cluster.machines[1], at: 1, homes: homes, now: now, genesis: genesis,
       coalition: coalition)

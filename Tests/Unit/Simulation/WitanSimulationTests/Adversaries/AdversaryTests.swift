@@ -29,7 +29,8 @@ struct AdversaryTests {
     if needsViewChange { scenario.faults.append(Fault(.pause([0]), from: 0, until: .seconds(2))) }
     if name == "flooding-peer" { scenario.adversaries[0].trigger = Trigger(chance: 0.25) }
     if name == "false-neighbour" {
-      (scenario.topology, scenario.bootstrap) = (.gossip, 3)
+      scenario.followers = 4
+      scenario.bootstrap = 3
     }
     return scenario
   }

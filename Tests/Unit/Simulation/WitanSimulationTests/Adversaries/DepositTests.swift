@@ -7,10 +7,12 @@ import WitanLedgerSimulation
 
 /// The key-value store with deposits.
 struct DepositTests {
-  private typealias Operation = ByteStore.Operation
+  private typealias Operation = KeyValueStore.Command
 
   private static let write = Operation.put(key: [1], value: [1]).bytes
-  private static let (deposit, withdraw) = (SimulatedStore.deposit, SimulatedStore.withdraw)
+  private static let (deposit, withdraw) = (
+    KeyValueStore.Command.deposit.bytes, KeyValueStore.Command.withdraw.bytes
+  )
 
   private static func request(_ operations: [UInt8]..., by client: UInt64) -> Request {
     Request(
@@ -22,38 +24,44 @@ struct DepositTests {
     Block(height: 1, previous: .zero, proposer: 0, timestamp: 0, epoch: 0, requests: requests)
   }
 
+  private static var store: Deployment {
+    var policies = StorePolicies()
+    policies.needsDeposit = true
+    return policies.deployment
+  }
+
   @Test func `a client can't write after it withdrew its deposit, until it pays again`() {
-    var store = SimulatedStore(needsDeposit: true)
+    var store = Self.store
     let header = Self.block().header
     let write = Self.request(Self.write, by: 1)
     #expect(store.admits(write))
-    _ = store.apply(Self.request(Self.withdraw, by: 1), in: header)
+    store.execute(BlockInput(header, requests: [Self.request(Self.withdraw, by: 1)]))
     #expect(!store.admits(write))
     #expect(store.validate(Self.block(write)) != .valid)
-    #expect(store.admits(Self.request(Operation.get(key: [1]).bytes, by: 1)))
+    #expect(store.admits(Self.request(KeyValueStore.values[[1]].operation, by: 1)))
     #expect(store.admits(Self.request(Self.write, by: 2)))
     let paying = Self.request(Self.deposit, Self.write, by: 1)
     #expect(store.validate(Self.block(paying)) == .valid)
-    _ = store.apply(paying, in: header)
+    store.execute(BlockInput(header, requests: [paying]))
     #expect(store.admits(write))
   }
 
   @Test func `the state contains the clients without a deposit`() {
-    var store = SimulatedStore(needsDeposit: true)
+    var store = Self.store
     for client in 1...3 as ClosedRange<UInt64> {
-      _ = store.apply(Self.request(Self.withdraw, by: client), in: Self.block().header)
+      store.execute(
+        BlockInput(Self.block().header, requests: [Self.request(Self.withdraw, by: client)]))
     }
-    var other = SimulatedStore(needsDeposit: true)
-    other.restore(from: store.state)
+    var other = Self.store
+    other.restore(store.state)
     #expect(other.root == store.root)
     #expect(!other.admits(Self.request(Self.write, by: 2)))
     #expect(other.admits(Self.request(Self.write, by: 4)))
   }
 
   @Test func `a store without deposits ignores withdrawals`() {
-    var store = SimulatedStore()
-    let result = store.apply(Self.request(Self.withdraw, by: 1), in: Self.block().header)
-    #expect(result == Self.withdraw)
+    var store = Deployment.store
+    store.execute(BlockInput(Self.block().header, requests: [Self.request(Self.withdraw, by: 1)]))
     #expect(store.admits(Self.request(Self.write, by: 1)))
   }
 

@@ -13,15 +13,15 @@ struct LeadershipTests {
     var configuration = Cluster.Configuration(replicas: 4, seed: 1)
     configuration.clients = clients
     configuration.conditions.quality.latency = .fixed(latency.rawValue)
-    configuration.parameters.viewTimeout = viewTimeout
+    configuration.parameters.viewTimeout = Duration(viewTimeout)
     configuration.parameters.minimumViewTimeout = min(
-      viewTimeout, configuration.parameters.minimumViewTimeout)
+      Duration(viewTimeout), configuration.parameters.minimumViewTimeout)
     if let adversary { configuration.adversaryRoles = [AdversaryRole(adversary, machines: [1])] }
     var cluster = try Cluster(configuration)
     for client in 0..<clients { cluster.startClient(client, Load(.closedLoop(pause: .fixed(0)))) }
     cluster.run(for: span)
     return cluster.takeObservations().count {
-      if case .finished(let finished) = $0.event, case .executed = finished.completion {
+      if case .finished(let finished) = $0.event, case .success = finished.result {
         true
       } else {
         false

@@ -51,7 +51,7 @@ struct DrawingTests {
     }
     #expect(3 * aboutClaims.count > faulty.count)
     // False neighbours need gossip.
-    #expect(drawn.allSatisfy { !$0.cast.contains("false-neighbour") || $0.topology == .gossip })
+    #expect(drawn.allSatisfy { !$0.cast.contains("false-neighbour") || $0.followers > 0 })
     // Often there are fewer sessions than clients.
     let crowded = drawn.filter { $0.features.contains(.shortMemory) }
     #expect(crowded.count { $0.sessions < $0.clients } > crowded.count / 4)
@@ -89,22 +89,9 @@ struct DrawingTests {
     }
   }
 
-  @Test func `false neighbours can come between correct nodes`() {
-    var count = 0
-    for seed in UInt64(1)...400 {
-      var draw = Draw(seed: seed)
-      var draft = ScenarioDraft(.byzantine, .builtIn, &draw)
-      draft.scenario.replicas = 13
-      draft.drawFaultyReplicas(&draw)
-      draft.drawTopology(&draw)
-      let (scenario, mesh) = (draft.scenario, draft.scenario.mesh)
-      guard scenario.cast.contains("false-neighbour"), draft.unreliable.count <= 3 else { continue }
-      count += 1
-      // No node has all others as neighbours, and each has more than the false ones.
-      #expect(2 * mesh.degree + 1 < scenario.machines && mesh.low > draft.unreliable.count + 1)
-      #expect(scenario.flaw == nil)
-    }
-    #expect(count > 5)
+  @Test func `most scenarios have a node's settings`() {
+    var draw = Draw(seed: 1)
+    #expect((0..<1_000).count { _ in Scenario(drawing: &draw).hasNodeSettings } >= 800)
   }
 
   /// Only the profiles `canary` and `forks` exceed the fault bound.

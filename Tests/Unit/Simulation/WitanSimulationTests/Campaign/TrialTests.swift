@@ -22,6 +22,8 @@ struct TrialTests {
       latency fixed:2ms
       checkpoint 1
       epoch 3
+      batch-delay 0s
+      certification-delay 0s
       0us install 2
       0us reconfigure 1*
       18ms set revision 2
@@ -33,7 +35,7 @@ struct TrialTests {
   }
 
   @Test func `a cluster without faults decides and comes to rest`() throws {
-    let trial = try trial("")
+    let trial = try trial("certification-delay 0s")
     #expect(trial.verdict == nil)
     #expect(trial.decided == 20)
     #expect(trial.reached.all == [.decided, .settled])

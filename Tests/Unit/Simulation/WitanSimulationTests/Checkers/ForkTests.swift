@@ -16,7 +16,7 @@ private struct Forger: Adversary {
     let block = proposal.body
     let other = Block(
       height: block.header.height, previous: block.header.previous, proposer: 0,
-      timestamp: block.header.timestamp + 1, epoch: 0, requests: block.requests)
+      timestamp: block.header.timestamp + .microseconds(1), epoch: 0, requests: block.requests)
     push(block, to: 2, &context)
     push(other, to: 3, &context)
   }

@@ -11,7 +11,10 @@ struct ReceiptCheckTests {
     var oracle = Oracle(watching: &cluster)
     var blind = StateChecker(oracle.context)
     cluster.startClient(1, .equivocates)
-    cluster.ask(0, .submit(tag: 1, operations: [ByteStore.Operation.get(key: [1]).bytes]))
+    cluster.ask(
+      0,
+      .call(ClientCall(.commands([KeyValueStore.Command.swap(key: [1], value: nil).bytes])), tag: 1)
+    )
     cluster.run(for: .seconds(2))
     var valid: [Receipt] = []
     var refused = 0

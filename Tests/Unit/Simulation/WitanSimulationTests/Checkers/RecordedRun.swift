@@ -39,13 +39,14 @@ struct RecordedRun: Sendable {
         let value = [UInt8(round), UInt8(client)]
         cluster.ask(
           client,
-          .submit(tag: tag, operations: [ByteStore.Operation.put(key: key, value: value).bytes])
+          .call(try .submit([KeyValueStore.Command.swap(key: key, value: value)]), tag: tag)
         )
       }
       cluster.run(for: .milliseconds(500))
-      let get = ByteStore.Operation.get(key: key).bytes
-      cluster.ask(0, .read(tag: 100 + tag, question: key, .fast(operation: get)))
-      cluster.ask(1, .read(tag: 100 + tag, question: key, .certified(since: 4)))
+      let row = KeyValueStore.values[key]
+      cluster.ask(0, .call(.read(row), tag: 100 + tag))
+      cluster.ask(
+        1, .call(.read(row.range, provedAfter: 4), tag: 100 + tag, timeout: .milliseconds(400)))
       cluster.run(for: .milliseconds(500))
       observations += cluster.takeObservations()
     }
@@ -93,7 +94,7 @@ struct RecordedRun: Sendable {
   func other(than header: BlockHeader, previous: Digest? = nil) -> Block {
     Block(
       height: header.height, previous: previous ?? header.previous, proposer: header.proposer,
-      timestamp: header.timestamp + 1, epoch: header.epoch, requests: [])
+      timestamp: header.timestamp + .microseconds(1), epoch: header.epoch, requests: [])
   }
 
   /// The last statement of a kind by a machine.

@@ -92,17 +92,21 @@ struct StateTests {
     for observation in recording.observations {
       checker.observe(observation)
       if case .finished(let finished) = observation.event,
-        case .executed(_, let sequence) = finished.completion
+        let sequence = try? finished.result.get().block
       {
         last = (observation.node, finished, sequence)
       }
     }
     #expect(checker.violations == [])
     let (client, finished, sequence) = try #require(last)
-    let lie = finished.changed(.executed([9, 9, 9], at: sequence))
+    let call = Observation(
+      time: 0, node: client, event: .called(ClientCall(.commands([[9]])), tag: finished.tag))
+    checker.observe(call)
+    let lie = finished.changed(CallOutcome([.success([9])], in: sequence))
     checker.observe(Observation(time: finished.time, node: client, event: .finished(lie)))
     #expect(checker.violations.map(\.kind) == [.state])
-    let early = finished.changed(.executed([9, 9, 9], at: sequence.advanced(by: 1_000)))
+    checker.observe(call)
+    let early = finished.changed(CallOutcome([.success([9])], in: sequence.advanced(by: 1_000)))
     checker.observe(Observation(time: finished.time, node: client, event: .finished(early)))
     #expect(checker.violations.map(\.kind) == [.state, .state])
   }
@@ -189,7 +193,7 @@ struct StateTests {
 
   /// The violations if the first completion that `change` replaces is reported instead.
   private func kinds(
-    _ change: (_ node: Int, Cluster.Finished) -> ClientSession.Completion?
+    _ change: (_ node: Int, Cluster.Finished) -> CallOutcome?
   ) -> [Violation.Kind] {
     recording.findings(once: { observation in
       guard case .finished(let finished) = observation.event,
@@ -200,41 +204,40 @@ struct StateTests {
   }
 
   @Test func `a wrong certified read is detected`() {
-    func found(_ change: ([UInt8], SequenceNumber) -> ClientSession.Completion) -> [Violation.Kind]
-    {
+    func found(_ change: ([CallResult], SequenceNumber) -> CallOutcome) -> [Violation.Kind] {
       kinds { node, finished in
         guard node == 5, finished.tag >= 100,
-          case .answered(let answer, let sequence) = finished.completion
+          case .success(let outcome) = finished.result
         else { return nil }
-        return change(answer, sequence)
+        return change(outcome.results, outcome.block)
       }
     }
-    let other = Array(ByteStore.Operation.put(key: [0], value: [77]).bytes.dropFirst())
-    #expect(found { .answered($0, at: $1) } == [])
-    #expect(found { .answered(other, at: $1) } == [.state])
-    #expect(found { answer, _ in .answered(answer, at: 3) } == [.state])
-    #expect(found { .answered($0, at: $1.next) } == [.state])
+    let other = [CallResult(RowList())]
+    #expect(found { CallOutcome($0, in: $1) } == [])
+    #expect(found { CallOutcome(other, in: $1) } == [.state])
+    #expect(found { answer, _ in CallOutcome(answer, in: 3) } == [.state])
+    #expect(found { CallOutcome($0, in: $1.next) } == [.state])
   }
 
   @Test func `a stale fast read and a write with a wrong previous value are detected`() {
     let read = kinds { node, finished in
-      guard node == 4, finished.tag == 105, case .answered(_, let sequence) = finished.completion
+      guard node == 4, finished.tag == 105, let sequence = try? finished.result.get().block
       else { return nil }
-      return .answered([2, 0], at: sequence)
+      return CallOutcome([CallResult([2, 0] as [UInt8])], in: sequence)
     }
-    #expect(read == [.linearisability])
+    #expect(Set(read) == [.state, .linearisability])
     let write = kinds { _, finished in
-      guard finished.tag == 9, case .executed(_, let sequence) = finished.completion else {
+      guard finished.tag == 9, let sequence = try? finished.result.get().block else {
         return nil
       }
-      return .executed([], at: sequence)
+      return CallOutcome([CallResult([UInt8]())], in: sequence)
     }
     #expect(Set(write) == [.state, .linearisability])
   }
 }
 
 extension Cluster.Finished {
-  fileprivate func changed(_ completion: ClientSession.Completion) -> Self {
-    Self(time: time, client: client, tag: tag, completion: completion)
+  fileprivate func changed(_ completion: CallOutcome) -> Self {
+    Self(time: time, client: client, tag: tag, result: .success(completion))
   }
 }

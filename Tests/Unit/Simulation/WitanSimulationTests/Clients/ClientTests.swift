@@ -2,8 +2,9 @@ import Testing
 import Witan
 import WitanCrypto
 import WitanDraw
-import WitanSimulation
 import WitanTestSupport
+
+@testable import WitanSimulation
 
 /// Clients with a load, and hostile clients.
 struct ClientTests {
@@ -24,7 +25,7 @@ struct ClientTests {
   }
 
   private static func ran(_ finished: [Cluster.Finished]) -> Int {
-    finished.count { if case .executed = $0.completion { true } else { false } }
+    finished.count { if case .success = $0.result { true } else { false } }
   }
 
   @Test func `a closed loop sends the next request after the answer`() throws {
@@ -33,7 +34,7 @@ struct ClientTests {
     cluster.run(for: .seconds(20))
     let observations = cluster.takeObservations()
     let finished = Self.finished(observations)
-    #expect(finished.map(\.tag) == [1, 2, 3, 4, 5])
+    #expect(finished.map { $0.tag - LoadedClient.firstTag } == [1, 2, 3, 4, 5])
     #expect(Self.ran(finished) == 5)
     #expect(observations.executedRequests == [5, 5, 5, 5])
   }
@@ -66,8 +67,7 @@ struct ClientTests {
     let finished = Self.finished(cluster.takeObservations())
     #expect(Self.ran(finished) == 32)
     for one in finished {
-      guard case .executed(let result, _) = one.completion else { continue }
-      #expect(result != Array("no such thing".utf8))
+      #expect(try one.result.get().value(or: Never.self) as [UInt8]? == nil)
     }
   }
 

@@ -44,8 +44,8 @@ struct DeterminismTests {
     configuration.conditions.quality.latency = .fixed(20_000)
     var span: Micros = .milliseconds(5)
     let found = try Determinism(of: configuration, blocks: 10, until: .seconds(20)) {
-      // Abandons a request that doesn't exist, before any message arrives.
-      $0.cluster.limitWait(of: 0, for: 99, to: span)
+      // Wakes a client without a reason, before any message arrives.
+      $0.cluster.fabric.queue.schedule(.clientAlarm, node: 0, at: span)
       span = .milliseconds(7)
     }
     #expect(found.divergence != nil)

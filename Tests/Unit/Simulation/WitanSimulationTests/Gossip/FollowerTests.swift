@@ -12,7 +12,7 @@ struct FollowerTests {
     _ change: (inout Cluster.Configuration) -> Void = { _ in }
   ) throws -> Cluster {
     var configuration = Cluster.Configuration(replicas: replicas, seed: seed)
-    configuration.topology = .gossip(.init())
+    configuration.gossip = .init()
     configuration.followers = followers
     configuration.conditions.quality.latency = .exponential(mean: 100_000)
     change(&configuration)

@@ -16,7 +16,7 @@ struct NeighbourhoodTests {
     gossip.bootstrap = 3
     change(&gossip)
     var configuration = Cluster.Configuration(replicas: replicas, seed: seed)
-    configuration.topology = .gossip(gossip)
+    configuration.gossip = gossip
     configuration.followers = followers
     configuration.conditions.quality.latency = .uniform(low: 10_000, high: 40_000)
     return configuration
@@ -129,7 +129,6 @@ struct NeighbourhoodTests {
       parsing: """
         replicas 7
         blocks 4
-        topology gossip
         nat 0.3
         followers 20
         bootstrap 2

@@ -29,12 +29,12 @@ struct CostTests {
     }
   }
 
-  /// The first block takes six message delays. Replicas sign the proposal, the prepares and the
+  /// The first block takes six message delays. Replicas sign their answer to the client's probe, the proposal, the prepares and the
   /// commits. They verify these, the request, and the one by which the client learns the sequence
   /// number. They sync before each of the three, and before they execute.
-  @Test(arguments: [("sign:1ms", 3), ("verify:1ms", 5), ("sync:1ms", 4)])
+  @Test(arguments: [("sign:1ms", 4), ("verify:1ms", 5), ("sync:1ms", 4)])
   func `work on the path of a block delays it`(price: String, milliseconds: UInt64) throws {
-    let run = try Self.run("blocks 1;\(Self.prices(price))")
+    let run = try Self.run("blocks 1;delivery direct;\(Self.prices(price))")
     #expect(run.lastDecision == .milliseconds(120 + milliseconds))
   }
 
@@ -94,6 +94,6 @@ struct CostTests {
     for replica in 0..<4 { run.cluster.crash(ReplicaID(UInt32(replica))) }
     for client in 0..<4 { run.cluster.cut(from: [4 + client], to: [0, 1, 2, 3]) }
     run.pass(until: .seconds(1))
-    #expect(run.cluster.packets.count == 0)
+    #expect(run.cluster.fabric.packets.count == 0)
   }
 }

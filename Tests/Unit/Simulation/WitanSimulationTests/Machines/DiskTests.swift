@@ -58,7 +58,11 @@ struct DiskTests {
   }
 
   @Test func `a crash preserves saved pages and any part of those in progress`() throws {
-    let (first, second) = (SimulatedStore(entries: 1).state, SimulatedStore(entries: 40).state)
+    var policies = StorePolicies()
+    policies.entries = 1
+    let first = policies.deployment.state
+    policies.entries = 40
+    let second = policies.deployment.state
     var disk = Disk()
     disk.job = StateJob(.save([first], kept: nil))
     #expect(disk.finishJob() != nil && disk.finishJob() == nil)

@@ -96,10 +96,10 @@ struct MachineTests {
   @Test func `a clock step changes the time of day but not timers`() {
     var clock = LocalClock()
     clock.step(by: 5_000_000)
-    #expect(clock.timeOfDay(at: .seconds(1)) == .seconds(6))
+    #expect(clock.timeOfDay(at: .seconds(1)) == 6_000_000)
     #expect(clock.monotonic(at: .seconds(1)) == .seconds(1))
     clock.step(by: -9_000_000)
-    #expect(clock.timeOfDay(at: .seconds(10)) == .seconds(6))
+    #expect(clock.timeOfDay(at: .seconds(10)) == 6_000_000)
     #expect(clock.timeOfDay(at: .seconds(1)) == 0)
     #expect(clock.span(.seconds(1)) == .seconds(1))
   }

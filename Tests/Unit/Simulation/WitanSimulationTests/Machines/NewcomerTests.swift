@@ -17,8 +17,8 @@ struct NewcomerTests {
     var cluster = try Cluster(configuration)
     // The first blocks are forgotten, so only a state transfer helps.
     for number in UInt64(0)..<12 {
-      let write = ByteStore.Operation.put(key: [1], value: number.encoded)
-      cluster.ask(0, .submit(tag: number, operations: [write.bytes]))
+      let write = KeyValueStore.Command.put(key: [1], value: number.encoded)
+      cluster.ask(0, .call(ClientCall(.commands([write.bytes])), tag: number))
       pass(&cluster, until: 0, has: SequenceNumber(number + 1))
     }
     _ = cluster.takeObservations()

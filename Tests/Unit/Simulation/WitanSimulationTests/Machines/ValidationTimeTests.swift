@@ -45,20 +45,14 @@ struct ValidationTimeTests {
     #expect(heights != heights.sorted())
   }
 
-  @Test func `withdrawn validations aren't answered`() throws {
-    var machine = try Cluster(.init(replicas: 4, seed: 2)).machines[0]
-    let requests = (1...2).map { number in
-      Request(
-        number: number, expiry: 9, operations: [[1]], signer: machine.signer, chain: .zero)
+  @Test(arguments: ["save-time", "query-time", "solver-time"])
+  func `work on other threads takes its time`(setting: String) throws {
+    let text = "checkpoint 2\nwindow 4\njudge simulated\n"
+    let spans = try [text, text + "\(setting) 400ms"].map { text in
+      let trial = try Trial(of: Scenario(parsing: text, in: Catalogue()))
+      #expect(trial.verdict == nil)
+      return try #require(trial.run.targetDecidedAt)
     }
-    let validations = requests.map { machine.beginValidation(at: .offer($0), taking: .fixed(7)) }
-    #expect(validations.map { $0.number } == [1, 2] && validations.allSatisfy { $0.span == 7 })
-    machine.cancelValidation(at: [requests[0].digest])
-    #expect(Array(machine.validations.keys) == [2])
-    machine.die()
-    #expect(machine.validations.isEmpty)
-    // Numbers aren't reused after a restart.
-    let next = machine.beginValidation(at: .offer(requests[0]), taking: .fixed(7))
-    #expect(next.number == 3)
+    #expect(spans[1] > spans[0] + .milliseconds(400))
   }
 }

@@ -137,7 +137,7 @@ struct NetworkTests {
     var (stopped, released): ([Int], [Int]) = ([], [])
     for moment in 1...160 {
       cluster.run(until: .milliseconds(UInt64(moment) * 100))
-      let clogged = (0..<7).filter { !cluster.network.carries(from: $0, to: ($0 + 1) % 7) }
+      let clogged = (0..<7).filter { !cluster.fabric.network.carries(from: $0, to: ($0 + 1) % 7) }
       stopped += clogged.filter { !stopped.contains($0) }
       released += stopped.filter { !clogged.contains($0) && !released.contains($0) }
       if released.isEmpty { #expect(clogged.count == stopped.count) }

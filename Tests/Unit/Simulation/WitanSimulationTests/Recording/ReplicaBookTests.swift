@@ -13,6 +13,7 @@ struct ReplicaBookTests {
     scenario.seed = seed
     scenario.replicas = 4 + Int(seed % 4)
     scenario.blocks = 60
+    scenario.delivery = .direct
     scenario.clients = 3
     scenario.checkpoint = 8
     scenario.window = 16

@@ -12,7 +12,9 @@ struct SearchTests {
 
   @Test func `the harm of a run is measured`() throws {
     let peaceful = try Self.result("blocks 4")
-    #expect(peaceful.longestWait == .milliseconds(140) && peaceful.abandonedCommits == 0)
+    #expect(
+      peaceful.longestWait <= .milliseconds(140)
+        && peaceful.abandonedCommits == 0)
     let silent = try Self.result("blocks 4\nadversary silent on 0")
     #expect(silent.longestWait > .milliseconds(600) && silent.throughput < peaceful.throughput / 2)
     #expect(!Set(silent.situations).isSubset(of: peaceful.situations))

@@ -36,6 +36,7 @@ struct TestNetworkTests {
     #expect(isDone)
     let roots = network.honest.map { network.cluster.stateRoots[$0.index] }
     #expect(Set(roots).count == 1)
+    network.run(for: .seconds(10))
     #expect(network.cluster.misbehaviour(of: 7).fabricated > 0, "the false neighbour lied")
   }
 

@@ -2,126 +2,76 @@ import Foundation
 import Synchronization
 import WitanTesting
 
-// Six applications. Each makes one classic mistake unless it is correct.
+// Five applications. Each makes one classic mistake unless it is correct.
 
 /// Counts votes, and returns the candidate who leads.
-struct Poll: StateMachine {
+struct Poll: ReplicatedApplication {
+  static let settings = Settings(name: "poll")
+  static let votes = Row<[UInt8: Int]>("votes")
   var isCorrect = false
-  var votes: [UInt8: UInt8] = [:]
 
-  mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] {
-    for operation in request.operations { votes[operation[0], default: 0] &+= 1 }
+  func apply(_ candidate: UInt8, in tx: inout Transaction) -> UInt8? {
+    tx[Self.votes, default: [:]][candidate, default: 0] += 1
+    let votes = tx[Self.votes, default: [:]]
     let candidates = isCorrect ? votes.sorted { $0.key < $1.key } : Array(votes)
-    return candidates.max { $0.value < $1.value }.map { [$0.key] } ?? []
-  }
-
-  var snapshot: [UInt8] { votes.sorted { $0.key < $1.key }.flatMap { [$0, $1] } }
-
-  mutating func restore(_ snapshot: [UInt8]) {
-    votes = [:]
-    for index in 0..<snapshot.count / 2 { votes[snapshot[2 * index]] = snapshot[2 * index + 1] }
+    return candidates.max { $0.value < $1.value }?.key
   }
 }
 
-/// Grants a lock for an hour, and returns its owner.
-struct Lease: StateMachine {
+/// Grants a lock for an hour, and returns whether it was free.
+struct Lease: ReplicatedApplication {
+  static let settings = Settings(name: "lease")
+  static let ends = Table<UInt8, Timestamp>("ends")
   var isCorrect = false
-  var owner: [UInt8] = []
-  var end: UInt64 = 0
 
-  mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] {
-    let now =
-      isCorrect ? header.timestamp.rawValue / 1_000_000 : UInt64(Date().timeIntervalSince1970)
-    if now >= end { (owner, end) = (request.operations[0], now + 3_600) }
-    return owner
-  }
-
-  var snapshot: [UInt8] { end.bytes + owner }
-
-  mutating func restore(_ snapshot: [UInt8]) {
-    (owner, end) = (Array(snapshot.dropFirst(8)), UInt64(bytes: snapshot))
+  func apply(_ lock: UInt8, in tx: inout Transaction) -> Bool {
+    let now = isCorrect ? tx.now : Timestamp(rawValue: UInt64(Date().timeIntervalSince1970 * 1e6))
+    guard now >= tx[Self.ends[lock], default: now] else { return false }
+    tx[Self.ends[lock]] = now + .hours(1)
+    return true
   }
 }
 
-/// Stores readings, and returns the highest.
-struct Gauge: StateMachine {
+/// Returns the highest reading so far.
+struct Gauge: ReplicatedApplication {
+  final class Cache: Sendable { let maximum = Atomic<UInt8>(0) }
+
+  static let settings = Settings(name: "gauge")
+  static let maximum = Row<UInt8>("maximum")
   var isCorrect = false
-  var readings: [UInt8] = []
-  var cachedMaximum: UInt8 = 0
+  let cache = Cache()
 
-  mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] {
-    for operation in request.operations {
-      readings.append(operation[0])
-      cachedMaximum = max(cachedMaximum, operation[0])
-    }
-    return [cachedMaximum]
-  }
-
-  var snapshot: [UInt8] { readings }
-
-  mutating func restore(_ snapshot: [UInt8]) {
-    readings = snapshot
-    if isCorrect { cachedMaximum = readings.max() ?? 0 }
+  func apply(_ reading: UInt8, in tx: inout Transaction) -> UInt8 {
+    guard isCorrect else { return cache.maximum.max(reading, ordering: .relaxed).newValue }
+    tx[Self.maximum] = max(reading, tx[Self.maximum, default: 0])
+    return tx[Self.maximum, default: 0]
   }
 }
 
-/// Stores names in a map, and returns how many it was sent.
-struct Register: MapApplication {
-  var isCorrect = false
-  var state = StateMap()
-  var count: UInt64 = 0
-
-  mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] {
-    if isCorrect { count = UInt64(bytes: (try? state.value(of: [])) ?? []) }
-    count += 1
-    if isCorrect { try? state.set([], to: count.bytes) }
-    for name in request.operations { try? state.set([1] + name, to: []) }
-    return count.bytes
-  }
-}
-
-/// Returns a new number for each request.
-struct Tickets: StateMachine {
+/// Returns a new number for each command.
+struct Tickets: ReplicatedApplication {
+  static let settings = Settings(name: "tickets")
   static let printer = Atomic<UInt64>(0)
+  static let last = Row<UInt64>("last")
   var isCorrect = false
-  var last: UInt64 = 0
 
-  mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] {
-    last = isCorrect ? last + 1 : Self.printer.add(1, ordering: .relaxed).newValue
-    return last.bytes
+  func apply(_ command: Done, in tx: inout Transaction) -> UInt64 {
+    tx[Self.last, default: 0] += 1
+    return isCorrect ? tx[Self.last, default: 0] : Self.printer.add(1, ordering: .relaxed).newValue
   }
-
-  var snapshot: [UInt8] { last.bytes }
-
-  mutating func restore(_ snapshot: [UInt8]) { last = UInt64(bytes: snapshot) }
 }
 
 /// Adds up donations.
-struct Fund: StateMachine {
+struct Fund: ReplicatedApplication {
+  static let settings = Settings(name: "fund")
+  static let total = Row<UInt64>("total")
   var isCorrect = false
-  var total: UInt64 = 0
 
-  mutating func apply(_ request: Request, in header: BlockHeader) -> [UInt8] {
-    for amount in request.operations.map(UInt64.init(bytes:)) {
-      if isCorrect, amount > .max - total { continue }
-      total += amount
-    }
-    return total.bytes
+  func apply(_ amount: UInt64, in tx: inout Transaction) -> Done {
+    if isCorrect, amount > .max - tx[Self.total, default: 0] { return Done() }
+    tx[Self.total, default: 0] += amount
+    return Done()
   }
 
-  static let lineOfAddition = #line - 5
-
-  var snapshot: [UInt8] { total.bytes }
-
-  mutating func restore(_ snapshot: [UInt8]) { total = UInt64(bytes: snapshot) }
+  static let lineOfAddition = #line - 4
 }
-
-extension UInt64 {
-  var bytes: [UInt8] { withUnsafeBytes(of: bigEndian, Array.init) }
-
-  init(bytes: [UInt8]) { self = bytes.prefix(8).reduce(0) { $0 << 8 | UInt64($1) } }
-}
-
-func digit(_ draw: inout Draw) throws -> [UInt8] { [try draw(.integers(in: 0..<10))] }
-
-func amount(_ draw: inout Draw) throws -> [UInt8] { try draw(Generator<UInt64>.integers()).bytes }

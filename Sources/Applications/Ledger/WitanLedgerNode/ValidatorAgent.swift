@@ -1,0 +1,68 @@
+import Witan
+import WitanLedger
+import WitanNode
+import WitanProofs
+
+/// Submits the verdicts of a ledger's node, and reports the offences that it sees. Give it to
+/// `NodeConfiguration.agent`.
+public struct ValidatorAgent: NodeAgent {
+  private let examiner: BlockExaminer
+  private let signer: Signer
+  private var agent = LedgerAgent()
+  private var detector = FalseVoteDetector()
+  private var falseVotes: [FalseVote] = []
+  /// The claims of executed blocks that have no verdict of this node yet.
+  private var unsettled: ArraySlice<(claim: Claim, expiry: Timestamp)> = []
+
+  private static let unsettledLimit = 1_024
+
+  public init(for configuration: NodeConfiguration) {
+    examiner = Ledger.Network(genesis: configuration.genesis).examiner
+    signer = Signer(configuration.key)
+  }
+
+  public mutating func observe(_ activity: NodeActivity, on host: inout Host, at now: Timestamp) {
+    switch activity {
+    case .received(let statement):
+      if let vote = detector.record(statement) { falseVotes.append(vote) }
+    case .found(let evidence): agent.add(.convict(evidence), at: now)
+    case .refused(let block): falseVotes += detector.refuse(block, examiner.asking(host.rulings))
+    case .executed(let execution):
+      for claim in ((try? examiner.claims(of: execution.requests)) ?? []).map(\.claim)
+      where !settle(claim, on: host, at: now) {
+        // A replica that was slower than the quorum judges the claim afterwards, to earn its share.
+        host.judgeWhenIdle(claim)
+        unsettled = unsettled.suffix(Self.unsettledLimit) + [(claim, now + .minutes(10))]
+      }
+      for case .outvoted(let verdict) in host.application.output.events(of: Ledger.Rules.self) {
+        agent.add(.refute(verdict), at: now)
+      }
+    }
+  }
+
+  public mutating func nextRequest(on host: Host, at now: Timestamp) -> [[UInt8]] {
+    guard let ledger = Ledger(host.application) else { return [] }
+    // Only some at a time, because looking up a ruling hashes the claim.
+    for _ in 0..<min(64, unsettled.count) {
+      let next = unsettled.removeFirst()
+      if !settle(next.claim, on: host, at: now), now < next.expiry { unsettled.append(next) }
+    }
+    // Validators take turns, because only the first gets its deposit back.
+    let turn = now + .seconds(5) * UInt64(host.replica.id.rawValue % 16)
+    var offences: Set<Offence> = []
+    for vote in exchange(&falseVotes, with: []) where offences.insert(Offence(vote)).inserted {
+      agent.add(.denounce(vote), at: turn)
+    }
+    return agent.nextRequest(by: signer.publicKey, to: ledger, at: now).map(\.encoded)
+  }
+
+  /// Signs the verdict on a claim. Returns false if the solver hasn't judged it yet.
+  private mutating func settle(_ claim: Claim, on host: Host, at now: Timestamp) -> Bool {
+    guard let ruling = host.rulings[claim] else { return false }
+    if let outcome = ClaimOutcome(ruling, on: claim, by: host.replica.parameters.solver) {
+      let verdict = SignedOutcome(outcome, by: host.replica.id, with: signer, chain: examiner.chain)
+      agent.add(.settle(VerdictCertificate([verdict])), at: now)
+    }
+    return true
+  }
+}

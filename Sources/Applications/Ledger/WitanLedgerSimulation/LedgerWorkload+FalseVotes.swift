@@ -1,0 +1,87 @@
+import Witan
+import WitanLedger
+import WitanProofs
+import WitanSimulation
+
+/// False claims, and the proofs against those that vote for them.
+extension LedgerWorkload {
+  func invalidOperations(_ number: UInt64, _ context: AdversaryContext) -> [[UInt8]] {
+    (context.hasClaims ? falseClaims(number, context) : nil) ?? [Array("no operation".utf8)]
+  }
+
+  /// Correct machines match the votes that they receive with the blocks that they refuse.
+  func observe(_ observation: Observation, in run: inout Run) {
+    let node = observation.node
+    guard run.oracle.context.isCorrect(node) else { return }
+    switch observation.event {
+    case .report(.evidence(let proof)):
+      run.duties.agent.add(.convict(proof), at: Timestamp(observation.time))
+    case .died: run.duties.detectors[node] = nil
+    case .delivered(let message, _) where run.cluster.configuration.judging != .none:
+      guard let signed = message.signed,
+        let proof = run.duties.detectors[node, default: FalseVoteDetector()].record(signed)
+      else { return }
+      denounce(proof, by: node, in: &run)
+    case .validated(let block, .invalid):
+      guard let examiner = run.examiner?.asking(run.cluster.machines[node].host.rulings) else {
+        return
+      }
+      for proof in run.duties.detectors[node, default: FalseVoteDetector()].refuse(block, examiner)
+      { denounce(proof, by: node, in: &run) }
+    default: break
+    }
+  }
+
+  /// Every correct machine finds the proof, which is verified and submitted once.
+  private func denounce(_ proof: FalseVote, by node: Int, in run: inout Run) {
+    run.cluster.observe(
+      .denounced(Denunciation(of: proof.vote, for: proof.block.header, encoded: proof.encoded)),
+      at: node)
+    guard run.duties.denounced.insert(Offence(proof)).inserted, let examiner = run.examiner else {
+      return
+    }
+    let now = run.cluster.now
+    run.duties.agent.add(.denounce(proof), at: Timestamp(now))
+    do {
+      _ = try FalseVote(decoding: proof.encoded).verify(
+        by: run.cluster.machines[node].host.verifier, examiner)
+    } catch {
+      let detail = "its proof that \(proof.culprit) voted for an invalid block is invalid: \(error)"
+      run.cluster.observe(.lapsed(detail, kind: .falseEvidence), at: node)
+    }
+  }
+
+  /// Invalid claims: refuted, unsigned, over budget, conflicting, writing files, or malformed.
+  private func falseClaims(_ number: UInt64, _ context: AdversaryContext) -> [[UInt8]]? {
+    guard let author = context.signer(of: context.id) else { return nil }
+    func claim(
+      _ script: String, budget: UInt32 = 1_000, title: String = "a lie", spends: [Spend] = []
+    ) -> SignedClaim? {
+      SampleClaims.signed(
+        "(set-info :status unsat)" + script, title, budget: budget, spends: spends, by: author,
+        chain: context.chain)
+    }
+    let claims: [SignedClaim?]
+    switch number % 6 {
+    case 0: claims = [SampleClaims.falseClaim(number, by: author, chain: context.chain)]
+    case 1:
+      claims = [
+        claim("(assert false)").map {
+          SignedClaim(
+            $0.claim, author: author.publicKey, signature: Signature(), countersignatures: [])
+        }
+      ]
+    case 2: claims = [claim("(assert false)", budget: context.parameters.claimBudget &+ 1)]
+    case 3:
+      let coin = Spend(owner: author.publicKey, thing: SHA256.hash([1]))
+      claims = ["once", "twice"].map { claim("(assert false)", title: $0, spends: [coin]) }
+    case 4:
+      claims = [claim("(set-option :regular-output-channel \"witan-was-here\")(assert false)")]
+    default:
+      return SampleClaims.claim(number, by: author, chain: context.chain).map {
+        [LedgerOperation.prove($0).encoded.dropLast()].map(Array.init)
+      }
+    }
+    return claims.compactMap { $0.map { LedgerOperation.prove($0).encoded } }
+  }
+}

@@ -1,0 +1,48 @@
+/// An error of a command or read that the application didn't throw itself. Nothing was changed.
+public enum Aborted: Error, Hashable, Codable, CustomStringConvertible {
+  /// The replicas can't decode the command or query.
+  case malformed
+  /// The command or query has a field or case with this name that the revision in effect doesn't know, or
+  /// a second case.
+  case unexpected(name: String)
+  /// A claim of the command isn't proved. The reason contains the counterexample, if there is one.
+  case unproved(reason: String)
+  /// `mayRead` refused the rows.
+  case forbidden
+  case keyTooLong(table: String)
+  /// A row can't be encoded, or is too large.
+  case unwritable(table: String)
+  /// A row doesn't have the table's types.
+  case unreadable(table: String)
+  /// A reply, error, answer, event or alarm can't be encoded, or is too large.
+  case tooLarge
+  /// The rows would exceed the network's ``Parameters/storageQuota``.
+  case overQuota
+  /// Events after the cursor are no longer kept. Those after `oldest` are.
+  case eventsLost(oldest: EventCursor)
+  /// The cursor is ahead of the network's events.
+  case unknownCursor
+
+  public var description: String {
+    let limit = "can't be encoded, or exceeds \(Bounds.rowBytes) bytes"
+    return switch self {
+    case .malformed:
+      "the replicas can't decode it; use the revision that they run, or approve the next"
+    case .unexpected(let name):
+      "the replicas don't expect the field or case \(name.debugDescription); correct it, or use the revision that they run"
+    case .unproved(let reason): reason
+    case .forbidden:
+      "this key may not read these rows; allow it in mayRead, or make the table public"
+    case .keyTooLong(let table):
+      "a key of '\(table)' exceeds \(StateMap.keyLimit) bytes with the table's name; limit or hash it"
+    case .unwritable(let table): "a row of '\(table)' \(limit); split it into several rows"
+    case .unreadable(let table):
+      "a row of '\(table)' has other types; give each table its own name, and make new fields optional"
+    case .tooLarge: "a reply, error, answer, event or alarm \(limit)"
+    case .overQuota: "the network's storage quota is used up; delete rows, or raise it"
+    case .eventsLost(let oldest):
+      "the events up to \(oldest) are no longer kept; read the state, and continue from a later cursor"
+    case .unknownCursor: "the network has no such event; use a cursor of this network"
+    }
+  }
+}

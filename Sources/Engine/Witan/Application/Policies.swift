@@ -1,0 +1,81 @@
+/// An application whose commands need proofs. Every replica has its solver judge them before it votes.
+public protocol ProofPolicy: ReplicatedApplication {
+  /// `Claim` of `WitanProofs`.
+  associatedtype Obligation: Provable
+
+  /// What the replicas must prove before a command runs. Otherwise, or after a throw, the client gets
+  /// ``Aborted/unproved(reason:)``.
+  func claims(for command: Command) throws -> [Obligation]
+
+  /// What a whole request needs from the solver, or nil. By default all claims of its commands must be
+  /// proved, and they share ``Parameters/claimBudget``.
+  func requirement(for request: Request, under parameters: Parameters) -> ProofRequirement?
+}
+
+extension ProofPolicy {
+  public func requirement(for request: Request, under parameters: Parameters) -> ProofRequirement? {
+    // A command with claims never runs in a shared request.
+    guard !Self.isShared(request) else { return nil }
+    let commands = request.operations.compactMap {
+      try? CBOR.decodeStrictly(Command.self, from: $0)
+    }
+    let all: [Obligation]
+    do { all = try commands.flatMap(claims) } catch { return .refusal("\(error)") }
+    let budget = all.reduce(UInt64(0)) { $0 + UInt64($1.budget) }
+    guard budget <= parameters.claimBudget else {
+      return .refusal(
+        "its claims ask for \(budget) together; at most \(parameters.claimBudget) is allowed")
+    }
+    return all.isEmpty ? nil : ProofRequirement(all)
+  }
+}
+
+/// An application that decides which requests are proposed, and in which order.
+///
+/// `state` is the latest one that a replica has executed, and so may differ between replicas.
+public protocol AdmissionPolicy: ReplicatedApplication {
+  /// Whether the client has paid for the work that its request causes. Called when a request arrives, but
+  /// never for a block. Once it is true for a request, it must be true in all later states: a leader that
+  /// refused a request which others hold would be suspected.
+  func isPaid(_ request: Request, in state: Snapshot) -> Bool
+
+  /// Whether a request may be in a block at all. If the result depends on the state, replicas may refuse
+  /// the block of a correct leader, which costs a view change.
+  func admits(_ request: Request, in state: Snapshot) -> Bool
+
+  /// Whether replicas may vote for a block. Called before `admits`, so that an oversized block is refused
+  /// early. Refuse only what the proposer chose: the combination of requests, their order, or the timestamp.
+  func validate(_ block: Block, in state: Snapshot) -> Verdict
+
+  /// An empty queue for admitted requests, such as ``ClientTurns``. A node uses that of its latest revision.
+  func makeQueue() -> any RequestQueue
+}
+
+/// An application that acts on whole blocks and requests, for example to take fees.
+///
+/// Each block is executed by a copy of the application. What these functions change in that copy lasts
+/// until the end of the block.
+public protocol BlockPolicy: ReplicatedApplication {
+  /// Runs before the alarms and requests of a block. A throw rolls back only this function's changes.
+  mutating func begin(_ block: BlockInput, in tx: inout Transaction) throws
+
+  /// Runs before each request. The changes stay even if its commands fail. A throw refuses the request.
+  mutating func charge(_ request: Request, in tx: inout Transaction) throws(Failure)
+
+  /// The time of day at which the application needs a block, even without requests and alarms.
+  func deadline(in state: Snapshot) -> Timestamp?
+}
+
+/// A decided block, as an application sees it.
+public struct BlockInput: Sendable {
+  public var header: BlockHeader
+  /// The requests that run, in order.
+  public var requests: [Request]
+  /// The new members and parameters, in the first block after a ``NetworkChange`` or a ``Succession``.
+  public var change: (members: [Member], parameters: Parameters)?
+
+  public init(_ header: BlockHeader, requests: [Request] = []) {
+    self.header = header
+    self.requests = requests
+  }
+}

@@ -1,0 +1,182 @@
+/// Decides which claim the solver judges next, and remembers its rulings.
+///
+/// ```
+///   .offer, .validate ─▶ rulings(on:for:) ── all known ─▶ the response
+///            ▲                 │ some unknown
+///            │                 ▼
+///      nextQuestion ◀─ finish ◀─ the node's solver ◀─ nextRun
+/// ```
+///
+/// Blocks come before offered requests, because a vote waits for them. Clients take turns with one claim
+/// each, so a flood delays the claims of another client by one claim only.
+struct ClaimScheduler: Sendable {
+  private typealias Item = (claim: any Provable, digest: Digest)
+
+  /// A question whose response needs further rulings.
+  private struct Waiting: Sendable {
+    let question: Question
+    /// The rulings so far. Unlike the caches, they include those that depend on this machine.
+    var rulings = Rulings()
+    /// The claims without a ruling, and those of them that no run has begun with.
+    var open: Set<Digest> = []
+    var unstarted: ArraySlice<Item> = []
+  }
+
+  private static let cacheLimit = 65_536
+  private static let spareLimit = 1_024
+
+  /// The maximum number of runs in progress.
+  var width = 1
+  private(set) var running = 0
+  private var solver = SolverVersion.none
+  /// The reason why the last run found no solver.
+  private(set) var problem: String?
+
+  /// The rulings that every replica would reach.
+  private(set) var known = Rulings(limit: cacheLimit)
+  /// The rulings that were reached within the time for offers. Without this second cache, a faulty leader
+  /// could have slow claims judged once, and correct leaders would then propose them.
+  private var quick = Rulings(limit: cacheLimit)
+
+  /// By the digest of the request or block.
+  private var waiting: [Digest: Waiting] = [:]
+  private var blocks: [Digest] = []
+  private var offers = ClientTurns()
+  /// Claims that nothing waits for.
+  private var spare: ArraySlice<Item> = []
+  /// The requests and blocks that have all their rulings.
+  private var complete: ArraySlice<Digest> = []
+
+  /// The number of questions that wait for rulings.
+  var count: Int { waiting.count }
+
+  var isIdle: Bool { waiting.isEmpty && spare.isEmpty }
+
+  /// Another solver may rule differently. The host asks its questions again after such a change.
+  mutating func use(_ next: SolverVersion) {
+    guard next != solver else { return }
+    let old = exchange(&self, with: ClaimScheduler())
+    solver = next
+    width = old.width
+    running = old.running
+  }
+
+  // MARK: Questions
+
+  /// The rulings on the claims of an offer or a block. If some are unknown, returns nil, and
+  /// `nextQuestion` returns the question once they are judged.
+  mutating func rulings(on claims: [any Provable], for question: Question) -> Rulings? {
+    guard let subject = question.subject, waiting[subject]?.open.isEmpty ?? true else { return nil }
+    var entry = waiting.removeValue(forKey: subject) ?? Waiting(question: question)
+    entry.unstarted = []
+    for claim in claims {
+      let digest = claim.digest
+      if let ruling = entry.rulings[digest] ?? cached(digest, isUrgent: question.offered == nil) {
+        entry.rulings.add(ruling, for: digest)
+      } else if entry.open.insert(digest).inserted {
+        entry.unstarted.append((claim, digest))
+      }
+    }
+    guard !entry.open.isEmpty else { return entry.rulings }
+    waiting[subject] = entry
+    if let request = question.offered { offers.append(request) } else { blocks.append(subject) }
+    return nil
+  }
+
+  /// Drops the questions about these requests or blocks. Runs in progress still fill the caches.
+  mutating func withdraw(_ subjects: [Digest]) {
+    guard !waiting.isEmpty else { return }
+    for subject in subjects { waiting[subject] = nil }
+    offers.remove(subjects)
+    blocks.removeAll { waiting[$0] == nil }
+  }
+
+  mutating func judgeWhenIdle(_ claim: any Provable) {
+    if spare.count < Self.spareLimit { spare.append((claim, claim.digest)) }
+  }
+
+  mutating func nextQuestion() -> Question? {
+    while let subject = complete.popFirst() {
+      if let entry = waiting[subject] { return entry.question }
+    }
+    return nil
+  }
+
+  // MARK: Runs
+
+  mutating func nextRun() -> SolverRun? {
+    while running < width, let run = takeRun() {
+      // The claim may have been judged for another question while it waited.
+      guard let ruling = cached(run.digest, isUrgent: run.isUrgent) else {
+        running += 1
+        return run
+      }
+      record(ruling, of: run)
+    }
+    return nil
+  }
+
+  private mutating func takeRun() -> SolverRun? {
+    func run(_ item: Item, for subject: Digest?, isUrgent: Bool = false) -> SolverRun {
+      SolverRun(
+        claim: item.claim, solver: solver, isUrgent: isUrgent, digest: item.digest, subject: subject
+      )
+    }
+    while let block = blocks.first {
+      if let item = waiting[block]?.unstarted.popFirst() {
+        return run(item, for: block, isUrgent: true)
+      }
+      blocks.removeFirst()
+    }
+    while let request = offers.next(count: 1, bytes: .max).first {
+      if let item = waiting[request]?.unstarted.popFirst() { return run(item, for: request) }
+    }
+    return spare.popFirst().map { run($0, for: nil) }
+  }
+
+  mutating func finish(_ run: SolverRun, with ruling: Ruling, wasQuick: Bool) {
+    running = max(0, running - 1)
+    guard run.solver == solver else { return }
+    if ruling.isReproducible { known.add(ruling, for: run.digest) }
+    if case .rejected(.unavailable(let reason)) = ruling.outcome {
+      problem = problem ?? reason
+    } else {
+      problem = nil
+      // A deposit pays for one attempt, so an offer that exceeded a limit isn't judged again.
+      if wasQuick || !run.isUrgent { quick.add(ruling, for: run.digest) }
+    }
+    record(ruling, of: run)
+  }
+
+  private func cached(_ digest: Digest, isUrgent: Bool) -> Ruling? {
+    isUrgent ? known[digest] : quick[digest]
+  }
+
+  private mutating func record(_ ruling: Ruling, of run: SolverRun) {
+    guard let subject = run.subject, var entry = waiting.removeValue(forKey: subject) else {
+      return
+    }
+    defer { waiting[subject] = entry }
+    entry.rulings.add(ruling, for: run.digest)
+    let wasOpen = entry.open.remove(run.digest) != nil
+    if entry.open.isEmpty {
+      if wasOpen { complete.append(subject) }
+    } else if let request = entry.question.offered {
+      // The next claim waits for the client's next turn.
+      offers.append(request)
+    }
+  }
+}
+
+extension Question {
+  fileprivate var offered: Request? { if case .offer(let request) = self { request } else { nil } }
+
+  /// The digest of the request or block that is being judged.
+  package var subject: Digest? {
+    switch self {
+    case .offer(let request): request.digest
+    case .validate(let block): block.digest
+    default: nil
+    }
+  }
+}

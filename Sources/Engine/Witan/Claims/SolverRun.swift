@@ -1,0 +1,17 @@
+/// A claim that a node has to judge for its host.
+public struct SolverRun: Sendable {
+  public let claim: any Provable
+  /// The network's solver.
+  public let solver: SolverVersion
+  /// Whether a vote waits for the ruling. Give other runs only a quarter of the time: a correct leader
+  /// must not propose claims that slower replicas can't judge before they vote.
+  public let isUrgent: Bool
+  let digest: Digest
+  /// The request or block that waits for the ruling.
+  let subject: Digest?
+
+  /// The event that reports the ruling. `wasQuick` tells whether the shorter time would have been enough.
+  public func finished(with ruling: Ruling, wasQuick: Bool = true) -> HostEvent {
+    .solved(self, ruling, wasQuick: wasQuick)
+  }
+}

@@ -1,0 +1,130 @@
+/// Something that a caller asks of a ``ClientEngine``.
+public struct ClientCall: Hashable, Sendable {
+  package enum Kind: Hashable, Sendable {
+    case commands([[UInt8]])
+    /// The latest value of the row with this key.
+    case row([UInt8])
+    /// From the latest state, or from a certified one at or after a block.
+    case read(Reading, provedAfter: SequenceNumber?)
+    case events(after: EventCursor)
+    case governance
+    case approval(NetworkChange)
+  }
+
+  package let kind: Kind
+
+  package init(_ kind: Kind) { self.kind = kind }
+
+  /// Executes commands as one transaction. There is a result for each.
+  public static func submit(_ commands: [some Encodable]) throws -> Self {
+    Self(.commands(try commands.map { try CBOR.encode($0) }))
+  }
+
+  /// Reads the latest value of a row. The result is empty if there is none.
+  public static func read<Value>(_ row: Row<Value>) -> Self { Self(.row(row.key)) }
+
+  /// Reads the first rows of a range, from the latest state or from a certified one.
+  public static func read(
+    _ range: RowRange, limit: Int = .max, provedAfter block: SequenceNumber? = nil
+  ) -> Self {
+    Self(.read(.rows(range: range, limit: limit), provedAfter: block))
+  }
+
+  /// Asks the application's own query.
+  public static func ask(_ query: some Encodable, provedAfter block: SequenceNumber? = nil) throws
+    -> Self
+  {
+    Self(.read(.query(bytes: try CBOR.encode(query)), provedAfter: block))
+  }
+
+  /// Waits until there are certified events after a cursor. The result is an ``EventBatch``.
+  public static func events(after cursor: EventCursor) -> Self { Self(.events(after: cursor)) }
+
+  /// Reads the network's ``Governance``.
+  public static let governance = Self(.governance)
+
+  /// Approves a change with the client's key. The result is an ``Approval``.
+  public static func approve(_ change: NetworkChange) -> Self { Self(.approval(change)) }
+
+  /// For a read of a certified state, the first block that may answer it.
+  package var provedAfter: SequenceNumber? {
+    switch kind {
+    case .read(_, let block): block
+    case .events(let cursor): cursor.block
+    default: nil
+    }
+  }
+
+  /// The question of a read that is more than a row.
+  package var reading: Reading? {
+    switch kind {
+    case .read(let reading, _): reading
+    case .events(let cursor): .events(after: cursor)
+    default: nil
+    }
+  }
+
+  /// Whether the call changes nothing, and so can be tried any number of times.
+  public var isRead: Bool {
+    switch kind {
+    case .commands, .approval: false
+    case .row, .read, .events, .governance: true
+    }
+  }
+}
+
+/// The verified result of a ``ClientCall``.
+public struct CallOutcome: Equatable, Sendable {
+  /// One for each command that was attempted, or one for any other call.
+  public let results: [CallResult]
+  /// The block that executed the call, or the last one in the state that was read.
+  public let block: SequenceNumber
+  /// Proof for others, if the call was part of a request.
+  public let receipt: Receipt?
+
+  package init(_ results: [CallResult], in block: SequenceNumber, receipt: Receipt? = nil) {
+    self.results = results
+    self.block = block
+    self.receipt = receipt
+  }
+
+  /// The decoded results. Throws the application's error, ``Aborted``, or ``ClientFailure``.
+  public func values<Value: Decodable>(or failure: (some Decodable & Error).Type) throws -> [Value]
+  {
+    try results.filter { $0 != .rolledBack }.map { result in
+      do { return try result.get(or: failure) } catch {
+        if case .success(let bytes) = result {
+          throw ClientFailure.unreadableReply(bytes, at: block)
+        }
+        throw error
+      }
+    }
+  }
+
+  /// The same for a call with one result.
+  public func value<Value: Decodable>(or failure: (some Decodable & Error).Type) throws -> Value {
+    let all: [Value] = try values(or: failure)
+    guard let value = all.first else { throw ClientFailure.unknown }
+    return value
+  }
+
+  /// The rows that a read of this range has found.
+  public func rows<Key, Value>(of rows: Rows<Key, Value>) throws -> RowBatch<Key, Value> {
+    let list: RowList = try value(or: Never.self)
+    let rest = list.keys.last.map {
+      Rows<Key, Value>(RowRange(start: $0 + [0], end: rows.range.end))
+    }
+    return RowBatch(
+      rows: try zip(list.keys, list.values).map { try rows.decode($0, $1) },
+      rest: list.hasMore ? rest : nil, block: block)
+  }
+}
+
+/// The first rows of a range, by ascending key.
+public struct RowBatch<Key: Codable & Sendable, Value: Codable & Sendable>: Sendable {
+  public let rows: [(key: Key, value: Value)]
+  /// The remaining range, or nil if it has no rows.
+  public let rest: Rows<Key, Value>?
+  /// The last block in the state that was read.
+  public let block: SequenceNumber
+}

@@ -1,0 +1,344 @@
+/// A client as a value without I/O. It trusts no single replica, and none can block it.
+///
+/// ```
+/// client.handle(event, at: now)                         // a call, a reply, the alarm
+/// while let action = client.next() { perform(action) }  // send, or give a caller its result
+/// ```
+///
+/// The engine puts concurrent calls into shared requests, chooses how to read, repeats what was lost, and
+/// ends calls that take too long. `ApplicationClient` drives it over real connections, and the simulator over
+/// the mock network.
+public struct ClientEngine: Sendable {
+  public enum Event: Sendable {
+    /// Begins a call. Its tag must differ from those of all earlier calls.
+    case call(ClientCall, tag: UInt64, timeout: Duration? = nil)
+    /// Ends a call now, as its time-out would.
+    case cancel(tag: UInt64)
+    /// A reply, unverified, from the connection of its signer.
+    case reply(Reply)
+    /// An answer, unverified, from the connection of its signer.
+    case answer(Answer)
+    /// The connection to a replica broke, so that frames may have been lost.
+    case disconnected(ReplicaID)
+    /// ``ClientEngine/alarm`` is due.
+    case alarm
+  }
+
+  public enum Action: Sendable {
+    /// Send a frame to all members but these. It may be lost.
+    case broadcast(Call, except: [ReplicaID])
+    /// Send a frame to one member. It may be lost.
+    case send(Call, to: ReplicaID)
+    /// Each call ends with exactly one of these.
+    case finished(tag: UInt64, Result<CallOutcome, ClientFailure>)
+    /// The members have changed: connect to the new ones.
+    case enteredEpoch(Epoch, Membership)
+    /// A correct replica has refused a request for now. It is repeated less often.
+    case congested(Refusal)
+    /// A replica sent an invalid message, which was ignored.
+    case ignored(ReplicaID, LightClient.Fault)
+  }
+
+  private struct OpenCall: Sendable {
+    let call: ClientCall
+    let began: Micros
+    /// Nil unless the call is a read.
+    var strategy: ReadStrategy?
+    /// The session's tag for an attempt that the call shares with no other.
+    var query: UInt64?
+  }
+
+  /// The session's tags for the shared request and the shared fast read. Single reads have higher ones.
+  private static let requestTag: UInt64 = 1
+  private static let rowsTag: UInt64 = 2
+  /// A connected replica loses a request only under overload, and an earlier repetition would add to that.
+  package static let patience = Micros.seconds(2)
+
+  package private(set) var session: ClientSession
+  private let sharesRequests: Bool
+  private var now = Moment(0, timeOfDay: 0)
+  private var actions: ArraySlice<Action> = []
+
+  private var calls: [UInt64: OpenCall] = [:]
+  private var requests = CallQueue()
+  private var rows = CallQueue()
+  /// The call of each single read, by the session's tag.
+  private var queries: [UInt64: UInt64] = [:]
+  private var lastQuery = Self.rowsTag
+  /// The latest certified state that was read. Later reads don't go back behind it.
+  private var certified: SequenceNumber = 0
+  /// The present request, and when it went to the replicas that have neither replied nor disconnected since.
+  private var inTransit: (request: Digest, since: [ReplicaID: Micros]) = (.zero, [:])
+
+  private var timeouts = Deadlines()
+  private var pauses = Deadlines()
+  private var timers: [(timer: ClientSession.Timer, due: Micros)] = []
+
+  /// Creates a client of the application with these settings.
+  ///
+  /// Two clients must not use one key at the same time. Requests are numbered from the time of day on, so
+  /// a client needs to store nothing. If the genesis is older than the trusting period, give a recent
+  /// checkpoint: see ``LightClient``.
+  public init(
+    of application: ApplicationSettings, genesis: Genesis,
+    from checkpoint: TrustedCheckpoint? = nil,
+    signer: Signer, timeOfDay: Timestamp, scheme: SignatureScheme = .ed25519,
+    settings: ClientSettings = ClientSettings()
+  ) {
+    let session = ClientSession(
+      genesis: genesis, from: checkpoint, signer: signer, timeOfDay: timeOfDay,
+      firstNumber: timeOfDay.rawValue, scheme: scheme, options: settings)
+    self.init(of: application, session)
+  }
+
+  package init(of application: ApplicationSettings, _ session: ClientSession) {
+    self.session = session
+    sharesRequests = application.sharesRequests
+  }
+
+  /// The members of the latest known epoch.
+  public var members: Membership { session.members }
+
+  /// The number of calls in progress.
+  public var unfinished: Int { calls.count }
+
+  package var tags: [UInt64] { calls.keys.sorted() }
+
+  /// The uptime at which `.alarm` is due, or nil.
+  public var alarm: Duration? { alarmMicros.map { Duration($0) } }
+
+  package var alarmMicros: Micros? {
+    var first = timeouts.first
+    func consider(_ time: Micros?) { if let time, time < first ?? Micros(.max) { first = time } }
+    consider(pauses.first)
+    if requests.count > 0 { consider(requests.pause?.until) }
+    if rows.count > 0 { consider(rows.pause?.until) }
+    for (_, due) in timers { consider(due) }
+    return first
+  }
+
+  // MARK: Events and actions
+
+  /// Handles an event. Call ``next()`` for the resulting actions.
+  public mutating func handle(_ event: Event, at moment: Moment) {
+    now = Moment(max(now.uptime, moment.uptime), timeOfDay: moment.timeOfDay)
+    switch event {
+    case .call(let call, let tag, let timeout): begin(call, tag: tag, timeout: timeout)
+    case .cancel(let tag): cancel(tag)
+    case .reply(let reply):
+      if session.awaits(reply) { inTransit.since[reply.signer] = nil }
+      feed(.reply(reply))
+    case .answer(let answer): feed(.answer(answer))
+    case .disconnected(let replica): inTransit.since[replica] = nil
+    case .alarm: fireTimers()
+    }
+    sendShared()
+  }
+
+  /// Returns the next action, or nil if there is nothing to do until the next event.
+  public mutating func next() -> Action? {
+    defer { if actions.isEmpty { actions = [] } }
+    return actions.popFirst()
+  }
+
+  /// Takes over what another client with the same settings has verified.
+  package mutating func catchUp(with other: LightClient, at moment: Moment) {
+    now.uptime = max(now.uptime, moment.uptime)
+    var effects: [ClientSession.Effect] = []
+    session.catchUp(with: other, into: &effects)
+    guard !effects.isEmpty else { return }
+    perform(effects)
+    sendShared()
+  }
+
+  private mutating func fireTimers() {
+    while let tag = timeouts.takeDue(at: now.uptime) { cancel(tag) }
+    while let tag = pauses.takeDue(at: now.uptime) { makeNextAttempt(tag) }
+    let due = timers.filter { $0.due <= now.uptime }
+    timers.removeAll { [now] in $0.due <= now.uptime }
+    for (timer, _) in due { feed(.timer(timer)) }
+  }
+
+  // MARK: Calls
+
+  private mutating func begin(_ call: ClientCall, tag: UInt64, timeout: Duration?) {
+    precondition(calls[tag] == nil, "another call has the tag \(tag)")
+    calls[tag] = OpenCall(
+      call: call, began: now.uptime, strategy: call.isRead ? ReadStrategy(call) : nil)
+    if let timeout { timeouts.add(tag, at: now.uptime + Micros(timeout)) }
+    switch call.kind {
+    case .commands(let commands): requests.add(commands, tag: tag)
+    case .approval(let change): requests.add([change.operation], tag: tag, isAlone: true)
+    case .row, .read, .events, .governance: makeNextAttempt(tag)
+    }
+  }
+
+  private mutating func cancel(_ tag: UInt64) {
+    guard let open = calls[tag] else { return }
+    var mayRun = requests.cancel(tag)
+    // A request that still waits for its probe is never signed, once all its calls have ended.
+    if case .probing = session.phase, requests.isAbandoned { mayRun = false }
+    _ = rows.cancel(tag)
+    end(
+      tag, .failure(open.call.isRead ? .unanswered(nil) : mayRun ? .unknown : .notSent(.abandoned)))
+    if let query = open.query { feed(.abandon(tag: query)) }
+    if requests.isAbandoned { feed(.abandon(tag: Self.requestTag)) }
+    if rows.isAbandoned { feed(.abandon(tag: Self.rowsTag)) }
+  }
+
+  private mutating func end(_ tag: UInt64, _ result: Result<CallOutcome, ClientFailure>) {
+    calls[tag] = nil
+    timeouts.remove(tag)
+    pauses.remove(tag)
+    actions.append(.finished(tag: tag, result))
+  }
+
+  /// Sends the waiting calls, unless the previous ones are still on their way.
+  private mutating func sendShared() {
+    if let operations = rows.nextRequest(byteLimit: 32 << 10, at: now.uptime) {
+      feed(.read(tag: Self.rowsTag, question: Reading.question(for: operations), .fast()))
+    }
+    let limit = sharesRequests ? Int(session.parameters.requestByteLimit) : 0
+    if let operations = requests.nextRequest(byteLimit: limit, at: now.uptime) {
+      // Another client may have used this key since the last request.
+      session.skipNumbers(below: now.timeOfDay.rawValue)
+      feed(.submit(tag: Self.requestTag, operations: operations))
+    }
+  }
+
+  // MARK: Reads
+
+  private mutating func makeNextAttempt(_ tag: UInt64) {
+    calls[tag]?.strategy?.advance()
+    guard let open = calls[tag], let strategy = open.strategy else { return }
+    switch (strategy.attempt, open.call.kind, open.call.reading) {
+    case (.sharedFast, .row(let key), _): rows.add([Request.separateCalls + key], tag: tag)
+    case (.inRequest, .row(let key), _): requests.add([Request.separateCalls + key], tag: tag)
+    case (.barrier, _, _): requests.add([ReadStrategy.barrier], tag: tag)
+    case (.fast, .governance, _): ask(Governance.question, .fast(.sameAnswer), for: tag)
+    case (.fast, _, let reading?): ask(reading.question, .fast(), for: tag)
+    case (.certified(let block), _, let reading?):
+      let since = max(block, certified)
+      ask(
+        reading.question, reading.hasProof ? .certified(since: since) : .attested(since: since),
+        for: tag)
+    default: pause(tag, since: open.began)
+    }
+  }
+
+  /// A feed of events may wait for days, so the pauses grow.
+  private mutating func pause(_ tag: UInt64, since began: Micros) {
+    let span = max(.milliseconds(40), min((now.uptime - began) / 8, .milliseconds(250)))
+    pauses.add(tag, at: now.uptime + span)
+  }
+
+  private mutating func ask(_ question: [UInt8], _ mode: ClientSession.Read, for tag: UInt64) {
+    lastQuery += 1
+    queries[lastQuery] = tag
+    calls[tag]?.query = lastQuery
+    feed(.read(tag: lastQuery, question: question, mode))
+  }
+
+  /// Ends a call, or continues a read whose attempt has ended.
+  private mutating func conclude(_ tag: UInt64, _ result: Result<CallOutcome, ClientFailure>) {
+    guard let open = calls[tag] else { return }
+    guard let strategy = open.strategy else { return end(tag, result) }
+    switch result {
+    case .success(let outcome) where !outcome.results.isEmpty:
+      if case .certified = strategy.attempt { certified = max(certified, outcome.block) }
+      if calls[tag]?.strategy?.accept(outcome) == true { return end(tag, result) }
+      pause(tag, since: open.began)
+    case .failure(.notSent(.forbidden)), .failure(.notSent(.expired)),
+      .failure(.notSent(.tooLarge)):
+      end(tag, result)
+    default: makeNextAttempt(tag)
+    }
+  }
+
+  // MARK: The session
+
+  private mutating func feed(_ input: ClientSession.Input) {
+    var effects: [ClientSession.Effect] = []
+    session.handle(input, at: now.uptime, into: &effects)
+    perform(effects)
+  }
+
+  private mutating func perform(_ effects: [ClientSession.Effect]) {
+    var receipt: Receipt?
+    for effect in effects {
+      switch effect {
+      case .broadcast(let request): broadcast(request)
+      case .askAll(let query): actions.append(.broadcast(.query(query), except: []))
+      case .ask(let query, let replica): actions.append(.send(.query(query), to: replica))
+      case .setTimer(let timer, let span):
+        timers.removeAll { $0.timer.purpose == timer.purpose }
+        timers.append((timer, now.uptime + span))
+      case .cancelTimer(let purpose): timers.removeAll { $0.timer.purpose == purpose }
+      case .receipt(_, let proof): receipt = proof
+      case .enteredEpoch(let epoch, let members): actions.append(.enteredEpoch(epoch, members))
+      case .congested(let refusal): actions.append(.congested(refusal))
+      case .report(let replica, let fault): actions.append(.ignored(replica, fault))
+      case .relieved, .finished: break
+      }
+    }
+    // Last, so that a caller sees the members that its own call has revealed.
+    for case .finished(let tag, let completion) in effects {
+      finish(tag, completion.result, receipt)
+    }
+  }
+
+  private mutating func broadcast(_ request: Request) {
+    if inTransit.request != request.digest { inTransit = (request.digest, [:]) }
+    var waiting: [ReplicaID] = []
+    for replica in session.members.members.map(\.id) {
+      if let since = inTransit.since[replica], now.uptime - since < Self.patience {
+        waiting.append(replica)
+      } else {
+        inTransit.since[replica] = now.uptime
+      }
+    }
+    actions.append(.broadcast(.request(request), except: waiting))
+  }
+
+  /// Gives each call its part of a reply or an answer.
+  private mutating func finish(
+    _ sessionTag: UInt64, _ result: ClientSession.Completion.Result, _ receipt: Receipt?
+  ) {
+    let bytes = try? result.get().bytes
+    var parts: [(tag: UInt64, results: ArraySlice<CallResult>)] = []
+    if sessionTag == Self.requestTag {
+      parts = requests.finish(reply: bytes, at: now.uptime)
+    } else if sessionTag == Self.rowsTag {
+      parts = rows.finish(reply: bytes, at: now.uptime)
+    } else if let tag = queries.removeValue(forKey: sessionTag) {
+      parts = [(tag, ((try? CallResult.all(in: bytes ?? [])) ?? [])[...])]
+    }
+    for (tag, part) in parts {
+      let results: [CallResult] =
+        switch calls[tag]?.call.kind {
+        // The engine answers these itself, with plain CBOR.
+        case .governance, .approval: [.success(bytes ?? [])]
+        default: Array(part)
+        }
+      conclude(tag, result.map { CallOutcome(results, in: $0.block, receipt: receipt) })
+    }
+  }
+}
+
+extension ClientSession.Completion {
+  fileprivate typealias Result = Swift.Result<
+    (bytes: [UInt8], block: SequenceNumber), ClientFailure
+  >
+
+  fileprivate var result: Result {
+    switch self {
+    case .executed(let bytes, let block), .answered(let bytes, let block): .success((bytes, block))
+    case .executedWithoutResult(let block): .failure(.resultTooLong(at: block))
+    case .declined(let reason): .failure(.declined(reason: reason))
+    case .superseded: .failure(.superseded)
+    case .unknown: .failure(.unknown)
+    case .unanswered(let refusal): .failure(.unanswered(refusal))
+    case .notTaken(let objection): .failure(.notSent(objection))
+    }
+  }
+}

@@ -1,0 +1,75 @@
+/// The reason why a client has no result.
+public enum ClientFailure: Error, Hashable, Sendable, CustomStringConvertible {
+  /// Nothing was sent, or the network doesn't permit the key.
+  case notSent(Objection)
+  /// The application refuses the request.
+  case declined(reason: String)
+  /// It is unknown whether the request was executed.
+  case unknown
+  /// Another client used the same key at the same time. The request may have been executed before, but
+  /// won't be any more.
+  case superseded
+  /// The request was executed, but its result is too long for a reply.
+  case resultTooLong(at: SequenceNumber)
+  /// The command was executed, but this program can't decode its reply, which is given as ``CBOR``. The
+  /// network probably runs a later revision.
+  case unreadableReply([UInt8], at: SequenceNumber)
+  /// The application refused the call with an error that this program can't decode. Nothing was changed.
+  case unreadableRefusal([UInt8])
+  /// No replica answered the read.
+  case unanswered(Refusal?)
+
+  public var description: String {
+    switch self {
+    case .notSent(.forbidden): "\(Objection.forbidden)"
+    case .notSent(let objection): "nothing was sent: \(objection)"
+    case .declined(""): "the application refuses the request; see its documentation"
+    case .declined(let reason): "the application refuses the request: \(reason)"
+    case .unknown: "it is unknown whether the request was executed; read the state to find out"
+    case .superseded: "another client uses the same key; give each client its own"
+    case .resultTooLong(let sequence):
+      "the request was executed in block \(sequence), but its result is too long for a reply"
+    case .unreadableReply(_, let sequence):
+      "the call was executed in block \(sequence), but this program can't decode the reply; upgrade it"
+    case .unreadableRefusal:
+      "the application refuses the call for a reason that this program can't decode; upgrade it"
+    case .unanswered(let refusal):
+      "no replica answered\(refusal.map { ": \($0)" } ?? ""); try again later"
+    }
+  }
+}
+
+extension ClientFailure {
+  /// The reason why a call wasn't sent.
+  public enum Objection: Hashable, Sendable, CustomStringConvertible {
+    /// The queue is full. Continue when something has finished.
+    case queueFull
+    /// There are no operations, or one of them is empty.
+    case empty
+    /// The bundle or query exceeds the network's limits.
+    case tooLarge
+    /// It was abandoned before it was sent.
+    case abandoned
+    /// The session has used all request numbers.
+    case exhausted
+    /// The session's latest news of the members is older than the trusting period.
+    case expired
+    /// A quorum has refused it because of its key. A faulty member could still propose a request
+    /// if the key is permitted before it expires.
+    case forbidden
+
+    public var description: String {
+      switch self {
+      case .queueFull: "the queue is full; continue when something has finished"
+      case .empty: "there are no operations, or one is empty; pass at least one that isn't"
+      case .tooLarge: "it exceeds the network's limits; split it"
+      case .abandoned: "it was cancelled, or its time ran out"
+      case .expired:
+        "the latest trusted state is older than the trusting period; start another session"
+          + " from a recent checkpoint of a trusted source"
+      case .forbidden: "the network doesn't permit this key; use another, or ask an administrator"
+      case .exhausted: "all request numbers are used; continue with another key"
+      }
+    }
+  }
+}

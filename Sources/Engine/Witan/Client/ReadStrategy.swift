@@ -1,0 +1,72 @@
+/// The attempts that a read makes, until one has a result.
+///
+/// ```
+/// read             first attempt       if it fails     if that fails too, after a pause
+/// ---------------  ------------------  --------------  ---------------------------------
+/// the latest row   shared fast read    in a request    from the beginning
+/// anything latest  fast read           a barrier       certified after the barrier, then fast
+/// proved, events   certified read                      from the beginning
+/// governance       fast read                           from the beginning
+/// ```
+///
+/// A fast read needs equal answers of a quorum, and fails while the replicas are at different blocks. One
+/// correct replica that is kept behind can prevent it, but can't prevent a request. Replicas read only single
+/// rows in requests. Other reads send a request as a *barrier*: its block follows every call that had ended
+/// before the read began, so any certified state from that block on is recent enough.
+struct ReadStrategy: Sendable {
+  enum Attempt: Equatable, Sendable {
+    case sharedFast, inRequest, fast, barrier
+    case certified(since: SequenceNumber)
+    case pause
+  }
+
+  /// The operation of a barrier: it reads a row that needn't exist.
+  static let barrier = Row<Done>("none", .public).operation
+
+  private let call: ClientCall
+  /// The first block whose certified state may answer.
+  private var least: SequenceNumber?
+  /// Whether the caller wants a certified state, and not the latest one.
+  private let isProved: Bool
+  private(set) var attempt = Attempt.pause
+
+  init(_ call: ClientCall) {
+    self.call = call
+    least = call.provedAfter
+    isProved = least != nil
+  }
+
+  /// Moves on after a pause or a failed attempt.
+  mutating func advance() {
+    switch attempt {
+    case .pause:
+      attempt =
+        if case .row = call.kind { .sharedFast } else {
+          least.map { .certified(since: $0) } ?? .fast
+        }
+    case .sharedFast: attempt = .inRequest
+    // The first state has no certificate, so a proved read of it asks a quorum instead.
+    case .certified: attempt = !isProved || least == 0 ? .fast : .pause
+    case .fast: attempt = least == nil && call.reading != nil ? .barrier : .pause
+    case .inRequest, .barrier: attempt = .pause
+    }
+  }
+
+  /// Whether the result of the present attempt ends the read. Otherwise the read pauses.
+  mutating func accept(_ outcome: CallOutcome) -> Bool {
+    switch exchange(&attempt, with: .pause) {
+    case .barrier:
+      least = outcome.block
+      return false
+    case .fast where isProved && outcome.block > 0: return false
+    default: break
+    }
+    guard case .events(let cursor) = call.kind,
+      let end: BatchEnd = try? outcome.value(or: Never.self)
+    else { return true }
+    return end.cursor > cursor
+  }
+
+  /// The part of an ``EventBatch`` that doesn't depend on the application.
+  private struct BatchEnd: Decodable { let cursor: EventCursor }
+}

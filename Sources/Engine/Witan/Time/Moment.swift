@@ -1,0 +1,16 @@
+/// The readings of a machine's two clocks.
+public struct Moment: Hashable, Sendable {
+  package var uptime: Micros
+  /// The time of day, for the timestamps of blocks.
+  public var timeOfDay: Timestamp
+
+  /// `uptime` is the time since any fixed instant, by a monotonic clock. Time-outs use it.
+  public init(uptime: Duration, timeOfDay: Timestamp) {
+    self.init(Micros(uptime), timeOfDay: timeOfDay)
+  }
+
+  package init(_ uptime: Micros, timeOfDay: Timestamp) {
+    self.uptime = uptime
+    self.timeOfDay = timeOfDay
+  }
+}

@@ -1,0 +1,39 @@
+/// A time of day, such as that of a block. Its raw value is the number of microseconds since 1970.
+///
+/// Adding or subtracting a `Duration` gives a time between 1970 and ``distantFuture``, so no duration from a
+/// client can cause a trap.
+@frozen
+public struct Timestamp: TypedNumber {
+  public let rawValue: UInt64
+
+  public static let distantFuture = Timestamp(rawValue: .max)
+
+  @inlinable
+  public init(rawValue: UInt64) { self.rawValue = rawValue }
+
+  public init(since1970 duration: Duration) { self.init(Micros(duration)) }
+
+  /// The number of whole days since 1970, in UTC.
+  public var day: UInt64 { rawValue / Micros.days(1).rawValue }
+
+  public static func + (time: Timestamp, duration: Duration) -> Timestamp {
+    guard duration < .zero else { return Timestamp(Micros(time) + Micros(duration)) }
+    return Timestamp(since1970: .microseconds(time.rawValue) + duration)
+  }
+
+  public static func - (time: Timestamp, duration: Duration) -> Timestamp {
+    // The most negative duration has no opposite.
+    time + (Duration.zero - max(duration, Timestamp(0) - Timestamp.distantFuture))
+  }
+
+  /// The time from `start` to `end`, which is negative if `end` is earlier.
+  public static func - (end: Timestamp, start: Timestamp) -> Duration {
+    Duration.microseconds(end.rawValue) - Duration.microseconds(start.rawValue)
+  }
+}
+
+extension Duration {
+  public static func minutes(_ count: some BinaryInteger) -> Duration { .seconds(count) * 60 }
+  public static func hours(_ count: some BinaryInteger) -> Duration { .seconds(count) * 3_600 }
+  public static func days(_ count: some BinaryInteger) -> Duration { .seconds(count) * 86_400 }
+}

@@ -1,0 +1,60 @@
+import Witan
+
+/// The application of `witan node` and of the simulator: values by key, which all clients can read and write.
+public struct KeyValueStore: ReplicatedApplication {
+  public static let settings = Settings(name: "store")
+
+  public enum Command: Hashable, Sendable {
+    /// Sets a value, or deletes it. Reads nothing, and so never waits for the disk.
+    case put(key: [UInt8], value: [UInt8]?)
+    /// The same, with the previous value as its reply.
+    case swap(key: [UInt8], value: [UInt8]?)
+
+    /// The key, and its new value.
+    public var entry: (key: [UInt8], value: [UInt8]?) {
+      switch self {
+      case .put(let key, let value), .swap(let key, let value): (key, value)
+      }
+    }
+  }
+
+  public static let values = Table<[UInt8], [UInt8]>("v", .public)
+  /// The maximum size of a key. Bytes 0 and 1 count twice.
+  public static let keyLimit = StateMap.keyLimit - 3
+
+  public init() {}
+
+  public func apply(_ command: Command, in tx: inout Transaction) -> [UInt8]? {
+    let (key, value) = command.entry
+    let previous: [UInt8]? = if case .swap = command { tx[Self.values[key]] } else { nil }
+    tx[Self.values[key]] = value
+    tx.emit(key)
+    return previous
+  }
+
+  /// An event is the key of a write.
+  public func mayReceive(_ key: [UInt8], by reader: PublicKey, in state: Snapshot) -> Bool { true }
+}
+
+/// Synthesised `Codable` would take longer than all the rest of a write.
+extension KeyValueStore.Command: CodableAsBytes {
+  public func encode(to writer: inout ByteWriter) {
+    switch self {
+    case .put(let key, let value), .swap(let key, let value):
+      if case .put = self { writer.write(UInt8(0)) } else { writer.write(UInt8(1)) }
+      writer.write(bytes: key)
+      writer.write(value != nil)
+      if let value { writer.write(bytes: value) }
+    }
+  }
+
+  public init(from reader: inout ByteReader) throws(Malformed) {
+    switch try reader.readUInt8() {
+    case let tag where tag < 2:
+      let key = try reader.readBytes("key", limit: .max)
+      let value = try reader.readFlag("value") ? reader.readBytes("value", limit: .max) : nil
+      self = tag == 0 ? .put(key: key, value: value) : .swap(key: key, value: value)
+    case let tag: throw .unknownTag(tag, of: "command")
+    }
+  }
+}

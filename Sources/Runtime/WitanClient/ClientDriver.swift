@@ -1,0 +1,85 @@
+import Synchronization
+import Witan
+
+/// Runs a client's engine over a link.
+final class ClientDriver: @unchecked Sendable {
+  // Unchecked: used only on the loop's thread once that runs.
+
+  typealias Caller = CheckedContinuation<Result<CallOutcome, ClientFailure>, Never>
+
+  let key: PublicKey
+  /// For other threads.
+  let members: Mutex<Membership>
+  private let lastTag = Atomic<UInt64>(0)
+  private unowned let link: ClientLink
+  private var engine: ClientEngine
+  private var callers: [UInt64: Caller] = [:]
+  private var alarm: (due: Micros, timer: UInt64)?
+
+  init(_ engine: ClientEngine, of key: PublicKey, over link: ClientLink) {
+    self.engine = engine
+    self.key = key
+    self.link = link
+    members = Mutex(engine.members)
+  }
+
+  func nextTag() -> UInt64 { lastTag.add(1, ordering: .relaxed).newValue }
+
+  func awaits(_ reply: Reply) -> Bool { engine.session.awaits(reply) }
+
+  func begin(_ call: ClientCall, tag: UInt64, timeout: Duration, for caller: Caller) {
+    if callers.isEmpty { catchUp() }
+    callers[tag] = caller
+    handle(.call(call, tag: tag, timeout: timeout))
+  }
+
+  /// Takes over the members that the link knows.
+  func catchUp() {
+    link.drivers[key] = self
+    engine.catchUp(with: link.share(engine.session.light), at: SystemClock.now)
+    performActions()
+  }
+
+  func handle(_ event: ClientEngine.Event) {
+    engine.handle(event, at: SystemClock.now)
+    performActions()
+  }
+
+  private func performActions() {
+    let open = callers.count
+    while let action = engine.next() { perform(action) }
+    if callers.count < open { link.share(engine.session.light) }
+    // An early alarm finds nothing to do, and is set again.
+    guard let due = engine.alarmMicros, due < alarm?.due ?? Micros(.max) else { return }
+    if let alarm { link.loop.cancel(alarm.timer) }
+    let timer = link.loop.after(due - SystemClock.uptime) { [weak self] in
+      self?.alarm = nil
+      self?.handle(.alarm)
+    }
+    alarm = (due, timer)
+  }
+
+  private func perform(_ action: ClientEngine.Action) {
+    switch action {
+    case .broadcast(let call, let excepted):
+      // The link may know later members than the engine. Their answers make it follow.
+      send(call, to: link.members.members.map(\.id).filter { !excepted.contains($0) })
+    case .send(let call, let replica): send(call, to: [replica])
+    case .finished(let tag, let result): callers.removeValue(forKey: tag)?.resume(returning: result)
+    case .enteredEpoch(_, let next):
+      members.withLock { $0 = next }
+      link.share(engine.session.light)
+    case .congested(let refusal):
+      link.log(refusal == .busy ? .notice : .warning, "a request has to wait: \(refusal)")
+    case .ignored(let replica, let fault): link.log(.debug, "ignored \(replica): \(fault)")
+    }
+  }
+
+  private func send(_ call: Call, to replicas: [ReplicaID]) {
+    guard !replicas.isEmpty else { return }
+    let frame = call.encoded
+    // There is one request at a time, but many reads.
+    let lane: UInt64 = if case .query(let query) = call { 1 + query.number % 64 } else { 0 }
+    for replica in replicas { link.send(frame, to: replica, for: key, lane: lane) }
+  }
+}

@@ -1,0 +1,29 @@
+import Witan
+
+/// Judges claims in worker processes. A node never runs a solver on hostile claims in its own process.
+package protocol NodeSolver: Sendable {
+  var versions: [SolverVersion] { get }
+  /// The number of claims that it judges at the same time.
+  var width: Int { get }
+
+  /// Calls `report` on any thread when the run has ended.
+  func begin(_ run: SolverRun, report: @escaping @Sendable (HostEvent) -> Void)
+}
+
+/// `WitanNodeProofs` adds this conformance to `Claim`, so that other nodes need no Z3.
+package protocol JudgedByWorkers {
+  static func makeSolver(for configuration: NodeConfiguration) throws(Diagnostic) -> any NodeSolver
+}
+
+extension NodeConfiguration {
+  /// Nil for an application without claims.
+  func makeSolver(for application: Deployment) throws(Diagnostic) -> (any NodeSolver)? {
+    guard let obligation = application.obligation else { return nil }
+    guard let claim = obligation as? any JudgedByWorkers.Type else {
+      throw Diagnostic(
+        "the application has claims, and the node can't judge them",
+        remedy: "depend on the product WitanProofs")
+    }
+    return try claim.makeSolver(for: self)
+  }
+}

@@ -1,0 +1,161 @@
+import Witan
+
+/// What scenarios add to the shipped store, to reach the parts of the engine that it has no use for.
+package struct StorePolicies: Sendable {
+  /// Whether clients need a deposit to write. Initially all clients have one.
+  ///
+  /// Replicas check this against their executed states, which may differ: a correct leader can be refused for
+  /// a request that depends on a recent deposit. So correct clients pay the deposit with every write.
+  package var needsDeposit = false
+  /// The share of requests that are valid alone, but not with another such request.
+  package var exclusive = 0.0
+  /// The number of entries in the first state, of sizes that fill leaves and pages of their own.
+  package var entries = 0
+  /// Whether a quarter of the commands have claims.
+  package var hasClaims = false
+
+  package init() {}
+
+  /// The store in its first state and first revision. The program also has a second revision.
+  package var deployment: Deployment {
+    func deploy<Claim>(_: Claim.Type) -> Deployment {
+      let first = PolicedStore<NoApplication, Claim>(policies: self, former: NoApplication())
+      do {
+        return try Deployment(PolicedStore<_, Claim>(policies: self, former: first), revision: 1)
+      } catch {
+        preconditionFailure("the store has no first state: \(error)")
+      }
+    }
+    return hasClaims ? deploy(ModelClaim.self) : deploy(Never.self)
+  }
+}
+
+/// Writes to these keys have a further meaning in scenarios.
+extension KeyValueStore.Command {
+  private static func signal(_ name: String, _ value: [UInt8] = []) -> Self {
+    .put(key: Array("#\(name)".utf8), value: value)
+  }
+
+  /// Correct replicas neither propose this command nor vote for it.
+  public static let impossible = signal("impossible")
+  /// Has a false claim, if the scenario has claims.
+  public static let refutable = signal("refutable")
+  public static let deposit = signal("deposit")
+  public static let withdraw = signal("withdraw")
+  /// Sets an alarm.
+  public static let alarm = signal("alarm")
+
+  /// Changes the members from the next epoch on.
+  public static func reconfigure(_ members: [Member]) -> Self {
+    signal("members", (try? CBOR.encode(members)) ?? [])
+  }
+
+  var isSignal: Bool { entry.key.count > 1 && entry.key[0] == UInt8(ascii: "#") }
+
+  /// The command as an operation of a request.
+  public var bytes: [UInt8] { (try? CBOR.encode(self)) ?? [] }
+
+  package init?(_ operation: [UInt8]) {
+    guard let command = try? CBOR.decode(Self.self, from: operation) else { return nil }
+    self = command
+  }
+}
+
+private let values = KeyValueStore.values
+private let withdrawals = Table<PublicKey, Done>("withdrawals")
+private let impossible = KeyValueStore.Command.impossible.bytes
+
+/// The shipped store under a scenario's policies.
+private struct PolicedStore<Former: ReplicatedApplication, Claim>: ReplicatedApplication,
+  AdmissionPolicy
+{
+  typealias Command = KeyValueStore.Command
+  typealias Event = [UInt8]
+  typealias Alarm = Done
+
+  static var settings: Settings {
+    Settings(name: KeyValueStore.settings.name, revision: Former.self == NoApplication.self ? 1 : 2)
+  }
+
+  let policies: StorePolicies
+  let former: Former
+
+  func start(in tx: inout Transaction) {
+    for index in 0..<policies.entries {
+      let stamp = UInt32(index).encoded
+      tx[values[stamp]] =
+        stamp + [UInt8](repeating: 0, count: index.isMultiple(of: 7) ? 1_500 : 900)
+    }
+  }
+
+  func migrate(in tx: inout Transaction) { tx[values[Array("migrated".utf8)]] = tx.block.encoded }
+
+  func apply(_ command: Command, in tx: inout Transaction) -> [UInt8]? {
+    if command.isSignal {
+      if command == .deposit { tx[withdrawals[tx.sender]] = nil }
+      if command == .withdraw { tx[withdrawals[tx.sender]] = Done() }
+      if command == .alarm { tx.wake(at: tx.now + Self.alarmDelay, with: Done()) }
+    }
+    // The revisions differ, so that a replica which runs the wrong one gets another state.
+    if Former.self != NoApplication.self { tx[Row<SequenceNumber>("last write")] = tx.block }
+    return KeyValueStore().apply(command, in: &tx[as: KeyValueStore.self])
+  }
+
+  /// Later than the empty block that certifies the command.
+  private static var alarmDelay: Duration { Duration(Micros(Parameters().certificationDelay * 3)) }
+
+  func wake(_ alarm: Done, in tx: inout Transaction) { tx.emit([]) }
+
+  func mayReceive(_ key: [UInt8], by reader: PublicKey, in state: Snapshot) -> Bool { true }
+
+  func nextMembers(in state: Snapshot) -> [Member]? {
+    state[values[Command.reconfigure([]).entry.key]].flatMap {
+      try? CBOR.decode([Member].self, from: $0)
+    }
+  }
+
+  func isPaid(_ request: Request, in state: Snapshot) -> Bool { true }
+
+  func admits(_ request: Request, in state: Snapshot) -> Bool {
+    guard !request.operations.contains(impossible) else { return false }
+    guard policies.needsDeposit, state[withdrawals[request.client]] != nil else { return true }
+    let commands = request.operations.compactMap { Command($0) }
+    return commands.contains(.deposit) || commands.allSatisfy(\.isSignal)
+  }
+
+  func validate(_ block: Block, in state: Snapshot) -> Verdict {
+    guard policies.exclusive > 0,
+      block.requests.count(where: { Double($0.digest.bytes[0]) < policies.exclusive * 256 }) > 1
+    else { return .valid }
+    return .invalid(InvalidBlock(code: 12, "it contains two exclusive requests"))
+  }
+
+  func makeQueue() -> any RequestQueue { ClientTurns() }
+}
+
+extension PolicedStore: ProofPolicy where Claim == ModelClaim {
+  func claims(for command: Command) -> [ModelClaim] {
+    let claim = ModelClaim(digest: command.encodedDigest, isTrue: command != .refutable)
+    return !claim.isTrue || claim.digest.bytes[0] < 64 ? [claim] : []
+  }
+}
+
+/// A claim that knows its own ruling, so that scenarios with claims need no Z3.
+private struct ModelClaim: Provable {
+  static var solver: SolverVersion { .none }
+
+  let digest: Digest
+  let isTrue: Bool
+  let title = "the command"
+  let budget: UInt32 = 1
+
+  func judgeInThisProcess() -> Ruling { Ruling(isTrue ? .proved : .refuted("it says so itself")) }
+}
+
+extension Deployment {
+  /// The store of a scenario without policies, in its first state.
+  package static var store: Deployment { StorePolicies().deployment }
+
+  /// The store's value of a key.
+  public subscript(key: [UInt8]) -> [UInt8]? { snapshot[KeyValueStore.values[key]] }
+}

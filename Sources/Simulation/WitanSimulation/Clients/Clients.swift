@@ -1,0 +1,239 @@
+import Witan
+import WitanDraw
+
+/// A simulated client with the shipped engine.
+package struct ClientMachine: Sendable {
+  enum Activity: Sendable {
+    case load(LoadedClient)
+    case behaviour(HostileClient)
+  }
+
+  package let signer: Signer
+  var engine: ClientEngine
+  /// The checkpoint from which the engine started. Its receipts are verified from there.
+  var trusted: TrustedCheckpoint?
+  /// Nil if it only waits for calls.
+  var activity: Activity?
+  /// The number of its next turn. Events for earlier ones are ignored.
+  var turn: UInt32 = 0
+  var alarm: Micros?
+  var receipts = 0
+}
+
+/// The clients of a cluster. Their nodes come after the machines.
+package struct Clients: RandomAccessCollection, Sendable {
+  private var all: [ClientMachine] = []
+  private let application: ApplicationSettings
+  private let genesis: Genesis
+  private let scheme: SignatureScheme
+  private let firstTime: Micros
+
+  init(
+    _ signers: [Signer], of application: ApplicationSettings, genesis: Genesis,
+    scheme: SignatureScheme, firstNumber: UInt64, firstTime: Micros
+  ) {
+    self.firstTime = firstTime
+    self.application = application
+    self.genesis = genesis
+    self.scheme = scheme
+    all = signers.map {
+      ClientMachine(signer: $0, engine: engine($0, from: nil, firstNumber: firstNumber, at: 0))
+    }
+  }
+
+  package var startIndex: Int { 0 }
+  package var endIndex: Int { all.count }
+  package subscript(index: Int) -> ClientMachine { _read { yield all[index] } }
+
+  private func engine(
+    _ signer: Signer, from checkpoint: TrustedCheckpoint?, firstNumber: UInt64, at now: Micros
+  ) -> ClientEngine {
+    let session = ClientSession(
+      genesis: genesis, from: checkpoint, signer: signer, timeOfDay: Timestamp(firstTime + now),
+      firstNumber: firstNumber,
+      scheme: scheme)
+    return ClientEngine(of: application, session)
+  }
+
+  /// Replaces all engines by new ones with the same keys, as after a crash.
+  mutating func restart(from checkpoint: TrustedCheckpoint?, on fabric: inout Fabric) {
+    for client in indices {
+      // The latest first, so that no waiting call is sent when an earlier one ends.
+      for tag in all[client].engine.tags.reversed() {
+        handle(.cancel(tag: tag), at: client, on: &fabric)
+      }
+      fabric.emit(.clients, fabric.names.count + client, .clientRestarted)
+      all[client].trusted = checkpoint
+      // A restart takes no virtual time, so the numbers count about nanoseconds.
+      all[client].engine = engine(
+        all[client].signer, from: checkpoint,
+        firstNumber: firstTime.rawValue + (fabric.now.rawValue + 1) << 10,
+        at: fabric.now)
+    }
+  }
+
+  // MARK: Engines
+
+  mutating func handle(_ event: ClientEngine.Event, at client: Int, on fabric: inout Fabric) {
+    if case .call(let call, let tag, _) = event {
+      fabric.emit(.clients, fabric.names.count + client, .called(call, tag: tag))
+    }
+    all[client].engine.handle(
+      event, at: Moment(fabric.now, timeOfDay: Timestamp(firstTime + fabric.now)))
+    while let action = all[client].engine.next() { perform(action, of: client, on: &fabric) }
+    // An early alarm finds nothing to do, and is set again.
+    guard let due = all[client].engine.alarmMicros, due < all[client].alarm ?? Micros(.max) else {
+      return
+    }
+    all[client].alarm = due
+    fabric.queue.schedule(.clientAlarm, node: client, at: due)
+  }
+
+  mutating func wake(_ client: Int, on fabric: inout Fabric) {
+    guard let due = all[client].alarm, due <= fabric.now else { return }
+    all[client].alarm = nil
+    handle(.alarm, at: client, on: &fabric)
+  }
+
+  mutating func receive(_ position: UInt32, at client: Int, on fabric: inout Fabric) {
+    let content = fabric.packets.content(at: position)
+    fabric.packets.settle(position)
+    switch content {
+    case .reply(let reply):
+      forgeReceipts(with: reply, of: client, on: &fabric)
+      handle(.reply(reply), at: client, on: &fabric)
+    case .answer(let answer): handle(.answer(answer), at: client, on: &fabric)
+    case .message, .frame, .request, .query: break
+    }
+  }
+
+  private mutating func perform(
+    _ action: ClientEngine.Action, of client: Int, on fabric: inout Fabric
+  ) {
+    let node = fabric.names.count + client
+    switch action {
+    case .broadcast(let call, let excepted):
+      // Also to machines that aren't members yet: a real client learns of those through its connections.
+      send(
+        call, from: node, to: fabric.names.indices.filter { !excepted.contains(fabric.names[$0]) },
+        on: &fabric)
+    case .send(let call, let replica):
+      send(call, from: node, to: fabric.homes(of: replica), on: &fabric)
+    case .finished(let tag, let result):
+      if let receipt = try? result.get().receipt { present(receipt, of: client, on: &fabric) }
+      let finished = Cluster.Finished(time: fabric.now, client: client, tag: tag, result: result)
+      fabric.emit(.clients, node, .finished(finished))
+      guard case .load(var loaded) = all[client].activity, let rest = loaded.nextAfterAnswer()
+      else { return }
+      begin(.load(loaded), at: client, after: Swift.max(rest, 1), on: &fabric)
+    case .congested, .enteredEpoch, .ignored: break
+    }
+  }
+
+  private func send(_ call: Call, from node: Int, to machines: [Int], on fabric: inout Fabric) {
+    guard !machines.isEmpty else { return }
+    switch call {
+    case .request(let request):
+      fabric.emit(.clients, node, .asked(request))
+      fabric.post(.request(request), from: node, to: machines, at: fabric.now)
+    case .query(let query): fabric.post(.query(query), from: node, to: machines, at: fabric.now)
+    }
+  }
+
+  // MARK: Activities
+
+  mutating func begin(
+    _ activity: ClientMachine.Activity, at client: Int, after span: Micros = 0,
+    on fabric: inout Fabric
+  ) {
+    all[client].activity = activity
+    all[client].turn &+= 1
+    fabric.queue.schedule(
+      .clientTurn, node: client, number: all[client].turn, at: fabric.now + span)
+  }
+
+  /// `executed` is a recent sequence, from which hostile clients derive the expiry of their requests.
+  mutating func takeTurn(_ event: ScheduledEvent, executed: SequenceNumber, on fabric: inout Fabric)
+  {
+    let client = event.node
+    guard all[client].turn == event.number, let activity = all[client].activity else { return }
+    switch activity {
+    case .load(var loaded):
+      for _ in 0..<loaded.due() {
+        let call = ClientCall(.commands(loaded.operations()))
+        all[client].activity = .load(loaded)
+        handle(.call(call, tag: LoadedClient.firstTag + loaded.asked), at: client, on: &fabric)
+      }
+      guard let rest = loaded.nextAfterAsking() else { return }
+      begin(.load(loaded), at: client, after: Swift.max(rest, 1), on: &fabric)
+    case .behaviour(var hostile):
+      let expiry = executed.advanced(by: genesis.parameters.sessionHorizon / 4)
+      for (request, receivers) in hostile.requests(
+        for: fabric.names.indices, expiry: expiry, chain: genesis.digest)
+      {
+        send(
+          .request(request), from: fabric.names.count + client, to: Array(receivers), on: &fabric)
+      }
+      begin(.behaviour(hostile), at: client, after: hostile.period, on: &fabric)
+    }
+  }
+
+  // MARK: Receipts
+
+  /// Shows every eighth receipt to the checkers. The client also signs a second request with the same
+  /// number, and claims the replies for that one.
+  private mutating func present(_ receipt: Receipt, of client: Int, on fabric: inout Fabric) {
+    all[client].receipts += 1
+    guard fabric.log.observed.contains(.clients), all[client].receipts % 8 == 1 else { return }
+    let request = receipt.request
+    var forged = receipt
+    forged.request = Request(
+      number: request.number, expiry: request.expiry, operations: request.operations + [[0]],
+      signer: all[client].signer, chain: genesis.digest)
+    let node = fabric.names.count + client
+    fabric.emit(.clients, node, .presented(receipt, isForged: false, from: all[client].trusted))
+    fabric.emit(.clients, node, .presented(forged, isForged: true, from: all[client].trusted))
+  }
+
+  /// A client that has sent two requests with one number claims equal replies for both.
+  private mutating func forgeReceipts(with reply: Reply, of client: Int, on fabric: inout Fabric) {
+    guard case .behaviour(var hostile) = all[client].activity else { return }
+    let receipts = hostile.receipts(with: reply, lineage: all[0].engine.session.light.lineage)
+    all[client].activity = .behaviour(hostile)
+    for receipt in receipts {
+      fabric.emit(.clients, fabric.names.count + client, .presented(receipt, isForged: true))
+    }
+  }
+}
+
+extension Cluster {
+  /// The end of a client's call.
+  public struct Finished: Sendable {
+    public let time: Micros
+    public let client: Int
+    public let tag: UInt64
+    public let result: Result<CallOutcome, ClientFailure>
+  }
+
+  /// Passes an event to a client's engine.
+  public mutating func ask(_ client: Int, _ event: ClientEngine.Event) {
+    clients.handle(event, at: client, on: &fabric)
+  }
+
+  /// Starts a load on a client.
+  public mutating func startClient(_ client: Int, _ load: Load) {
+    let loaded = LoadedClient(load: load, draw: draw.split("load", UInt64(client)))
+    clients.begin(.load(loaded), at: client, on: &fabric)
+  }
+
+  /// Has a client send hostile requests.
+  public mutating func startClient(_ client: Int, _ behaviour: HostileBehaviour) {
+    let hostile = HostileClient(behaviour: behaviour, signer: clients[client].signer)
+    clients.begin(.behaviour(hostile), at: client, on: &fabric)
+  }
+
+  /// The number of a client's calls in progress.
+  public func unfinished(of client: Int) -> Int { clients[client].engine.unfinished }
+
+  public func key(of client: Int) -> PublicKey { clients[client].signer.publicKey }
+}

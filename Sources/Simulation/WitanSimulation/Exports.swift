@@ -1,0 +1,2 @@
+// The application of default scenarios.
+@_exported import WitanStore

@@ -1,0 +1,95 @@
+import Testing
+
+@testable import Witan
+
+private struct Named: Provable {
+  static let solver = SolverVersion.none
+  let title: String
+  let budget: UInt32 = 1
+  var digest: Digest { SHA256.hash(Array(title.utf8)) }
+  func judgeInThisProcess() -> Ruling { Ruling(.proved) }
+}
+
+struct ClaimSchedulerTests {
+  private let cluster: ManualCluster
+  private var scheduler = ClaimScheduler()
+
+  init() throws { cluster = try ManualCluster() }
+
+  private func offer(_ number: UInt64, by client: UInt64 = 0) -> Question {
+    .offer(cluster.request(number, by: client))
+  }
+
+  private var block: Question { .validate(cluster.block(1, [])) }
+
+  /// Each letter is a claim.
+  @discardableResult
+  private mutating func ask(_ question: Question, _ letters: String) -> Rulings? {
+    scheduler.rulings(on: letters.map { Named(title: String($0)) }, for: question)
+  }
+
+  /// Returns the claims in the order in which they were judged.
+  private mutating func judgeAll(as outcome: Ruling.Outcome = .proved, wasQuick: Bool = true)
+    -> String
+  {
+    var order = ""
+    while let run = scheduler.nextRun() {
+      #expect(scheduler.nextRun() == nil, "one run at a time")
+      order += run.claim.title
+      scheduler.finish(run, with: Ruling(outcome), wasQuick: wasQuick)
+    }
+    return order
+  }
+
+  @Test mutating func `blocks come first, and clients take turns with one claim each`() {
+    scheduler.judgeWhenIdle(Named(title: "z"))
+    ask(offer(1), "abc")
+    ask(offer(1, by: 1), "k")
+    ask(offer(2, by: 1), "l")
+    ask(block, "xy")
+    let order = judgeAll()
+    #expect(order.hasPrefix("xyak") && order.hasSuffix("cz"), "\(order)")
+    #expect(scheduler.nextQuestion()?.subject == block.subject)
+  }
+
+  @Test mutating func `a claim is judged once for all questions`() {
+    ask(offer(1), "aa")
+    ask(offer(1, by: 1), "a")
+    #expect(judgeAll() == "a")
+    for question in [offer(1), offer(1, by: 1), block] { #expect(ask(question, "a") != nil) }
+    #expect(scheduler.isIdle)
+  }
+
+  @Test(arguments: [true, false])
+  mutating func `only quick rulings of a block are reused for offers`(wasQuick: Bool) {
+    ask(block, "a")
+    #expect(judgeAll(wasQuick: wasQuick) == "a")
+    #expect((ask(offer(1), "a") != nil) == wasQuick)
+  }
+
+  @Test mutating func `a claim may be too slow for an offer, and is judged again for a block`() {
+    ask(offer(1), "a")
+    #expect(judgeAll(as: .rejected(.timedOut)) == "a")
+    #expect(ask(offer(2), "a")?[Named(title: "a")]?.outcome == .rejected(.timedOut))
+    #expect(ask(block, "a") == nil)
+    #expect(judgeAll() == "a")
+  }
+
+  @Test mutating func `withdrawn questions cause no further runs, and aren't asked again`() throws {
+    ask(block, "xy")
+    ask(offer(1), "a")
+    let run = scheduler.nextRun()
+    scheduler.withdraw([block, offer(1)].compactMap(\.subject))
+    scheduler.finish(try #require(run), with: Ruling(.proved), wasQuick: true)
+    #expect(judgeAll() == "" && scheduler.nextQuestion() == nil && scheduler.running == 0)
+  }
+
+  @Test mutating func `the rulings of a former solver are forgotten`() throws {
+    ask(block, "a")
+    let run = scheduler.nextRun()
+    scheduler.use(SolverVersion(rawValue: 1))
+    ask(block, "a")
+    scheduler.finish(try #require(run), with: Ruling(.proved), wasQuick: true)
+    #expect(judgeAll() == "a")
+  }
+}
