@@ -112,7 +112,7 @@ folder("Tests/Kit") {
   module("WitanShrinking", uses: "WitanDraw")
   module("WitanPropertyKit", uses: "WitanShrinking")
   module("WitanTesting", uses: "WitanPropertyKit", "WitanSimulation", "CWitanInterception")
-  module("WitanLedgerTesting", uses: "WitanPropertyKit", "WitanLedgerSimulation")
+  module("WitanLedgerTesting", uses: "WitanTesting", "WitanLedgerSimulation")
   module(
     "WitanFuzzTargets", uses: "WitanShrinking", "WitanStore",
     "WitanLedgerSimulation",

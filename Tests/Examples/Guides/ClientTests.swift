@@ -74,7 +74,9 @@ import WitanService
     let (client, key) = try (folder.client(of: "admin"), folder.key(of: "admin"))
     let hasty = try ApplicationClient<Bank>(
       genesis: folder.genesis(), peers: folder.peers, key: key, timeout: .milliseconds(100))
-    await #expect(throws: ClientFailure.unknown) { try await hasty.submit(.release(id: 1)) }
+    await #expect(throws: ClientFailure.notSent(.abandoned)) {
+      try await hasty.submit(.release(id: 1))
+    }
     await #expect(throws: ClientFailure.unanswered(nil)) { try await hasty.read(Bank.supply) }
     await #expect(throws: ClientFailure.unanswered(nil)) {
       try await hasty.read(Bank.supply, provedAfter: 1)

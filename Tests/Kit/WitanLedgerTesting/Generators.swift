@@ -4,8 +4,8 @@ import WitanGossip
 import WitanLedger
 import WitanLedgerSimulation
 import WitanProofs
-@_exported import WitanPropertyKit
 import WitanSimulation
+@_exported import WitanTesting
 
 // Signatures are Ed25519, for the network `Digest.zero`.
 
@@ -31,12 +31,11 @@ extension Generator where Value == ProofBlock {
         let bound = draw.integer(in: 0...1_000_000)
         let script =
           "(declare-const x Int)(assert (< \(bound) x \(bound + (index == wrong ? 2 : 1))))"
-        return SignedClaim(
-          try Claim("claim \(index)", script: Array(script.utf8)), author: signer, chain: .zero)
+        return try Claim("claim \(index)", script: Array(script.utf8), budget: 100_000)
       }
-      return ProofBlock(
-        previous: draw.next().encodedDigest, timestamp: Timestamp(draw.next()), claims: claims,
-        proposer: signer)
+      return try ProofBlock(
+        claims: claims, author: signer, previous: draw.next().encodedDigest,
+        timestamp: Timestamp(draw.next()))
     }
   }
 }
@@ -92,16 +91,9 @@ extension Generator where Value == SignedAddress<NodeIndex> {
   }
 }
 
-extension Generator where Value == Scenario {
-  /// Network configurations as campaigns draw them, limited to a size for tests.
-  public static func scenarios(_ profile: Profile = .default) -> Generator {
-    Generator { draw in
-      var scenario = Scenario(drawing: &draw, profile: profile)
-      try assume(scenario.replicas + scenario.reserve <= 7 && scenario.clients <= 3)
-      scenario.blocks = draw.integer(in: 2...4)
-      scenario.operations = 1
-      scenario.entries = min(scenario.entries, 100)
-      return scenario
-    }
+extension Catalogue {
+  /// A `ClaimLog` whose clients send the claims of a block. Each replica checks them with Z3.
+  public static func proving(_ block: ProofBlock) -> Catalogue {
+    Catalogue(applications: [SimulatedApplication("claims", ClaimLog(), commands: block.claims)])
   }
 }

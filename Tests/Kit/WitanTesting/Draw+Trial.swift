@@ -2,6 +2,22 @@ import Foundation
 import WitanEvents
 
 extension Draw {
+  /// Draws a scenario, and runs it under all checkers. A violation fails the property, whose report then has
+  /// the shrunk scenario as text.
+  @discardableResult
+  public mutating func trial(of scenarios: Generator<Scenario>) throws -> Trial {
+    let scenario = try self(scenarios)
+    let result = try Trial(of: scenario, endsIfUnsafe: true)
+    guard let violation = result.verdict else { return result }
+    let failure = Failure(check: violation.kind.rawValue, violation.description)
+    guard isExplaining else { throw failure }
+    var shrinker = ScenarioShrinker(scenario, kind: violation.kind, budget: 100)
+    shrinker.shrink()
+    record("shrunk scenario, for `witan replay` or `Scenario(parsing:in:)`:\n\(shrinker.best)")
+    try trial(of: shrinker.best, checkers: { _ in [] }, judge: { _ in throw failure })
+    return result
+  }
+
   /// Runs a scenario and passes the result to `judge`. If that throws, the report names the command that shows the run.
   func trial(
     of scenario: Scenario, checkers: (CheckerContext) -> [any Checker],

@@ -21,7 +21,7 @@ struct SpreadingTests {
       let until = from + .milliseconds(draw.integer(in: 100...3_000))
       if draw.chance(0.5) {
         scenario.faults = [Fault(.crash([away]), from: from, until: until)]
-      } else if let role = draw.pick(["false-states", "mutations", "false-checkpoints", "silent"]) {
+      } else if let role = draw.pick(["liar", "liar", "liar", "silent"]) {
         scenario.adversaries = [AdversaryRole(role, machines: [away])]
       }
       scenario.seed = 1 + draw.choice(upTo: 999_999)

@@ -1,16 +1,16 @@
 import Testing
 import Witan
 import WitanLedgerSimulation
-import WitanPropertyKit
 import WitanSimulation
+import WitanTesting
 
 /// What must happen in the end, while links, machines and leaders fail.
-struct LivenessTests {
+@Suite("Liveness") struct LivenessTests {
   @Test(.cases(100)) func `P9 P13 all requests are executed, and correct members converge`() {
     property { draw in
-      let trial = try Trial(of: draw("scenario", .scenarios()))
       // A trial demands that, unless its faults have destroyed the quorum.
-      #expect(trial.violations.map(\.description) == [])
+      let trial = try draw.trial(of: .scenarios(in: .builtIn))
+      draw.coverFaults(of: trial)
       draw.cover(atLeast: 0.8, "nothing was left to do", when: trial.reached.contains(.settled))
     }
   }

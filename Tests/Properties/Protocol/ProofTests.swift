@@ -199,9 +199,7 @@ struct ProofTests {
     property { draw in
       let isValid = draw.chance(0.5)
       let block = try draw(.proofBlocks(valid: isValid))
-      let examiner = BlockExaminer(
-        rules: ProofRules(), chain: .zero, scheme: .ed25519, adjudicator: Judge())
-      try expectEqual(examiner.examine(block).fault == nil, isValid)
+      try expectEqual(block.claims.allSatisfy { $0.judgeInThisProcess().isProved }, isValid)
       let (transition, ruling) = try (draw(.transitions(conserving: isValid)), draw(.rulings))
       try expectEqual((try? transition.check(on: .zero)) != nil, isValid)
       try expectEqual(try Ruling(decoding: ruling.encoded), ruling)

@@ -1,29 +1,40 @@
 import Testing
 import Witan
-import WitanPropertyKit
-import WitanSimulation
+import WitanLedgerTesting
+import WitanProofs
 
 /// What must never happen, for random clusters, faults and adversaries within the fault bound.
 ///
 /// `Trial` runs a scenario under all checkers, as campaigns do. They report two blocks or states at one
-/// height, a history that isn't linearisable, and a stall while a quorum is connected. A label
+/// height, a history that isn't linearisable, an accepted forgery, and a stall while a quorum is connected. A label
 /// like P6 names a line of Tests/Requirements.md.
-@Suite(.cases(100)) struct SafetyTests {
+@Suite("Safety", .cases(100)) struct SafetyTests {
   @Test func `P6 P8 P36 correct members agree despite Byzantine ones, and are never convicted`() {
     property { draw in
-      let trial = try Trial(of: draw("scenario", .scenarios(.byzantine)))
+      let trial = try draw.trial(of: .scenarios(.byzantine, replicas: 4))
       let (evidence, byzantine) = (trial.run.proofs, trial.run.culprits)
-      draw.cover(atLeast: 0.5, "a replica is Byzantine", when: !byzantine.isEmpty)
-      draw.cover(atLeast: 0.04, "the view changed", when: trial.reached.contains(.viewOpened))
-      draw.cover(atLeast: 0.04, "a replica is convicted", when: !evidence.isEmpty)
-      #expect(trial.violations.map(\.description) == [])
+      draw.coverFaults(of: trial)
+      draw.cover(atLeast: 0.04, "a replica was convicted", when: !evidence.isEmpty)
       #expect(Set(evidence.map(\.culprit)).isSubset(of: byzantine.map(\.name)))
+    }
+  }
+
+  @Test(.cases(12))
+  func `P1 each replica proves the claims of a block with Z3 before the block is decided`() {
+    property { draw in
+      let block = try draw(.proofBlocks())
+      let trial = try draw.trial(of: .scenarios(replicas: 4, in: .proving(block)))
+      let decided = Set(trial.blocks.flatMap { ProofBlock($0.block, of: ClaimLog()).claims })
+      draw.cover(atLeast: 0.5, "Z3 judged all claims", when: decided.isSuperset(of: block.claims))
+      #expect(decided.allSatisfy { $0.judgeInThisProcess().isProved })
     }
   }
 
   @Test func `P32 each round reports its duration, what it decided, and a quorum of voters`() {
     property { draw in
-      let scenario = try draw("scenario", .scenarios(.byzantine))
+      var scenario = try draw(.scenarios(.byzantine, replicas: 4))
+      scenario.blocks = 3
+      scenario.entries = 0
       var run = try Run(scenario, isChecked: false, keepsLog: false)
       var blocks: [Run.DecidedBlock] = []
       run.run(until: scenario.limit, onDecision: { blocks.append($0) })

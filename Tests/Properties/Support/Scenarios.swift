@@ -34,3 +34,18 @@ extension Generator where Value == Scenario {
     }
   }
 }
+
+extension Draw {
+  /// Fails the property if too few of its cases exercise the hard parts of the protocol.
+  func coverFaults(of trial: Trial) {
+    let features = trial.scenario.features
+    cover(
+      atLeast: 0.1, "messages were lost",
+      when: features.contains(.loss) || features.contains(.episodes))
+    cover(atLeast: 0.04, "the network was partitioned", when: features.contains(.partition))
+    cover(atLeast: 0.4, "the view changed", when: trial.reached.contains(.viewOpened))
+    cover(atLeast: 0.05, "a state was transferred", when: trial.reached.contains(.stateTransfer))
+    cover(atLeast: 0.04, "the epoch changed", when: trial.reached.contains(.epoch))
+    cover(atLeast: 0.25, "a Byzantine replica acted", when: trial.reached.contains(.byzantineAct))
+  }
+}

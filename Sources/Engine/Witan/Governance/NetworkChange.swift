@@ -47,7 +47,7 @@ package enum Directive: Codable {
   /// The beginning of the operation. Alone, it is the query for the ``Governance``.
   package static let prefix = [0xFE] + Array("witan/1m".utf8)
 
-  var operation: [UInt8] { Self.prefix + ((try? CBOR.encode(self)) ?? []) }
+  package var operation: [UInt8] { Self.prefix + ((try? CBOR.encode(self)) ?? []) }
 }
 
 extension Request {

@@ -57,6 +57,8 @@ struct Queries: Sendable {
       client: query.client, number: query.number, serial: serial, isAttested: isAttested)
   }
 
+  var count: Int { max(open.count, waiting.count) }
+
   /// The saved states that are being read, and must not be collected.
   var roots: [Digest] { Set(retained + open.values.map(\.root)).subtracting([.zero]).sorted() }
 

@@ -18,7 +18,7 @@ public struct Host: Sendable {
   /// The execution that follows the report of its migration.
   private var announced: Question?
   /// The checkpoint from which the replica started.
-  let trusted: TrustedCheckpoint?
+  package let trusted: TrustedCheckpoint?
   /// False if the application is a later revision, which can't create the network's first state.
   private let hasFirstState: Bool
 
@@ -128,6 +128,9 @@ public struct Host: Sendable {
   public var alarm: Duration? { engine.alarm.map { Duration($0) } }
   /// The members, parameters and pending changes in the latest executed state.
   public var governance: Governance { engine.sessions.governance }
+
+  /// The least expiry with which a request of a client without a session can run.
+  package var sessionFloor: SequenceNumber { engine.sessions.floor }
 
   public var waitingRequests: Int { engine.mempool.count }
   public func waitingRequests(of client: PublicKey) -> Int { engine.mempool.count(of: client) }

@@ -44,6 +44,10 @@ struct Mempool: Sendable {
   private var marker: Digest?
 
   var count: Int { indexes.count }
+  /// Whether any of the counters that requests raise isn't zero.
+  var isCharged: Bool {
+    shares.count != 0 || shares.bytes != 0 || validating != (0, 0) || ready != 0
+  }
   var bytes: Int { shares.bytes }
   var hasAdmitted: Bool { count > validating.count }
 

@@ -26,6 +26,27 @@ extension Host {
   /// Epoch changes and evidence aren't bounded by a constant, but by the number of epochs and of
   /// faulty members.
   public var resourceUsage: ResourceUsage { engine.resourceUsage }
+
+  /// The queues, shares and counters that are in use. Each returns to zero in an idle network.
+  package var busyResources: [String] {
+    let replica = engine.replica
+    let resources: KeyValuePairs<String, Bool> = [
+      "the shares of requests": engine.mempool.count == 0 && engine.mempool.isCharged,
+      "the shares of early messages": replica.early.count == 0 && replica.early.byteCount != 0,
+      "the inbox": engine.checks.inbox?.bytes ?? 0 != 0,
+      "the checks in progress": engine.checks.inProgress != 0,
+      "the open queries": engine.queries.count != 0,
+      "the reads of pages": engine.reads != 0,
+      "the postponed questions": !engine.postponed.isEmpty,
+      "the solver's places": hosted.claims.running != 0 || hosted.claims.count != 0,
+      "the awaited verdicts": !replica.awaitedVerdicts.isEmpty,
+      "the unsaved checkpoints": !engine.unsaved.isEmpty || replica.execution.unsaved != 0,
+      "the store's worker": engine.job != .none,
+      "the state transfer": replica.transfer.isActive,
+      "the bytes that wait for the journal": engine.gate.waitingBytes != 0,
+    ]
+    return resources.filter(\.value).map(\.key)
+  }
 }
 
 extension Engine {

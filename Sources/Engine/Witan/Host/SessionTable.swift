@@ -46,7 +46,7 @@ struct SessionTable: Sendable {
   var governance: Governance
   private var parameters: Parameters { governance.parameters }
   private(set) var count: UInt64
-  private var floor: SequenceNumber
+  private(set) var floor: SequenceNumber
   /// No session was used before this key. It saves skipping the same deleted keys for each block.
   private var oldest: [UInt8] = []
 

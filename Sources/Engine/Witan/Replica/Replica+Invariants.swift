@@ -15,6 +15,11 @@ extension Replica {
     if let block = execution.inFlight, block.header.height != execution.executed.next {
       return "executing \(block.header.height) after \(execution.executed)"
     }
+    if transfer.isActive, let epoch = transfer.certificate?.summary.epoch,
+      epoch > verifier.latestEpoch
+    {
+      return "fetching a state of epoch \(epoch), whose members aren't known"
+    }
     if let stable, stable.summary.epoch != current.epoch {
       return "the stable checkpoint leads to epoch \(stable.summary.epoch), not \(current.epoch)"
     }

@@ -187,6 +187,8 @@ public struct Replica: Sendable {
   public var gatheredEvidence: [Evidence] { evidence.evidence }
   /// The time that a request, or the opening of a view, may take at present.
   package var viewTimeout: Micros { pacemaker.viewTimeout }
+  /// The number of times that the view time-out is doubled.
+  package var backoff: UInt64 { pacemaker.backoff }
   /// The present length of a leader's turn.
   package var turn: Micros { pacemaker.turn }
 

@@ -95,7 +95,7 @@ public struct Block: Equatable, Sendable, Canonical {
   static let minimumSize = BlockHeader.encodedSize + 4
 
   /// Computed whenever a block is decoded, so that the header always matches the requests.
-  static func payload(of digests: some Sequence<Digest>) -> Digest {
+  package static func payload(of digests: some Sequence<Digest>) -> Digest {
     var hash = SHA256()
     for digest in digests { hash.update(digest) }
     return hash.finish()

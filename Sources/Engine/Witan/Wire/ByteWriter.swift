@@ -18,6 +18,9 @@ public struct ByteWriter: Sendable {
   /// The heap storage, used once the inline one is full. Empty until then.
   private var heapStorage: [UInt8] = []
   public private(set) var count = 0
+  /// See `WirePart`.
+  @usableFromInline var isOutlining = false
+  var parts: [WirePart] = []
 
   public init() {}
 
@@ -79,7 +82,9 @@ public struct ByteWriter: Sendable {
   public mutating func write(_ number: UInt64) { append(number.littleEndian) }
 
   @inlinable
-  public mutating func write(_ value: some Canonical) { value.encode(to: &self) }
+  public mutating func write(_ value: some Canonical) {
+    if isOutlining { outline(value) } else { value.encode(to: &self) }
+  }
 
   /// Appends a tag and the value that it describes.
   package mutating func write(tag: UInt8, _ value: some Canonical) {
@@ -89,6 +94,7 @@ public struct ByteWriter: Sendable {
 
   /// Appends a length and the bytes.
   public mutating func write(bytes content: [UInt8]) {
+    if isOutlining { return outline(.bytes, content, bytes: content) }
     writeCount(content.count)
     content.withUnsafeBytes { write(raw: $0) }
   }
@@ -96,6 +102,7 @@ public struct ByteWriter: Sendable {
   /// Appends bytes without their length.
   @inline(__always)
   public mutating func write(raw content: UnsafeRawBufferPointer) {
+    if isOutlining { return outline(.raw, (), bytes: Array(content)) }
     reserve(content.count)
     let range = count..<count + content.count
     write { UnsafeMutableRawBufferPointer(rebasing: $0[range]).copyMemory(from: content) }
@@ -104,12 +111,14 @@ public struct ByteWriter: Sendable {
 
   /// Appends a count and the values.
   public mutating func write(_ values: [some Canonical]) {
+    if isOutlining { return outline(.list, values, elements: values) }
     writeCount(values.count)
     for value in values { value.encode(to: &self) }
   }
 
   /// Appends a flag and, if it isn't nil, the value.
   public mutating func write(_ value: (some Canonical)?) {
+    if isOutlining { return outline(.optional, [value], elements: value.map { [$0] } ?? []) }
     write(value != nil)
     if let value { value.encode(to: &self) }
   }
@@ -117,7 +126,10 @@ public struct ByteWriter: Sendable {
   /// No list in memory has 2^32 elements.
   public mutating func writeCount(_ count: Int) { write(UInt32(truncatingIfNeeded: count)) }
 
-  private mutating func append<Number: FixedWidthInteger>(_ number: Number) {
+  private mutating func append<Number: FixedWidthInteger & Sendable>(_ number: Number) {
+    if isOutlining {
+      return outline(.number, number, bytes: withUnsafeBytes(of: number) { Array($0) })
+    }
     reserve(MemoryLayout<Number>.size)
     let start = count
     write { $0.storeBytes(of: number, toByteOffset: start, as: Number.self) }

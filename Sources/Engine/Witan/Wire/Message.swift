@@ -104,22 +104,22 @@ extension SignedStatement {
 extension Message: Canonical {
   public func encode(to writer: inout ByteWriter) {
     writer.write(ByteWriter.formatVersion)
-    writer.write(kind?.rawValue ?? Self.requestTag)
+    // A statement begins with its kind, which is the tag of the frame.
     switch self {
     case .prepare(let signed), .commit(let signed), .checkpoint(let signed),
       .fetchBlock(let signed), .proved(let signed):
-      signed.encodeBody(to: &writer)
-    case .prePrepare(let sealed), .block(let sealed): sealed.encodeBody(to: &writer)
-    case .viewChange(let sealed): sealed.encodeBody(to: &writer)
-    case .newView(let sealed): sealed.encodeBody(to: &writer)
-    case .fetchViewChanges(let sealed): sealed.encodeBody(to: &writer)
-    case .status(let sealed): sealed.encodeBody(to: &writer)
-    case .decision(let sealed): sealed.encodeBody(to: &writer)
-    case .fetchState(let sealed): sealed.encodeBody(to: &writer)
-    case .manifest(let sealed): sealed.encodeBody(to: &writer)
-    case .chunk(let sealed): sealed.encodeBody(to: &writer)
-    case .evidence(let sealed): sealed.encodeBody(to: &writer)
-    case .request(let request): writer.write(request)
+      writer.write(signed)
+    case .prePrepare(let sealed), .block(let sealed): writer.write(sealed)
+    case .viewChange(let sealed): writer.write(sealed)
+    case .newView(let sealed): writer.write(sealed)
+    case .fetchViewChanges(let sealed): writer.write(sealed)
+    case .status(let sealed): writer.write(sealed)
+    case .decision(let sealed): writer.write(sealed)
+    case .fetchState(let sealed): writer.write(sealed)
+    case .manifest(let sealed): writer.write(sealed)
+    case .chunk(let sealed): writer.write(sealed)
+    case .evidence(let sealed): writer.write(sealed)
+    case .request(let request): writer.write(tag: Self.requestTag, request)
     }
   }
 

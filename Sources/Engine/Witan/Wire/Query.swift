@@ -34,7 +34,7 @@ public struct Query: Equatable, Sendable, Canonical {
     signature = signedBytes(chain: chain).withBytes { signer.sign($0) }
   }
 
-  func isSigned(chain: Digest, scheme: SignatureScheme) -> Bool {
+  package func isSigned(chain: Digest, scheme: SignatureScheme) -> Bool {
     signedBytes(chain: chain).withBytes { scheme.verifies(signature, of: $0, by: client) }
   }
 

@@ -101,7 +101,7 @@ public struct Request: Equatable, Sendable {
   /// The total size of the operations.
   public var operationBytes: Int { operations.reduce(0) { $0 + $1.count } }
 
-  func isSigned(chain: Digest, scheme: SignatureScheme) -> Bool {
+  package func isSigned(chain: Digest, scheme: SignatureScheme) -> Bool {
     scheme.verifies(digest, in: chain) { scheme in
       storage.content.signedBytes(chain: chain).withBytes {
         scheme.verifies(signature, of: $0, by: client)

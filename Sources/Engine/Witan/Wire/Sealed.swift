@@ -31,11 +31,6 @@ public struct Sealed<Body: StatementBody>: Equatable, Sendable {
     self.body = body
   }
 
-  func encodeBody(to writer: inout ByteWriter) {
-    signed.encodeBody(to: &writer)
-    writer.write(body)
-  }
-
   init(_ kind: StatementKind, from reader: inout ByteReader) throws(Malformed) {
     guard kind.body == Body.self else { throw .invalid("kind of the statement") }
     signed = try SignedStatement(kind, from: &reader)

@@ -119,16 +119,6 @@ public struct SignedStatement: Equatable, Sendable {
 
   static let encodedSize = 8 + 8 + 8 + 32 + 4 + 64
 
-  /// Writes everything but the kind, which the frame's tag contains.
-  func encodeBody(to writer: inout ByteWriter) {
-    writer.write(statement.epoch)
-    writer.write(statement.view)
-    writer.write(statement.sequence)
-    writer.write(statement.digest)
-    writer.write(signer)
-    writer.write(signature)
-  }
-
   /// Reads everything but the kind, which the frame's tag contains.
   init(_ kind: StatementKind, from reader: inout ByteReader) throws(Malformed) {
     statement = try Statement(
@@ -141,8 +131,13 @@ public struct SignedStatement: Equatable, Sendable {
 
 extension SignedStatement: Canonical {
   public func encode(to writer: inout ByteWriter) {
-    writer.write(statement.kind.rawValue)
-    encodeBody(to: &writer)
+    writer.write(statement.kind)
+    writer.write(statement.epoch)
+    writer.write(statement.view)
+    writer.write(statement.sequence)
+    writer.write(statement.digest)
+    writer.write(signer)
+    writer.write(signature)
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {

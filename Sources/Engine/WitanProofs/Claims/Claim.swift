@@ -99,7 +99,7 @@ public struct Spend: Hashable, Comparable, Sendable, Canonical {
   }
 }
 
-extension Claim: Canonical {
+extension Claim: CodableAsBytes {
   public func encode(to writer: inout ByteWriter) {
     writer.write(bytes: Array(title.utf8))
     writer.write(bytes: script)

@@ -44,7 +44,7 @@ public struct BlockExaminer: Sendable {
   }
 
   /// Examines a standalone block, including its signature.
-  public func examine(_ block: ProofBlock) -> Examination {
+  public func examine(_ block: ClaimBatch) -> Examination {
     guard block.isSigned(chain: chain, scheme: scheme) else {
       return Examination(fault: .unsigned, rulings: [])
     }
@@ -106,7 +106,7 @@ public struct BlockExaminer: Sendable {
 
   /// Checks the rules for a block as a whole: budget, duplicates and conflicting spends.
   public func jointFault(of claims: [SignedClaim]) -> BlockFault? {
-    guard claims.count <= ProofBlock.claimLimit else { return .tooManyClaims(claims.count) }
+    guard claims.count <= ClaimBatch.claimLimit else { return .tooManyClaims(claims.count) }
     var seen: [Digest: Int] = [:]
     var spent: [Spend: Int] = [:]
     var budget: UInt64 = 0
@@ -163,7 +163,7 @@ public enum BlockFault: Error, Hashable, Sendable, CustomStringConvertible {
 
   public var description: String {
     switch self {
-    case .tooManyClaims(let count): "\(count) claims are too many; at most \(ProofBlock.claimLimit)"
+    case .tooManyClaims(let count): "\(count) claims are too many; at most \(ClaimBatch.claimLimit)"
     case .blockBudget(let budget, let limit):
       "its claims ask for \(budget) together; at most \(limit) is allowed"
     case .unsigned: "its proposer's signature is wrong"

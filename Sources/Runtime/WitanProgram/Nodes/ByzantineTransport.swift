@@ -12,7 +12,7 @@ package enum NodeAdversary: String, CaseIterable, Sendable {
   /// It ignores half of the replicas.
   case partial = "selective-sends"
   /// It sends random bytes instead of each second frame.
-  case garbage = "mutations"
+  case garbage = "liar"
   /// It sends each frame ten times.
   case repeating = "repeater"
   /// It votes for two blocks at each sequence. Some replicas receive both votes, and so have

@@ -22,6 +22,8 @@ package enum CampaignCommand {
     /// The goal of a search.
     var goal: StrategySearch.Goal?
     var replicas: Int?
+    var faulty: Int?
+    var loss: ClosedRange<Double>?
     /// The file of the cluster that a search attacks.
     var cluster: String?
   }
@@ -45,6 +47,11 @@ package enum CampaignCommand {
   ]
 
   private static let own: [Parameter<Options>] = [
+    .option("replicas", \.replicas, .integer(4...100), "number of replicas; default: random"),
+    .option("faulty", \.faulty, .integer(0...33), "number of Byzantine replicas; default: random"),
+    .option(
+      "loss", \.loss, .probabilities,
+      "probability that a message is lost, like 0..0.2; default: random"),
     .option("shard", \.shard, .shard, "part to run, like 2/4: every fourth, from the second"),
     .option(
       "profile", \.profile, .oneOf(placeholder: "NAME"),
@@ -68,6 +75,9 @@ package enum CampaignCommand {
       examples: [
         Example("witan campaign --count 10000", "runs 10,000 scenarios and prints their coverage"),
         Example(
+          "witan campaign --replicas 10 --faulty 3 --loss 0..0.2 --count 100",
+          "attacks one size of cluster"),
+        Example(
           "witan campaign --profile byzantine --for 60m --out night.jsonl",
           "runs Byzantine scenarios for an hour; the same call resumes"),
         Example(
@@ -81,7 +91,7 @@ package enum CampaignCommand {
       guard options.isDry else {
         return try CampaignRun(options, output, in: laboratory.catalogue).complete()
       }
-      CampaignRun(options, output, in: laboratory.catalogue).printScenarios()
+      try CampaignRun(options, output, in: laboratory.catalogue).printScenarios()
       return .success
     }
   }
@@ -175,4 +185,20 @@ extension ValueKind where Value == Shard {
       return Shard(index: try UInt64(parsing: parts[0], in: 1...count), count: count)
     },
     format: { "\($0.index)/\($0.count)" })
+}
+
+extension ValueKind where Value == ClosedRange<Double> {
+  /// `0.1`, or `0..0.2`
+  static let probabilities = ValueKind(
+    placeholder: "P..Q",
+    parse: { (text) throws(Diagnostic) in
+      let ends = text.split(separator: "..", maxSplits: 1, omittingEmptySubsequences: false)
+      let low = try ValueKind<Double>.probability.parse(String(ends.first ?? ""))
+      let high = try ValueKind<Double>.probability.parse(String(ends.last ?? ""))
+      guard low <= high else {
+        throw Diagnostic("is empty", remedy: "give the lower end first, like 0..0.2")
+      }
+      return low...high
+    },
+    format: { "\($0.lowerBound)..\($0.upperBound)" })
 }

@@ -1,12 +1,13 @@
-import WitanDraw
 import WitanSimulation
+import WitanText
 
 /// The scenarios of a campaign. Their seeds are consecutive, so that any one can be run alone, and
 /// shard i of n runs every nth.
 struct CampaignPlan: Hashable, Sendable {
   /// The seed of the first scenario.
   var seed: UInt64 = 1
-  var profile = Profile.default
+  var space = ScenarioSpace(profile: .default)
+  var profile: Profile { space.profile }
   var shard = Shard()
   /// Whether work takes no time in any scenario.
   var isFree = false
@@ -18,10 +19,17 @@ struct CampaignPlan: Hashable, Sendable {
   func share(of count: UInt64) -> UInt64 { (count + shard.count - shard.index) / shard.count }
 
   func scenario(_ seed: UInt64, in catalogue: Catalogue) -> Scenario {
-    var draw = Draw(seed: seed)
-    var scenario = Scenario(drawing: &draw, profile: profile, in: catalogue)
+    var scenario = space.scenario(seed: seed, in: catalogue)
     if isFree { scenario.removeCosts() }
     return scenario
+  }
+
+  /// The constraints, by the names of their options.
+  var constraints: [(name: String, value: String)] {
+    [
+      ("replicas", space.replicas?.description), ("faulty", space.faulty?.description),
+      ("loss", space.loss.map(ValueKind.probabilities.format)),
+    ].compactMap { name, value in value.map { (name, $0) } }
   }
 
   /// The violations that no number of faulty replicas excuses.

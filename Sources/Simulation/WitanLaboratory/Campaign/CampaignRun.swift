@@ -12,12 +12,14 @@ struct CampaignRun {
   private let catalogue: Catalogue
   private let workers: OrderedWork
 
-  init(_ options: CampaignCommand.Options, _ output: Output, in catalogue: Catalogue) {
+  init(_ options: CampaignCommand.Options, _ output: Output, in catalogue: Catalogue) throws {
+    let space = try ScenarioSpace(
+      options.profile, replicas: options.replicas, faulty: options.faulty, loss: options.loss)
     self.catalogue = catalogue
     self.options = options
     self.output = output
     plan = CampaignPlan(
-      seed: options.seed, profile: options.profile, shard: options.shard, isFree: options.isFree)
+      seed: options.seed, space: space, shard: options.shard, isFree: options.isFree)
     workers = OrderedWork(size: options.jobs)
   }
 
@@ -110,7 +112,9 @@ struct CampaignRun {
       let name = "\(plan.profile.rawValue)-\(kind.rawValue)-\(failure.seed).scenario"
       let path = folder == "." ? name : "\(folder)/\(name)"
       let text = summary.shrunk[kind]?.scenario ?? failure.scenario
-      let options = "--profile \(plan.profile.rawValue)\(plan.isFree ? " --free" : "")"
+      let options =
+        "--profile \(plan.profile.rawValue)\(plan.isFree ? " --free" : "")"
+        + plan.constraints.map { " --\($0.name) \($0.value)" }.joined()
       // Shrinking changes the replica and the time of the violation.
       let again = try? Trial(of: Scenario(parsing: text, in: catalogue), seeking: kind).violations
         .first {

@@ -110,17 +110,23 @@ extension CampaignSummary: JournalledResults {
     let subject: JSON = [
       "campaign": .unsigned(plan.seed), "profile": .string(plan.profile.rawValue),
     ]
-    return plan.isFree
-      ? .object(subject.members + [.init(key: "free", value: .bool(true))]) : subject
+    var members =
+      subject.members + plan.constraints.map { .init(key: $0.name, value: .string($0.value)) }
+    if plan.isFree { members.append(.init(key: "free", value: .bool(true))) }
+    return .object(members)
   }
 
   init?(subject: JSON, shard: Shard) {
     guard let seed = subject["campaign"]?.unsigned,
-      let profile = subject["profile"]?.string.flatMap(Profile.init(rawValue:))
+      let profile = subject["profile"]?.string.flatMap(Profile.init(rawValue:)),
+      let space = try? ScenarioSpace(
+        profile, replicas: subject["replicas"]?.string.flatMap { Int($0) },
+        faulty: subject["faulty"]?.string.flatMap { Int($0) },
+        loss: subject["loss"]?.string.map(ValueKind.probabilities.parse))
     else { return nil }
     self.init(
       CampaignPlan(
-        seed: seed, profile: profile, shard: shard, isFree: subject["free"]?.bool ?? false))
+        seed: seed, space: space, shard: shard, isFree: subject["free"]?.bool ?? false))
   }
 
   mutating func add(entry: JSON) -> Bool {

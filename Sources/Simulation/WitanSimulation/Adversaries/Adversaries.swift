@@ -32,7 +32,11 @@ public enum Adversaries {
       tactic: Tactic
     ) {
       let towards = if case .equivocate = tactic { DefaultVictims.half } else { defaultVictims }
-      self.init(name, sentence, towards: towards, TacticalAdversary(tactic))
+      if case .forge(let kinds) = tactic {
+        self.init(name, sentence, Liar(about: kinds))
+      } else {
+        self.init(name, sentence, towards: towards, TacticalAdversary(tactic))
+      }
     }
   }
 
@@ -95,26 +99,13 @@ public enum Adversaries {
       "Proposes blocks that the application or the protocol rejects.", InvalidProposer()),
     Behaviour("wrong-verdicts", "Rejects valid blocks and votes for invalid ones.", WrongJudge()),
     Behaviour(
-      "forged-certificates",
-      "Sends certificates with missing, repeated or wrong signatures, or of another epoch or view.",
-      Forger()),
+      Liar.name, "Changes any field of any message, reply, answer or call, and signs the result.",
+      tactic: .forge(.all)),
     Behaviour(
       "false-new-views",
       "Opens views with blocks dropped or replaced, with old view-changes, or without leading them.",
       InvalidNewViewLeader()),
-    Behaviour(
-      "false-checkpoints", "Votes for false states, and for checkpoints far ahead.",
-      FalseCheckpointVoter()),
-    Behaviour(
-      "false-states", "Serves false chunks of state, and checkpoints without a quorum.",
-      FalseStateServer()),
-    Behaviour(
-      "false-replies",
-      "Sends clients false results, refusals, and proofs of another state or key.", FalseReplier()),
-    Behaviour(
-      "mutations",
-      "Changes the view, sequence number or digest of its messages to some replicas, or drops them.",
-      Mutator()),
+
     Behaviour(Replayer.name, "Replays old messages of any replica.", Replayer()),
     Behaviour(
       Repeater.name,

@@ -9,6 +9,8 @@ public struct AdversaryContext: Sendable {
     case send(Message, to: Audience, after: Micros)
     /// Sends a client's request after a delay.
     case ask(Request, of: Audience, after: Micros)
+    /// Sends a client's query.
+    case query(Query, of: Audience)
     /// Calls the adversary's `wake` after a delay.
     case wake(after: Micros)
     /// Crashes its machine, and restarts it after a while.
@@ -48,6 +50,8 @@ public struct AdversaryContext: Sendable {
   /// The digest of the genesis.
   public let chain: Digest
   public let parameters: Parameters
+  /// The replica's own verifier, which knows the members of recent epochs.
+  public let verifier: Verifier
   let application: SimulatedApplication
   /// Whether clients send claims.
   package let hasClaims: Bool
@@ -63,6 +67,8 @@ public struct AdversaryContext: Sendable {
   public var draw: Draw
   /// The keys and messages that the coalition shares.
   public var coalition: Coalition
+  /// Replies or answers that the client gets before the one that is being replaced.
+  var earlyResponses: [Packet.Content] = []
   /// The actions taken so far.
   public internal(set) var acts: [Act] = []
 
@@ -103,6 +109,7 @@ public struct AdversaryContext: Sendable {
     viewTimeout = replica.viewTimeout
     chain = genesis.digest
     parameters = replica.parameters
+    verifier = replica.verifier
     self.application = application
     self.hasClaims = hasClaims
     self.draw = draw
@@ -141,6 +148,10 @@ public struct AdversaryContext: Sendable {
     _ request: Request, of audience: Audience = .all, after delay: Micros = 0
   ) {
     acts.append(.ask(request, of: audience, after: delay))
+  }
+
+  public mutating func ask(_ query: Query, of audience: Audience = .all) {
+    acts.append(.query(query, of: audience))
   }
 
   public mutating func wake(after delay: Micros) { acts.append(.wake(after: delay)) }
@@ -207,6 +218,8 @@ public struct Coalition: Sendable {
   var former: Set<ReplicaID> = []
   /// The messages that any of them sent or received, latest last.
   public private(set) var heard: [Message] = []
+  /// The latest calls of clients that any of them received.
+  public private(set) var calls: [Call] = []
   /// The second blocks that they proposed.
   public private(set) var secondBlocks: [Position: Sealed<Block>] = [:]
 
@@ -222,6 +235,8 @@ public struct Coalition: Sendable {
     }
     secondBlocks[index] = block
   }
+
+  mutating func remember(call: Call) { calls = calls.suffix(63) + [call] }
 
   public mutating func remember(_ message: Message) {
     if heard.count >= 2 * Self.memory { heard.removeFirst(Self.memory) }

@@ -47,7 +47,8 @@ public struct MisbehaviourCounts: Hashable, Sendable {
       case .send(let other, let audience, _):
         let isHonest = message.map(other.isSame) ?? false
         if !isHonest, audience != .only([]) { fabricated += 1 }
-      case .ask(_, let audience, _): if audience != .only([]) { fabricated += 1 }
+      case .ask(_, let audience, _), .query(_, let audience):
+        if audience != .only([]) { fabricated += 1 }
       case .crash: crashes += 1
       case .wake: break
       }

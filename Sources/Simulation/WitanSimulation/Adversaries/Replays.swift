@@ -68,34 +68,3 @@ struct Replayer: Adversary {
     if let again { context.pass(.prePrepare(again), to: audience) }
   }
 }
-
-/// Changes its replica's messages to some receivers in small steps: another view, sequence number
-/// or digest, an earlier message, or none (ByzzFuzz, OOPSLA '23).
-struct Mutator: Adversary {
-  mutating func send(_ message: Message, to audience: Audience, _ context: inout AdversaryContext) {
-    guard context.draw.chance(0.5) else { return context.pass(message, to: audience) }
-    let victims = NodeSet(
-      context.others.map { Int($0.rawValue) }.filter { _ in context.draw.chance(0.5) })
-    context.pass(message, to: audience.outside(victims))
-    if let other = mutant(of: message, &context) {
-      context.pass(other, to: audience.among(victims))
-    }
-  }
-
-  private func mutant(of message: Message, _ context: inout AdversaryContext) -> Message? {
-    switch context.draw.integer(in: 0...6) {
-    case let index where index < 5: context.altered(message, to: Tactic.Alteration.allCases[index])
-    case 5: earlier(than: message, &context)
-    default: nil
-    }
-  }
-
-  /// An earlier message of the same kind.
-  private func earlier(than message: Message, _ context: inout AdversaryContext) -> Message? {
-    let own = context.id
-    let alike = context.coalition.heard.filter {
-      $0.kind == message.kind && $0.signed?.signer == own
-    }
-    return context.draw.pick(alike)
-  }
-}

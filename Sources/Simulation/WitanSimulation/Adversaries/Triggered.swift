@@ -161,6 +161,7 @@ extension AdversaryContext {
         .send(message, to: audience.among(victims), after: delay)
       case .ask(let request, let audience, let delay):
         .ask(request, of: audience.among(victims), after: delay)
+      case .query(let query, let audience): .query(query, of: audience.among(victims))
       case .wake, .crash: act
       }
     }

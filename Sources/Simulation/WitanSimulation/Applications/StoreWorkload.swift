@@ -26,9 +26,11 @@ struct StoreWorkload: Workload {
       return try? .submit(commands(from: key, in: &run))
     }
     let row = KeyValueStore.values[[UInt8(truncatingIfNeeded: key)]]
-    switch run.draw.integer(in: 0...5) {
+    switch run.draw.integer(in: 0...6) {
     case 0, 1: return .read(row.range)
-    case 2 where run.certified > 0: return .read(row.range, provedAfter: run.recentlyCertified())
+    // Always the same row, so that a liar has old proofs of it.
+    case 2 where run.certified > 0, 4 where run.certified > 0:
+      return .read(KeyValueStore.values[[0]].range, provedAfter: run.recentlyCertified())
     case 3 where run.certified > 0: return .events(after: run.eventCursor(of: client))
     default: return .read(row)
     }

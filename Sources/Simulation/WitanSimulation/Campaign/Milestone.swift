@@ -50,6 +50,8 @@ public enum Milestone: String, CaseIterable, Sendable {
   case membersChanged = "members-changed"
   /// A replica reported evidence of equivocation.
   case evidence
+  /// An adversary deviated from the protocol.
+  case byzantineAct = "byzantine-act"
   /// A claim was settled by the replicas' verdicts, and rewarded.
   case claimPaid = "claim-paid"
   /// A vote for a block with false claims was proved.

@@ -22,12 +22,7 @@ extension Run {
       let hasTimedOut =
         outcome.decidedAt == nil && run.cluster.now >= scenario.limit && run.violations.isEmpty
       if hasTimedOut { _ = run.settle(.frozen) }
-      if outcome.isLive || hasTimedOut {
-        run.sustainLoad(for: scenario.sustain)
-        _ = run.settleMended(scenario, after: outcome.noProgressReason)
-        if run.violations.isEmpty { run.expectRemedies() }
-        run.serveOnceMore()
-      }
+      if outcome.isLive || hasTimedOut { run.conclude(scenario, after: outcome.noProgressReason) }
       violations = run.violations
       continuation = earlier.isEmpty && !violations.isEmpty ? run : nil
     }
@@ -39,16 +34,23 @@ extension Run {
     package var isLive: Bool { outcome.isLive && violations.allSatisfy(\.kind.isSafety) }
   }
 
-  /// Heals the lasting faults and settles again; nil if there are none, or after a violation.
-  mutating func settleMended(_ scenario: Scenario, after noProgressReason: NoProgressReason?)
-    -> Settlement?
-  {
-    guard noProgressReason != nil || scenario.calm == nil, violations.isEmpty else { return nil }
-    return settle(.healed)
-  }
-
-  /// Demands that each client is served once more, unless no progress can be demanded.
-  mutating func serveOnceMore() {
+  /// The demands on every run that has come to rest: it makes progress under load, recovers once its lasting
+  /// faults are healed, completes its changes, serves each client once more, and frees its resources.
+  mutating func conclude(
+    _ scenario: Scenario, after reason: NoProgressReason?, demandsService: Bool = true
+  ) {
+    sustainLoad(for: scenario.sustain)
+    var last = reason
+    if reason != nil || scenario.calm == nil, violations.isEmpty {
+      last = settle(.healed).noProgressReason
+    }
+    if reason != nil || last != nil { milestones?.record(.excused) }
+    if last == nil, !oracle.hasStalled { milestones?.record(.settled) }
+    guard demandsService else { return }
+    if violations.isEmpty { expectRemedies() }
+    // The final requests aren't part of the scenario.
+    let watch = milestones.take()
     if violations.isEmpty, noProgressReason == nil { expectService() }
+    milestones = watch
   }
 }

@@ -264,7 +264,8 @@ extension Fault.Effect {
     case .flip(let nodes): return changed(nodes).map { .flip($0) }
     case .cutClients(let nodes): return changed(nodes).map { .cutClients($0) }
     case .operate(let operation, let nodes): return changed(nodes).map { .operate(operation, $0) }
-    case .restartClients, .reconfigure, .set, .cancel, .restrict: return self
+    case .lose(let kinds, let nodes): return changed(nodes).map { .lose(kinds, at: $0) }
+    case .restartClients, .reconfigure, .set, .cancel, .ballots, .restrict: return self
     }
   }
 

@@ -21,6 +21,7 @@ public struct Oracle: Sendable {
   private var lapses = Findings()
   public private(set) var accountability: AccountabilityChecker
   public private(set) var linearisability: LinearisabilityChecker
+  public private(set) var completions: CompletionChecker
   public private(set) var memory = MemoryChecker()
   /// Additional checkers. They receive all observations.
   public var others: [any Checker] = []
@@ -35,8 +36,9 @@ public struct Oracle: Sendable {
   /// The number of events at the last inspection of a replica, and the next machine to inspect.
   private var inspectedAt: UInt64 = 0
   private var nextInspected = 0
-  /// A machine that has just suspected its leader, and still holds all of that leader's proposals.
-  private var suspecting: Int?
+  /// A machine to inspect at once: it has just begun to replace its state, or has suspected its leader and still
+  /// holds all of that leader's proposals.
+  private var urgent: Int?
   private var observations: [Observation] = []
 
   /// Creates an oracle without a cluster.
@@ -49,6 +51,7 @@ public struct Oracle: Sendable {
 
     accountability = AccountabilityChecker(context)
     linearisability = LinearisabilityChecker(context)
+    completions = CompletionChecker(context)
   }
 
   /// Creates an oracle for a cluster without requests, which will keep the observations that it
@@ -82,7 +85,7 @@ public struct Oracle: Sendable {
     [
       agreement.findings, validity.findings, state.findings, certificates.findings,
       lapses, accountability.findings, linearisability.findings,
-      memory.findings,
+      completions.findings, memory.findings,
     ] + others.map(\.findings)
   }
 
@@ -96,6 +99,7 @@ public struct Oracle: Sendable {
 
     accountability.context.distrust(nodes)
     linearisability.context.distrust(nodes)
+    completions.context.distrust(nodes)
     for index in others.indices { others[index].context.distrust(nodes) }
   }
 
@@ -137,7 +141,7 @@ public struct Oracle: Sendable {
       accountability.audit(fork: fork.height, in: fork.epoch, of: cluster)
     }
     if let due = progress?.due, cluster.fabric.now >= due { inspectProgress(of: cluster) }
-    if let node = suspecting.take() { memory.inspect(at: [node], of: cluster, context: context) }
+    if let node = urgent.take() { memory.inspect(at: [node], of: cluster, context: context) }
     let pause = max(128, cluster.configuration.parameters.window) * UInt64(cluster.machineCount)
     guard cluster.fabric.events - inspectedAt >= pause else { return }
     inspectedAt = cluster.fabric.events
@@ -161,15 +165,19 @@ public struct Oracle: Sendable {
       for index in others.indices { others[index].observe(observation) }
     }
     progress?.observe(observation)
+    completions.observe(observation)
     switch observation.event {
     case .sent(.manifest, _): certificates.observe(observation)
-    case .sent(.checkpoint, _), .replied, .answered, .presented, .clientRestarted, .reached:
+    case .replied, .answered:
+      validity.observe(observation)
+      state.observe(observation)
+    case .sent(.checkpoint, _), .sent(.status, _), .presented, .clientRestarted, .reached:
       state.observe(observation)
     case .flawed:
       certificates.observe(observation)
       state.observe(observation)
     case .executed(let execution): observe(execution, observation)
-    case .validated, .asked: validity.observe(observation)
+    case .validated, .asked, .governed: validity.observe(observation)
     case .installed, .restored:
       agreement.observe(observation)
       state.observe(observation)
@@ -189,7 +197,7 @@ public struct Oracle: Sendable {
         .invariant, at: observation, detail: "it can't start: its own journal is unreadable")
     case .unfit: state.observe(observation)
     case .sent, .delivered, .lost, .died, .diskFull, .paused, .resumed, .planned, .requested,
-      .fired, .stands, .accounted, .parted, .written, .misbehaved:
+      .fired, .stands, .accounted, .parted, .written, .misbehaved, .queried, .gotReply, .gotAnswer:
       break
     }
   }
@@ -210,7 +218,9 @@ public struct Oracle: Sendable {
   private mutating func observe(_ report: Report, _ observation: Observation) {
     switch report {
     case .decided: certificates.observe(observation)
-    case .transferBegan, .damaged: agreement.observe(observation)
+    case .transferBegan, .damaged:
+      agreement.observe(observation)
+      urgent = observation.node
     case .stable:
       certificates.observe(observation)
       state.observe(observation)
@@ -224,7 +234,7 @@ public struct Oracle: Sendable {
 
     case .evidence, .rejected, .invalidChunk: accountability.observe(observation)
 
-    case .suspected: suspecting = observation.node
+    case .suspected: urgent = observation.node
     case .diverged, .split:
       agreement.observe(observation)
       state.observe(observation)
@@ -239,6 +249,11 @@ public struct Oracle: Sendable {
 
       accountability.verifiers[knownEpoch] = certificates.verifier(for: knownEpoch)
     }
+  }
+
+  mutating func recordLeak(of resource: String, at node: Int, time: Micros) {
+    lapses.add(
+      .leak, node: node, time: time, detail: "the network is idle, but nothing resets \(resource)")
   }
 
   /// Records a liveness violation.

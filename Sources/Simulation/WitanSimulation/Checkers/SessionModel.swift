@@ -13,7 +13,7 @@ struct SessionModel: Sendable {
 
   var parameters: Parameters
   private var sessions: [PublicKey: Session] = [:]
-  private var floor: SequenceNumber = 0
+  private(set) var floor: SequenceNumber = 0
 
   init(_ parameters: Parameters) { self.parameters = parameters }
 

@@ -78,6 +78,9 @@ public struct StateChecker: Checker {
 
   public mutating func observe(_ observation: Observation) {
     if case .unfit = observation.event { hadRejoining = true }
+    if case .sent(.status(let status), _) = observation.event, status.body.standing == .rejoining {
+      hadRejoining = true
+    }
     guard context.isCorrect(observation.node) else { return observe(client: observation) }
     switch observation.event {
     case .executed(let execution):
@@ -146,6 +149,12 @@ public struct StateChecker: Checker {
     do { try light.verify(receipt) } catch {
       guard !isForged else { return }
       return findings.add(.state, at: observation, sequence, detail: "has a bad receipt: \(error)")
+    }
+    if let epoch = receipt.replies.first?.statement.epoch,
+      light.verifier.members(of: epoch)?.hasQuorum(receipt.replies.map(\.signer)) == false
+    {
+      return findings.add(
+        .forgery, at: observation, sequence, detail: "has a valid receipt without a quorum")
     }
     let kept = results[request.client] ?? []
     if kept.count == Self.resultsKept, sequence <= kept[0].sequence { return }

@@ -20,9 +20,13 @@ public struct ValidityChecker: Checker {
   private var askedLimit = 1 << 16
   private var memberships: [Epoch: Membership]
   private var model: SessionModel
-  private var access: AccessModel
-  /// The highest number that ran for each correct client.
-  private var highest: [PublicKey: UInt64] = [:]
+  /// That of the machine which executes the next block.
+  private var sessionFloor: SequenceNumber?
+  private var governance: GovernanceModel
+  /// The block since which each correct client has no permission.
+  private var forbidden: [PublicKey: SequenceNumber] = [:]
+  /// The last request that ran for each correct client.
+  private var highest: [PublicKey: (request: Request, block: SequenceNumber)] = [:]
   private var frontier: SequenceNumber = 0
 
   public init(_ context: CheckerContext) {
@@ -31,7 +35,7 @@ public struct ValidityChecker: Checker {
     judge = { application.validate($0) }
     verifier = Verifier(genesis: context.genesis, scheme: context.scheme)
     honest = Set(context.clients)
-    access = AccessModel(context)
+    governance = GovernanceModel(context.genesis)
     memberships = [context.genesis.firstEpoch: context.genesis.members]
     frontier = context.genesis.firstHeight
     model = SessionModel(context.genesis.parameters)
@@ -45,6 +49,26 @@ public struct ValidityChecker: Checker {
       if context.isCorrect(observation.node) { approval(for: block, by: observation.node) }
     case .report(.enteredEpoch(let epoch, let members)):
       if context.isCorrect(observation.node) { memberships[epoch] = members }
+    case .governed(let state, let floor, let next)
+    where next == frontier.next && context.isCorrect(observation.node):
+      sessionFloor = floor
+      if let fault = governance.compare(with: state, after: frontier) {
+        findings.add(.governance, at: observation, frontier, detail: fault)
+      }
+      for client in context.clients where state.isRestricted || !forbidden.isEmpty {
+        forbidden[client] = governance.permits(client) ? nil : forbidden[client] ?? next
+      }
+    case .answered(let answer) where context.isCorrect(observation.node):
+      guard case .result = answer.body.outcome, let since = forbidden[answer.body.client],
+        answer.statement.sequence > since, !governance.permits(answer.body.client)
+      else { break }
+      findings.add(
+        .completion, at: observation, frontier, detail: "answers a client that has no permission")
+    case .replied(let reply)
+    where context.isCorrect(observation.node) && honest.contains(reply.body.client):
+      if let fault = fault(in: reply) {
+        findings.add(.sessions, at: observation, reply.statement.sequence, detail: fault)
+      }
     case .executed(let execution):
       // The first correct machine defines the agreed block; AgreementChecker compares the others.
       if execution.sequence == frontier.next, context.isCorrect(observation.node) {
@@ -52,6 +76,19 @@ public struct ValidityChecker: Checker {
         check(execution, observation)
       }
     default: break
+    }
+  }
+
+  /// A client relies on these refusals: it signs an expired request again, and gives a stale one up.
+  private func fault(in reply: Reply) -> String? {
+    let last = highest[reply.body.client]
+    let isLast =
+      last?.request.digest == reply.body.request && last?.block ?? 0 <= reply.statement.sequence
+    switch reply.body.outcome {
+    case .refused(.stale) where isLast || reply.body.number > last?.request.number ?? 0:
+      return "calls a request stale, although no other one has taken its number"
+    case .refused(.expired) where isLast: return "calls a request expired, although it has run"
+    default: return nil
     }
   }
 
@@ -84,8 +121,16 @@ public struct ValidityChecker: Checker {
     for request in approval.block.requests { check(request, observation) }
     if let parameters = execution.terms?.parameters { model.parameters = parameters }
     let ran = model.run(
-      approval.block.requests.filter { access.permits($0, in: execution) }, at: sequence)
-    for request in ran where request.isDirective { access.follow(request) }
+      approval.block.requests.filter { governance.permits($0.client, directive: $0.isDirective) },
+      at: sequence)
+    for request in ran where request.isDirective {
+      governance.follow(request, at: execution.header.timestamp)
+    }
+    if let floor = sessionFloor.take(), floor != model.floor {
+      findings.add(
+        .sessions, at: observation, sequence,
+        detail: "evictions have raised the least expiry to \(floor), not to \(model.floor)")
+    }
     let due = ran.filter { !$0.isDirective }
     if !due.elementsEqual(execution.requests, by: { $0.digest == $1.digest }) {
       findings.add(
@@ -95,12 +140,12 @@ public struct ValidityChecker: Checker {
       )
     }
     for request in execution.requests where honest.contains(request.client) {
-      if let last = highest[request.client], last >= request.number {
+      if let last = highest[request.client]?.request.number, last >= request.number {
         findings.add(
           .sessions, at: observation, sequence,
           detail: "request \(request.number) of a client ran after its request \(last)")
       }
-      highest[request.client] = request.number
+      highest[request.client] = (request, sequence)
     }
   }
 

@@ -24,6 +24,16 @@ public struct Violation: Equatable, Sendable {
     case conformance
     /// A replica's journal or stored state contradicts the running replica.
     case contradiction
+    /// A replica accepts a message whose signatures or parts are false.
+    case forgery
+    /// A client ends a call without enough replies, or a replica gives a reply or an answer that it must not.
+    case completion
+    /// A change of the network doesn't follow from the approvals.
+    case governance
+    /// A time-out is longer than the delays of the run explain.
+    case timeout
+    /// A queue, share or counter stays in use in an idle network.
+    case leak
     /// There is evidence against a correct replica.
     case falseEvidence = "false-evidence"
     /// An audit after a fork convicts too few replicas.

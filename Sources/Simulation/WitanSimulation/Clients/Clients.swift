@@ -1,5 +1,6 @@
 import Witan
 import WitanDraw
+import WitanEvents
 
 /// A simulated client with the shipped engine.
 package struct ClientMachine: Sendable {
@@ -97,12 +98,17 @@ package struct Clients: RandomAccessCollection, Sendable {
 
   mutating func receive(_ position: UInt32, at client: Int, on fabric: inout Fabric) {
     let content = fabric.packets.content(at: position)
+    let sender = fabric.packets[position].sender
+    let node = fabric.names.count + client
     fabric.packets.settle(position)
     switch content {
     case .reply(let reply):
+      fabric.emit(.messages, node, .gotReply(reply, from: sender))
       forgeReceipts(with: reply, of: client, on: &fabric)
       handle(.reply(reply), at: client, on: &fabric)
-    case .answer(let answer): handle(.answer(answer), at: client, on: &fabric)
+    case .answer(let answer):
+      fabric.emit(.messages, node, .gotAnswer(answer, from: sender))
+      handle(.answer(answer), at: client, on: &fabric)
     case .message, .frame, .request, .query: break
     }
   }
@@ -136,7 +142,9 @@ package struct Clients: RandomAccessCollection, Sendable {
     case .request(let request):
       fabric.emit(.clients, node, .asked(request))
       fabric.post(.request(request), from: node, to: machines, at: fabric.now)
-    case .query(let query): fabric.post(.query(query), from: node, to: machines, at: fabric.now)
+    case .query(let query):
+      fabric.emit(.messages, node, .queried(query))
+      fabric.post(.query(query), from: node, to: machines, at: fabric.now)
     }
   }
 
@@ -181,7 +189,7 @@ package struct Clients: RandomAccessCollection, Sendable {
   // MARK: Receipts
 
   /// Shows every eighth receipt to the checkers. The client also signs a second request with the same
-  /// number, and claims the replies for that one.
+  /// number, claims the replies for that one, and changes random fields.
   private mutating func present(_ receipt: Receipt, of client: Int, on fabric: inout Fabric) {
     all[client].receipts += 1
     guard fabric.log.observed.contains(.clients), all[client].receipts % 8 == 1 else { return }
@@ -193,6 +201,12 @@ package struct Clients: RandomAccessCollection, Sendable {
     let node = fabric.names.count + client
     fabric.emit(.clients, node, .presented(receipt, isForged: false, from: all[client].trusted))
     fabric.emit(.clients, node, .presented(forged, isForged: true, from: all[client].trusted))
+    for seed in 0..<UInt64(2) {
+      var edited = WirePart(receipt)
+      Edit(seed: request.digest.mark &+ seed).apply(to: &edited, from: Hearsay())
+      guard let forged = try? Receipt(decoding: edited.encoded) else { continue }
+      fabric.emit(.clients, node, .presented(forged, isForged: true, from: all[client].trusted))
+    }
   }
 
   /// A client that has sent two requests with one number claims equal replies for both.

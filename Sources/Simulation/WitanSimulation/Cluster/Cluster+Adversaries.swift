@@ -8,6 +8,8 @@ struct Attackers: Sendable {
   var laterRoles: [AdversaryRole] = []
   /// The number of times that the set of faulty machines changed.
   var changes = 0
+  /// The number of their messages that were checked against the `MessageRules`.
+  var judged = 0
   /// The machines whose bugs have let two states be certified.
   var discredited = NodeSet()
 }
@@ -66,6 +68,18 @@ extension Cluster {
             machine, with: rules.count == 1 ? rules[0] : Strategy(rules), coalition: role.coalition)
         }
       }
+    }
+  }
+
+  /// Has a machine sign a vote and send it to all replicas. It counts as faulty from then on. Only prepares,
+  /// commits and checkpoint messages are votes.
+  public mutating func broadcast(_ vote: Statement, from machine: Int) {
+    if machines[machine].isHonest { corrupt(machine, with: TacticalAdversary(.omit([]))) }
+    act(at: machine) { _, context in
+      guard let signed = context.sign(vote),
+        let message = try? Message(decoding: [ByteWriter.formatVersion] + signed.encoded)
+      else { return }
+      context.pass(message)
     }
   }
 
@@ -131,18 +145,18 @@ extension Cluster {
   }
 
   /// The reply that an adversary sends instead of the replica's.
-  mutating func dishonest(_ reply: Reply, at index: Int) -> Reply? {
+  mutating func dishonest(_ reply: Reply, at index: Int, over connections: [UInt64]) -> Reply? {
     var sent: Reply? = reply
-    let acts = act(at: index) { sent = $0.replaceReply(reply, &$1) }
+    let acts = act(at: index, over: connections) { sent = $0.replaceReply(reply, &$1) }
     self[countsOf: index].record(acts)
     self[countsOf: index].record(sent: sent?.signed, insteadOf: reply.signed)
     return sent
   }
 
   /// The answer that an adversary sends instead of the replica's.
-  mutating func dishonest(_ answer: Answer, at index: Int) -> Answer? {
+  mutating func dishonest(_ answer: Answer, at index: Int, over connections: [UInt64]) -> Answer? {
     var sent: Answer? = answer
-    let acts = act(at: index) { sent = $0.replaceAnswer(answer, &$1) }
+    let acts = act(at: index, over: connections) { sent = $0.replaceAnswer(answer, &$1) }
     self[countsOf: index].record(acts)
     self[countsOf: index].record(sent: sent?.signed, insteadOf: answer.signed)
     return sent
@@ -198,7 +212,8 @@ extension Cluster {
   /// Calls an adversary, and performs its actions.
   @discardableResult
   private mutating func act(
-    at index: Int, _ body: (inout any Adversary, inout AdversaryContext) -> Void
+    at index: Int, over connections: [UInt64] = [],
+    _ body: (inout any Adversary, inout AdversaryContext) -> Void
   ) -> [AdversaryContext.Act] {
     guard var adversary = machines[index].adversary.take() else { return [] }
     var coalition = Coalition()
@@ -214,6 +229,7 @@ extension Cluster {
     machines[index].adversary = adversary
     if adversary.isFaulty != wasFaulty { recordCorruption() }
     attackers.coalitions[machines[index].coalition] = context.coalition
+    for response in context.earlyResponses { send(response, from: index, over: connections) }
     for act in context.acts { perform(act, at: index) }
     return context.acts
   }
@@ -240,6 +256,10 @@ extension Cluster {
       }
       let targets = receivers(of: audience, from: index).flatMap(fabric.homes(of:))
       fabric.post(.request(request), from: index, to: targets, at: fabric.now + delay)
+    case .query(let query, let audience):
+      guard machines[index].state == .running else { return }
+      let targets = receivers(of: audience, from: index).flatMap(fabric.homes(of:))
+      fabric.post(.query(query), from: index, to: targets, at: fabric.now)
     case .wake(let delay):
       fabric.queue.schedule(.adversary, node: index, at: fabric.now + delay)
     case .crash(let span):

@@ -40,6 +40,14 @@ extension Cluster {
     if fabric.network.hasCuts, fabric.network.isCut(from: fabric.packets[index].sender, to: node) {
       return fabric.drop(index, at: node)
     }
+    if !faultPlan.losses.isEmpty, case .message(let message) = fabric.packets.content(at: index),
+      machines[fabric.packets[index].sender].isHonest,
+      faultPlan.losses.contains(where: {
+        $0.receivers.contains(node) && $0.kinds.contains(message.kind)
+      })
+    {
+      return fabric.drop(index, at: node)
+    }
     guard node < machines.count else {
       return clients.receive(index, at: node - machines.count, on: &fabric)
     }
@@ -62,6 +70,7 @@ extension Cluster {
   @inline(__always)
   mutating func hand(_ index: UInt32, to node: Int) {
     fabric.delivered += 1
+    if machines[node].host.engine.isTraced { checkArrival(index, at: node) }
     if let connections { open(index, at: node, over: connections) } else { open(index, at: node) }
     fabric.packets.settle(index)
   }
@@ -89,9 +98,11 @@ extension Cluster {
     guard !usesInbox else { return queueFrame(position, at: index) }
     switch fabric.packets.verification(at: position) {
     case .request(let request)?:
+      remember(.request(request.value), at: index)
       fabric.emit(.deliveries, index, .requested(request.value))
       handle(.request(request, from: UInt64(fabric.packets[position].sender)), at: index)
     case .query(let query)?:
+      remember(.query(query.value), at: index)
       handle(.query(query, from: UInt64(fabric.packets[position].sender)), at: index)
     case .refused(let rejection)?: emitRejection(rejection, position, at: index)
     case nil: break
@@ -125,6 +136,12 @@ extension Cluster {
     let sender = fabric.packets[position].sender
     fabric.log.addDelivery(of: message, from: sender, to: index, at: fabric.now)
     return machines[index].isHonest || isHeard(message, from: sender, at: index)
+  }
+
+  private mutating func remember(_ call: Call, at index: Int) {
+    if !machines[index].isHonest {
+      attackers.coalitions[machines[index].coalition].remember(call: call)
+    }
   }
 
   private mutating func emitRejection(_ rejection: Rejection, _ position: UInt32, at index: Int) {

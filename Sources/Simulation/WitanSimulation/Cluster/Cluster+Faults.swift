@@ -69,6 +69,7 @@ extension Cluster {
   /// Removes the network faults of a cause, or all of them.
   mutating func mend(_ cause: Int?) {
     fabric.mend(cause)
+    faultPlan.losses.removeAll { $0.cause == cause ?? $0.cause }
     overlay?.release(on: &fabric)
     emitParts()
   }
@@ -251,6 +252,7 @@ extension Machine {
     if records == nil {
       disk.moveJournalAside(for: life + 1)
       ends.recordLoss()
+      repliedUpTo = 0
     } else {
       ends.recordStart { [end = disk.end] in $0 == end }
     }

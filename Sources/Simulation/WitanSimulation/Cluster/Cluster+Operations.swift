@@ -40,6 +40,35 @@ extension Cluster {
     }
   }
 
+  /// Has administrators, members and other replicas send random directives. They choose among a few, so that
+  /// some get a majority.
+  mutating func castBallots(_ count: Int) {
+    administration.isActive = true
+    var draw = draw.split("ballots", fabric.now.rawValue)
+    let keys = administration.administrators.map(\.publicKey)
+    let spare = [machines[0].signer.publicKey]
+    let changes: [NetworkChange] = [
+      .cancel, .permit(spare), .revoke(spare), .administrators(keys), .administrators([keys[0]]),
+      .administrators(Array(keys.suffix(2))), .set(["batch-delay": 10_000]),
+      .set(["batch-delay": 15_000]),
+      .set(["window": 1]), .set(["revision": 1]),
+      .set(["session-horizon": parameters.sessionHorizon - 1]),
+    ]
+    let agenda = draw.shuffled(changes.map(Directive.approve) + [.ready(.zero)]).prefix(
+      draw.integer(in: 2...8))
+    let share = draw.pick([0.9, 0.5, 0.1]) ?? 0.5
+    for turn in 0..<UInt64(count) {
+      let signers = draw.chance(share) ? administration.administrators : machines.map(\.signer)
+      guard let signer = draw.pick(signers), let directive = draw.pick(Array(agenda)) else {
+        continue
+      }
+      let request = administration.request(
+        directive.operation, by: signer, from: fabric.now.rawValue, expiry: usualExpiry,
+        chain: genesis.digest)
+      send(request, after: typicalLatency * (1 + 2 * turn))
+    }
+  }
+
   /// Sends a command to all replicas without a client, and returns the number of its request.
   @discardableResult
   public mutating func submit(_ command: KeyValueStore.Command) -> UInt64 {

@@ -75,6 +75,7 @@ extension Cluster {
 
   private mutating func record(_ report: Report, at index: Int) {
     fabric.emit(.reports, index, .report(report))
+    if case .suspected = report { machines[index].timeouts.suspicions += 1 }
     if case .outdated = report {
       machines[index].isOutdated = true
       return die(index)
@@ -115,6 +116,12 @@ extension Cluster {
     machines[index].lastTask &+= 1
     let number = machines[index].lastTask
     machines[index].tasks[number] = action
+    switch action {
+    case .write, .checkInBackground:
+      let uptime = machines[index].clock.monotonic(at: fabric.now)
+      machines[index].timeouts.begin(task: number, at: uptime)
+    default: break
+    }
     fabric.queue.schedule(.task, node: index, number: number, at: fabric.now + span)
   }
 
@@ -156,6 +163,8 @@ extension Cluster {
     default: break
     }
     machines[index].tasks[event.number] = nil
+    let uptime = machines[index].clock.monotonic(at: fabric.now)
+    machines[index].timeouts.end(task: event.number, at: uptime)
     complete(action, at: index)
     if machines[index].isUp { perform(at: index) }
   }
@@ -181,12 +190,15 @@ extension Cluster {
   private mutating func send(_ meant: consuming Reply, from index: Int, over connections: [UInt64])
   {
     if !machines[index].isHonest {
-      guard let lie = dishonest(meant, at: index) else { return }
+      guard let lie = dishonest(meant, at: index, over: connections) else { return }
       meant = lie
     } else if meant.statement.sequence > machines[index].host.engine.replica.executed.next {
       // The replies to a checkpoint's block leave before the replica counts it as executed.
       fabric.emit(
         .reports, index, .lapsed("it replies from sessions that are newer than its state"))
+    }
+    if case .result = meant.body.outcome {
+      machines[index].repliedUpTo = max(machines[index].repliedUpTo, meant.statement.sequence)
     }
     if fabric.log.observed.contains(.messages) {
       fabric.emit(.messages, index, .replied(copy meant))
@@ -195,7 +207,7 @@ extension Cluster {
   }
 
   private mutating func send(_ meant: Answer, from index: Int, over connections: [UInt64]) {
-    let sent = machines[index].isHonest ? meant : dishonest(meant, at: index)
+    let sent = machines[index].isHonest ? meant : dishonest(meant, at: index, over: connections)
     guard let answer = sent else { return }
     fabric.emit(.messages, index, .answered(answer))
     if hasCosts { spend(costs.sign, at: index) }
@@ -224,6 +236,10 @@ extension Cluster {
       fabric.emit(.seam, index, .validated(block, verdict))
     case (_, .damaged?): break
     case (.execute(let execution), _):
+      let governance = machines[index].host.governance
+      let floor = machines[index].host.sessionFloor
+      fabric.emit(
+        .seam, index, .governed(governance, sessionFloor: floor, before: execution.sequence))
       fabric.emit(.seam, index, .executed(execution))
       if fabric.log.observed.contains(.figures) { emitAccount(of: execution, at: index) }
     default: break
@@ -258,6 +274,7 @@ extension Cluster {
       fabric.emit(.deliveries, index, .fired(timer.kind.rawValue))
     }
     handle(.alarm, at: index)
+    if machines[index].host.engine.isTraced, machines[index].isUp { checkTimeouts(at: index) }
   }
 
   /// Whether a machine is running. `mutating` only to avoid copying the cluster.

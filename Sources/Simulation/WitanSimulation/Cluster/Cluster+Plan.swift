@@ -60,6 +60,8 @@ extension Cluster {
     case .reconfigure(let seats): reconfigure(seats)
     case .set(let name, let value): approve(.set([name: value]))
     case .cancel: approve(.cancel)
+    case .ballots(let count): castBallots(count)
+    case .lose(let kinds, let nodes): faultPlan.losses.append((kinds, nodes, cause))
     case .restrict(let count):
       approve(.permit(clients.prefix(count).map(\.signer.publicKey)), by: .administrators)
       approve(.restrict(true), by: .administrators)
@@ -70,7 +72,7 @@ extension Cluster {
 
   private mutating func end(_ fault: PlannedFault, cause: Int) {
     switch fault.effect {
-    case .partition, .cut, .clog, .link, .cutClients: mend(cause)
+    case .partition, .cut, .clog, .link, .lose, .cutClients: mend(cause)
     case .crash(let nodes, _): for node in nodes { _ = restart(node) }
     case .pause(let nodes): for node in nodes { resume(node) }
     case .drift(let nodes, _): for node in nodes { setClock(node, drift: 0) }
@@ -81,7 +83,7 @@ extension Cluster {
     case .operate(let operation, let nodes):
       for node in nodes { end(operation, at: node, cause: cause) }
     case .restrict: approve(.restrict(false), by: .administrators)
-    case .cancel, .swizzle, .flip, .damage, .restartClients, .reconfigure, .set: break
+    case .cancel, .ballots, .swizzle, .flip, .damage, .restartClients, .reconfigure, .set: break
     }
   }
 

@@ -113,7 +113,7 @@ public struct ClusterRecorder: Sendable {
     // The replica's reports cover blocks, batches contain events already, and lost state,
     // receipts, answers and waiting writes concern checkers only.
     case .validated, .executed, .written, .lapsed, .flawed, .presented, .answered, .diskFull,
-      .clientRestarted:
+      .clientRestarted, .governed, .queried, .gotReply, .gotAnswer:
       break
     case .reached(let sequence, let root):
       replicas.record(event: .checkpointReached(sequence, root: root.mark), by: actor)
@@ -208,7 +208,7 @@ extension PlannedFaultKind {
       case .cut: .cut
       case .clog: .clog
       case .swizzle: .swizzle
-      case .link: .link
+      case .link, .lose: .link
       case .crash: .crash
       case .pause: .pause
       case .drift: .drift
@@ -220,7 +220,7 @@ extension PlannedFaultKind {
       case .cutClients: .cutClients
       case .restartClients: .restartClients
       case .reconfigure: .reconfigure
-      case .set, .cancel, .restrict: .set
+      case .set, .cancel, .ballots, .restrict: .set
       case .operate(.wipe, _): .wipe
       case .operate(.misplace, _): .misplace
       case .operate(.bug, _): .bug

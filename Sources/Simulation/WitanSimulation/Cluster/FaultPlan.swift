@@ -17,6 +17,9 @@ struct FaultPlan: Sendable {
   /// By the number of their events.
   private(set) var parts: [PlannedFault] = []
 
+  /// The kinds of message that are lost at present.
+  var losses: [(kinds: MessageKinds, receivers: NodeSet, cause: Int)] = []
+
   mutating func add(_ fault: Fault, on fabric: inout Fabric) {
     fabric.log.statistics.recorder?.add(fault)
     for part in split(fault, origin: faults.count, among: fabric.names.indices) {

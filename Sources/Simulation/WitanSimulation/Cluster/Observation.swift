@@ -16,6 +16,8 @@ public struct Observation: Sendable {
     indirect case validated(Block, Verdict)
     /// The application executed a decided block.
     indirect case executed(Execution)
+    /// The members, parameters and approvals in the state on which a block is executed.
+    indirect case governed(Governance, sessionFloor: SequenceNumber, before: SequenceNumber)
     /// The application reached a checkpoint.
     indirect case reached(SequenceNumber, root: Digest)
     /// The application installed a state from other members.
@@ -52,6 +54,11 @@ public struct Observation: Sendable {
     case clientRestarted
     /// A client sent a request to the replicas.
     case asked(Request)
+    /// A client sent a query.
+    indirect case queried(Query)
+    /// A client received a reply or an answer from a machine.
+    indirect case gotReply(Reply, from: Int)
+    indirect case gotAnswer(Answer, from: Int)
     /// A client's request or read finished.
     indirect case finished(Cluster.Finished)
     /// A client shows a receipt to a third party. It may have assembled it dishonestly.

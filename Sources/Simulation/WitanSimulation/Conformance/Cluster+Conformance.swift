@@ -50,7 +50,10 @@ private struct OwnStatements {
     case .manifest(let manifest): add(manifest.body.certificate, after: manifest.body.lineage)
     case .newView(let newView): for signed in newView.body.viewChanges { add(signed) }
     case .viewChange(let viewChange):
-      add(viewChange.body.stable)
+      // The beginning of an epoch is known by its digest, so a relayed view-change may have any signatures there.
+      if viewChange.signer == id || viewChange.body.stable?.endsEpoch != true {
+        add(viewChange.body.stable)
+      }
       for lock in viewChange.body.locks {
         switch lock {
         case .prepared(let proof): add(proof.statement(.prepare), signedBy: proof.prepares)
@@ -142,6 +145,8 @@ extension Cluster {
     if machines[index].journalWatch?.begin(records, isWhole: isWhole) == true,
       let journal = machines[index].journalWatch?.journal,
       let loss = machines[index].host.loss(inRestartFrom: journal)
+        ?? (journal.lastDecided < machines[index].repliedUpTo
+          ? "blocks whose results it has sent" : nil)
     {
       fabric.emit(.reports, index, .lapsed("in a restart it would forget \(loss)"))
     }

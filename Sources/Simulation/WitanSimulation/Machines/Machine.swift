@@ -50,6 +50,9 @@ package struct Machine: HostHarness, Sendable {
   var isObserved = true
   /// Nil unless the journal is checked.
   var journalWatch: JournalWatch?
+  var timeouts = TimeoutRules()
+  /// The last block whose results it has sent with this journal.
+  var repliedUpTo: SequenceNumber = 0
   /// The events that occurred while it was suspended.
   var missed: [UInt64] = []
   /// The actions in progress, by number.
@@ -120,6 +123,7 @@ package struct Machine: HostHarness, Sendable {
     missed.removeAll()
     tasks = [:]
     hasTurn = false
+    timeouts = TimeoutRules()
     alarm = nil
   }
 }

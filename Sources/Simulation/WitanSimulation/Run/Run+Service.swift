@@ -14,6 +14,33 @@ extension Run {
     expectWrites()
     if oracle.violations.isEmpty { expectIdleWork() }
     if oracle.violations.isEmpty { expectReads() }
+    if oracle.violations.isEmpty { expectRest() }
+  }
+
+  /// Demands that each queue, share and counter returns to zero, and that each time-out recovers.
+  private mutating func expectRest() {
+    var busy = Connections(in: cluster).core.flatMap { node in
+      busyResources(at: node).map { (node: node, name: $0) }
+    }
+    guard !busy.isEmpty else { return }
+    let limit = cluster.now + ProgressBound(for: cluster).total
+    var pause = Micros.milliseconds(10)
+    while let (node, name) = busy.first, noProgressReason == nil {
+      guard cluster.now < limit else {
+        return oracle.recordLeak(of: name, at: node, time: cluster.now)
+      }
+      pass(until: cluster.now + pause)
+      pause = pause * 3 / 2
+      let core = Connections(in: cluster).core
+      busy.removeAll { !core.contains($0.node) || !busyResources(at: $0.node).contains($0.name) }
+    }
+  }
+
+  private func busyResources(at node: Int) -> [String] {
+    let machine = cluster.machines[node]
+    let hasRecovered =
+      !machine.host.engine.isTraced || machine.timeouts.hasRecovered(machine.host.replica)
+    return machine.host.busyResources + (hasRecovered ? [] : ["the view time-out"])
   }
 
   /// Demands that all correct members get a certificate for the last write, and that a deadline which

@@ -14,9 +14,10 @@ import WitanEvents
 public struct Run: Sendable {
   /// A block executed by a quorum of correct members.
   public struct DecidedBlock: Sendable {
-    public let sequence: SequenceNumber
-    public let digest: Digest
-    public let proposer: ReplicaID
+    public let block: Block
+    public var sequence: SequenceNumber { block.header.height }
+    public var digest: Digest { block.digest }
+    public var proposer: ReplicaID { block.header.proposer }
     /// The view in which it was decided.
     public let view: View
     /// The time at which a quorum had executed it.
@@ -97,8 +98,7 @@ public struct Run: Sendable {
   public private(set) var targetDecidedAt: Micros?
   /// The milestones reached; nil if they aren't needed.
   var milestones: MilestoneWatch?
-  /// The postures reached; nil if they aren't needed.
-  var postures: PostureWatch?
+
   /// The number of claims in the blocks that a quorum executed.
   public private(set) var claims = 0
   /// The behaviour of the faulty machines.
@@ -252,7 +252,7 @@ public struct Run: Sendable {
       // Each observation goes to every observer before the next is read.
       var batch: [Observation] = []
       swap(&batch, &observations)
-      postures?.observe(batch, in: cluster, oracle.context)
+
       for observation in batch {
         if isChecked { oracle.observe(observation) }
         record(observation, onDecision)
@@ -389,7 +389,7 @@ public struct Run: Sendable {
     claims += workload.claimCount(of: execution.requests)
     onDecision(
       DecidedBlock(
-        sequence: sequence, digest: header.digest, proposer: header.proposer, view: progress.view,
+        block: execution.block, view: progress.view,
         time: observation.time, finality: finality, requests: execution.requests.count,
         voters: progress.voters))
   }
@@ -447,6 +447,8 @@ public struct Run: Sendable {
 
   package func eventCursor(of client: Int) -> EventCursor { cursors[client] ?? .start }
 
-  /// A block for a proved read: the latest certified one, or any, so that the client must not go back.
-  package mutating func recentlyCertified() -> SequenceNumber { draw.chance(0.5) ? certified : 0 }
+  /// A block for a proved read: the latest certified one, a later one, or any, so that the client must not go back.
+  package mutating func recentlyCertified() -> SequenceNumber {
+    draw.pick([certified, min(certified.next, decidedFinally), 0]) ?? 0
+  }
 }

@@ -101,6 +101,17 @@ package struct FaultForm: Sendable {
       .cutClients($0)
     },
     FaultForm("cancel", "", "withdraw the changes that haven't taken effect") { _ in .cancel },
+    FaultForm("ballots", "20", "let random keys approve this many random changes") {
+      (words) throws(Diagnostic) in
+      .ballots(try words.value("a number of approvals", as: ValueKind<Int>.integer(1...1_000)))
+    },
+    FaultForm(
+      "lose", "prepare,commit at 0,1", "lose these messages of correct replicas at the machines"
+    ) { (words) throws(Diagnostic) in
+      let kinds = try Tactic.kinds(&words)
+      try words.expect("at")
+      return .lose(kinds, at: try words.nodes())
+    },
     FaultForm("restrict", "1", "permit only this many of the clients") {
       (words) throws(Diagnostic) in
       .restrict(
@@ -210,6 +221,8 @@ extension Fault.Effect: CustomStringConvertible {
     case .damage(let nodes): "damage \(nodes)"
     case .cutClients(let nodes): "cut-clients \(nodes)"
     case .cancel: "cancel"
+    case .ballots(let count): "ballots \(count)"
+    case .lose(let kinds, let nodes): "lose \(kinds) at \(nodes)"
     case .restrict(let count): "restrict \(count)"
     case .restartClients: "restart-clients"
     case .set(let name, let value): "set \(name) \(value)"

@@ -41,6 +41,10 @@ public struct Fault: Hashable, Sendable {
     case set(String, UInt64)
     /// Withdraws the changes that haven't taken effect.
     case cancel
+    /// Random keys approve, repeat and withdraw this many random changes, valid or not.
+    case ballots(Int)
+    /// Messages of these kinds from correct replicas to some machines are lost. Lies still arrive.
+    case lose(MessageKinds, at: NodeSet)
     /// Permits only the first clients until the fault ends.
     case restrict(clients: Int)
     /// Restarts machines with another disk or program.
@@ -111,7 +115,8 @@ extension Fault.Effect {
   /// Whether it needs no duration.
   public var isMomentary: Bool {
     switch self {
-    case .step, .flip, .damage, .restartClients, .reconfigure, .set, .cancel, .operate(.install, _):
+    case .step, .flip, .damage, .restartClients, .reconfigure, .set, .cancel, .ballots,
+      .operate(.install, _):
       true
     default: false
     }
@@ -131,7 +136,8 @@ extension Fault.Effect {
       .damage(let nodes), .operate(_, let nodes),
       .cutClients(let nodes):
       nodes
-    case .restartClients, .set, .cancel, .restrict: []
+    case .lose(_, let nodes): nodes
+    case .restartClients, .set, .cancel, .ballots, .restrict: []
     case .reconfigure(let seats): NodeSet(seats.map(\.machine))
     }
   }

@@ -125,6 +125,8 @@ public enum Feature: String, CaseIterable, Sendable {
   case upgrade
   /// Operators lose, mix up and restore the disks of any members.
   case mistake
+  /// Faults follow each other at the pace of the view time-out, and some kinds of message are lost.
+  case episodes
   /// The network begins at a large height, view or time.
   case oldNetwork = "old-network"
   /// The programs of any members have bugs, until they are corrected.
@@ -134,9 +136,10 @@ public enum Feature: String, CaseIterable, Sendable {
   var usualShare: Double {
     switch self {
     case .smallWindow: 0.8
-    case .otherApplication: 0.25
-    case .manyClients, .shortViewTimeout, .jitter, .adversary, .manyReplicas, .costs: 0.5
-    case .coalition, .trigger, .strategy: 0.4
+    case .otherApplication: 0.12
+    case .adversary: 0.6
+    case .manyClients, .shortViewTimeout, .jitter, .manyReplicas, .costs: 0.5
+    case .coalition, .trigger, .strategy, .reconfiguration: 0.4
     case .trustedStart: 0.5
     case .realSignatures: 0.02
     // Every replica checks each claim.
@@ -151,12 +154,13 @@ public enum Feature: String, CaseIterable, Sendable {
     case .certificationDelay: 0.06
     case .manyCalls, .slowWork: 0.5
     // Each takes some windows of blocks.
-    case .governance: 0.1
+    case .governance: 0.2
+    case .episodes: 0.45
     case .upgrade, .mistake, .bug: 0.05
     // Each replica stores it.
     case .largeState: 0.12
     case .bandwidth, .death, .lateSynchrony: 0.15
-    case .weights, .epochs, .crash, .crashBetweenActions, .partition, .victims, .reconfiguration:
+    case .weights, .epochs, .crash, .crashBetweenActions, .partition, .victims:
       0.3
     default: 0.2
     }
@@ -244,6 +248,7 @@ extension Fault {
     case .clog: .clog
     case .swizzle: .swizzle
     case .link: .slowLink
+    case .lose: .episodes
     case .crash(_, let count): ends == nil ? .death : count == nil ? .crash : .crashBetweenActions
     case .pause: .pause
     case .drift: .drift
@@ -255,7 +260,7 @@ extension Fault {
     case .cutClients: .cutClients
     case .restartClients: .restartClients
     case .set("revision", _), .operate(.install, _): .upgrade
-    case .set, .cancel, .restrict: .governance
+    case .set, .cancel, .ballots, .restrict: .governance
     case .operate(.bug, _): .bug
     case .operate: .mistake
     case .reconfigure: .reconfiguration

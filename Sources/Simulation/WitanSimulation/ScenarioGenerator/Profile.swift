@@ -102,7 +102,7 @@ public enum Profile: String, CaseIterable, Sendable {
         feature.usualShare
       // These would only help the Byzantine replicas to stay undetected.
       case .slowVerdicts, .shortMemory, .gossip, .strategy, .sustainedLoad, .governance, .upgrade,
-        .mistake, .bug:
+        .mistake, .bug, .episodes:
         0
       default: feature.usualShare / 8
       }
@@ -121,7 +121,7 @@ public enum Profile: String, CaseIterable, Sendable {
     case .viewchange:
       [
         "silent", "hoarder", "slow-leader", "equivocating-leader", "withheld-votes",
-        "false-new-views", "view-change-storm", "forged-certificates", "selective-sends",
+        "false-new-views", "view-change-storm", "liar", "selective-sends",
       ]
     case .twins, .forks: [Twin.name]
     // Rules have floods of their own, and false neighbours need gossip.

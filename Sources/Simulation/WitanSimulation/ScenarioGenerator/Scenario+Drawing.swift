@@ -12,13 +12,18 @@ extension Scenario {
   /// If the catalogue has your own applications, the scenario runs one of them. It is then shorter,
   /// has at most 13 replicas and frequent checkpoints, and no floods, gossip or changes of members.
   public init(drawing draw: inout Draw, profile: Profile = .default, in catalogue: Catalogue) {
-    let isThinned = profile == .default && catalogue.applications.allSatisfy(\.isBuiltIn)
-    self.init(profile, catalogue, &draw)
-    while isThinned, draw.chance(1 - retention) { self = Scenario(profile, catalogue, &draw) }
+    self.init(drawing: &draw, from: ScenarioSpace(profile: profile), in: catalogue)
   }
 
-  private init(_ profile: Profile, _ catalogue: Catalogue, _ draw: inout Draw) {
-    var draft = ScenarioDraft(profile, catalogue, &draw)
+  init(drawing draw: inout Draw, from space: ScenarioSpace, in catalogue: Catalogue) {
+    let isThinned = space.profile == .default && catalogue.applications.allSatisfy(\.isBuiltIn)
+    self.init(space, catalogue, &draw)
+    while isThinned, draw.chance(1 - retention) { self = Scenario(space, catalogue, &draw) }
+  }
+
+  private init(_ space: ScenarioSpace, _ catalogue: Catalogue, _ draw: inout Draw) {
+    let profile = space.profile
+    var draft = ScenarioDraft(space, catalogue, &draw)
     guard profile != .forks else {
       draft.drawFork(&draw)
       draft.drawCosts(&draw)
@@ -51,8 +56,10 @@ extension Scenario {
       draft.scenario.application.isStore
     {
       draft.scenario.judge = .simulated
+      draft.attackClaims(&draw)
     }
-    draft.drawSequence(&draw)
+    draft.drawIsolation(&draw)
+    draft.drawEpisodes(&draw)
     draft.drawWorkTimes(&draw)
     draft.drawOrigin(&draw)
     self = draft.scenario
@@ -61,7 +68,8 @@ extension Scenario {
 
 /// A scenario while it is drawn.
 struct ScenarioDraft {
-  let profile: Profile
+  let space: ScenarioSpace
+  var profile: Profile { space.profile }
   let catalogue: Catalogue
   /// Whether the application is a user's own.
   let isCustom: Bool
@@ -75,8 +83,8 @@ struct ScenarioDraft {
   /// The light members, if they are a majority of the seats within the fault bound.
   private var light: [Int] = []
 
-  init(_ profile: Profile, _ catalogue: Catalogue, _ draw: inout Draw) {
-    self.profile = profile
+  init(_ space: ScenarioSpace, _ catalogue: Catalogue, _ draw: inout Draw) {
+    self.space = space
     self.catalogue = catalogue
     isCustom = catalogue.applications.contains { !$0.isBuiltIn }
     draw.beginSpan("features")
@@ -84,6 +92,7 @@ struct ScenarioDraft {
       features.insert(feature)
     }
     draw.endSpan()
+    if space.faulty != nil { features.subtract([.weights, .adversary]) }
     guard isCustom else { return }
     // Only the store has an operation that changes the members.
     features.subtract([.reconfiguration, .realSignatures])
@@ -106,6 +115,7 @@ struct ScenarioDraft {
       default: scenario.replicas = draw.integer(in: 14...31)
       }
     }
+    scenario.replicas = space.replicas ?? max(scenario.replicas, 3 * (space.faulty ?? 0) + 1)
     if has(.weights) { drawWeights(&draw) }
     if has(.manyClients) {
       scenario.clients = draw.integer(in: 2...(profile == .overload ? 32 : 5))
@@ -201,7 +211,7 @@ struct ScenarioDraft {
     func time(upTo most: Micros) -> Distribution {
       .uniform(low: 0, high: min(most, .milliseconds(draw.pick([2, 20, 200]) ?? 2)).rawValue)
     }
-    scenario.saveTime = time(upTo: scenario.viewTimeout / 4)
+    scenario.saveTime = time(upTo: .seconds(1))
     scenario.queryTime = time(upTo: .seconds(1))
     if scenario.judge != .none || isCustom {
       scenario.solverTime = time(upTo: scenario.viewTimeout / 4)
@@ -232,6 +242,13 @@ struct ScenarioDraft {
       has(feature) ? Double(draw.integer(in: 1...most)) / 100 : 0
     }
     scenario.quality.loss = share(.loss, 25, &draw)
+    if let loss = space.loss {
+      let point =
+        loss.lowerBound + (loss.upperBound - loss.lowerBound) * Double(draw.integer(in: 0...20))
+        / 20
+      scenario.quality.loss = min(
+        max((point * 1_000).rounded() / 1_000, loss.lowerBound), loss.upperBound)
+    }
     scenario.quality.duplicate = share(.duplicates, 30, &draw)
     scenario.quality.reorder = share(.reordering, 30, &draw)
     scenario.quality.corrupt = share(.corruption, 5, &draw)
@@ -267,6 +284,10 @@ struct ScenarioDraft {
   mutating func drawFaultyReplicas(_ draw: inout Draw) {
     draw.beginSpan("attackers")
     defer { draw.endSpan() }
+    if let faulty = space.faulty, faulty > 0 {
+      unreliable = Array(orderOfSuspicion(Array(0..<scenario.replicas), &draw).prefix(faulty))
+      return cast(unreliable, &draw)
+    }
     guard has(.adversary) || has(.death) || has(.flip) else { return }
     let all = Array(0..<scenario.replicas)
     let bound = bound(among: all)
@@ -326,9 +347,13 @@ struct ScenarioDraft {
       }
     }
     for (index, group) in groups.enumerated() {
-      guard let name = draw.pick(names) else { continue }
+      // The others each tell a few lies, and the liar tells all the rest.
+      guard let name = names.contains(Liar.name) && draw.chance(0.5) ? Liar.name : draw.pick(names)
+      else { continue }
       var role = AdversaryRole(name, machines: NodeSet(group), coalition: isOne ? 0 : index)
-      if has(.trigger) { role.trigger = Trigger(drawing: &draw, withPhases: false) }
+      if has(.trigger), name != Liar.name {
+        role.trigger = Trigger(drawing: &draw, withPhases: false)
+      }
       if profile == .canary, name == "double-voter", group.count > 1 {
         // Double votes need two blocks, which the first leader proposes.
         var leader = role
@@ -353,7 +378,8 @@ struct ScenarioDraft {
 
   /// Former members matter if a quorum can leave and newcomers weigh as much.
   private var canReplaceMembers: Bool {
-    !isCustom && profile.adversaries.contains(FormerMember.name) && scenario.weights.isEmpty
+    !isCustom && space.faulty == nil && profile.adversaries.contains(FormerMember.name)
+      && scenario.weights.isEmpty
       && scenario.replicas <= Self.turnLimit && dying.isEmpty && damaged.isEmpty
   }
 

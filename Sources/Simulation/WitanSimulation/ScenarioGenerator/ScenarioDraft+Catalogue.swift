@@ -22,7 +22,7 @@ extension ScenarioDraft {
   }
 
   /// Few scenarios check claims, and few of those with Z3, since each replica checks each claim.
-  /// Half of their adversaries attack claims.
+
   private mutating func drawJudging(_ draw: inout Draw) {
     let share = profile.share(of: .judgedClaims) / profile.share(of: .otherApplication)
     guard scenario.replicas <= 7, draw.chance(share) else { return }
@@ -33,11 +33,18 @@ extension ScenarioDraft {
       scenario.judge = .real
       scenario.blocks = 4
     }
+    attackClaims(&draw)
+  }
+
+  /// Has half of the adversaries attack claims.
+  mutating func attackClaims(_ draw: inout Draw) {
     let roles = ["invalid-blocks", "wrong-verdicts"].filter(profile.adversaries.contains)
     guard !roles.isEmpty, scenario.twins.isEmpty else { return }
     for index in scenario.adversaries.indices where draw.chance(0.5) {
       // There may be more former members than members.
-      guard scenario.adversaries[index].adversary != FormerMember.name else { continue }
+      guard scenario.adversaries[index].adversary != FormerMember.name,
+        scenario.adversaries[index].tactic == nil, scenario.adversaries[index].custom == nil
+      else { continue }
       scenario.adversaries[index].adversary = draw.pick(roles) ?? roles[0]
     }
   }

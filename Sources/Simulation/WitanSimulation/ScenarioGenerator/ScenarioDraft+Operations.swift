@@ -27,8 +27,11 @@ extension ScenarioDraft {
     if scenario.application.isStore, !scenario.cast.contains(EpochChurner.name) {
       scenario.epoch = 0
     }
-    scenario.administrators = draw.integer(in: 1...4)
+    scenario.administrators = draw.integer(in: 1...5)
     if draw.chance(0.3) { scenario.approvers = .members }
+    if draw.chance(0.6) {
+      add(.ballots(draw.integer(in: 8...40)), from: moment(&draw) / 2, until: nil)
+    }
     if draw.chance(0.3) { add(.cancel, from: moment(&draw), until: nil) }
     if draw.chance(0.3) {
       let begins = moment(&draw)

@@ -108,7 +108,7 @@ package struct Arena: Sendable {
 
   /// Replaces the faults of links and machines. All of them end.
   private func drawFaults(of scenario: inout Scenario, _ draw: inout Draw) {
-    var draft = ScenarioDraft(.viewchange, Catalogue(), &draw)
+    var draft = ScenarioDraft(ScenarioSpace(profile: .viewchange), Catalogue(), &draw)
     draft.scenario = scenario
     draft.scenario.faults = []
     draft.drawFaults(&draw)

@@ -70,6 +70,7 @@ extension Tactic {
       self = .delay(kinds, percent: draw.pick([75, 2, 5, 10, 25, 50, 90, 97, 110, 200]) ?? 75)
     case "alter": self = .alter(kinds, draw.pick(Alteration.allCases) ?? .nextView)
     case "equivocate": self = .equivocate(kinds)
+    case "forge": self = .forge(kinds)
     case "present": self = .present(age)
     case "replay": self = .replay(age, kinds, every: Self.period(&draw))
     case "invent": self = .invent(kinds, every: Self.period(&draw))

@@ -108,7 +108,7 @@ struct Strategy: Adversary {
       case .wake(let span):
         alarms.append((rule, context.now + span))
         acts.append(act)
-      case .ask, .crash: acts.append(act)
+      case .ask, .query, .crash: acts.append(act)
       }
     }
     context.acts.removeAll(keepingCapacity: true)

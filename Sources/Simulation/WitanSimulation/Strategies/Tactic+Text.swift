@@ -10,6 +10,7 @@ extension Tactic: CustomStringConvertible {
     ("delay KINDS by 75%", "send them late, by this share of the view time-out"),
     ("alter KINDS to CHANGE", Alteration.allCases.map(\.rawValue).listed(by: "or")),
     ("equivocate KINDS", "send conflicting ones to half of the correct replicas"),
+    ("forge KINDS", "change any of their fields, and sign them again"),
     ("present oldest|latest", "show these of the coalition's certificates in view-changes"),
     ("replay oldest|latest KINDS every 5ms", "repeat these messages of each other member"),
     ("invent KINDS every 50ms", "make them up, with certificates by the coalition"),
@@ -33,6 +34,7 @@ extension Tactic: CustomStringConvertible {
     case .delay(let kinds, let percent): "delay \(kinds) by \(percent)%"
     case .alter(let kinds, let alteration): "alter \(kinds) to \(alteration.rawValue)"
     case .equivocate(let kinds): "equivocate \(kinds)"
+    case .forge(let kinds): "forge \(kinds)"
     case .present(let age): "present \(age.rawValue)"
     case .replay(let age, let kinds, let period): "replay \(age.rawValue) \(kinds) every \(period)"
     case .invent(let kinds, let period): "invent \(kinds) every \(period)"
@@ -52,6 +54,7 @@ extension Tactic: CustomStringConvertible {
       try words.expect("to")
       self = .alter(kinds, try words.choice("a change"))
     case "equivocate": self = .equivocate(try Self.kinds(&words))
+    case "forge": self = .forge(try Self.kinds(&words))
     case "present": self = .present(try words.choice("oldest or latest"))
     case "replay":
       let age: Age = try words.choice("oldest or latest")
@@ -63,7 +66,7 @@ extension Tactic: CustomStringConvertible {
     }
   }
 
-  private static func kinds(_ words: inout Words) throws(Diagnostic) -> MessageKinds {
+  static func kinds(_ words: inout Words) throws(Diagnostic) -> MessageKinds {
     try words.value("a kind of message") { (text) throws(Diagnostic) in
       try MessageKinds(parsing: text)
     }

@@ -14,6 +14,8 @@ public enum Tactic: Hashable, Sendable {
   /// Sends its victims a conflicting version of these messages: a second valid block, and the votes
   /// for it.
   case equivocate(MessageKinds)
+  /// Changes any field of these messages, and signs them again.
+  case forge(MessageKinds)
   /// Shows in its view-changes, for each sequence number, the oldest or latest prepared certificate
   /// that the coalition can assemble. After the first view it sends them ahead of time.
   case present(Age)
@@ -45,7 +47,7 @@ public enum Tactic: Hashable, Sendable {
   var kinds: MessageKinds? {
     switch self {
     case .omit(let kinds), .ignore(let kinds), .delay(let kinds, _), .alter(let kinds, _),
-      .equivocate(let kinds), .replay(_, let kinds, _), .invent(let kinds, _):
+      .equivocate(let kinds), .forge(let kinds), .replay(_, let kinds, _), .invent(let kinds, _):
       kinds
     case .present, .submit, .censor: nil
     }
@@ -66,6 +68,7 @@ public enum Tactic: Hashable, Sendable {
     case .ignore(let kinds): .ignore(new ?? kinds)
     case .delay(let kinds, let percent): .delay(new ?? kinds, percent: percent)
     case .alter(let kinds, let alteration): .alter(new ?? kinds, alteration)
+    case .forge(let kinds): .forge(new ?? kinds)
     case .equivocate(let kinds): .equivocate(new ?? kinds)
     case .replay(let age, let kinds, let period): .replay(age, new ?? kinds, every: other ?? period)
     case .invent(let kinds, let period): .invent(new ?? kinds, every: other ?? period)

@@ -48,7 +48,8 @@ struct SearchCommandTests {
 
   @Test(arguments: [
     ("search speed", "liveness"), ("search safety --shard 1/2", "there is no option --shard"),
-    ("--replicas 7", "there is no option --replicas"),
+    ("--replicas 7 --faulty 3", "7 replicas can't tolerate 3"),
+    ("--loss 0.3..0.1", "lower end first"),
     ("search liveness --replicas 7 --scenario a", "remove --replicas"),
   ])
   func `contradictory options are refused`(options: String, error: String) {

@@ -108,7 +108,7 @@ struct AgreementOfViewsTests {
 
   @Test(arguments: [
     "loss 0.1\ncorrupt 0.05", "100ms..2s crash 0", "100ms..1s partition 0,1 | 2,3",
-    "adversary forged-certificates on 1", "adversary stale-replays on 2",
+    "adversary liar on 1", "adversary stale-replays on 2",
   ])
   func `each copy of a message is received or lost`(faults: String) throws {
     let scenario = try Scenario(parsing: "blocks 6\n\(faults)")

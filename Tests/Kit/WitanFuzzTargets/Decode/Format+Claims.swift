@@ -7,9 +7,9 @@ extension Format {
     Format(Claim.self, examples: [try Example.claim.claim]),
     Format(SignedClaim.self, examples: [try Example.claim]),
     Format(
-      ProofBlock.self,
+      ClaimBatch.self,
       examples: [
-        ProofBlock(
+        ClaimBatch(
           previous: Example.network.chain, timestamp: 1, claims: [try Example.claim],
           proposer: Example.network.client(0), chain: Example.network.chain)
       ]),

@@ -87,6 +87,7 @@ public final class TestNetwork {
   public let configuration: Configuration
   /// The simulated cluster. Changes to it affect the nodes.
   public var cluster: Cluster
+  private var oracle: Oracle
   /// The topics by name. Their numbers follow those of the replicas' topics.
   private var topics: [String] = []
   private var listeners: [Listeners]
@@ -112,7 +113,11 @@ public final class TestNetwork {
     self.configuration = configuration
     listeners = Array(repeating: Listeners(), count: configuration.nodes)
     cluster = try Cluster(configuration.cluster)
+    oracle = Oracle(watching: &cluster)
   }
+
+  /// What the checkers of safety have found so far.
+  public var violations: [Violation] { oracle.violations }
 
   // MARK: Nodes
 
@@ -138,6 +143,7 @@ public final class TestNetwork {
       if isDone() { return true }
       guard let next = cluster.nextTime(), next <= limit else { break }
       cluster.step()
+      oracle.watch(&cluster)
       callHandlers()
     }
     cluster.run(until: limit)

@@ -30,6 +30,10 @@ public struct TestNode {
 
   // MARK: Sending
 
+  /// Signs a prepare, a commit or a checkpoint message, and sends it to the replicas of all other nodes. The node
+  /// counts as faulty from then on.
+  public func broadcast(_ vote: Statement) { network.cluster.broadcast(vote, from: index) }
+
   /// Publishes a signed message on a topic.
   public func broadcast(_ content: [UInt8], on topic: String) throws {
     try network.cluster.publish(content, on: network.number(of: topic), from: index)

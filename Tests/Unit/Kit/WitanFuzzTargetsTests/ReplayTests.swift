@@ -15,13 +15,9 @@ struct ReplayTests {
   func replay(_ target: FuzzTarget) throws {
     let inputs = try FuzzFolder.inputs(of: target)
     #expect(!inputs.isEmpty, "\(target.name) has no corpus")
-    // Clusters are slow in a debug build, so only the ten smallest inputs run here. `Fuzz/run
-    // smoke` runs forty, and `Fuzz/run coverage` all.
-    let isSlow = target.name == "Byzantine"
-    let corpus = inputs.filter { $0.name.hasPrefix("Corpus") }
-      .sorted { $0.bytes.count < $1.bytes.count }.prefix(isSlow ? 10 : .max)
+
     let examples = target.examples.map { (name: "example", bytes: $0) }
-    for (name, bytes) in inputs.filter({ $0.name.hasPrefix("Findings") }) + corpus + examples {
+    for (name, bytes) in inputs + examples {
       if case .found(let finding) = target.run(bytes) {
         Issue.record("\(name): \(finding)\n\(target.description(of: bytes) ?? "")")
       }

@@ -53,7 +53,7 @@ extension RollupValidator {
     }
     if let claims = session?.claims, !claims.isEmpty, let last = session.take()?.sent.last {
       let signed = claims.map { SignedClaim($0, author: signer, chain: state.chain) }
-      let block = ProofBlock(
+      let block = ClaimBatch(
         previous: last.archive, timestamp: Timestamp(now), claims: signed, proposer: signer,
         chain: state.chain
       )

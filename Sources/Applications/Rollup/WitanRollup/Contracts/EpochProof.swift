@@ -72,25 +72,25 @@ public struct EpochStatement: Hashable, Sendable {
   }
 }
 
-/// A proof of an epoch: a `ProofBlock` that claims the conservation of value for its blocks.
+/// A proof of an epoch: a `ClaimBatch` that claims the conservation of value for its blocks.
 ///
 /// It refers to the archive of the last block, so it can't be reused for other blocks with the same
 /// amounts. The replicas of L1 judge its claims before they vote.
 public struct EpochProof: Hashable, Sendable, CodableAsBytes {
   /// The claims, signed by the prover.
-  public let block: ProofBlock
+  public let block: ClaimBatch
 
   /// Creates a proof; throws if the statement is too long.
   public init(
     _ statement: EpochStatement, archive: Digest, at time: Micros, by signer: Signer, chain: Digest
   ) throws(Malformed) {
-    block = ProofBlock(
+    block = ClaimBatch(
       previous: archive, timestamp: Timestamp(time),
       claims: try statement.claims.map { SignedClaim($0, author: signer, chain: chain) },
       proposer: signer, chain: chain)
   }
 
-  public init(_ block: ProofBlock) { self.block = block }
+  public init(_ block: ClaimBatch) { self.block = block }
 
   /// Whether the proof is for this statement, and signed by its prover.
   func verifies(
@@ -107,6 +107,6 @@ public struct EpochProof: Hashable, Sendable, CodableAsBytes {
   public func encode(to writer: inout ByteWriter) { writer.write(block) }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
-    block = try ProofBlock(from: &reader)
+    block = try ClaimBatch(from: &reader)
   }
 }

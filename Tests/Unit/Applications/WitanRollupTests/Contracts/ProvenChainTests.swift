@@ -100,7 +100,7 @@ struct ProvenChainTests {
       chain: Digest = TestRollup.chain
     ) throws -> EpochProof {
       EpochProof(
-        ProofBlock(
+        ClaimBatch(
           previous: archive, timestamp: 0,
           claims: try (claims ?? statement.claims).map {
             SignedClaim($0, author: author ?? prover, chain: chain)

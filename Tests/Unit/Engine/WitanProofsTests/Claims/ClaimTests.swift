@@ -76,19 +76,19 @@ struct ClaimTests {
   @Test func `claims, claim files and blocks can be encoded and decoded`() throws {
     let signed = try sample()
     #expect(try SignedClaim(decoding: signed.encoded) == signed)
-    let block = ProofBlock(
+    let block = ClaimBatch(
       previous: SHA256.hash([9]), timestamp: Timestamp(since1970: .seconds(7)),
       claims: [signed, signed], proposer: author
     )
-    #expect(try ProofBlock(decoding: block.encoded) == block)
-    #expect(try ProofBlock(file: block.file) == block)
+    #expect(try ClaimBatch(decoding: block.encoded) == block)
+    #expect(try ClaimBatch(file: block.file) == block)
     #expect(block.isSigned(chain: .zero, scheme: .ed25519))
     #expect(!block.isSigned(chain: SHA256.hash([1]), scheme: .ed25519))
     let bytes = block.encoded
     for end in bytes.indices {
-      #expect(throws: Malformed.self) { try ProofBlock(decoding: Array(bytes[..<end])) }
+      #expect(throws: Malformed.self) { try ClaimBatch(decoding: Array(bytes[..<end])) }
     }
-    #expect(throws: Malformed.self) { try ProofBlock(decoding: block.encoded + [0]) }
+    #expect(throws: Malformed.self) { try ClaimBatch(decoding: block.encoded + [0]) }
     let file = try ClaimFile(ClaimFile.text(of: signed.claim, signed), title: "other")
     #expect(file.claim == signed.claim)
     #expect(file.signed == signed)
@@ -112,7 +112,7 @@ struct ClaimTests {
 
   @Test func `the encoding doesn't change between versions`() throws {
     let signed = try sample()
-    let block = ProofBlock(
+    let block = ClaimBatch(
       timestamp: Timestamp(since1970: .seconds(7)), claims: [signed], proposer: author)
     #expect(signed.claim.encodedDigest.hex == Golden.claim)
     #expect(signed.digest.hex == Golden.signedClaim)

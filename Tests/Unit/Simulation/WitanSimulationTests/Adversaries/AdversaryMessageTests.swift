@@ -58,40 +58,6 @@ struct AdversaryMessageTests {
     #expect(proposals.contains { $0.body.footprint >= 65_536 })
   }
 
-  @Test func `a false state server swaps, omits, repeats and changes pages`() throws {
-    var context = try Self.context()
-    var attacker = FalseStateServer()
-    let pages = try (0..<4).map { try #require(Page([0xFF, $0, 7])) }
-    let honest = [[pages[0], pages[1]], [pages[2], pages[3]]]
-    for index in 0..<40 {
-      let chunk = StateChunk(query: .zero, pages: honest[index % 2])
-      let message = Message.chunk(try #require(context.seal(.chunk, chunk)))
-      attacker.send(message, to: .one(3), &context)
-    }
-    let sent = Self.messages(context).compactMap { message -> [Page]? in
-      if case .chunk(let chunk) = message { chunk.body.pages } else { nil }
-    }
-    #expect(sent.count == 40 && sent.indices.allSatisfy { sent[$0] != honest[$0 % 2] })
-    #expect(sent.indices.contains { sent[$0] == honest[1 - $0 % 2] })
-    #expect(sent.contains { $0.count == 1 } && sent.contains { $0.count == 3 })
-    #expect(sent.joined().contains { !pages.contains($0) })
-  }
-
-  @Test func `a false replier sends results for future sequence numbers`() throws {
-    var context = try Self.context()
-    let client = try #require(context.signer(of: 1)).publicKey
-    let request = Request(
-      client: client, number: 1, expiry: 9, operations: [[1]], signature: Signature())
-    let body = ReplyBody(to: request, outcome: .result([1]))
-    let signer = try #require(context.signer(of: context.id))
-    let reply = Reply.signed(
-      [body], epoch: 0, view: 0, sequence: 3, by: context.id, with: signer, chain: context.chain)[0]
-    var attacker = FalseReplier()
-    let sent = (0..<40).compactMap { _ in attacker.replaceReply(reply, &context)?.statement.sequence
-    }
-    #expect(sent.contains(3) && sent.contains { $0 > 3 })
-  }
-
   @Test func `a replayed request is proposed again just before it expires`() throws {
     var context = try Self.context(horizon: 8)
     var replayer = Replayer()

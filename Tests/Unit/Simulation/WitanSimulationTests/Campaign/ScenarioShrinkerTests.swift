@@ -31,7 +31,7 @@ struct ScenarioShrinkerTests {
     epoch 8
     view-timeout 350ms
     seed 77123
-    adversary mutations on 2 in view 1-3 towards 4,5
+    adversary liar on 2 in view 1-3 towards 4,5
     adversary silent on 4 with chance 0.3 in coalition 1
     217ms..1234ms partition 0,1,2,3 | 4-12
     431ms..977ms crash 3,4 after 9 actions

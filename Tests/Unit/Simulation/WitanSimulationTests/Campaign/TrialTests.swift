@@ -83,7 +83,7 @@ struct TrialTests {
 
   @Test func `the final requests don't count as milestones`() throws {
     // The leader only serves false states, and is silent at the end.
-    let trial = try trial("adversary false-states on 0")
+    let trial = try trial("adversary forge manifest,chunk on 0")
     #expect(trial.verdict == nil)
     #expect(!trial.reached.contains(.viewOpened))
   }

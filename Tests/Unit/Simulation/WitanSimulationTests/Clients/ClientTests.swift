@@ -59,7 +59,8 @@ struct ClientTests {
 
   @Test func `sessions get correct answers despite loss and false replies`() throws {
     var cluster = try Self.cluster(
-      clients: 8, adversaryRoles: [AdversaryRole("false-replies", machines: [1])], loss: 0.1)
+      clients: 8, adversaryRoles: [AdversaryRole(.forge([.reply, .answer]), machines: [1])],
+      loss: 0.1)
     for client in 0..<8 {
       cluster.startClient(client, Load(.closedLoop(pause: .exponential(mean: 20_000)), limit: 4))
     }

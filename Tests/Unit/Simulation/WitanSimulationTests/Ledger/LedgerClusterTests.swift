@@ -76,7 +76,7 @@ struct LedgerClusterTests {
   ) throws {
     let run = try run(150) {
       $0.seed = seed
-      $0.adversaries = [AdversaryRole("false-states", machines: [1])]
+      $0.adversaries = [AdversaryRole(.forge([.manifest, .chunk]), machines: [1])]
       $0.faults = [
         Fault(.crash([3]), from: .milliseconds(300), until: .seconds(4))
       ]

@@ -10,7 +10,7 @@ struct NewcomerTests {
     configuration.entries = 3_000
     configuration.clients = 1
     configuration.asleep = [3]
-    configuration.adversaryRoles = [AdversaryRole("false-states", machines: [2])]
+    configuration.adversaryRoles = [AdversaryRole(.forge([.manifest, .chunk]), machines: [2])]
     configuration.conditions.quality.latency = .fixed(20_000)
     configuration.parameters.checkpointInterval = 2
     configuration.parameters.window = 4

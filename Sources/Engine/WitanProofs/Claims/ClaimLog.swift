@@ -1,0 +1,18 @@
+import Witan
+
+/// The smallest application with proofs. Each command is a claim, and the network records when it first proved it.
+public struct ClaimLog: ProofPolicy {
+  public static let settings = Settings(name: "claims", sharesRequests: false)
+  /// The block of each claim, by the claim's digest.
+  public static let proved = Table<Digest, SequenceNumber>("proved", .public)
+
+  public init() {}
+
+  public func claims(for claim: Claim) -> [Claim] { [claim] }
+
+  public func apply(_ claim: Claim, in tx: inout Transaction) -> SequenceNumber {
+    let first = tx[Self.proved[claim.digest]] ?? tx.block
+    tx[Self.proved[claim.digest]] = first
+    return first
+  }
+}

@@ -1,0 +1,66 @@
+import Witan
+import WitanEvents
+
+/// The rules that are checked at a correct machine itself, because they need more than observations.
+extension Cluster {
+  /// Floods would take too long, and repeat themselves.
+  private static let judgedLimit = 1_500
+
+  mutating func checkArrival(_ position: UInt32, at index: Int) {
+    let sender = fabric.packets[position].sender
+    guard sender < machines.count else { return }
+    let content = fabric.packets.content(at: position)
+    if case .message(.status(let status)) = content, status.body.probe.isAnswer,
+      machines[sender].isHonest || !faulty.contains(sender) || exceedsFaultBound(at: index)
+    {
+      let uptime = machines[index].clock.monotonic(at: fabric.now)
+      machines[index].timeouts.add(roundTrip: uptime - status.body.probe.sentAt, to: sender)
+    }
+    guard !machines[sender].isHonest, attackers.judged < Self.judgedLimit,
+      let rule = ruleBroken(by: content, from: sender, at: index)
+    else { return }
+    let detail = "it accepts from \(name(of: sender)) \(rule)"
+    fabric.emit(.reports, index, .lapsed(detail, kind: .forgery))
+  }
+
+  private mutating func ruleBroken(by content: Packet.Content, from sender: Int, at index: Int)
+    -> String?
+  {
+    let verifier = machines[index].host.engine.replica.verifier
+    switch content {
+    case .message(let message):
+      // Most are the replica's own votes.
+      guard
+        !message.isVote || message.signed?.signer != fabric.names[sender]
+          || fabric.events.isMultiple(of: 4)
+      else { return nil }
+      attackers.judged += 1
+      guard (try? verifier.verify(message, from: fabric.names[sender])) != nil else { return nil }
+      let rules = MessageRules(
+        message, from: fabric.names[sender], to: machines[index].host, in: genesis, scheme: scheme)
+      return rules.broken.map { "a \(message.kind?.name ?? "request") against the rule that \($0)" }
+    case .request(let request) where !request.isSigned(chain: genesis.digest, scheme: scheme):
+      return (try? verifier.verify(request)).map { _ in "a request that its client hasn't signed" }
+    case .query(let query) where !query.isSigned(chain: genesis.digest, scheme: scheme):
+      return (try? verifier.verify(query)).map { _ in "a query that its client hasn't signed" }
+    default: return nil
+    }
+  }
+
+  /// A machine that is epochs behind may know only members that have left and misuse their keys.
+  private func exceedsFaultBound(at index: Int) -> Bool {
+    machines[index].host.engine.replica.currentMembers.hasCorrectMember(faulty.map(name(of:)))
+  }
+
+  mutating func checkTimeouts(at index: Int) {
+    guard let fault = machines[index].timeouts.fault(of: machines[index].host.engine.replica) else {
+      return
+    }
+
+    // A report of a failed view waits for the journal.
+    guard machines[index].tasks.isEmpty else {
+      return
+    }
+    fabric.emit(.reports, index, .lapsed(fault, kind: .timeout))
+  }
+}

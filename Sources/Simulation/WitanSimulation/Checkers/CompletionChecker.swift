@@ -1,0 +1,197 @@
+import Witan
+
+/// Completions: a client acts only on the word of enough members of one epoch, whether or not that word is
+/// true. A correct replica answers only from a state that is recent enough.
+///
+/// ```
+/// the client                           needs equal statements of
+/// -----------------------------------  ------------------------------------------------
+/// returns the result of a request      a quorum
+/// returns a read                       a quorum; f + 1 if attested; one with a proof
+/// reports "declined" or "forbidden"    a quorum
+/// reports "superseded"                 f + 1, that the number has run
+/// signs a number again                 f + 1, that the first request has expired
+/// ```
+public struct CompletionChecker: Checker {
+  private struct Word: Hashable {
+    let epoch: Epoch
+    let sequence: SequenceNumber
+    let outcome: Outcome
+  }
+
+  private typealias Support = [(member: ReplicaID, word: Word)]
+
+  private struct Read {
+    let query: Query
+    /// The last block whose results each machine had sent when the read began.
+    let replied: [SequenceNumber]
+    var support: Support = []
+  }
+
+  private struct Client {
+    var request: Request?
+    var support: Support = []
+    var reads: [Read] = []
+    /// The last reply or answer, which any completion must follow from.
+    var last: (word: Word, read: Read?, hasProof: Bool)?
+    /// False for a hostile client, which sends requests without calls.
+    var hasCalled = false
+  }
+
+  public var context: CheckerContext
+  public private(set) var findings = Findings()
+
+  private var clients: [Client]
+  private var replied: [SequenceNumber]
+  /// The latest state from which a correct member of each epoch has answered a fast read, and the epochs' ends.
+  private var answered: [Epoch: SequenceNumber] = [:]
+  private var ends: [Epoch: SequenceNumber] = [:]
+  private var memberships: [Epoch: Membership]
+
+  public init(_ context: CheckerContext) {
+    self.context = context
+    clients = context.clients.map { _ in Client() }
+    replied = context.names.map { _ in 0 }
+    memberships = [context.genesis.firstEpoch: context.genesis.members]
+  }
+
+  public mutating func observe(_ observation: Observation) {
+    let client = observation.node - context.names.count
+    let fault =
+      clients.indices.contains(client)
+      ? observe(observation.event, client: client)
+      : context.isCorrect(observation.node)
+        ? observe(observation.event, machine: observation.node) : nil
+    if let fault { findings.add(.completion, at: observation, detail: fault) }
+  }
+
+  // MARK: Replicas
+
+  private mutating func observe(_ event: Observation.Event, machine: Int) -> String? {
+    switch event {
+    case .report(.enteredEpoch(let epoch, let members)): memberships[epoch] = members
+    case .report(.stable(let proof)) where proof.endsEpoch:
+      ends[proof.epoch] = proof.sequence
+      return fault(atEndOf: proof.epoch)
+    case .unfit(.journalDamaged): replied[machine] = 0
+    case .replied(let reply):
+      if case .result = reply.body.outcome {
+        replied[machine] = max(replied[machine], reply.statement.sequence)
+      }
+    case .answered(let answer):
+      guard case .result = answer.body.outcome,
+        let client = context.clients.firstIndex(of: answer.body.client),
+        let read = clients[client].reads.last(where: { $0.query.number == answer.body.number })
+      else { break }
+      let least =
+        switch read.query.mode {
+        case .fast: min(read.replied[machine], replied[machine])
+        case .certified(let since), .attested(let since): since
+        }
+      if answer.statement.sequence < least {
+        return "answers from block \(answer.statement.sequence), although the read needs \(least)"
+      }
+      guard read.query.mode == .fast else { break }
+      let epoch = answer.statement.epoch
+      answered[epoch] = max(answered[epoch] ?? 0, answer.statement.sequence)
+      return fault(atEndOf: epoch)
+    default: break
+    }
+    return nil
+  }
+
+  /// The next members may have written since, without any of the former ones.
+  private func fault(atEndOf epoch: Epoch) -> String? {
+    guard let end = ends[epoch], answered[epoch] ?? 0 >= end else { return nil }
+    return "a member of epoch \(epoch) has called its last state the latest one"
+  }
+
+  // MARK: Clients
+
+  private mutating func observe(_ event: Observation.Event, client: Int) -> String? {
+    switch event {
+    case .called: clients[client].hasCalled = true
+    case .clientRestarted: clients[client] = Client()
+    case .asked(let request) where request.number > 0 && request != clients[client].request:
+      defer {
+        clients[client].request = request
+        clients[client].support = []
+      }
+      return fault(inSigning: request, after: clients[client])
+    case .queried(let query)
+    where !clients[client].reads.contains { $0.query.number == query.number }:
+      if clients[client].reads.count == 256 { clients[client].reads.removeFirst(64) }
+      clients[client].reads.append(Read(query: query, replied: replied))
+    case .gotReply(let reply, let sender):
+      let word = Word(
+        epoch: reply.statement.epoch, sequence: reply.statement.sequence,
+        outcome: reply.body.outcome)
+      clients[client].last = (word, nil, false)
+      guard reply.body.request == clients[client].request?.digest else { break }
+      let member = author(reply.signer, sender)
+      clients[client].support.append((member, word))
+    case .gotAnswer(let answer, let sender):
+      let word = Word(
+        epoch: answer.statement.epoch, sequence: answer.statement.sequence,
+        outcome: answer.body.outcome)
+      let index = clients[client].reads.lastIndex { $0.query.number == answer.body.number }
+      let member = author(answer.signer, sender)
+      if let index { clients[client].reads[index].support.append((member, word)) }
+      let read = index.map { clients[client].reads[$0] }
+      clients[client].last = (word, read, answer.body.certification != nil)
+    case .finished(let finished): return fault(in: finished.result, of: clients[client])
+    default: break
+    }
+    return nil
+  }
+
+  /// A faulty machine can speak for any faulty member, and for no other.
+  private func author(_ signer: ReplicaID, _ sender: Int) -> ReplicaID {
+    context.isFaulty(signer) ? signer : context.names[sender]
+  }
+
+  private func fault(inSigning request: Request, after client: Client) -> String? {
+    guard client.hasCalled, let earlier = client.request, request.number <= earlier.number else {
+      return nil
+    }
+    let hasExpired = isSaid(to: client, byQuorum: false) {
+      $0.outcome == .refused(.expired) && $0.sequence >= earlier.expiry
+    }
+    return hasExpired && request.number == earlier.number
+      && request.operations == earlier.operations
+      ? nil : "signs the number \(request.number) after \(earlier.number), which may have run"
+  }
+
+  private func fault(in result: Result<CallOutcome, ClientFailure>, of client: Client) -> String? {
+    let isSupported: Bool
+    switch (result, client.last?.read?.query) {
+    case (.success, let query?) where query.content == Governance.question:
+      isSupported = isSaid(to: client, byQuorum: true) { $0.outcome == client.last?.word.outcome }
+    case (.success(let outcome), let query):
+      let isProved = client.last?.hasProof == true && query?.mode != .fast
+      isSupported =
+        isProved
+        || isSaid(to: client, byQuorum: query?.mode ?? .fast == .fast) {
+          $0 == client.last?.word && $0.sequence == outcome.block
+        }
+    case (.failure(.superseded), _):
+      isSupported = isSaid(to: client, byQuorum: false) { $0.outcome == .refused(.stale) }
+    case (.failure(.declined), _):
+      isSupported = isSaid(to: client, byQuorum: true) { $0.outcome == .refused(.declined) }
+    case (.failure(.notSent(.forbidden)), _):
+      isSupported = isSaid(to: client, byQuorum: true) { $0.outcome == .refused(.forbidden) }
+    case (.failure, _): isSupported = true
+    }
+    return isSupported ? nil : "ends a call on the word of too few members of one epoch"
+  }
+
+  private func isSaid(to client: Client, byQuorum: Bool, _ matches: (Word) -> Bool) -> Bool {
+    guard let last = client.last else { return false }
+    // A client may hear of an epoch before a correct replica reports it.
+    guard let members = memberships[last.word.epoch] else { return true }
+    let names = (last.read?.support ?? client.support).filter {
+      $0.word.epoch == last.word.epoch && matches($0.word)
+    }.map(\.member)
+    return byQuorum ? members.hasQuorum(names) : members.hasCorrectMember(names)
+  }
+}

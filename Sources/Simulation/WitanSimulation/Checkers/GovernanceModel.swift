@@ -1,0 +1,117 @@
+import Witan
+
+/// Counts approvals and reports of readiness by itself, and compares each state's `Governance` with the count.
+///
+/// - A change is adopted exactly when most present administrators, or a quorum of members, approve it.
+/// - It takes effect only at a planned end, which is a window ahead and never moves.
+/// - By then each new member and a quorum of the next members are ready for this very change.
+/// - Parameters stay valid, and those on which data depends never fall.
+struct GovernanceModel: Sendable {
+  /// The last state, with the changes that were adopted since.
+  private var expected: Governance?
+  private var approvals: [(key: PublicKey, change: NetworkChange, time: Timestamp)] = []
+  private var ready: Set<PublicKey> = []
+  private var permitted: Set<PublicKey>
+
+  init(_ genesis: Genesis) {
+    permitted = Set(genesis.clients ?? [])
+  }
+
+  func permits(_ key: PublicKey, directive isDirective: Bool = false) -> Bool {
+    guard let expected, expected.isRestricted || isDirective else { return true }
+    let isInOffice =
+      expected.administrators.contains(key)
+      || (expected.members.members + expected.nextMembers).contains { $0.key == key }
+    return isInOffice || !isDirective && permitted.contains(key)
+  }
+
+  // MARK: Directives
+
+  mutating func follow(_ request: Request, at time: Timestamp) {
+    let bytes = Array(request.operations[0].dropFirst(Directive.prefix.count))
+    switch try? CBOR.decodeStrictly(Directive.self, from: bytes) {
+    case .ready(let digest):
+      if digest == expected?.pending?.encodedDigest { ready.insert(request.client) }
+    case .approve(.permit(let keys)) where permitted.isSuperset(of: keys),
+      .approve(.revoke(let keys)) where permitted.isDisjoint(with: keys):
+      break
+    case .approve(let change): approve(change, by: request.client, at: time)
+    case nil: break
+    }
+  }
+
+  private mutating func approve(_ change: NetworkChange, by key: PublicKey, at now: Timestamp) {
+    guard let present = expected else { return }
+    let voters = present.members.members.filter { $0.power > 0 }
+    let authorised = present.administrators + voters.map(\.key)
+    guard authorised.contains(key) else { return }
+    if change == .cancel { approvals.removeAll { $0.key == key } }
+    guard let changed = present.applying(change) else { return }
+    // A key has its four latest approvals, for a week.
+    approvals.removeAll {
+      $0.key == key && $0.change == change || !authorised.contains($0.key)
+        || now - $0.time > Duration.days(7)
+    }
+    approvals.append((key, change, now))
+    if approvals.count(where: { $0.key == key }) > 4,
+      let oldest = approvals.firstIndex(where: { $0.key == key })
+    {
+      approvals.remove(at: oldest)
+    }
+    let keys = approvals.filter { $0.change == change }.map(\.key)
+    guard
+      2 * present.administrators.count(where: keys.contains) > present.administrators.count
+        || present.members.hasQuorum(voters.filter { keys.contains($0.key) }.map(\.id))
+    else { return }
+    approvals.removeAll { $0.change == change }
+    if changed.pending != present.pending { ready = [] }
+    if case .permit(let keys) = change { permitted.formUnion(keys) }
+    if case .revoke(let keys) = change { permitted.subtract(keys) }
+    expected = changed
+  }
+
+  // MARK: States
+
+  /// Takes the state after a block, and returns the rule that it breaks.
+  mutating func compare(with actual: Governance, after block: SequenceNumber) -> String? {
+    guard let before = exchange(&expected, with: actual) else { return nil }
+    let length = before.parameters.epochLength
+    let mayEnd = block == before.plannedEnd || length > 0 && block.rawValue.isMultiple(of: length)
+    if actual.approvers != approvals.map(\.key) || actual.administrators != before.administrators
+      || actual.isRestricted != before.isRestricted || actual.pending != before.pending && !mayEnd
+    {
+      return "the open approvals or the adopted changes aren't those that the directives lead to"
+    }
+    if !mayEnd, actual.members != before.members || actual.parameters != before.parameters {
+      return "members or parameters change within an epoch"
+    }
+    if actual.plannedEnd != before.plannedEnd,
+      before.plannedEnd > 0 && !mayEnd
+        || actual.plannedEnd > 0
+          && actual.plannedEnd.distance(after: block) < actual.parameters.window
+    {
+      return "the planned end moves from \(before.plannedEnd) to \(actual.plannedEnd)"
+    }
+    if let next = actual.pending?.parameters,
+      next.fault != nil || next.revision < actual.parameters.revision
+        || next.sessionHorizon < actual.parameters.sessionHorizon
+    {
+      return "a change to invalid or lower parameters is adopted"
+    }
+    guard let pending = before.pending,
+      actual.pending == nil || actual.parameters != before.parameters
+    else { return nil }
+    defer { ready = [] }
+    let next = before.nextMembers
+    let prepared = next.filter { ready.contains($0.key) }.map(\.id)
+    let isReady =
+      (try? Membership(next))?.hasQuorum(prepared) == true
+      && next.allSatisfy { before.members.power(of: [$0.id]) > 0 || prepared.contains($0.id) }
+    guard actual.parameters == pending.parameters,
+      pending.members ?? actual.members.members == actual.members.members || length > 0
+    else {
+      return "another change than the adopted one takes effect"
+    }
+    return isReady ? nil : "a change takes effect before the next members are ready"
+  }
+}

@@ -1,0 +1,56 @@
+import Witan
+
+/// The limits of a machine's time-outs, from the delays that the simulator has caused since the machine started.
+/// Faulty members add nothing to them. The checks of progress may therefore count in these time-outs.
+struct TimeoutRules: Sendable {
+  /// The longest round trip to a correct peer, and the longest write or check.
+  private var longestRoundTrip: Micros = 0
+  private var longestTask: Micros = 0
+  /// The latest round trips to each correct peer.
+  private var recent: [Int: [Micros]] = [:]
+  private var taskStarts: [UInt32: Micros] = [:]
+  /// The number of views that the machine has left before their turns ended.
+  var suspicions: UInt64 = 0
+
+  mutating func add(roundTrip: Micros, to peer: Int) {
+    longestRoundTrip = max(longestRoundTrip, roundTrip)
+    recent[peer] = recent[peer, default: []].suffix(7) + [roundTrip]
+  }
+
+  mutating func begin(task: UInt32, at uptime: Micros) { taskStarts[task] = uptime }
+
+  mutating func end(task: UInt32, at uptime: Micros) {
+    longestTask = max(longestTask, uptime - (taskStarts.removeValue(forKey: task) ?? uptime))
+  }
+
+  /// The rule that a replica breaks, or nil.
+  func fault(of replica: borrowing Replica) -> String? {
+    if replica.backoff > suspicions {
+      return "its time-out has doubled \(replica.backoff) times in \(suspicions) failed views"
+    }
+    if replica.turn > max(Micros(replica.parameters.viewTimeout) * 4, replica.viewTimeout * 2) {
+      return "its turns last \(replica.turn)"
+    }
+    return allows(replica, roundTrip: longestRoundTrip)
+      ? nil
+      : "its time-out is \(replica.viewTimeout), although no round trip took more than \(longestRoundTrip)"
+  }
+
+  /// Whether the time-out no longer reflects delays that have ended.
+  func hasRecovered(_ replica: borrowing Replica) -> Bool {
+    // any order: only the maximum counts
+    allows(replica, roundTrip: recent.values.joined().max() ?? 0)
+  }
+
+  /// Eight round trips, each with a write and a check: see `Documentation/Reference/Time.md`.
+  private func allows(_ replica: borrowing Replica, roundTrip: Micros) -> Bool {
+    let factor = UInt64(1) << min(replica.backoff, 40)
+    let measured =
+      Micros(replica.parameters.minimumViewTimeout)
+      + (roundTrip + longestTask * 2 + .milliseconds(1)) * 8
+    let initial = min(
+      Micros(replica.parameters.viewTimeout) * factor, Micros(replica.parameters.maximumViewTimeout)
+    )
+    return replica.viewTimeout <= measured * factor || replica.viewTimeout == initial
+  }
+}

@@ -1,0 +1,186 @@
+import Witan
+import WitanDraw
+
+/// Sends whatever can be built from what it has heard and the keys that it owns.
+///
+/// ```
+///   a message, reply, answer or call ─▶ WirePart ─▶ Edit ─▶ Forger ─▶ a lie
+///                                          └─▶ Hearsay ─┘   digests, signatures
+/// ```
+///
+/// It knows no kind of message, so it attacks a new field as soon as the field is encoded. It tells three forms
+/// of lie: single ones just before the truth, a habit that replaces each message of a kind, and
+/// unprompted ones.
+struct Liar: Adversary {
+  static let name = "liar"
+
+  private let kinds: MessageKinds
+  private var hearsay = Hearsay()
+  /// The number of messages that the replica has sent, by their `Sort`.
+  private var sent: [Sort: Int] = [:]
+  /// The epoch in which each peer last signed.
+  private var epochs: [ReplicaID: Epoch] = [:]
+  private var character: UInt64 = 0
+  /// The kinds whose last message had a habit. Other lies about them would give the truth away.
+  private var habitual: Set<StatementKind?> = []
+  private var unprompted = 0
+
+  /// Lies are slow to simulate. A run gets this many habitual ones of each kind, and as many unprompted ones.
+  private static let limit = 120
+
+  init(about kinds: MessageKinds = .all) { self.kinds = kinds }
+
+  // MARK: Lies about its own messages
+
+  mutating func send(_ message: Message, to audience: Audience, _ context: inout AdversaryContext) {
+    let (habit, attempts) = plan(for: message, of: message.kind, &context)
+    let isBehind =
+      kinds.contains(message.kind)
+      && epoch(of: audience).map { $0 < message.signed?.statement.epoch ?? 0 } == true
+    guard habit != nil || attempts > 0 || isBehind else {
+      return context.pass(message, to: audience)
+    }
+    let outline = WirePart(message)
+    // Most edits give nothing that a verifier accepts.
+    if let habit,
+      (0..<6).contains(where: { tell(outline, by: habit &+ $0, to: audience, &context) })
+    {
+      return
+    }
+    for _ in 0..<attempts {
+      let receiver = context.draw.pick(context.others.filter(audience.includes)).map(Audience.one)
+      tell(outline, to: context.draw.chance(0.7) ? receiver ?? audience : audience, &context)
+    }
+    // The receiver may not be able to verify the truth otherwise.
+    if isBehind,
+      let same: Message = completed(
+        outline, from: outline, for: epoch(of: audience), Draw(seed: context.draw.next()), context)
+    {
+      context.pass(same, to: audience)
+    }
+    context.pass(message, to: audience)
+  }
+
+  mutating func replaceReply(_ reply: Reply, _ context: inout AdversaryContext) -> Reply? {
+    replace(reply, of: .reply, Packet.Content.reply, &context)
+  }
+
+  mutating func replaceAnswer(_ answer: Answer, _ context: inout AdversaryContext) -> Answer? {
+    replace(answer, of: .answer, Packet.Content.answer, &context)
+  }
+
+  private mutating func replace<Value: Canonical>(
+    _ value: Value, of kind: StatementKind, _ packet: (Value) -> Packet.Content,
+    _ context: inout AdversaryContext
+  ) -> Value {
+    let (habit, attempts) = plan(for: value, of: kind, &context)
+    // A quorum of former members can deceive a client that knows no later epoch.
+    guard habit != nil || attempts > 0, context.term == nil else { return value }
+    let outline = WirePart(value)
+    for _ in 0..<attempts {
+      if let early: Value = lie(from: outline, &context) {
+        context.earlyResponses.append(packet(early))
+      }
+    }
+    return habit.flatMap { lie(from: outline, by: $0, &context) } ?? value
+  }
+
+  /// The habit for a message of the replica, and the number of single lies. Rare sorts get most.
+  private mutating func plan(
+    for message: some Canonical, of kind: StatementKind?, _ context: inout AdversaryContext
+  ) -> (habit: UInt64?, attempts: Int) {
+    let sort = hearsay.add(message, of: kind, &context.draw)
+    guard kinds.contains(kind) else { return (nil, 0) }
+    sent[sort, default: 0] += 1
+    let count = sent[sort, default: 1]
+    var habits = Draw(seed: character).split("kind", UInt64(kind?.rawValue ?? 0)).split(
+      "age", UInt64(count / 16))
+    let habit = count < Self.limit && habits.chance(sort.size > 2 ? 0.5 : 0.3) ? habits.next() : nil
+    if habit == nil { habitual.remove(kind) } else { habitual.insert(kind) }
+    // Long messages have more fields.
+    return (
+      habit,
+      count <= 6 ? 4 * min(sort.size, 6) : context.draw.chance(min(1, 16 / Double(count))) ? 2 : 0
+    )
+  }
+
+  // MARK: Unprompted lies
+
+  mutating func begin(_ context: inout AdversaryContext) {
+    character = context.draw.next()
+    context.wake(after: .milliseconds(context.draw.integer(in: 1...100)))
+  }
+
+  mutating func receives(_ message: Message, _ context: inout AdversaryContext) -> Bool {
+    hearsay.add(message, of: message.kind, &context.draw)
+    if let signed = message.signed { epochs[signed.signer] = signed.statement.epoch }
+    return true
+  }
+
+  mutating func wake(_ context: inout AdversaryContext) {
+    unprompted += 1
+    if unprompted < Self.limit {
+      context.wake(after: .milliseconds(context.draw.integer(in: 1...100)))
+    }
+    guard let kind = context.draw.pick(kinds.members.filter { !habitual.contains($0) }) else {
+      return
+    }
+    let audience = context.draw.chance(0.5) ? .all : Audience(context.draw.pick(context.others))
+    if let message = hearsay.sample(of: kind, &context.draw) as? Message ?? context.invented(kind) {
+      let outline = WirePart(message)
+      for _ in 0..<4 where tell(outline, to: audience, &context) { break }
+    }
+    guard kinds.contains(nil), context.draw.chance(0.25),
+      let call = context.draw.pick(context.coalition.calls)
+    else { return }
+    switch context.draw.chance(0.25) ? call : lie(from: WirePart(call), &context) {
+    case .request(let request): context.ask(request, of: audience)
+    case .query(let query): context.ask(query, of: audience)
+    case nil: break
+    }
+  }
+
+  // MARK: Making a lie
+
+  private func epoch(of audience: Audience) -> Epoch? {
+    if case .one(let receiver) = audience { epochs[receiver] } else { nil }
+  }
+
+  /// Returns whether a lie was sent. It sends few of those that its own verifier refuses, or peers would stop listening.
+  @discardableResult
+  private func tell(
+    _ outline: WirePart, by habit: UInt64? = nil, to audience: Audience,
+    _ context: inout AdversaryContext
+  ) -> Bool {
+
+    guard let message: Message = lie(from: outline, by: habit, for: epoch(of: audience), &context),
+      (try? context.verifier.verify(message, from: context.id)) != nil
+        || habit == nil && context.draw.chance(0.05)
+    else { return false }
+    context.pass(message, to: audience)
+    return true
+  }
+
+  /// Nil if the result can't be decoded.
+  private func lie<Value: Canonical>(
+    from outline: WirePart, by habit: UInt64? = nil, for epoch: Epoch? = nil,
+    _ context: inout AdversaryContext
+  ) -> Value? {
+    var edited = outline
+    var draw = Draw(seed: habit ?? context.draw.next())
+    // A part that is missing once is soon supplied by another message, so half of the habits withhold one.
+    if habit == nil || draw.chance(0.5) || !Edit(seed: draw.next()).withhold(from: &edited) {
+      repeat { Edit(seed: draw.next()).apply(to: &edited, from: hearsay) } while draw.chance(0.2)
+    }
+    return completed(edited, from: outline, for: draw.chance(0.9) ? epoch : nil, draw, context)
+  }
+
+  private func completed<Value: Canonical>(
+    _ edited: consuming WirePart, from outline: WirePart, for epoch: Epoch?, _ draw: Draw,
+    _ context: AdversaryContext
+  ) -> Value? {
+    var forger = Forger(context: context, receiversEpoch: epoch, draw: draw)
+    forger.complete(&edited, from: outline)
+    return try? Value(decoding: edited.encoded)
+  }
+}

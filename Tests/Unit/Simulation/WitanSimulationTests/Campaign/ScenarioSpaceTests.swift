@@ -1,0 +1,38 @@
+import Testing
+import Witan
+import WitanTesting
+import WitanText
+
+struct ScenarioSpaceTests {
+  @Test(arguments: Profile.allCases.filter { !$0.exceedsFaultBound }, [0, 3])
+  func `each scenario meets the constraints`(_ profile: Profile, faulty: Int) throws {
+    let space = try ScenarioSpace(profile, replicas: 10, faulty: faulty, loss: 0.05...0.2)
+    for scenario in (1...40).map({ space.scenario(seed: $0) }) {
+      #expect(scenario.replicas == 10 && (0.05...0.2).contains(scenario.quality.loss))
+      #expect(
+        Set(scenario.adversaries.flatMap(\.machines)).count == faulty && scenario.isWithinFaultBound
+      )
+      #expect(try Scenario(parsing: scenario.description, in: Catalogue()) == scenario)
+    }
+  }
+
+  @Test func `impossible constraints are refused`() {
+    let error = #expect(throws: Diagnostic.self) { try ScenarioSpace(replicas: 10, faulty: 4) }
+    #expect(error?.description.contains("10 replicas can't tolerate 4 faulty ones") == true)
+    #expect(throws: Diagnostic.self) { try ScenarioSpace(replicas: 3) }
+    #expect(throws: Diagnostic.self) { try ScenarioSpace(faulty: -1) }
+    #expect(throws: Diagnostic.self) { try ScenarioSpace(loss: 0...1) }
+    #expect(throws: Diagnostic.self) { try ScenarioSpace(.forks, replicas: 4) }
+  }
+
+  @Test func `a failing property reports a shrunk scenario`() {
+    let text = "blocks 2\nduplicate 0.1\nadversary twins on 0,1"
+    let report = examine { draw in
+      try draw.trial(of: Generator { _ in try Scenario(parsing: text, in: Catalogue()) })
+    }
+    let shrunk = "\(report)".split(separator: "shrunk scenario, for").dropFirst().first
+    #expect(
+      shrunk?.contains("adversary twins") == true && shrunk?.contains("duplicate") == false,
+      "\(report)")
+  }
+}

@@ -1,0 +1,99 @@
+import Testing
+import WitanCrypto
+import WitanDraw
+
+@testable import Witan
+@testable import WitanSimulation
+
+/// Progress is demanded unless there is a reason, and stalls are explained.
+struct StallTests {
+  private func run(_ replicas: Int, seed: UInt64, load: Run.Load = Run.Load()) throws -> Run {
+    var configuration = Cluster.Configuration(replicas: replicas, seed: seed)
+    configuration.clients = 2
+    return try Run(configuration, blocks: .max, load: load)
+  }
+
+  @Test func `an unexplained stall is a violation with a diagnosis`() throws {
+    var run = try run(4, seed: 3)
+    run.run(until: .seconds(1))
+    let settlement = run.settle(.frozen, within: 1)
+    #expect(!settlement.isSettled)
+    #expect(settlement.noProgressReason == nil)
+    let stall = try #require(run.violations.first)
+    #expect(stall.kind == .liveness)
+    #expect(stall.detail.contains("wait"), "\(stall.detail)")
+    #expect(run.isSafe, "being slow isn't being wrong")
+  }
+
+  @Test func `the diagnosis names replicas that are behind, and what they lack`() throws {
+    var run = try run(4, seed: 4)
+    run.cluster.partition([[0, 1, 2], [3]])
+    run.run(until: .seconds(2))
+    let words = run.diagnosis.description
+    #expect(words.contains("R3 is cut off from r0, r1 and r2."), "\(words)")
+    #expect(words.contains("R3 has executed 0 of \(run.cluster.replicas[0].executed)"), "\(words)")
+    #expect(words.contains("lacks block 1"), "\(words)")
+    #expect(run.settle(.healed).isSettled)
+  }
+
+  @Test func `a link that loses all messages counts as cut`() throws {
+    var run = try run(4, seed: 5)
+    run.cluster.set(LinkQuality(loss: 1), from: [2, 3], to: [0, 1])
+    #expect(run.noProgressReason == .noQuorum(connected: 2, needed: 3))
+  }
+
+  @Test func `progress is demanded if any quorum is connected`() throws {
+    var run = try run(6, seed: 6)
+    // The other replicas reach two of the quorum each, and look like a group of the same size.
+    run.cluster.cut(from: [0], to: [1, 4, 5])
+    run.cluster.cut(from: [1], to: [2, 3])
+    #expect(run.noProgressReason == nil)
+    #expect(run.diagnosis.description.contains("R0 and r1 are cut off from r2, r3, r4 and r5."))
+    run.cluster.cut(from: [2], to: [5])
+    #expect(run.noProgressReason == .noQuorum(connected: 3, needed: 4))
+  }
+
+  @Test func `the search finds a connected quorum whenever there is one`() {
+    for seed in UInt64(0)..<100 {
+      var draw = Draw(seed: seed)
+      let nodes = 0..<draw.integer(in: 1...6)
+      let powers = nodes.map { _ in VotingPower(draw.integer(in: 1...3)) }
+      var heard = nodes.map { NodeSet([$0]) }
+      for one in nodes {
+        for other in 0..<one where draw.chance(0.7) {
+          heard[one].insert(other)
+          heard[other].insert(one)
+        }
+      }
+      func isGroup(_ some: [Int]) -> Bool {
+        some.allSatisfy { one in some.allSatisfy(heard[one].contains) }
+      }
+      func power(of some: [Int]) -> VotingPower { some.reduce(0) { $0 + powers[$1] } }
+      let groups = (0..<1 << nodes.count).map { bits in nodes.filter { bits >> $0 & 1 == 1 } }
+      let most = groups.filter(isGroup).map(power).max() ?? 0
+      let circles = nodes.map {
+        QuorumSearch.Circle(nodes: [$0], power: powers[$0], heard: heard[$0])
+      }
+      var search = QuorumSearch(threshold: most)
+      let found = search.quorum(of: circles)?.flatMap(\.nodes) ?? []
+      #expect(isGroup(found) && power(of: found) == most)
+      search = QuorumSearch(threshold: most + 1)
+      #expect(search.quorum(of: circles) == nil)
+    }
+  }
+
+  @Test func `the progress bound follows from the configuration`() throws {
+    var configuration = Cluster.Configuration(replicas: 4, seed: 1)
+    let plain = ProgressBound(for: try Cluster(configuration))
+    #expect(plain.repetitions == 1)
+    configuration.conditions.quality.loss = 0.2
+    let lossy = ProgressBound(for: try Cluster(configuration))
+    #expect(lossy.repetitions == 9)
+    #expect(lossy.total > plain.total)
+    configuration.conditions.quality.loss = 0
+    configuration.parameters.maximumViewTimeout = .seconds(10)
+    let brisk = ProgressBound(for: try Cluster(configuration))
+    #expect(brisk.total < plain.total)
+    #expect(brisk.parts.allSatisfy { $0.span > 0 })
+  }
+}
