@@ -24,7 +24,7 @@ struct Notebook: ReplicatedApplication {
 }
 
 struct Database {
-  func save(_ event: Bank.Event, _ time: Micros, cursor: EventCursor) throws {}
+  func save(_ event: Bank.Event?, _ time: Timestamp, cursor: EventCursor) throws {}
 }
 
 struct RingBuffer {

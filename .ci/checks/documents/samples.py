@@ -18,7 +18,7 @@ GIVEN = {
     "paid": "Executed<Bank.Reply>", "query": "Bank.Query", "stored": "EventCursor?", "cursor": "EventCursor", "database": "Database",
     "operation": "[UInt8]", "paths": "[String]", "hooks": "ServiceHooks<Shop>", "ledgerGenesis": "LedgerGenesis",
     "request": "Request", "header": "BlockHeader", "headers": "[BlockHeader]", "certificate": "CommitCertificate", "manifest": "Manifest",
-    "receipt": "Receipt", "verifier": "Verifier", "archives": "[[Journal.Record]]", "now": "Micros", "instant": "Micros", "value": "[UInt8]",
+    "receipt": "Receipt", "verifier": "Verifier", "archives": "[[Journal.Record]]", "now": "Timestamp", "instant": "Micros", "value": "[UInt8]",
     "low": "Term", "high": "Term", "draw": "Draw", "quorum": "(Int) -> Int", "messages": "[Int]",
     "scenario": "Scenario", "cluster": "Cluster", "run": "Run", "log": "EventLog", "events": "[WitanEvents.Event]",
     "run@EventWriter": "RollupRun", "key@StateMap": "[UInt8]", "key@Ledger": "PublicKey",
@@ -64,9 +64,18 @@ for number, (place, path, code) in enumerate(found):
         imports = "".join(f"import {module}\n" for module in MODULES)
         (folder / f"{Path(path).stem}-{number}.swift").write_text(f"// {path}\n{imports}{wrapped(place, code)}")
 maps = [*Path("Sources").rglob("module.modulemap"), *Path(".build/debug").glob("*.build/module.modulemap")]
+modules = ["-I", ".build/debug/Modules", *[word for file in maps for word in ["-Xcc", f"-fmodule-map-file={file}"]]]
+
+# The guides promise that a misspelled policy or setting doesn't compile. The first case is the control.
+application = "import WitanProofs\n" + Path("Sources/Engine/WitanProofs/Claims/ClaimLog.swift").read_text()
+for right, wrong in [("", ""), ("claims(for", "claims(of"), ("let settings", "let setting"), ("sharesRequests:", "shareRequests:")]:
+    status = subprocess.run(["swiftc", "-typecheck", *modules, "-"], input=application.replace(right, wrong), text=True, capture_output=True)
+    if (status.returncode == 0) != (right == wrong):
+        sys.exit(status.stderr or f"samples: an application with `{wrong}` compiles")
+
 done = subprocess.run([
     "swiftc", "-emit-sil", "-o", os.devnull, "-wmo", "-swift-version", "6", "-suppress-warnings", "-module-name", "Samples",
-    "-I", ".build/debug/Modules", *[word for file in maps for word in ["-Xcc", f"-fmodule-map-file={file}"]],
+    *modules,
     ".ci/checks/documents/Given.swift", "Tests/Examples/Guides/Bank.swift", "Tests/Examples/Guides/Guestbook.swift", *sorted(folder.iterdir())])
 if done.returncode or len(found) < 50:
     sys.exit("samples: correct the sample, or add what it takes for granted to .ci/checks/documents")

@@ -42,7 +42,7 @@ func fail(_ text: String) -> Never {
   case "balance": print(try await client.read(Bank.balances[key()]) ?? 0)
   case "watch":
     for try await emitted in client.events(after: next(or: .start)) {
-      print(emitted.cursor, emitted.event?.cause, emitted.event.amount)
+      if let event = emitted.event { print(emitted.cursor, event.cause, event.amount) }
       fflush(nil)
     }
   default: fail(usage)

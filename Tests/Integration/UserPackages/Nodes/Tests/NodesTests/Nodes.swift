@@ -21,11 +21,11 @@ struct Guestbook: ReplicatedApplication {
 struct Welcome: NodeAgent {
   var isDue = false
 
-  mutating func observe(_ activity: NodeActivity, on host: inout Witan.Host, at now: Micros) {
+  mutating func observe(_ activity: NodeActivity, on host: inout Witan.Host, at now: Timestamp) {
     if case .executed(let execution) = activity, execution.sequence == 1 { isDue = true }
   }
 
-  mutating func nextRequest(on host: Witan.Host, at now: Micros) -> [[UInt8]] {
+  mutating func nextRequest(on host: Witan.Host, at now: Timestamp) -> [[UInt8]] {
     exchange(&isDue, with: false) ? (try? [CBOR.encode(Array("!".utf8))]) ?? [] : []
   }
 }
