@@ -13,6 +13,28 @@ private func sign(_ kind: Statements, _ subject: Formula) -> Action.Update {
   set(kind[.memory](n, v, subject))
 }
 
+/// Raises a height to at least this one.
+private func raise(_ target: Formula, to h: Formula, if condition: Formula = always)
+  -> Action.Update
+{
+  set(target, to: h, if: condition && target < h)
+}
+
+/// The member forgets what belongs to its view, and enters view `v`.
+private func enterView(openedBy o: Formula) -> [Action.Update] {
+  [
+    set(view(n), to: v), clear(isChangingView(n)), set(openedBy(n), to: o), clear(accepted(n, H)),
+    clear(isPreparing(n)), clear(isAbstaining(n)),
+  ]
+}
+
+/// The member moves its window to block `b`.
+private let moveWindow =
+  [set(stable(n), to: b), clear(isAnchored(n, V, A), if: height(A) <= height(b))]
+  + [lockedView(n, H), lockedBlock(n, H), hasAttested(n, H)].map {
+    clear($0, if: H <= height(b))
+  }
+
 private func signersSent(_ kind: Statements, _ subject: Formula) -> Formula {
   all(m, isSigner(m) && isCorrect(m) ==> kind[.network](m, v, subject))
 }
@@ -40,8 +62,7 @@ extension Action {
       "once": accepted(n, height(b)) === genesis || accepted(n, height(b)) === b,
       "after-new-view": height(tip(openedBy(n))) < height(b),
       "above-checkpoint": isAboveStable,
-      "below-watermark": epoch(view(n)) === epochAfter(stable(n))
-        && height(b) <= watermark(stable(n)),
+      "below-watermark": height(b) <= watermark(stable(n)),
     ], then: [set(accepted(n, height(b)), to: b)])
 
   package static let begin = Action("begin", n, then: [set(isPreparing(n))])
@@ -92,34 +113,54 @@ extension Action {
     "execute", b,
     if: ["decided": isFinal(b), "in-order": hasState(parent(b))], then: [set(isExecuted(b))])
 
-  // MARK: Checkpoints (§4.3)
+  package static let apply = Action(
+    "apply", n, b,
+    if: ["executed": isExecuted(b), "below-watermark": height(b) <= watermark(stable(n))],
+    then: [set(applied(n), to: b), raise(reached(n), to: height(b))])
+
+  // MARK: Checkpoints (§4.3), state transfer (§5.3) and epochs
 
   package static let attest = Action(
     "attest", n, v, s,
     if: [
       "not-rejoining": !isRejoining(n), "executed": isExecuted(lastBlock(s)),
+      "own-state": height(lastBlock(s)) <= reached(n),
       "in-epoch": epoch(v) === epoch(decidedIn(lastBlock(s))),
       "above-checkpoint": height(stable(n)) < height(lastBlock(s)),
-      "once": !hasAttested(n, v, height(lastBlock(s))),
-    ], then: [sign(.checkpoint, s), set(hasAttested(n, v, height(lastBlock(s))))])
+      "once": !hasAttested(n, height(lastBlock(s))),
+    ], then: [sign(.checkpoint, s), set(hasAttested(n, height(lastBlock(s))))])
 
   package static let certify = Action(
     "certify", v, s,
     if: ["quorum": hasQuorum, "signed": signersSent(.checkpoint, s)],
     then: [
-      set(isCertified(lastBlock(s))),
+      set(isAttested(v, s)), set(isCertified(lastBlock(s))),
       set(lastCertified(), to: lastBlock(s), if: height(lastCertified()) < height(lastBlock(s))),
     ])
 
-  package static let forget = Action(
-    "forget", n, b,
-    if: ["certified": isCertified(b), "forwards": isAboveStable],
-    then: [set(stable(n), to: b), clear(isAnchored(n, V, A), if: height(A) <= height(b))]
-      + [accepted(n, H), lockedView(n, H), lockedBlock(n, H), hasAttested(n, V, H)].map {
-        clear($0, if: H <= height(b))
-      })
+  /// A later checkpoint becomes stable, and the member stays in its epoch.
+  package static let adopt = Action(
+    "adopt", n, b,
+    if: [
+      "certified": isCertified(b), "forwards": isAboveStable,
+      "with-members": epochAfter(b) === epoch(view(n)),
+    ], then: moveWindow + [clear(accepted(n, H), if: H <= height(b))])
 
-  // MARK: View changes (§4.4) and epochs
+  /// The checkpoint names a later epoch. Its first view needs no new-view.
+  package static let adoptEpoch = Action(
+    "adopt-epoch", n, b, v,
+    if: [
+      "certified": isCertified(b), "forwards": isAboveStable && epoch(view(n)) < epoch(v),
+      "with-members": v === firstView(epochAfter(b)) && epoch(v) === epochAfter(b),
+    ], then: moveWindow + enterView(openedBy: Formula(.number(0, .newView))))
+
+  /// The member replaces its state by a transferred one, or by the one on its disk.
+  package static let install = Action(
+    "install", n, b,
+    if: ["certified": isCheckpoint(b), "adopted": height(b) <= height(stable(n))],
+    then: [set(applied(n), to: b)])
+
+  // MARK: View changes (§4.4)
 
   package static let leave = Action(
     "leave", n, v, r,
@@ -159,22 +200,60 @@ extension Action {
       "to-the-end": all(m, !competes(at: height(tip(o)).next)),
     ], then: [set(isSound(v, o))])
 
-  /// The first view of an epoch needs no new-view, but a stable checkpoint that names the epoch.
   package static let enter = Action(
     "enter", n, v, o,
     if: [
       "forwards": view(n) < v || view(n) === v && isChangingView(n),
-      "in-epoch": epoch(v) === epochAfter(stable(n)), "opened": opens(o, v),
-    ],
-    then: [
-      set(view(n), to: v), clear(isChangingView(n)), set(openedBy(n), to: o), clear(accepted(n, H)),
-      clear(isPreparing(n)), clear(isAbstaining(n)),
-    ])
+      "in-epoch": epoch(v) === epoch(view(n)), "opened": opens(o, v),
+    ], then: enterView(openedBy: o))
 
   package static let announce = Action(
     "announce", n, v, o,
     if: ["not-rejoining": !isRejoining(n), "entered": isInView && openedBy(n) === o],
     then: [sign(.newView, o)])
+
+  // MARK: Replies and fast reads (§4.1, §5.1.3)
+
+  /// The member sends the result of a request in the block at height `h`.
+  package static let reply = Action(
+    "reply", n, v, h,
+    if: [
+      "in-epoch": epoch(v) === epoch(view(n)), "applied": h <= height(applied(n)),
+      "durable": h <= reached(n).inJournal || h <= height(stable(n)),
+    ],
+    then: [raise(repliedUpTo(n, v), to: h), raise(lastShown(n), to: h, if: height(stable(n)) < h)])
+
+  /// A client accepts the result of a request in block `b`.
+  static let acknowledge = Action(
+    "acknowledge", v, b,
+    if: [
+      "quorum": hasQuorum, "executed": isExecuted(b),
+      "replied": all(m, isSigner(m) && isCorrect(m) ==> height(b) <= repliedUpTo(m, v)),
+    ], then: [set(acknowledged(), to: b, if: height(acknowledged()) < height(b))])
+
+  static let beginRead = Action(
+    "begin-read",
+    then: [
+      set(acknowledgedBeforeRead(), to: acknowledged()), set(shownBeforeRead(M), to: lastShown(M)),
+      clear(hasAnswered(M, V, A)), clear(isReturned(A)),
+    ])
+
+  /// The member answers the read from its present state.
+  package static let read = Action(
+    "read", n, v,
+    if: [
+      "not-rejoining": !isRejoining(n), "in-epoch": epoch(v) === epoch(view(n)),
+      "recent": reached(n) <= height(applied(n)),
+      "past-checkpoint": height(stable(n)) <= height(applied(n)),
+      "before-end": height(applied(n)) < watermark(stable(n)),
+    ], then: [set(hasAnswered(n, v, applied(n)))])
+
+  static let finishRead = Action(
+    "finish-read", v, b,
+    if: [
+      "quorum": hasQuorum,
+      "answered": all(m, isSigner(m) && isCorrect(m) ==> hasAnswered(m, v, b)),
+    ], then: [set(isReturned(b))])
 
   // MARK: The journal
 
@@ -190,7 +269,8 @@ extension Action {
     .prepare: send("prepare", .prepare, b), .commit: send("commit", .commit, b),
     .checkpoint: send(
       "checkpoint", .checkpoint, s,
-      set(lastAttested(n), to: height(lastBlock(s)), if: lastAttested(n) < height(lastBlock(s)))),
+      raise(lastAttested(n), to: height(lastBlock(s))),
+      raise(lastShown(n), to: height(lastBlock(s)))),
     .viewChange: send(
       "view-change", .viewChange, r, set(lastAsked(n), to: v, if: lastAsked(n) < v)),
     .newView: send("new-view", .newView, o),
@@ -234,19 +314,22 @@ extension Action {
 
   private static let knowledge = [
     view(n), isChangingView(n), openedBy(n), stable(n), accepted(n, H), lockedView(n, H),
-    lockedBlock(n, H), isPreparing(n), isAbstaining(n),
-    isAnchored(n, V, A), hasAttested(n, V, H), hasHeard(n, M), heardHeight(n, M), heardView(n, M),
+    lockedBlock(n, H), isPreparing(n), isAbstaining(n), applied(n), reached(n),
+    isAnchored(n, V, A), hasAttested(n, H), hasHeard(n, M), heardHeight(n, M), heardView(n, M),
   ]
   private static let memory =
     knowledge + [isRejoining(n), lostView(n), lostAt(n)]
     + Statements.allCases.map { $0[.memory](n, V, Formula("X", $0.subject)) }
 
-  package static let allCases =
+  /// The steps of members, and the certificates that follow from them.
+  package static let ofMembers =
     [
-      accept, prepare, countPrepares, lock, commit, decide, lockDecided, anchor, execute, attest,
-      certify, begin, restart,
-      forget, leave, select, enter, announce, loseJournal, answer, rejoin, sync, crash,
+      accept, begin, prepare, countPrepares, lock, commit, decide, lockDecided, anchor, execute,
+      apply, attest, certify, adopt, adoptEpoch, install, leave, select, enter, announce, reply,
+      read, sync, crash, restart, loseJournal, answer, rejoin,
     ] + Statements.allCases.compactMap { send[$0] }
+
+  package static let allCases = ofMembers + [acknowledge, beginRead, finishRead]
 
   /// Not a step, but an assumption that a simulator can test on any two checkpoints.
   package static let assume = Action(

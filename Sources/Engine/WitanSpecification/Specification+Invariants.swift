@@ -38,20 +38,35 @@ private func isCovered(_ h: Formula, or isRemembered: Formula) -> Formula {
   isRejoining(N).then(h <= watermark(lostAt(N)), else: h <= height(stable(N)) || isRemembered)
 }
 
+/// Member `N` won't answer a read from a state below this height.
+private func isRemembered(_ h: Formula) -> Formula {
+  h <= reached(N) || h <= height(stable(N)) || isRejoining(N) && h <= watermark(lostAt(N))
+}
+
 private func noConflict(_ kind: Statements, in place: Symbol.Place) -> Formula {
   let (x, y) = (Formula("X", kind.subject), Formula("Y", kind.subject))
   let heights = [x, y].map {
     kind.subject == .block ? height($0) : kind == .checkpoint ? height(lastBlock($0)) : zero
   }
-  return kind[place](N, V, x) && kind[place](N, V, y) && heights[0] === heights[1] ==> x === y
+  // A member votes for a checkpoint once in all views.
+  let other = kind == .checkpoint ? W : V
+  return kind[place](N, V, x) && kind[place](N, other, y) && heights[0] === heights[1] ==> x === y
+}
+
+/// Each quorum that could answer from a state before `block` has a correct member that has shown more.
+private func isVisible(_ block: Formula, by shown: Symbol) -> Formula {
+  leads(A, to: block) && height(A) < height(block)
+    ==> quorumMeets(in: epochAfter(A), height(A) < shown(m))
 }
 
 /// These hold for a member's memory and for its journal, so that a crash keeps them.
 let memberInvariants: [Invariant] = [
   Invariant("stable", using: "latest", isCheckpoint(stable(N)) && isCheckpoint(lostAt(N))),
+  Invariant(
+    "position", using: "stable certified one-chain", epoch(view(N)) === epochAfter(stable(N))),
   Invariant("opened", isChangingView(N) || opens(openedBy(N), view(N))),
   Invariant(
-    "accepted", using: "stable",
+    "accepted", using: "stable position",
     accepted(N, H) === genesis || isChangingView(N)
       || height(stable(N)) < H && height(tip(openedBy(N))) < H && governs(view(N), H)),
   Invariant(
@@ -95,21 +110,32 @@ let memberInvariants: [Invariant] = [
   Invariant(
     "attested", using: "rejoined checkpoints highest",
     signed(.checkpoint, V, S)
-      ==> isCovered(height(lastBlock(S)), or: hasAttested(N, V, height(lastBlock(S))))),
+      ==> isCovered(height(lastBlock(S)), or: hasAttested(N, height(lastBlock(S))))),
   Invariant("signed-once", using: "prepares accepted", noConflict(.prepare, in: .memory)),
   Invariant("signed-once", using: "commits one-prepared", noConflict(.commit, in: .memory)),
   Invariant("signed-once", using: "attested", noConflict(.checkpoint, in: .memory)),
   Invariant("signed-once", using: "view-changes", noConflict(.viewChange, in: .memory)),
   Invariant("signed-once", using: "new-views", noConflict(.newView, in: .memory)),
 
+  // A member remembers how far it has executed, also if its state is older again.
+  Invariant(
+    "applied", using: "stable certified one-chain",
+    hasState(applied(N)) && height(applied(N)) <= watermark(stable(N))
+      && (height(applied(N)) <= reached(N) || height(applied(N)) <= height(stable(N)))),
+  Invariant(
+    "attested-own", using: "rejoined checkpoints highest",
+    signed(.checkpoint, V, S) ==> isRemembered(height(lastBlock(S)))),
+  Invariant(
+    "remembered", using: "rejoined applied attested-own durable shown-limit",
+    isRemembered(lastShown(N))),
+
   // A member is never far ahead of a quorum, so a quorum's answers limit what it has lost.
-  Invariant("epoch", using: "stable", some(c, isCheckpoint(c) && epoch(view(N)) === epochAfter(c))),
   Invariant(
     "view", using: "left",
     firstView(epoch(view(N))) < V && V < view(N)
       ==> quorumMeets(in: epoch(view(N)), V <= lastAsked(m))),
   Invariant(
-    "lost-epoch", using: "stable epoch highest",
+    "lost-epoch", using: "stable position highest",
     isRejoining(N) ==> epoch(lostView(N)) <= epochAfter(lostAt(N))),
   Invariant(
     "lost-view", using: "view",
@@ -153,6 +179,10 @@ let networkInvariants: [Invariant] =
       isExecuted(A) && isExecuted(B) && height(A) === height(B) ==> A === B),
     Invariant("certified", using: "durable checkpoints", isCertified(A) ==> isExecuted(A)),
     Invariant(
+      "attest-quorum", using: "durable checkpoints",
+      isAttested(V, S) ==> governs(V, height(lastBlock(S)))
+        && quorum(of: epoch(V), isCorrect(m) ==> Statements.checkpoint[.network](m, V, S))),
+    Invariant(
       "latest",
       isCheckpoint(lastCertified()) && (isCertified(A) ==> height(A) <= height(lastCertified()))),
     Invariant(
@@ -171,7 +201,39 @@ let networkInvariants: [Invariant] =
       isSound(W, O) && V < W && epoch(V) === epoch(W) && isDecidable
         && H.lies(above: zero, upTo: height(A))
         ==> H <= height(tip(O)) && ancestor(tip(O), H) === ancestor(A, H)),
-  ]
+  ] + readInvariants
+
+/// Why a fast read sees each write that was acknowledged before it began.
+private let readInvariants: [Invariant] = [
+  Invariant(
+    "shown-attested", lastAttested(N) <= lastShown(N) && shownBeforeRead(N) <= lastShown(N)),
+  Invariant(
+    "shown-limit", using: "stable applied highest durable checkpoints latest certified one-chain",
+    lastShown(N) <= watermark(lastCertified())),
+  Invariant(
+    "replied", using: "stable latest",
+    repliedUpTo(N, V) <= lastShown(N) || repliedUpTo(N, V) <= height(lastCertified())),
+  Invariant(
+    "replied-in-epoch", using: "stable position applied",
+    zero < repliedUpTo(N, V)
+      ==> some(
+        c, isCheckpoint(c) && epochAfter(c) === epoch(V) && repliedUpTo(N, V) <= watermark(c))),
+  Invariant("acknowledged", hasState(acknowledged()) && hasState(acknowledgedBeforeRead())),
+  Invariant(
+    "visible",
+    using: "acknowledged replied replied-in-epoch shown-attested uncertified passed-last executed",
+    isVisible(acknowledged(), by: lastShown)),
+  Invariant(
+    "visible-to-read", using: "visible", isVisible(acknowledgedBeforeRead(), by: shownBeforeRead)),
+  Invariant(
+    "answered", using: "stable position applied remembered shown-attested certified one-chain",
+    hasAnswered(N, V, A)
+      ==> hasState(A) && epochAfter(A) === epoch(V) && shownBeforeRead(N) <= height(A)),
+  // A theorem: a fast read never returns less than a write that was acknowledged before it began.
+  Invariant(
+    "fresh-reads", using: "answered visible-to-read acknowledged one-chain",
+    isReturned(A) ==> height(acknowledgedBeforeRead()) <= height(A)),
+]
 
 /// Each follows from the invariants above it, in the same state.
 let consequences: [Invariant] =
@@ -183,6 +245,17 @@ let consequences: [Invariant] =
       "highest", by: .consequence, using: "latest certified one-chain",
       isCheckpoint(A) ==> watermark(A) <= watermark(lastCertified())
         && epochAfter(A) <= epochAfter(lastCertified())),
+    Invariant(
+      "uncertified", by: .consequence, using: "latest certified one-chain",
+      isCheckpoint(B) && hasState(A) && height(lastCertified()) <= height(A)
+        && height(A) < watermark(B) ==> epochAfter(A) === epochAfter(B)),
+    Invariant(
+      "passed-last", by: .consequence, using: "latest certified one-chain passed",
+      hasState(A) && height(A) < height(lastCertified())
+        ==> quorumMeets(in: epochAfter(A), height(A) < lastAttested(m))),
+    Invariant(
+      "governed", by: .consequence, using: "certified one-chain",
+      governs(V, H) && hasState(B) && height(B) < H ==> epochAfter(B) <= epoch(V)),
     Invariant(
       "rejoined", by: .consequence,
       using: "stable certified one-chain lost-epoch lost-view lost-height",
@@ -205,10 +278,22 @@ let consequences: [Invariant] =
       "final", by: .consequence,
       using: "decided commit-quorum durable one-epoch one-prepared superseded",
       isDecided(V, A) && isPrepared(W, B) && V <= W && height(A) === height(B) ==> A === B),
+    // A theorem: no two blocks are decided at one height.
     Invariant(
       "agreement", by: .consequence, using: "decided final",
       isDecided(V, A) && isDecided(W, B) && height(A) === height(B) ==> A === B),
-
+    // A theorem: no correct member votes for a block or a state beyond the end of its epoch.
+    Invariant(
+      "within-epoch", by: .consequence,
+      using: "justified commits prepared checkpoints governed",
+      (signed(.prepare, V, A) || signed(.commit, V, A)
+        || signed(.checkpoint, V, S) && lastBlock(S) === A)
+        && hasState(B) && height(B) < height(A) ==> epochAfter(B) <= epoch(V)),
+    // A theorem: one height has at most one certified state, even if the application isn't deterministic.
+    Invariant(
+      "one-state", by: .consequence, using: "attest-quorum durable signed-once certified one-chain",
+      isAttested(V, S) && isAttested(W, Z) && height(lastBlock(S)) === height(lastBlock(Z)) ==> S
+        === Z),
     Invariant(
       "compatible", by: .consequence,
       using: "anchored decided one-epoch superseded final agreement",

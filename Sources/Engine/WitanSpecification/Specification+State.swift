@@ -10,7 +10,7 @@ let (b, c) = (Formula("b", .block), Formula("c", .block))
 let (A, B, C) = (Formula("A", .block), Formula("B", .block), Formula("C", .block))
 let (h, G, H) = (Formula("h", .height), Formula("G", .height), Formula("H", .height))
 let (q, P, Q) = (Formula("q", .quorum), Formula("P", .quorum), Formula("Q", .quorum))
-let (s, S) = (Formula("s", .checkpoint), Formula("S", .checkpoint))
+let (s, S, Z) = (Formula("s", .checkpoint), Formula("S", .checkpoint), Formula("Z", .checkpoint))
 let (r, R) = (Formula("r", .viewChange), Formula("R", .viewChange))
 let (o, O) = (Formula("o", .newView), Formula("O", .newView))
 let (zero, genesis) = (Formula(.number(0, .height)), Formula(.number(0, .block)))
@@ -69,7 +69,7 @@ let assumptions: KeyValuePairs<String, [Formula]> = [
     zero <= G && G <= H && H <= height(A) ==> ancestor(ancestor(A, H), G) === ancestor(A, G),
   ],
   "Blocks determine the members, and an epoch ends only where earlier states allow it.": [
-    endsAsAnnounced
+    endsAsAnnounced, height(A) <= watermark(A),
   ],
   "Views are ordered by epoch, and all members begin in the first view.": [
     V <= W ==> epoch(V) <= epoch(W), firstView(epoch(V)) <= V, firstView(epoch(zero)) === zero,
@@ -79,6 +79,7 @@ let assumptions: KeyValuePairs<String, [Formula]> = [
   "Signatures of correct members can't be forged.": [],
   "A restart finds all that was synced, or knows that the journal is lost.": [],
   "Each start has a new nonce, so that answers from before it are recognised.": [],
+  "Each read has a new query, so that earlier answers are recognised.": [],
 ]
 
 // MARK: A member
@@ -107,7 +108,10 @@ let lockedView = Symbol("lockedView", .memory, .member, .height, is: .view)
 let lockedBlock = Symbol("lockedBlock", .memory, .member, .height, is: .block)
 /// The block and its ancestors above the stable checkpoint were locked in this view, or as decided.
 let isAnchored = Symbol("isAnchored", .memory, .member, .view, .block)
-let hasAttested = Symbol("hasAttested", .memory, .member, .view, .height)
+let hasAttested = Symbol("hasAttested", .memory, .member, .height)
+/// The last block in the member's state, and the highest one that it has executed with this journal.
+let applied = Symbol("applied", .memory, .member, is: .block)
+let reached = Symbol("reached", .memory, .member, is: .height)
 let isRejoining = Symbol("isRejoining", .memory, .member)
 /// The lowest position that each other member has reported since the journal was lost.
 let hasHeard = Symbol("hasHeard", .memory, .member, .member)
@@ -123,6 +127,7 @@ let lostAt = Symbol("lostAt", .memory, .member, is: .block)
 let isPrepared = Symbol("isPrepared", .network, .view, .block)
 let isDecided = Symbol("isDecided", .network, .view, .block)
 let isCertified = Symbol("isCertified", .network, .block)
+let isAttested = Symbol("isAttested", .network, .view, .checkpoint)
 let isSound = Symbol("isSound", .network, .view, .newView)
 let decidedIn = Symbol("decidedIn", .network, .block, is: .view)
 let isExecuted = Symbol("isExecuted", .network, .block)
@@ -130,6 +135,21 @@ let lastCertified = Symbol("lastCertified", .network, is: .block)
 /// The highest view-change and checkpoint that have left a member.
 let lastAsked = Symbol("lastAsked", .network, .member, is: .view)
 let lastAttested = Symbol("lastAttested", .network, .member, is: .height)
+
+// MARK: Clients
+
+/// The highest block whose results a member has sent in an epoch, which is named by one of its views.
+let repliedUpTo = Symbol("repliedUpTo", .network, .member, .view, is: .height)
+/// The highest block that a member has shown to be executed, by a checkpoint vote or a reply.
+let lastShown = Symbol("lastShown", .network, .member, is: .height)
+/// The latest block for which a client has the replies of a quorum.
+let acknowledged = Symbol("acknowledged", .network, is: .block)
+// Reads don't change a member, so the proof follows a single one, which stands for each. These are the
+// values of the two symbols above when it began, the states that it was answered from, and its results.
+let shownBeforeRead = Symbol("shownBeforeRead", .network, .member, is: .height)
+let acknowledgedBeforeRead = Symbol("acknowledgedBeforeRead", .network, is: .block)
+let hasAnswered = Symbol("hasAnswered", .network, .member, .view, .block)
+let isReturned = Symbol("isReturned", .network, .block)
 
 func isFinal(_ b: Formula) -> Formula { isDecided(decidedIn(b), b) }
 func hasState(_ b: Formula) -> Formula { b === genesis || isExecuted(b) }

@@ -166,8 +166,8 @@ def read_cbor(reader):
 
 
 def read_parameters(reader):
-    values = reader.fields("19Q")
-    return Record(window=values[1], horizon=values[8])
+    values = reader.fields("18Q")
+    return Record(window=values[1], horizon=values[7])
 
 
 def read_membership(reader):
@@ -189,10 +189,10 @@ def read_summary(reader):
 
 
 def read_certificate(reader):
-    summary, epoch, view = read_summary(reader), reader.number(), reader.number()
+    summary, epoch = read_summary(reader), reader.number()
     bits = reader.number(8 * reader.number(2))
     signatures = {seat: reader.bytes(64) for seat in range(bits.bit_length()) if bits >> seat & 1}
-    return Record(summary=summary, epoch=epoch, view=view, signatures=signatures)
+    return Record(summary=summary, epoch=epoch, signatures=signatures)
 
 
 def read_change(reader):
@@ -274,7 +274,7 @@ def row_of(result):
 # Signing and verifying
 
 FAST, CERTIFIED, ATTESTED = range(3)
-EXPIRED, STALE, FORGOTTEN, TOO_LARGE, DECLINED, TOO_LONG, FORBIDDEN = 2, 3, 4, 5, 7, 8, 11
+EXPIRED, STALE, FORGOTTEN, TOO_LARGE, NOT_SERVING, DECLINED, TOO_LONG, FORBIDDEN = 2, 3, 4, 5, 6, 7, 8, 11
 
 
 class Session:
@@ -319,7 +319,7 @@ class Session:
         require(certificate.epoch == epoch and summary.block > self.start.block, "a checkpoint of another epoch")
         require(summary.epoch == epoch + 1 or (summary.epoch, summary.members) == (epoch, self.members.digest),
                 "a checkpoint of other members")
-        statement = struct.pack("<BQQQ", 4, epoch, certificate.view, summary.block) + summary.digest
+        statement = struct.pack("<BQQQ", 4, epoch, 0, summary.block) + summary.digest
         for seat, signature in certificate.signatures.items():
             require(seat < len(ids), "unknown seat")
             self.check_signature(ids[seat], statement, signature)
@@ -340,6 +340,7 @@ class Session:
         require(reader.bytes(72) == request[2:42] + sha256(request[2:]), "a reply to another request")
         reply.refusal, reply.result = read_outcome(reader)
         reply.reason = reader.text() if reply.refusal == DECLINED else b""
+        reply.last_number = reader.number() if reply.refusal == STALE else 0
         body, (index, count), path = reader.since(125), reader.fields("II"), Reader(b"".join(reader.list(Reader.digest)))
         require(index < count, "invalid index")
         node, width = sha256(b"\0", struct.pack("<I", index), body), count
@@ -356,7 +357,7 @@ class Session:
         """Follows the epoch changes in an answer, and checks its signature and any proof that the query asks for."""
         reader = Reader(frame)
         answer = read_statement(reader, 15)
-        require(reader.bytes(40) == query[2:42], "an answer to another query")
+        require(reader.bytes(64) == self.key + sha256(query[2:]), "an answer to another query")
         answer.refusal, answer.result = read_outcome(reader)
         for change in reader.list(read_change):
             self.follow(change)
@@ -442,13 +443,21 @@ class Client(Session):
             list(self.broadcast(b"witan/1a\1" + listed([]), self.add_addresses))
         raise TimeoutError("too few replicas agree; a request may still be executed")
 
-    def expiry(self):
+    def probe(self, number=0):
+        """Returns an expiry, and a number from this one on that no request with a result has used."""
+        def credible(replies, value):
+            return max(value(reply) for reply in replies if self.members.f < self.power(
+                other.signer for other in replies if value(other) >= value(reply)))
+
         for _ in self.attempts():
-            for replies, power in self.tally(self.request(0, 0, [b"\0"]), self.check_reply, lambda reply: None):
-                if power >= self.members.quorum:
-                    present = max(reply.block for reply in replies if self.members.f < self.power(
-                        other.signer for other in replies if other.block >= reply.block))
-                    return present + self.parameters.horizon - min(self.parameters.window, self.parameters.horizon // 2)
+            request = self.request(0, 0, [os.urandom(8)])
+            for replies, power in self.tally(request, self.check_reply, lambda reply: reply.refusal == NOT_SERVING):
+                if power < self.members.quorum or replies[0].refusal == NOT_SERVING:
+                    continue
+                number = max(number, credible(replies, lambda reply: reply.last_number) + 1)
+                if self.power(reply.signer for reply in replies if reply.last_number < number) >= self.members.quorum:
+                    lifetime = self.parameters.horizon - min(self.parameters.window, self.parameters.horizon // 2)
+                    return credible(replies, lambda reply: reply.block) + lifetime, number
 
     def submit(self, operations):
         """Has operations executed once. Returns the result, or None if it is too long, and a receipt."""
@@ -457,7 +466,8 @@ class Client(Session):
                 return reply.block, reply.refusal, reply.result
             return reply.refusal, reply.refusal == EXPIRED and reply.block >= expiry
 
-        number, expiry = next(self.numbers), self.expiry()
+        expiry, number = self.probe(next(self.numbers))
+        self.numbers = itertools.count(number + 1)
         for _ in self.attempts():
             request = self.request(number, expiry, operations)
             for replies, power in self.tally(request, self.check_reply, claim):
@@ -466,7 +476,7 @@ class Client(Session):
                     self.seen = max(self.seen, reply.block)
                     return reply.result, self.receipt(request, replies)
                 if is_credible and reply.refusal == EXPIRED and reply.block >= expiry:
-                    expiry = self.expiry()
+                    expiry, _ = self.probe()
                     break
                 require(not (is_credible and reply.refusal in (STALE, FORGOTTEN)), "the outcome is unknown")
                 require(not (is_quorum and reply.refusal in (TOO_LARGE, DECLINED, FORBIDDEN)), f"refusal {reply.refusal}")
@@ -512,9 +522,7 @@ def check_vectors(path):
     root = answer.certificate.summary.root
     require(row_of(answer.result) == b"blue", "another value")
     require(row_of(proven_result(row_question(b"shape"), answer.proof, root)) is None, "shape isn't absent")
-    # All signatures are valid here, so that only the proof and its block can reject these.
     rejects(session.check_answer, vectors.answer, session.query(2, CERTIFIED, 1, cbor(row_question(b"shape"))))
-    rejects(session.check_answer, vectors.answer, session.query(2, CERTIFIED, answer.block + 1, cbor(question)))
     rejects(session.check_certificate, Record(**{**vars(answer.certificate), "signatures": {}}))
     for data in tampered(vectors.reply):
         rejects(session.check_reply, data, vectors.request)

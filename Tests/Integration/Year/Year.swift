@@ -15,6 +15,8 @@ import WitanProgram
   private var minted: UInt64 = 0
   private var accounts: UInt64 = 0
   private var admin: ApplicationClient<Bank>
+  /// The genesis after the latest recovery.
+  private var successor: Genesis?
   private var load: Task<Void, Never>?
 
   static func main() async {
@@ -62,9 +64,9 @@ import WitanProgram
     }
     try cluster.run("node backup r4/data backup")
     for id in members { try await replaceKey(of: id) }
-    try await split()
     try await loseOneDisk()
     try await loseTwoDisks()
+    try await split()
     try await grow()
     load?.cancel()
     await load?.value
@@ -140,9 +142,8 @@ import WitanProgram
     let found = try cluster.run("node inspect r4/data r6/data", exitingWith: 1).map(\.text).joined()
     guard ["\"block\":\(block)", "balances", key("lucky").publicKey.hex].allSatisfy(found.contains)
     else { fail("the bug is in block \(block): \(found)") }
-    for id in [4, 5] { try start(id) }
-    _ = try await admin.read(Bank.supply, provedAfter: SequenceNumber(block))
-    try await expectHealth("corrected a split state")
+    for id in members { cluster.kill(id) }
+    try await recover(from: members.map { "r\($0)/data" }, after: "split the state")
   }
 
   private func wipe(_ id: Int) throws {
@@ -159,24 +160,32 @@ import WitanProgram
   private func loseTwoDisks() async throws {
     for id in members { cluster.kill(id) }
     for id in [4, 6] { try wipe(id) }
+    try await recover(from: ["r5/data", "r7/data", "backup"], after: "lost two disks")
+  }
+
+  /// Continues under a successor genesis. No node may be running.
+  private func recover(from folders: [String], after incident: String) async throws {
     load?.cancel()
     await load?.value
     let succession = try Succession(
-      of: cluster.folder.genesis,
-      sources: ["r5/data", "r7/data", "backup"].map {
+      of: successor ?? cluster.folder.genesis,
+      sources: folders.map {
         try DataFolder("\(cluster.folder.path)/\($0)").remains()
       })
-    let successor = try DataFolder(cluster.data(of: 4)).recover(
+    let recovered = "\(cluster.folder.path)/recovered"
+    let successor = try DataFolder(recovered).recover(
       succession, with: Deployment(Release<Release<Release<NoApplication>>>(), revision: 1))
     try TextFile.write(successor.encoded, to: "\(cluster.folder.path)/genesis")
+    self.successor = successor
     admin = try Self.connect(to: successor, in: cluster)
-    for id in [5, 7] { try wipe(id) }
+    for id in members { try? wipe(id) }
+    try FileManager.default.moveItem(atPath: recovered, toPath: cluster.data(of: 4))
     for id in members {
       if id != 4 { try cluster.run("node init --data r\(id)/data") }
       try start(id)
     }
     load = Task { [customers, admin] in await customers.run(admin) }
-    try await expectHealth("lost two disks, and recovered up to block \(succession.lastKept)")
+    try await expectHealth("\(incident), and recovered up to block \(succession.lastKept)")
   }
 
   // MARK: Processes

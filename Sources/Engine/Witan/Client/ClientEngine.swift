@@ -76,8 +76,8 @@ public struct ClientEngine: Sendable {
 
   /// Creates a client of the application with these settings.
   ///
-  /// Two clients must not use one key at the same time. Requests are numbered from the time of day on, so
-  /// a client needs to store nothing. If the genesis is older than the trusting period, give a recent
+  /// Two clients must not use one key at the same time. A client needs to store nothing: it numbers its
+  /// requests from the time of day on, or after the key's last number if that is higher. If the genesis is older than the trusting period, give a recent
   /// checkpoint: see ``LightClient``.
   public init(
     of application: ApplicationSettings, genesis: Genesis,

@@ -6,8 +6,8 @@ public enum ClientFailure: Error, Hashable, Sendable, CustomStringConvertible {
   case declined(reason: String)
   /// It is unknown whether the request was executed.
   case unknown
-  /// Another client used the same key at the same time. The request may have been executed before, but
-  /// won't be any more.
+  /// Another client used the same key at the same time. As with ``unknown``, the request may have been
+  /// executed, and may still be executed until it expires.
   case superseded
   /// The request was executed, but its result is too long for a reply.
   case resultTooLong(at: SequenceNumber)

@@ -80,14 +80,14 @@ extension ClientSession {
   package enum Completion: Hashable, Sendable {
     /// The bundle was executed once, at this sequence. A quorum returned this result.
     case executed([UInt8], at: SequenceNumber)
-    /// The bundle was executed once, at this sequence, but its result exceeds the network's limit
-    /// for replies.
+    /// The bundle was executed once, at this sequence, but its result is too long for a reply.
     case executedWithoutResult(at: SequenceNumber)
     /// The applications of a quorum declined the bundle. If that depended on their state or machines, it
     /// may still be executed until it expires.
     case declined(reason: String)
-    /// Another session with the same key used a higher number: the bundle won't be executed any
-    /// more.
+    /// Another session with the same key has taken the bundle's number, or a higher one. The bundle may
+    /// have been executed before. It may even be executed later, if the key's session is evicted
+    /// before the bundle expires.
     case superseded
     /// It is unknown whether the bundle was executed: it expired before a quorum answered, and the
     /// sessions of that time are gone. Or it was abandoned.

@@ -56,7 +56,6 @@ extension ClientSession {
       return
     }
     switch read {
-
     case .fast(let agreement):
       let pending = PendingRead(
         tag: tag, query: query(.fast, question),
@@ -111,6 +110,7 @@ extension ClientSession {
   mutating func readTimerFired(at index: Int, into effects: inout [Effect]) {
     if reads[index].isFast {
       giveUp(readAt: index, into: &effects)
+      followEpochsIfUnconfirmed(into: &effects)
     } else {
       if let asked = reads[index].asked { slowMembers.insert(asked) }
       askNext(at: index, into: &effects)
@@ -135,7 +135,7 @@ extension ClientSession {
 
   mutating func receive(_ answer: Answer, into effects: inout [Effect]) {
     guard answer.body.client == signer.publicKey else { return }
-    guard let index = reads.firstIndex(where: { $0.query.number == answer.body.number }) else {
+    guard let index = reads.firstIndex(where: { $0.query.digest == answer.body.query }) else {
       // All answers are late if the network has become slower: only replies of the present members adapt the pacing.
       if followLineage(of: answer, into: &effects) { enteredEpoch(into: &effects) }
       return
@@ -317,6 +317,15 @@ extension ClientSession {
   }
 
   // MARK: Following the epochs
+
+  /// Asks for later epochs after a time-out, if no quorum has answered for a while. The members that the
+  /// session knows may have left, or ignore a request that exceeds a lowered limit.
+  ///
+  /// A network under load still confirms its members now and then, and asking sooner would add to the load.
+  mutating func followEpochsIfUnconfirmed(into effects: inout [Effect]) {
+    guard now - (confirmedAt ?? origin ?? now) > Micros(options.probeInterval) else { return }
+    followEpochs(asking: members[Seat(Int(queryNumber % UInt64(members.count)))].id, into: &effects)
+  }
 
   /// Asks for the changes to a later epoch that a replica mentioned. The epoch may be invented, so
   /// that there is only one query at a time, with a pause in between.

@@ -26,10 +26,16 @@ extension ClientSession {
     }
     let bundle = Bundle(tag: tag, operations: operations)
     repetitions = 0
-    if let confirmedAt, now - confirmedAt <= Micros(options.probeInterval) {
+    if isNumberChecked, let confirmedAt, now - confirmedAt <= Micros(options.probeInterval) {
       sign(bundle, into: &effects)
     } else {
       executed.forget()
+      lastNumbers = [:]
+      // Each probe is new. Replies to an earlier one would show a number that has been used since.
+      queryNumber &+= 1
+      probe = Request(
+        number: 0, expiry: 0, operations: [queryNumber.encoded], signer: signer,
+        chain: light.verifier.chain)
       phase = .probing(bundle)
       sendRequest(into: &effects)
     }
@@ -67,6 +73,7 @@ extension ClientSession {
     guard Request.footprint(of: bundle.operations) <= parameters.requestByteLimit else {
       return finish(bundle, .notTaken(.tooLarge), into: &effects)
     }
+    guard number < .max else { return finish(bundle, .notTaken(.exhausted), into: &effects) }
     let request = Request(
       number: number, expiry: executed.credible(members).advanced(by: parameters.requestLifetime),
       operations: bundle.operations, signer: signer, chain: light.verifier.chain)
@@ -78,18 +85,8 @@ extension ClientSession {
 
   /// Sends the current request to all members, for the first time or again.
   mutating func sendRequest(into effects: inout [Effect]) {
-    switch phase {
-    case .idle: return
-    case .probing: effects.append(.broadcast(probe))
-    case .requesting(let outstanding):
-      effects.append(.broadcast(outstanding.request))
-      // Replicas ignore it if a later epoch has a lower limit. Asking sooner would add to an overload.
-      if repetitions > 1, now - sentAt > Micros(options.probeInterval),
-        outstanding.request.footprint > Governance.leastByteLimit
-      {
-        followEpochs(asking: members[Seat(Int(repetitions) % members.count)].id, into: &effects)
-      }
-    }
+    guard let request = awaited else { return }
+    effects.append(.broadcast(request))
     if repetitions == 0 { sentAt = now }
     let timer = Timer(purpose: .request, generation: nextGeneration())
     requestTimer = timer.generation
@@ -126,13 +123,32 @@ extension ClientSession {
     switch phase {
     case .idle: return
     case .probing(let bundle):
-      guard members.quorum.isReached(by: executed.heard) else { return }
+      // A replica without its state doesn't know the sessions.
+      if reply.value.body.outcome != .refused(.notServing) {
+        lastNumbers[seat] = reply.value.body.lastNumber
+      }
+      guard skipUsedNumbers() else { return }
+      isNumberChecked = true
       if repetitions == 0 { pacing.record(now - sentAt) }
       confirmedAt = now
       sign(bundle, into: &effects)
     case .requesting(let outstanding):
       count(reply.value, of: seat, for: outstanding, into: &effects)
     }
+  }
+
+  /// Continues after the last number that has run, which is ahead of the time of day if a clock was wrong.
+  ///
+  /// Only a number that more than f voting power has reached counts, or a faulty member could use up all
+  /// numbers. Returns whether a quorum has only lower ones. No request that had a result used this number
+  /// then, because a quorum has executed each of those.
+  private mutating func skipUsedNumbers() -> Bool {
+    let reported = (0..<members.count).map { lastNumbers[Seat($0)] }
+    if let used = members.credible(reported), used >= number { number = min(used, .max - 1) + 1 }
+    let power = zip(members.members, reported).reduce(VotingPower(0)) { sum, entry in
+      entry.1.map { $0 < number || number == .max } == true ? sum + entry.0.power : sum
+    }
+    return members.quorum.isReached(by: power)
   }
 
   // Inlining this into `receive` crashes the optimiser of Swift 6.3.
@@ -150,8 +166,11 @@ extension ClientSession {
   ) {
     guard let claim = claim(of: reply, on: outstanding) else { return }
     var outstanding = outstanding
-    if case .ran? = outstanding.tally.claim(of: seat), case .refused = claim {
-      return  // Said before it ran, and late.
+    if case .ran? = outstanding.tally.claim(of: seat), case .refused(let refusal) = claim,
+      refusal != .stale
+    {
+      // Said before it ran, and late. But it does become stale if another session uses the key afterwards.
+      return
     }
     let power = outstanding.tally.record(claim, of: seat, members: members)
     phase = .requesting(outstanding)
@@ -174,6 +193,8 @@ extension ClientSession {
       sign(outstanding.bundle, into: &effects)
     case .forgotten where includesCorrect: finish(outstanding.bundle, .unknown, into: &effects)
     case .refused(.stale) where includesCorrect:
+      // The next request begins with a probe, which shows the numbers that the other session has used.
+      isNumberChecked = false
       finish(outstanding.bundle, .superseded, into: &effects)
     case .refused(.declined) where isQuorum:
       finish(outstanding.bundle, .declined(reason: credibleReason), into: &effects)

@@ -16,8 +16,8 @@
 /// request timer   doesn't run      probes again               sends again, less and less often
 /// ```
 ///
-/// A probe asks for the network's latest sequence, with a request that is never valid. Reads are
-/// independent of this.
+/// A probe asks for the network's latest sequence and the key's last number, with a request that is
+/// never valid. Reads are independent of this.
 ///
 /// **Numbers.** A request is valid for a part of the session horizon, and is sent to all members,
 /// so that each of them checks whether the leader proposes it (F49). If it expires without being
@@ -35,7 +35,6 @@ package struct ClientSession: Sendable {
   struct Bundle: Sendable {
     let tag: UInt64
     let operations: [[UInt8]]
-
   }
 
   enum Phase: Sendable {
@@ -56,18 +55,22 @@ package struct ClientSession: Sendable {
   var now: Micros = 0
   /// The time of day at the first input, and `now` at that moment.
   private let startedAt: Timestamp
-  private var origin: Micros?
+  private(set) var origin: Micros?
   var pacing: ClientPacing
 
   // Requests.
   var phase: Phase = .idle
   var number: UInt64
-  /// A request that is never valid, because no sequence is that low. Every replica refuses it, and
-  /// its reply contains the last sequence that it executed.
-  let probe: Request
+  /// The latest probe: a request that is never valid, because no sequence is that low. Every replica refuses
+  /// it, and its reply contains the last sequence that it executed, and the last number of this key.
+  var probe: Request?
   /// Each member's latest reply that the current request was executed, for its receipt.
   var confirmations: [Seat: Reply] = [:]
 
+  /// The highest number of this key that has run at each member, by its reply to the present probe.
+  var lastNumbers: [Seat: UInt64] = [:]
+  /// False until a probe has shown that no request with `number` has run.
+  var isNumberChecked = false
   var executed: ExecutedClaims
   /// The time at which a quorum last confirmed `executed`.
   var confirmedAt: Micros?
@@ -93,9 +96,9 @@ package struct ClientSession: Sendable {
 
   /// Starts a session for this signer's key.
   ///
-  /// `firstNumber` must be higher than all numbers that this key has used: a request with a used
-  /// number gets the earlier reply. A client that doesn't store its number can use the time of day
-  /// in microseconds. Two simultaneous sessions with one key supersede each other.
+  /// The session numbers its requests from `firstNumber` on, or after the last number that has run.
+  /// Queries are numbered from there too, and their numbers must differ from those of earlier sessions.
+  /// The time of day in microseconds does both. Two simultaneous sessions with one key supersede each other.
   ///
   /// A session that starts later than the trusting period after the genesis needs a recent
   /// checkpoint: see ``LightClient``.
@@ -110,8 +113,6 @@ package struct ClientSession: Sendable {
     light = LightClient(
       genesis: genesis, from: checkpoint, timeOfDay: timeOfDay,
       trustingPeriod: options.trustingPeriod, scheme: scheme)
-    probe = Request(
-      number: 0, expiry: 0, operations: [[0]], signer: signer, chain: light.verifier.chain)
     startedAt = timeOfDay
     members = checkpoint?.members ?? genesis.members
     pacing = ClientPacing(options)
@@ -121,7 +122,7 @@ package struct ClientSession: Sendable {
     executed = ExecutedClaims(peers: members.count)
   }
 
-  /// The number of bundles and reads in progress .
+  /// The number of bundles and reads in progress.
   package var unfinished: Int {
     var count = reads.count
     if case .idle = phase {} else { count += 1 }
@@ -159,7 +160,6 @@ package struct ClientSession: Sendable {
     case .answer(let answer): receive(answer, into: &effects)
     case .timer(let timer): fired(timer, into: &effects)
     }
-
   }
 
   /// The known members are no longer trusted: everything in progress ends.
@@ -183,6 +183,7 @@ package struct ClientSession: Sendable {
       // members can't make a client send faster.
       unansweredRepetitions = heard > heardBefore ? 0 : unansweredRepetitions + 1
       sendRequest(into: &effects)
+      followEpochsIfUnconfirmed(into: &effects)
     case .read(let number):
       guard let index = reads.firstIndex(where: { $0.query.number == number }),
         reads[index].generation == timer.generation
@@ -228,6 +229,7 @@ package struct ClientSession: Sendable {
     self.members = members
     effects.append(.enteredEpoch(light.epoch, members))
     executed = ExecutedClaims(peers: members.count, floor: executed.floor)
+    lastNumbers = [:]
     if case .requesting(let outstanding) = phase,
       outstanding.request.footprint > parameters.requestByteLimit
     {

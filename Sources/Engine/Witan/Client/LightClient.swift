@@ -124,9 +124,7 @@ public struct LightClient: Sendable {
   public mutating func verify(
     _ answer: Answer, to query: Query
   ) throws(Fault) -> [UInt8] {
-    guard answer.body.client == query.client, answer.body.number == query.number else {
-      throw .otherQuestion
-    }
+    guard answer.body.query == query.digest else { throw .otherQuestion }
     try follow(answer.body.lineage)
     try trustedTerm(of: answer.statement.epoch)
     if let certification = answer.body.certification {

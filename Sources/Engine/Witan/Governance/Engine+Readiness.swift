@@ -4,7 +4,7 @@ extension Engine {
   mutating func reportReadiness() {
     guard let pending = sessions.governance.pending else { return readiness = nil }
     let awaited = sessions.governance.awaited.first { $0.id == replica.id }
-    guard let signer = replica.keyring.last(where: { $0.publicKey == awaited?.key }),
+    guard let signer = replica.keyring.all.last(where: { $0.publicKey == awaited?.key }),
       !replica.hasLostVotes, !replica.lacksState, !replica.isBehind,
       pending.parameters.missingSupport(ofRevision: replica.revision) == nil,
       (revisions + [Int(replica.parameters.revision)]).contains(Int(pending.parameters.revision)),
@@ -14,7 +14,7 @@ extension Engine {
     if let readiness, readiness.operations == operations,
       sessions.judge(readiness, at: replica.executed.next) == .run
     {
-      guard replica.statusRound.isMultiple(of: 8) else { return }
+      guard replica.rounds.number.isMultiple(of: 8) else { return }
     } else {
       readiness = Request(
         number: sessions.nextNumber(of: signer.publicKey),

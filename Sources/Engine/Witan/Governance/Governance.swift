@@ -248,10 +248,9 @@ public struct Governance: Hashable, Codable, Sendable {
     else { throw Refused("revision, protocol-version and session-horizon can only grow") }
     // Below these, a network might not agree on the change that corrects them.
     guard new.requestByteLimit >= min(base.requestByteLimit, Self.leastByteLimit),
-      new.replyByteLimit >= min(base.replyByteLimit, Self.leastByteLimit),
       new.maximumViewTimeout >= min(base.maximumViewTimeout, .seconds(10))
     else {
-      throw Refused("requests and replies need at least 4 KiB, and maximum-view-timeout 10 s")
+      throw Refused("requests need at least 4 KiB, and maximum-view-timeout 10 s")
     }
     // Above these, that change would take hours.
     guard new.window <= max(base.window, 4_096),

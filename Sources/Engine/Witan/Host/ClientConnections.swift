@@ -1,45 +1,45 @@
-/// The connections over which clients expect replies and answers.
+/// The connections over which clients expect replies, by the digests of their requests.
 ///
-/// Anyone with a client's frame, as from a receipt, can repeat it, and must neither take its reply away
-/// nor see later ones. So each connection gets one reply to each call that it delivered, and no other.
+/// Anyone with a client's request, as from a receipt, can repeat it, and must neither take its reply away
+/// nor see later ones. So each connection gets one reply to each request that it delivered, and no other.
 struct ClientConnections {
-  /// Identifies a request or query.
-  struct Call: Hashable {
-    let key: PublicKey
-    let number: UInt64
-    var isQuery = false
-  }
-
   /// Beyond this number the oldest is forgotten.
-  static let callsPerConnection = 256
+  static let requestsPerConnection = 256
 
-  /// The unanswered calls of each connection, oldest first.
-  private var open: [UInt64: [Call]] = [:]
-  private var waiting: [Call: Set<UInt64>] = [:]
+  /// The unanswered requests of each connection, oldest first.
+  private var open: [UInt64: [Digest]] = [:]
+  private var waiting: [Digest: Set<UInt64>] = [:]
+
+  var awaitedReplies: Int { waiting.count }
+
+  /// The unanswered requests of all open connections.
+  var openRequests: Int { open.values.reduce(0) { $0 + $1.count } }
 
   mutating func open(_ connection: UInt64) { if open[connection] == nil { open[connection] = [] } }
 
   /// Does nothing if the connection has ended while its frame was checked.
-  mutating func add(_ call: Call, from connection: UInt64) {
-    guard var calls = open.removeValue(forKey: connection) else { return }
-    if waiting[call, default: []].insert(connection).inserted { calls.append(call) }
-    if calls.count > Self.callsPerConnection { forget(calls.removeFirst(), of: connection) }
-    open[connection] = calls
+  mutating func add(_ request: Digest, from connection: UInt64) {
+    guard var requests = open.removeValue(forKey: connection) else { return }
+    if waiting[request, default: []].insert(connection).inserted { requests.append(request) }
+    if requests.count > Self.requestsPerConnection {
+      forget(requests.removeFirst(), of: connection)
+    }
+    open[connection] = requests
   }
 
-  /// The connections that get a reply or answer. They no longer wait for one.
-  mutating func takeReceivers(for call: Call) -> [UInt64] {
-    let receivers = waiting.removeValue(forKey: call)?.sorted() ?? []
-    for connection in receivers { open[connection]?.removeAll { $0 == call } }
+  /// The connections that get a reply. They no longer wait for one.
+  mutating func takeReceivers(for request: Digest) -> [UInt64] {
+    let receivers = waiting.removeValue(forKey: request)?.sorted() ?? []
+    for connection in receivers { open[connection]?.removeAll { $0 == request } }
     return receivers
   }
 
   mutating func remove(_ connection: UInt64) {
-    for call in open.removeValue(forKey: connection) ?? [] { forget(call, of: connection) }
+    for request in open.removeValue(forKey: connection) ?? [] { forget(request, of: connection) }
   }
 
-  private mutating func forget(_ call: Call, of connection: UInt64) {
-    waiting[call]?.remove(connection)
-    if waiting[call] == [] { waiting[call] = nil }
+  private mutating func forget(_ request: Digest, of connection: UInt64) {
+    waiting[request]?.remove(connection)
+    if waiting[request] == [] { waiting[request] = nil }
   }
 }

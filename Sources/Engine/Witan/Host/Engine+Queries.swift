@@ -21,19 +21,15 @@ struct Queries: Sendable {
     var hasProof: Bool { if case .certified = self { true } else { false } }
   }
 
-  private var open: [UInt64: (basis: Basis, connection: UInt64, root: Digest)] = [:]
-  /// The roots of the states that the embedding process reads.
-  var retained: [Digest] = []
-  private var shares = FairShares<UInt64>(countLimit: Self.limit)
-  private var serial: UInt64 = 0
-  private var waiting: Set<Name> = []
-
   private struct Name: Hashable {
-    let client: PublicKey
-    let number: UInt64
+    let query: Digest
     let connection: UInt64
   }
 
+  private var open: [Name: (basis: Basis, root: Digest)] = [:]
+  /// The roots of the states that the embedding process reads.
+  var retained: [Digest] = []
+  private var shares = FairShares<UInt64>(countLimit: Self.limit)
   private var spanEnd: Micros = 0
 
   /// Adds a query. Returns nil if its connection has no places left.
@@ -45,59 +41,48 @@ struct Queries: Sendable {
       spanEnd = now + Self.span
       shares = FairShares(countLimit: Self.limit)
       // any order: each takes one place
-      for query in open.values { shares.add(0, of: query.connection) }
+      for name in open.keys { shares.add(0, of: name.connection) }
     }
     guard shares.refusal(of: 0, for: connection) == nil else { return nil }
     shares.add(0, of: connection)
-    serial += 1
-    open[serial] = (basis, connection, root)
-    waiting.insert(Name(client: query.client, number: query.number, connection: connection))
+    open[Name(query: query.digest, connection: connection)] = (basis, root)
     let isAttested = if case .attested = basis { true } else { false }
     return QueryTicket(
-      client: query.client, number: query.number, serial: serial, isAttested: isAttested)
+      client: query.client, query: query.digest, connection: connection, isAttested: isAttested)
   }
 
-  var count: Int { max(open.count, waiting.count) }
+  var count: Int { open.count }
 
   /// The saved states that are being read, and must not be collected.
   var roots: [Digest] { Set(retained + open.values.map(\.root)).subtracting([.zero]).sorted() }
 
   /// Removes a query and returns its basis, or nil if it isn't pending.
   mutating func close(_ ticket: QueryTicket) -> Basis? {
-    guard let query = open.removeValue(forKey: ticket.serial) else { return nil }
-    waiting.remove(Name(client: ticket.client, number: ticket.number, connection: query.connection))
-    return query.basis
+    open.removeValue(forKey: Name(query: ticket.query, connection: ticket.connection))?.basis
   }
 
   /// A connection gets one answer for all copies of a query, and pays only for that.
   func isWaiting(_ query: Query, from connection: UInt64) -> Bool {
-    waiting.contains(Name(client: query.client, number: query.number, connection: connection))
+    open[Name(query: query.digest, connection: connection)] != nil
   }
 }
 
 /// Client queries. They are answered from the executed state, or with a proof from a certified one.
 extension Engine {
-  /// Forwards a query to the application.
-  ///
-  /// A fast read uses the executed state, never proposals (F48), and never a state older than what
-  /// this replica had executed in an earlier run: clients may have received replies for it. Nor
-  /// does it use one older than a stable checkpoint, which a new member may not have fetched yet. A
+  /// Forwards a query to the application. A fast read uses the executed state, never proposals (F48). A
   /// certified or attested read uses the latest certified state.
   mutating func receive(_ query: Query, from connection: UInt64) {
-    connections.add(.init(key: query.client, number: query.number, isQuery: true), from: connection)
-    guard replica.isServing else { return refuse(query, .notServing) }
-    guard sessions.permits(query.client) else { return refuse(query, .forbidden) }
+    guard replica.isServing else { return refuse(query, .notServing, on: connection) }
+    guard sessions.permits(query.client) else { return refuse(query, .forbidden, on: connection) }
     guard !queries.isWaiting(query, from: connection) else { return report(.duplicate) }
     var basis = Queries.Basis.executed
     var summary: CheckpointSummary?
     switch query.mode {
     case .fast:
-      guard replica.executed >= max(executedBefore, replica.window.low) else {
-        return refuse(query, .notServing)
-      }
+      guard hasLatestState else { return refuse(query, .notServing, on: connection) }
     case .certified(let since), .attested(let since):
       guard let stable = replica.servableCertificate, stable.sequence >= since else {
-        return refuse(query, .notYetCertified)
+        return refuse(query, .notYetCertified, on: connection)
       }
       basis =
         query.mode == .attested(since: since)
@@ -106,15 +91,16 @@ extension Engine {
     }
     // The client would ignore the answer, and a former member must not repeat the queries that it saw.
     if !basis.hasProof, query.knownEpoch < replica.epoch {
-      return refuse(query, .stale)
+      return refuse(query, .stale, on: connection)
     }
     let root = (summary ?? saved)?.applicationRoot ?? .zero
     guard
       var ticket = queries.open(query, from: connection, on: basis, reading: root, at: now.uptime)
     else {
-      return refuse(query, .busy)
+      return refuse(query, .busy, on: connection)
     }
     ticket.epoch = replica.epoch
+    if query.mode == .fast, isTraced { outputs.append(.fastRead(replica.epoch)) }
     guard query.mode != .fast || query.content != Governance.question else {
       return answer(
         ticket, QueryResult(try? CBOR.encode(sessions.governance), at: replica.executed))
@@ -122,29 +108,37 @@ extension Engine {
     ask(.query(ticket, query.content, under: summary))
   }
 
-  private mutating func refuse(_ query: Query, _ refusal: Refusal) {
+  /// Whether the executed state may answer a fast read.
+  ///
+  /// It must not be older than what this replica had executed in an earlier run, because clients may have
+  /// its replies to those blocks. Nor may it be older than the stable checkpoint, which a new member may not
+  /// have fetched yet. If the epoch may have ended with it, other members may have written since.
+  private var hasLatestState: Bool {
+    replica.executed >= max(executedBefore, replica.position.low)
+      && replica.position.continues(after: replica.executed)
+  }
+
+  private mutating func refuse(_ query: Query, _ refusal: Refusal, on connection: UInt64) {
     var steps: [EpochChange] = []
     if case .certified = query.mode { steps = self.steps(after: query.knownEpoch) }
-    send(
-      AnswerBody(
-        client: query.client, number: query.number, outcome: .refused(refusal), lineage: steps),
-      at: replica.executed)
+    let body = AnswerBody(
+      client: query.client, query: query.digest, outcome: .refused(refusal), lineage: steps)
+    send(body, at: replica.executed, on: connection)
     report(.refused(refusal))
   }
 
   /// Clients can't verify answers of a non-member. It sends only epoch changes, which are
   /// certified: a client may know none of the present members.
-  private mutating func send(_ body: AnswerBody, at sequence: SequenceNumber) {
-    let receivers = connections.takeReceivers(
-      for: .init(key: body.client, number: body.number, isQuery: true))
-    guard replica.current.seat != nil || !body.lineage.isEmpty else { return }
+  private mutating func send(_ body: AnswerBody, at sequence: SequenceNumber, on connection: UInt64)
+  {
+    guard replica.ownSeat != nil || !body.lineage.isEmpty else { return }
     let answer = replica.seal(.answer, body, view: replica.view, sequence: sequence)
-    add(.act(.answer(answer, to: receivers)))
+    add(.act(.answer(answer, to: [connection])))
   }
 
   /// The epoch changes that a client needs to check this replica's signature.
   private func steps(after epoch: Epoch) -> [EpochChange] {
-    Array(replica.lineage(after: epoch).prefix(Bounds.lineage))
+    Array(replica.lineage.changes(after: epoch).prefix(Bounds.lineage))
   }
 
   /// Sends the application's answer, with its proof if the read was certified. A certified read
@@ -155,8 +149,8 @@ extension Engine {
     if !replica.execution.isTrusted {
       // The state was found to be damaged after the question was asked.
       outcome = .refused(.notServing)
-    } else if case .executed = basis, replica.endsEpoch(before: result.sequence.next) {
-      // The epoch may have ended, and other members may have written since.
+    } else if case .executed = basis, !replica.position.continues(after: result.sequence) {
+      // A further block was executed while the query waited.
       outcome = .refused(.notServing)
     } else if ticket.epoch != replica.epoch, !basis.hasProof {
       // The epoch ended while another thread answered. Under the signature of a member of the new epoch, the
@@ -181,10 +175,9 @@ extension Engine {
         sequence = certificate.sequence
       }
     }
-    send(
-      AnswerBody(
-        client: ticket.client, number: ticket.number, outcome: outcome, lineage: lineage,
-        certification: certification),
-      at: sequence)
+    let body = AnswerBody(
+      client: ticket.client, query: ticket.query, outcome: outcome, lineage: lineage,
+      certification: certification)
+    send(body, at: sequence, on: ticket.connection)
   }
 }

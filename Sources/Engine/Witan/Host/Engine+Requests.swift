@@ -1,16 +1,14 @@
 /// Client requests: admission, proposals and replies.
 extension Engine {
   mutating func receive(_ request: Request, from connection: UInt64?) {
-    if let connection {
-      connections.add(.init(key: request.client, number: request.number), from: connection)
-    }
+    if let connection { connections.add(request.digest, from: connection) }
     receive(request, isForwarded: false)
   }
 
   /// Accepts a request from its client, or forwarded by another replica.
   mutating func receive(_ request: Request, isForwarded: Bool) {
-    // A corrected program may get other results for the blocks after a split.
-    guard replica.isServing, !replica.checkpoints.needsRepair else {
+    // A successor network executes the blocks after a split again, and may get other results.
+    guard replica.isServing, !replica.checkpoints.isHopeless else {
       return refuse(request, .notServing, isForwarded)
     }
     switch sessions.judge(request, at: replica.executed.next) {
@@ -47,7 +45,14 @@ extension Engine {
     report(.refused(refusal))
     guard !isForwarded else { return }
     if refusals.sequence != replica.executed || refusals.bodies.count == 256 { sendRefusals() }
-    refusals.bodies.append(ReplyBody(to: request, outcome: .refused(refusal)))
+    refusals.bodies.append(
+      sessions.reply(refusing: request, because: hasOutdatedSessions ? .notServing : refusal))
+  }
+
+  /// Whether the state lacks blocks that this replica has replied to, or that are certified. Such a state can't
+  /// justify a refusal: the request may have run in one of them.
+  private var hasOutdatedSessions: Bool {
+    max(replica.executed, lastApplied) < max(executedBefore, replica.position.low)
   }
 
   mutating func sendRefusals() {
@@ -64,7 +69,8 @@ extension Engine {
     guard let request = mempool[digest] else { return }
     let isProposed = mempool.isProposed(digest)
     mempool.remove(digest)
-    if !isProposed { reply([ReplyBody(declining: request, reason: reason)], at: replica.executed) }
+    guard !isProposed, !hasOutdatedSessions else { return }
+    reply([ReplyBody(declining: request, reason: reason)], at: replica.executed)
   }
 
   // MARK: Proposals
@@ -136,7 +142,7 @@ extension Engine {
 
   /// One signature covers all replies.
   mutating func reply(_ bodies: [ReplyBody], at sequence: SequenceNumber) {
-    guard replica.current.seat != nil, !bodies.isEmpty else { return }
+    guard replica.ownSeat != nil, !bodies.isEmpty else { return }
     let replies = Reply.signed(
       bodies, epoch: replica.epoch, view: replica.view, sequence: sequence, by: replica.id,
       with: replica.signer, chain: replica.chain)
@@ -152,19 +158,19 @@ extension Engine {
   }
 
   private mutating func send(_ reply: Reply) {
-    let call = ClientConnections.Call(key: reply.body.client, number: reply.body.number)
-    add(.act(.reply(reply, to: connections.takeReceivers(for: call))))
+    if reply.body.outcome.isExecuted, isTraced { outputs.append(.reply(reply.statement)) }
+    add(.act(.reply(reply, to: connections.takeReceivers(for: reply.body.request))))
   }
 }
 
 extension Replica {
   /// Whether this replica can serve clients: it is a member, and its state isn't known to differ
   /// from the certified one.
-  var isServing: Bool { current.seat != nil && isTrusted }
+  var isServing: Bool { ownSeat != nil && isTrusted }
 
   /// Whether this replica votes in its epoch.
-  package var hasSeat: Bool { current.seat != nil }
-  package var hasVotingPower: Bool { current.seat.map { members[$0].power > 0 } ?? false }
+  package var hasSeat: Bool { ownSeat != nil }
+  package var hasVotingPower: Bool { ownSeat.map { members[$0].power > 0 } ?? false }
 
   /// Whether the application's state isn't known to differ from the certified one.
   package var isTrusted: Bool { execution.isTrusted }

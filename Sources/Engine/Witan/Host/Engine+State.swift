@@ -46,7 +46,7 @@ extension Engine {
         maps[part].rebase(on: root, of: saved?.sequence.rawValue ?? 0)
       }
       let kept = replica.transfer.isActive ? nil : keptRoots
-      let delay = schedule.begin(as: replica.current.seat, at: now.uptime)
+      let delay = schedule.begin(as: replica.ownSeat, at: now.uptime)
       add(.act(.work(StateJob(.save(maps, kept: kept)), after: Duration(delay))))
     } else if let (pages, target) = fetching.take() {
       job = .fetch
@@ -145,6 +145,7 @@ extension Engine {
     // Requests that ran in the installed state needn't wait any more.
     withdraw(mempool.removeVoid { table.judge($0, at: summary.sequence.next) != .run })
     feed(.installed(summary.sequence, succeeded: true))
+    if isTraced { outputs.append(.installed(lastBlock: summary.lastBlock, summary.sequence)) }
   }
 
   // MARK: Damage
@@ -172,17 +173,18 @@ extension Engine {
     let first = SessionTable(of: replica.genesis, reading: sessions.state.reader)
     replaceState(by: first, saved: nil)
     feed(.rewound)
+    if isTraced { outputs.append(.installed(lastBlock: replica.chain, 0)) }
   }
 
   private mutating func replaceState(by table: SessionTable, saved summary: CheckpointSummary?) {
     sessions = table
+    lastApplied = 0
     executing = nil
     unsaved = []
     saved = summary
     trace = []
     if job != .none { job = .outdated }
     recordNewState(isCheckpoint: true)
-    executedBefore = max(executedBefore, replica.executed)
     for question in postponed { ask(question) }
     postponed = []
   }

@@ -13,19 +13,33 @@ package struct Engine: Sendable {
     case rewind
   }
 
-  /// A record or a message of the replica, before the gate delays it.
+  /// A step of the replica, before the gate delays it. The simulator checks these against the specification.
   package enum Output: Sendable {
     case record(Journal.Record)
     case message(Message, to: ReplicaID?)
     /// The first step of each run.
     case restart
-    /// A start from a trusted checkpoint.
-    case start(CheckpointSummary)
+    /// The replica has taken a position.
+    indirect case adopted(Position)
+    /// The epoch and the window after an input, if either has changed.
+    case stands(Epoch, low: SequenceNumber)
+    /// The application has executed a block.
+    indirect case executed(BlockHeader)
+    /// The application's state was replaced by that after a block, or by its first one.
+    case installed(lastBlock: Digest, SequenceNumber)
+    /// A peer has offered the state at a sequence, with a valid certificate of this epoch.
+    case offered(SequenceNumber, signedIn: Epoch)
+    case fetches(SequenceNumber)
+    /// The statement of a reply that contains a result.
+    case reply(Statement)
+    /// A fast read gets the present state.
+    case fastRead(Epoch)
   }
 
   /// The outputs of the start, and all later ones if a simulator traces them.
   package var outputs: [Output] = [.restart]
   package var isTraced = true
+  private var tracedPlace: (epoch: Epoch, low: SequenceNumber) = (0, 0)
   package internal(set) var replica: Replica
   var now: Moment {
     didSet { replica.timeOfDay = now.timeOfDay }
@@ -52,9 +66,11 @@ package struct Engine: Sendable {
   var refusals: (bodies: [ReplyBody], sequence: SequenceNumber) = ([], 0)
   /// The limits of the next block.
   private var room = (count: 0, bytes: 0)
-  /// The last sequence that may have been executed before this run, or before the state was
-  /// replaced. Clients may have received answers up to there.
+  /// The last sequence that may have been executed, also before this run or before the state was
+  /// replaced. Clients may have received replies up to there.
   var executedBefore: SequenceNumber
+  /// The last block that was applied to the present sessions. At a checkpoint, the replica counts it a little later.
+  var lastApplied: SequenceNumber = 0
 
   // Claims.
   var solvers: [SolverVersion]?
@@ -101,6 +117,9 @@ package struct Engine: Sendable {
       initial: records.isEmpty ? replica.progress : Gate.Progress())
     executedBefore = recovery.lastDecided
     saved = recovery.foundation?.summary
+    outputs += [
+      .adopted(replica.position), .installed(lastBlock: replica.lastBlock, replica.executed),
+    ]
     self.replica.timeOfDay = now.timeOfDay
     self.replica.start(at: now.uptime, nonce: nonce, into: &effects)
     performEffects()
@@ -152,7 +171,13 @@ package struct Engine: Sendable {
   }
 
   @inline(__always)
-  mutating func performEffects() { if !effects.list.isEmpty { drainEffects() } }
+  mutating func performEffects() {
+    if !effects.list.isEmpty { drainEffects() }
+    if isTraced, tracedPlace != (replica.epoch, replica.window.low) {
+      tracedPlace = (replica.epoch, replica.window.low)
+      outputs.append(.stands(replica.epoch, low: replica.window.low))
+    }
+  }
 
   private mutating func drainEffects() {
     while let effect = effects.next() { perform(effect) }
@@ -170,6 +195,7 @@ package struct Engine: Sendable {
     case .send(let message, let receiver):
       if isTraced { outputs.append(.message(message, to: receiver)) }
       add(.act(.send(message, to: receiver)))
+    case .adopted(let position): if isTraced { outputs.append(.adopted(position)) }
     case .report(let report): add(.act(.report(report)))
     case .ask(let question):
       if case .assemble(let count, let bytes) = question { room = (count, bytes) }
@@ -186,6 +212,7 @@ package struct Engine: Sendable {
     case .discard(let digest): if mempool.remove(digest) { withdraw([digest]) }
     case .serve(let ticket): serve(ticket)
     case .beginTransfer(let summary):
+      if isTraced { outputs.append(.fetches(summary.sequence)) }
       // The result of a job for the previous target no longer counts.
       if job == .fetch { job = .outdated }
       fetching = (fetching?.pages ?? [], summary.roots)
@@ -211,9 +238,7 @@ package struct Engine: Sendable {
     case .request(let request, let connection):
       if let connection { connections.open(connection) }
       receive(request.value, from: connection)
-    case .query(let query, let connection):
-      connections.open(connection)
-      receive(query.value, from: connection)
+    case .query(let query, let connection): receive(query.value, from: connection)
     case .clientLeft(let connection): connections.remove(connection)
     case .diskFull: isDiskFull = true
     case .solved: break
@@ -254,6 +279,12 @@ package struct Engine: Sendable {
       receive(proved: signed)
     } else if !gate.isFull, !isStoreBehind {
       feed(.message(message))
+      if isTraced, case .manifest(let manifest) = message.value,
+        let offer = manifest.body.certificate,
+        replica.verifier.latestEpoch >= offer.summary.epoch
+      {
+        outputs.append(.offered(offer.sequence, signedIn: offer.epoch))
+      }
     }
   }
 
@@ -341,6 +372,9 @@ package struct Engine: Sendable {
     if let failure = result.failure { add(.act(.report(.failedMigration(failure)))) }
     trace.append(result.checksum)
     guard let replies = checked({ plan.finish(with: result, &$0.sessions) }) else { return }
+    executedBefore = max(executedBefore, execution.sequence)
+    lastApplied = execution.sequence
+    if isTraced { outputs.append(.executed(execution.header)) }
     reply(replies, at: execution.sequence)
     withdraw(remove(execution.block))
     if execution.isCheckpoint {

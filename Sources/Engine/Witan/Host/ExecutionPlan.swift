@@ -87,15 +87,15 @@ struct ExecutionPlan: Sendable {
     var results = result.results.makeIterator()
     var bodies: [ReplyBody] = []
     for (index, request) in execution.block.requests.enumerated() {
-      let outcome: Outcome
       switch treatments.isEmpty ? .run : treatments[index] {
       case .run:
         let bytes =
           request.isDirective
           ? sessions.follow(request, in: execution.header) : results.next() ?? []
-        let isFitting = bytes.count <= Int(sessions.governance.parameters.replyByteLimit)
-        outcome = isFitting ? .result(bytes) : .refused(.resultTooLong)
+        let isFitting = bytes.count <= Bounds.replyBytes
+        let outcome: Outcome = isFitting ? .result(bytes) : .refused(.resultTooLong)
         sessions.record(request, outcome: outcome, at: sequence)
+        bodies.append(ReplyBody(to: request, outcome: outcome))
       // The client got its reply when the request ran, and gets it again when it repeats the
       // request.
       case .repeated: continue
@@ -103,9 +103,8 @@ struct ExecutionPlan: Sendable {
         // The block contains the request twice, and it has just run: the client must not be told
         // that it is stale.
         if case .repeated = sessions.judge(request, at: sequence) { continue }
-        outcome = .refused(refusal)
+        bodies.append(sessions.reply(refusing: request, because: refusal))
       }
-      bodies.append(ReplyBody(to: request, outcome: outcome))
     }
     return bodies
   }

@@ -206,7 +206,7 @@ public struct Host: Sendable {
   }
 
   /// Adds another key of this replica, for the epoch in which the members know it by that key.
-  public mutating func add(_ signer: Signer) { engine.replica.add(signer) }
+  public mutating func add(_ signer: Signer) { engine.replica.keyring.add(signer) }
 
   // MARK: Events and actions
 

@@ -4,10 +4,15 @@ extension Replica {
   /// A violated invariant of the replica's state, or nil.
   public var invariantFault: String? {
     var replica = self
-    return replica.findFault() ?? slotFault
+    return brokenInvariant ?? replica.findFault() ?? slotFault
   }
 
   private var slotFault: String? {
+    if let vote = ownSeat.flatMap({
+      checkpoints.votes(of: $0).first { endsEpoch(before: $0.sequence) }
+    }) {
+      return "it has a vote for the checkpoint at \(vote.sequence), beyond the end of its epoch"
+    }
     let shown = locks.count
     for raw in window.sequences {
       let sequence = SequenceNumber(raw)
@@ -45,11 +50,11 @@ extension Replica {
     func pack(_ value: UInt64, below limit: UInt64) {
       packed = packed * limit + min(value, limit - 1)
     }
-    pack(phase == .active ? 0 : awaited == nil ? 1 : 2, below: 3)
-    pack(current.seat == nil ? 2 : isLeader ? 1 : 0, below: 3)
+    pack(phase == .active ? 0 : viewChanges.awaited == nil ? 1 : 2, below: 3)
+    pack(ownSeat == nil ? 2 : isLeader ? 1 : 0, below: 3)
     pack(level(view.distance(after: lowest)), below: 5)
     pack(level(view.rawValue), below: 5)
-    pack(min(current.epoch.rawValue, 3), below: 4)
+    pack(min(position.epoch.rawValue, 3), below: 4)
     pack(stable == nil ? 0 : 1, below: 2)
     pack(level(execution.executed.distance(after: window.low)), below: 5)
     pack(level(UInt64(locks.count)), below: 5)
@@ -82,27 +87,43 @@ extension Host {
     engine.replica.loss(inRestartFrom: journal, trusted)
   }
 
+  /// An invariant that a replica would violate if it restarted from this journal, or nil.
+  package mutating func invariantFault(afterRestartFrom journal: Journal.Recovery) -> String? {
+    engine.replica.restarted(from: journal, trusted).invariantFault
+  }
+
+  /// Whether a node has closed the connections of this replica, which the present epoch has removed.
+  package mutating func hasDismissed(_ peer: ReplicaID) -> Bool {
+    guard engine.replica.members.seat(of: peer) == nil, !engine.replica.needsFormerMembers else {
+      return false
+    }
+    return engine.replica.lineage.members(of: engine.replica.epoch.previous)?.seat(of: peer) != nil
+  }
+
   package mutating func durableCertificate(at sequence: SequenceNumber) -> CommitCertificate? {
     decision(at: sequence)?.certificate
   }
 }
 
 extension Replica {
+  fileprivate mutating func restarted(
+    from journal: Journal.Recovery, _ checkpoint: TrustedCheckpoint?
+  ) -> Replica {
+    Replica(
+      genesis: genesis, from: checkpoint, identity: id, signer: signer, others: keyring.all,
+      scheme: verifier.scheme, recovering: journal)
+  }
+
   fileprivate mutating func loss(
     inRestartFrom journal: Journal.Recovery, _ checkpoint: TrustedCheckpoint?
   ) -> String? {
-    func restart(from checkpoint: TrustedCheckpoint?) -> Replica {
-      Replica(
-        genesis: genesis, from: checkpoint, identity: id, signer: signer, others: keyring,
-        scheme: verifier.scheme, recovering: journal)
-    }
     // An operator may take the trusted checkpoint away.
-    if checkpoint != nil, let preparing, case let bare = restart(from: nil),
+    if checkpoint != nil, let preparing, case let bare = restarted(from: journal, nil),
       bare.epoch < preparing.epoch, !journal.hasVotes(beyond: bare)
     {
       return "its prepares, if it lacked its trusted checkpoint"
     }
-    let restored = restart(from: checkpoint)
+    let restored = restarted(from: journal, checkpoint)
     if restored.rejoining != rejoining { return "that it has lost an earlier journal" }
     if restored.epoch != epoch { return "that epoch \(epoch) began" }
     if restored.window.low != window.low { return "the stable checkpoint at \(window.low)" }
@@ -117,18 +138,15 @@ extension Replica {
       if let loss = slot.loss(in: restored.window[sequence]) { return "\(loss) at \(sequence)" }
       if slot.lock?.view ?? 0 > restored.view { return "the view of a decision" }
     }
-    guard let seat = current.seat else { return nil }
+    guard let seat = ownSeat else { return nil }
     if let left = viewChanges[seat], left.statement.view > votedView,
       restored.view <= left.statement.view, restored.ownViewChange?.signed != left.signed
     {
       return "its view-change for view \(left.statement.view)"
     }
     let kept = restored.checkpoints.votes(of: seat)
-    let low = window.low
     return checkpoints.votes(of: seat).first { own in
-      // After a state transfer, votes below the window may remain until the next checkpoint.
-      own.sequence > low
-        && !kept.contains { $0.sequence == own.sequence && $0.vote.digest == own.vote.digest }
+      !kept.contains { $0.sequence == own.sequence && $0.vote.digest == own.vote.digest }
     }.map { "its vote for the checkpoint at \($0.sequence)" }
   }
 }

@@ -78,10 +78,10 @@ public struct ExecutionResult: Sendable {
 /// Identifies a query.
 public struct QueryTicket: Hashable, Sendable {
   public let client: PublicKey
-  /// The client's number for the query.
-  public let number: UInt64
-  /// The host's number for the query, since clients may reuse theirs.
-  let serial: UInt64
+  /// The digest of the query.
+  public let query: Digest
+  /// The connection on which the query arrived. No other gets the answer.
+  let connection: UInt64
   /// Whether a checkpoint answers without a proof.
   var isAttested = false
   /// The epoch in which the query arrived.

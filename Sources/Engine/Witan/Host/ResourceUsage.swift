@@ -63,16 +63,18 @@ extension Engine {
     let blocks = replica.window.blocks
     let slots = max(8, parameters.window)
     var seen: Set<Digest> = []
-    let bytes = (blocks + gate.journal.fold.positions.flatMap(\.blocks)).reduce(0) {
+    let bytes = (blocks + gate.journal.fold.slots.flatMap(\.blocks)).reduce(0) {
       $0 + (seen.insert($1.digest).inserted ? $1.footprint : 0)
     }
     let sessionBound =
       UInt64(parameters.sessionLimit) + (2 * parameters.window + 1)
-      * UInt64(parameters.blockRequestLimit) * UInt64(1 + parameters.replyByteLimit / 4_096)
+      * UInt64(parameters.blockRequestLimit) * UInt64(1 + Bounds.replyBytes / 4_096)
     return ResourceUsage(counts: [
       .init("waiting requests", mempool.count, atMost: UInt64(Mempool.countLimit)),
       .init("bytes of waiting requests", mempool.bytes, atMost: UInt64(Mempool.byteLimit)),
       .init("bytes of replies", recentReplies.bytes, atMost: UInt64(RecentReplies.byteLimit)),
+      .init(
+        "awaited replies", connections.awaitedReplies, atMost: UInt64(connections.openRequests)),
       .init("early messages", early.count, atMost: peers * 3 * parameters.window),
       .init("bytes of one peer's early messages", early.byteCount, atMost: UInt64(early.byteBound)),
       .init("sessions", Int(clamping: sessions.count), atMost: sessionBound),

@@ -78,6 +78,13 @@ struct SessionTable: Sendable {
     (state.record(Self.key(ofSession: client.bytes)) as Session?).map { $0.number &+ 1 } ?? 1
   }
 
+  /// The reply that refuses a request. A client whose numbers are too low learns from it where to continue.
+  func reply(refusing request: Request, because refusal: Refusal) -> ReplyBody {
+    refusal == .stale
+      ? ReplyBody(stale: request, after: nextNumber(of: request.client) &- 1)
+      : ReplyBody(to: request, outcome: .refused(refusal))
+  }
+
   /// Decides how a request would be treated if it were executed at this sequence.
   func judge(_ request: Request, at sequence: SequenceNumber) -> Treatment {
     let failures = state.reader.failures

@@ -112,7 +112,7 @@ extension Host {
 
   /// The certified change to an epoch, once it is durable and while it is known.
   public func change(to epoch: Epoch) -> EpochChange? {
-    epoch <= engine.gate.synced.epoch ? engine.replica.change(to: epoch) : nil
+    epoch <= engine.gate.synced.epoch ? engine.replica.lineage.change(to: epoch) : nil
   }
 
   /// The decided block at a sequence with its certificate, once it is durable and while it is kept.

@@ -21,10 +21,10 @@ extension Journal {
     /// the first, which binds its vote, and the latest, which the application has.
     private(set) var images: [CheckpointRecord] = []
     /// The records of each sequence, in order.
-    private(set) var positions: [Position] = []
+    private(set) var slots: [SlotRecords] = []
 
     /// The records of one sequence.
-    struct Position: Sendable {
+    struct SlotRecords: Sendable {
       let sequence: SequenceNumber
       var blocks: [Block] = []
       var lock: Lock?
@@ -37,7 +37,7 @@ extension Journal {
       absorb(contentsOf: Array(records)[...])
     }
 
-    package var sequenceCount: Int { positions.count }
+    package var sequenceCount: Int { slots.count }
 
     var epoch: Epoch { foundation?.summary.epoch ?? 0 }
 
@@ -45,8 +45,8 @@ extension Journal {
     /// checkpoint: if saving is slow, the journal has a gap between the foundation and that checkpoint.
     package var lastDecided: SequenceNumber {
       var last = stable?.sequence ?? 0
-      for position in positions where position.sequence == last.next && position.decided != nil {
-        last = position.sequence
+      for slot in slots where slot.sequence == last.next && slot.decided != nil {
+        last = slot.sequence
       }
       return last
     }
@@ -56,7 +56,7 @@ extension Journal {
     func hasVotes(beyond restored: Replica) -> Bool {
       let known = restored.epoch
       let views = [opened?.newView.statement.epoch, left?.statement.epoch, preparing?.epoch]
-      return epoch > known || (views + positions.map(\.lock?.epoch)).contains { $0 ?? 0 > known }
+      return epoch > known || (views + slots.map(\.lock?.epoch)).contains { $0 ?? 0 > known }
     }
 
     /// Absorbs records in order.
@@ -64,10 +64,10 @@ extension Journal {
     /// Records of single sequences are skipped until the last checkpoint is known: most of a long
     /// journal lies below it, and no other record depends on them.
     public mutating func absorb(contentsOf records: ArraySlice<Record>) {
-      for index in records.indices where records[index].position == nil { absorb(records[index]) }
+      for index in records.indices where records[index].sequence == nil { absorb(records[index]) }
       let low = foundation?.summary.sequence ?? 0
       for index in records.indices {
-        if let position = records[index].position, position > low { absorb(records[index]) }
+        if let sequence = records[index].sequence, sequence > low { absorb(records[index]) }
       }
     }
 
@@ -76,14 +76,14 @@ extension Journal {
       case .preparing(let view): preparing = view
       case .block(let block): at(block.header.height) { $0.keep(block) }
       case .locked(let lock):
-        at(lock.header.height) { position in
-          position.lock = lock
-          position.forgetBlocks(butFor: position.blocks.last?.digest)
+        at(lock.header.height) { slot in
+          slot.lock = lock
+          slot.forgetBlocks(butFor: slot.blocks.last?.digest)
         }
       case .decided(let certificate):
-        at(certificate.sequence) { position in
-          position.decided = certificate
-          position.forgetBlocks(butFor: position.blocks.last?.digest)
+        at(certificate.sequence) { slot in
+          slot.decided = certificate
+          slot.forgetBlocks(butFor: slot.blocks.last?.digest)
         }
       case .viewChange(let viewChange): gather(viewChange)
       case .opened(let newView):
@@ -158,29 +158,29 @@ extension Journal {
       }
       let sequence = image.summary.sequence
       images.removeAll { $0.summary.sequence <= sequence && $0.summary.digest != digest }
-      removePositions(upTo: sequence)
+      removeSlots(upTo: sequence)
     }
 
-    mutating func removePositions(upTo sequence: SequenceNumber) {
-      positions.removeAll { $0.sequence <= sequence }
+    mutating func removeSlots(upTo sequence: SequenceNumber) {
+      slots.removeAll { $0.sequence <= sequence }
     }
 
     /// Whether a restart would find this block.
     func contains(_ block: Block) -> Bool {
-      positions.last { $0.sequence <= block.header.height }?.block(block.digest) != nil
+      slots.last { $0.sequence <= block.header.height }?.block(block.digest) != nil
     }
 
-    private mutating func at(_ sequence: SequenceNumber, _ change: (inout Position) -> Void) {
+    private mutating func at(_ sequence: SequenceNumber, _ change: (inout SlotRecords) -> Void) {
       guard sequence > foundation?.summary.sequence ?? 0 else { return }
-      var index = positions.count
-      while index > 0, positions[index - 1].sequence > sequence { index -= 1 }
-      if index > 0, positions[index - 1].sequence == sequence {
-        change(&positions[index - 1])
+      var index = slots.count
+      while index > 0, slots[index - 1].sequence > sequence { index -= 1 }
+      if index > 0, slots[index - 1].sequence == sequence {
+        change(&slots[index - 1])
         return
       }
-      var position = Position(sequence: sequence)
-      change(&position)
-      positions.insert(position, at: index)
+      var slot = SlotRecords(sequence: sequence)
+      change(&slot)
+      slots.insert(slot, at: index)
     }
 
     /// An equivalent list of records, for rewriting the journal.
@@ -196,10 +196,10 @@ extension Journal {
       }
       records += gathered.map { .viewChange($0) }
       // Locks and decisions come before the blocks that they protect from being replaced.
-      for position in positions {
-        if let lock = position.lock { records.append(.locked(lock)) }
-        if let decided = position.decided { records.append(.decided(decided)) }
-        records += position.blocks.map { .block($0) }
+      for slot in slots {
+        if let lock = slot.lock { records.append(.locked(lock)) }
+        if let decided = slot.decided { records.append(.decided(decided)) }
+        records += slot.blocks.map { .block($0) }
       }
       if let preparing { records.append(.preparing(preparing)) }
       if let left { records.append(.leftView(left)) }
@@ -211,7 +211,7 @@ extension Journal {
 
 extension Journal.Record {
   /// The sequence that the record is about, or nil if it is about the whole replica.
-  package var position: SequenceNumber? {
+  package var sequence: SequenceNumber? {
     switch self {
     case .block(let block): block.header.height
     case .locked(let lock): lock.header.height
@@ -221,7 +221,7 @@ extension Journal.Record {
   }
 }
 
-extension Journal.Recovery.Position {
+extension Journal.Recovery.SlotRecords {
   /// Adds a block. Only the latest block and those that are locked or decided are kept.
   mutating func keep(_ block: Block) {
     forgetBlocks(butFor: nil)

@@ -42,7 +42,7 @@ struct JournalWriter: Sendable {
   }
 
   /// The number of sequences with separate records.
-  var sequences: Int { fold.positions.count }
+  var sequences: Int { fold.slots.count }
   /// Whether all added records are durable.
   var isDurable: Bool { durable == appended }
   /// Whether a write can begin.
@@ -67,14 +67,14 @@ struct JournalWriter: Sendable {
     // While a replica fetches a state, its foundation stays behind. Only records within a window of
     // the certified checkpoint are needed.
     let stable = certificate.summary.sequence.rawValue
-    fold.removePositions(upTo: SequenceNumber(stable - min(stable, window)))
+    fold.removeSlots(upTo: SequenceNumber(stable - min(stable, window)))
     isArchiveDue = !unarchived.isEmpty
     if let rewrittenSize, size > 2 * rewrittenSize { isRewriteDue = true }
     // After a heavy load, a restart would read its blocks until the journal has doubled.
     if rewrittenBlocks > 1 << 20 + 8 * blockBytes { isRewriteDue = true }
   }
 
-  private var blockBytes: Int { fold.positions.flatMap(\.blocks).reduce(0) { $0 + $1.footprint } }
+  private var blockBytes: Int { fold.slots.flatMap(\.blocks).reduce(0) { $0 + $1.footprint } }
 
   /// The next write, unless one is in progress. New records wait for at most one write to the
   /// archive or rewrite of the journal.

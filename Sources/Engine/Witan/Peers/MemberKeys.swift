@@ -10,7 +10,7 @@
 package struct MemberKeys: Sendable {
   /// The relation of a key to a replica.
   package enum Standing: Sendable {
-    /// The key of a member, or of one that the latest epoch has removed: that one serves the state.
+    /// The key of a member, or of one that the latest epoch has removed, while that may have to serve the state.
     case current
     /// The member's key in the epoch before.
     case replaced
@@ -44,6 +44,13 @@ package struct MemberKeys: Sendable {
     }
     for member in next { owners[member.key] = (member.id, .current) }
     members = next
+  }
+
+  /// Forgets the keys of removed members. Call it once their successors have certified a state.
+  package mutating func dismissFormerMembers() {
+    let present = Set(members.map(\.id))
+    // any order: each entry is judged alone
+    owners = owners.filter { present.contains($0.value.id) }
   }
 
   /// The replica for which a key may connect, or nil if it is refused. `dialled` is the replica that

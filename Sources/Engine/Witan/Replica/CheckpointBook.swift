@@ -5,14 +5,11 @@ struct CheckpointBook: Sendable {
   private struct Candidate: Sendable {
     let sequence: SequenceNumber
     var tally = VoteTally()
-    /// The votes of the latest view in which members voted again.
-    var later: (view: View, tally: VoteTally) = (0, VoteTally())
     var image: CheckpointRecord?
+    var savedAt: Micros = 0
     var split: StateSplit?
-    /// Whether no state can get a quorum of first votes, which faulty members alone can't cause.
+    /// Whether no state can get a quorum, which faulty members alone can't cause.
     var isHopeless = false
-
-    var isDisputed: Bool { image.map { tally.hasVote(besides: $0.summary.digest) } ?? false }
   }
 
   /// A member's vote for a checkpoint beyond the window.
@@ -22,11 +19,7 @@ struct CheckpointBook: Sendable {
     let signature: Signature
   }
 
-  private var candidates: [Candidate] = [] {
-    didSet { isDisputed = candidates.contains { $0.isDisputed } }
-  }
-  /// Whether there is a vote against an own state that isn't certified.
-  private(set) var isDisputed = false
+  private var candidates: [Candidate] = []
   private var peers: Int
   /// By seat. Empty until the first claim: there are none while this replica keeps up.
   private var claims: [Claim?] = []
@@ -52,48 +45,44 @@ struct CheckpointBook: Sendable {
   /// candidates.
   mutating func add(_ vote: SignedStatement, seat: Seat, members: Membership) -> VoteTally.Outcome {
     let index = candidateIndex(vote.statement.sequence)
-    let (view, digest) = (vote.statement.view, vote.statement.digest)
-    guard view > 0 else {
-      return candidates[index].tally.add(digest, vote.signature, seat: seat, members: members)
-    }
-    if candidates[index].later.view != view { candidates[index].later = (view, VoteTally()) }
-    return candidates[index].later.tally.add(digest, vote.signature, seat: seat, members: members)
-  }
-
-  /// The latest own state that is disputed.
-  var disputed: CheckpointSummary? {
-    candidates.filter(\.isDisputed).max { $0.sequence < $1.sequence }?.image?.summary
+    return candidates[index].tally.add(
+      vote.statement.digest, vote.signature, seat: seat, members: members)
   }
 
   var split: StateSplit? { candidates.compactMap(\.split).min { $0.sequence < $1.sequence } }
 
-  var needsRepair: Bool { isDisputed && candidates.contains(where: \.isHopeless) }
+  /// Whether the votes for a checkpoint are so divided that no state can be certified there.
+  var isHopeless: Bool { candidates.contains(where: \.isHopeless) }
 
-  /// Returns the first split, and again when more members are known to be part of it. Until the certificate
-  /// is overdue, votes are split only if no state can get a quorum any more.
-  mutating func findSplit(at sequence: SequenceNumber, members: Membership, isOverdue: Bool)
+  /// Returns the first split, and again when more members are known to be part of it. Votes are split if
+  /// no state can get a quorum any more.
+  mutating func findSplit(at sequence: SequenceNumber, members: Membership) -> StateSplit? {
+    candidates.firstIndex { $0.sequence == sequence }.flatMap {
+      findSplit(in: $0, members: members, isOverdue: false)
+    }
+  }
+
+  /// The same for votes that differ, and still have no quorum although this replica saved its state before
+  /// a time. The members that could break the tie may be down.
+  mutating func findSplit(savedBefore time: Micros, members: Membership) -> StateSplit? {
+    candidates.firstIndex { $0.image != nil && $0.savedAt < time && !$0.tally.isUnanimous }.flatMap
+    {
+      findSplit(in: $0, members: members, isOverdue: true)
+    }
+  }
+
+  private mutating func findSplit(in index: Int, members: Membership, isOverdue: Bool)
     -> StateSplit?
   {
-    guard let index = candidates.firstIndex(where: { $0.sequence == sequence }),
-      !candidates[index].tally.isUnanimous
-    else { return nil }
+    guard !candidates[index].tally.isUnanimous else { return nil }
     let groups = candidates[index].tally.groups.map { $0.map { members[$0].id } }
     let powers = groups.map { members.power(of: $0).rawValue }
     let best = members.quorum.total.rawValue - powers.reduce(0, +) + (powers.max() ?? 0)
     candidates[index].isHopeless = !members.quorum.isReached(by: VotingPower(best))
     guard isOverdue || candidates[index].isHopeless else { return nil }
     let before = split
-    candidates[index].split = StateSplit(sequence: sequence, groups: groups)
+    candidates[index].split = StateSplit(sequence: candidates[index].sequence, groups: groups)
     return split == before ? nil : split
-  }
-
-  /// A member's votes in a view after the first.
-  func votes(
-    of seat: Seat, in view: View
-  ) -> [(sequence: SequenceNumber, vote: (digest: Digest, signature: Signature))] {
-    candidates.filter { $0.later.view == view }.compactMap { candidate in
-      candidate.later.tally.vote(of: seat).map { (candidate.sequence, $0) }
-    }
   }
 
   /// A member's votes for checkpoints that aren't certified yet.
@@ -106,8 +95,10 @@ struct CheckpointBook: Sendable {
   }
 
   /// Records this replica's own state after a sequence.
-  mutating func record(_ image: CheckpointRecord) {
-    candidates[candidateIndex(image.summary.sequence)].image = image
+  mutating func record(_ image: CheckpointRecord, at now: Micros) {
+    let index = candidateIndex(image.summary.sequence)
+    candidates[index].image = image
+    candidates[index].savedAt = now
   }
 
   /// Forgets own states that aren't certified yet: they may be based on a damaged state that was
@@ -147,21 +138,11 @@ struct CheckpointBook: Sendable {
   }
 
   /// The state that a quorum voted for at a sequence within the window.
-  ///
-  /// Votes with an own one for a state that this replica no longer gets don't count: the others may have
-  /// corrected their programs, too.
-  func quorum(at sequence: SequenceNumber, members: Membership, own: Seat?) -> (
-    Digest, View, SignatureSet
-  )? {
-    guard let candidate = candidates.first(where: { $0.sequence == sequence }) else { return nil }
-    for (view, var tally) in [candidate.later, (0, candidate.tally)] {
-      guard let digest = tally.digest(reaching: members.quorum, members: members),
-        digest == candidate.image?.summary.digest
-          || digest != own.flatMap({ tally.vote(of: $0) })?.digest
-      else { continue }
-      return (digest, view, tally.votes(for: digest))
-    }
-    return nil
+  func quorum(at sequence: SequenceNumber, members: Membership) -> (Digest, SignatureSet)? {
+    guard var tally = candidates.first(where: { $0.sequence == sequence })?.tally,
+      let digest = tally.digest(reaching: members.quorum, members: members)
+    else { return nil }
+    return (digest, tally.votes(for: digest))
   }
 
   /// Records a vote for a checkpoint beyond the window. Only a member's highest claim counts, since
@@ -194,20 +175,13 @@ struct CheckpointBook: Sendable {
   }
 
   /// Removes all candidates up to a stable checkpoint.
-  mutating func becomeStable(_ sequence: SequenceNumber, at now: Micros) {
-    if let image = candidates.first(where: { $0.sequence == sequence })?.image {
-      setFoundation(image, at: now)
-    }
-    candidates.removeAll { $0.sequence <= sequence }
-  }
-
-  /// The window now starts at a checkpoint whose state this replica lacks.
   mutating func leave(_ sequence: SequenceNumber) {
     candidates.removeAll { $0.sequence <= sequence }
   }
 
-  /// Replaces the latest certified state by a later one.
-  mutating func setFoundation(_ image: CheckpointRecord, at now: Micros) {
+  /// An own state is certified. It replaces the latest certified one, and all earlier candidates.
+  mutating func becomeStable(_ image: CheckpointRecord, at now: Micros) {
+    leave(image.summary.sequence)
     if let foundation, foundation.summary.sequence != image.summary.sequence {
       earlier.append(foundation)
     }

@@ -27,6 +27,8 @@ enum Effect: Sendable {
   case store([Page])
   /// All pages are stored. Replace the state.
   indirect case install(CheckpointSummary)
+  /// The replica has taken this position. Only the simulator's checks use it.
+  indirect case adopted(Position)
   /// An event for monitoring and slashing.
   case report(Report)
 }
@@ -41,6 +43,8 @@ struct Effects: Sendable {
   init() {}
 
   mutating func append(_ effect: Effect) { list.append(effect) }
+
+  mutating func removeAll() { list.removeLast(list.count - taken) }
 
   /// Adds a report, if reports are wanted.
   @inline(__always)

@@ -20,7 +20,7 @@ struct Pacemaker: Sendable {
   /// The number of rounds before they become rarer: by then random losses are repaired.
   private static let roundsAtOnce: UInt64 = 4
 
-  var parameters: Parameters
+  private var parameters: Parameters
 
   /// The round trip to each member, and the time at which its latest answered probe was sent.
   private var roundTrips: [ReplicaID: (estimate: Estimate, sentAt: Micros)] = [:]
@@ -28,7 +28,6 @@ struct Pacemaker: Sendable {
   /// The longest round trip that more than f voting power has reached, or nil until a quorum has answered.
   private var roundTrip: Micros?
   private var sync = Estimate()
-  private var validationTime = Estimate()
   private var roundsWithoutProgress: UInt64 = 0
   /// The latest rewrite of the journal, during which this replica sends no vote.
   var rewrite: (began: Micros, ended: Micros?) = (0, 0)
@@ -48,8 +47,6 @@ struct Pacemaker: Sendable {
   private var used: Micros = 0
   private var countedAt: Micros = 0
   private var stopsAt: Micros? = 0
-  /// The time at which votes last made a checkpoint stable.
-  private var stableAt: Micros = 0
 
   init(parameters: Parameters) { self.parameters = parameters }
 
@@ -107,9 +104,6 @@ struct Pacemaker: Sendable {
   /// Records the duration of a write to the journal.
   mutating func addSync(_ span: Micros) { sync.add(span) }
 
-  /// Records the time that this replica's application needed to validate a block.
-  mutating func addValidationTime(_ span: Micros) { validationTime.add(span) }
-
   /// Records the end of a round. `isStuck` is true if this replica was waiting for something.
   mutating func endRound(isStuck: Bool, of own: ReplicaID, among members: Membership) {
     roundsWithoutProgress = isStuck ? roundsWithoutProgress + 1 : 0
@@ -135,7 +129,8 @@ struct Pacemaker: Sendable {
   }
 
   /// Forgets replicas that are no longer members.
-  mutating func beginEpoch(of members: Membership) {
+  mutating func beginEpoch(of members: Membership, parameters: Parameters) {
+    self.parameters = parameters
     // any order: each entry is judged alone
     roundTrips = roundTrips.filter { members.seat(of: $0.key) != nil }
     // any order: each entry is judged alone
@@ -190,15 +185,10 @@ struct Pacemaker: Sendable {
 
   // MARK: Turns
 
-  /// The length of a turn. The end of an epoch ends a fast leader's turn, so that a slow one must not
-  /// get more time than an epoch needs.
+  /// The length of a turn.
   var turn: Micros {
-    var turn = Micros(parameters.turn)
-    if parameters.epochLength > 0, hasExecuted, let roundTrip {
-      turn = min(turn, (roundTrip + sync.value + validationTime.value) * parameters.epochLength)
-    }
     // Back-offs differ. If one replica's turn ended early, the others would time out, and back off further.
-    return max(turn, viewTimeout(after: hasExecuted ? 0 : backoff) * 2)
+    max(Micros(parameters.turn), viewTimeout(after: hasExecuted ? 0 : backoff) * 2)
   }
 
   /// Advances the turn's clock. It runs while there is work, and for an eighth of a turn afterwards:
@@ -206,20 +196,13 @@ struct Pacemaker: Sendable {
   mutating func count(hasWork: Bool, at now: Micros) {
     used = used + (min(now, stopsAt ?? now) - countedAt)
     countedAt = now
-    stopsAt = hasWork ? nil : stopsAt ?? now + min(turn, Micros(parameters.turn)) / 8
+    stopsAt = hasWork ? nil : stopsAt ?? now + Micros(parameters.turn) / 8
   }
 
   /// The time at which the turn ends, or nil if its clock stops earlier.
   var turnEnd: Micros? {
     let end = countedAt + (turn - used)
     return end <= stopsAt ?? end ? end : nil
-  }
-
-  /// Records a stable checkpoint. Returns true if the turn is in its last eighth, and will probably
-  /// end before the next one.
-  mutating func recordStable(at now: Micros) -> Bool {
-    defer { stableAt = now }
-    return turn - used < min(turn / 8, (now - stableAt) * 3 / 2)
   }
 
   /// Whether more than half of the turn is over.

@@ -22,9 +22,9 @@
 ///
 /// The proof needs at most f faulty members in the epoch of step 1, including this replica. That
 /// epoch may be long over, and its members' answers can't be slashed. Therefore the state that ends
-/// the rejoining must also have a timestamp from after the loss. Former members would have to certify
-/// a false one, which convicts them during the trusting period; a ``Host`` doesn't rejoin from an
-/// older state.
+/// the rejoining must also have a timestamp from after the loss. A quorum of former members would have to
+/// certify a false one. They are trusted not to during the trusting period, and a ``Host`` doesn't rejoin
+/// from an older state.
 public struct Rejoining: Equatable, Sendable, Canonical {
   /// The last place where the replica may have voted.
   struct Limit: Equatable, Sendable, Canonical {
@@ -94,20 +94,20 @@ public struct Rejoining: Equatable, Sendable, Canonical {
 extension Replica {
   /// Ends step 1 at the end of an epoch, in which views no longer matter.
   mutating func limitRejoiningToEpoch() {
-    guard let end = change(to: epoch.next)?.certificate.sequence else { return }
+    guard let end = lineage.change(to: epoch.next)?.certificate.sequence else { return }
     rejoining?.findLimit(
-      stable: end.previous, view: View(.max), epoch: current.epoch, members: current.members,
+      stable: end.previous, view: View(.max), epoch: position.epoch, members: position.members,
       window: 0)
   }
 
   /// Regains the seat when the rejoining is over.
   mutating func endRejoining(into effects: inout Effects) {
     guard let before = rejoining else { return }
-    let lostAt = timeOfDay - Duration(now - run.start)
+    let lostAt = timeOfDay - Duration(now - rounds.start)
     var rejoining = before
     var isOver = false
     if let limit = rejoining.limit, epoch > limit.epoch {
-      isOver = change(to: epoch)?.certificate.summary.timestamp ?? 0 > lostAt
+      isOver = lineage.change(to: epoch)?.certificate.summary.timestamp ?? 0 > lostAt
       // If this epoch is older than the loss, the answers came from former members.
       rejoining.limit = nil
     }
@@ -119,7 +119,7 @@ extension Replica {
     self.rejoining = isOver ? nil : rejoining
     if self.rejoining != before { effects.append(.persist(.rejoining(self.rejoining))) }
     guard isOver else { return }
-    setEpoch(epoch, members: members)
+    takeSeat()
     effects.report(.votesAgain)
     advance(from: window.low.next, into: &effects)
   }

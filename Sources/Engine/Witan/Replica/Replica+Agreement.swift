@@ -44,7 +44,7 @@ extension Replica {
     }
     let sequence = vote.statement.sequence
     let outcome = window[sequence].prepares.add(
-      vote.statement.digest, vote.signature, seat: seat, members: current.members)
+      vote.statement.digest, vote.signature, seat: seat, members: position.members)
     guard outcome == .counted else { return refuse(vote, outcome, into: &effects) }
     if canPrepare(sequence) {
       advance(from: sequence, into: &effects)
@@ -63,7 +63,7 @@ extension Replica {
     guard let seat = message.seat else { return .unsolicited }
     let sequence = vote.statement.sequence
     let outcome = window[sequence].commits.add(
-      vote.statement.digest, vote.signature, seat: seat, members: current.members)
+      vote.statement.digest, vote.signature, seat: seat, members: position.members)
     guard outcome == .counted else { return refuse(vote, outcome, into: &effects) }
     if quorum.isReached(by: window[sequence].commits.power), !window[sequence].isDecided {
       advance(from: sequence, into: &effects)
@@ -99,8 +99,8 @@ extension Replica {
   ) {
     window[header.height].proposal = Slot.Proposal(
       header: header, signature: signature, acceptedAt: now, state: state)
-    window[header.height].prepares.count(header.digest, members: current.members)
-    window[header.height].commits.count(header.digest, members: current.members)
+    window[header.height].prepares.count(header.digest, members: position.members)
+    window[header.height].commits.count(header.digest, members: position.members)
   }
 
   /// Advances a slot as far as possible, and then each following slot that waited for it.
@@ -200,10 +200,10 @@ extension Replica {
   /// Whether the leader of this view must know the last block of a certified state. The certificate
   /// doesn't contain a view: a later view may have decided the block.
   private mutating func isKnownToLeader(_ stable: CheckpointCertificate) -> Bool {
-    if stable.endsEpoch, stable.summary.epoch == current.epoch { return true }
+    if stable.endsEpoch, stable.summary.epoch == position.epoch { return true }
     if openedBy?.newView.statement.sequence == stable.sequence { return true }
     guard let decision = window.decision(at: stable.sequence) else { return false }
-    return decision.certificate.view <= view && decision.certificate.epoch == current.epoch
+    return decision.certificate.view <= view && decision.certificate.epoch == position.epoch
       && decision.block.digest == stable.summary.lastBlock
   }
 
@@ -254,7 +254,6 @@ extension Replica {
     else { return .unexpectedAnswer }
     let validationTime = now - (window[sequence].proposedAt ?? now)
     window[sequence].proposal?.validationTime = validationTime
-    pacemaker.addValidationTime(validationTime)
     window[sequence].proposal?.state = verdict == .valid ? .valid : .invalid
     switch verdict {
     case .valid:
@@ -287,12 +286,12 @@ extension Replica {
   /// Votes for a valid block: the leader with the pre-prepare, in sequence order, and backups with
   /// a prepare. One record for the whole view stands for these votes, so that they need no sync.
   private mutating func vote(at sequence: SequenceNumber, into effects: inout Effects) -> Bool {
-    guard window[sequence].state == .valid, !window[sequence].isVotedFor, let seat = current.seat,
+    guard window[sequence].state == .valid, !window[sequence].isVotedFor, let seat = ownSeat,
       let digest = window[sequence].proposedDigest
     else { return false }
     if !isSelected(sequence) {
       guard !isAbstaining else { return false }
-      if case let present = ViewID(view, in: current.epoch), preparing != present {
+      if case let present = ViewID(view, in: position.epoch), preparing != present {
         preparing = present
         effects.append(.persist(.preparing(present)))
       }
@@ -312,7 +311,7 @@ extension Replica {
     } else {
       let prepare = sign(.prepare, view: view, sequence: sequence, digest: digest)
       _ = window[sequence].prepares.add(
-        digest, prepare.signature, seat: seat, members: current.members)
+        digest, prepare.signature, seat: seat, members: position.members)
       effects.append(.send(.prepare(prepare), to: nil))
     }
     window[sequence].proposal?.isVotedFor = true
@@ -328,7 +327,7 @@ extension Replica {
     guard !window[sequence].isPrepared,
       quorum.isReached(by: window[sequence].prepares.power + members.members[leader.index].power),
       window[sequence].state == .valid,
-      window[sequence].isVotedFor || current.seat == nil || isAbstaining,
+      window[sequence].isVotedFor || ownSeat == nil || isAbstaining,
       let header = window[sequence].proposedHeader,
       window[sequence].decidedDigest ?? header.digest == header.digest
     else { return false }
@@ -342,14 +341,14 @@ extension Replica {
     window[sequence].isPrepared = true
     window[sequence].isAnchored = true
     let certificate = PreparedCertificate(
-      header: proposal.header, epoch: current.epoch, view: view, proposal: proposal.signature,
+      header: proposal.header, epoch: position.epoch, view: view, proposal: proposal.signature,
       prepares: window[sequence].prepares.votes(for: digest))
     lock(.prepared(certificate), into: &effects)
     effects.report(.prepared(sequence, digest, view))
-    guard let seat = current.seat else { return }
+    guard let seat = ownSeat else { return }
     let commit = sign(.commit, view: view, sequence: sequence, digest: digest)
     _ = window[sequence].commits.add(
-      digest, commit.signature, seat: seat, members: current.members)
+      digest, commit.signature, seat: seat, members: position.members)
     effects.append(.send(.commit(commit), to: nil))
   }
 
@@ -362,7 +361,7 @@ extension Replica {
       let digest = window[sequence].commits.subject, let block = window[sequence].block(digest)
     else { return false }
     let certificate = CommitCertificate(
-      epoch: current.epoch, view: votedView, sequence: sequence, digest: digest,
+      epoch: position.epoch, view: votedView, sequence: sequence, digest: digest,
       commits: window[sequence].commits.votes(for: digest))
     keep(Decision(certificate: certificate, block: block), into: &effects)
     return true

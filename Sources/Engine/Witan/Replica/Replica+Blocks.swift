@@ -84,7 +84,7 @@ extension Replica {
     // can get each of them once per view, even without tokens.
     let isFree =
       window[sequence].lockDigest == digest
-      && servedBlocks.insert(ServedBlock(seat: seat, digest: digest)).inserted
+      && viewChanges.servedBlocks.insert(.init(seat: seat, digest: digest)).inserted
     guard isFree || allowances.spend(PeerAllowances.cost(of: block), by: seat, at: now) else {
       return .overQuota
     }

@@ -10,19 +10,20 @@ extension Replica {
     // A later state may have been certified while this one was saved.
     guard sequence >= window.low else { return }
     effects.append(.persist(.checkpoint(record)))
-    checkpoints.record(record)
-    if let seat = current.seat, sequence > window.low {
+    checkpoints.record(record, at: now)
+    if let seat = ownSeat, sequence > window.low {
       let vote = sign(.checkpoint, view: 0, sequence: sequence, digest: summary.digest)
       // Executing a block again, after a restart or on a replaced state, may lead to another state.
       // A replica that signs two states is convicted. Therefore its first vote stands, and the
-      // others' certificate shows which state is right. If there is none, see `voteAgain`.
+      // others' certificate shows which state is right. If there is none, only a successor genesis helps.
       let outcome = checkpoints.add(vote, seat: seat, members: members)
       if outcome == .counted || outcome == .duplicate {
         effects.append(.send(.checkpoint(vote), to: nil))
       }
     }
-    if let stable, stable.sequence == sequence {
-      certified(stable, into: &effects)
+    let known = [stable, lineage.change(to: epoch.next)?.certificate]
+    if let certificate = known.compactMap(\.self).first(where: { $0.sequence == sequence }) {
+      certified(certificate, into: &effects)
     } else {
       stabilise(at: sequence, into: &effects)
     }
@@ -35,9 +36,6 @@ extension Replica {
     if let fault = wrongEpoch(statement.epoch) { return fault }
     guard statement.sequence > window.low else { return .staleSequence }
     let isBeyond = statement.sequence > window.high
-    guard statement.view == 0 || statement.view == view && !isBeyond else {
-      return statement.view < view ? .staleView : .futureView
-    }
     let outcome =
       isBeyond
       ? checkpoints.recordClaim(vote, seat: seat)
@@ -50,10 +48,9 @@ extension Replica {
   /// A checkpoint is stable when a quorum votes for the state that this replica has (F33).
   private mutating func stabilise(at sequence: SequenceNumber, into effects: inout Effects) {
     guard sequence > window.low, let image = checkpoints.image(at: sequence),
-      let (digest, view, signatures) = checkpoints.quorum(
-        at: sequence, members: members, own: current.seat)
+      let (digest, signatures) = checkpoints.quorum(at: sequence, members: members)
     else {
-      if let split = checkpoints.findSplit(at: sequence, members: members, isOverdue: false) {
+      if let split = checkpoints.findSplit(at: sequence, members: members) {
         effects.report(.split(split))
       }
       return
@@ -64,27 +61,8 @@ extension Replica {
     }
     certified(
       CheckpointCertificate(
-        summary: image.summary, epoch: current.epoch, view: view, signatures: signatures),
+        summary: image.summary, epoch: position.epoch, signatures: signatures),
       into: &effects)
-    considerEndingTurn(into: &effects)
-  }
-
-  /// Votes again for the latest checkpoint on which the members disagree, so that corrected programs can
-  /// certify it. Called on entering a view, which happens once and is in the journal.
-  ///
-  /// A replica whose application is deterministic has the same state in each view. So two states can be
-  /// certified only if more than f members have a faulty one.
-  mutating func voteAgain(into effects: inout Effects) {
-    guard let summary = checkpoints.disputed, let seat = current.seat, execution.isTrusted else {
-      return
-    }
-    if let split = checkpoints.findSplit(at: summary.sequence, members: members, isOverdue: true) {
-      effects.report(.split(split))
-    }
-    let vote = sign(.checkpoint, view: view, sequence: summary.sequence, digest: summary.digest)
-    _ = checkpoints.add(vote, seat: seat, members: members)
-    effects.append(.send(.checkpoint(vote), to: nil))
-    stabilise(at: summary.sequence, into: &effects)
   }
 
   // MARK: Certificates
@@ -93,7 +71,7 @@ extension Replica {
   /// catch up.
   mutating func learn(_ certificate: CheckpointCertificate, into effects: inout Effects) {
     guard certificate.sequence > window.low,
-      certificate.epoch == current.epoch || certificate.summary.epoch == current.epoch
+      certificate.epoch == position.epoch || certificate.summary.epoch == position.epoch
     else { return }
     certified(certificate, into: &effects)
   }
@@ -112,26 +90,25 @@ extension Replica {
         into: &effects)
       return
     }
-    let isNew = sequence > (stable?.sequence ?? 0)
-    guard isNew || image != nil else { return }
-    // A replica enters the next epoch only with its own state, or by state transfer.
-    guard !certificate.endsEpoch || certificate.epoch != current.epoch || image != nil else {
-      return
-    }
-    if isNew {
-      effects.append(.persist(.stable(certificate)))
-      effects.report(.stable(certificate))
-      moveWindow(to: certificate, into: &effects)
-    }
-    if image != nil {
-      checkpoints.becomeStable(sequence, at: now)
-      if certificate.endsEpoch, certificate.epoch == current.epoch {
-        beginEpoch(after: certificate, members: image?.nextMembers, into: &effects)
+    if let image {
+      checkpoints.becomeStable(image, at: now)
+      if let members = image.nextMembers {
+        _ = learn(EpochChange(certificate: certificate, members: members), into: &effects)
       }
-    } else {
-      checkpoints.leave(sequence)
     }
-    if isNew { resumeAfterWindowMove(into: &effects) }
+    // A replica enters the next epoch only with its own state, or by state transfer.
+    guard let next = position(after: certificate), position.precedes(next),
+      image != nil || next.epoch == position.epoch
+    else { return }
+    move(to: next, into: &effects)
+    resumeAfterWindowMove(into: &effects)
+  }
+
+  /// Adds a verified change of members to the lineage. Returns false unless it is the next one.
+  mutating func learn(_ change: EpochChange, into effects: inout Effects) -> Bool {
+    guard lineage.add(change) else { return false }
+    effects.append(.persist(.epoch(change)))
+    return true
   }
 
   /// Leaves the view if a block other than the proposed one was certified: a later view decided it,
@@ -141,7 +118,7 @@ extension Replica {
   private mutating func leaveIfSuperseded(
     by certificate: CheckpointCertificate, into effects: inout Effects
   ) {
-    guard phase == .active, certificate.epoch == current.epoch,
+    guard phase == .active, certificate.epoch == position.epoch,
       window.contains(certificate.sequence),
       let proposed = window[certificate.sequence].proposedDigest,
       proposed != certificate.summary.lastBlock
@@ -149,11 +126,33 @@ extension Replica {
     leave(for: view.next, because: .superseded, into: &effects)
   }
 
-  /// Moves the window to a certified state. Requests that were proposed below it, but not decided
-  /// here, may still have to be proposed.
-  mutating func moveWindow(to certificate: CheckpointCertificate, into effects: inout Effects) {
+  // MARK: Moving on
+
+  /// Records a later position in the journal, and adopts it. Call `resumeAfterWindowMove` next.
+  mutating func move(to next: Position, into effects: inout Effects) {
+    guard let certificate = next.stable, position.precedes(next) else { return }
+    effects.append(.persist(.stable(certificate)))
+    effects.report(.stable(certificate))
+    returnRequests(upTo: next.low, into: &effects)
+    let isNewEpoch = next.epoch > position.epoch
+    if isNewEpoch {
+      pacemaker.endView(of: currentLeader, isTimeout: false, among: members)
+      if rejoining != nil { limitRejoiningToEpoch() }
+    }
+    adopt(next)
+    effects.append(.adopted(position))
+    guard isNewEpoch else { return }
+    beginTerm(into: &effects)
+    // Messages that other members sent before this replica knew them are lost.
+    sendStatus(into: &effects)
+    effects.report(.enteredEpoch(epoch, members))
+    effects.report(.enteredView(epoch, view, leader: currentLeader))
+  }
+
+  /// Requests that were proposed below a checkpoint, but not decided here, may still have to be proposed.
+  private mutating func returnRequests(upTo end: SequenceNumber, into effects: inout Effects) {
     var requests: [Request] = []
-    for raw in window.sequences where raw <= certificate.sequence.rawValue {
+    for raw in window.sequences where raw <= end.rawValue {
       let sequence = SequenceNumber(raw)
       guard !window[sequence].isDecided, let block = window[sequence].proposedBlock else {
         continue
@@ -161,9 +160,6 @@ extension Replica {
       requests += block.requests
     }
     if !requests.isEmpty { effects.append(.returned(requests)) }
-    stable = certificate
-    window.advance(to: certificate.sequence)
-    window.trim(to: parameters.windowBytes / 2, executed: execution.executed)
   }
 
   /// Continues with everything that waited for the window to move.
@@ -173,6 +169,8 @@ extension Replica {
     advance(from: window.low.next, into: &effects)
     handleEarlyMessages(into: &effects)
   }
+
+  // MARK: Divergence
 
   /// This replica's state differs from the certified one. It no longer executes blocks or answers
   /// clients, and fetches the certified state.
@@ -189,52 +187,5 @@ extension Replica {
     execution.isTrusted = false
     transfer.end()
     askForManifest(into: &effects)
-  }
-
-  // MARK: Epochs
-
-  /// Starts a new epoch on top of the certified state.
-  private mutating func beginEpoch(
-    after certificate: CheckpointCertificate, members: Membership?, into effects: inout Effects
-  ) {
-    let next = certificate.summary.epoch
-    guard next > current.epoch, let members = members ?? verifier.members(of: next) else { return }
-    let change = EpochChange(certificate: certificate, members: members)
-    verifier.learn(change)
-    if lineage.last.map({ $0.certificate.summary.epoch < next }) ?? true {
-      lineage.append(change)
-      effects.append(.persist(.epoch(change)))
-    }
-    enter(next, members: change.members, into: &effects)
-  }
-
-  /// Enters an epoch at view 0, without votes and locks.
-  mutating func enter(_ epoch: Epoch, members: Membership, into effects: inout Effects) {
-    pacemaker.endView(of: currentLeader, isTimeout: false, among: self.members)
-    if rejoining != nil { limitRejoiningToEpoch() }
-    resetPeers(in: epoch, members: members)
-    view = 0
-    votedView = 0
-    phase = .active
-    openedBy = nil
-    window.beginEpoch(size: parameters.window)
-    transfer.forgetPeers()
-    pacemaker.beginEpoch(of: members)
-    beginTerm(into: &effects)
-    // Messages that other members sent before this replica knew them are lost.
-    sendStatus(into: &effects)
-    effects.report(.enteredEpoch(current.epoch, current.members))
-    effects.report(.enteredView(current.epoch, view, leader: currentLeader))
-  }
-
-  /// Resets everything that is stored by seat.
-  mutating func resetPeers(in epoch: Epoch, members: Membership) {
-    setEpoch(epoch, members: members)
-    let count = members.count
-    viewChanges = ViewChangeBook(peers: count)
-    checkpoints.beginEpoch(peers: count)
-    early = EarlyMessages(peers: count, parameters: parameters)
-    allowances = PeerAllowances(peers: count + 1)
-    standings = []
   }
 }

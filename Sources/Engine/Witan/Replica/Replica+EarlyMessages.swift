@@ -28,7 +28,7 @@ extension Replica {
   mutating func isRedundant(_ vote: SignedStatement) -> Bool {
     let statement = vote.statement
     let sequence = vote.statement.sequence
-    guard statement.epoch == current.epoch, statement.view == view, phase == .active,
+    guard statement.epoch == position.epoch, statement.view == view, phase == .active,
       window.contains(sequence), window[sequence].lockDigest == statement.digest,
       window[sequence].prepares.isUnanimous, window[sequence].commits.isUnanimous
     else { return false }

@@ -2,7 +2,7 @@ extension Replica {
   /// Stores evidence that this replica found, and sends it to the others, so that they don't follow
   /// a convicted leader either. An omission isn't sent, because it contains a whole view-change.
   mutating func convict(_ proof: Evidence, into effects: inout Effects) {
-    guard keep(proof, into: &effects), current.seat != nil, case .conflict = proof else { return }
+    guard keep(proof, into: &effects), ownSeat != nil, case .conflict = proof else { return }
     effects.append(.send(.evidence(seal(.evidence, proof, view: 0, sequence: 0)), to: nil))
   }
 
@@ -41,7 +41,7 @@ extension Replica {
     _ certificate: CommitCertificate, into effects: inout Effects
   ) {
     let sequence = certificate.sequence
-    guard certificate.epoch == current.epoch, certificate.view == votedView,
+    guard certificate.epoch == position.epoch, certificate.view == votedView,
       window.contains(sequence)
     else { return }
     for (seat, signature) in zip(certificate.commits.seats, certificate.commits.signatures) {
@@ -63,7 +63,7 @@ extension Replica {
     _ viewChange: ViewChange, into effects: inout Effects
   ) {
     for case .prepared(let certificate) in viewChange.body.locks
-    where certificate.epoch == current.epoch && certificate.view == votedView {
+    where certificate.epoch == position.epoch && certificate.view == votedView {
       let header = certificate.header
       guard window.contains(header.height), let accepted = window[header.height].proposal,
         accepted.header.digest != header.digest
@@ -86,7 +86,7 @@ extension Replica {
       if let vote = window[sequence].commits.vote(of: seat) {
         seen.append(signedStatement(.commit, vote, view: votedView, at: sequence, by: signer))
       }
-      guard let certificate = window[sequence].decision, certificate.epoch == current.epoch,
+      guard let certificate = window[sequence].decision, certificate.epoch == position.epoch,
         let signature = certificate.commits.signature(of: seat)
       else { continue }
       seen.append(

@@ -11,7 +11,8 @@ extension Replica {
     let next = execution.executed.next
     guard execution.inFlight == nil, execution.isTrusted, !transfer.isInstalling,
       execution.unsaved < 2,
-      next <= window.high, window.isDecided(next), let block = window[next].decidedBlock,
+      next <= window.high, !endsEpoch(before: next), window.isDecided(next),
+      let block = window[next].decidedBlock,
       parameters.missingSupport(ofRevision: revision) == nil
     else { return }
     execution.inFlight = block

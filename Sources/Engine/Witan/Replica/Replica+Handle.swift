@@ -3,7 +3,8 @@ extension Replica {
   /// execution.
   mutating func start(at now: Micros, nonce: UInt64, into effects: inout Effects) {
     self.now = now
-    run = (nonce, now)
+    rounds.nonce = nonce
+    rounds.start = now
     pacemaker.beginView(at: now)
     if let rejoining { effects.append(.persist(.rejoining(rejoining))) }
     // It may be a trusted checkpoint. Without it, later locks would seem to have a gap below them.
@@ -12,10 +13,11 @@ extension Replica {
     }
     resume(into: &effects)
     if phase == .active {
-      effects.report(.enteredView(current.epoch, view, leader: currentLeader))
+      effects.report(.enteredView(position.epoch, view, leader: currentLeader))
     }
     timers.set(.status, at: now + pacemaker.retransmission)
     settle(into: &effects)
+    if let fault = findFault() { stop(because: fault, into: &effects) }
   }
 
   /// Handles an input. A refused input is reported with its reason and has no other effect.
@@ -23,6 +25,7 @@ extension Replica {
   /// `now` is the host's monotonic clock. It is used for timers and delays; safety doesn't depend
   /// on it.
   mutating func handle(_ input: Input, at now: Micros, into effects: inout Effects) {
+    guard brokenInvariant == nil else { return }
     self.now = max(self.now, now)
     var rejection: Rejection?
     switch input {
@@ -59,7 +62,8 @@ extension Replica {
     case .message, .served: break
     default: settle(into: &effects)
     }
-    assert(findFault() == nil, findFault() ?? "")
+    // Most votes have no effects, and an inconsistent state harms others only through those.
+    if !effects.list.isEmpty, let fault = findFault() { stop(because: fault, into: &effects) }
   }
 
   /// Nearly all messages are votes. They update their slot directly, and call `settle` only if they

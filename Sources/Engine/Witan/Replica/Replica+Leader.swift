@@ -8,7 +8,7 @@
 extension Replica {
   /// The host has updated its count of waiting requests.
   mutating func record(_ demand: Demand) {
-    if demand.awaitsLeader, !proposer.demand.awaitsLeader { overdueSince = now }
+    if demand.awaitsLeader, !proposer.demand.awaitsLeader { proposer.overdueSince = now }
     proposer.demand = demand
   }
 
@@ -31,7 +31,9 @@ extension Replica {
   }
 
   private mutating func wholeWait() -> (since: Micros, limit: Micros)? {
-    guard phase == .active else { return openingSince.map { ($0, pacemaker.viewTimeout) } }
+    guard phase == .active else {
+      return viewChanges.openingSince.map { ($0, pacemaker.viewTimeout) }
+    }
     if let next = awaitedProposal, let proposal = window[next].proposal {
       // A leader doesn't know how long other replicas need to validate its block, nor a replica how
       // long its own application still needs.
@@ -49,7 +51,7 @@ extension Replica {
       nextToPropose != nil
     else { return nil }
     return (
-      max(pacemaker.progressAt, overdueSince),
+      max(pacemaker.progressAt, proposer.overdueSince),
       pacemaker.viewTimeout + pacemaker.grant(proposer.demand.validationTime)
     )
   }
@@ -57,16 +59,14 @@ extension Replica {
   /// Runs the turn's clock, and sets the timers that end a view. They are only moved forward, and
   /// checked when they fire, so that they needn't be reset with every input.
   mutating func watchLeader() {
-    guard current.seat != nil, view.next > view else { return }
+    guard ownSeat != nil, view.next > view else { return }
     if let wait = wait() {
       bringForward(phase == .active ? .progress : .viewChange, to: wait.since + wait.limit)
       pacemaker.record(left: wait.since + wait.limit - now)
     }
     guard phase == .active else { return }
-    // A rejoining member and a disputed checkpoint need later views.
-    let hasWork =
-      proposer.demand.hasRequests || proposer.demand.needsBlock || awaitsRejoining
-      || checkpoints.isDisputed
+    // A rejoining member needs later views.
+    let hasWork = proposer.demand.hasRequests || proposer.demand.needsBlock || awaitsRejoining
     pacemaker.count(hasWork: hasWork || awaitedProposal != nil, at: now)
     if let end = pacemaker.turnEnd, now < end || !awaitsFirstBlock() {
       bringForward(.turn, to: end)
@@ -95,13 +95,6 @@ extension Replica {
     guard phase == .active, let end = pacemaker.turnEnd, now >= end, !awaitsFirstBlock() else {
       return
     }
-    leave(for: view.next, because: nil, into: &effects)
-  }
-
-  /// A leader ends its turn at its last checkpoint, because the next view votes again on all blocks
-  /// after that.
-  mutating func considerEndingTurn(into effects: inout Effects) {
-    guard pacemaker.recordStable(at: now), phase == .active, isLeader else { return }
     leave(for: view.next, because: nil, into: &effects)
   }
 

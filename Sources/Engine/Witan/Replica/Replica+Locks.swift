@@ -13,7 +13,7 @@ extension Replica {
   mutating func followsAnchored(_ header: BlockHeader) -> Bool {
     let previous = header.height.previous
     guard previous > window.low else {
-      return previous == window.low && header.previous == stable?.summary.lastBlock ?? chain
+      return previous == window.low && header.previous == position.lastBlock
     }
     return window[previous].isAnchored && header.previous == window[previous].lockDigest
   }

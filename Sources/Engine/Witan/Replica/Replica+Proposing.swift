@@ -6,6 +6,8 @@ struct Proposer: Sendable {
   static let depth: UInt64 = 16
 
   var demand = Demand()
+  /// The time since which the leader has had a request that it hasn't proposed.
+  var overdueSince: Micros = 0
   /// Whether the host is choosing the requests of the next block.
   var isAsking = false
   /// Whether the leader waits for more requests, or for the application to offer some.
@@ -23,28 +25,14 @@ struct Proposer: Sendable {
   mutating func recordValid() { limit = limit > .max / 2 ? .max : limit * 2 }
 
   /// A view begins or ends.
-  mutating func reset() {
-    let demand = demand
-    self = Proposer()
-    self.demand = demand
-  }
+  mutating func reset() { self = Proposer(demand: demand, overdueSince: overdueSince) }
 }
 
 extension Replica {
-  /// The next sequence at which the epoch may end.
-  private var nextEpochEnd: SequenceNumber? {
-    let length = parameters.epochLength
-    guard length > 0 else { return plannedEnd > 0 ? plannedEnd : nil }
-    let regular = SequenceNumber((window.low.rawValue / length).multipliedClamped(by: length))
-      .advanced(by: length)
-    return plannedEnd > 0 ? min(regular, plannedEnd) : regular
-  }
-
   /// Whether a sequence lies beyond a possible end of the epoch that isn't stable yet. Nothing is
   /// proposed there, because its members aren't known.
-  func endsEpoch(before sequence: SequenceNumber) -> Bool {
-    nextEpochEnd.map { sequence > $0 } ?? false
-  }
+  @inline(__always)
+  func endsEpoch(before sequence: SequenceNumber) -> Bool { sequence > position.possibleEnd }
 
   var firstUndecided: SequenceNumber {
     var sequence = max(window.low, execution.executed).next
@@ -152,7 +140,7 @@ extension Replica {
   ) {
     let block = Block(
       height: sequence, previous: parent.digest, proposer: id,
-      timestamp: max(timeOfDay, parent.timestamp), epoch: current.epoch, requests: requests)
+      timestamp: max(timeOfDay, parent.timestamp), epoch: position.epoch, requests: requests)
     let proposal = sign(.prePrepare, view: view, sequence: sequence, digest: block.digest)
     setProposal(block.header, signature: proposal.signature, .linked)
     window[sequence].keep(block)

@@ -4,66 +4,42 @@ extension Replica {
   /// While the state of a trusted checkpoint is missing, the checkpoint takes its place. All votes
   /// since then still bind.
   mutating func restore(_ recovery: Journal.Recovery, from checkpoint: TrustedCheckpoint?) {
-    // Clients may need the changes that led to a trusted checkpoint.
-    var epoch = verifier.latestEpoch
-    for change in recovery.lineage.reversed() where change.certificate.summary.epoch == epoch {
-      lineage.insert(change, at: 0)
-      epoch = epoch.previous
+    if let image = recovery.foundation {
+      checkpoints.becomeStable(image, at: now)
+      execution.executed = image.summary.sequence
+      execution.lastBlock = image.summary.lastBlock
     }
-    lineage += recovery.lineage.filter { verifier.learn($0) }
-    if let image = recovery.foundation { restore(image) }
-    stable = recovery.foundationCertificate
-    if let checkpoint, checkpoint.certificate.sequence > stable?.sequence ?? 0 {
-      begin(from: checkpoint)
+    if let next = recovery.foundationCertificate.flatMap({ position(after: $0) }) { adopt(next) }
+    if let checkpoint, let next = position(after: checkpoint.certificate), position.precedes(next) {
+      lineage.begin(with: checkpoint)
+      adopt(next)
     }
-    if let latest = recovery.stable, latest.summary.epoch == current.epoch,
-      latest.sequence >= stable?.sequence ?? 0
-    {
-      stable = latest
+    // A replica enters a later epoch only with that epoch's state, or from a trusted checkpoint.
+    if let next = recovery.stable.flatMap({ position(after: $0) }), next.epoch == position.epoch {
+      adopt(next)
     }
-    window = SlotWindow(low: stable?.sequence ?? 0, size: parameters.window)
     preparing = recovery.preparing
     viewAtRestart = recovery.preparing
     restoreView(recovery)
     restoreVotes(on: recovery.images.map(\.summary))
-    for position in recovery.positions { restore(position) }
-  }
-
-  /// Starts the window at a trusted checkpoint. Its state, or a later one, is fetched from the
-  /// members of that time.
-  private mutating func begin(from checkpoint: TrustedCheckpoint) {
-    let certificate = checkpoint.certificate
-    stable = certificate
-    if certificate.endsEpoch,
-      !lineage.contains(where: { $0.certificate.epoch == certificate.epoch })
-    {
-      lineage.insert(EpochChange(certificate: certificate, members: checkpoint.members), at: 0)
-    }
-    resetPeers(in: certificate.summary.epoch, members: checkpoint.members)
-  }
-
-  private mutating func restore(_ image: CheckpointRecord) {
-    let summary = image.summary
-    checkpoints.setFoundation(image, at: now)
-    execution.executed = summary.sequence
-    execution.lastBlock = summary.lastBlock
-    if summary.epoch > 0, let members = members(of: summary.epoch) {
-      resetPeers(in: summary.epoch, members: members)
-    }
+    for slot in recovery.slots { restore(slot) }
   }
 
   /// Restores this replica's votes for checkpoints, so that it can't sign different ones. For each
   /// sequence the first one counts.
   private mutating func restoreVotes(on summaries: [CheckpointSummary]) {
-    guard let seat = current.seat else { return }
-    for summary in summaries where window.contains(summary.sequence) {
+    guard let seat = ownSeat else { return }
+    // A crash may leave the installed state of a later epoch without its certificate. A vote for it would
+    // convict this replica.
+    for summary in summaries
+    where window.contains(summary.sequence) && !endsEpoch(before: summary.sequence) {
       let vote = sign(.checkpoint, view: 0, sequence: summary.sequence, digest: summary.digest)
       _ = checkpoints.add(vote, seat: seat, members: members)
     }
   }
 
   private mutating func restoreView(_ recovery: Journal.Recovery) {
-    if let opening = recovery.opened, opening.newView.statement.epoch == current.epoch {
+    if let opening = recovery.opened, opening.newView.statement.epoch == position.epoch {
       view = opening.view
       if let opened = opening.whole {
         votedView = view
@@ -79,8 +55,8 @@ extension Replica {
         phase = .changingView
       }
     }
-    if let left = recovery.left, left.statement.epoch == current.epoch,
-      left.statement.view > view, let seat = current.seat
+    if let left = recovery.left, left.statement.epoch == position.epoch,
+      left.statement.view > view, let seat = ownSeat
     {
       view = left.statement.view
       phase = .changingView
@@ -88,11 +64,11 @@ extension Replica {
     }
   }
 
-  private mutating func restore(_ offset: Journal.Recovery.Position) {
-    let sequence = offset.sequence
+  private mutating func restore(_ records: Journal.Recovery.SlotRecords) {
+    let sequence = records.sequence
     guard window.keeps(sequence) else { return }
-    let lock = offset.lock?.epoch == current.epoch ? offset.lock : nil
-    if let decision = offset.decision(in: current.epoch), lock != nil || sequence <= window.low {
+    let lock = records.lock?.epoch == position.epoch ? records.lock : nil
+    if let decision = records.decision(in: position.epoch), lock != nil || sequence <= window.low {
       window[sequence].decision = decision.certificate
       window[sequence].add(decision.block, limit: .max)
     }
@@ -108,7 +84,7 @@ extension Replica {
     }
     window[sequence].lock = lock
     for digest in [window[sequence].proposedDigest, window[sequence].lockDigest] {
-      guard let digest, window[sequence].block(digest) == nil, let block = offset.block(digest)
+      guard let digest, window[sequence].block(digest) == nil, let block = records.block(digest)
       else { continue }
       window[sequence].add(block, limit: .max)
     }
@@ -122,7 +98,7 @@ extension Replica {
         // A replica with a quorum's voting power doesn't need others.
         viewChangesGathered(into: &effects)
       } else {
-        openingSince = now
+        viewChanges.openingSince = now
       }
       return
     }
@@ -135,7 +111,7 @@ extension Replica {
   }
 
   private mutating func resumeVotes(at sequence: SequenceNumber, into effects: inout Effects) {
-    guard let seat = current.seat, let digest = window[sequence].proposedDigest else { return }
+    guard let seat = ownSeat, let digest = window[sequence].proposedDigest else { return }
     // The journal contains no times: the leader gets its full time again. Its own proposals are
     // sent again when others ask for them.
     let now = now

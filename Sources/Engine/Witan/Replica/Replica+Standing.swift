@@ -1,19 +1,28 @@
-/// The members that take their part, as far as their statuses show.
+/// The part that each member takes, as far as its statuses show.
+struct Standings: Sendable {
+  /// The latest status of each seat. Empty until the first one.
+  fileprivate var latest: [(standing: StatusBody.Standing, at: Micros)?] = []
+  /// The time until which a member is taken to be rejoining.
+  fileprivate var rejoiningUntil: Micros = 0
+
+  mutating func beginEpoch() { latest = [] }
+}
+
 extension Replica {
   var standing: StatusBody.Standing {
     rejoining != nil ? .rejoining : lacksState || split != nil ? .lackingState : .voting
   }
 
   mutating func record(_ standing: StatusBody.Standing, of seat: Seat) {
-    if standings.isEmpty { standings = Array(repeating: nil, count: members.count) }
-    standings[seat.index] = (standing, now)
+    if standings.latest.isEmpty { standings.latest = Array(repeating: nil, count: members.count) }
+    standings.latest[seat.index] = (standing, now)
     guard standing == .rejoining, parameters.certificationDelay > .zero else { return }
-    rejoiningUntil = now + statusInterval * 2
+    standings.rejoiningUntil = now + statusInterval * 2
   }
 
   /// Whether a member needs blocks and views to pass before it can vote again.
   @inline(__always)
-  var awaitsRejoining: Bool { now < rejoiningUntil }
+  var awaitsRejoining: Bool { now < standings.rejoiningUntil }
 
   /// The longest time between two statuses of a member.
   private var statusInterval: Micros {
@@ -24,11 +33,10 @@ extension Replica {
   /// The standings that other members have recently reported.
   package var peerStandings: [(peer: ReplicaID, standing: StatusBody.Standing)] {
     let silence = max(.seconds(5), statusInterval * 2)
-    return zip(members.members, standings).compactMap { member, last in
+    return zip(members.members, standings.latest).compactMap { member, last in
       last.flatMap { now - $0.at <= silence ? (member.id, $0.standing) : nil }
     }
   }
-
 }
 
 extension Membership {

@@ -6,10 +6,14 @@ extension Replica {
   var needsTransfer: Bool {
     if !execution.isTrusted { return true }
     guard !canExecuteNext else { return false }
-    if verifier.latestEpoch > current.epoch { return true }
+    if verifier.latestEpoch > position.epoch { return true }
     return (stable?.sequence ?? 0) > execution.executed
       || checkpoints.credibleClaim(above: execution.executed, members: members) != nil
   }
+
+  /// Whether the latest known epoch doesn't have this replica, so that no peer would send it a state. Its
+  /// statuses are still answered with the changes of members, which show if it is added again.
+  var isRemoved: Bool { verifier.latestEpoch > 0 && !lineage.hasMember(id) }
 
   /// Whether the state is damaged, or older than the stable checkpoint.
   package var lacksState: Bool { !isTrusted || transfer.isActive || stableSequence > executed }
@@ -21,32 +25,48 @@ extension Replica {
 
   /// Asks a few peers, which change each time, for the latest stable checkpoint.
   mutating func askForManifest(into effects: inout Effects) {
-    let query = seal(
-      .fetchState, StateQuery(knownEpoch: verifier.latestEpoch), view: view,
-      sequence: 0)
-    // After a start from the end of an epoch, its members may be the only ones with a state.
-    let signers = stable.flatMap { $0.sequence > executed ? members(of: $0.epoch) : nil }
-    let former = signers?.members.filter { members.seat(of: $0.id) == nil } ?? []
-    let peers = (members.members + former).map(\.id).filter { $0 != id }
-    // The number of the status round won't do: an idle replica asks only in every sixteenth.
-    manifestRound += 1
-    for step in 0..<min(3, peers.count) {
-      effects.append(.send(.fetchState(query), to: peers[(manifestRound + step) % peers.count]))
+    // After a start from the end of an epoch, its members may be the only ones with a state. After later
+    // changes, only the latest members may have one that is recent enough.
+    let signers = stable.flatMap { $0.sequence > executed ? lineage.members(of: $0.epoch) : nil }
+    var peers: [ReplicaID] = []
+    var seen: Set = [id]
+    for case let known? in [members, signers, lineage.latestMembers] {
+      peers += known.members.map(\.id).filter { seen.insert($0).inserted }
     }
+    rounds.manifestQueries += 1
+    // Members that have forgotten this replica's epoch know it only by its latest key.
+    for key in rounds.isUnheard ? keyring.all : [signer] {
+      let query = seal(StateQuery(knownEpoch: verifier.latestEpoch), sequence: 0, with: key)
+      for step in 0..<min(3, peers.count) {
+        let peer = peers[(rounds.manifestQueries + step) % peers.count]
+        effects.append(.send(.fetchState(query), to: peer))
+      }
+    }
+  }
+
+  private func seal(_ query: StateQuery, sequence: SequenceNumber, with key: Signer)
+    -> Sealed<StateQuery>
+  {
+    Sealed(
+      .fetchState, query, epoch: position.epoch, view: view, sequence: sequence, by: id, with: key,
+      chain: chain)
   }
 
   // MARK: Serving
 
   mutating func receive(_ query: Sealed<StateQuery>, into effects: inout Effects) -> Rejection? {
     let payer = account(of: query.signer)
-    let (sequence, pages) = (query.statement.sequence, query.body.pages)
+    let sequence = query.statement.sequence
+    // Pages include private tables, and rows that were written after a member's removal.
+    let isMember = lineage.hasMember(query.signer)
+    let pages = isMember ? query.body.pages : []
     // Without that state, this replica may still have most of its pages.
     let isKept = !pages.isEmpty && checkpoints.servable(at: sequence) != nil
     let cost = isKept ? PeerAllowances.chunkCost : PeerAllowances.manifestCost
     guard allowances.spend(cost, by: payer, at: now) else { return .overQuota }
     if !isKept { sendManifest(to: query.signer, knownEpoch: query.body.knownEpoch, into: &effects) }
     guard !pages.isEmpty else {
-      checkpoints.recordOffer(to: payer, at: now)
+      if isMember { checkpoints.recordOffer(to: payer, at: now) }
       return nil
     }
     checkpoints.recordAsked(for: sequence, by: payer, at: now)
@@ -57,7 +77,8 @@ extension Replica {
 
   /// Sends pages of the state to the replica that requested them.
   mutating func send(_ pages: [Page], for ticket: ChunkTicket, into effects: inout Effects) {
-    guard !pages.isEmpty else { return }
+    // The replica may have been removed while the pages were read.
+    guard !pages.isEmpty, lineage.hasMember(ticket.replica) else { return }
     let chunk = StateChunk(query: ticket.query.statementDigest, pages: pages)
     // A replica that fetches a state has its certificate, and knows the members up to then.
     let knownEpoch =
@@ -67,16 +88,17 @@ extension Replica {
   }
 
   /// Sends the latest certified state that this replica can serve, and the epoch changes that lead
-  /// to it.
+  /// to it. A removed member gets only the changes.
   func sendManifest(to peer: ReplicaID, knownEpoch: Epoch, into effects: inout Effects) {
-    let steps = lineage(after: knownEpoch)
+    let steps = lineage.changes(after: knownEpoch)
     let part = Array(steps.prefix(Bounds.lineage))
-    let certificate = steps.count > part.count ? nil : servableCertificate
+    let offersState = steps.count == part.count && lineage.hasMember(peer)
+    let certificate = offersState ? servableCertificate : nil
     guard certificate != nil || !part.isEmpty else { return }
     let manifest = Manifest(lineage: part, certificate: certificate)
     // Signed for the last epoch that the manifest leads to: the peer may not know later ones.
     let epoch = certificate == nil ? part.last?.certificate.summary.epoch : nil
-    let (identity, signer) = identity(in: epoch ?? current.epoch, for: knownEpoch)
+    let (identity, signer) = identity(in: epoch ?? position.epoch, for: knownEpoch)
     effects.append(
       .send(
         .manifest(
@@ -90,7 +112,7 @@ extension Replica {
   func seal<Body>(
     _ kind: StatementKind, _ body: Body, sequence: SequenceNumber, for knownEpoch: Epoch
   ) -> Sealed<Body> {
-    let (epoch, signer) = identity(in: current.epoch, for: knownEpoch)
+    let (epoch, signer) = identity(in: position.epoch, for: knownEpoch)
     return Sealed(
       kind, body, epoch: epoch, view: view, sequence: sequence, by: id, with: signer, chain: chain)
   }
@@ -99,29 +121,17 @@ extension Replica {
   /// member may be the only one with the end of its last epoch, or the state after it. It signs as
   /// a member of that epoch.
   private func identity(in epoch: Epoch, for knownEpoch: Epoch) -> (Epoch, Signer) {
-    if let signer = members(of: epoch).flatMap({ key(among: $0) }) { return (epoch, signer) }
+    if let signer = lineage.members(of: epoch).flatMap({ keyring.key(of: id, among: $0) }) {
+      return (epoch, signer)
+    }
     var former = min(epoch, knownEpoch)
     // Limited to the epochs whose members are kept.
     while let members = verifier.members(of: former) {
-      if let signer = key(among: members) { return (former, signer) }
+      if let signer = keyring.key(of: id, among: members) { return (former, signer) }
       guard former > 0 else { break }
       former = former.previous
     }
     return (epoch, signer)
-  }
-
-  /// The members of an epoch, including those that the verifier no longer keeps.
-  func members(of epoch: Epoch) -> Membership? {
-    if let members = verifier.members(of: epoch) { return members }
-    let step = lineage(after: epoch.previous).first
-    return step?.certificate.summary.epoch == epoch ? step?.members : nil
-  }
-
-  /// The epoch changes after `epoch`. The list has no gaps, so that they are found by index.
-  func lineage(after epoch: Epoch) -> ArraySlice<EpochChange> {
-    guard let first = lineage.first?.certificate.summary.epoch else { return [] }
-    let skipped = epoch.next.distance(after: first)
-    return skipped < lineage.count ? lineage[Int(skipped)...] : []
   }
 
   /// The stable certificate, if this replica can serve its state.
@@ -135,11 +145,7 @@ extension Replica {
     _ manifest: Manifest, from peer: ReplicaID, into effects: inout Effects
   ) -> Rejection? {
     var isNew = false
-    for change in manifest.lineage where verifier.learn(change) {
-      isNew = true
-      lineage.append(change)
-      effects.append(.persist(.epoch(change)))
-    }
+    for change in manifest.lineage where learn(change, into: &effects) { isNew = true }
     // The manifest may have been verified before this replica learned that its signers' term is
     // over.
     if let fault = manifest.certificate.flatMap({ verifier.termFault(of: $0) }) {
@@ -147,55 +153,76 @@ extension Replica {
     }
     // A replica that has reached the end of its epoch, but lacks the votes for it, can enter the
     // next one with this certificate.
-    if let end = manifest.lineage.first(where: { $0.certificate.epoch == current.epoch }) {
+    if let end = manifest.lineage.first(where: { $0.certificate.epoch == position.epoch }) {
       learn(end.certificate, into: &effects)
     }
     guard var certificate = manifest.certificate else {
       // Ask again only if there was something new. Otherwise a peer could trigger endless queries.
       guard isNew else { return .duplicate }
-      askForManifest(into: &effects)
+      if !isRemoved { askForManifest(into: &effects) }
       return nil
     }
-    // The signatures of a trusted state weren't checked: keep those of the trusted checkpoint.
-    if let stable, stable.summary.digest == certificate.summary.digest { certificate = stable }
-    learn(certificate, into: &effects)
-    // A peer can send the last state of an epoch without the next members. After installing it, this
-    // replica would stay in the old epoch, and vote beyond its end.
-    guard members(of: certificate.summary.epoch) != nil else { return .unsolicited }
-    let isAhead = certificate.sequence > execution.executed || !execution.isTrusted
-    guard isAhead, !isOld(certificate), certificate.summary.epoch >= current.epoch else {
-      return .staleSequence
+    // A trusted state needs no signatures, so its certificate may be forged: keep the trusted one.
+    let known = [stable, lineage.change(to: certificate.summary.epoch)?.certificate]
+    if let same = known.compactMap(\.self).first(where: { $0.summary == certificate.summary }) {
+      certificate = same
+    } else if lineage.members(of: certificate.epoch) == nil {
+      return .unsolicited
     }
+    learn(certificate, into: &effects)
+    // A peer can send the last state of an epoch without the next members. That is no position.
+    guard let target = position(after: certificate) else { return .unsolicited }
+    return receive(offer: target, from: peer, into: &effects)
+  }
+
+  private mutating func receive(
+    offer: Position, from peer: ReplicaID, into effects: inout Effects
+  ) -> Rejection? {
+    let lastChange = lineage.change(to: verifier.latestEpoch)?.certificate
+    for case let certificate? in [offer.stable, stable, lastChange] {
+      guard let signers = lineage.members(of: certificate.epoch) else { continue }
+      transfer.recordCertified(
+        certificate.sequence, window: verifier.parameters(of: signers).window)
+    }
+    let isUseful = usefulStates
+    guard isUseful(offer) else { return .staleSequence }
     guard !execution.isTrusted || (!canExecuteNext && execution.inFlight == nil) else {
       return nil
     }
+    transfer.record(offer: offer, of: peer)
+    var next = (peer: peer, target: offer)
     // Keep fetching the present state as long as chunks arrive: under load there would always be a
     // later one. If none arrive, switch even to an earlier state: a Byzantine peer may be the only
     // one with the later one, and the other members may need this replica's votes.
     if let present = transfer.certificate {
-      guard certificate.sequence != present.sequence, !transfer.isInstalling,
-        transfer.isAbandoned(by: members(of: present.epoch) ?? members, but: id)
+      guard !transfer.isInstalling,
+        transfer.isAbandoned(by: lineage.members(of: present.epoch) ?? members, but: id),
+        let other = transfer.nextOffer(
+          among: StateTransfer.Peer.all(of: lineage.latestMembers ?? members), where: isUseful)
       else { return .duplicate }
+      next = other
     }
-    transfer.begin(certificate, from: peer)
-    effects.report(.transferBegan(certificate.sequence))
-    effects.append(.beginTransfer(certificate.summary))
+    guard let summary = next.target.stable?.summary else { return nil }
+    transfer.begin(next.target, from: next.peer)
+    effects.report(.transferBegan(summary.sequence))
+    effects.append(.beginTransfer(summary))
     continueTransfer(into: &effects)
     return nil
   }
 
-  /// Whether correct members must have a later state: the signers of the latest known certificate
-  /// had one at most a window earlier. Otherwise a Byzantine peer could offer one old state after
-  /// the other forever.
-  private func isOld(_ certificate: CheckpointCertificate) -> Bool {
-    let latest = max(stable?.sequence ?? 0, lineage.last?.certificate.sequence ?? 0)
-    return latest.distance(after: certificate.sequence) > parameters.window
+  /// Selects the states that would take this replica further. A state isn't worth fetching if correct
+  /// members must have a later one: a Byzantine peer could offer one old state after the other forever.
+  private var usefulStates: (Position) -> Bool {
+    let least = max(transfer.oldestUseful, execution.isTrusted ? execution.executed.next : 0)
+    return { [position] in $0.low >= least && ($0.epoch == position.epoch || position.precedes($0))
+    }
   }
 
   mutating func continueTransfer(into effects: inout Effects) {
     guard let certificate = transfer.certificate, !transfer.isInstalling else { return }
     if execution.executed >= certificate.sequence, execution.isTrusted {
       transfer.end()
+      transfer.forgetOffers()
       timers.cancel(.fetch)
       return
     }
@@ -210,17 +237,18 @@ extension Replica {
     }
     // The signers may be other members than this replica's. At the end of an epoch they may have
     // left in turn, so that only their successors have the state.
-    let holders = [certificate.epoch, certificate.summary.epoch].map { members(of: $0) ?? members }
+    let holders = [certificate.epoch, certificate.summary.epoch].map {
+      lineage.members(of: $0) ?? members
+    }
     let peers = holders.flatMap(StateTransfer.Peer.all).filter { $0.id != id }
     let questions = transfer.nextQueries(
       peers: peers, knownEpoch: verifier.latestEpoch, now: now, timeout: fetchTimeout)
     let probe = transfer.nextProbe(
       peers: peers, knownEpoch: verifier.latestEpoch, now: now, timeout: fetchTimeout)
-    if current.seat == nil, let latest = members(of: verifier.latestEpoch) {
-      signer = key(among: latest) ?? signer
-    }
+    let latestKey = lineage.latestMembers.flatMap { keyring.key(of: id, among: $0) }
+    let key = ownSeat == nil || rounds.isUnheard ? latestKey ?? signer : signer
     for case (let body, let peer)? in questions + [probe] {
-      let query = seal(.fetchState, body, view: view, sequence: certificate.sequence)
+      let query = seal(body, sequence: certificate.sequence, with: key)
       effects.append(.send(.fetchState(query), to: peer))
     }
     timers.set(.fetch, at: now + fetchTimeout)
@@ -246,32 +274,32 @@ extension Replica {
   mutating func installed(
     _ sequence: SequenceNumber, succeeded: Bool, into effects: inout Effects
   ) -> Rejection? {
-    guard transfer.isInstalling, let certificate = transfer.certificate,
-      certificate.sequence == sequence
+    guard transfer.isInstalling, let target = transfer.target, let certificate = target.stable,
+      target.low == sequence
     else { return .unexpectedAnswer }
     let summary = certificate.summary
     transfer.end()
     guard succeeded else { return nil }
+    transfer.forgetOffers()
     timers.cancel(.fetch)
     checkpoints.forgetImages()
-    checkpoints.leave(sequence)
     execution = ExecutionState(lastBlock: summary.lastBlock)
     execution.executed = sequence
-    let next = certificate.endsEpoch ? members(of: summary.epoch) : nil
-    let record = CheckpointRecord(summary: summary, nextMembers: next)
-    checkpoints.setFoundation(record, at: now)
+    let record = CheckpointRecord(
+      summary: summary, nextMembers: certificate.endsEpoch ? target.members : nil)
+    checkpoints.becomeStable(record, at: now)
     effects.append(.persist(.checkpoint(record)))
-    effects.append(.persist(.stable(certificate)))
     effects.report(.transferEnded(summary))
     recordRoundProgress()
     pacemaker.recordProgress(at: now)
-    // Usually the certificate has already moved the window.
-    if sequence > window.low { moveWindow(to: certificate, into: &effects) }
-    if summary.epoch > current.epoch, let members = members(of: summary.epoch) {
-      enter(summary.epoch, members: members, into: &effects)
+    let epoch = position.epoch
+    if position.precedes(target) {
+      move(to: target, into: &effects)
     } else {
-      offerProposalsAnew(into: &effects)
+      // The certificate, or a later one, has moved the window already. A restart needs it with the state.
+      effects.append(.persist(.stable(certificate)))
     }
+    if position.epoch == epoch { offerProposalsAnew(into: &effects) }
     resumeAfterWindowMove(into: &effects)
     return nil
   }

@@ -19,21 +19,23 @@ extension Replica {
 
   /// Requests everything that this replica lacks.
   mutating func beginRound(into effects: inout Effects) {
-    statusRound &+= 1
+    rounds.number &+= 1
     // Without a seat, this replica doesn't know which of its keys the members know now.
     // The second term changes the key between idle rounds, too.
-    let turn = statusRound &+ statusRound / Self.idleRounds
-    if current.seat == nil { signer = keyring[Int(turn % UInt64(keyring.count))] }
+    let turn = rounds.number &+ rounds.number / Self.idleRounds
+    if ownSeat == nil { keyring.select(inTurn: turn) }
     let isStuck = phase == .changingView || isBehind || isWaiting
-    if isStuck || statusRound.isMultiple(of: Self.idleRounds) { sendStatus(into: &effects) }
-    if statusRound.isMultiple(of: 4), let viewChange = ownViewChange {
+    let isIdleRound = rounds.number.isMultiple(of: Self.idleRounds)
+    if isIdleRound { rounds.isUnheard = !exchange(&rounds.wasAnswered, with: false) }
+    if isStuck || isIdleRound { sendStatus(into: &effects) }
+    if rounds.number.isMultiple(of: 4), let viewChange = ownViewChange {
       // Repeated until the view opens: view-changes may be lost like any message (F21).
       effects.append(.send(.viewChange(viewChange), to: nil))
     }
     requestMissingBlocks(into: &effects)
     fetchNamed(into: &effects)
     if phase == .changingView, isLeader {
-      requestedBlocks.removeAll()
+      viewChanges.requestedBlocks.removeAll()
       viewChangesGathered(into: &effects)
     }
     // At a possible end of the epoch, execution needs a certificate, and members that have it no
@@ -42,11 +44,15 @@ extension Replica {
       execution.executed >= window.high || endsEpoch(before: execution.executed.next)
     // In an idle network, no later checkpoint replaces one whose votes were missed.
     let lacksCertificate =
-      statusRound.isMultiple(of: Self.idleRounds) && executed > window.low
+      isIdleRound && executed > window.low
       && checkpoints.image(at: executed) != nil
       && now - pacemaker.progressAt >= pacemaker.retransmission
-    if needsTransfer || waitsForCertificate || lacksCertificate, !transfer.isActive {
-      askForManifest(into: &effects)
+    let isLacking = (needsTransfer || waitsForCertificate || lacksCertificate) && !transfer.isActive
+    let triesKeys = isIdleRound && rounds.isUnheard && keyring.all.count > 1
+    if isLacking || triesKeys, !isRemoved { askForManifest(into: &effects) }
+    if let split = checkpoints.findSplit(savedBefore: now - pacemaker.viewTimeout, members: members)
+    {
+      effects.report(.split(split))
     }
     pacemaker.endRound(isStuck: isStuck, of: id, among: members)
     timers.set(.status, at: now + pacemaker.repetition)
@@ -56,7 +62,8 @@ extension Replica {
   private var isWaiting: Bool {
     let proposedAt = awaitedProposal.flatMap { window[$0].proposedAt }
     guard proposedAt != nil || proposer.demand.awaitsLeader else { return false }
-    return now - max(proposedAt ?? overdueSince, pacemaker.progressAt) >= pacemaker.retransmission
+    return now - max(proposedAt ?? proposer.overdueSince, pacemaker.progressAt)
+      >= pacemaker.retransmission
   }
 
   /// Whether other replicas are known to be ahead.
@@ -69,11 +76,11 @@ extension Replica {
   /// A restart or repair may put execution back behind a checkpoint that this replica has voted for. A
   /// ``Rejoining`` relies on answers that never report less.
   private var furthestExecuted: SequenceNumber {
-    let votes = current.seat.map { checkpoints.votes(of: $0) } ?? []
+    let votes = ownSeat.map { checkpoints.votes(of: $0) } ?? []
     return votes.reduce(execution.executed) { max($0, $1.sequence) }
   }
 
-  private func status(_ probe: Probe) -> Status {
+  private func status(_ probe: Probe, firstSeat: Int = 0) -> Status {
     var held: UInt64 = phase == .changingView ? viewChanges.heard(from: view) : 0
     let next = execution.executed.next
     for raw in window.sequences(from: next, atMost: 64) where phase == .active {
@@ -83,38 +90,27 @@ extension Replica {
       .status,
       StatusBody(
         isChangingView: phase == .changingView, stable: stable?.sequence ?? 0,
-        held: held, firstSeat: UInt32(firstAsked), probe: probe, standing: standing), view: view,
+        held: held, firstSeat: UInt32(firstSeat), probe: probe, standing: standing), view: view,
       sequence: probe.isAnswer ? furthestExecuted : execution.executed)
   }
 
   /// Sends the status to all members of a small network, and to a few of a large one, which change
   /// each time.
   mutating func sendStatus(into effects: inout Effects) {
-    let asked = StatusBody.seatsAsked
-    firstAsked %= members.count
-    let message = Message.status(status(Probe(nonce: run.nonce, sentAt: now)))
-    guard members.count > asked else {
-      effects.append(.send(message, to: nil))
-      firstAsked += 1
-      return
-    }
-    for index in firstAsked..<firstAsked + asked {
+    let seats = rounds.nextSeats(among: members.count)
+    let probe = Probe(nonce: rounds.nonce, sentAt: now)
+    let message = Message.status(status(probe, firstSeat: seats.lowerBound))
+    guard seats.count < members.count else { return effects.append(.send(message, to: nil)) }
+    for index in seats {
       let seat = Seat(index % members.count)
-      if seat != current.seat { effects.append(.send(message, to: members[seat].id)) }
-    }
-    firstAsked += asked
-    // Each lap starts one seat later. Otherwise the same few members would always be asked for
-    // blocks if the number of members is a multiple of `seatsAsked`.
-    if firstAsked >= members.count {
-      statusLaps += 1
-      firstAsked = statusLaps % members.count
+      if seat != ownSeat { effects.append(.send(message, to: members[seat].id)) }
     }
   }
 
   /// Selects a few replicas, which differ by round and by `thing`.
   func inTurn(_ peers: [ReplicaID], count: Int, for thing: UInt64 = 0) -> [ReplicaID] {
     (0..<UInt64(min(count, peers.count))).map { step in
-      peers[Int((statusRound &+ thing &+ step) % UInt64(peers.count))]
+      peers[Int((rounds.number &+ thing &+ step) % UInt64(peers.count))]
     }
   }
 
@@ -124,10 +120,10 @@ extension Replica {
     _ status: Status, seat: Seat, into effects: inout Effects
   ) -> Rejection? {
     let statement = status.statement
-    guard statement.epoch <= current.epoch else { return .futureView }
+    guard statement.epoch <= position.epoch else { return .futureView }
     let payer = account(of: status.signer)
     var probe = status.body.probe
-    guard statement.epoch == current.epoch else {
+    guard statement.epoch == position.epoch else {
       guard !probe.isAnswer else { return .staleEpoch }
       guard allowances.spend(PeerAllowances.manifestCost, by: payer, at: now) else {
         return .overQuota
@@ -156,9 +152,11 @@ extension Replica {
 
   /// An answer to a probe of this run shows the round trip, and a position that isn't outdated.
   private mutating func receive(answer status: Status, seat: Seat) -> Rejection? {
-    guard status.body.probe.nonce == run.nonce else { return .duplicate }
+    guard status.body.probe.nonce == rounds.nonce else { return .duplicate }
+    rounds.wasAnswered = true
+    rounds.isUnheard = false
     pacemaker.addAnswer(of: status.signer, sentAt: status.body.probe.sentAt, at: now)
-    rejoining?.record(status, seat: seat, members: current.members)
+    rejoining?.record(status, seat: seat, members: position.members)
     return nil
   }
 
@@ -171,7 +169,9 @@ extension Replica {
     let (epoch, executed) = (status.statement.epoch, status.statement.sequence)
     // The members come first: decisions of a later epoch can't be verified without them.
     sendManifest(to: status.signer, knownEpoch: epoch, into: &effects)
-    guard let end = lineage(after: epoch).first?.certificate.sequence else { return }
+    guard lineage.hasMember(status.signer),
+      let end = lineage.changes(after: epoch).first?.certificate.sequence
+    else { return }
     _ = sendDecisions(
       after: executed, upTo: end, to: status.signer, knowing: epoch, payer: payer, into: &effects)
   }
@@ -183,17 +183,17 @@ extension Replica {
   ) -> SequenceNumber {
     let peer = status.signer
     let executed = status.statement.sequence
-    if let own = current.seat, !status.body.asksForBlocks(of: own, among: members.count) {
+    if let own = ownSeat, !status.body.asksForBlocks(of: own, among: members.count) {
       return execution.executed
     }
     guard window.isDecided(executed.next) else {
       if allowances.spend(PeerAllowances.manifestCost, by: seat, at: now) {
-        sendManifest(to: peer, knownEpoch: current.epoch, into: &effects)
+        sendManifest(to: peer, knownEpoch: position.epoch, into: &effects)
       }
       return executed
     }
     let sent = sendDecisions(
-      after: executed, upTo: .init(.max), to: peer, knowing: current.epoch, payer: seat,
+      after: executed, upTo: .init(.max), to: peer, knowing: position.epoch, payer: seat,
       into: &effects)
     let count = sent.distance(after: executed)
     guard count < Self.decisionsPerAnswer, window.isDecided(sent.next) else { return sent }
@@ -224,7 +224,7 @@ extension Replica {
   ) {
     if phase == .active, status.statement.view <= view {
       repeatNewView(to: seat, into: &effects)
-    } else if let viewChange = ownViewChange, let own = current.seat, status.statement.view <= view,
+    } else if let viewChange = ownViewChange, let own = ownSeat, status.statement.view <= view,
       !status.body.isChangingView || status.body.held & ViewChangeBook.bit(of: own) == 0,
       allowances.spend(PeerAllowances.viewChangeCost, by: seat, at: now)
     {
@@ -238,7 +238,7 @@ extension Replica {
     missingFrom status: Status, above served: SequenceNumber, seat: Seat,
     into effects: inout Effects
   ) {
-    guard let own = current.seat, own != seat else { return }
+    guard let own = ownSeat, own != seat else { return }
     let first = status.statement.sequence.next
     let peer = status.signer
     for raw in window.sequences(from: first, atMost: Self.slotsPerAnswer) {
@@ -272,13 +272,11 @@ extension Replica {
   private mutating func repeatCheckpointVotes(
     missingFrom status: Status, seat: Seat, into effects: inout Effects
   ) {
-    guard let own = current.seat, own != seat else { return }
+    guard let own = ownSeat, own != seat else { return }
     let peer = status.signer
-    let first = checkpoints.votes(of: own).map { (View(0), $0) }
-    for (view, (sequence, vote)) in first + checkpoints.votes(of: own, in: view).map({ (view, $0) })
-    where sequence > status.body.stable {
+    for (sequence, vote) in checkpoints.votes(of: own) where sequence > status.body.stable {
       guard allowances.spend(1, by: seat, at: now) else { return }
-      let signed = signedStatement(.checkpoint, vote, view: view, at: sequence, by: id)
+      let signed = signedStatement(.checkpoint, vote, at: sequence, by: id)
       effects.append(.send(.checkpoint(signed), to: peer))
     }
   }

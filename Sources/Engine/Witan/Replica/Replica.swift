@@ -31,26 +31,22 @@ public struct Replica: Sendable {
   }
 
   public let id: ReplicaID
-  /// Signs with the key that the present members know.
-  var signer: Signer
-  var keyring: [Signer]
+  var keyring: Keyring
   let genesis: Genesis
-  /// The parameters of the current epoch.
-  public private(set) var parameters: Parameters
   /// The latest revision of the application that this program has.
   let revision: Int
-  /// The digest of the genesis, which identifies the network.
-  let chain: Digest
-  public internal(set) var verifier: Verifier
 
-  // Position.
-  var current: CurrentEpoch {
-    didSet { leader = current.members.leader(of: view) }
-  }
-  var lineage: [EpochChange] = []
+  // The place in the network's history: see `Documentation/Reference/CatchingUp.md`.
+  package private(set) var position: Position
+  @usableFromInline var lineage: Lineage
+  /// Nil if the replica isn't a member, lacks the key that the members know, or may not vote.
+  private(set) var ownSeat: Seat?
+  /// The invariant that this replica found violated. It handles no input after that.
+  public private(set) var brokenInvariant: String?
+
   /// The current view, or the one that the replica is changing to.
   public internal(set) var view: View = 0 {
-    didSet { leader = current.members.leader(of: view) }
+    didSet { leader = position.members.leader(of: view) }
   }
   /// Stored because each prepare needs it.
   private(set) var leader = Seat(0)
@@ -60,8 +56,6 @@ public struct Replica: Sendable {
   var timeOfDay: Timestamp = 0
   /// The maximum by which a block's timestamp may be ahead of the time of day.
   var clockTolerance: Duration = .seconds(5)
-  /// Distinguishes this run of the replica from earlier ones, and the time at which it began.
-  var run: (nonce: UInt64, start: Micros) = (0, 0)
 
   // Agreement.
   var window: SlotWindow
@@ -73,15 +67,7 @@ public struct Replica: Sendable {
 
   // View changes.
   var viewChanges: ViewChangeBook
-  /// A new-view with missing view-changes, which the replica waits for.
-  var awaited: Opening?
   var openedBy: OpenedView?
-  /// The blocks that this replica has requested in this round to open a view.
-  var requestedBlocks: Set<Digest> = []
-  /// The blocks that members got in this view because this replica is locked on them.
-  var servedBlocks: Set<ServedBlock> = []
-  /// The time since which a quorum is known to wait for the view to open.
-  var openingSince: Micros?
   /// Nil unless the replica has lost its journal.
   var rejoining: Rejoining?
   /// The view to which the votes in the slots belong: the last one that was open here.
@@ -91,32 +77,17 @@ public struct Replica: Sendable {
   var viewAtRestart: ViewID?
 
   // Checkpoints and state transfer.
-  var stable: CheckpointCertificate? {
-    didSet { plannedEnd = stable?.summary.plannedEnd ?? 0 }
-  }
-  /// Stored because each proposal needs it.
-  private(set) var plannedEnd: SequenceNumber = 0
   var checkpoints: CheckpointBook
   var transfer = StateTransfer()
 
   // Time and peers.
   var pacemaker: Pacemaker
-  /// The time since which the leader has had a request that it hasn't proposed.
-  var overdueSince: Micros = 0
   /// One for each seat, and one for all other replicas.
   var allowances: PeerAllowances
-  /// The latest status of each seat. Empty until the first one.
-  var standings: [(standing: StatusBody.Standing, at: Micros)?] = []
-  /// The time until which a member is taken to be rejoining.
-  var rejoiningUntil: Micros = 0
+  var standings = Standings()
   var evidence = EvidenceKeeper()
   var timers = TimerTable()
-  var statusRound: UInt64 = 0
-  var manifestRound = 0
-  /// The first seat that receives the next status.
-  var firstAsked = 0
-  /// The number of times that all seats have received a status.
-  var statusLaps = 0
+  var rounds = StatusRounds()
 
   /// A replica at the beginning of a network, or as restored from its journal. Call `start` next.
   ///
@@ -132,13 +103,13 @@ public struct Replica: Sendable {
     let checkpoint = checkpoint ?? genesis.checkpoint
     self.revision = revision
     id = identity
-    self.signer = signer
-    keyring = [signer] + others
+    keyring = Keyring(signer, others: others)
     self.genesis = genesis
-    parameters = genesis.parameters
-    chain = genesis.digest
-    verifier = Verifier(genesis: genesis, from: checkpoint, scheme: scheme)
-    current = CurrentEpoch(epoch: 0, members: genesis.members, id: identity, key: signer.publicKey)
+    position = Position(genesis)
+    lineage = Lineage(
+      Verifier(genesis: genesis, from: checkpoint, scheme: scheme),
+      recovered: recovery?.lineage ?? [])
+    let parameters = genesis.parameters
     window = SlotWindow(low: 0, size: parameters.window)
     early = EarlyMessages(peers: genesis.members.count, parameters: parameters)
     execution = ExecutionState(lastBlock: genesis.digest, isTrusted: isTrusted)
@@ -147,35 +118,103 @@ public struct Replica: Sendable {
     pacemaker = Pacemaker(parameters: parameters)
     allowances = PeerAllowances(peers: genesis.members.count + 1)
     rejoining = hasLostVotes ? Rejoining() : recovery?.rejoining
-    setEpoch(0, members: genesis.members)
+    leader = genesis.members.leader(of: 0)
+    takeSeat()
     if recovery != nil || checkpoint != nil {
       restore(recovery ?? Journal.Recovery(), from: checkpoint)
     }
   }
 
+  // MARK: The position
+
+  /// Takes a later position, whether it comes from votes, a state transfer, the journal or a trusted
+  /// checkpoint. Everything that depends on the position follows it here.
+  ///
+  /// A running replica calls `move(to:into:)`, which also writes the journal.
+  mutating func adopt(_ next: Position) {
+    guard position.precedes(next) else { return }
+    let isNewEpoch = next.epoch > position.epoch
+    position = next
+    window.advance(to: next.low)
+    window.trim(to: parameters.windowBytes / 2, executed: execution.executed)
+    checkpoints.leave(next.low)
+    guard isNewEpoch else { return }
+    // An epoch begins in view 0, without votes and locks. Seats have other owners now.
+    takeSeat()
+    view = 0
+    votedView = 0
+    phase = .active
+    openedBy = nil
+    window.beginEpoch(size: parameters.window)
+    viewChanges = ViewChangeBook(peers: members.count)
+    checkpoints.beginEpoch(peers: members.count)
+    early = EarlyMessages(peers: members.count, parameters: parameters)
+    allowances = PeerAllowances(peers: members.count + 1)
+    standings.beginEpoch()
+    transfer.forgetPeers()
+    pacemaker.beginEpoch(of: members, parameters: parameters)
+  }
+
+  /// The position after a certified state, or nil if the members that it names aren't known.
+  func position(after certificate: CheckpointCertificate) -> Position? {
+    Position(
+      after: certificate, members: lineage.members(of: certificate.summary.epoch), of: genesis)
+  }
+
+  /// Selects the key by which the members know this replica, and takes its seat if it may vote.
+  mutating func takeSeat() {
+    keyring.select(for: id, among: members)
+    let mayVote = rejoining == nil && parameters.missingSupport(ofRevision: revision) == nil
+    ownSeat = members.seat(of: id).flatMap {
+      mayVote && members[$0].key == signer.publicKey ? $0 : nil
+    }
+  }
+
+  /// Stops for good, because this replica's state is inconsistent: further votes might harm the network.
+  mutating func stop(because fault: String, into effects: inout Effects) {
+    brokenInvariant = fault
+    ownSeat = nil
+    timers = TimerTable()
+    effects.removeAll()
+    effects.report(.brokenInvariant(fault))
+  }
+
+  // MARK: Properties
+
   // Functions that are called with every vote or block are inlined here and elsewhere, or are
   // `mutating` although they change nothing. Otherwise the compiler would copy the replica, more
   // than two thousand bytes, for each call.
 
+  /// The parameters of the current epoch.
   @inline(__always)
-  var members: Membership { current.members }
+  public var parameters: Parameters { position.parameters }
+  @inlinable public var verifier: Verifier { _read { yield lineage.verifier } }
   @inline(__always)
-  var quorum: Quorum { current.members.quorum }
+  var stable: CheckpointCertificate? { position.stable }
+  /// The digest of the genesis, which identifies the network.
   @inline(__always)
-  var isLeader: Bool { current.seat == leader }
+  var chain: Digest { genesis.digest }
+  @inline(__always)
+  var signer: Signer { keyring.signer }
+  @inline(__always)
+  var members: Membership { position.members }
+  @inline(__always)
+  var quorum: Quorum { position.members.quorum }
+  @inline(__always)
+  var isLeader: Bool { ownSeat == leader }
 
   /// Whether this replica has forgotten which blocks it prepared in its view. It still commits.
   @inline(__always)
-  package var isAbstaining: Bool { viewAtRestart == ViewID(view, in: current.epoch) }
+  package var isAbstaining: Bool { viewAtRestart == ViewID(view, in: position.epoch) }
 
-  public var epoch: Epoch { current.epoch }
-  public var currentMembers: Membership { current.members }
-  public var currentLeader: ReplicaID { current.members[leader].id }
+  public var epoch: Epoch { position.epoch }
+  public var currentMembers: Membership { position.members }
+  public var currentLeader: ReplicaID { position.members[leader].id }
   @inlinable public var executed: SequenceNumber { execution.executed }
   /// The digest of the last executed block.
   @inlinable public var lastBlock: Digest { execution.lastBlock }
   /// The sequence of the last stable checkpoint, or zero before the first one.
-  public var stableSequence: SequenceNumber { window.low }
+  public var stableSequence: SequenceNumber { position.low }
   /// Whether the replica only follows the others, because it has lost its journal: see ``Rejoining``.
   public var hasLostVotes: Bool { rejoining != nil }
   /// The first checkpoint that isn't certified because the members' states differ.
@@ -194,47 +233,26 @@ public struct Replica: Sendable {
 
   /// The next timer, or nil if none runs.
   package var nextTimer: (kind: Timer, due: Micros)? { timers.first }
-  /// The certified change to an epoch, while it is known.
-  func change(to epoch: Epoch) -> EpochChange? {
-    lineage(after: epoch.previous).first { $0.certificate.summary.epoch == epoch }
+
+  /// Whether the members that the latest known epoch has removed may still connect. They may be the only
+  /// ones with the state, until their successors have certified one.
+  package var needsFormerMembers: Bool {
+    position.epoch < verifier.latestEpoch || stable?.endsEpoch != false
   }
 
-  /// Adds another key of this replica, for the epochs in which the members know it by that key. The
-  /// last eight are kept.
-  mutating func add(_ signer: Signer) {
-    keyring.append(signer)
-    if keyring.count > 8 { keyring.removeFirst() }
-  }
-
-  /// The key by which these members know this replica, if it has the key.
-  func key(among members: Membership) -> Signer? {
-    members.seat(of: id).flatMap { seat in
-      keyring.last { $0.publicKey == members[seat].key }
-    }
-  }
-
-  /// Sets the epoch, and selects the key by which its members know this replica. Without that key
-  /// it has no seat.
-  mutating func setEpoch(_ epoch: Epoch, members: Membership) {
-    if let known = key(among: members) { signer = known }
-    parameters = verifier.parameters(of: members)
-    pacemaker.parameters = parameters
-    let mayVote = rejoining == nil && parameters.missingSupport(ofRevision: revision) == nil
-    current = CurrentEpoch(
-      epoch: epoch, members: members, id: id, key: mayVote ? signer.publicKey : nil)
-  }
+  // MARK: Statements
 
   /// The reason to refuse a message of another epoch than the current one.
   @inline(__always)
   func wrongEpoch(_ epoch: Epoch) -> Rejection? {
-    epoch == current.epoch ? nil : epoch < current.epoch ? .staleEpoch : .futureView
+    epoch == position.epoch ? nil : epoch < position.epoch ? .staleEpoch : .futureView
   }
 
   /// Signs a statement without a body.
   func sign(
     _ kind: StatementKind, view: View, sequence: SequenceNumber, digest: Digest
   ) -> SignedStatement {
-    Statement(kind, epoch: current.epoch, view: view, sequence: sequence, digest: digest)
+    Statement(kind, epoch: position.epoch, view: view, sequence: sequence, digest: digest)
       .signed(by: id, with: signer, chain: chain)
   }
 
@@ -246,7 +264,7 @@ public struct Replica: Sendable {
   ) -> SignedStatement {
     SignedStatement(
       statement: Statement(
-        kind, epoch: current.epoch, view: view, sequence: sequence, digest: vote.digest),
+        kind, epoch: position.epoch, view: view, sequence: sequence, digest: vote.digest),
       signer: signer, signature: vote.signature)
   }
 
@@ -255,28 +273,8 @@ public struct Replica: Sendable {
     _ kind: StatementKind, _ body: Body, view: View, sequence: SequenceNumber
   ) -> Sealed<Body> {
     Sealed(
-      kind, body, epoch: current.epoch, view: view, sequence: sequence, by: id, with: signer,
+      kind, body, epoch: position.epoch, view: view, sequence: sequence, by: id, with: signer,
       chain: chain)
-  }
-}
-
-/// A block that a member got because a view may have to propose it.
-struct ServedBlock: Hashable, Sendable {
-  let seat: Seat
-  let digest: Digest
-}
-
-/// An epoch with its members, and this replica's seat among them.
-struct CurrentEpoch: Sendable {
-  let epoch: Epoch
-  let members: Membership
-  /// Nil if the replica isn't a member, lacks the key that the members know, or is silent.
-  let seat: Seat?
-
-  init(epoch: Epoch, members: Membership, id: ReplicaID, key: PublicKey?) {
-    self.epoch = epoch
-    self.members = members
-    seat = members.seat(of: id).flatMap { members[$0].key == key ? $0 : nil }
   }
 }
 

@@ -42,7 +42,14 @@ struct StateTransfer: Sendable {
     let askedAt: Micros
   }
 
-  private(set) var certificate: CheckpointCertificate?
+  /// The position after the state that is fetched.
+  private(set) var target: Position?
+  /// The latest state that each peer has offered since the last installation.
+  private var offers: [(peer: ReplicaID, target: Position)] = []
+  /// The number of times that a target was given up for another offer.
+  private var switches = 0
+  /// Correct members have a state at this sequence or a later one.
+  private(set) var oldestUseful: SequenceNumber = 0
   private(set) var isInstalling = false
   /// Whether all pages are stored.
   private(set) var isComplete = false
@@ -87,10 +94,41 @@ struct StateTransfer: Sendable {
   /// The peers that have answered a probe since the last chunk. Each can shorten the wait only once.
   private var probed: Set<ReplicaID> = []
 
-  var isActive: Bool { certificate != nil }
+  var isActive: Bool { target != nil }
+  var certificate: CheckpointCertificate? { target?.stable }
+
+  /// Records a certified checkpoint. Its correct signers had a state at most a window earlier.
+  mutating func recordCertified(_ sequence: SequenceNumber, window: UInt64) {
+    oldestUseful = max(
+      oldestUseful, SequenceNumber(sequence.distance(after: SequenceNumber(window))))
+  }
+
+  mutating func record(offer target: Position, of peer: ReplicaID) {
+    guard let index = offers.firstIndex(where: { $0.peer == peer }) else {
+      return offers.append((peer, target))
+    }
+    if offers[index].target.low < target.low { offers[index].target = target }
+  }
+
+  /// Chooses another state than the present one, by the power of the peers that offer it. If the first
+  /// offer after a time-out won, a faulty peer could send offers without pause, and never serve one.
+  mutating func nextOffer(among peers: [Peer], where isUseful: (Position) -> Bool) -> (
+    peer: ReplicaID, target: Position
+  )? {
+    let others = offers.filter { $0.target.low != target?.low && isUseful($0.target) }
+    guard !others.isEmpty else { return nil }
+    switches &+= 1
+    let candidates = others.map { offer in
+      peers.first { $0.id == offer.peer } ?? Peer(id: offer.peer, share: 1)
+    }
+    let chosen = Self.peer(at: switches, among: candidates)
+    return others.first { $0.peer == chosen }
+  }
+
+  mutating func forgetOffers() { offers = [] }
 
   /// Starts to fetch the state of this checkpoint.
-  mutating func begin(_ certificate: CheckpointCertificate, from source: ReplicaID) {
+  mutating func begin(_ target: Position, from source: ReplicaID) {
     // A peer that didn't answer queries for one state may do the same with the next, and be the
     // first to offer it.
     unanswered = unanswered.mapValues { _ in 1 }
@@ -98,7 +136,7 @@ struct StateTransfer: Sendable {
     askedOfSource = 0
     isTried = false
     end()
-    self.certificate = certificate
+    self.target = target
   }
 
   mutating func add(_ pages: [Digest]) { missing += pages }
@@ -109,7 +147,7 @@ struct StateTransfer: Sendable {
 
   /// Ends the transfer: the state is installed, reached by execution, or given up.
   mutating func end() {
-    certificate = nil
+    target = nil
     isInstalling = false
     isComplete = false
     missing = []

@@ -81,8 +81,6 @@ struct VoteTally: Sendable {
 
   var isUnanimous: Bool { otherVotes.isEmpty }
 
-  func hasVote(besides digest: Digest) -> Bool { !isUnanimous || !isEmpty && common != digest }
-
   /// The voters for each digest, by their first seat.
   var groups: [SeatSet] {
     var seen: Set<Digest> = []

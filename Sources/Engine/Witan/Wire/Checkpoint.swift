@@ -55,19 +55,16 @@ public struct CheckpointSummary: Hashable, Sendable, Canonical {
   }
 }
 
-/// Proof that a quorum reached a state. No correct replica reaches a different one at that
-/// sequence.
+/// Proof that a quorum reached a state. A correct member votes once for each checkpoint, so two
+/// certificates with different states at one sequence convict all members that signed both.
 public struct CheckpointCertificate: Equatable, Sendable, Canonical {
   public let summary: CheckpointSummary
   /// The epoch whose members signed: the one that the sequence belongs to.
   public let epoch: Epoch
-  /// Zero, unless the first votes were split and the members voted again in this view.
-  public let view: View
   /// The signatures of the checkpoint messages.
   public let signatures: SignatureSet
 
-  public init(summary: CheckpointSummary, epoch: Epoch, view: View = 0, signatures: SignatureSet) {
-    self.view = view
+  public init(summary: CheckpointSummary, epoch: Epoch, signatures: SignatureSet) {
     self.summary = summary
     self.epoch = epoch
     self.signatures = signatures
@@ -77,8 +74,7 @@ public struct CheckpointCertificate: Equatable, Sendable, Canonical {
 
   /// The statement that the members signed.
   package var statement: Statement {
-    Statement(
-      .checkpoint, epoch: epoch, view: view, sequence: summary.sequence, digest: summary.digest)
+    Statement(.checkpoint, epoch: epoch, sequence: summary.sequence, digest: summary.digest)
   }
 
   /// Whether the members change after this checkpoint.
@@ -87,13 +83,11 @@ public struct CheckpointCertificate: Equatable, Sendable, Canonical {
   public func encode(to writer: inout ByteWriter) {
     writer.write(summary)
     writer.write(epoch)
-    writer.write(view)
     writer.write(signatures)
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
-    try self.init(
-      summary: reader.read(), epoch: reader.read(), view: reader.read(), signatures: reader.read())
+    try self.init(summary: reader.read(), epoch: reader.read(), signatures: reader.read())
     guard summary.epoch == epoch || (epoch.rawValue < .max && summary.epoch == epoch.next) else {
       throw .invalid("checkpoint's epoch")
     }

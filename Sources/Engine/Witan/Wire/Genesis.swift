@@ -170,7 +170,7 @@ public enum ImpossibleGenesis: Error, Hashable, Sendable, CustomStringConvertibl
   /// The name of a parameter whose value isn't valid.
   public enum Rule: Hashable, Sendable {
     case checkpointInterval, window, epochLength, blockRequestLimit, blockByteLimit
-    case requestByteLimit, replyByteLimit, sessionLimit, sessionHorizon, viewTimeout, batchDelay
+    case requestByteLimit, sessionLimit, sessionHorizon, viewTimeout, batchDelay
     case revision
   }
 
@@ -196,8 +196,7 @@ extension ImpossibleGenesis.Rule: CustomStringConvertible {
     case .blockRequestLimit: "block-request-limit must be from 1 to 65536"
     case .blockByteLimit: "block-byte-limit must be from 1 to \(Bounds.blockBytes) bytes"
     case .requestByteLimit:
-      "request-byte-limit must be from \(Request.footprint(of: [[0]])) to block-byte-limit"
-    case .replyByteLimit: "reply-byte-limit must be from 1 to 65536 bytes"
+      "request-byte-limit must be from \(Request.probeFootprint) to block-byte-limit"
     case .sessionLimit: "session-limit must be at least 1"
     case .sessionHorizon: "session-horizon must be from window to 2^40 sequences"
     case .viewTimeout:

@@ -15,9 +15,6 @@ public struct Parameters: Hashable, Sendable, Canonical {
   public var blockByteLimit: UInt32 = 1 << 20
   /// The maximum ``Request/footprint``. It also limits the calls of one client in a block.
   public var requestByteLimit: UInt32 = 1 << 18
-  /// The maximum size of a reply. Longer results are replaced by a refusal. A ``ReplicatedApplication`` needs
-  /// the default.
-  public var replyByteLimit: UInt32 = 1 << 16
   /// The number of client sessions beyond which the one that was idle longest is evicted. Sessions
   /// that were used within two windows stay. Each 4 KiB of a result count as a further session.
   public var sessionLimit: UInt32 = 1 << 18
@@ -111,10 +108,9 @@ public struct Parameters: Hashable, Sendable, Canonical {
       ((1...65_536).contains(blockRequestLimit), .blockRequestLimit),
       ((1...UInt32(Bounds.blockBytes)).contains(blockByteLimit), .blockByteLimit),
       (
-        requestByteLimit >= Request.footprint(of: [[0]]) && requestByteLimit <= blockByteLimit,
+        requestByteLimit >= Request.probeFootprint && requestByteLimit <= blockByteLimit,
         .requestByteLimit
       ),
-      ((1...65_536).contains(replyByteLimit), .replyByteLimit),
       (sessionLimit > 0, .sessionLimit),
       (sessionHorizon >= window && sessionHorizon <= 1 << 40, .sessionHorizon),
       (
@@ -159,7 +155,7 @@ extension Parameters {
     Field("epoch-length", \.epochLength), Field("block-request-limit", \.blockRequestLimit),
     Field("block-byte-limit", \.blockByteLimit, .bytes),
     Field("request-byte-limit", \.requestByteLimit, .bytes),
-    Field("reply-byte-limit", \.replyByteLimit, .bytes), Field("session-limit", \.sessionLimit),
+    Field("session-limit", \.sessionLimit),
     Field("session-horizon", \.sessionHorizon),
     Field("view-timeout", \.viewTimeout.count, .microseconds),
     Field("minimum-view-timeout", \.minimumViewTimeout.count, .microseconds),

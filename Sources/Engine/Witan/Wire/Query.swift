@@ -12,7 +12,7 @@ public struct Query: Equatable, Sendable, Canonical {
   }
 
   public let client: PublicKey
-  /// A number that ties the answer to this query.
+  /// Distinguishes this query from earlier ones with the same question, whose answers may be outdated.
   public let number: UInt64
   public let mode: Mode
   /// The last epoch whose members the client knows.
@@ -21,6 +21,8 @@ public struct Query: Equatable, Sendable, Canonical {
   public let content: [UInt8]
   /// Covers all fields above and the network.
   public private(set) var signature = Signature()
+  /// The digest of all fields above, by which an answer names its query.
+  public private(set) var digest = Digest.zero
 
   public init(
     number: UInt64, mode: Mode, knownEpoch: Epoch = 0, content: [UInt8], signer: Signer,
@@ -32,6 +34,7 @@ public struct Query: Equatable, Sendable, Canonical {
     self.knownEpoch = knownEpoch
     self.content = content
     signature = signedBytes(chain: chain).withBytes { signer.sign($0) }
+    digest = encodedDigest
   }
 
   package func isSigned(chain: Digest, scheme: SignatureScheme) -> Bool {
@@ -79,5 +82,6 @@ public struct Query: Equatable, Sendable, Canonical {
     knownEpoch = try Epoch(from: &reader)
     content = try reader.readBytes("bytes of a query", limit: Bounds.queryBytes)
     signature = try reader.readFixed()
+    digest = encodedDigest
   }
 }

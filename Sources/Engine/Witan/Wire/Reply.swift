@@ -14,7 +14,7 @@ public enum Refusal: UInt8, Error, CaseIterable, Sendable, CustomStringConvertib
   case notServing = 6
   /// The application declined the request.
   case declined = 7
-  /// The result exceeds the network's limit for replies.
+  /// The result is longer than a reply may be.
   case resultTooLong = 8
   /// No stable checkpoint is recent enough.
   case notYetCertified = 9
@@ -120,7 +120,6 @@ public struct Reply: Equatable, Sendable {
         body.leaf(at: Int(index)), proof: path, at: Int(index), of: Int(count),
         root: statement.digest)
   }
-
 }
 
 extension Reply: Canonical {
@@ -153,6 +152,8 @@ public struct ReplyBody: Canonical, Hashable {
   public var outcome: Outcome
   /// Why the application declined the request, in printable ASCII. Replicas may differ in it.
   public private(set) var reason = ""
+  /// If the request is refused as stale, the highest number of its client that has run. Otherwise zero.
+  public private(set) var lastNumber: UInt64 = 0
 
   private static let reasonLimit = 1_024
   private static let printable: ClosedRange<UInt8> = 0x20...0x7E
@@ -161,6 +162,11 @@ public struct ReplyBody: Canonical, Hashable {
     self.init(to: request, outcome: .refused(.declined))
     let bytes = reason.utf8.prefix(Self.reasonLimit).map { Self.printable.contains($0) ? $0 : 0x20 }
     self.reason = String(decoding: bytes, as: UTF8.self)
+  }
+
+  public init(stale request: Request, after lastNumber: UInt64) {
+    self.init(to: request, outcome: .refused(.stale))
+    self.lastNumber = lastNumber
   }
 
   public init(to request: Request, outcome: Outcome) {
@@ -182,6 +188,7 @@ public struct ReplyBody: Canonical, Hashable {
     writer.write(request)
     writer.write(outcome)
     if outcome == .refused(.declined) { writer.write(bytes: Array(reason.utf8)) }
+    if outcome == .refused(.stale) { writer.write(lastNumber) }
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
@@ -189,6 +196,7 @@ public struct ReplyBody: Canonical, Hashable {
     number = try reader.read()
     request = try reader.read()
     outcome = try reader.read()
+    if outcome == .refused(.stale) { lastNumber = try reader.read() }
     guard outcome == .refused(.declined) else { return }
     let bytes = try reader.readBytes("bytes of a reason", limit: Self.reasonLimit)
     guard bytes.allSatisfy(Self.printable.contains) else { throw .invalid("reason") }
@@ -227,7 +235,8 @@ public struct AnswerBody: StatementBody {
   }
 
   public let client: PublicKey
-  public let number: UInt64
+  /// The digest of the query. Anyone can repeat a query, and a client may use a number again.
+  public let query: Digest
   public let outcome: Outcome
   /// The epoch changes after the one that the client of a certified read knows, even for a refusal:
   /// the client needs them to verify the signature. At most `Bounds.lineage`.
@@ -236,11 +245,11 @@ public struct AnswerBody: StatementBody {
   public let certification: Certification?
 
   public init(
-    client: PublicKey, number: UInt64, outcome: Outcome, lineage: [EpochChange] = [],
+    client: PublicKey, query: Digest, outcome: Outcome, lineage: [EpochChange] = [],
     certification: Certification? = nil
   ) {
     self.client = client
-    self.number = number
+    self.query = query
     self.outcome = outcome
     self.lineage = lineage
     self.certification = certification
@@ -248,7 +257,7 @@ public struct AnswerBody: StatementBody {
 
   public func encode(to writer: inout ByteWriter) {
     writer.write(client)
-    writer.write(number)
+    writer.write(query)
     writer.write(outcome)
     writer.write(lineage)
     writer.write(certification)
@@ -256,8 +265,8 @@ public struct AnswerBody: StatementBody {
 
   /// Throws if a refusal has a proof.
   public init(from reader: inout ByteReader) throws(Malformed) {
-    client = try reader.readFixed()
-    number = try reader.readUInt64()
+    client = try reader.read()
+    query = try reader.read()
     outcome = try Outcome(from: &reader)
     lineage = try reader.readArray("epoch changes", limit: Bounds.lineage, minimumSize: 200)
     certification = try reader.readOptional("certification")

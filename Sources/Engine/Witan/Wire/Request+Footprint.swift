@@ -9,4 +9,7 @@ extension Request {
   public static func footprint(of operations: [[UInt8]]) -> Int {
     operations.reduce(256) { $0 + 64 + $1.count }
   }
+
+  /// The footprint of the probe with which a client begins. No limit may be lower.
+  static var probeFootprint: Int { footprint(of: [UInt64(0).encoded]) }
 }

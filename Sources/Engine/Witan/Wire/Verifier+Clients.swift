@@ -1,14 +1,8 @@
 /// Verification of replies and answers, for clients.
 extension Verifier {
-  /// Checks the signer's membership, its signature, and the size of the result.
+  /// Checks the signer's membership and its signature.
   public func verify(_ reply: Reply) throws(Rejection) -> Verified<Reply> {
     guard reply.statement.kind == .reply else { throw .contradictory("the kind of a reply") }
-    // A repeated reply may be from before the limit was lowered.
-    if case .result(let bytes) = reply.body.outcome,
-      terms.allSatisfy({ bytes.count > Int(parameters(of: $0.members).replyByteLimit) })
-    {
-      throw .overLimit("bytes of a reply")
-    }
     return try vouch(for: reply, signed: reply.signed)
   }
 

@@ -221,7 +221,10 @@ public struct Verifier: Sendable {
     of message: Message, seat: Seat, members: Membership
   ) throws(Rejection) {
     switch message {
-    case .prepare, .commit, .checkpoint, .fetchBlock, .proved, .status, .fetchState, .chunk: break
+    case .prepare, .commit, .fetchBlock, .proved, .status, .fetchState, .chunk: break
+    case .checkpoint(let vote):
+      // With a view, a member could vote for two states without a conflict.
+      guard vote.statement.view == 0 else { throw .contradictory("the view of a checkpoint") }
     case .manifest, .request: break  // Checked by their own paths above.
     case .prePrepare(let proposal): try check(proposal, seat: seat, members: members)
     case .block(let sealed): try checkContent(sealed.body, under: parameters(of: members))

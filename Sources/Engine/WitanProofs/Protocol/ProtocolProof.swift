@@ -49,7 +49,9 @@ package struct ProtocolProof: Hashable, Sendable {
         + Obligation.assumed.map { "- \($0)" }
     }
     return ProtocolProof(
-      statement: "no two correct members decide differently, and none signs conflicting statements",
+      statement:
+        "each height has one decided block and one certified state; no correct member signs conflicting "
+        + "statements or votes beyond its epoch; a fast read sees each acknowledged write",
       scope: rule.map { "without \($0)" }
         ?? "any members, weights, views, heights, epochs, crashes and lost journals",
       expected: .unsat, found: found, details: details, resources: resources)

@@ -217,7 +217,8 @@ extension Report {
     case .damaged: return .stateDiverged(0, root: 0, isDamaged: true)
     case .diverged(let sequence, let own, _):
       return .stateDiverged(sequence, root: own.mark, isDamaged: false)
-    case .decided, .enteredEpoch, .evidence, .turnEnded, .votesAgain, .split, .outdated, .migrating,
+    case .decided, .enteredEpoch, .evidence, .turnEnded, .votesAgain, .split, .brokenInvariant,
+      .outdated, .migrating,
       .failedMigration, .transferEnded:
       return nil
     }

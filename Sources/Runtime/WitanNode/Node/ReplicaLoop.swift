@@ -45,6 +45,7 @@ final class ReplicaLoop {
   private let owner: [UInt8]
   /// The epoch whose members the transport admits.
   private var admitted: Epoch = 0
+  private var hasFormerMembers = false
 
   init(
     _ host: Host, _ worker: StateWorker<PatientStorage>,
@@ -195,6 +196,7 @@ final class ReplicaLoop {
     while let action = host.next() { perform(action) }
     flush()
     admitMembers()
+    dismissFormerMembers()
     watchDisk()
     watchSolver()
     let replica = host.replica
@@ -240,6 +242,13 @@ final class ReplicaLoop {
     }
     transport.limitRequests(to: Int(verifier.parameters.requestByteLimit))
     admitted = verifier.latestEpoch
+    hasFormerMembers = true
+  }
+
+  private func dismissFormerMembers() {
+    guard hasFormerMembers, !host.replica.needsFormerMembers else { return }
+    hasFormerMembers = false
+    transport.dismissFormerMembers()
   }
 
   private func perform(_ action: HostAction) {

@@ -34,7 +34,12 @@ extension Report {
     case .split(let split):
       return (
         .critical,
-        "\(split); compare two data folders with witan node inspect, and correct the program"
+        "\(split); compare two data folders with witan node inspect, correct the program, and continue with witan node recover"
+      )
+    case .brokenInvariant(let fault):
+      return (
+        .critical,
+        "the replica has stopped voting, because its state is inconsistent: \(fault); please report this, and restart the node"
       )
     case .migrating(let revision):
       return (.notice, "migrates the state to revision \(revision); clients wait meanwhile")

@@ -52,6 +52,11 @@ public final class TCPTransport: Transport {
     loop.submit { exchange.members.admit(members) }
   }
 
+  public func dismissFormerMembers() {
+    let exchange = exchange
+    loop.submit { exchange.members.dismissFormerMembers() }
+  }
+
   public func limitRequests(to bytes: Int) {
     let exchange = exchange
     loop.submit { exchange.clientFrameBytes = InboxRoom.clientFrameBytes(forRequestsOf: bytes) }

@@ -9,8 +9,12 @@ public protocol Transport: Sendable {
   /// Sends frames, and never waits for the network.
   func send(_ frames: [OutgoingFrame])
 
-  /// Changes the replicas from which connections are accepted: the members of an epoch.
+  /// Changes the replicas from which connections are accepted: the members of an epoch. Those that it has
+  /// removed stay connected for now, because they may be the only ones with the state.
   func admit(_ members: [Member])
+
+  /// Closes the connections of the removed members, and refuses their keys from now on.
+  func dismissFormerMembers()
 
   /// Reports a change of the network's limit for requests. Does nothing by default.
   func limitRequests(to bytes: Int)

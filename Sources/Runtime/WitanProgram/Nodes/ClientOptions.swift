@@ -121,7 +121,7 @@ package struct ClientOptions: Sendable {
         remedy: "give a key with tokens, or with the right to do this")
     } catch ClientFailure.superseded {
       throw Diagnostic.environment(
-        "another client uses the same key, or the clock was set back",
+        "another client uses the same key; the request may have been executed",
         remedy: "give another --key")
     } catch let error where error is Aborted || error is any ApplicationRefusal {
       throw Diagnostic("\(error)", remedy: "nothing was changed")

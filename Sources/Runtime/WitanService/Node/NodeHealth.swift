@@ -20,6 +20,7 @@ struct NodeHealth: Sendable {
     var peers: [(peer: ReplicaID, standing: StatusBody.Standing)] = []
     var convicted: [ReplicaID] = []
     var split: StateSplit?
+    var brokenInvariant: String?
     var isMigrationAborted = false
     /// Those of the application.
     var alerts: [Alert] = []
@@ -69,6 +70,7 @@ struct NodeHealth: Sendable {
   /// The reason why clients shouldn't use this node now, or nil if they may.
   var obstacle: String? {
     if !isResponsive { return "the replica doesn't run" }
+    if let fault = inspection.brokenInvariant { return "the replica has stopped: \(fault)" }
     if status.isDiskFull { return "the disk is full" }
     if status.isRejoining { return "the replica lost its journal, and doesn't vote yet" }
     if status.isDiskHanging { return "the disk doesn't complete a write" }

@@ -116,6 +116,7 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
       let inspection = NodeHealth.Inspection(
         members: replica.currentMembers, evidence: replica.gatheredEvidence,
         peers: replica.peerStandings, convicted: convicted.map(\.culprit), split: replica.split,
+        brokenInvariant: replica.brokenInvariant,
         isMigrationAborted: host.governance.isMigrationAborted)
       return (inspection, needsState ? host.application : nil)
     }

@@ -131,6 +131,16 @@ package final class MemberConnections {
     dial()
   }
 
+  package func dismissFormerMembers() {
+    let present = Set(keys.members.map(\.id))
+    // Closed while the keys are those that gave them their routes.
+    for (route, connection) in open where !present.contains(route.replica) {
+      connections.close(connection, ConnectionFailure("it is no longer a member"))
+    }
+    keys.dismissFormerMembers()
+    stopDiallingOthers()
+  }
+
   private func stopDiallingOthers() {
     for route in dialers.keys where keys.key(of: route.replica) == nil {
       dialers.removeValue(forKey: route)?.stop()

@@ -27,6 +27,7 @@ extension Report {
     case .prepared(_, let digest, _): .init(digest: digest.hex)
     case .decided(let certificate, _): .init(digest: certificate.digest.hex)
     case .suspected(_, _, let reason): .init(detail: "\(reason)")
+    case .brokenInvariant(let fault): .init(detail: fault)
     case .split(let split): .init(detail: "\(split)")
     case .outdated(let lack): .init(detail: "\(lack)")
     case .failedMigration(let reason): .init(detail: reason)

@@ -74,8 +74,6 @@ public enum Milestone: String, CaseIterable, Sendable {
   case votesAgain = "votes-again"
   /// The members' states differed, so that none had a quorum.
   case split
-  /// A checkpoint was certified by the votes of a later view.
-  case votedAgain = "split-resolved"
   /// A new member followed without voting power.
   case learner
   /// A machine stopped, because the network had moved on to a later revision.

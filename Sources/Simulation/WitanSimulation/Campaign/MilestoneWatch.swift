@@ -100,7 +100,6 @@ package struct MilestoneWatch: Sendable {
     case .stable(let certificate):
       stable = max(stable, certificate.sequence)
       record(.checkpoint)
-      if certificate.view > 0 { record(.votedAgain) }
       if positions[node].asked != nil { record(.checkpointInViewChange) }
     case .transferBegan:
       if !positions[node].isFetching { positions[node].stableAtTransfer = stable }
@@ -119,7 +118,9 @@ package struct MilestoneWatch: Sendable {
     case .invalidChunk: record(.falseState)
     case .refusedBlock: record(.blockRefused)
     case .rejected(let rejection, _, _): if rejection.provesFault { record(.refusal) }
-    case .decided, .executed, .impossibleMembers, .diverged, .migrating, .failedMigration: break
+    case .decided, .executed, .impossibleMembers, .diverged, .migrating, .failedMigration,
+      .brokenInvariant:
+      break
     }
   }
 

@@ -6,7 +6,6 @@ import Witan
 /// A light client of the latest epoch also receives each state sent by faulty replicas, and must
 /// reject those that no correct member can have certified.
 public struct CertificateChecker: Checker {
-
   public var context: CheckerContext
   public private(set) var findings = Findings()
   /// A light client for each epoch, since each forgets old epochs.
@@ -15,11 +14,6 @@ public struct CertificateChecker: Checker {
   private var ahead: [(certificate: CommitCertificate, header: BlockHeader, by: Observation)] = []
   private var endings: [Epoch: CheckpointCertificate] = [:]
   private var announced: [Epoch: Membership] = [:]
-  /// The machines whose programs have had a bug.
-  private var flawed = NodeSet()
-  /// Those, once they have certified two states. That is beyond the fault bound.
-  var discredited: NodeSet?
-
   /// The highest decided sequence number.
   private var decided: SequenceNumber = 0
 
@@ -44,7 +38,6 @@ public struct CertificateChecker: Checker {
 
   public mutating func observe(_ observation: Observation) {
     guard context.isCorrect(observation.node) else { return show(observation) }
-    if case .flawed = observation.event { flawed.insert(observation.node) }
     // A crash may come between writing a decision and reporting it.
     if case .executed(let execution) = observation.event {
       decided = max(decided, execution.sequence)
@@ -121,20 +114,10 @@ public struct CertificateChecker: Checker {
         follow()
       }
     } catch {
-      if case .split = error, mayCertifyTwice(in: certificate.epoch) { return discredited = flawed }
       findings.add(
         .certificate, at: observation, certificate.sequence,
         detail: "its checkpoint has no valid certificate: \(error)")
     }
-  }
-
-  /// A member with a bug may vote again for another state, so it counts as faulty here.
-  private func mayCertifyTwice(in epoch: Epoch) -> Bool {
-    guard !flawed.isEmpty, let members = verifier(for: epoch)?.members(of: epoch) else {
-      return false
-    }
-    let wrong = Set(flawed.map { context.names[$0] } + context.names.filter(context.isFaulty))
-    return members.power(of: wrong) > members.quorum.faultBound
   }
 
   /// Advances to the next epoch once its members and the certificate that commits to them are

@@ -47,6 +47,47 @@ extension Cluster {
     }
   }
 
+  /// A replica must not fetch a state that it knows to be more than a window old. Only faulty members may
+  /// still have it.
+  mutating func checkTransfer(_ step: Engine.Output, at index: Int) {
+    switch step {
+    case .restart: machines[index].oldestUsefulState = 0
+    case .offered(let sequence, let epoch):
+      guard let signers = machines[index].host.verifier.members(of: epoch) else { return }
+      let window = SequenceNumber((signers.parameters ?? genesis.parameters).window)
+      let oldest = SequenceNumber(sequence.distance(after: window))
+      machines[index].oldestUsefulState = max(machines[index].oldestUsefulState, oldest)
+    case .fetches(let sequence) where sequence < machines[index].oldestUsefulState:
+      let detail =
+        "it fetches the state after block \(sequence), although correct members have a later one"
+      fabric.emit(.reports, index, .lapsed(detail))
+    default: break
+    }
+  }
+
+  /// A replica may get blocks and states only from epochs in which, or after which, it is a member.
+  mutating func checkDisclosure(_ message: Message, from index: Int, to receiver: ReplicaID) {
+    var first: Epoch?
+    switch message {
+    case .decision(let decision): first = decision.body.certificate.epoch
+    case .block(let block): first = block.body.header.epoch
+    case .manifest(let manifest): first = manifest.body.certificate?.epoch
+    // Pages don't say which state they belong to.
+    case .chunk: first = machines[index].host.verifier.latestEpoch
+    default: break
+    }
+    guard let first else { return }
+    let verifier = machines[index].host.verifier
+    let isEntitled = (first.rawValue...max(first, verifier.latestEpoch).rawValue).reversed()
+      .contains {
+        verifier.members(of: Epoch($0)).map { $0.seat(of: receiver) != nil } ?? true
+      }
+    guard !isEntitled else { return }
+    let detail =
+      "it sends a \(message.kind?.name ?? "request") of epoch \(first) to \(receiver), which is no longer a member"
+    fabric.emit(.reports, index, .lapsed(detail, kind: .disclosure))
+  }
+
   /// A machine that is epochs behind may know only members that have left and misuse their keys.
   private func exceedsFaultBound(at index: Int) -> Bool {
     machines[index].host.engine.replica.currentMembers.hasCorrectMember(faulty.map(name(of:)))

@@ -23,6 +23,8 @@ public struct CompletionChecker: Checker {
 
   private struct Read {
     let query: Query
+    /// Computed here, so that an answer has to name the whole query.
+    let digest: Digest
     /// The last block whose results each machine had sent when the read began.
     let replied: [SequenceNumber]
     var support: Support = []
@@ -36,6 +38,9 @@ public struct CompletionChecker: Checker {
     var last: (word: Word, read: Read?, hasProof: Bool)?
     /// False for a hostile client, which sends requests without calls.
     var hasCalled = false
+    /// The digests of its first probe in this run and in the one before.
+    var probe: Digest?
+    var earlierProbe: Digest?
   }
 
   public var context: CheckerContext
@@ -81,7 +86,7 @@ public struct CompletionChecker: Checker {
     case .answered(let answer):
       guard case .result = answer.body.outcome,
         let client = context.clients.firstIndex(of: answer.body.client),
-        let read = clients[client].reads.last(where: { $0.query.number == answer.body.number })
+        let read = clients[client].reads.last(where: { $0.digest == answer.body.query })
       else { break }
       let least =
         switch read.query.mode {
@@ -111,7 +116,11 @@ public struct CompletionChecker: Checker {
   private mutating func observe(_ event: Observation.Event, client: Int) -> String? {
     switch event {
     case .called: clients[client].hasCalled = true
-    case .clientRestarted: clients[client] = Client()
+    case .clientRestarted: clients[client] = Client(earlierProbe: clients[client].probe)
+    case .asked(let probe) where probe.number == 0:
+      clients[client].probe = clients[client].probe ?? probe.digest
+      guard probe.digest == clients[client].earlierProbe else { break }
+      return "repeats a probe of an earlier run, so that outdated replies would count"
     case .asked(let request) where request.number > 0 && request != clients[client].request:
       defer {
         clients[client].request = request
@@ -119,9 +128,10 @@ public struct CompletionChecker: Checker {
       }
       return fault(inSigning: request, after: clients[client])
     case .queried(let query)
-    where !clients[client].reads.contains { $0.query.number == query.number }:
+    where !clients[client].reads.contains { $0.query == query }:
       if clients[client].reads.count == 256 { clients[client].reads.removeFirst(64) }
-      clients[client].reads.append(Read(query: query, replied: replied))
+      clients[client].reads.append(
+        Read(query: query, digest: SHA256.hash(query.encoded), replied: replied))
     case .gotReply(let reply, let sender):
       let word = Word(
         epoch: reply.statement.epoch, sequence: reply.statement.sequence,
@@ -134,7 +144,7 @@ public struct CompletionChecker: Checker {
       let word = Word(
         epoch: answer.statement.epoch, sequence: answer.statement.sequence,
         outcome: answer.body.outcome)
-      let index = clients[client].reads.lastIndex { $0.query.number == answer.body.number }
+      let index = clients[client].reads.lastIndex { $0.digest == answer.body.query }
       let member = author(answer.signer, sender)
       if let index { clients[client].reads[index].support.append((member, word)) }
       let read = index.map { clients[client].reads[$0] }

@@ -83,22 +83,26 @@ public enum NoProgressReason: Hashable, Sendable, CustomStringConvertible {
   case noQuorum(connected: VotingPower, needed: VotingPower)
   /// The faulty members exceed the fault bound.
   case tooManyFaulty(VotingPower, bound: VotingPower)
+  /// So many members have a bug, or have voted for a state that a bug caused, that the others are less than a
+  /// quorum. A member votes once for each checkpoint, so only a successor genesis may help.
+  case split
 
   /// Checks the present state of a cluster; nil if progress can be demanded.
   public init?(for cluster: Cluster) {
     let connections = Connections(in: cluster)
     let quorum = connections.members.quorum
-    let faulty = Array(cluster.faulty) + cluster.attackers.discredited
-    let power = connections.members.power(of: Set(faulty.map(cluster.name(of:))))
+    let power = connections.members.power(of: Set(cluster.faulty.map(cluster.name(of:))))
     // Members that lost their journal count as faulty until they vote again.
-    let voters = connections.core.filter {
-      !cluster.replica(at: $0).hasLostVotes && cluster.machines[$0].bug == nil
-    }
+    let voters = connections.core.filter { !cluster.replica(at: $0).hasLostVotes }
+    let misled = cluster.misled(among: connections.core)
+    let sound = voters.filter { !misled.contains($0) }.map(cluster.name(of:))
     let voting = connections.members.power(of: voters.map(cluster.name(of:)))
     if power > quorum.faultBound {
       self = .tooManyFaulty(power, bound: quorum.faultBound)
     } else if !quorum.isReached(by: voting) {
       self = .noQuorum(connected: voting, needed: quorum.threshold)
+    } else if !quorum.isReached(by: connections.members.power(of: sound)) {
+      self = .split
     } else {
       return nil
     }
@@ -110,6 +114,16 @@ public enum NoProgressReason: Hashable, Sendable, CustomStringConvertible {
       "the correct members that run and hear each other weigh \(connected); a quorum weighs \(needed)"
     case .tooManyFaulty(let power, let bound):
       "faulty members weigh \(power); the network tolerates \(bound)"
+    case .split: "bugs have left no quorum that can vote for one state"
     }
+  }
+}
+
+extension Cluster {
+  /// Those of some machines that have a bug, or are bound to a wrong vote for a checkpoint that none of them has
+  /// seen certified.
+  func misled(among nodes: NodeSet) -> NodeSet {
+    let stable = nodes.map { replica(at: $0).stableSequence }.max() ?? 0
+    return NodeSet(nodes.filter { machines[$0].bug != nil || machines[$0].lastWrongVote > stable })
   }
 }

@@ -48,7 +48,6 @@ public struct Oracle: Sendable {
     validity = ValidityChecker(context)
     state = StateChecker(context)
     certificates = CertificateChecker(context)
-
     accountability = AccountabilityChecker(context)
     linearisability = LinearisabilityChecker(context)
     completions = CompletionChecker(context)
@@ -96,7 +95,6 @@ public struct Oracle: Sendable {
     validity.context.distrust(nodes)
     state.context.distrust(nodes)
     certificates.context.distrust(nodes)
-
     accountability.context.distrust(nodes)
     linearisability.context.distrust(nodes)
     completions.context.distrust(nodes)
@@ -122,10 +120,6 @@ public struct Oracle: Sendable {
 
   /// Exempts machines that became faulty.
   mutating func recordCorruptions(in cluster: inout Cluster) {
-    if let nodes = certificates.discredited.take() {
-      cluster.attackers.discredited = nodes
-      accountability.context.distrust(nodes)
-    }
     guard cluster.attackers.changes != corruptions else { return }
     corruptions = cluster.attackers.changes
     distrust(cluster.faulty)
@@ -173,9 +167,7 @@ public struct Oracle: Sendable {
       state.observe(observation)
     case .sent(.checkpoint, _), .sent(.status, _), .presented, .clientRestarted, .reached:
       state.observe(observation)
-    case .flawed:
-      certificates.observe(observation)
-      state.observe(observation)
+    case .flawed: state.observe(observation)
     case .executed(let execution): observe(execution, observation)
     case .validated, .asked, .governed: validity.observe(observation)
     case .installed, .restored:
@@ -224,16 +216,15 @@ public struct Oracle: Sendable {
     case .stable:
       certificates.observe(observation)
       state.observe(observation)
-
       followEpoch()
     case .enteredEpoch:
       certificates.observe(observation)
       validity.observe(observation)
-
+      state.observe(observation)
       followEpoch()
-
     case .evidence, .rejected, .invalidChunk: accountability.observe(observation)
-
+    case .brokenInvariant(let fault) where context.isCorrect(observation.node):
+      lapses.add(.invariant, at: observation, detail: fault)
     case .suspected: urgent = observation.node
     case .diverged, .split:
       agreement.observe(observation)
@@ -246,7 +237,6 @@ public struct Oracle: Sendable {
   private mutating func followEpoch() {
     while knownEpoch < certificates.epoch {
       knownEpoch = knownEpoch.next
-
       accountability.verifiers[knownEpoch] = certificates.verifier(for: knownEpoch)
     }
   }

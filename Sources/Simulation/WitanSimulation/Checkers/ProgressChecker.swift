@@ -63,8 +63,6 @@ struct ProgressChecker: Sendable {
   private(set) var due: Micros
   private let calm: Micros
   private var waits: [OpenWait] = []
-  /// Whether states may have split. Only a later view can certify them.
-  private var mayBeSplit = false
   private var turns: [Turn]
   /// The highest block that each machine has seen decided.
   private var decided: [SequenceNumber]
@@ -101,7 +99,6 @@ struct ProgressChecker: Sendable {
     switch observation.event {
     case .asked(let request) where clients.indices.contains(client):
       clients[client].request = request.number > 0 ? request.digest : nil
-    case .flawed: mayBeSplit = true
     case .finished: clients[client] = (nil, clients[client].calls + 1)
     case .report(.accepted(let sequence, _, _)):
       turns[node].accepted = max(turns[node].accepted, sequence)
@@ -227,9 +224,7 @@ struct ProgressChecker: Sendable {
             (open.pace.viewTimeout + bound.exchange) * (2 * bound.repetitions * voters.laps)
           )
         }
-      guard cluster.now - open.since > (mayBeSplit ? max(allowed, bound.total) : allowed) else {
-        continue
-      }
+      guard cluster.now - open.since > allowed else { continue }
       return "\(what) has waited for \(cluster.now - open.since), allowed were \(allowed)"
     }
     return nil
@@ -313,7 +308,7 @@ private struct Voters {
     core = connections.core
     epoch = core.map { cluster.replica(at: $0).epoch }.max() ?? 0
     nodes = core.filter { !cluster.replica(at: $0).hasLostVotes }
-    guard core.allSatisfy({ cluster.machines[$0].bug == nil }) else { return nil }
+    guard cluster.misled(among: core).isEmpty else { return nil }
     names = nodes.map(cluster.name(of:))
     let times = core.map { cluster.machines[$0].clock.timeOfDay(at: cluster.now) }
     guard members.quorum.isReached(by: members.power(of: names)),

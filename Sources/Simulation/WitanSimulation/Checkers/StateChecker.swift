@@ -52,8 +52,15 @@ public struct StateChecker: Checker {
   /// Changes of the network and rejoining members need empty blocks.
   private var directives: Set<Digest> = []
   private var hadRejoining = false
-  /// Whether a program had a bug. States aren't compared from then on, but results still are.
-  private(set) var isFlawed = false
+  /// The machines whose programs have had a bug. Their own states aren't compared, but their results are.
+  private var flawed = NodeSet()
+  private var memberships: [Membership]
+
+  /// Whether those and the faulty members were ever a quorum. All others then follow their state.
+  var mayHaveCertifiedBug: Bool {
+    let wrong = flawed.map { context.names[$0] } + context.names.filter(context.isFaulty)
+    return !flawed.isEmpty && memberships.contains { $0.hasQuorum(wrong) }
+  }
 
   /// The number of checkpoints kept to compare certified reads.
   static let statesKept = 64
@@ -67,6 +74,7 @@ public struct StateChecker: Checker {
     roots = [0: context.genesis.applicationRoot]
     roots[frontier] = context.genesis.applicationRoot
     states = [(frontier, reference)]
+    memberships = [context.genesis.members]
     parameters = [(0, context.genesis.parameters)]
   }
 
@@ -92,7 +100,8 @@ public struct StateChecker: Checker {
       }
       checkPlace(of: execution, observation)
       if execution.sequence == frontier.next { run(execution, observation) }
-    case .reached(let sequence, let root): compare(root, at: sequence, "reached", observation)
+    case .reached(let sequence, let root) where !flawed.contains(observation.node):
+      compare(root, at: sequence, "reached", observation)
     case .restored(let sequence, let root):
       compare(root, at: sequence, "restored from its disk", observation)
     case .installed(let summary):
@@ -102,14 +111,17 @@ public struct StateChecker: Checker {
       if certificate.endsEpoch { epochStarts[summary.epoch] = summary.sequence }
       compare(summary.applicationRoot, at: summary.sequence, "certified", observation)
       compare(summary: summary.digest, at: summary.sequence, observation)
-    case .flawed: isFlawed = true
-    case .report(.split(let split)) where !isFlawed && context.faulty.isEmpty:
+    case .report(.enteredEpoch(_, let members)):
+      if !memberships.contains(members) { memberships.append(members) }
+    case .flawed: flawed.insert(observation.node)
+    case .report(.split(let split)) where flawed.isEmpty && context.faulty.isEmpty:
       findings.add(.state, at: observation, split.sequence, detail: split.description)
-    case .report(.diverged(let sequence, let own, let certified)) where !isFlawed:
+    case .report(.diverged(let sequence, let own, let certified))
+    where !flawed.contains(observation.node) && !mayHaveCertifiedBug:
       findings.add(
         .state, at: observation, sequence,
         detail: "its own state is \(own.short), but \(certified.short) is certified")
-    case .sent(.checkpoint(let signed), _):
+    case .sent(.checkpoint(let signed), _) where !flawed.contains(observation.node):
       compare(summary: signed.statement.digest, at: signed.statement.sequence, observation)
     case .replied(let reply): check(reply, observation)
     case .answered(let answer): check(answer, observation)
@@ -158,9 +170,8 @@ public struct StateChecker: Checker {
     }
     let kept = results[request.client] ?? []
     if kept.count == Self.resultsKept, sequence <= kept[0].sequence { return }
-    let limit = Int(context.genesis.parameters.replyByteLimit)
     let outcome: Outcome? = kept.first { $0.request == request.digest && $0.sequence == sequence }
-      .map { $0.bytes.count > limit ? .refused(.resultTooLong) : .result($0.bytes) }
+      .map { .result($0.bytes) }
     guard outcome != receipt.outcome else { return }
     findings.add(
       .state, at: observation, sequence,
@@ -327,7 +338,7 @@ public struct StateChecker: Checker {
         .state, at: observation, sequence,
         detail: "\(verb) a state that no correct machine ever had")
     }
-    if expected != root, !isFlawed {
+    if expected != root, !mayHaveCertifiedBug {
       findings.add(
         .state, at: observation, sequence,
         detail: "\(verb) state \(root.short), but the order leads to \(expected.short)")
@@ -339,7 +350,7 @@ public struct StateChecker: Checker {
   ) {
     let expected = summaries[sequence] ?? summary
     summaries[sequence] = expected
-    if expected != summary, !isFlawed {
+    if expected != summary, !mayHaveCertifiedBug {
       findings.add(
         .state, at: observation, sequence,
         detail: "signs checkpoint \(summary.short), others \(expected.short)")

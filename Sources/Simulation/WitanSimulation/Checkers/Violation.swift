@@ -30,6 +30,8 @@ public struct Violation: Equatable, Sendable {
     case completion
     /// A change of the network doesn't follow from the approvals.
     case governance
+    /// A replica sends blocks or states to one that is no longer a member.
+    case disclosure
     /// A time-out is longer than the delays of the run explain.
     case timeout
     /// A queue, share or counter stays in use in an idle network.

@@ -28,6 +28,7 @@ package struct Clients: RandomAccessCollection, Sendable {
   private let genesis: Genesis
   private let scheme: SignatureScheme
   private let firstTime: Micros
+  private var restarts = 0
 
   init(
     _ signers: [Signer], of application: ApplicationSettings, genesis: Genesis,
@@ -56,8 +57,11 @@ package struct Clients: RandomAccessCollection, Sendable {
     return ClientEngine(of: application, session)
   }
 
-  /// Replaces all engines by new ones with the same keys, as after a crash.
+  /// Replaces all engines by new ones with the same keys, as after a crash. At every other restart, the clients
+  /// number their requests from a clock that is a year ahead.
   mutating func restart(from checkpoint: TrustedCheckpoint?, on fabric: inout Fabric) {
+    restarts += 1
+    let lead: Micros = restarts.isMultiple(of: 2) ? 0 : .seconds(365 * 86_400)
     for client in indices {
       // The latest first, so that no waiting call is sent when an earlier one ends.
       for tag in all[client].engine.tags.reversed() {
@@ -68,7 +72,7 @@ package struct Clients: RandomAccessCollection, Sendable {
       // A restart takes no virtual time, so the numbers count about nanoseconds.
       all[client].engine = engine(
         all[client].signer, from: checkpoint,
-        firstNumber: firstTime.rawValue + (fabric.now.rawValue + 1) << 10,
+        firstNumber: (firstTime + lead).rawValue + (fabric.now.rawValue + 1) << 10,
         at: fabric.now)
     }
   }
@@ -119,10 +123,11 @@ package struct Clients: RandomAccessCollection, Sendable {
     let node = fabric.names.count + client
     switch action {
     case .broadcast(let call, let excepted):
-      // Also to machines that aren't members yet: a real client learns of those through its connections.
-      send(
-        call, from: node, to: fabric.names.indices.filter { !excepted.contains(fabric.names[$0]) },
-        on: &fabric)
+      let members = all[client].engine.members
+      let receivers = fabric.names.indices.filter {
+        members.seat(of: fabric.names[$0]) != nil && !excepted.contains(fabric.names[$0])
+      }
+      send(call, from: node, to: receivers, on: &fabric)
     case .send(let call, let replica):
       send(call, from: node, to: fabric.homes(of: replica), on: &fabric)
     case .finished(let tag, let result):

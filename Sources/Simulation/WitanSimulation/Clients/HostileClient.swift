@@ -38,7 +38,7 @@ struct HostileClient: Sendable {
     guard let (requests, earlier) = pairs[reply.body.number] else { return [] }
     let body = reply.body
     let sequence = reply.statement.sequence
-    let replies = earlier.filter { $0.signer != reply.signer } + [reply]
+    let replies = earlier.filter { $0.signer != reply.signer || $0.body != body } + [reply]
     pairs[body.number] = (requests, replies)
     let equal = replies.filter { $0.body == body && $0.statement.sequence == sequence }
     return requests.map {
@@ -63,7 +63,10 @@ struct HostileClient: Sendable {
       pairs[number] = (pair, [])
       pairs[number &- 16] = nil
       let middle = machines.count / 2
-      return [(pair[0], machines[..<middle]), (pair[1], machines[middle...])]
+      let halves = [machines[..<middle], machines[middle...]]
+      // A replica replies only to the request that it got, so each gets the other one a turn later.
+      let earlier = pairs[number - 1]?.requests ?? []
+      return Array(zip(earlier.reversed(), halves)) + zip(pair, halves)
     case .floods:
       return (0..<Self.flood).map { _ in
         number += 1

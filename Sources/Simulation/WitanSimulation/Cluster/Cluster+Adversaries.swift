@@ -10,8 +10,6 @@ struct Attackers: Sendable {
   var changes = 0
   /// The number of their messages that were checked against the `MessageRules`.
   var judged = 0
-  /// The machines whose bugs have let two states be certified.
-  var discredited = NodeSet()
 }
 
 /// Adversaries in a cluster.

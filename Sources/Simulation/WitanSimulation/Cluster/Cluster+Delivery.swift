@@ -62,8 +62,23 @@ extension Cluster {
     {
       return fabric.drop(index, at: node)
     }
+    if administration.isActive || configuration.parameters.epochLength > 0,
+      isDisconnected(fabric.packets[index].sender, from: node)
+    {
+      return fabric.drop(index, at: node)
+    }
     if hasCosts, machines[node].isHonest { return enqueue(index, at: node) }
     hand(index, to: node)
+  }
+
+  /// Whether one of two correct machines has closed the other's connection, because that was removed. Faulty
+  /// machines keep theirs, so that they can attack the replica.
+  private mutating func isDisconnected(_ sender: Int, from receiver: Int) -> Bool {
+    guard sender < machines.count, machines[sender].isHonest, machines[receiver].isHonest else {
+      return false
+    }
+    return machines[sender].host.hasDismissed(fabric.names[receiver])
+      || machines[receiver].host.hasDismissed(fabric.names[sender])
   }
 
   /// Hands a packet to a running machine's replica.

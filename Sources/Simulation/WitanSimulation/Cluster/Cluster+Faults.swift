@@ -234,7 +234,11 @@ extension Machine {
       records = try (try? disk.stored()).map(
         Journal.Owner(genesis: genesis.digest, replica: id).records)
       if !ends.admits({ $0 == disk.end }) { records = nil }
-      if records?.isEmpty ?? true { trusted = recent ?? trusted }
+      if records?.isEmpty ?? true, let recent,
+        recent.certificate.sequence >= trusted?.certificate.sequence ?? 0
+      {
+        trusted = recent
+      }
       host = try Host(
         genesis: genesis, from: trusted, identity: id, signer: signer, others: laterSigners,
         scheme: scheme, journal: records ?? [], hasLostVotes: records == nil,
@@ -257,11 +261,11 @@ extension Machine {
       ends.recordStart { [end = disk.end] in $0 == end }
     }
     isOutdated = false
+    repliedBeforeStart = repliedUpTo
     if journalWatch != nil {
       journalWatch = JournalWatch()
       host.engine.isTraced = true
     }
-    if let trusted { host.engine.outputs.insert(.start(trusted.certificate.summary), at: 0) }
     isObserved = true
     state = .running
     life &+= 1

@@ -76,6 +76,7 @@ extension Cluster {
   private mutating func record(_ report: Report, at index: Int) {
     fabric.emit(.reports, index, .report(report))
     if case .suspected = report { machines[index].timeouts.suspicions += 1 }
+    if case .diverged = report { machines[index].lastWrongVote = machines[index].lastCheckpoint }
     if case .outdated = report {
       machines[index].isOutdated = true
       return die(index)
@@ -97,9 +98,11 @@ extension Cluster {
   private mutating func begin(_ action: HostAction, at index: Int) {
     switch action {
     case .write(let records):
-      for case .checkpoint(let own) in records where fabric.log.observed.contains(.seam) {
+      for case .checkpoint(let own) in records {
         fabric.emit(.seam, index, .reached(own.summary.sequence, root: own.summary.applicationRoot))
       }
+      machines[index].recordCheckpoints(in: records)
+    case .rewrite(let records): machines[index].recordCheckpoints(in: records)
     case .archive: machines[index].disk.keepsArchive = fabric.log.observed.contains(.messages)
     case .ask(.withdraw(let digests)) where configuration.validationTime != nil:
       machines[index].tasks = machines[index].tasks.filter {
@@ -196,6 +199,12 @@ extension Cluster {
       // The replies to a checkpoint's block leave before the replica counts it as executed.
       fabric.emit(
         .reports, index, .lapsed("it replies from sessions that are newer than its state"))
+    } else if case .refused(let refusal) = meant.body.outcome,
+      refusal != .notServing, refusal != .resultTooLong, machines[index].journalWatch != nil,
+      meant.statement.sequence.next < machines[index].repliedBeforeStart
+    {
+      fabric.emit(
+        .reports, index, .lapsed("it refuses a request on a state older than its earlier replies"))
     }
     if case .result = meant.body.outcome {
       machines[index].repliedUpTo = max(machines[index].repliedUpTo, meant.statement.sequence)

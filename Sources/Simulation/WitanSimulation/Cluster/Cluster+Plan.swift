@@ -57,6 +57,11 @@ extension Cluster {
     case .restartClients:
       clients.restart(
         from: configuration.start == .checkpoint ? recentCheckpoint : nil, on: &fabric)
+      for index in machines.indices {
+        for client in clients.indices where isAwake(index) {
+          handle(.clientLeft(UInt64(machines.count + client)), at: index)
+        }
+      }
     case .reconfigure(let seats): reconfigure(seats)
     case .set(let name, let value): approve(.set([name: value]))
     case .cancel: approve(.cancel)

@@ -99,6 +99,7 @@ extension Cluster {
     switch copy action {
     case .write(let records): checkWrite(records, isWhole: false, at: index, &own)
     case .rewrite(let records): checkWrite(records, isWhole: true, at: index, &own)
+    case .send(let message, let receiver?): checkDisclosure(message, from: index, to: receiver)
     case .ask(.execute(let execution)):
       conformance?.execute(execution.header)
       reportDeviation(at: index, "executes block \(execution.sequence)")
@@ -122,6 +123,7 @@ extension Cluster {
     for step in steps {
       conformance?.record(step, of: member)
       reportDeviation(at: index, step.words)
+      checkTransfer(step, at: index)
     }
   }
 
@@ -139,9 +141,24 @@ extension Cluster {
     exempt([index])
   }
 
+  /// A crash may leave a state in the journal without the records that follow it.
+  private mutating func checkPartialWrites(of records: [Journal.Record], at index: Int) {
+    for case (let end, .checkpoint(let own)) in records.enumerated() {
+      guard var journal = machines[index].journalWatch?.journal,
+        own.summary.epoch > journal.foundation?.summary.epoch ?? 0
+      else { continue }
+      journal.absorb(contentsOf: records[...end])
+      guard let fault = machines[index].host.invariantFault(afterRestartFrom: journal) else {
+        continue
+      }
+      fabric.emit(.reports, index, .lapsed("after a crash during this write, \(fault)"))
+    }
+  }
+
   private mutating func checkWrite(
     _ records: [Journal.Record], isWhole: Bool, at index: Int, _ own: inout OwnStatements
   ) {
+    if !isWhole { checkPartialWrites(of: records, at: index) }
     if machines[index].journalWatch?.begin(records, isWhole: isWhole) == true,
       let journal = machines[index].journalWatch?.journal,
       let loss = machines[index].host.loss(inRestartFrom: journal)
@@ -182,7 +199,15 @@ extension Engine.Output {
     case .record(.leftView(let change)): "signs a \(change.statement.words)"
     case .record(.opened(let newView)): "enters by a \(newView.statement.words)"
     case .record(.rejoining): "votes again after it lost its journal"
-    case .start: "starts from a trusted checkpoint"
+    case .adopted(let position): "moves its window to \(position.low) in epoch \(position.epoch)"
+    case .stands(let epoch, let low): "has its window at \(low) in epoch \(epoch)"
+    case .executed(let header): "has executed block \(header.height)"
+    case .installed(_, let sequence): "installs the state after block \(sequence)"
+    case .reply(let statement):
+      "sends a result of block \(statement.sequence) in epoch \(statement.epoch)"
+    case .offered(let sequence, _): "is offered the state after block \(sequence)"
+    case .fetches(let sequence): "fetches the state after block \(sequence)"
+    case .fastRead(let epoch): "answers a fast read in epoch \(epoch)"
     case .record: "learns the end of an epoch"
     }
   }

@@ -41,7 +41,7 @@ final class CompiledAction: @unchecked Sendable {
     }
   }
 
-  private static let actions = Action.allCases + [.assume]
+  private static let actions = Action.ofMembers + [.assume]
   private static let conditions = actions.flatMap(\.rules).map(\.condition)
   /// The state that some rule reads.
   static let tables = conditions.flatMap(\.symbols).filter { $0.place != .fixed }.map(\.synced)

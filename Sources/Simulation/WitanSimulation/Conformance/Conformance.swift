@@ -7,11 +7,15 @@ import WitanSpecification
 /// ```
 /// step                        actions
 /// --------------------------  ----------------------------------------------------------
-/// starts                      restart
+/// starts                      restart, then as if it took its position and installed its state
 /// records that it prepares    begin
 /// records a lock              count-prepares, anchor…, lock; or decide, lock-decided
 /// records a decision          decide
-/// records a checkpoint        certify, forget, and enter if an epoch begins
+/// records a checkpoint        certify
+/// takes a position            adopt or adopt-epoch
+/// executes a block            execute, apply
+/// replaces its state          install
+/// replies, or answers a read  reply, read
 /// records a new-view          select, enter
 /// signs                       accept and prepare; commit, attest, leave or announce
 /// lets a signature out        send-…
@@ -20,6 +24,9 @@ import WitanSpecification
 ///
 /// A step is passed on once the disk has all records before it. Those that a crash loses never are, so
 /// that any signature that left because of them breaks a rule.
+///
+/// The model moves only by steps that the replica has taken. After each input that changes the replica's
+/// epoch or window, these must be the model's.
 ///
 /// This type only chooses actions and their arguments. A wrong choice causes a false alarm.
 package struct Conformance: Sendable {
@@ -44,7 +51,8 @@ package struct Conformance: Sendable {
 
   /// The specification begins in epoch 0, and a successor genesis in a later one.
   private mutating func enterFirstEpoch(_ n: Int) {
-    allows(.enter, n, model.facts.subjects[0].epochAfter * Facts.viewsPerEpoch, 0)
+    let view = model.facts.subjects[0].epochAfter * Facts.viewsPerEpoch
+    _ = model.perform(.enter, SIMD4(n, view, 0, 0), isChecked: false)
   }
 
   /// A member had sent this view-change before the run began.
@@ -72,7 +80,15 @@ package struct Conformance: Sendable {
   mutating func record(_ step: Engine.Output, of n: Int) {
     switch step {
     case .restart: demand(.restart, n)
-    case .start(let summary): adopt(summary, by: n)
+    case .adopted(let position): adopt(position, by: n)
+    case .stands(let epoch, let low): compare(epoch, low: low, of: n)
+    case .executed(let header): demand(.apply, n, model.facts.number(header))
+    case .installed(let block, let sequence): demand(.install, n, number(block, at: sequence))
+    case .reply(let statement):
+      let height = Int(clamping: statement.sequence.rawValue)
+      demand(.reply, n, Facts.number(0, in: statement.epoch), height)
+    case .offered, .fetches: break
+    case .fastRead(let epoch): demand(.read, n, Facts.number(0, in: epoch))
     case .record(let record): self.record(record, of: n)
     case .message(.status(let status), let peer?)
     where status.body.probe.isAnswer && status.body.standing != .rejoining:
@@ -108,10 +124,8 @@ package struct Conformance: Sendable {
     case .checkpoint(let own):
       _ = model.facts.number(own.summary)
       if let members = own.nextMembers { model.facts.memberships[members.digest] = members }
-    case .stable(let proof):
-      certify(proof, by: n)
-      adopt(proof.summary, by: n)
-    case .epoch(let change): certify(change.certificate, by: nil)
+    case .stable(let proof): certify(proof, by: n, isVerified: true)
+    case .epoch(let change): certify(change.certificate, by: n)
     case .leftView(let change):
       _ = model.facts.number(change)
       sign(change.statement, by: n)
@@ -208,12 +222,14 @@ package struct Conformance: Sendable {
   // MARK: Checkpoints and views
 
   /// Replicas know the beginning of an epoch by its digest, and may not check its signatures again.
-  private mutating func certify(_ proof: CheckpointCertificate, by n: Int?) {
+  private mutating func certify(
+    _ proof: CheckpointCertificate, by n: Int?, isVerified: Bool = false
+  ) {
     let summary = proof.summary
     let block = model.facts.subjects[model.facts.number(summary)].block
     guard block != 0 else { return }
     let subject = model.facts.subjects[block]
-    if n != nil || !proof.endsEpoch || subject.watermark == 0 {
+    if isVerified || !proof.endsEpoch || subject.watermark == 0 {
       count(.certify, proof.statement, proof.signatures, by: n)
     }
     guard broken == nil, let members = model.facts.memberships[summary.members] else { return }
@@ -243,11 +259,33 @@ package struct Conformance: Sendable {
     }
   }
 
-  private mutating func adopt(_ summary: CheckpointSummary, by n: Int) {
-    guard allows(.forget, n, model.facts.number(summary.lastBlock, at: summary.sequence)) else {
-      return
+  /// A replica without a state is at sequence zero, also in a successor network.
+  private mutating func number(_ block: Digest, at sequence: SequenceNumber) -> Int {
+    sequence == 0 ? 0 : model.facts.number(block, at: sequence)
+  }
+
+  /// The last stable block and the epoch of a member in the model.
+  private func position(of n: Int) -> (block: Int, epoch: Int) {
+    (model.value(named: "stable", of: n), model.value(named: "view", of: n) / Facts.viewsPerEpoch)
+  }
+
+  /// The replica's own word selects the action, so that it breaks a rule if it stays in an epoch that has ended.
+  private mutating func adopt(_ next: Position, by n: Int) {
+    let block = number(next.lastBlock, at: next.low)
+    let present = position(of: n)
+    if next.epoch.rawValue != present.epoch {
+      demand(.adoptEpoch, n, block, Facts.number(0, in: next.epoch))
+    } else if block != present.block {
+      demand(.adopt, n, block)
     }
-    allows(.enter, n, Facts.number(0, in: summary.epoch), 0)
+  }
+
+  private mutating func compare(_ epoch: Epoch, low: SequenceNumber, of n: Int) {
+    let present = position(of: n)
+    if epoch.rawValue != present.epoch || low.rawValue != model.facts.subjects[present.block].height
+    {
+      broken = broken ?? "position"
+    }
   }
 
   /// A new-view says only how many blocks it proposes, so this tries each block that could be the last.

@@ -18,7 +18,7 @@ struct JournalWatch: Sendable {
     for record in records { journal.absorb(record) }
     let isDue =
       isWhole || uncompared >= 4 + journal.sequenceCount / 2
-      || records.contains { $0.position == nil }
+      || records.contains { $0.sequence == nil }
     uncompared = isDue ? 0 : uncompared + 1
     return isDue
   }

@@ -26,6 +26,9 @@ package struct Machine: HostHarness, Sendable {
   let latestProgram: Deployment
   /// Programs with different bugs have different states, but the same replies.
   var bug: Int?
+  /// The last checkpoint that it has taken, and the last one at which its state wasn't that of the others.
+  var lastCheckpoint: SequenceNumber = 0
+  var lastWrongVote: SequenceNumber = 0
   var solver: @Sendable (any Provable) -> Ruling = { $0.judgeInThisProcess() }
   /// Whether it is down because of its program.
   var isOutdated = false
@@ -51,8 +54,12 @@ package struct Machine: HostHarness, Sendable {
   /// Nil unless the journal is checked.
   var journalWatch: JournalWatch?
   var timeouts = TimeoutRules()
+  /// The state that correct members have at least, by the offers that this machine got in its present life.
+  var oldestUsefulState: SequenceNumber = 0
   /// The last block whose results it has sent with this journal.
   var repliedUpTo: SequenceNumber = 0
+  /// The same before its present run.
+  var repliedBeforeStart: SequenceNumber = 0
   /// The events that occurred while it was suspended.
   var missed: [UInt64] = []
   /// The actions in progress, by number.
@@ -113,6 +120,13 @@ package struct Machine: HostHarness, Sendable {
     writes += 1
     disk.end = writes
     ends.record([writes], after: records, isWhole: isWhole)
+  }
+
+  mutating func recordCheckpoints(in records: [Journal.Record]) {
+    for case .checkpoint(let own) in records {
+      lastCheckpoint = max(lastCheckpoint, own.summary.sequence)
+      if bug != nil { lastWrongVote = max(lastWrongVote, own.summary.sequence) }
+    }
   }
 
   /// Crashes the machine.

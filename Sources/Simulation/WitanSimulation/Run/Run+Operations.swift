@@ -68,15 +68,9 @@ extension Run {
   }
 
   private func recoveryFault() throws -> String? {
-    // A Byzantine member may have kept the certificate of a state that corrected programs have replaced. The
-    // remedy for such a conflict is to leave it out.
-    var honest = cluster.machines.indices.filter { !cluster.faulty.contains($0) }.map {
+    // The remedy for a source that can't be used is to leave it out.
+    let honest = cluster.machines.indices.filter { !cluster.faulty.contains($0) }.map {
       cluster.machines[$0]
-    }
-    if !cluster.attackers.discredited.isEmpty,
-      let latest = cluster.mostAdvanced(of: cluster.machines.indices)
-    {
-      honest = [cluster.machines[latest]]
     }
     func plan(from machines: [Machine]) throws -> Succession {
       try Succession(
@@ -93,7 +87,8 @@ extension Run {
       .header.height.previous ?? succession.lastKept
     guard agreed >= surviving else { return "keeps \(agreed) of \(surviving) surviving blocks" }
     var successor = try Cluster(succeeding: cluster, by: succession)
-    if agreed == succession.lastKept, agreed == oracle.state.frontier, !oracle.state.isFlawed,
+    if agreed == succession.lastKept, agreed == oracle.state.frontier,
+      !oracle.state.mayHaveCertifiedBug,
       successor.stateRoots[0] != oracle.state.reference.root
     {
       return "changes the state"

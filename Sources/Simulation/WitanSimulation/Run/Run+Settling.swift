@@ -43,8 +43,10 @@ extension Run {
     while true {
       let connections = Connections(in: cluster)
       isSettled = isAtRest(connections, goal)
-      // A change of the network may leave machines behind.
-      if cluster.administration.isActive {
+      // A change of the network may leave machines behind, and a wrong vote may show only later.
+      if cluster.administration.isActive
+        || cluster.machines.contains(where: { $0.lastWrongVote > 0 })
+      {
         noProgressReason = noProgressReason ?? NoProgressReason(for: cluster)
       }
       goal = furthest(in: connections)

@@ -3,12 +3,13 @@ import WitanDraw
 
 extension ScenarioDraft {
   /// Load for several turns. A turn costs as many blocks as fit into it, so the view time-out is short,
-  /// and fast networks, large clusters and expensive features are left out.
+  /// and fast networks, large clusters, expensive features and users' applications are left out.
   mutating func drawSustainedLoad(_ draw: inout Draw) {
     let latency = Micros(scenario.quality.latency.sample(1 << 63))
     let floods = scenario.cast.contains { [Flooder.name, Repeater.name].contains($0) }
     guard draw.chance(profile.share(of: .sustainedLoad)), scenario.replicas <= 7, !floods,
-      latency > .milliseconds(2), scenario.judge == .none, scenario.signatures == .simulated
+      latency > .milliseconds(2), scenario.judge == .none, scenario.signatures == .simulated,
+      !isCustom
     else { return }
     scenario.viewTimeout = .milliseconds(100)
     let turn = max(.milliseconds(400), .milliseconds(200) + latency * 32)
@@ -68,7 +69,9 @@ extension ScenarioDraft {
       add(.cutClients(unreached), from: begins, until: end(of: begins, &draw))
     }
     if draw.chance(profile.share(of: .restartClients)) {
-      scenario.faults.append(Fault(.restartClients, from: moment(&draw)))
+      for _ in 0..<draw.integer(in: 1...2) {
+        scenario.faults.append(Fault(.restartClients, from: moment(&draw)))
+      }
     }
     scenario.faults.sort { $0.begins < $1.begins }
     // The clients of other built-in applications wait for each result, and so do those that pause.

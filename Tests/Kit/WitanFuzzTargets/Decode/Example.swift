@@ -159,7 +159,8 @@ enum Example {
     network.seal(
       .answer,
       AnswerBody(
-        client: network.client(0).publicKey, number: 8, outcome: .result([1]), lineage: [change],
+        client: network.client(0).publicKey, query: change.members.digest, outcome: .result([1]),
+        lineage: [change],
         certification: .init(certificate: change.certificate, proof: [3, 2, 1])),
       sequence: 3, by: 2)
   }

@@ -81,7 +81,7 @@ struct ReferenceVerifier: Sendable {
       // The checkpoint at the end of the previous epoch was certified by the previous members.
       if stable.epoch == epoch {
         let said = Statement(
-          .checkpoint, epoch: epoch, view: stable.view, sequence: summary.sequence,
+          .checkpoint, epoch: epoch, view: 0, sequence: summary.sequence,
           digest: summary.digest)
         guard isCertified(said, by: stable.signatures) else {
           return "the checkpoint isn't certified"

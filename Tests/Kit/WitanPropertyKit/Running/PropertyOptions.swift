@@ -35,10 +35,10 @@ public struct PropertyOptions: Sendable {
   /// The time limit for shrinking each failure.
   public var shrinkingTime: Duration = .seconds(20)
   /// The time limit for all cases.
-  public var timeLimit: Duration = .seconds(600)
+  public var timeLimit: Duration = .seconds(3600)
   /// The processor time after which a case counts as hanging. A case that waits has ten times as
-  /// long.
-  public var hanging: Duration = .seconds(30)
+  /// long. In a debug build, the largest drawn scenarios need more than half a minute.
+  public var hanging: Duration = .seconds(300)
   /// The largest number of different failures to report.
   public var failures = 5
   /// The number of cases that run at the same time.

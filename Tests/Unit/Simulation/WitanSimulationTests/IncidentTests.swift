@@ -7,15 +7,16 @@ import WitanLedger
 
 struct IncidentTests {
   private static let incidents: [(String, Milestone)] = [
-    ("0s..2s bug 0,1", .votedAgain),
-    ("0s..2s bug 0;0s..2s bug 1;0s..2s bug 2", .split),
+    ("0s..2s bug 0", .stateTransfer),
+    // No member has voted for the next checkpoint when the bug is corrected.
+    ("0s..2s bug 0,1", .split), ("0s..2s bug 0;0s..2s bug 1;0s..2s bug 2", .split),
     ("500ms..1s wipe 0-3", .diskDamaged), ("0s..1s wipe 0-3", .diskDamaged),
     ("500ms..1s misplace 0-3", .restartFromState),
     ("100ms..1s roll-back 2", .votesAgain),
     ("0s install 0-2;100ms set revision 2", .outdated),
     ("reserve 2;0s reconfigure 0* 1 4 5;50ms set window 6", .learner),
     // The trial then demands that a successor serves.
-    ("500ms.. wipe 1,2;limit 2s", .excused),
+    ("500ms.. wipe 1,2;limit 2s", .excused), ("0s.. bug 0,1;limit 2s", .excused),
   ]
 
   @Test(arguments: incidents)

@@ -29,7 +29,7 @@ extension Replica {
       }
       guard let first = missing.first else { return changes }
       // Request all at once: one after the other would take a round trip for each slot.
-      for header in missing where requestedBlocks.insert(header.digest).inserted {
+      for header in missing where viewChanges.requestedBlocks.insert(header.digest).inserted {
         let holders = changes.filter { $0.isLocked(on: header) }.map(\.signer)
         let asked = inTurn(holders, count: pacemaker.widened(2), for: header.height.rawValue)
         requestBlock(header.digest, at: header.height, from: asked, into: &effects)
@@ -50,13 +50,15 @@ extension Replica {
   /// latest view-change can cause one request per sequence.
   mutating func addToOpening(_ block: Block, into effects: inout Effects) -> Bool {
     guard phase == .changingView, isLeader, isMissing(block.header),
-      requestedBlocks.remove(block.digest) != nil
+      viewChanges.requestedBlocks.remove(block.digest) != nil
     else { return false }
     window[block.header.height].add(block, limit: members.count + 2)
     // Compute the selection again only when all blocks of some member's locks are here.
     let isWhole = viewChanges.viewChanges(for: view).contains { change in
       change.isLocked(on: block.header)
-        && !change.body.locks.reversed().contains { requestedBlocks.contains($0.digest) }
+        && !change.body.locks.reversed().contains {
+          viewChanges.requestedBlocks.contains($0.digest)
+        }
     }
     if isWhole { viewChangesGathered(into: &effects) }
     return true
@@ -67,7 +69,7 @@ extension Replica {
     guard quorum.isReached(by: power(of: gathered)) else { return }
     let selection = Selection(of: gathered, chain: chain)
     let proposals = selection.headers.map { header in
-      selection.proposal(of: header, epoch: current.epoch, view: view)
+      selection.proposal(of: header, epoch: position.epoch, view: view)
         .signed(by: id, with: signer, chain: chain).signature
     }
     let newView = seal(
@@ -91,8 +93,8 @@ extension Replica {
     let statement = newView.statement
     if let fault = wrongEpoch(statement.epoch) { return fault }
     guard statement.view >= view else { return .staleView }
-    if statement.view == view, phase == .active || awaited != nil {
-      guard let known = phase == .active ? openedBy?.newView : awaited?.newView,
+    if statement.view == view, phase == .active || viewChanges.awaited != nil {
+      guard let known = phase == .active ? openedBy?.newView : viewChanges.awaited?.newView,
         known.statement != statement
       else { return .duplicate }
       convict(.conflict(known.signed, newView.signed), into: &effects)
@@ -104,10 +106,10 @@ extension Replica {
     for viewChange in viewChanges.viewChanges(for: statement.view) { _ = opening.add(viewChange) }
     if let opened = opening.whole { return enterIfSound(opened, into: &effects) }
     waitFor(view: statement.view, into: &effects)
-    awaited = opening
+    viewChanges.awaited = opening
     // Its view-changes prove that a quorum has left the earlier views, even if this replica has
     // received none of them.
-    openingSince = openingSince ?? now
+    viewChanges.openingSince = viewChanges.openingSince ?? now
     // A replica that was left behind asks immediately, since the leader has all view-changes. If it
     // left the earlier views together with the others, the missing ones are usually on their way,
     // and it asks in its next round.
@@ -117,8 +119,8 @@ extension Replica {
 
   /// Enters the awaited view if all its view-changes are here.
   mutating func enterIfWhole(into effects: inout Effects) {
-    guard let opened = awaited?.whole else { return }
-    awaited = nil
+    guard let opened = viewChanges.awaited?.whole else { return }
+    viewChanges.awaited = nil
     guard let rejection = enterIfSound(opened, into: &effects) else { return }
     let leader = opened.newView.signer
     if let seat = members.seat(of: leader) { allowances.charge(seat, for: rejection, at: now) }
@@ -146,7 +148,7 @@ extension Replica {
 
   /// The leader of the current or awaited view is faulty.
   private mutating func abandonView(_ suspicion: Suspicion, into effects: inout Effects) {
-    awaited = nil
+    viewChanges.awaited = nil
     leave(for: view.next, because: suspicion, into: &effects)
   }
 
@@ -155,7 +157,7 @@ extension Replica {
   mutating func checkForConflict(_ signed: SignedStatement, into effects: inout Effects) {
     guard let seat = members.seat(of: signed.signer) else { return }
     var known = [viewChanges[seat]?.signed]
-    for newView in [awaited?.newView, openedBy?.newView]
+    for newView in [viewChanges.awaited?.newView, openedBy?.newView]
     where newView?.statement.view == signed.statement.view {
       known.append(newView?.viewChange(of: signed.signer))
     }
@@ -170,10 +172,10 @@ extension Replica {
   /// Requests missing view-changes from the leader, which may be the only one to have some, and
   /// from others that change, because the leader may not answer.
   mutating func fetchNamed(into effects: inout Effects) {
-    guard let leader = awaited?.newView.signer else { return }
+    guard let leader = viewChanges.awaited?.newView.signer else { return }
     ask(leader, part: 0, into: &effects)
     let others = members.members.map(\.id).filter { $0 != id && $0 != leader }
-    let first = Int(truncatingIfNeeded: statusRound) &* (Self.peersAsked - 1)
+    let first = Int(truncatingIfNeeded: rounds.number) &* (Self.peersAsked - 1)
     for part in 1..<min(Self.peersAsked, others.count + 1) {
       ask(others[((first &+ part) & Int.max) % others.count], part: part, into: &effects)
     }
@@ -183,7 +185,9 @@ extension Replica {
   /// asked for a different part.
   private func ask(_ peer: ReplicaID, part: Int, into effects: inout Effects) {
     // A rejoining ends only in an open view.
-    guard let awaited, peer != id, current.seat != nil || rejoining != nil else { return }
+    guard let awaited = viewChanges.awaited, peer != id, ownSeat != nil || rejoining != nil else {
+      return
+    }
     let missing = awaited.missing
     let limit = Bounds.wantedViewChanges
     let first = missing.count > limit ? part * missing.count / Self.peersAsked : 0
@@ -217,7 +221,8 @@ extension Replica {
     }
     guard let seat = members.seat(of: name.signer) else { return nil }
     let known =
-      [viewChanges[seat]] + (awaited?.viewChanges.filter { $0.signer == name.signer } ?? [])
+      [viewChanges[seat]]
+      + (viewChanges.awaited?.viewChanges.filter { $0.signer == name.signer } ?? [])
     return known.compactMap { $0 }.first {
       $0.statement.view == view && $0.statement.digest == name.digest
     }
@@ -228,7 +233,7 @@ extension Replica {
   /// Starts the view with the proposals that follow from the view-changes.
   private mutating func enter(_ opened: OpenedView, into effects: inout Effects) {
     let selection = Selection(of: opened.viewChanges, chain: chain)
-    let epoch = current.epoch
+    let epoch = position.epoch
     view = opened.newView.statement.view
     votedView = view
     // Early messages must not be handled before the selected blocks have their slots.
@@ -236,15 +241,14 @@ extension Replica {
     openedBy = opened
     window.forgetView()
     beginTerm(into: &effects)
-    effects.report(.enteredView(current.epoch, view, leader: currentLeader))
+    effects.report(.enteredView(position.epoch, view, leader: currentLeader))
     if let certificate = selection.certificate { learn(certificate, into: &effects) }
     // The certificate may have ended the epoch, and so all its views.
-    guard current.epoch == epoch else { return }
+    guard position.epoch == epoch else { return }
     phase = .active
     proposeAgain(into: &effects)
     advance(from: window.low.next, into: &effects)
     handleEarlyMessages(into: &effects)
-    if current.epoch == epoch, view == opened.newView.statement.view { voteAgain(into: &effects) }
   }
 
   mutating func beginTerm(into effects: inout Effects) {
@@ -283,7 +287,7 @@ extension Replica {
   /// Sends the new-view to a peer that asks for an open view. The peer then asks for missing
   /// view-changes.
   mutating func repeatNewView(to seat: Seat, into effects: inout Effects) {
-    guard let openedBy, seat != current.seat,
+    guard let openedBy, seat != ownSeat,
       allowances.spend(PeerAllowances.newViewCost, by: seat, at: now)
     else { return }
     effects.append(.send(.newView(openedBy.newView), to: members[seat].id))

@@ -4,7 +4,7 @@ extension Replica {
   /// Leaves all views before `next`: this replica no longer sends or counts votes in them (F25),
   /// and sends its locks to all members. `suspicion` is nil if the leader's turn is over.
   mutating func leave(for next: View, because suspicion: Suspicion?, into effects: inout Effects) {
-    guard next > view, let seat = current.seat else { return }
+    guard next > view, let seat = ownSeat else { return }
     if let suspicion {
       effects.report(.suspected(leader: currentLeader, asks: next, because: suspicion))
     } else {
@@ -35,15 +35,12 @@ extension Replica {
     endTerm(into: &effects)
     view = later
     phase = .changingView
-    openingSince = now
+    viewChanges.openingSince = now
   }
 
   /// Resets everything that belongs to a view, except for its votes.
   mutating func endTerm(into effects: inout Effects) {
-    awaited = nil
-    openingSince = nil
-    requestedBlocks.removeAll()
-    servedBlocks.removeAll()
+    viewChanges.endView()
     proposer.reset()
     dismissVerdicts(into: &effects)
     for timer in [Timer.progress, .viewChange, .turn, .propose] { timers.cancel(timer) }
@@ -52,7 +49,7 @@ extension Replica {
   /// The view-change that this replica sent for the view it waits for.
   @inline(__always)
   var ownViewChange: ViewChange? {
-    guard phase == .changingView, let seat = current.seat, let sent = viewChanges[seat],
+    guard phase == .changingView, let seat = ownSeat, let sent = viewChanges[seat],
       sent.statement.view == view
     else { return nil }
     return sent
@@ -80,7 +77,7 @@ extension Replica {
     let statement = viewChange.statement
     if let fault = wrongEpoch(statement.epoch) { return fault }
     // A new-view may name a view-change that its signer has since replaced by one for a later view.
-    let isAwaited = awaited?.add(viewChange) ?? false
+    let isAwaited = viewChanges.awaited?.add(viewChange) ?? false
     let rejection = gather(viewChange, seat: seat, isRelayed: isRelayed, into: &effects)
     guard isAwaited else { return rejection }
     enterIfWhole(into: &effects)
@@ -137,8 +134,10 @@ extension Replica {
   /// well: their senders may never repeat the one for this view.
   mutating func viewChangesGathered(into effects: inout Effects) {
     guard phase == .changingView else { return }
-    if openingSince == nil, quorum.isReached(by: viewChanges.power(from: view, members: members)) {
-      openingSince = now
+    if viewChanges.openingSince == nil,
+      quorum.isReached(by: viewChanges.power(from: view, members: members))
+    {
+      viewChanges.openingSince = now
     }
     if isLeader, quorum.isReached(by: viewChanges.power(for: view, members: members)) {
       openView(into: &effects)

@@ -1,11 +1,34 @@
 /// The latest view-change of each member. A member with a huge view number occupies only its own
-/// place (F24, F43).
+/// place (F24, F43). The book also has what a replica gathers to open the next view.
 struct ViewChangeBook: Sendable {
+  /// A block that a member got because a view may have to propose it.
+  struct ServedBlock: Hashable, Sendable {
+    let seat: Seat
+    let digest: Digest
+  }
+
   private let peers: Int
   /// By seat. Empty until the first view-change: most epochs have none.
   private var latest: [ViewChange?] = []
 
+  /// A new-view with missing view-changes, which the replica waits for.
+  var awaited: Opening?
+  /// The time since which a quorum is known to wait for the view to open.
+  var openingSince: Micros?
+  /// The blocks that this replica has requested in this round to open a view.
+  var requestedBlocks: Set<Digest> = []
+  /// The blocks that members got in this view because this replica is locked on them.
+  var servedBlocks: Set<ServedBlock> = []
+
   init(peers: Int) { self.peers = peers }
+
+  /// The replica leaves or enters a view.
+  mutating func endView() {
+    awaited = nil
+    openingSince = nil
+    requestedBlocks.removeAll()
+    servedBlocks.removeAll()
+  }
 
   subscript(seat: Seat) -> ViewChange? { latest.isEmpty ? nil : latest[seat.index] }
 

@@ -30,7 +30,7 @@ extension ProtocolProofTests {
   @Test func `the simulator can evaluate each rule and update`() {
     #expect(!isEvaluable(all(h, accepted(n, h) === genesis), binding: [n]))
     #expect(!isEvaluable(accepted(n, H) === genesis, binding: [n]))
-    for action in Action.allCases where action !== Action.sync && action !== Action.crash {
+    for action in Action.ofMembers where action !== Action.sync && action !== Action.crash {
       for (name, rule) in action.rules {
         #expect(isEvaluable(rule, binding: action.parameters), "\(name)")
       }

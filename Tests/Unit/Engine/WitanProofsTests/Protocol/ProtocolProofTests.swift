@@ -21,7 +21,7 @@ struct ProtocolProofTests {
   }
 
   /// `.ci/nightly proof` removes each rule.
-  @Test(arguments: ["lock.in-order", "send-commit.durable"])
+  @Test(arguments: ["lock.in-order", "send-commit.durable", "adopt.with-members", "read.recent"])
   func `there is a counterexample without a rule`(rule: String) throws {
     let proof = try ProtocolProof.safety(without: rule)
     #expect(

@@ -5,11 +5,13 @@ import Testing
 struct QueriesTests {
   private let network: Network
   private var queries = Queries()
+  private var count: UInt64 = 0
 
   init() throws { network = try Network(4) }
 
   private mutating func open(_ connection: UInt64, at now: Micros) -> QueryTicket? {
-    queries.open(network.query([1]), from: connection, on: .executed, at: now)
+    count += 1
+    return queries.open(network.query(count.encoded), from: connection, on: .executed, at: now)
   }
 
   @Test("A connection gets half of the remaining room")
@@ -54,5 +56,18 @@ struct QueriesTests {
     #expect(queries.close(tickets[0]) == nil)
     #expect(queries.close(tickets[1]) != nil)
     #expect(queries.close(third) != nil)
+  }
+
+  @Test("An answer goes only to the connection that asked")
+  func connections() throws {
+    var cluster = try ManualCluster()
+    cluster.withhold(.query)
+    for connection in UInt64(1)...2 { try cluster.ask(cluster.query([1]), at: 0, from: connection) }
+    cluster.withheld.removeLast()
+    cluster.answerWithheld()
+    let receivers = cluster.nodes[0].latest.compactMap {
+      if case .answer(_, let connections) = $0 { connections } else { nil }
+    }
+    #expect(receivers == [[1]])
   }
 }

@@ -164,7 +164,7 @@ struct CertifiedReadTests {
       cluster.handle(.response(.answered(ticket, result)), at: 3)
       let answer = try #require(cluster.nodes[3].answers.last)
       #expect(answer.body.outcome == outcome && answer.body.certification == nil)
-      #expect(answer.body.number == query.number)
+      #expect(answer.body.query == query.digest)
     }
   }
 

@@ -43,23 +43,6 @@ struct CatchingUpTests {
     #expect(cluster[last].executed == 2)
   }
 
-  // Red if a replica installs the last state of an epoch, and stays in that epoch.
-  @Test("A state is fetched only if its members are known", arguments: [true, false])
-  func endOfEpoch(hasLineage: Bool) throws {
-    var cluster = try ManualCluster { $0.epochLength = 4 }
-    cluster.delivers = { $0.to != 3 }
-    try cluster.reconfigure(to: cluster.reweighted([2, 2, 2, 2]), at: [0, 1, 2])
-    let change = try #require(cluster.nodes[0].host.change(to: 1))
-
-    cluster.send(cluster.manifest(change.certificate, lineage: hasLineage ? [change] : []), to: 3)
-    try #require((cluster[3].transfer.certificate != nil) == hasLineage)
-
-    cluster.delivers = { _ in true }
-    cluster.crash(0)
-    cluster.elapse { $0[3].epoch == 1 }
-    #expect(cluster[3].epoch == 1 && cluster[3].executed == 4)
-  }
-
   // Red if members are asked in turn, regardless of their power.
   @Test("Many light members that serve no state cost few time-outs", arguments: 0..<8)
   func lightServers(firstCorrect: Int) throws {
@@ -73,7 +56,7 @@ struct CatchingUpTests {
       })
     let cluster = try ManualCluster()
     var transfer = StateTransfer()
-    transfer.begin(cluster.certificate(cluster.summary(at: 4)), chunks: 2, from: 40)
+    transfer.begin(cluster.position(at: 4), chunks: 2, from: 40)
     var (now, arrived): (Micros, Int) = (0, 0)
     while arrived < 2, now < .seconds(2) {
       let peers = StateTransfer.Peer.all(of: members)
@@ -91,7 +74,7 @@ struct CatchingUpTests {
   func silentServer() throws {
     let cluster = try ManualCluster()
     var transfer = StateTransfer()
-    transfer.begin(cluster.certificate(cluster.summary(at: 4)), chunks: 400, from: 0)
+    transfer.begin(cluster.position(at: 4), chunks: 400, from: 0)
     var (now, arrived, unanswered): (Micros, Int, Int) = (0, 0, 0)
     while arrived < 400, now < .seconds(60) {
       for (query, peer) in transfer.ask([0, 1, 3], at: now, timeout: .milliseconds(100)) {

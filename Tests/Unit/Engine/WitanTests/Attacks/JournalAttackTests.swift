@@ -254,7 +254,7 @@ extension ManualCluster {
   fileprivate func restarted(_ index: Int, receiving votes: [Message]) throws -> Host {
     var cluster = self
     cluster.nodes[index].records.removeAll {
-      $0.position == 4
+      $0.sequence == 4
     }
     cluster.crash(index)
     try cluster.restart(index)

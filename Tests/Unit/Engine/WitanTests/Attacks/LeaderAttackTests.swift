@@ -96,4 +96,28 @@ struct LeaderAttackTests {
     }
     #expect(Set(asked).isSubset(of: withdrawn))
   }
+
+  /// Faulty members answer probes at once, and claim that they were sent when the machine started. One correct
+  /// member is down, so that the others aren't a quorum without them.
+  @Test("Faulty members can't stretch the time-out", arguments: [4, 31], [false, true])
+  func falseRoundTrips(count: Int, lies: Bool) throws {
+    let faulty = Set(0..<(count - 1) / 3)
+    var cluster = try ManualCluster(
+      powers: Array(repeating: 1, count: count), faulty: faulty, observers: 0,
+      parameters: Parameters(), name: "cluster", at: .minutes(60))
+    let victim = count - 2
+    cluster.crash(count - 1)
+    cluster.delivers = { $0.from == victim || $0.to == victim }
+    for round in UInt64(1)...4 {
+      for id in faulty.sorted() {
+        let probe = Probe(
+          nonce: cluster[victim].rounds.nonce, sentAt: lies ? Micros(round) : cluster.now,
+          isAnswer: true)
+        let body = StatusBody(isChangingView: false, stable: 0, held: 0, probe: probe)
+        cluster.send(.status(cluster.seal(.status, body, by: id)), to: victim)
+      }
+      cluster.elapse(.seconds(2))
+    }
+    #expect(cluster[victim].viewTimeout == Micros(Parameters().minimumViewTimeout))
+  }
 }

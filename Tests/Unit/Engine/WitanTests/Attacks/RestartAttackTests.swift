@@ -63,7 +63,7 @@ struct RestartAttackTests {
     let trusted = try TrustedCheckpoint(
       try #require(cluster[1].stableCheckpoint), members: cluster[1].currentMembers)
     if knowsMembers {
-      cluster.nodes[3].records.append(.epoch(try #require(cluster[1].change(to: 1))))
+      cluster.nodes[3].records.append(.epoch(try #require(cluster[1].lineage.change(to: 1))))
     }
     // It votes, but gets no state.
     cluster.delivers = { $0.to != 3 || [.prePrepare, .prepare].contains($0.kind) }
@@ -83,7 +83,7 @@ struct RestartAttackTests {
   func oldKeys() throws {
     var cluster = try ManualCluster { $0.epochLength = 4 }
     let fresh = (0..<4).map { cluster.authority.signer(UInt64(500 + $0)) }
-    for index in 0..<4 { cluster.nodes[index].replica.add(fresh[index]) }
+    for index in 0..<4 { cluster.nodes[index].replica.keyring.add(fresh[index]) }
     let members = fresh.enumerated().map {
       Member(id: ReplicaID(UInt32($0.offset)), key: $0.element.publicKey, power: 1)
     }

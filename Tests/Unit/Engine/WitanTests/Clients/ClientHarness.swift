@@ -106,9 +106,10 @@ struct ClientHarness {
     }
   }
 
-  /// Fires the last timer that the latest inputs set.
+  /// Fires the request's timer if the latest inputs set it, or else the last one that they set.
   mutating func fire() {
-    guard let (timer, span) = timers.last else { return }
+    guard let (timer, span) = timers.last(where: { $0.timer.purpose == .request }) ?? timers.last
+    else { return }
     now = now + span
     handle(.timer(timer))
   }

@@ -196,4 +196,15 @@ struct ClientReadTests {
     #expect(client.finished.isEmpty)
   }
 
+  /// A client has restarted, and a member has repeated a query of its earlier run.
+  @Test("Answers to another question with the same number don't count", arguments: [false, true])
+  func repeatedQuery(isSameQuestion: Bool) throws {
+    var earlier = try ClientHarness()
+    earlier.handle(.read(tag: 1, question: [isSameQuestion ? 2 : 1], .fast()))
+    var client = ClientHarness(earlier.network)
+    client.handle(.read(tag: 1, question: [2], .fast()))
+    #expect(earlier.query?.query.number == client.query?.query.number)
+    client.receive(.result([100]), to: earlier.query?.query, at: 3, from: [0, 1, 2])
+    #expect(client.finished[1] == (isSameQuestion ? .answered([100], at: 3) : nil))
+  }
 }

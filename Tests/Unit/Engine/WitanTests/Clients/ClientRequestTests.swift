@@ -1,6 +1,7 @@
 import Testing
-import Witan
 import WitanCrypto
+
+@testable import Witan
 
 struct ClientRequestTests {
   @Test("A void request first asks a quorum for the network's sequence")
@@ -127,20 +128,20 @@ struct ClientRequestTests {
     var spans: [Micros] = []
     let first = client.request
     for _ in 0..<8 {
-      spans.append(try #require(client.timers.last).span)
+      spans.append(try #require(client.timers.first).span)
       client.fire()
       #expect(client.request == first)
     }
     #expect(spans.first == .seconds(1))
     #expect(spans == spans.sorted())
     #expect(spans.last == .seconds(30))
-    let old = try #require(client.timers.last).timer
+    let old = try #require(client.timers.first).timer
     client.fire()
     client.handle(.timer(old))
     #expect(client.effects.isEmpty, "an outdated timer has no effect")
   }
 
-  @Test func `a large request causes a query for new limits only after seconds`() throws {
+  @Test func `an overdue request causes a query for later epochs only after seconds`() throws {
     var client = try ClientHarness()
     client.synchronize(at: 1)
     client.handle(.submit(tag: 1, operations: [Array(repeating: 1, count: 5_000)]))
@@ -244,7 +245,9 @@ struct ClientRequestTests {
     var client = try ClientHarness.submitting(after: 100)
     let (request, network) = (try #require(client.request), client.network)
     client.receive(.result([7]), to: request, at: 105, from: [0, 1])
-    let bodies = [request, void(client)].map { ReplyBody(to: $0, outcome: .result([7])) }
+    let bodies = [request, try #require(client.session.probe)].map {
+      ReplyBody(to: $0, outcome: .result([7]))
+    }
     let batch = Reply.signed(
       bodies, epoch: 0, view: 0, sequence: 105, by: 2, with: network.signer(2), chain: network.chain
     )
@@ -284,12 +287,6 @@ struct ClientRequestTests {
     var client = try ClientHarness.submitting(after: 1)
     client.handle(.submit(tag: 2, operations: [[2]]))
     #expect(client.finished == [2: .notTaken(.queueFull)] && client.request == nil)
-  }
-
-  private func void(_ client: ClientHarness) -> Request {
-    Request(
-      number: 0, expiry: 0, operations: [[0]], signer: client.network.client(),
-      chain: client.network.chain)
   }
 
   @Test("Empty and oversized submissions are refused")
@@ -401,5 +398,49 @@ struct ClientRequestTests {
       ])
     client.handle(.submit(tag: 4, operations: [[1]]))
     #expect(client.finished == [4: .notTaken(.exhausted)])
+  }
+
+  /// r3 is faulty. Nil stands for a member that hasn't replied, and for a client that still waits.
+  @Test(
+    "A client continues after the last number that a correct member has executed",
+    arguments: [
+      ([0, 0, 0, nil], 1), ([70, 70, 70, nil], 71), ([70, 70, nil, 0], 71),
+      ([70, 70, 70, .max], 71),
+      // Either r0 or r3 may be the faulty one, so only a fourth reply can decide.
+      ([70, 0, nil, 0], nil), ([70, 0, 70, 0], 71), ([70, 70, nil, .max], nil),
+    ] as [([UInt64?], UInt64?)])
+  func lastNumber(reported: [UInt64?], next: UInt64?) throws {
+    var client = try ClientHarness()
+    let network = client.network
+    client.handle(.submit(tag: 1, operations: [[1]]))
+    let probe = try #require(client.request)
+    let replies = zip(network.ids, reported).flatMap { id, last in
+      Reply.signed(
+        last.map { [ReplyBody(stale: probe, after: $0)] } ?? [], epoch: 0, view: 0, sequence: 5,
+        by: id, with: network.signer(id), chain: network.chain)
+    }
+    client.handle(replies.reversed().map { .reply($0) })
+    #expect(client.request?.number == next)
+  }
+
+  @Test("Replies to an earlier probe don't count", arguments: [false, true])
+  func earlierProbe(isEarlier: Bool) throws {
+    var client = try ClientHarness.submitting(after: 10)
+    let earlier = client.session.probe
+    client.receive(.result([9]), to: client.request, at: 12, from: client.network.ids)
+    client.now = .seconds(60)
+    client.handle(.submit(tag: 2, operations: [[1]]))
+    client.receive(
+      .refused(.expired), to: isEarlier ? earlier : client.request, at: 12, from: [0, 1, 2])
+    #expect((client.request == nil) == isEarlier)
+  }
+
+  @Test("A request that has run, and has become stale before a quorum replied, ends")
+  func staleAfterRunning() throws {
+    var client = try ClientHarness.submitting(after: 10)
+    let request = client.request
+    client.receive(.result([9]), to: request, at: 12, from: [0, 1])
+    client.receive(.refused(.stale), to: request, at: 13, from: [0, 2])
+    #expect(client.finished == [1: .superseded])
   }
 }

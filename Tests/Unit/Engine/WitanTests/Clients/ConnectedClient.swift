@@ -13,10 +13,15 @@ struct ConnectedClient {
   var unreachable: Set<Int> = []
 
   init(_ adjust: (inout Parameters) -> Void = { $0 = Parameters.withoutDelays }) throws {
-    cluster = try ManualCluster(4, adjust)
+    self.init(of: try ManualCluster(4, adjust))
+  }
+
+  /// A client whose clock is ahead of the replicas' by `lead`.
+  init(of cluster: ManualCluster, lead: Micros = 0) {
+    self.cluster = cluster
     engine = ClientEngine(
       of: KeyValueStore.settings, genesis: cluster.genesis, signer: cluster.client(),
-      timeOfDay: Timestamp(cluster.now), scheme: cluster.scheme)
+      timeOfDay: Timestamp(cluster.now + lead), scheme: cluster.scheme)
   }
 
   mutating func handle(_ event: ClientEngine.Event) throws {
@@ -24,7 +29,8 @@ struct ConnectedClient {
     while let action = engine.next() {
       switch action {
       case .broadcast(let call, let excepted):
-        try send(call, to: cluster.correct.filter { !excepted.contains($0.replicaID) })
+        let members = cluster.correct.filter { engine.members.seat(of: $0.replicaID) != nil }
+        try send(call, to: members.filter { !excepted.contains($0.replicaID) })
       case .send(let call, let replica): try send(call, to: [Int(replica.rawValue)])
       case .finished(let tag, let result): completions[tag, default: []].append(result)
       case .congested, .enteredEpoch, .ignored: break

@@ -29,6 +29,41 @@ struct ConnectedClientTests {
     #expect(counts(client) == [2])
   }
 
+  /// The client knows epoch 0, and its last result is so recent that it doesn't probe. The next leader is down.
+  @Test(
+    "No change of members strands a client",
+    arguments: [[0, 1, 2, 3], [1, 3, 4, 5], [4, 5, 6, 7]], [false, true])
+  func changeOfMembers(next: [Int], reads: Bool) throws {
+    var client = ConnectedClient(of: try ManualCluster(observers: 4) { $0.epochLength = 4 })
+    try client.handle(.call(put(1, 1), tag: 1))
+    try client.wait(for: 1)
+    let members = next.map { client.cluster.member($0, power: 2) }
+    try client.cluster.execute(1...3, by: 1, at: [0, 1, 2, 3]) { _ in .reconfigure(members) }
+    client.cluster.elapse { cluster in next.allSatisfy { cluster[$0].epoch == 1 } }
+    client.cluster.crash(Int(client.cluster[next[0]].currentLeader.rawValue))
+
+    try client.handle(.call(reads ? ClientCall(.governance) : put(1, 2), tag: 2))
+    #expect(try client.outcome(of: 2).block >= 4)
+    #expect(client.engine.members.members == members)
+  }
+
+  @Test(
+    "A key stays usable after a clock was ahead", arguments: [0, 365] as [UInt64], [false, true])
+  func wrongClock(days: UInt64, readsFirst: Bool) throws {
+    var client = ConnectedClient(of: try ManualCluster(), lead: .seconds(days * 86_400))
+    try client.handle(.call(put(1, 1), tag: 1))
+    try client.wait(for: 1)
+    client.cluster.elapse(.seconds(1))
+
+    client = ConnectedClient(of: client.cluster)
+    if readsFirst {
+      try client.handle(.call(ClientCall(.row(row.key)), tag: 2))
+      try client.outcome(of: 2)
+    }
+    try client.handle(.call(put(1, 2), tag: 3))
+    #expect(try client.wait(for: 3) == ([1], 2))
+  }
+
   @Test("With one replica down, requests are executed once", arguments: [0, 3])
   func crashedReplica(index: Int) throws {
     var client = try ConnectedClient()

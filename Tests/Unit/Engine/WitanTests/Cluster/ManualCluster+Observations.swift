@@ -122,6 +122,7 @@ extension ManualCluster {
 // A test may see certificates before they are durable.
 extension Replica {
   var stableCheckpoint: CheckpointCertificate? { stable }
+  var changes: [EpochChange] { Array(lineage.changes(after: 0)) }
   func decision(at sequence: SequenceNumber) -> Decision? { window.decision(at: sequence) }
 }
 

@@ -85,7 +85,7 @@ struct RoundTripTests {
       return $0.sealed(
         .answer,
         AnswerBody(
-          client: $0.fixed(), number: $0.number(), outcome: outcome,
+          client: $0.fixed(), query: $0.fixed(), outcome: outcome,
           lineage: [$0.epochChange()].compactMap { $0 },
           certification: isResult && $0.chance(0.5) ? certification : nil))
     }

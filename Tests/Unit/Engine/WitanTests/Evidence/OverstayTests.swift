@@ -75,8 +75,8 @@ struct OverstayTests {
         if let signed = message.signed { audit.add(signed) }
       }
     }
-    for change in cluster[4].lineage { audit.add(change.certificate) }
-    #expect(cluster[4].lineage.count == 1)
+    for change in cluster[4].changes { audit.add(change.certificate) }
+    #expect(cluster[4].changes.count == 1)
     #expect(audit.findings().culprits.isEmpty)
   }
 }

@@ -63,8 +63,8 @@ struct EpochFaults {
     }
     cluster.elapse(.seconds(5))
     #expect(cluster[0].executed == 12 && cluster[0].epoch == 1)
-    cluster.send(cluster.manifest(nil, lineage: cluster[0].lineage, epoch: 1), to: 3)
-    for raw in UInt64(1)...12 {
+    cluster.send(cluster.manifest(nil, lineage: cluster[0].changes, epoch: 1), to: 3)
+    for raw in Array(UInt64(5)...12) + Array(1...4) {
       let decision = try #require(cluster[0].decision(at: SequenceNumber(raw)))
       cluster.send(.decision(cluster.seal(.decision, decision, epoch: 1, by: 0)), to: 3)
     }
@@ -90,9 +90,9 @@ struct EpochFaults {
       // r3 may be the first to lead an epoch.
       cluster.elapse(.seconds(5))
     }
-    #expect(cluster[0].epoch == 2 && cluster[0].lineage.count == 2)
+    #expect(cluster[0].epoch == 2 && cluster[0].changes.count == 2)
     cluster.nodes[3].isUp = true
-    for lineage in [Array(cluster[0].lineage.dropFirst()), cluster[0].lineage] {
+    for lineage in [Array(cluster[0].changes.dropFirst()), cluster[0].changes] {
       let manifest = Manifest(lineage: lineage, certificate: nil)
       // Messages may be verified on another thread with a newer copy of the verifier.
       let checked = try cluster[0].verifier.verify(
@@ -100,7 +100,7 @@ struct EpochFaults {
       cluster.handle(.message(checked), at: 3)
       let isWhole = lineage.count == 2
       #expect(cluster[3].verifier.latestEpoch == (isWhole ? 2 : 0))
-      #expect(cluster[3].lineage == (isWhole ? lineage : []))
+      #expect(cluster[3].changes == (isWhole ? lineage : []))
       let written = cluster.nodes[3].records.filter { if case .epoch = $0 { true } else { false } }
       #expect(written.count == (isWhole ? 2 : 0))
     }

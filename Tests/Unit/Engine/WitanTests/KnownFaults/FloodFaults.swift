@@ -228,7 +228,7 @@ struct FloodFaults {
     let fresh = cluster.authority.signer(500)
     var members = cluster.genesis.members.members
     members[3] = Member(id: 3, key: fresh.publicKey, power: 1)
-    cluster.nodes[3].replica.add(fresh)
+    cluster.nodes[3].replica.keyring.add(fresh)
     try cluster.reconfigure(to: members, until: 6)
     #expect(cluster[0].epoch == 1 && cluster[0].executed == 6)
     let body = StatusBody(isChangingView: false, stable: 0, held: 0)

@@ -51,7 +51,7 @@ struct ReadFaults {
     try cluster.execute(5...25)
     let stable = try #require(cluster[3].stableCheckpoint)
     // After slow saves, a journal has an old state, and only the records near its stable checkpoint.
-    let recent = cluster.nodes[3].records.filter { $0.position ?? 0 > stable.sequence }
+    let recent = cluster.nodes[3].records.filter { $0.sequence ?? 0 > stable.sequence }
     cluster.nodes[3].records = saved + [.stable(stable)] + recent
     cluster.nodes[3].undeletePages()
     cluster.withhold(.execute, at: [3])
@@ -61,6 +61,19 @@ struct ReadFaults {
     #expect(try cluster.ask(cluster.query(storeQuestion(1)), at: 3)?.body.outcome != .result([1]))
     cluster.answerWithheld()
     #expect(try cluster.ask(cluster.query(storeQuestion(1)), at: 3)?.body.outcome == .found([1]))
+  }
+
+  @Test("A result that is too long is replaced by a refusal", arguments: [0, 1])
+  func longResult(excess: Int) throws {
+    var cluster = try ManualCluster()
+    cluster.withhold(.execute, at: [0])
+    try cluster.execute(1)
+    let result = [UInt8](repeating: 0, count: Bounds.replyBytes + excess)
+    cluster.handle(.response(.executed(ExecutionResult(sequence: 1, results: [result]))), at: 0)
+    #expect(
+      cluster.results(for: cluster.request(1), from: 0) == [
+        excess == 0 ? .result(result) : .refused(.resultTooLong)
+      ])
   }
 
   // Red if a query is answered from a proposed, prepared or decided block.

@@ -68,7 +68,7 @@ struct TermFaults {
   @Test("F67: a light client that followed the epochs refuses former members")
   func f67LightClients() throws {
     var client = LightClient(genesis: cluster.genesis, timeOfDay: 0, scheme: cluster.scheme)
-    try client.follow(cluster[4].lineage)
+    try client.follow(cluster[4].changes)
     try client.verify(try #require(cluster[4].stableCheckpoint))
     let latest = client.latest
     for next in [nil, newcomers] {
@@ -91,7 +91,7 @@ struct TermFaults {
   @Test("F67: former members can't end their epoch again")
   func f67OtherEnds() throws {
     let verifier = cluster[4].verifier
-    let known = try #require(cluster[4].lineage.first)
+    let known = try #require(cluster[4].changes.first)
     #expect(verifier.fault(of: known) == nil)
     let next = try Membership(newcomers)
     let other = EpochChange(

@@ -12,9 +12,8 @@ struct TransferFaults {
 
   /// A transfer that r0 caused.
   private func transfer(of chunks: Int) -> StateTransfer {
-    let summary = network.summary(at: 16, timestamp: 1)
     var transfer = StateTransfer()
-    transfer.begin(network.certificate(summary), chunks: chunks, from: 0)
+    transfer.begin(network.position(at: 16), chunks: chunks, from: 0)
     return transfer
   }
 
@@ -25,7 +24,7 @@ struct TransferFaults {
     let first = transfer.ask([0, 1, 2], at: 0, timeout: 10)
     #expect(first.allSatisfy { $0.1 == 0 })
     _ = transfer.ask([0, 1, 2], at: 10, timeout: 10)
-    transfer.begin(try #require(transfer.certificate), chunks: 4, from: 0)
+    transfer.begin(transfer.target, chunks: 4, from: 0)
     let next = transfer.ask([0, 1, 2], at: 11, timeout: 10)
     #expect(!next.isEmpty && next.allSatisfy { $0.1 != 0 })
   }
@@ -38,7 +37,7 @@ struct TransferFaults {
       _ = transfer.ask([0, 1, 2], at: now, timeout: 10)
     }
     #expect(transfer.isAbandoned(by: network.members, but: 3))
-    transfer.begin(try #require(transfer.certificate), chunks: 4, from: 1)
+    transfer.begin(transfer.target, chunks: 4, from: 1)
     _ = transfer.ask([0, 1, 2], at: 11, timeout: 10)
     #expect(!transfer.isAbandoned(by: network.members, but: 3))
     _ = transfer.ask([0, 1, 2], at: 31, timeout: 10)
@@ -49,10 +48,9 @@ struct TransferFaults {
   @Test("F36: a slow peer isn't given more time for the next state")
   func f36FirstAndLate() throws {
     var transfer = transfer(of: 4)
-    let certificate = try #require(transfer.certificate)
     var now: Micros = 0
     for span in [190, 300] as [UInt64] {
-      transfer.begin(certificate, chunks: 4, from: 0)
+      transfer.begin(transfer.target, chunks: 4, from: 0)
       let asked = transfer.ask([0, 1, 2], at: now, timeout: .milliseconds(200))
       now = now + .milliseconds(span)
       _ = transfer.ask([0, 1, 2], at: now, timeout: .milliseconds(200))
@@ -123,7 +121,7 @@ struct TransferFaults {
           book.recordAsked(for: fetched, by: Seat(2), at: .seconds(sequence))
         }
         let summary = network.summary(at: SequenceNumber(sequence))
-        book.setFoundation(
+        book.becomeStable(
           CheckpointRecord(summary: summary, nextMembers: nil), at: .seconds(sequence))
       }
     }

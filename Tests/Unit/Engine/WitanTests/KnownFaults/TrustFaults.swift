@@ -107,7 +107,7 @@ struct TrustFaults {
   func f67LongRange() throws {
     let terms = try TermFaults()
     var cluster = terms.cluster
-    let truth = try #require(cluster[4].lineage.first)
+    let truth = try #require(cluster[4].changes.first)
     let others = try Membership([cluster.member(0), cluster.member(1)])
     let summary = cluster.summary(at: 4, timestamp: 1, epoch: 1, members: others)
     let forged = EpochChange(certificate: cluster.certificate(summary), members: others)

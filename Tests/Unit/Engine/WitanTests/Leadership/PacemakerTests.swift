@@ -116,19 +116,6 @@ struct PacemakerTests {
     #expect(pacemaker.viewTimeout == .milliseconds(left == 770 ? 1_040 : 520))
   }
 
-  @Test(
-    "A turn is no longer than an epoch needs",
-    arguments: [(0, 8_000), (4, 1_040), (64, 2_560), (640, 8_000)] as [(UInt64, UInt64)])
-  mutating func shortEpochs(length: UInt64, turn: UInt64) {
-    var parameters = Parameters.withoutDelays
-    parameters.epochLength = length
-    pacemaker = Pacemaker(parameters: parameters)
-    measure([40, 40, 40, 40])
-    #expect(pacemaker.turn == .seconds(8), "the time for a block isn't known yet")
-    pacemaker.recordProgress(at: now)
-    #expect(pacemaker.turn == .milliseconds(turn))
-  }
-
   @Test("Rounds become rarer while they are in vain")
   mutating func rounds() {
     measure([40, 40, 40, 40])

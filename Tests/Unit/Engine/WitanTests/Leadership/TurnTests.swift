@@ -20,10 +20,7 @@ struct TurnTests {
     "Every turn ends, even if the same member leads next",
     arguments: [[1, 1, 1, 1], [20, 1, 1, 1], [1]] as [[VotingPower]])
   func everyTurnEnds(powers: [VotingPower]) throws {
-    // Without checkpoints, at which a leader would leave by itself.
-    var cluster = try ManualCluster(powers: powers) {
-      ($0.checkpointInterval, $0.window) = (64, 128)
-    }
+    var cluster = try ManualCluster(powers: powers)
     // Three turns of eight seconds.
     for number in UInt64(1)...50 {
       try cluster.submit(cluster.request(number))
@@ -31,20 +28,6 @@ struct TurnTests {
     }
     #expect(cluster.views.allSatisfy { $0 == 3 } && cluster.suspicions.isEmpty)
     #expect(cluster.haveExecuted(50))
-  }
-
-  @Test(
-    "A turn ends at a checkpoint in its last eighth, so that no block is voted on again",
-    arguments: [(130, 60), (390, 20), (560, nil)] as [(UInt64, SequenceNumber?)])
-  func endsAtCheckpoint(pause: UInt64, last: SequenceNumber?) throws {
-    var cluster = try ManualCluster()
-    for number in UInt64(1)...70 where cluster[1].view == 0 {
-      try cluster.submit(cluster.request(number))
-      cluster.elapse(.milliseconds(pause))
-    }
-    let newView = try #require(cluster[1].openedBy?.newView)
-    #expect((newView.body.proposals.isEmpty ? newView.statement.sequence : nil) == last)
-    #expect(cluster.suspicions.isEmpty)
   }
 
   @Test("A turn doesn't pass while there is no work")

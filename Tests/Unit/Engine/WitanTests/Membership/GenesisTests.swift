@@ -91,15 +91,11 @@ struct GenesisTests {
     let bytes = "block-byte-limit must be from 1 to 8388608 bytes"
     expect(bytes) { $0.blockByteLimit = 0 }
     expect(bytes) { $0.blockByteLimit = 8_388_609 }
-    let request = "request-byte-limit must be from 321 to block-byte-limit"
-    expect(request) { $0.requestByteLimit = 320 }
+    let request = "request-byte-limit must be from 328 to block-byte-limit"
+    expect(request) { $0.requestByteLimit = 327 }
     expect(request) { $0.blockByteLimit = 65_535 }
-    let reply = "reply-byte-limit must be from 1 to 65536 bytes"
-    expect(reply) { $0.replyByteLimit = 0 }
-    expect(reply) { $0.replyByteLimit = 65_537 }
-
     expect("session-limit must be at least 1") { $0.sessionLimit = 0 }
-    expect(nil) { ($0.sessionLimit, $0.replyByteLimit) = (.max, 65_536) }
+    expect(nil) { $0.sessionLimit = .max }
     let horizon = "session-horizon must be from window to 2^40 sequences"
     expect(horizon) { $0.sessionHorizon = 127 }
     expect(nil) { $0.sessionHorizon = 128 }

@@ -22,7 +22,7 @@ struct CompactionTests {
       let again = Journal.Recovery(recovery.compacted)
       #expect(again.compacted == recovery.compacted)
       let last = count == 1 ? proposed : locked
-      #expect(again.positions.first?.block(last.digest) == last)
+      #expect(again.slots.first?.block(last.digest) == last)
     }
   }
 
@@ -53,7 +53,7 @@ struct CompactionTests {
       records += [.block(block), .locked(network.lock(block, view: View(UInt64(view))))]
     }
     let recovery = Journal.Recovery(records)
-    #expect(recovery.positions.first?.blocks == [forks[5]])
+    #expect(recovery.slots.first?.blocks == [forks[5]])
     #expect(Journal.Recovery(recovery.compacted).compacted == recovery.compacted)
   }
 }

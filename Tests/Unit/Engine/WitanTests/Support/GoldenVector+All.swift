@@ -208,11 +208,11 @@ extension GoldenVector {
         },
         answer(
           "answer-fast", "An answer without proof",
-          AnswerBody(client: client, number: 8, outcome: .result([1]))),
+          AnswerBody(client: client, query: SHA256.hash([8]), outcome: .result([1]))),
         answer(
           "answer-certified", "An answer with proof",
           AnswerBody(
-            client: client, number: 8, outcome: .result([1]), lineage: [change],
+            client: client, query: SHA256.hash([8]), outcome: .result([1]), lineage: [change],
             certification: .init(certificate: change.certificate, proof: [3, 2, 1]))),
       ]
     }

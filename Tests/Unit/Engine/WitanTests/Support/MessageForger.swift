@@ -104,7 +104,8 @@ extension MessageForger {
     view: View = 0, at sequence: SequenceNumber = 0, by id: some ReplicaReference,
     answering asker: Replica? = nil
   ) -> Message {
-    let probe = Probe(nonce: asker?.run.nonce ?? 0, sentAt: asker?.now ?? 0, isAnswer: asker != nil)
+    let probe = Probe(
+      nonce: asker?.rounds.nonce ?? 0, sentAt: asker?.now ?? 0, isAnswer: asker != nil)
     let body = StatusBody(isChangingView: isChangingView, stable: stable, held: held, probe: probe)
     return .status(seal(.status, body, epoch: epoch, view: view, at: sequence, by: id))
   }
@@ -213,6 +214,11 @@ extension MessageForger {
       signatures: signatures(statement, by: ids ?? quorum(members: members), members: members))
   }
 
+  /// The position after a certified state of the first members.
+  func position(at sequence: SequenceNumber) -> Position? {
+    Position(after: certificate(summary(at: sequence)), members: members, of: genesis)
+  }
+
   /// The message in which r0 shows a certified state and the epochs that lead to it.
   func manifest(
     _ certificate: CheckpointCertificate?, lineage: [EpochChange] = [], epoch: Epoch = 0
@@ -283,7 +289,7 @@ extension MessageForger {
     lineage: [EpochChange] = [], certification: AnswerBody.Certification? = nil, epoch: Epoch = 0
   ) -> Answer {
     let body = AnswerBody(
-      client: query.client, number: query.number, outcome: outcome, lineage: lineage,
+      client: query.client, query: query.digest, outcome: outcome, lineage: lineage,
       certification: certification)
     return seal(.answer, body, epoch: epoch, at: sequence, by: id)
   }

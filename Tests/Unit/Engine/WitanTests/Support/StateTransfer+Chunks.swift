@@ -11,8 +11,9 @@ extension StateTransfer {
   private static let pagesByDigest = Dictionary(uniqueKeysWithValues: zip(digests, pages))
 
   /// Begins a transfer that lacks up to 400 full chunks.
-  mutating func begin(_ certificate: CheckpointCertificate, chunks: Int, from source: ReplicaID) {
-    begin(certificate, from: source)
+  mutating func begin(_ target: Position?, chunks: Int, from source: ReplicaID) {
+    guard let target else { return }
+    begin(target, from: source)
     add(Array(Self.digests[..<(chunks * Bounds.chunkPages)]))
   }
 

@@ -62,8 +62,8 @@ extension Notation {
 
   private func answers(_ answer: Answer) -> EffectLine {
     let body = answer.body
-    let name = "\(names.name(ofClient: body.client))?\(body.number)"
-    var rest = "\(name) n\(answer.statement.sequence) \(outcome(body.outcome))"
+    var rest =
+      "\(names.name(ofClient: body.client)) n\(answer.statement.sequence) \(outcome(body.outcome))"
     if let proof = body.certification {
       rest += " proved under \(certificate(proof.certificate))"
     }
@@ -139,7 +139,7 @@ extension Notation {
     case .enteredEpoch(let epoch, let members):
       return ("enters", "e\(epoch) of \(self.members(members))")
     case .split(let split): return ("reports", "\(split)")
-    case .outdated, .migrating, .failedMigration: return ("reports", "\(report)")
+    case .outdated, .migrating, .failedMigration, .brokenInvariant: return ("reports", "\(report)")
     case .impossibleMembers(let sequence, let fault):
       return ("refuses", "the members named after n\(sequence): \(fault)")
     case .evidence(let evidence): return ("convicts", conviction(evidence))

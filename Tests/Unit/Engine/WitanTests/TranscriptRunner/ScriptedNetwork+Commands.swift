@@ -36,7 +36,6 @@ extension ScriptedNetwork {
     parameters.sessionHorizon = try words.option("horizon").map(Words.count) ?? 1_000
     parameters.sessionLimit = UInt32(try words.option("sessions").map(Words.count) ?? 16)
     parameters.blockRequestLimit = UInt32(try words.option("requests").map(Words.count) ?? 4)
-    parameters.replyByteLimit = UInt32(try words.option("reply").map(Words.count) ?? 64)
     parameters.requestByteLimit = UInt32(try words.option("bytes").map(Words.count) ?? 4_096)
     parameters.batchDelay = Duration(try words.option("batch").map(Words.span) ?? 0)
     let weights = try words.option("weights")?.split(separator: ",")

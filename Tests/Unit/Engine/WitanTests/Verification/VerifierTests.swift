@@ -269,7 +269,7 @@ struct VerifierTests {
     let max = SequenceNumber(.max)
     let last = network.block(max, proposer: network.leader(of: View(.max)))
     let votes = [StatementKind.prepare, .commit, .checkpoint, .fetchBlock].map {
-      network.vote($0, for: last.digest, at: max, view: View(.max), by: 1)
+      network.vote($0, for: last.digest, at: max, view: $0 == .checkpoint ? 0 : View(.max), by: 1)
     }
     let status = StatusBody(isChangingView: true, stable: max, held: .max)
     let query = StateQuery(

@@ -52,7 +52,7 @@ struct OpeningTests {
     }
     #expect(cluster[3].view == 1 && cluster[3].phase == .active)
     #expect(cluster.sent(.prepare, by: 3).count <= 1)
-    #expect(cluster[3].awaited == nil && cluster.fault == nil)
+    #expect(cluster[3].viewChanges.awaited == nil && cluster.fault == nil)
     #expect(
       cluster.nodes[3].reports.contains {
         if case .accepted(1, block.digest, 1) = $0 { true } else { false }
@@ -91,7 +91,7 @@ struct OpeningTests {
     send([3, 0, 3, 1, 3])
     #expect(cluster.due(.viewChange, at: 3) == due)
     cluster.elapse(1, isConnected: false)
-    #expect(cluster[3].view == 2 && cluster[3].awaited == nil)
+    #expect(cluster[3].view == 2 && cluster[3].viewChanges.awaited == nil)
     #expect(cluster.suspicions(of: 3).last == .viewNeverOpened)
     // The missing view-change arrives too late.
     send([2, 3])
@@ -104,7 +104,7 @@ struct OpeningTests {
     let later = [0, 1, 2].map { cluster.viewChange(to: 6, by: $0) }
     send([3])
     cluster.send(.newView(cluster.newView(6, from: later, by: 2)), to: 3)
-    #expect(cluster[3].awaited?.view == 6 && cluster[3].view == 6)
+    #expect(cluster[3].viewChanges.awaited?.view == 6 && cluster[3].view == 6)
     send([3, 0, 1, 2])
     #expect(cluster[3].view == 6 && cluster[3].phase == .changingView)
     for change in later { cluster.send(.viewChange(change), to: 3) }

@@ -43,6 +43,8 @@ private struct DirectTransport: Transport {
 
   func admit(_ members: [Member]) {}
 
+  func dismissFormerMembers() {}
+
   func stop() { if mistake != .late { receivers.all.withLock { $0[setup.identity] = nil } } }
 }
 

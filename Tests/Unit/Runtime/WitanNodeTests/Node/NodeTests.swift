@@ -463,5 +463,6 @@ private struct Tampering: Transport {
 
   func send(_ frames: [OutgoingFrame]) { inner.send(frames.flatMap(sent)) }
   func admit(_ members: [Member]) { inner.admit(members) }
+  func dismissFormerMembers() { inner.dismissFormerMembers() }
   func stop() { inner.stop() }
 }

@@ -14,11 +14,19 @@ struct ReplacedKeyTests {
   private final class Peer: Sendable {
     let transport: TCPTransport
     let frames = Mutex<Set<[UInt8]>>([])
+    /// The number of connections that have ended, or have failed to open.
+    let losses = Atomic(0)
 
     init(_ transport: TCPTransport) throws {
       self.transport = transport
       _ = try transport.start { [weak self] events in
-        for case .frame(let frame, _) in events { _ = self?.frames.withLock { $0.insert(frame) } }
+        for event in events {
+          switch event {
+          case .frame(let frame, _): _ = self?.frames.withLock { $0.insert(frame) }
+          case .disconnected, .unreachable: self?.losses.add(1, ordering: .relaxed)
+          default: break
+          }
+        }
       }
     }
 
@@ -89,5 +97,26 @@ struct ReplacedKeyTests {
       try await node.send(frame(.commit, mark), to: 1, at: successor)
     }
     #expect(!(1...50).contains { thief.has(frame(.commit, $0)) || node.has(frame(.commit, $0)) })
+  }
+
+  @Test("A removed member stays connected until it is dismissed, and can't return")
+  func removed() async throws {
+    let node = try start(0, hasNewKey: false, knowsChange: false)
+    let former = try start(1, hasNewKey: false, knowsChange: false)
+    defer { for peer in [node, former] { peer.transport.stop() } }
+    node.transport.admit([network.genesis.members.members[0]])
+    try await former.send(frame(.chunk), to: 0, at: node)
+    let refusals = former.losses.load(ordering: .relaxed)
+
+    node.transport.dismissFormerMembers()
+    // The former member loses its connection, and dials again in vain.
+    while former.losses.load(ordering: .relaxed) < refusals + 2 {
+      try await Task.sleep(for: .milliseconds(20))
+    }
+    for _ in 0..<10 {
+      former.transport.send([OutgoingFrame(frame(.fetchState), to: .replica(0))])
+      try await Task.sleep(for: .milliseconds(20))
+    }
+    #expect(!node.has(frame(.fetchState)))
   }
 }

@@ -33,7 +33,7 @@ struct AdversaryMessageTests {
   @Test func `a silent replica doesn't answer reads`() throws {
     var context = try Self.context()
     let body = AnswerBody(
-      client: try #require(context.signer(of: 1)).publicKey, number: 1, outcome: .result([1]))
+      client: try #require(context.signer(of: 1)).publicKey, query: .zero, outcome: .result([1]))
     let answer = try #require(context.seal(.answer, body))
     var silent = TacticalAdversary(.omit(.all))
     let sent = silent.replaceAnswer(answer, &context)

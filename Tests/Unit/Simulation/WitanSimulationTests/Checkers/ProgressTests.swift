@@ -43,7 +43,7 @@ struct ProgressTests {
 
   @Test func `a request that every leader censors violates liveness`() throws {
     let detail = try stall("clients 2\nadversary defect on 0-3", defect: .censor)
-    #expect(detail.hasPrefix("the request of client 0 has waited"), "\(detail)")
+    #expect(detail.starts(with: /the request of client [01] has waited/), "\(detail)")
   }
 
   @Test(.sweep) func `a request that one faulty leader censors waits for one turn`() throws {

@@ -76,7 +76,7 @@ struct StateTests {
       parsing: "checkpoint 2\nwindow 4\nepoch 4\nblocks 6\n0us reconfigure 0 1 2 3:2")
     var run = try Run(scenario)
     _ = run.complete(scenario)
-    let body = AnswerBody(client: run.cluster.key(of: 0), number: 1, outcome: .result([]))
+    let body = AnswerBody(client: run.cluster.key(of: 0), query: .zero, outcome: .result([]))
     for sequence: SequenceNumber in [4, 3] {
       let answer = Answer(
         .answer, body, epoch: 1, view: 0, sequence: sequence, by: 1, with: recording.members[1],

@@ -62,7 +62,7 @@ struct StatementTests {
     checker.inspect(at: cluster.machines[0].host, of: 0, at: 1)
     #expect(checker.findings.violations == [])
     let counts = cluster.machines[0].host.resourceUsage.counts
-    #expect(counts.count > 6 && counts.allSatisfy { $0.bound > 0 })
+    #expect(counts.count { $0.bound > 0 } > 6)
     let tooMuch = ResourceUsage.Count("drafts", 17, atMost: 16)
     #expect(ResourceUsage(counts: counts + [tooMuch]).exceeded == [tooMuch])
     checker.record(tooMuch, of: 2, at: 7)

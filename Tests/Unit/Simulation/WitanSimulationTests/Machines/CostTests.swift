@@ -1,8 +1,8 @@
 import Testing
-import Witan
 import WitanLedgerSimulation
 import WitanText
 
+@testable import Witan
 @testable import WitanSimulation
 
 struct CostTests {
@@ -29,12 +29,16 @@ struct CostTests {
     }
   }
 
-  /// The first block takes six message delays. Replicas sign their answer to the client's probe, the proposal, the prepares and the
+  /// The first block takes six message delays. Replicas sign the proposal, the prepares and the
   /// commits. They verify these, the request, and the one by which the client learns the sequence
   /// number. They sync before each of the three, and before they execute.
-  @Test(arguments: [("sign:1ms", 4), ("verify:1ms", 5), ("sync:1ms", 4)])
+  @Test(arguments: [("sign:1ms", 3), ("verify:1ms", 5), ("sync:1ms", 4)])
   func `work on the path of a block delays it`(price: String, milliseconds: UInt64) throws {
-    let run = try Self.run("blocks 1;delivery direct;\(Self.prices(price))")
+    let scenario = try Scenario(parsing: "delivery direct\n\(Self.prices(price))")
+    var writes = Run.Load()
+    writes.reads = 0
+    var run = try Run(scenario.configuration, blocks: 1, load: writes)
+    run.run(until: scenario.limit)
     #expect(run.lastDecision == .milliseconds(120 + milliseconds))
   }
 
@@ -55,7 +59,7 @@ struct CostTests {
   /// The leader crashes. Replica 3 missed twelve blocks, and is needed for the next view. It has to
   /// verify their certificates in the view-changes.
   @Test func `the time-out covers the work of a view change`() throws {
-    func failedViews(verify: String) throws -> Int {
+    func viewChanges(verify: String) throws -> UInt64 {
       let scenario = try Scenario(
         parsing: """
           \(Self.prices("verify:\(verify)"))
@@ -66,14 +70,15 @@ struct CostTests {
           """)
       var run = try Run(scenario, keepsLog: false)
       while run.decidedFinally < 12 { run.step() }
-      run.cluster.crash(0)
+      let before = run.cluster.replica(at: 2).view
+      run.cluster.crash(run.cluster.genesis.members[run.cluster.replica(at: 2).leader].id)
       run.cluster.heal()
       run.run(until: .seconds(120))
       #expect(run.isDone && run.violations == [])
-      return run.suspicions.count
+      return run.cluster.replica(at: 2).view.rawValue - before.rawValue
     }
-    #expect(try failedViews(verify: "77us") == 1)
-    #expect(try failedViews(verify: "50ms") == 1)
+    #expect(try viewChanges(verify: "77us") == 1)
+    #expect(try viewChanges(verify: "50ms") == 1)
   }
 
   @Test func `a flood fills only its sender's queue`() throws {

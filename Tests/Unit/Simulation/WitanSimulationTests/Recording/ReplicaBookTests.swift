@@ -89,7 +89,7 @@ struct ReplicaBookTests {
       let slot = replica.window[sequence]
       let stage = stage(
         of: slot, at: sequence, executed: replica.executed,
-        isLeader: replica.members.leader(of: replica.votedView) == replica.current.seat)
+        isLeader: replica.members.leader(of: replica.votedView) == replica.ownSeat)
       let sent = known[sequence]?.stage ?? .open
       compared.insert(stage)
       let place = "\(name) #\(sequence)"

@@ -1,0 +1,59 @@
+/// The certified changes of members that a replica knows, and the verifier that follows from them.
+///
+/// The lineage may be ahead of the replica's `Position`: a replica has to know the members of a later
+/// epoch before it can verify their state.
+@usableFromInline
+struct Lineage: Sendable {
+  @usableFromInline private(set) var verifier: Verifier
+  /// In order, and without gaps.
+  private var changes: [EpochChange] = []
+
+  /// The lineage of a replica that starts with these changes in its journal.
+  init(_ verifier: Verifier, recovered: [EpochChange]) {
+    self.verifier = verifier
+    // Clients may need the changes that led to a trusted checkpoint.
+    var epoch = verifier.latestEpoch
+    for change in recovered.reversed() where change.certificate.summary.epoch == epoch {
+      changes.insert(change, at: 0)
+      epoch = epoch.previous
+    }
+    for change in recovered { _ = add(change) }
+  }
+
+  /// Adds a verified change. Returns false unless it leads to the epoch after the latest known one.
+  mutating func add(_ change: EpochChange) -> Bool {
+    guard verifier.learn(change) else { return false }
+    changes.append(change)
+    return true
+  }
+
+  /// Adds the change that the verifier began with, if the checkpoint is one.
+  mutating func begin(with checkpoint: TrustedCheckpoint) {
+    let certificate = checkpoint.certificate
+    guard certificate.endsEpoch, change(to: certificate.summary.epoch) == nil else { return }
+    changes.insert(EpochChange(certificate: certificate, members: checkpoint.members), at: 0)
+  }
+
+  /// The changes that lead from this epoch to the latest known one.
+  func changes(after epoch: Epoch) -> ArraySlice<EpochChange> {
+    guard let first = changes.first?.certificate.summary.epoch else { return [] }
+    let skipped = epoch.next.distance(after: first)
+    return skipped < changes.count ? changes[Int(skipped)...] : []
+  }
+
+  func change(to epoch: Epoch) -> EpochChange? {
+    changes(after: epoch.previous).first.flatMap {
+      $0.certificate.summary.epoch == epoch ? $0 : nil
+    }
+  }
+
+  /// The members of an epoch, including those that the verifier no longer keeps.
+  func members(of epoch: Epoch) -> Membership? {
+    verifier.members(of: epoch) ?? change(to: epoch)?.members
+  }
+
+  var latestMembers: Membership? { verifier.members(of: verifier.latestEpoch) }
+
+  /// Whether a replica is a member of the latest known epoch.
+  func hasMember(_ replica: ReplicaID) -> Bool { latestMembers?.seat(of: replica) != nil }
+}

@@ -1,0 +1,33 @@
+/// Counts the rounds in which a replica asks for what it lacks, so that it asks other peers each time.
+struct StatusRounds: Sendable {
+  /// Distinguishes this run of the replica from earlier ones, in the answers to its probes.
+  var nonce: UInt64 = 0
+  /// The time at which this run began.
+  var start: Micros = 0
+  var number: UInt64 = 0
+  /// The number of queries for manifests. The number of the round won't do to choose their receivers: an
+  /// idle replica asks only in every sixteenth.
+  var manifestQueries = 0
+  /// Whether a member has answered a status since the last idle round.
+  var wasAnswered = true
+  /// Whether none did between the last two idle rounds. The members may then know this replica by another key.
+  var isUnheard = false
+  /// The first seat that receives the next status.
+  private var firstAsked = 0
+  /// The number of times that all seats have received a status.
+  private var laps = 0
+
+  /// The seats that receive the next status: all of a small network, and a few of a large one.
+  mutating func nextSeats(among count: Int) -> Range<Int> {
+    let asked = StatusBody.seatsAsked
+    let first = firstAsked % count
+    firstAsked = first + (count > asked ? asked : 1)
+    // Each lap starts one seat later. Otherwise the same few members would always be asked for
+    // blocks if the number of members is a multiple of `seatsAsked`.
+    if count > asked, firstAsked >= count {
+      laps += 1
+      firstAsked = laps % count
+    }
+    return first..<first + min(count, asked)
+  }
+}
