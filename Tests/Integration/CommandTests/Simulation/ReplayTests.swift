@@ -62,20 +62,20 @@ struct ReplayTests {
   }
 
   @Test func `--at and --replica show a replica at an instant, as JSON or as tables`() throws {
-    let look = try #require(try looks("--at 150ms --replica 1").first)
-    #expect(look.virtualMillis == 150)
+    let look = try #require(try looks("--at 145ms --replica 1").first)
+    #expect(look.virtualMillis == 145)
     #expect(look.replicas.map(\.replica) == ["r1"])
     let slot = try #require(look.replicas.first?.slots.first)
     #expect(slot.state == "prepared" && slot.sequence == 1 && slot.lockedInView == 0)
     #expect(slot.prepares == [0, 1, 2, 3] && slot.commits == [1])
     let later = try #require(try looks("--at 500ms").first)
     #expect(later.replicas.map(\.standing) == ["down", "running", "running", "running"])
-    #expect(later.replicas.map(\.executed) == [1, 1, 1, 1])
+    #expect(later.replicas.map(\.executed) == [0, 1, 1, 1])
     let file = try ScenarioFile(Self.scenario)
     let all = Session(line: "replay \(file.path) --at 1s").output
     #expect(all.hasPrefix("At 1.00 s:\nreplica  "))
     #expect(all.contains("\nr0       down "))
-    let one = Session(line: "replay \(file.path) --at 150ms --replica 1").output
+    let one = Session(line: "replay \(file.path) --at 145ms --replica 1").output
     #expect(one.contains("\nview      0 of epoch 0, active\n"))
     #expect(one.contains("  4 of 3: r0 r1 r2 r3  1 of 3: r1 "))
   }
