@@ -199,12 +199,13 @@ extension Cluster {
       // The replies to a checkpoint's block leave before the replica counts it as executed.
       fabric.emit(
         .reports, index, .lapsed("it replies from sessions that are newer than its state"))
-    } else if case .refused(let refusal) = meant.body.outcome,
-      refusal != .notServing, refusal != .resultTooLong, machines[index].journalWatch != nil,
+    } else if meant.body.number == 0, meant.body.outcome != .refused(.notServing),
+      !connections.isEmpty, machines[index].journalWatch != nil,
       meant.statement.sequence.next < machines[index].repliedBeforeStart
     {
+      // Only probes show this. Other refusals may be those of a block that is executed again.
       fabric.emit(
-        .reports, index, .lapsed("it refuses a request on a state older than its earlier replies"))
+        .reports, index, .lapsed("it answers a probe from a state older than its earlier replies"))
     }
     if case .result = meant.body.outcome {
       machines[index].repliedUpTo = max(machines[index].repliedUpTo, meant.statement.sequence)
