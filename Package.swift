@@ -19,7 +19,8 @@ let package = Package(
     .executable(name: "witan", targets: ["WitanMain"]),
   ],
   traits: [
-    .trait(name: "Optimised", description: "The engine and simulator are fast in debug builds.")
+    .trait(name: "Optimised", description: "The engine and simulator are fast in debug builds."),
+    .default(enabledTraits: ["Optimised"]),
   ],
   swiftLanguageModes: [.v6]
 )
@@ -185,9 +186,11 @@ func system(_ name: String, pkgConfig: String, brew formula: String) -> Target {
 }
 
 extension Target {
-  /// An attack spends its time in these modules, and takes twelve times as long without the trait.
+  /// Simulations spend their time in these modules. With the trait, they keep their assertions. To step
+  /// through them in a debugger, build with `--disable-default-traits`.
   var optimisable: Target {
-    swiftSettings = [.unsafeFlags(["-O"], .when(traits: ["Optimised"]))]
+    let flags = ["-O", "-assert-config", "Debug"]
+    swiftSettings = [.unsafeFlags(flags, .when(configuration: .debug, traits: ["Optimised"]))]
     return self
   }
 

@@ -5,7 +5,7 @@ let package = Package(
   name: "Bank",
   platforms: [.macOS(.v15)],
   products: [.executable(name: "bank", targets: ["Bank"])],
-  dependencies: [.package(name: "Witan", path: "../../..", traits: ["Optimised"])],
+  dependencies: [.package(name: "Witan", path: "../../..")],
   targets: [
     .executableTarget(
       name: "Bank",

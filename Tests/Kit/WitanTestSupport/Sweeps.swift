@@ -1,8 +1,7 @@
 import Foundation
 import Testing
 
-/// Whether tests sweep over all their seeds, sizes and adversaries. That needs an optimised build:
-/// `WITAN_SWEEPS=1 swift test --traits Optimised`.
+/// Whether tests sweep over all their seeds, sizes and adversaries: `WITAN_SWEEPS=1 swift test`.
 public let isSweeping = ProcessInfo.processInfo.environment["WITAN_SWEEPS"] != nil
 
 extension Sequence {

@@ -5,6 +5,7 @@ import WitanEvents
 import WitanLedger
 import WitanNode
 import WitanStore
+import WitanTestSupport
 import WitanText
 
 @testable import WitanLedgerNode
@@ -19,7 +20,7 @@ struct NodeServiceTests {
     keys.enumerated().map { Member(id: ReplicaID(UInt32($0)), key: $1.publicKey) }
   }
 
-  @Test(.timeLimit(.minutes(2)))
+  @Test(.patience(seconds: 120))
   func `a transaction over HTTP is executed, and each result matches its description`() async throws
   {
     var start = LedgerGenesis()

@@ -3,6 +3,7 @@ import Synchronization
 import Testing
 import Witan
 import WitanCrypto
+import WitanTestSupport
 import WitanText
 
 @testable import WitanClient
@@ -10,7 +11,7 @@ import WitanText
 @testable import WitanSystem
 
 /// Real nodes with real connections and disks, in this process.
-@Suite("Nodes", .timeLimit(.minutes(1)))
+@Suite("Nodes", .patience(seconds: 60))
 struct NodeTests {
   @Test("Nodes execute a client's operations, also after a restart")
   func restart() async throws {

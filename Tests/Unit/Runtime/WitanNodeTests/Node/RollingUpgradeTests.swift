@@ -3,6 +3,7 @@ import Synchronization
 import Testing
 import Witan
 import WitanNode
+import WitanTestSupport
 
 private let prices = Table<UInt8, Int>("prices", .public)
 
@@ -52,7 +53,7 @@ private struct Shop<Former: ReplicatedApplication>: ReplicatedApplication {
   func mayReceive(_ event: Event, by reader: PublicKey, in state: Snapshot) -> Bool { true }
 }
 
-@Suite(.timeLimit(.minutes(10))) final class RollingUpgradeTests {
+@Suite(.patience(seconds: 600)) final class RollingUpgradeTests {
   private let network: LocalNetwork
   private var running: [ReplicaID: Task<Void, any Error>] = [:]
 

@@ -13,7 +13,7 @@ import WitanTestSupport
 
 /// The workers are the `witan` executable next to the tests.
 @Suite(
-  .enabled(if: workerExecutable != nil, "it needs Linux"), .timeLimit(.minutes(2)))
+  .enabled(if: workerExecutable != nil, "it needs Linux"), .patience(seconds: 120))
 struct ProofPoolTests {
   private func pool(lanes: Int = 2) throws -> ProofPool {
     ProofPool(

@@ -51,7 +51,7 @@ struct PageFileTests {
   }
 
   // Red if the copy misses a write.
-  @Test("A sparse file shrinks while it is written and read", .timeLimit(.minutes(1)))
+  @Test("A sparse file shrinks while it is written and read", .patience(seconds: 60))
   func compaction() throws {
     var template = Array("/tmp/witan-XXXXXX\0".utf8.map { CChar(bitPattern: $0) })
     let folder = String(cString: try #require(mkdtemp(&template)))

@@ -2,13 +2,14 @@ import Synchronization
 import Testing
 import Witan
 import WitanCrypto
+import WitanTestSupport
 
 @testable import WitanClient
 @testable import WitanNode
 @testable import WitanSystem
 
 /// Two members, whose keys are both replaced in the next epoch.
-@Suite("Connections with replaced keys", .timeLimit(.minutes(1)))
+@Suite("Connections with replaced keys", .patience(seconds: 60))
 struct ReplacedKeyTests {
   /// A transport, and the frames that it has received.
   private final class Peer: Sendable {
