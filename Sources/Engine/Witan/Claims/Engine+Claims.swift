@@ -76,8 +76,9 @@ extension Engine {
     earlyProofs = [:]
     mempool = Mempool()
     withdraw(requests.map(\.digest))
-    for request in requests where (try? mempool.add(request, at: now.uptime)) == true {
-      ask(.offer(request))
+    // A request beyond a lowered limit would fit into no block, and hold up all that follow it.
+    for request in requests where request.footprint <= replica.parameters.requestByteLimit {
+      if (try? mempool.add(request, at: now.uptime)) == true { ask(.offer(request)) }
     }
   }
 }

@@ -230,6 +230,7 @@ package struct ClientSession: Sendable {
     effects.append(.enteredEpoch(light.epoch, members))
     executed = ExecutedClaims(peers: members.count, floor: executed.floor)
     lastNumbers = [:]
+    confirmations = [:]
     if case .requesting(let outstanding) = phase,
       outstanding.request.footprint > parameters.requestByteLimit
     {

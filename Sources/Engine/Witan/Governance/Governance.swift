@@ -57,6 +57,9 @@ public struct Governance: Hashable, Codable, Sendable {
   /// Whether the application hasn't seen the last change yet.
   package internal(set) var hasChanged: Bool
   var abortedRevision: UInt32?
+  /// Grows whenever this value is saved. Replicas that give equal answers therefore have the same version
+  /// of it, and not one from before a change and one from after its reversal.
+  var version: UInt64 = 0
   /// Whether the migration to the parameters' revision was aborted, so that earlier rules still apply.
   public var isMigrationAborted: Bool { abortedRevision == parameters.revision }
 
@@ -246,6 +249,10 @@ public struct Governance: Hashable, Codable, Sendable {
     guard new.revision >= parameters.revision, new.protocolVersion >= parameters.protocolVersion,
       new.sessionHorizon >= parameters.sessionHorizon
     else { throw Refused("revision, protocol-version and session-horizon can only grow") }
+    // Otherwise an abandoned request could outlive a later one of its client, and run after it.
+    guard new.requestLifetime >= parameters.requestLifetime else {
+      throw Refused("session-horizon must grow as much as window")
+    }
     // Below these, a network might not agree on the change that corrects them.
     guard new.requestByteLimit >= min(base.requestByteLimit, Self.leastByteLimit),
       new.maximumViewTimeout >= min(base.maximumViewTimeout, .seconds(10))

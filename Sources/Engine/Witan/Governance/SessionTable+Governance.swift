@@ -48,6 +48,7 @@ extension SessionTable {
   }
 
   mutating func saveGovernance() {
+    governance.version &+= 1
     state.put(SystemKey.governance.bytes, try? CBOR.encode(governance))
   }
 }

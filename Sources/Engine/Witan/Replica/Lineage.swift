@@ -7,10 +7,13 @@ struct Lineage: Sendable {
   @usableFromInline private(set) var verifier: Verifier
   /// In order, and without gaps.
   private var changes: [EpochChange] = []
+  /// The terms that no change leads to: that of the genesis, or those of a trusted checkpoint.
+  private let firstTerms: [Verifier.Term]
 
   /// The lineage of a replica that starts with these changes in its journal.
   init(_ verifier: Verifier, recovered: [EpochChange]) {
     self.verifier = verifier
+    firstTerms = verifier.terms
     // Clients may need the changes that led to a trusted checkpoint.
     var epoch = verifier.latestEpoch
     for change in recovered.reversed() where change.certificate.summary.epoch == epoch {
@@ -47,9 +50,11 @@ struct Lineage: Sendable {
     }
   }
 
-  /// The members of an epoch, including those that the verifier no longer keeps.
+  /// The members of an epoch, including those that the verifier no longer keeps. A replica that has
+  /// learned of many later epochs still needs those of its own to restart.
   func members(of epoch: Epoch) -> Membership? {
     verifier.members(of: epoch) ?? change(to: epoch)?.members
+      ?? firstTerms.first { $0.epoch == epoch }?.members
   }
 
   var latestMembers: Membership? { verifier.members(of: verifier.latestEpoch) }

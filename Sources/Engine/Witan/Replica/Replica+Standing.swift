@@ -30,6 +30,13 @@ extension Replica {
     return max(pacemaker.retransmission * Self.idleRounds, pacemaker.repetition) * UInt64(laps)
   }
 
+  /// Whether a quorum is in this replica's epoch. Fewer members won't do: they may be faulty, or left behind
+  /// as well. The replica assumes so until its first regular status can have been answered.
+  var hearsQuorum: Bool {
+    rounds.number <= Self.idleRounds
+      || quorum.isReached(by: members.power(of: peerStandings.map(\.peer) + [id]))
+  }
+
   /// The standings that other members have recently reported.
   package var peerStandings: [(peer: ReplicaID, standing: StatusBody.Standing)] {
     let silence = max(.seconds(5), statusInterval * 2)

@@ -11,8 +11,8 @@ extension Replica {
       || checkpoints.credibleClaim(above: execution.executed, members: members) != nil
   }
 
-  /// Whether the latest known epoch doesn't have this replica, so that no peer would send it a state. Its
-  /// statuses are still answered with the changes of members, which show if it is added again.
+  /// Whether the latest known epoch doesn't have this replica, so that no peer would send it a state. It
+  /// still asks for later changes of members, which show if it is added again.
   var isRemoved: Bool { verifier.latestEpoch > 0 && !lineage.hasMember(id) }
 
   /// Whether the state is damaged, or older than the stable checkpoint.
@@ -35,7 +35,7 @@ extension Replica {
     }
     rounds.manifestQueries += 1
     // Members that have forgotten this replica's epoch know it only by its latest key.
-    for key in rounds.isUnheard ? keyring.all : [signer] {
+    for key in hearsQuorum ? [signer] : keyring.all {
       let query = seal(StateQuery(knownEpoch: verifier.latestEpoch), sequence: 0, with: key)
       for step in 0..<min(3, peers.count) {
         let peer = peers[(rounds.manifestQueries + step) % peers.count]
@@ -64,7 +64,10 @@ extension Replica {
     let isKept = !pages.isEmpty && checkpoints.servable(at: sequence) != nil
     let cost = isKept ? PeerAllowances.chunkCost : PeerAllowances.manifestCost
     guard allowances.spend(cost, by: payer, at: now) else { return .overQuota }
-    if !isKept { sendManifest(to: query.signer, knownEpoch: query.body.knownEpoch, into: &effects) }
+    // The peer can't verify the pages unless it knows the epoch in which they are signed.
+    if !isKept || query.body.knownEpoch < position.epoch {
+      sendManifest(to: query.signer, knownEpoch: query.body.knownEpoch, into: &effects)
+    }
     guard !pages.isEmpty else {
       if isMember { checkpoints.recordOffer(to: payer, at: now) }
       return nil
@@ -159,7 +162,7 @@ extension Replica {
     guard var certificate = manifest.certificate else {
       // Ask again only if there was something new. Otherwise a peer could trigger endless queries.
       guard isNew else { return .duplicate }
-      if !isRemoved { askForManifest(into: &effects) }
+      askForManifest(into: &effects)
       return nil
     }
     // A trusted state needs no signatures, so its certificate may be forged: keep the trusted one.
@@ -245,8 +248,7 @@ extension Replica {
       peers: peers, knownEpoch: verifier.latestEpoch, now: now, timeout: fetchTimeout)
     let probe = transfer.nextProbe(
       peers: peers, knownEpoch: verifier.latestEpoch, now: now, timeout: fetchTimeout)
-    let latestKey = lineage.latestMembers.flatMap { keyring.key(of: id, among: $0) }
-    let key = ownSeat == nil || rounds.isUnheard ? latestKey ?? signer : signer
+    let key = lineage.latestMembers.flatMap { keyring.key(of: id, among: $0) } ?? signer
     for case (let body, let peer)? in questions + [probe] {
       let query = seal(body, sequence: certificate.sequence, with: key)
       effects.append(.send(.fetchState(query), to: peer))

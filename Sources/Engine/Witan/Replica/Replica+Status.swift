@@ -26,7 +26,6 @@ extension Replica {
     if ownSeat == nil { keyring.select(inTurn: turn) }
     let isStuck = phase == .changingView || isBehind || isWaiting
     let isIdleRound = rounds.number.isMultiple(of: Self.idleRounds)
-    if isIdleRound { rounds.isUnheard = !exchange(&rounds.wasAnswered, with: false) }
     if isStuck || isIdleRound { sendStatus(into: &effects) }
     if rounds.number.isMultiple(of: 4), let viewChange = ownViewChange {
       // Repeated until the view opens: view-changes may be lost like any message (F21).
@@ -48,8 +47,8 @@ extension Replica {
       && checkpoints.image(at: executed) != nil
       && now - pacemaker.progressAt >= pacemaker.retransmission
     let isLacking = (needsTransfer || waitsForCertificate || lacksCertificate) && !transfer.isActive
-    let triesKeys = isIdleRound && rounds.isUnheard && keyring.all.count > 1
-    if isLacking || triesKeys, !isRemoved { askForManifest(into: &effects) }
+    // The others may be in an epoch that this replica doesn't know of, whatever it believes that it needs.
+    if isLacking && !isRemoved || isIdleRound && !hearsQuorum { askForManifest(into: &effects) }
     if let split = checkpoints.findSplit(savedBefore: now - pacemaker.viewTimeout, members: members)
     {
       effects.report(.split(split))
@@ -153,8 +152,6 @@ extension Replica {
   /// An answer to a probe of this run shows the round trip, and a position that isn't outdated.
   private mutating func receive(answer status: Status, seat: Seat) -> Rejection? {
     guard status.body.probe.nonce == rounds.nonce else { return .duplicate }
-    rounds.wasAnswered = true
-    rounds.isUnheard = false
     pacemaker.addAnswer(of: status.signer, sentAt: status.body.probe.sentAt, at: now)
     rejoining?.record(status, seat: seat, members: position.members)
     return nil

@@ -8,10 +8,6 @@ struct StatusRounds: Sendable {
   /// The number of queries for manifests. The number of the round won't do to choose their receivers: an
   /// idle replica asks only in every sixteenth.
   var manifestQueries = 0
-  /// Whether a member has answered a status since the last idle round.
-  var wasAnswered = true
-  /// Whether none did between the last two idle rounds. The members may then know this replica by another key.
-  var isUnheard = false
   /// The first seat that receives the next status.
   private var firstAsked = 0
   /// The number of times that all seats have received a status.

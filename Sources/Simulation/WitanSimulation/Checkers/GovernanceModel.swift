@@ -95,6 +95,7 @@ struct GovernanceModel: Sendable {
     if let next = actual.pending?.parameters,
       next.fault != nil || next.revision < actual.parameters.revision
         || next.sessionHorizon < actual.parameters.sessionHorizon
+        || next.requestLifetime < actual.parameters.requestLifetime
     {
       return "a change to invalid or lower parameters is adopted"
     }

@@ -52,6 +52,8 @@ extension Cluster {
       .administrators(Array(keys.suffix(2))), .set(["batch-delay": 10_000]),
       .set(["batch-delay": 15_000]),
       .set(["window": 1]), .set(["revision": 1]),
+      .set(["window": parameters.window + parameters.checkpointInterval]),
+      .set(["session-horizon": parameters.sessionHorizon]),
       .set(["session-horizon": parameters.sessionHorizon - 1]),
     ]
     let agenda = draw.shuffled(changes.map(Directive.approve) + [.ready(.zero)]).prefix(

@@ -1,3 +1,4 @@
+import Witan
 import WitanDraw
 
 /// A property that a scenario has or lacks. Each is switched on or off for a whole scenario (*Swarm
@@ -131,6 +132,8 @@ public enum Feature: String, CaseIterable, Sendable {
   case oldNetwork = "old-network"
   /// The programs of any members have bugs, until they are corrected.
   case bug
+  /// Members are away for many epochs.
+  case longAbsence = "long-absence"
 
   /// The probability of the feature in the default profile.
   var usualShare: Double {
@@ -156,6 +159,8 @@ public enum Feature: String, CaseIterable, Sendable {
     // Each takes some windows of blocks.
     case .governance: 0.2
     case .episodes: 0.45
+    // Few clusters are small and fast enough for it.
+    case .longAbsence: 0.08
     case .upgrade, .mistake, .bug: 0.05
     // Each replica stores it.
     case .largeState: 0.12
@@ -234,6 +239,7 @@ extension Scenario {
     case .largeState: return entries > 0
     case .directDelivery: return !usesInbox
     case .slowWork: return saveTime != nil || queryTime != nil || solverTime != nil
+    case .longAbsence: return faults.count { $0.feature == .governance } >= Bounds.lineage
     default: return faults.contains { $0.feature == feature }
     }
   }

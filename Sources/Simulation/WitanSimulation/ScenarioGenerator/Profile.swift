@@ -70,7 +70,7 @@ public enum Profile: String, CaseIterable, Sendable {
     case .operations:
       switch feature {
       case .smallWindow: 1
-      case .governance, .upgrade, .mistake, .bug, .reconfiguration: 0.5
+      case .governance, .upgrade, .mistake, .bug, .reconfiguration, .longAbsence: 0.5
       case .shortViewTimeout: 0.8
       case .realSignatures, .gossip, .shortMemory: 0
       default: feature.usualShare / 2
@@ -102,7 +102,7 @@ public enum Profile: String, CaseIterable, Sendable {
         feature.usualShare
       // These would only help the Byzantine replicas to stay undetected.
       case .slowVerdicts, .shortMemory, .gossip, .strategy, .sustainedLoad, .governance, .upgrade,
-        .mistake, .bug, .episodes:
+        .mistake, .bug, .episodes, .longAbsence:
         0
       default: feature.usualShare / 8
       }

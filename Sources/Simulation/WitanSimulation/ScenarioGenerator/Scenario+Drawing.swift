@@ -62,6 +62,7 @@ extension Scenario {
     draft.drawEpisodes(&draw)
     draft.drawWorkTimes(&draw)
     draft.drawOrigin(&draw)
+    draft.drawAbsence(&draw)
     self = draft.scenario
   }
 }
@@ -101,6 +102,11 @@ struct ScenarioDraft {
   }
 
   func has(_ feature: Feature) -> Bool { features.contains(feature) }
+
+  /// The median latency.
+  var latency: Micros { Micros(scenario.quality.latency.sample(1 << 63)) }
+
+  var hasFloods: Bool { scenario.cast.contains { [Flooder.name, Repeater.name].contains($0) } }
 
   // MARK: The cluster
 

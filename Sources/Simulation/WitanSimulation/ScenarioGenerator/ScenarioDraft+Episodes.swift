@@ -25,18 +25,24 @@ extension ScenarioDraft {
   /// Adds faults that follow each other, each about as long as a view time-out. Independent faults rarely leave a
   /// replica behind, or alone with a lock, just when the next one strikes.
   mutating func drawEpisodes(_ draw: inout Draw) {
-    let floods = scenario.cast.contains { [Flooder.name, Repeater.name].contains($0) }
-    guard draw.chance(profile.share(of: .episodes)), !floods, scenario.judge != .real else {
+    guard draw.chance(profile.share(of: .episodes)), !hasFloods, scenario.judge != .real else {
       return
     }
-    let latency = Micros(scenario.quality.latency.sample(1 << 63))
+    // One correct machine suffers most, so that its troubles add up.
+    let victim = draw.pick((0..<scenario.machines).filter { !unreliable.contains($0) }) ?? 0
+    let begins = draw.chance(0.25) ? 0 : moment(&draw) / 2
+    if !isCustom, scenario.judge == .none { scenario.blocks = max(scenario.blocks, 32) }
+    addEpisodes(
+      for: victim, from: begins,
+      mayWipe: unreliable.isEmpty && scenario.checkpoint <= 8 && !isCustom, &draw)
+  }
+
+  mutating func addEpisodes(for victim: Int, from begins: Micros, mayWipe: Bool, _ draw: inout Draw)
+  {
     let pace = (Micros.milliseconds(200) + latency * 16).rawValue / 1_000
     let all = Array(0..<scenario.machines)
-    // One correct machine suffers most, so that its troubles add up.
-    let victim = draw.pick(all.filter { !unreliable.contains($0) }) ?? 0
-    var mayWipe = unreliable.isEmpty && scenario.checkpoint <= 8 && !isCustom
-    var time = draw.chance(0.25) ? 0 : moment(&draw) / 2
-    if !isCustom, scenario.judge == .none { scenario.blocks = max(scenario.blocks, 32) }
+    var mayWipe = mayWipe
+    var time = begins
     for _ in 0..<draw.integer(in: 2...7) {
       let ends = time + .milliseconds(draw.integer(in: pace / 4...pace * 2))
       let one = draw.chance(0.6) ? victim : draw.pick(all) ?? 0

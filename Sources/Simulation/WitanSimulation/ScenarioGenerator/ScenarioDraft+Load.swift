@@ -5,9 +5,7 @@ extension ScenarioDraft {
   /// Load for several turns. A turn costs as many blocks as fit into it, so the view time-out is short,
   /// and fast networks, large clusters, expensive features and users' applications are left out.
   mutating func drawSustainedLoad(_ draw: inout Draw) {
-    let latency = Micros(scenario.quality.latency.sample(1 << 63))
-    let floods = scenario.cast.contains { [Flooder.name, Repeater.name].contains($0) }
-    guard draw.chance(profile.share(of: .sustainedLoad)), scenario.replicas <= 7, !floods,
+    guard draw.chance(profile.share(of: .sustainedLoad)), scenario.replicas <= 7, !hasFloods,
       latency > .milliseconds(2), scenario.judge == .none, scenario.signatures == .simulated,
       !isCustom
     else { return }

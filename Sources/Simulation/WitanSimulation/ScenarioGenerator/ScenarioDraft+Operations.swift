@@ -2,13 +2,15 @@ import Witan
 import WitanDraw
 
 extension ScenarioDraft {
+  /// Whether changes of the network take a bearable time, and keep the scenario within the fault bound.
+  var allowsOperations: Bool {
+    !isCustom && scenario.checkpoint <= 8 && scenario.replicas <= 13 && !hasFloods
+      && !scenario.cast.contains(FormerMember.name) && !scenario.features.contains(.shortMemory)
+  }
+
   /// Changes, upgrades, bugs and operators' mistakes. Unlike other faults, they ignore the fault bound.
   mutating func drawOperations(_ draw: inout Draw) {
-    let isExpensive = scenario.cast.contains { [Flooder.name, Repeater.name].contains($0) }
-    guard !isCustom, scenario.checkpoint <= 8, scenario.replicas <= 13,
-      !isExpensive, !scenario.cast.contains(FormerMember.name),
-      !scenario.features.contains(.shortMemory)
-    else { return }
+    guard allowsOperations else { return }
     if draw.chance(profile.share(of: .governance)) { drawChanges(&draw) }
     if draw.chance(profile.share(of: .upgrade)), scenario.application.isStore {
       scenario.drawUpgrade(to: 2, within: moment(&draw), &draw)

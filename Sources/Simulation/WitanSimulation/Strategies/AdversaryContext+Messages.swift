@@ -55,8 +55,30 @@ extension AdversaryContext {
         pages: [stableCheckpoint?.summary.systemRoot ?? .zero], knownEpoch: epoch)
       return seal(.fetchState, query, view: view, sequence: stableCheckpoint?.sequence ?? 0)
         .map(Message.fetchState)
-    case let kind?: return Flooder.message(kind, 0, self)
+    case .evidence:
+      guard draw.chance(0.75), let evidence = accusation() else { fallthrough }
+      return seal(.evidence, evidence).map(Message.evidence)
+    default: return kind.flatMap { Flooder.message($0, 0, self) }
     }
+  }
+
+  /// Two statements that another replica has really signed, presented as evidence against it.
+  private mutating func accusation() -> Evidence? {
+    // Rare kinds get as much attention as votes.
+    let kinds = Set(coalition.heard.map(\.kind))
+    let kind = draw.pick(StatementKind.allCases.filter { kinds.contains($0) })
+    guard let message = draw.pick(coalition.heard.filter { $0.kind == kind }),
+      let first = message.signed
+    else { return nil }
+    let others = coalition.heard.compactMap(\.signed).filter {
+      $0.signer == first.signer && $0 != first
+    }
+    if case .viewChange(let viewChange) = message, draw.chance(0.5) {
+      return draw.pick(others.filter { $0.statement.kind == .commit }).map {
+        .omission(commit: $0, viewChange: viewChange)
+      }
+    }
+    return draw.pick(others.filter { $0.statement.kind == kind }).map { .conflict(first, $0) }
   }
 
   /// A false state far ahead, certified by those of the coalition that served in a term.

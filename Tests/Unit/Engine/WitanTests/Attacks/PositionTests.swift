@@ -103,31 +103,81 @@ struct PositionTests {
     #expect(cluster.haveExecuted(8, [3]) && cluster.fault == nil)
   }
 
-  /// The members keep 16 epochs.
-  @Test(arguments: [2, 18] as [UInt64])
-  func `a replica whose key was replaced catches up after many epochs`(epochs: UInt64) throws {
-    var cluster = try ManualCluster { $0.epochLength = 4 }
-    cluster.delivers = { $0.to != 3 }
-    let key = cluster.signer(50)
-    var number: UInt64 = 0
-    for epoch in 1...epochs {
+  /// Ends epochs while r3 hears nothing. `seat` gives r3's seat in each of them.
+  private func pass(
+    _ epochs: ClosedRange<UInt64>, in cluster: inout ManualCluster, seat: (VotingPower) -> Member?
+  ) throws {
+    for epoch in epochs {
       let power = VotingPower(epoch + 1)
       let members =
-        (0..<3).map { cluster.member($0, power: power) }
-        + [Member(id: 3, key: key.publicKey, power: power)]
+        (0..<3).map { cluster.member($0, power: power) } + [seat(power)].compactMap(\.self)
       // In some epochs r3 is the first leader.
       while cluster[0].epoch < Epoch(epoch) {
-        number += 1
+        let number = cluster[0].executed.next.rawValue
         let request = try cluster.submit(
           cluster.request(number, .reconfigure(members)), to: [0, 1, 2])
         cluster.elapse { !$0.results(for: request, from: 0).isEmpty }
-        try #require(number <= 4 * epoch)
+        try #require(cluster[0].executed.rawValue >= number)
       }
     }
+  }
+
+  /// The members keep 16 epochs. A faulty r0 may answer r3 as if it were still in epoch 0.
+  @Test(arguments: [2, 18] as [UInt64], [false, true])
+  func `a replica whose key was replaced catches up after many epochs`(
+    epochs: UInt64, isEchoed: Bool
+  ) throws {
+    var cluster = try ManualCluster { $0.epochLength = 4 }
+    cluster.delivers = { $0.to != 3 }
+    let key = cluster.signer(50)
+    try pass(1...epochs, in: &cluster) { Member(id: 3, key: key.publicKey, power: $0) }
     cluster.nodes[3].host.add(key)
+    cluster.delivers = { _ in true }
+    for _ in 0..<600 where cluster[3].epoch == 0 {
+      if isEchoed, case .status(let status)? = cluster.last(.status, by: 3) {
+        var probe = status.body.probe
+        probe.isAnswer = true
+        let echo = StatusBody(isChangingView: false, stable: 0, held: 0, probe: probe)
+        cluster.send(.status(cluster.seal(.status, echo, at: 0, by: 0)), to: 3)
+      }
+      cluster.elapse(.milliseconds(100))
+    }
+    #expect(cluster[3].epoch == Epoch(epochs) && cluster.fault == nil)
+  }
+
+  /// A manifest lists 16 changes.
+  @Test(arguments: [15, 18] as [UInt64])
+  func `a removed member learns that it was added again`(epochs: UInt64) throws {
+    var cluster = try ManualCluster { $0.epochLength = 4 }
+    cluster.delivers = { $0.to != 3 }
+    let key = cluster.signer(3).publicKey
+    try pass(1...epochs - 1, in: &cluster) { _ in nil }
+    try pass(epochs...epochs, in: &cluster) { Member(id: 3, key: key, power: $0) }
     cluster.delivers = { _ in true }
     cluster.elapse { $0[3].epoch == Epoch(epochs) }
     #expect(cluster[3].epoch == Epoch(epochs) && cluster.fault == nil)
+  }
+
+  @Test(arguments: [15, 18] as [UInt64])
+  func `a restart and a new epoch don't end a transfer after many epochs`(epochs: UInt64) throws {
+    var cluster = try ManualCluster {
+      $0.checkpointInterval = 4
+      $0.epochLength = 8
+    }
+    try cluster.execute(1...4)
+    cluster.delivers = { $0.to != 3 }
+    let key = cluster.signer(3).publicKey
+    try pass(1...epochs, in: &cluster) { Member(id: 3, key: key, power: $0) }
+    cluster.delivers = { $0.message.kind != .chunk }
+    cluster.elapse { $0[3].verifier.latestEpoch == Epoch(epochs) }
+    try cluster.restart(3)
+    #expect(cluster[3].stableSequence == 4)
+    cluster.elapse(.seconds(5))
+    try #require(cluster[3].transfer.isActive)
+    try pass(epochs + 1...epochs + 1, in: &cluster) { Member(id: 3, key: key, power: $0) }
+    cluster.delivers = { _ in true }
+    cluster.elapse { $0[3].epoch == Epoch(epochs + 1) }
+    #expect(cluster[3].epoch == Epoch(epochs + 1) && cluster.fault == nil)
   }
 
   /// The request has run in block 1, which r3 executes again after its restart.

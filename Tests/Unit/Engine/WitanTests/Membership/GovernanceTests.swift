@@ -70,6 +70,35 @@ private struct GovernanceTests {
     #expect(governance.pending?.parameters.requestLifetime == genesis.parameters.requestLifetime)
   }
 
+  @Test mutating func `a second change can't take back the horizon that a larger window needs`() {
+    #expect(approve(.set(["window": 256])) == .adopted)
+    #expect(approve(.set(["session-horizon": genesis.parameters.sessionHorizon])) != .adopted)
+  }
+
+  /// Clients accept equal answers from different states.
+  @Test func `a change and its reversal give another answer than before`() {
+    var table = SessionTable(of: genesis, reading: PageReader(MemoryPages()))
+    var answers: Set = [table.governance]
+    for isRestricted in [false, true] {
+      for key: UInt64 in [10, 11] {
+        let request = Request(
+          number: 1, expiry: 9, operations: [NetworkChange.restrict(isRestricted).operation],
+          signer: Self.authority.signer(key), chain: .zero)
+        _ = table.follow(request, in: header)
+      }
+      answers.insert(table.governance)
+    }
+    #expect(table.governance.isRestricted && answers.count == 3)
+  }
+
+  @Test func `a request beyond a lowered limit leaves the queue`() throws {
+    var cluster = try ManualCluster { $0.requestByteLimit = Governance.leastByteLimit }
+    let large = cluster.request(1, .put(key: [1], value: Array(repeating: 0, count: 5_000)))
+    cluster.fill(0, with: [large, cluster.request(1, by: 1)])
+    cluster.nodes[0].host.engine.offerAgain()
+    #expect(cluster.nodes[0].host.waitingRequests == 1)
+  }
+
   // Otherwise voters would skip claims for which they can be denounced.
   @Test func `a directive hides no other operation`() {
     #expect(
