@@ -89,6 +89,20 @@ struct PositionTests {
     #expect(offers.count == offered.count && cluster[3].executed == 32)
   }
 
+  @Test func `a state is refused once correct members must have a later one`() throws {
+    var cluster = try cluster(after: 1)
+    try cluster.execute(5...32, at: [0, 1, 2]) { .put(key: [UInt8($0)], value: [1]) }
+    let rejections = try ([32, 8] as [SequenceNumber]).map { sequence in
+      let states = cluster.nodes[0].records.compactMap { record in
+        if case .stable(let state) = record, state.sequence == sequence { state } else { nil }
+      }
+      let offer = cluster.manifest(
+        try #require(states.first), lineage: cluster[0].changes, epoch: 1)
+      return cluster.send(offer, to: 3)
+    }
+    #expect(rejections == [nil, .staleSequence])
+  }
+
   /// r3 has missed the replacement of r0 and r1, and hears of it just before they and r2 stop.
   @Test func `a replica asks the latest members that it knows`() throws {
     var cluster = try ManualCluster(observers: 2) { $0.epochLength = 4 }

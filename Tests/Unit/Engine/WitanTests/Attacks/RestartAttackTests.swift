@@ -6,6 +6,15 @@ import WitanTestSupport
 
 /// Attacks on restarted replicas and with replaced keys.
 struct RestartAttackTests {
+  @Test("A replica that has forgotten its prepares sends no others in that view")
+  func noSecondPrepare() throws {
+    var cluster = try ManualCluster(faulty: [0, 1, 2])
+    cluster.send(cluster.propose(cluster.block(1, [cluster.request(1)]), by: 0), to: 3)
+    try cluster.restart(3)
+    cluster.send(cluster.propose(cluster.block(1, [cluster.request(2)]), by: 0), to: 3)
+    #expect(cluster.sent(.prepare, by: 3).count == 1)
+  }
+
   /// r0 is faulty and leads. r3 starts from a trusted checkpoint, votes before it has the state,
   /// crashes, and restarts.
   // Red if a replica that starts from a trusted checkpoint ignores the votes in its journal.

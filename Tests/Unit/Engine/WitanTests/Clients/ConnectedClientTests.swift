@@ -116,7 +116,9 @@ struct ConnectedClientTests {
   @Test(
     "A range without a quorum of answers is read from a state that is certified after a barrier")
   func barrier() throws {
-    var client = try ConnectedClient { $0.certificationDelay = .milliseconds(250) }
+    var client = try ConnectedClient { $0.certificationDelay = .seconds(5) }
+    try client.handle(.call(put(1, 6), tag: 0))
+    try client.run(for: .seconds(10))
     try client.handle(.call(put(1, 7), tag: 1))
     try client.wait(for: 1)
     client.unreachable = [2, 3]
@@ -152,6 +154,34 @@ struct ConnectedClientTests {
     #expect(client.completions[1] == [.failure(.unknown)])
     #expect(client.completions[2] == [.failure(.notSent(.abandoned))])
     #expect(client.engine.unfinished == 0 && client.engine.alarm == nil)
+  }
+
+  @Test("Each call of a shared request that times out may still be executed")
+  func sharedTimeout() throws {
+    var client = try ConnectedClient()
+    try client.handle(.call(put(1, 0), tag: 0))
+    try client.run(for: .seconds(1))
+    client.losesRequests = true
+    // The second and third call share a request when the first has ended.
+    for (tag, seconds) in [(1, 1), (2, 3), (3, 2)] as [(UInt64, Int)] {
+      try client.handle(.call(put(1, UInt8(tag)), tag: tag, timeout: .seconds(seconds)))
+    }
+    try client.run(for: .seconds(4))
+    #expect((1...3).allSatisfy { client.completions[$0] == [.failure(.unknown)] })
+  }
+
+  @Test("A certified read never returns an older state than the one before it")
+  func monotonicReads() throws {
+    var client = try ConnectedClient { $0.checkpointInterval = 4 }
+    try client.cluster.execute(1...4, by: 1)
+    client.cluster.delivers = { $0.to != 3 }
+    try client.cluster.execute(5...8, by: 1, at: [0, 1, 2])
+    client.unreachable = [3]
+    try client.handle(.call(.read(row.range, provedAfter: 1), tag: 1))
+    #expect(try client.outcome(of: 1).block == 8)
+    client.unreachable = [0, 1, 2]
+    try client.handle(.call(.read(row.range, provedAfter: 1), tag: 2, timeout: .seconds(10)))
+    #expect(throws: ClientFailure.self) { try client.outcome(of: 2) }
   }
 
   @Test("A certified read is answered by one replica once a checkpoint covers it")

@@ -58,9 +58,21 @@ struct ReadFaults {
     try cluster.restart(3)
     cluster.elapse { $0[3].executed == 24 }
     try #require(cluster[3].executed == 24)
-    #expect(try cluster.ask(cluster.query(storeQuestion(1)), at: 3)?.body.outcome != .result([1]))
+    #expect(try cluster.ask(cluster.query(storeQuestion(1)), at: 3)?.body.outcome != .found([1]))
     cluster.answerWithheld()
     #expect(try cluster.ask(cluster.query(storeQuestion(1)), at: 3)?.body.outcome == .found([1]))
+  }
+
+  @Test(
+    "F48: an answer that outlasts its epoch isn't signed in the next one", arguments: [false, true])
+  func f48SlowAnswer(endsEpoch: Bool) throws {
+    var cluster = try ManualCluster { $0.epochLength = 4 }
+    cluster.withhold(.query, at: [3])
+    try cluster.ask(cluster.query(storeQuestion(1)), at: 3)
+    try cluster.reconfigure(to: cluster.reweighted([2, 2, 2, 2]), until: endsEpoch ? 4 : 3)
+    cluster.answerWithheld()
+    #expect(
+      cluster.nodes[3].answers.last?.body.outcome == (endsEpoch ? .refused(.stale) : .found([1])))
   }
 
   @Test("A result that is too long is replaced by a refusal", arguments: [0, 1])

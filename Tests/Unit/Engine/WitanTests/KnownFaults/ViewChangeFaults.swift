@@ -74,6 +74,18 @@ struct ViewChangeFaults {
     #expect(cluster.decided(by: 3).isEmpty)
   }
 
+  @Test(
+    "F25: a new-view doesn't take a replica back to a view that it has left",
+    arguments: [1, 2] as [View])
+  func f25NoWayBack(awaited: View) throws {
+    var cluster = try ManualCluster(faulty: [0, 1, 2])
+    cluster.leave(3, for: awaited)
+    let changes = (0...2).map { cluster.viewChange(to: 1, by: $0) }
+    let rejection = cluster.open(cluster.newView(1, from: changes), of: changes, at: 3)
+    #expect(rejection == (awaited == 1 ? nil : .staleView))
+    #expect(cluster[3].view == awaited && (cluster[3].phase == .active) == (awaited == 1))
+  }
+
   // Red if a late verdict causes a prepare.
   @Test("F25: a verdict that arrives after its view causes no vote")
   func f25LateVerdicts() throws {

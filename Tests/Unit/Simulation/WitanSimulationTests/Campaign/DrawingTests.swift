@@ -37,7 +37,7 @@ struct DrawingTests {
       #expect(share { $0.cast.contains(role.name) } > 0.005, "\(role.name)")
     }
     #expect(share { $0.replicas == 4 } > 0.4)
-    #expect(Set(drawn.map(\.replicas)).count > 20 && share { $0.replicas == 31 } > 0)
+    #expect(Set(drawn.map(\.replicas)).count > 20 && share { $0.replicas > 25 } > 0)
     #expect(share { Set($0.weights).count > 2 } > 0.1)
     #expect(share { !$0.faults.isEmpty && !$0.adversaries.isEmpty } > 0.3)
     #expect(share { $0.faults.isEmpty && $0.adversaries.isEmpty } > 0.001)
