@@ -116,7 +116,11 @@ struct ConnectedClientTests {
   @Test(
     "A range without a quorum of answers is read from a state that is certified after a barrier")
   func barrier() throws {
-    var client = try ConnectedClient { $0.certificationDelay = .seconds(5) }
+    var client = try ConnectedClient {
+      $0.certificationDelay = .seconds(5)
+      $0.checkpointInterval = 8
+      $0.window = 16
+    }
     try client.handle(.call(put(1, 6), tag: 0))
     try client.run(for: .seconds(10))
     try client.handle(.call(put(1, 7), tag: 1))
@@ -170,17 +174,21 @@ struct ConnectedClientTests {
     #expect((1...3).allSatisfy { client.completions[$0] == [.failure(.unknown)] })
   }
 
-  @Test("A certified read never returns an older state than the one before it")
-  func monotonicReads() throws {
+  @Test(
+    "A certified read never returns an older state than the one before it",
+    arguments: [true, false])
+  func monotonicReads(hasProof: Bool) throws {
     var client = try ConnectedClient { $0.checkpointInterval = 4 }
+    let read: ClientCall = try hasProof ? .read(row.range, provedAfter: 1) : .ask(0, provedAfter: 1)
     try client.cluster.execute(1...4, by: 1)
-    client.cluster.delivers = { $0.to != 3 }
-    try client.cluster.execute(5...8, by: 1, at: [0, 1, 2])
-    client.unreachable = [3]
-    try client.handle(.call(.read(row.range, provedAfter: 1), tag: 1))
+    // r2 and r3 miss the second certificate.
+    client.cluster.delivers = { $0.to < 2 || ![.checkpoint, .manifest].contains($0.message.kind) }
+    try client.cluster.execute(5...8, by: 1)
+    client.unreachable = [2, 3]
+    try client.handle(.call(read, tag: 1))
     #expect(try client.outcome(of: 1).block == 8)
-    client.unreachable = [0, 1, 2]
-    try client.handle(.call(.read(row.range, provedAfter: 1), tag: 2, timeout: .seconds(10)))
+    client.unreachable = [0, 1]
+    try client.handle(.call(read, tag: 2, timeout: .seconds(10)))
     #expect(throws: ClientFailure.self) { try client.outcome(of: 2) }
   }
 
