@@ -39,7 +39,10 @@ extension Host {
       "the reads of pages": engine.reads != 0,
       "the postponed questions": !engine.postponed.isEmpty,
       "the solver's places": hosted.claims.running != 0 || hosted.claims.count != 0,
-      "the awaited verdicts": !replica.awaitedVerdicts.isEmpty,
+      // After a decision the question is withdrawn. A late verdict would still count, but may never come.
+      "the awaited verdicts": replica.awaitedVerdicts.contains {
+        !replica.window.isDecided($0.sequence)
+      },
       "the unsaved checkpoints": !engine.unsaved.isEmpty || replica.execution.unsaved != 0,
       "the store's worker": engine.job != .none,
       "the state transfer": replica.transfer.isActive,
