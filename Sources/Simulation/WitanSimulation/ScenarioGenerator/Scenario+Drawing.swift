@@ -304,6 +304,8 @@ struct ScenarioDraft {
         power += weight(of: machine)
         unreliable.append(machine)
       }
+      // Without a correct member, nothing can be violated and the run never ends.
+      if unreliable.count == all.count { unreliable.removeFirst() }
       return cast(unreliable, &draw)
     }
     let most = max(light.count, draw.integer(in: 1...max(1, scenario.replicas / 3)))
