@@ -96,8 +96,8 @@ struct PositionTests {
       let states = cluster.nodes[0].records.compactMap { record in
         if case .stable(let state) = record, state.sequence == sequence { state } else { nil }
       }
-      let offer = cluster.manifest(
-        try #require(states.first), lineage: cluster[0].changes, epoch: 1)
+      let state = try #require(states.first)
+      let offer = cluster.manifest(state, lineage: cluster[0].changes, epoch: 1)
       return cluster.send(offer, to: 3)
     }
     #expect(rejections == [nil, .staleSequence])
