@@ -4,12 +4,8 @@ import PackageDescription
 /// One program for all targets. The environment selects the target.
 let package = Package(
   name: "Fuzz",
-  traits: [.trait(name: "Optimised", description: "The engine and the simulator are optimised.")],
-  dependencies: [
-    .package(
-      name: "Witan", path: "..",
-      traits: [.trait(name: "Optimised", condition: .when(traits: ["Optimised"]))])
-  ],
+  // Without the trait Optimised, the first program is built in a few minutes.
+  dependencies: [.package(name: "Witan", path: "..", traits: [])],
   targets: [
     .target(name: "CCounters"),
     .executableTarget(
