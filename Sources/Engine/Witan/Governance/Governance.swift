@@ -13,7 +13,8 @@
 ///
 /// Nodes report by themselves that they are ready. So no change takes effect that the running nodes
 /// couldn't continue with. The end is a window ahead, so that a replica can't vote beyond it before it has
-/// a stable checkpoint that names it.
+/// a stable checkpoint that names it. If both the members and the revision change, the last two steps are
+/// taken twice: first for the members, and then for the parameters.
 public struct Governance: Hashable, Codable, Sendable {
   /// The sum of the changes that haven't taken effect.
   public struct Pending: Hashable, CanonicalAsCBOR {
@@ -108,7 +109,12 @@ public struct Governance: Hashable, Codable, Sendable {
     guard learners.allSatisfy({ ready.contains($0.key) }),
       Quorum(total: power(next)).isReached(by: power(next.filter { ready.contains($0.key) }))
     else { return nil }
-    return (next, pending.parameters)
+    // A node ends when it learns of an upgrade that it lacks, and only the next members have said that they
+    // have it. The present ones may be the only holders of the last state, so the members change first.
+    let isUpgrade =
+      pending.parameters.revision != parameters.revision
+      || pending.parameters.protocolVersion != parameters.protocolVersion
+    return (next, isUpgrade && next != voters ? parameters : pending.parameters)
   }
 
   /// A planned end never moves: replicas rely on it.
@@ -126,9 +132,10 @@ public struct Governance: Hashable, Codable, Sendable {
     var changed = members.parameters
     if let step = nextStep {
       if step.parameters != parameters { changed = step.parameters }
-      if step.members.allSatisfy({ $0.power > 0 }) { pending = nil }
+      if step.members.allSatisfy({ $0.power > 0 }) { pending?.members = nil }
       next = step.members
       parameters = step.parameters
+      if pending == Pending(members: nil, parameters: parameters) { pending = nil }
       ready = []
       hasChanged = true
     }

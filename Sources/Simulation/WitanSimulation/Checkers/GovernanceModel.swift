@@ -5,6 +5,7 @@ import Witan
 /// - A change is adopted exactly when most present administrators, or a quorum of members, approve it.
 /// - It takes effect only at a planned end, which is a window ahead and never moves.
 /// - By then each new member and a quorum of the next members are ready for this very change.
+/// - An upgrade also needs a quorum of the present members to be ready.
 /// - Parameters stay valid, and those on which data depends never fall.
 struct GovernanceModel: Sendable {
   /// The last state, with the changes that were adopted since.
@@ -100,7 +101,7 @@ struct GovernanceModel: Sendable {
       return "a change to invalid or lower parameters is adopted"
     }
     guard let pending = before.pending,
-      actual.pending == nil || actual.parameters != before.parameters
+      actual.pending != pending || actual.parameters != before.parameters
     else { return nil }
     defer { ready = [] }
     let next = before.nextMembers
@@ -108,10 +109,14 @@ struct GovernanceModel: Sendable {
     let isReady =
       (try? Membership(next))?.hasQuorum(prepared) == true
       && next.allSatisfy { before.members.power(of: [$0.id]) > 0 || prepared.contains($0.id) }
-    guard actual.parameters == pending.parameters,
+    guard actual.pending?.parameters ?? actual.parameters == pending.parameters,
       pending.members ?? actual.members.members == actual.members.members || length > 0
     else {
       return "another change than the adopted one takes effect"
+    }
+    if actual.parameters.revision != before.parameters.revision, !before.members.hasQuorum(prepared)
+    {
+      return "an upgrade may end the members that have the last state"
     }
     return isReady ? nil : "a change takes effect before the next members are ready"
   }

@@ -28,6 +28,28 @@ struct IncidentTests {
     #expect(trial.reached.contains(.excused) == (milestone == .excused))
   }
 
+  @Test(arguments: [200, 250, 300, 350])
+  func `leaving members hand over the state, although they lack the next revision`(cut: Int) throws
+  {
+    let scenario = try Scenario(
+      parsing: """
+        reserve 4
+        checkpoint 2
+        window 4
+        blocks 40
+        latency fixed:5ms
+        view-timeout 200ms
+        certification-delay 50ms
+        0s install 4-7
+        0s reconfigure 4 5 6 7
+        0s set revision 2
+        \(cut)ms..2s cut 0-3 -> 4-7
+        """)
+    let trial = try Trial(of: scenario)
+    #expect(trial.violations.isEmpty && trial.decided >= 40)
+    #expect(!trial.reached.contains(.excused))
+  }
+
   private func makeCluster(_ application: SimulatedApplication = .store) throws -> Cluster {
     var configuration = Cluster.Configuration()
     (configuration.clients, configuration.application) = (1, application)
