@@ -18,14 +18,18 @@ public struct ScenarioShrinker {
   public private(set) var best: Scenario
   /// The number of scenarios run.
   public private(set) var attempts = 0
-  /// The maximum number of scenarios to run.
+  /// The maximum number of scenarios to run. A long run counts once for each 100,000 events, because a
+  /// stalled cluster can take a hundred times as long to judge as a healthy one.
   public let budget: Int
   /// Whether no simpler candidate was left.
   public private(set) var isFinished = false
 
+  private static let eventsPerRun: UInt64 = 100_000
+
+  private var spent = 0
   private var seen: Set<Scenario> = []
   private let isWithinFaultBound: Bool
-  private let fails: (Scenario) -> Bool
+  private let attempt: (Scenario) -> (fails: Bool, events: UInt64)
   private let onAttempt: (Int, Scenario) -> Void
 
   /// Creates a shrinker for a scenario with this kind of violation. `onAttempt` receives the number
@@ -35,17 +39,25 @@ public struct ScenarioShrinker {
     onAttempt: @escaping (Int, Scenario) -> Void = { _, _ in }
   ) {
     self.init(scenario, kind: kind, budget: budget, onAttempt: onAttempt) { candidate in
-      (try? Trial(of: candidate, seeking: kind))?.violations.contains { $0.kind == kind } ?? false
+      guard let trial = try? Trial(of: candidate, seeking: kind) else { return (false, 0) }
+      return (trial.violations.contains { $0.kind == kind }, trial.events)
     }
   }
 
   package init(
+    _ scenario: Scenario, kind: Violation.Kind, budget: Int, fails: @escaping (Scenario) -> Bool
+  ) {
+    self.init(scenario, kind: kind, budget: budget, onAttempt: { _, _ in }) { (fails($0), 0) }
+  }
+
+  init(
     _ scenario: Scenario, kind: Violation.Kind, budget: Int,
-    onAttempt: @escaping (Int, Scenario) -> Void = { _, _ in }, fails: @escaping (Scenario) -> Bool
+    onAttempt: @escaping (Int, Scenario) -> Void,
+    attempt: @escaping (Scenario) -> (fails: Bool, events: UInt64)
   ) {
     self.kind = kind
     self.budget = budget
-    self.fails = fails
+    self.attempt = attempt
     self.onAttempt = onAttempt
     isWithinFaultBound = scenario.isWithinFaultBound
     best = scenario
@@ -64,7 +76,7 @@ public struct ScenarioShrinker {
     isFinished = !isSpent
   }
 
-  private var isSpent: Bool { attempts >= budget }
+  private var isSpent: Bool { spent >= budget }
 
   /// Runs a candidate, and keeps it if it fails in the same way. Skips candidates that don't
   /// survive a round trip through their text.
@@ -75,7 +87,9 @@ public struct ScenarioShrinker {
     else { return false }
     attempts += 1
     onAttempt(attempts, best)
-    guard fails(candidate) else { return false }
+    let (fails, events) = attempt(candidate)
+    spent += max(1, Int(clamping: events / Self.eventsPerRun))
+    guard fails else { return false }
     best = candidate
     return true
   }

@@ -73,6 +73,14 @@ struct ScenarioShrinkerTests {
     #expect(shrinker.best.faults.count < 4)
   }
 
+  @Test func `a long run takes more of the budget`() throws {
+    var shrinker = ScenarioShrinker(
+      try Scenario(parsing: crowded), kind: .liveness, budget: 30, onAttempt: { _, _ in },
+      attempt: { _ in (false, 1_000_000) })
+    shrinker.shrink()
+    #expect(shrinker.attempts == 3 && !shrinker.isFinished)
+  }
+
   @Test(.sweep) func `a fork beyond the fault bound shrinks to a few statements`() throws {
     var draw = Draw(seed: 8)
     let scenario = Scenario(drawing: &draw, profile: .canary)
