@@ -162,12 +162,11 @@ public struct Oracle: Sendable {
     completions.observe(observation)
     switch observation.event {
     case .sent(.manifest, _): certificates.observe(observation)
-    case .replied, .answered:
+    case .replied, .answered, .clientRestarted:
       validity.observe(observation)
       state.observe(observation)
-    case .sent(.checkpoint, _), .sent(.status, _), .presented, .clientRestarted, .reached:
+    case .sent(.checkpoint, _), .sent(.status, _), .presented, .reached, .flawed:
       state.observe(observation)
-    case .flawed: state.observe(observation)
     case .executed(let execution): observe(execution, observation)
     case .validated, .asked, .governed: validity.observe(observation)
     case .installed, .restored:

@@ -16,7 +16,9 @@ public struct ValidityChecker: Checker {
   private let verifier: Verifier
   private let honest: Set<PublicKey>
   private var approvals: [Digest: Approval] = [:]
-  private var asked: [Digest: SequenceNumber] = [:]
+  /// The requests of correct clients, each with the number of restarts of its client before it was signed.
+  private var asked: [Digest: (expiry: SequenceNumber, restarts: Int)] = [:]
+  private var restarts: [PublicKey: Int] = [:]
   private var askedLimit = 1 << 16
   private var memberships: [Epoch: Membership]
   private var model: SessionModel
@@ -26,7 +28,10 @@ public struct ValidityChecker: Checker {
   /// The block since which each correct client has no permission.
   private var forbidden: [PublicKey: SequenceNumber] = [:]
   /// The last request that ran for each correct client.
-  private var highest: [PublicKey: (request: Request, block: SequenceNumber)] = [:]
+  private var lastRun: [PublicKey: (request: Request, block: SequenceNumber)] = [:]
+  /// The highest number that ran, for each client and each of its starts. A client that starts with an
+  /// earlier clock after its session was evicted can't know its former numbers, and may use lower ones.
+  private var highest: [PublicKey: [Int: UInt64]] = [:]
   private var frontier: SequenceNumber = 0
 
   public init(_ context: CheckerContext) {
@@ -45,6 +50,8 @@ public struct ValidityChecker: Checker {
     switch observation.event {
     case .asked(let request):
       if honest.contains(request.client) { record(request) }
+    case .clientRestarted:
+      restarts[context.clients[observation.node - context.names.count], default: 0] += 1
     case .validated(let block, .valid):
       if context.isCorrect(observation.node) { approval(for: block, by: observation.node) }
     case .report(.enteredEpoch(let epoch, let members)):
@@ -81,11 +88,12 @@ public struct ValidityChecker: Checker {
 
   /// A client relies on these refusals: it signs an expired request again, and gives a stale one up.
   private func fault(in reply: Reply) -> String? {
-    let last = highest[reply.body.client]
+    let last = lastRun[reply.body.client]
+    let used = highest[reply.body.client]?.values.max() ?? 0
     let isLast =
       last?.request.digest == reply.body.request && last?.block ?? 0 <= reply.statement.sequence
     switch reply.body.outcome {
-    case .refused(.stale) where isLast || reply.body.number > last?.request.number ?? 0:
+    case .refused(.stale) where isLast || reply.body.number > used:
       return "calls a request stale, although no other one has taken its number"
     case .refused(.expired) where isLast: return "calls a request expired, although it has run"
     default: return nil
@@ -102,10 +110,11 @@ public struct ValidityChecker: Checker {
   }
 
   private mutating func record(_ request: Request) {
-    asked[request.digest] = request.expiry
+    guard asked[request.digest] == nil else { return }
+    asked[request.digest] = (request.expiry, restarts[request.client] ?? 0)
     guard asked.count > askedLimit else { return }
     let frontier = frontier
-    asked = asked.filter { $0.value >= frontier }
+    asked = asked.filter { $0.value.expiry >= frontier }
     askedLimit = max(askedLimit, 2 * asked.count)
   }
 
@@ -140,12 +149,14 @@ public struct ValidityChecker: Checker {
       )
     }
     for request in execution.requests where honest.contains(request.client) {
-      if let last = highest[request.client]?.request.number, last >= request.number {
+      let start = asked[request.digest]?.restarts ?? 0
+      if let last = highest[request.client]?[start], last >= request.number {
         findings.add(
           .sessions, at: observation, sequence,
           detail: "request \(request.number) of a client ran after its request \(last)")
       }
-      highest[request.client] = (request, sequence)
+      highest[request.client, default: [:]][start] = request.number
+      lastRun[request.client] = (request, sequence)
     }
   }
 
