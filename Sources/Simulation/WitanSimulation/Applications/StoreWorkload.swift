@@ -25,6 +25,7 @@ struct StoreWorkload: Workload {
     guard run.draw.chance(run.load.reads) else {
       return try? .submit(commands(from: key, in: &run))
     }
+    if run.cluster.administration.hasBallots, run.draw.chance(0.25) { return .governance }
     let row = KeyValueStore.values[[UInt8(truncatingIfNeeded: key)]]
     switch run.draw.integer(in: 0...6) {
     case 0, 1: return .read(row.range)
@@ -40,12 +41,14 @@ struct StoreWorkload: Workload {
     let load = run.load
     // Only single commands share a request.
     let count = load.calls > 1 && run.draw.chance(0.75) ? 1 : max(1, load.operations)
+    let firstSize = load.largeValueSize.flatMap { run.draw.chance(0.25) ? $0 : nil }
     var commands = (0..<UInt64(count)).map { index in
+      let size = (index == 0 ? firstSize : nil) ?? load.valueSize
       // Each value is unique, so that a read identifies its write.
       let value = (run.asked << 12 | index & 0xFFF).encoded
       return Command.swap(
         key: [UInt8(truncatingIfNeeded: (key + index) % max(1, load.keys))],
-        value: value + [UInt8](repeating: 0, count: max(0, load.valueSize - value.count)))
+        value: value + [UInt8](repeating: 0, count: max(0, size - value.count)))
     }
     if run.cluster.configuration.judging != .none, run.draw.chance(0.1) {
       commands[count - 1] = .refutable

@@ -48,10 +48,14 @@ extension Cluster {
   }
 
   /// A replica must not fetch a state that it knows to be more than a window old. Only faulty members may
-  /// still have it.
+  /// still have it. For the same reason, it must ask the latest members that it knows.
   mutating func checkTransfer(_ step: Engine.Output, at index: Int) {
     switch step {
-    case .restart: machines[index].oldestUsefulState = 0
+    case .restart:
+      machines[index].oldestUsefulState = 0
+      machines[index].stateQuestions.receivers = []
+    case .message(.fetchState(let query), let receiver?) where query.body.pages.isEmpty:
+      checkQuestion(to: receiver, knowing: query.body.knownEpoch, at: index)
     case .offered(let sequence, let epoch):
       guard let signers = machines[index].host.verifier.members(of: epoch) else { return }
       let window = SequenceNumber((signers.parameters ?? genesis.parameters).window)
@@ -63,6 +67,21 @@ extension Cluster {
       fabric.emit(.reports, index, .lapsed(detail))
     default: break
     }
+  }
+
+  private mutating func checkQuestion(to receiver: ReplicaID, knowing epoch: Epoch, at index: Int) {
+    if machines[index].stateQuestions.knownEpoch != epoch {
+      machines[index].stateQuestions = ([], epoch)
+    }
+    machines[index].stateQuestions.receivers.append(receiver)
+    // Two laps, in which it asks three peers at a time with each of its keys.
+    let limit = 6 * machines.count * (1 + machines[index].laterSigners.count)
+    guard machines[index].stateQuestions.receivers.count >= limit else { return }
+    let asked = exchange(&machines[index].stateQuestions.receivers, with: []) + [name(of: index)]
+    let latest = machines[index].host.verifier.members(of: epoch)?.members ?? []
+    guard let omitted = latest.first(where: { !asked.contains($0.id) }) else { return }
+    let detail = "it keeps asking for a state, but not \(omitted.id), a member of epoch \(epoch)"
+    fabric.emit(.reports, index, .lapsed(detail))
   }
 
   /// A replica may get blocks and states only from epochs in which, or after which, it is a member.

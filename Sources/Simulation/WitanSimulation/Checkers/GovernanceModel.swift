@@ -6,6 +6,7 @@ import Witan
 /// - It takes effect only at a planned end, which is a window ahead and never moves.
 /// - By then each new member and a quorum of the next members are ready for this very change.
 /// - An upgrade also needs a quorum of the present members to be ready.
+/// - No earlier value returns, because clients accept equal answers from different states.
 /// - Parameters stay valid, and those on which data depends never fall.
 struct GovernanceModel: Sendable {
   /// The last state, with the changes that were adopted since.
@@ -13,6 +14,8 @@ struct GovernanceModel: Sendable {
   private var approvals: [(key: PublicKey, change: NetworkChange, time: Timestamp)] = []
   private var ready: Set<PublicKey> = []
   private var permitted: Set<PublicKey>
+  /// The latest different values, oldest first.
+  private var history: [Governance] = []
 
   init(_ genesis: Genesis) {
     permitted = Set(genesis.clients ?? [])
@@ -75,7 +78,14 @@ struct GovernanceModel: Sendable {
 
   /// Takes the state after a block, and returns the rule that it breaks.
   mutating func compare(with actual: Governance, after block: SequenceNumber) -> String? {
-    guard let before = exchange(&expected, with: actual) else { return nil }
+    guard let before = exchange(&expected, with: actual) else {
+      history = [actual]
+      return nil
+    }
+    if actual != history.last {
+      guard !history.contains(actual) else { return "the governance returns to an earlier value" }
+      history = history.suffix(15) + [actual]
+    }
     let length = before.parameters.epochLength
     let mayEnd = block == before.plannedEnd || length > 0 && block.rawValue.isMultiple(of: length)
     if actual.approvers != approvals.map(\.key) || actual.administrators != before.administrators

@@ -5,6 +5,8 @@ struct Administration: Sendable {
   let administrators: [Signer]
   /// Whether any change was approved.
   var isActive = false
+  /// Whether random changes were proposed, so that clients have a reason to read the governance.
+  var hasBallots = false
   private var lastNumber: UInt64 = 0
 
   init(_ administrators: [Signer]) { self.administrators = administrators }

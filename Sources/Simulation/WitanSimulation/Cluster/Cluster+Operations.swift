@@ -44,6 +44,7 @@ extension Cluster {
   /// some get a majority.
   mutating func castBallots(_ count: Int) {
     administration.isActive = true
+    administration.hasBallots = true
     var draw = draw.split("ballots", fabric.now.rawValue)
     let keys = administration.administrators.map(\.publicKey)
     let spare = [machines[0].signer.publicKey]
@@ -56,8 +57,13 @@ extension Cluster {
       .set(["session-horizon": parameters.sessionHorizon]),
       .set(["session-horizon": parameters.sessionHorizon - 1]),
     ]
-    let agenda = draw.shuffled(changes.map(Directive.approve) + [.ready(.zero)]).prefix(
-      draw.integer(in: 2...8))
+    let invalid: [NetworkChange] = [
+      .remove(99), .members([]), .administrators(keys + keys), .set(["colour": 1]),
+      .set(["request-byte-limit": 1_000]), .set(["window": 8_192]),
+      .remove(parameters.epochLength > 0 ? 0 : 98),
+    ]
+    let choices = (changes + draw.shuffled(invalid).prefix(2)).map(Directive.approve)
+    let agenda = draw.shuffled(choices + [.ready(.zero)]).prefix(draw.integer(in: 2...8))
     let share = draw.pick([0.9, 0.5, 0.1]) ?? 0.5
     for turn in 0..<UInt64(count) {
       let signers = draw.chance(share) ? administration.administrators : machines.map(\.signer)

@@ -56,6 +56,8 @@ package struct Machine: HostHarness, Sendable {
   var timeouts = TimeoutRules()
   /// The state that correct members have at least, by the offers that this machine got in its present life.
   var oldestUsefulState: SequenceNumber = 0
+  /// The receivers of its latest questions for a state, and the epoch that it knew of then.
+  var stateQuestions: (receivers: [ReplicaID], knownEpoch: Epoch) = ([], 0)
   /// The last block whose results it has sent with this journal.
   var repliedUpTo: SequenceNumber = 0
   /// The same before its present run.

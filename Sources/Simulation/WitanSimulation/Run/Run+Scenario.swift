@@ -26,6 +26,7 @@ extension Run {
     var load = Load()
     load.operations = scenario.operations
     load.calls = scenario.calls
+    load.largeValueSize = scenario.largeValues.map { Int($0) }
     load.clientTimeout = scenario.clientTimeout
     // The session of a client without pauses never expires.
     if scenario.features.contains(.shortMemory) { load.rest = scenario.horizon }

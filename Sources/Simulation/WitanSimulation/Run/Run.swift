@@ -60,6 +60,8 @@ public struct Run: Sendable {
     /// The number of bytes in a value, at least eight. Each value is unique, so that reads identify
     /// the write.
     public var valueSize = 32
+    /// If given, the first value of a quarter of the requests has this size.
+    public var largeValueSize: Int?
     /// The time after which a client abandons a request; nil is never.
     public var clientTimeout: Micros?
     /// The number of blocks for which a client pauses after each request. The first client never

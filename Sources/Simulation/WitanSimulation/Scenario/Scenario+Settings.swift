@@ -66,6 +66,9 @@ extension Scenario {
     Setting("calls", \.calls, .integer(1...64), "requests and reads that each client has at once"),
     Setting("operations", \.operations, .integer(1...1_000), "operations in each request"),
     Setting(
+      "large-values", \.largeValues, .size(1...60_000),
+      "size of a quarter of the values that the store's clients write, if any are large"),
+    Setting(
       "client-timeout", \.clientTimeout, .duration(),
       "time after which a client abandons a request, if at all"),
     Setting(

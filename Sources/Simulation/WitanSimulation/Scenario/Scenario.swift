@@ -58,6 +58,8 @@ public struct Scenario: Hashable, Sendable {
   public var blocks: UInt64 = 20
   /// The number of operations in a request.
   public var operations = 4
+  /// The size of a quarter of the values that the store's clients write; nil if all are small.
+  public var largeValues: UInt64?
   public var clients = 1
   /// The number of requests and reads that each client has at once.
   public var calls = 1

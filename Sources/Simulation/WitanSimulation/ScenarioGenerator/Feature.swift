@@ -134,6 +134,8 @@ public enum Feature: String, CaseIterable, Sendable {
   case bug
   /// Members are away for many epochs.
   case longAbsence = "long-absence"
+  /// Some values are larger than the least limit for requests.
+  case largeValues = "large-values"
 
   /// The probability of the feature in the default profile.
   var usualShare: Double {
@@ -160,7 +162,7 @@ public enum Feature: String, CaseIterable, Sendable {
     case .governance: 0.2
     case .episodes: 0.45
     // Few clusters are small and fast enough for it.
-    case .longAbsence: 0.08
+    case .longAbsence, .largeValues: 0.08
     case .upgrade, .mistake, .bug: 0.05
     // Each replica stores it.
     case .largeState: 0.12
@@ -237,6 +239,7 @@ extension Scenario {
     case .manyCalls: return calls > 1
     case .oldNetwork: return origin != Origin()
     case .largeState: return entries > 0
+    case .largeValues: return largeValues != nil
     case .directDelivery: return !usesInbox
     case .slowWork: return saveTime != nil || queryTime != nil || solverTime != nil
     case .longAbsence: return faults.count { $0.feature == .governance } >= Bounds.lineage

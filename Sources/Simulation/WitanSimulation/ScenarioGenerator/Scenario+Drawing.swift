@@ -63,6 +63,7 @@ extension Scenario {
     draft.drawWorkTimes(&draw)
     draft.drawOrigin(&draw)
     draft.drawAbsence(&draw)
+    draft.drawLargeValues(&draw)
     self = draft.scenario
   }
 }

@@ -3,7 +3,7 @@ import WitanDraw
 
 extension ScenarioDraft {
   /// Keeps some correct members away for more epochs than a verifier remembers, or than one message can list.
-  /// Their keys or seats may change meanwhile. Other faults would keep the epochs from passing, so they are
+  /// Their keys or seats may change meanwhile, or a newcomer may join. Other faults would keep the epochs from passing, so they are
   /// replaced by episodes after the return, and the adversaries wait until then.
   mutating func drawAbsence(_ draw: inout Draw) {
     guard draw.chance(profile.share(of: .longAbsence)), allowsOperations, scenario.replicas <= 7,
@@ -33,6 +33,9 @@ extension ScenarioDraft {
       add(
         .reconfigure(seats.map { .init($0, hasNewKey: absent.contains($0)) }), from: time,
         until: nil)
+    } else if scenario.twins.isEmpty, draw.chance(0.5) {
+      scenario.reserve = max(1, scenario.reserve)
+      add(.reconfigure((0...all.count).map { .init($0) }), from: time, until: nil)
     }
     addEpochs(Bounds.lineage + draw.integer(in: 1...8), from: &time, every: pace)
     add(

@@ -51,8 +51,26 @@ extension ScenarioDraft {
         case 4: .set("solver", 4_013_003)
         default: .set("view-timeout", 200_000 * draw.integer(in: 1...5))
         }
-      add(change, from: moment(&draw), until: nil)
+      let time = moment(&draw)
+      add(change, from: time, until: nil)
+      // A larger window also raises the horizon, and a second change tries to take that back.
+      if case .set("window", _) = change, draw.chance(0.5) {
+        add(.set("session-horizon", scenario.horizon), from: time + latency, until: nil)
+      }
     }
+  }
+
+  /// Large requests, and often limits that fall below them while they wait.
+  mutating func drawLargeValues(_ draw: inout Draw) {
+    guard draw.chance(profile.share(of: .largeValues)), scenario.application.isStore,
+      scenario.blockBytes == Scenario().blockBytes, scenario.operations <= 8
+    else { return }
+    scenario.largeValues = draw.integer(in: 4_000...8_000)
+    guard allowsOperations, scenario.epoch == 0, draw.chance(0.75) else { return }
+    let time = moment(&draw) / 2
+    add(.set("request-byte-limit", 4_096), from: time, until: nil)
+    add(.set("block-byte-limit", 4_096), from: time + latency * 8, until: nil)
+    scenario.faults.sort { $0.begins < $1.begins }
   }
 
   private mutating func drawMistakes(_ draw: inout Draw) {
