@@ -18,6 +18,10 @@ public enum Aborted: Error, Hashable, Codable, CustomStringConvertible {
   case tooLarge
   /// The rows would exceed the network's ``Parameters/storageQuota``.
   case overQuota
+  /// The command, alarm or query was stopped at this cost, which exceeds ``Parameters/requestBudget``.
+  case overBudget(cost: Int, budget: Int)
+  /// Earlier requests have used up the block's budget. ``ClientEngine`` sends the command again by itself.
+  case deferred
   /// Events after the cursor are no longer kept. Those after `oldest` are.
   case eventsLost(oldest: EventCursor)
   /// The cursor is ahead of the network's events.
@@ -40,6 +44,9 @@ public enum Aborted: Error, Hashable, Codable, CustomStringConvertible {
       "a row of '\(table)' has other types; give each table its own name, and make new fields optional"
     case .tooLarge: "a reply, error, answer, event or alarm \(limit)"
     case .overQuota: "the network's storage quota is used up; delete rows, or raise it"
+    case .overBudget(let cost, let budget):
+      "it was stopped at a cost of \(cost), and may cost \(budget); touch fewer rows, or raise request-budget"
+    case .deferred: "its block had too little budget left; send it again"
     case .eventsLost(let oldest):
       "the events up to \(oldest) are no longer kept; read the state, and continue from a later cursor"
     case .unknownCursor: "the network has no such event; use a cursor of this network"

@@ -19,6 +19,8 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
   var isCommand = false
   /// In a shared request, the policy whose claims no solver has seen.
   var unchecked: (any ProofPolicy)?
+  /// The bytes that the request's reads of rows may still return.
+  var readableBytes = 0
 
   init(_ map: consuming StateMap, sender: PublicKey, now: Timestamp, block: SequenceNumber) {
     state = Snapshot(map)
@@ -43,6 +45,8 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
   }
 
   private mutating func put(_ key: [UInt8], _ value: [UInt8]?) {
+    let bytes = key.count + (value?.count ?? 0)
+    guard state.meter.charge(bytes: bytes, changing: Meter.rowCost + bytes) else { return }
     if quota == nil { quota = state.map.record(ReservedKey.quota()) ?? 0 }
     if let quota, quota > 0 {
       func size(_ value: [UInt8]?) -> UInt64 { value.map { UInt64(key.count + $0.count) } ?? 0 }
@@ -66,14 +70,20 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
 
   /// Appends an event to the feed that clients follow.
   public mutating func emit(_ event: App.Event) {
+    let bytes = keepsEvents ? encode(event) : []
+    guard state.meter.charge(bytes: bytes.count, changing: bytes.count) else { return }
     events.append(event)
-    if keepsEvents { encodedEvents.append(encode(event)) }
+    if keepsEvents { encodedEvents.append(bytes) }
   }
 
   /// Has ``ReplicatedApplication/wake(_:in:)`` called once, in the first later block at or after a time. An idle
   /// network makes a block for it.
   public mutating func wake(at time: Timestamp, with alarm: App.Alarm) {
-    alarms.append(PendingAlarm(time: time, sender: sender, value: encode(alarm)))
+    let bytes = encode(alarm)
+    guard state.meter.charge(bytes: bytes.count, changing: Meter.rowCost + bytes.count) else {
+      return
+    }
+    alarms.append(PendingAlarm(time: time, sender: sender, value: bytes))
   }
 
   /// The same transaction for another application with the same events, so that a revision can pass a command
@@ -106,6 +116,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
     quota = other.quota
     isCommand = other.isCommand
     unchecked = other.unchecked
+    readableBytes = other.readableBytes
     keepsEvents = other.keepsEvents
   }
 
@@ -125,6 +136,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
   /// Rolls the changes of `body` back if it throws, or was aborted.
   mutating func attempt<Value>(_ body: (inout Self) throws -> Value) throws -> Value {
     let counts = (events.count, encodedEvents.count, alarms.count, hasPrivateChanges)
+    state.meter.beginCall()
     state.map.beginTransaction()
     do {
       let value = try body(&self)

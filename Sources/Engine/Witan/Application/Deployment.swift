@@ -37,6 +37,8 @@ public struct Deployment: Sendable {
   public private(set) var output = BlockOutput()
   /// Lets a simulation pass through years of the application's time in seconds.
   package var timeScale: TimeScale?
+  /// Nil unless another thread watches the execution.
+  package var observer: Activity.Observer?
 
   /// Creates the first state of a network that begins with a revision, by default the latest one.
   ///
@@ -223,6 +225,9 @@ public struct Deployment: Sendable {
       limitStorage(to: parameters.storageQuota)
       if isMigrationDue(under: parameters) { migrate(to: parameters, in: block.header) }
     }
+    block.observer = observer
+    block.announceOwnWork()
+    defer { observer?(nil) }
     if let policy = current.blocks {
       policy.executeCharging(block, on: &state, proofs: current.proofs, into: &output)
     } else {
@@ -256,16 +261,21 @@ public struct Deployment: Sendable {
 
   // MARK: Reads
 
-  /// Answers a client's question from the present state. Nil if it is malformed.
-  public func answer(_ query: [UInt8], for reader: PublicKey) -> [UInt8]? {
+  /// Answers a client's question from the present state, within the budget of these parameters. Nil if it
+  /// is malformed.
+  public func answer(
+    _ query: [UInt8], for reader: PublicKey, under parameters: Parameters = Parameters()
+  ) -> [UInt8]? {
+    latestAnswer(to: query, for: reader, in: Snapshot(state, budget: Int(parameters.requestBudget)))
+  }
+
+  func latestAnswer(to query: [UInt8], for reader: PublicKey, in state: Snapshot) -> [UInt8]? {
     current.rules.latestAnswer(to: query, for: reader, in: state)
   }
 
   /// Answers from the state of a checkpoint, which may be older than the last migration.
-  package func attestedAnswer(to query: [UInt8], for reader: PublicKey, in state: StateMap)
-    -> [UInt8]?
-  {
-    find(state.revision)?.rules.attestedAnswer(to: query, for: reader, in: state)
+  func attestedAnswer(to query: [UInt8], for reader: PublicKey, in state: Snapshot) -> [UInt8]? {
+    find(state.map.revision)?.rules.attestedAnswer(to: query, for: reader, in: state)
   }
 
   /// Answers a certified read. The pages that it reads are the proof: a client runs this function on them.

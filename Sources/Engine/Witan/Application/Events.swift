@@ -126,7 +126,8 @@ extension StateMap {
   /// The events after a cursor that `isWanted` selects. Reads only as many as would fit into a reply.
   /// Without a cursor, returns an empty batch at the end.
   package func events<Event>(
-    after start: EventCursor?, where isWanted: (Event) -> Bool
+    after start: EventCursor?, where isWanted: (Event) -> Bool,
+    while hasBudget: () -> Bool = { true }
   ) throws -> EventBatch<Event> {
     let totals = try value(of: ReservedKey.totals()).map { try Totals(decoding: $0) } ?? Totals()
     var batch = EventBatch<Event>(cursor: start ?? totals.latest, latest: totals.latest)
@@ -136,7 +137,9 @@ extension StateMap {
     var size = 0
     while let row = try rows.next().map({ try EventRow(decoding: $0.value) }) {
       for bytes in row.events.suffix(Int(row.last.number - batch.cursor.number)) {
-        guard size == 0 || size + bytes.count <= Bounds.rowBytes else { return batch }
+        guard size == 0 || size + bytes.count <= Bounds.rowBytes && hasBudget() else {
+          return batch
+        }
         size += bytes.count + 64
         batch.cursor = EventCursor(number: batch.cursor.number + 1, block: row.last.block)
         let event = try? CBOR.decode(Event.self, from: bytes)

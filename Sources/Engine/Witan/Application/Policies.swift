@@ -57,6 +57,7 @@ public protocol AdmissionPolicy: ReplicatedApplication {
 /// until the end of the block.
 public protocol BlockPolicy: ReplicatedApplication {
   /// Runs before the alarms and requests of a block. A throw rolls back only this function's changes.
+  /// It has no budget.
   mutating func begin(_ block: BlockInput, in tx: inout Transaction) throws
 
   /// Runs before each request. The changes stay even if its commands fail. A throw refuses the request.
@@ -73,9 +74,17 @@ public struct BlockInput: Sendable {
   public var requests: [Request]
   /// The new members and parameters, in the first block after a ``NetworkChange`` or a ``Succession``.
   public var change: (members: [Member], parameters: Parameters)?
+  package var requestBudget: Int
+  package var blockBudget: Int
+  var observer: Activity.Observer?
 
-  public init(_ header: BlockHeader, requests: [Request] = []) {
+  /// The block has the budgets of these parameters.
+  public init(
+    _ header: BlockHeader, requests: [Request] = [], under parameters: Parameters = Parameters()
+  ) {
     self.header = header
     self.requests = requests
+    requestBudget = Int(parameters.requestBudget)
+    blockBudget = Int(parameters.blockBudget)
   }
 }

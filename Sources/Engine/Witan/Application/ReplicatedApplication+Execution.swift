@@ -2,6 +2,10 @@
 public struct BlockOutput: Sendable {
   /// The ``CallResult``s of each request.
   public internal(set) var replies: [[UInt8]] = []
+  /// The cost of each request, as ``Parameters/requestBudget`` counts it.
+  public internal(set) var costs: [Int] = []
+  /// The memory that the block's changes and results take until they are saved.
+  package internal(set) var changedBytes = 0
   /// The first error of an alarm, which no client learns.
   package internal(set) var alarmError: (any Error)?
   /// The reason why the revision that was due didn't take effect.
@@ -70,38 +74,64 @@ extension ReplicatedApplication {
     _ block: BlockInput, on state: inout StateMap, proofs: (any ProofPolicy)?,
     into output: inout BlockOutput
   ) {
-    var events = wake(before: block, on: &state, into: &output)
+    let woken = wake(before: block, on: &state, into: &output)
+    output.eventLists.append(woken)
+    Self.runRequests(of: block, on: &state, into: &output) { request, budget, tx in
+      tx.run(request, of: self, in: block, within: budget, proofs: proofs)
+    }
+  }
+
+  /// Gives each request a transaction and a budget. `run` returns its results.
+  fileprivate static func runRequests(
+    of block: BlockInput, on state: inout StateMap, into output: inout BlockOutput,
+    run: (Request, _ budget: Int, inout Transaction) -> [UInt8]
+  ) {
+    var budget = BlockBudget(of: block)
+    var events: [Event] = []
     for request in block.requests {
-      events += Self.lend(&state, for: request, in: block.header) { tx in
-        output.replies.append(tx.run(request, of: self, proofs: proofs))
+      events += lend(
+        &state, to: request.client, in: block.header.height, at: block.header.timestamp,
+        salt: request.digest
+      ) { tx in
+        let reply = run(request, budget.next(), &tx)
+        output.replies.append(reply)
+        budget.spend(tx.state.meter.cost)
+        output.costs.append(tx.state.meter.cost)
+        // The client's session has two rows, and stores the reply.
+        output.changedBytes += tx.state.meter.changedBytes + 4 * Meter.rowCost + reply.count
       }
     }
     output.eventLists.append(events)
   }
 
-  fileprivate static func lend(
-    _ state: inout StateMap, for request: Request, in header: BlockHeader,
-    _ body: (inout Transaction) -> Void
-  ) -> [Event] {
-    lend(
-      &state, to: request.client, in: header.height, at: header.timestamp, salt: request.digest,
-      body)
-  }
-
-  /// The number of alarms in a block is bounded, but grows with the commands that may set new ones.
+  /// The number of alarms in a block is bounded, but grows with the commands that may set new ones. Each has
+  /// the budget of a request, and once they have cost that much together, the others wait for the next block.
   fileprivate func wake(
     before block: BlockInput, on state: inout StateMap, into output: inout BlockOutput
   ) -> [Event] {
-    guard Alarm.self != Never.self else { return [] }
-    let limit = block.requests.reduce(1_024) { $0 + $1.operations.count }
-    let alarms = state.takeAlarms(at: block.header.timestamp, limit: limit)
-    return Self.lend(&state, in: block.header.height, at: block.header.timestamp) { tx in
-      for alarm in alarms {
+    let now = block.header.timestamp
+    guard Alarm.self != Never.self, var rows = state.alarms(dueAt: now) else { return [] }
+    var limit = block.requests.reduce(1_024) { $0 + $1.operations.count }
+    return Self.lend(&state, in: block.header.height, at: now) { tx in
+      let meter = tx.state.meter
+      meter.budget = block.requestBudget
+      defer { output.changedBytes += meter.changedBytes }
+      while let row = try? rows.next(),
+        let alarm = try? CBOR.decode(PendingAlarm.self, from: row.value)
+      {
+        guard alarm.time <= now, limit > 0, meter.cost <= block.requestBudget else {
+          return tx.state.map.totals.nextAlarm = alarm.time
+        }
+        limit -= 1
+        meter.count(rows: 1, bytes: row.value.count)
+        tx.state.map.put(row.key, nil)
         tx.sender = alarm.sender
+        block.announce(alarm.value, of: Alarm.self, from: alarm.sender)
         do { try tx.attempt { wake(try CBOR.decode(from: alarm.value), in: &$0) } } catch {
           output.alarmError = output.alarmError ?? error
         }
       }
+      tx.state.map.totals.nextAlarm = nil
     }
   }
 
@@ -119,93 +149,22 @@ extension BlockPolicy {
     var copy = self
     var events = Self.lend(&state, in: block.header.height, at: block.header.timestamp) { tx in
       try? tx.attempt { try copy.begin(block, in: &$0) }
+      output.changedBytes += tx.state.meter.changedBytes
     }
     events += copy.wake(before: block, on: &state, into: &output)
-    for request in block.requests {
-      events += Self.lend(&state, for: request, in: block.header) { tx in
-        do {
-          try tx.attempt { try copy.charge(request, in: &$0) }
-          output.replies.append(tx.run(request, of: copy, proofs: proofs))
-        } catch {
-          let calls = Self.isShared(request) ? request.operations.count - 1 : 1
-          let refusal = CallResult(error, of: Failure.self).encoded
-          let count = min(calls, Bounds.replyBytes / refusal.count)
-          output.replies.append(Array(repeatElement(refusal, count: count).joined()))
-        }
-      }
-    }
     output.eventLists.append(events)
-  }
-}
-
-extension ProofPolicy {
-  fileprivate func needsProof(_ command: some Any) -> Bool {
-    (try? (command as? Command).map(claims))?.isEmpty != true
-  }
-}
-
-private struct NeedsAnotherRequest: Error {}
-
-extension ApplicationTransaction {
-  /// Returns the request's results. Separate calls run in order until the reply is full, or one has claims.
-  /// The client sends the rest again.
-  fileprivate mutating func run(_ request: Request, of application: App, proofs: (any ProofPolicy)?)
-    -> [UInt8]
-  {
-    let operations = request.operations
-    isCommand = true
-    guard App.isShared(request) else {
-      return run(operations[...], of: application, room: Bounds.replyBytes)
-        ?? CallResult.aborted(.tooLarge).encoded
-    }
-    unchecked = proofs
-    var reply: [UInt8] = []
-    for index in 1..<operations.count {
-      let room = Bounds.replyBytes - reply.count
-      guard let result = run(operations[index...index], of: application, room: room) else { break }
-      reply += result
-    }
-    return reply
-  }
-
-  /// Runs operations as one transaction, and returns their results. Changes nothing, and returns nil,
-  /// if they need another request.
-  private mutating func run(_ operations: ArraySlice<[UInt8]>, of application: App, room: Int)
-    -> [UInt8]?
-  {
-    var results = ByteWriter()
-    var count = 0
-    do {
-      try attempt { tx in
-        for operation in operations {
-          let result = try tx.run(operation, of: application)
-          if let fault = tx.state.fault { throw fault }
-          if case .aborted(let error) = result { throw error }
-          results.write(result)
-          count += 1
-          guard results.count <= room else { throw NeedsAnotherRequest() }
-        }
+    Self.runRequests(of: block, on: &state, into: &output) { request, budget, tx in
+      do {
+        block.announceOwnWork()
+        tx.state.meter.budget = block.requestBudget
+        try tx.attempt { try copy.charge(request, in: &$0) }
+        return tx.run(request, of: copy, in: block, within: budget, proofs: proofs)
+      } catch {
+        let calls = Self.isShared(request) ? request.operations.count - 1 : 1
+        let refusal = CallResult(error, of: Failure.self).encoded
+        let count = min(calls, Bounds.replyBytes / refusal.count)
+        return Array(repeatElement(refusal, count: count).joined())
       }
-    } catch {
-      if results.count > room || unchecked != nil && error is NeedsAnotherRequest {
-        return nil
-      }
-      results.reset()
-      for _ in 0..<count { results.write(CallResult.rolledBack) }
-      results.write(CallResult(error, of: App.Failure.self))
     }
-    return results.count <= room ? results.bytes : nil
-  }
-
-  private mutating func run(_ operation: [UInt8], of application: App) throws -> CallResult {
-    guard operation.first == Request.separateCalls[0] else {
-      let command: App.Command = try CBOR.decodeStrictly(from: operation)
-      if let unchecked, unchecked.needsProof(command) {
-        throw NeedsAnotherRequest()
-      }
-      return CallResult(try application.apply(command, in: &self))
-    }
-    // Reads of more than a row would let a stranger keep all replicas busy for the price of a few bytes.
-    return application.read(row: Array(operation.dropFirst()), for: sender, in: state)
   }
 }

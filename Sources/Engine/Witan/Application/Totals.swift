@@ -75,23 +75,9 @@ extension StateMap {
     totals.nextAlarm = min(totals.nextAlarm ?? alarm.time, alarm.time)
   }
 
-  /// Removes and returns the earliest alarms that are due.
-  mutating func takeAlarms(at now: Timestamp, limit: Int) -> [PendingAlarm] {
-    var totals: Totals = totals
-    var due: [PendingAlarm] = []
-    guard let first = totals.nextAlarm.take(), first <= now else { return [] }
-    var cursor = entries(withPrefix: ReservedKey.alarm(), from: ReservedKey.alarm(first.rawValue))
-    while let row = try? cursor.next(),
-      let alarm = try? CBOR.decode(PendingAlarm.self, from: row.value)
-    {
-      guard alarm.time <= now, due.count < limit else {
-        totals.nextAlarm = alarm.time
-        break
-      }
-      due.append(alarm)
-      put(row.key, nil)
-    }
-    self.totals = totals
-    return due
+  /// The alarms by their times, if the first one is due.
+  func alarms(dueAt now: Timestamp) -> Cursor? {
+    guard let first = totals.nextAlarm, first <= now else { return nil }
+    return entries(withPrefix: ReservedKey.alarm(), from: ReservedKey.alarm(first.rawValue))
   }
 }

@@ -74,11 +74,13 @@ extension Engine {
     let requests = mempool.oldest(.max)
     offerParameters = replica.parameters
     earlyProofs = [:]
-    mempool = Mempool()
+    let earlier = exchange(&mempool, with: Mempool())
     withdraw(requests.map(\.digest))
     // A request beyond a lowered limit would fit into no block, and hold up all that follow it.
     for request in requests where request.footprint <= replica.parameters.requestByteLimit {
-      if (try? mempool.add(request, at: now.uptime)) == true { ask(.offer(request)) }
+      let sender = earlier.sender(of: request.digest)?.owner
+      let isKept = try? mempool.add(request, from: sender, at: now.uptime)
+      if isKept == true { ask(.offer(request)) }
     }
   }
 }

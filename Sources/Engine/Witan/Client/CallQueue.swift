@@ -65,6 +65,7 @@ struct CallQueue: Sendable {
 
   /// Ends the request, and returns its open calls with their results: none if it has no valid reply.
   /// Calls beyond the end of the reply weren't executed, and are sent again: alone, if it is the first.
+  /// So is a call that the block's budget has deferred.
   mutating func finish(reply: [UInt8]?, at now: Micros) -> [(
     tag: UInt64, results: ArraySlice<CallResult>
   )] {
@@ -77,8 +78,9 @@ struct CallQueue: Sendable {
     if sent.count > 1, !results.isEmpty || reply == [] {
       sent[0].isAlone = results.isEmpty
       ended = zip(sent, results.indices).map { ($0.tag, results[$1...$1]) }
-      if ended.count < sent.count { waiting = sent[ended.count...] + waiting }
     }
+    if ended.last?.results.last == .aborted(.deferred) { ended.removeLast() }
+    if ended.count < sent.count { waiting = sent[ended.count...] + waiting }
     limit = min(Bounds.operations - 1, 2 * (ended.count < sent.count ? ended.count + 4 : limit))
     return ended.filter { open.remove($0.tag) != nil }
   }

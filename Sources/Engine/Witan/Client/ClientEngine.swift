@@ -217,11 +217,9 @@ public struct ClientEngine: Sendable {
     case (.barrier, _, _): requests.add([ReadStrategy.barrier], tag: tag)
     case (.fast, .governance, _): ask(Governance.question, .fast(.sameAnswer), for: tag)
     case (.fast, _, let reading?): ask(reading.question, .fast(), for: tag)
-    case (.certified(let block), _, let reading?):
-      let since = max(block, certified)
-      ask(
-        reading.question, reading.hasProof ? .certified(since: since) : .attested(since: since),
-        for: tag)
+    case (.certified(let block), .row(let key), _):
+      ask(.rows(range: RowRange(start: key, end: key + [0]), limit: 1), since: block, for: tag)
+    case (.certified(let block), _, let reading?): ask(reading, since: block, for: tag)
     default: pause(tag, since: open.began)
     }
   }
@@ -230,6 +228,13 @@ public struct ClientEngine: Sendable {
   private mutating func pause(_ tag: UInt64, since began: Micros) {
     let span = max(.milliseconds(40), min((now.uptime - began) / 8, .milliseconds(250)))
     pauses.add(tag, at: now.uptime + span)
+  }
+
+  private mutating func ask(_ reading: Reading, since block: SequenceNumber, for tag: UInt64) {
+    let since = max(block, certified)
+    ask(
+      reading.question, reading.hasProof ? .certified(since: since) : .attested(since: since),
+      for: tag)
   }
 
   private mutating func ask(_ question: [UInt8], _ mode: ClientSession.Read, for tag: UInt64) {
@@ -318,10 +323,18 @@ public struct ClientEngine: Sendable {
         switch calls[tag]?.call.kind {
         // The engine answers these itself, with plain CBOR.
         case .governance, .approval: [.success(bytes ?? [])]
+        case .row where sessionTag > Self.rowsTag: part.map(\.firstRow)
         default: Array(part)
         }
       conclude(tag, result.map { CallOutcome(results, in: $0.block, receipt: receipt) })
     }
+  }
+}
+
+extension CallResult {
+  /// The answer for a range, as the answer for its first row.
+  fileprivate var firstRow: CallResult {
+    (try? get(or: Never.self) as RowList).map { .success($0.values.first ?? []) } ?? self
   }
 }
 

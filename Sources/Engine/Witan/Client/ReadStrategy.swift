@@ -4,6 +4,7 @@
 /// read             first attempt       if it fails     if that fails too, after a pause
 /// ---------------  ------------------  --------------  ---------------------------------
 /// the latest row   shared fast read    in a request    from the beginning
+/// ... if large     shared fast read    in a request    certified after the request, then fast
 /// anything latest  fast read           a barrier       certified after the barrier, then fast
 /// proved, events   certified read                      from the beginning
 /// governance       fast read                           from the beginning
@@ -11,7 +12,7 @@
 ///
 /// A fast read needs equal answers of a quorum, and fails while the replicas are at different blocks. One
 /// correct replica that is kept behind can prevent it, but can't prevent a request. Replicas read only single
-/// rows in requests. Other reads send a request as a *barrier*: its block follows every call that had ended
+/// small rows in requests. Other reads send a request as a *barrier*: its block follows every call that had ended
 /// before the read began, so any certified state from that block on is recent enough.
 struct ReadStrategy: Sendable {
   enum Attempt: Equatable, Sendable {
@@ -44,7 +45,8 @@ struct ReadStrategy: Sendable {
         if case .row = call.kind { .sharedFast } else {
           least.map { .certified(since: $0) } ?? .fast
         }
-    case .sharedFast: attempt = .inRequest
+    case .sharedFast: attempt = least.map { .certified(since: $0) } ?? .inRequest
+    case .certified where call.reading == nil: attempt = .pause
     // The first state has no certificate, so a proved read of it asks a quorum instead.
     case .certified: attempt = !isProved || least == 0 ? .fast : .pause
     case .fast: attempt = least == nil && call.reading != nil ? .barrier : .pause
@@ -55,7 +57,7 @@ struct ReadStrategy: Sendable {
   /// Whether the result of the present attempt ends the read. Otherwise the read pauses.
   mutating func accept(_ outcome: CallOutcome) -> Bool {
     switch exchange(&attempt, with: .pause) {
-    case .barrier:
+    case .inRequest where outcome.results == [.aborted(.tooLarge)], .barrier:
       least = outcome.block
       return false
     case .fast where isProved && outcome.block > 0: return false

@@ -3,11 +3,17 @@
 /// Waking two threads takes longer than a few signatures. And votes that are checked one after the other
 /// reach their quorum before the last ones are checked. So the replica's thread checks small frames itself,
 /// up to an allowance for each turn. A turn lasts until the host has no further action.
+///
+/// The other threads work in order of arrival, so they get only a few milliseconds of work in advance, and
+/// one sender can't occupy all of them. Everything else waits in the inbox, where senders take turns.
 struct CheckingQueue: Sendable {
   /// The number of votes in the allowance. Other frames count as several.
   private static let allowance = 64
-  /// Enough frames that no thread runs out of work during a turn.
-  private static let framesPerThread = 64
+  /// The size of a frame that needs no other thread, and of a vote, with their overhead in the inbox.
+  private static let smallFrame = 4_096 + InboxRoom.overhead
+  private static let voteFrame = 2 + SignedStatement.encodedSize + InboxRoom.overhead
+  /// Enough signatures that a thread doesn't run out of work during a turn.
+  static let signaturesPerThread = 64
 
   var threads = 1
   /// Created on first use: a node that checks frames itself needs none.
@@ -17,33 +23,48 @@ struct CheckingQueue: Sendable {
   /// The frames for other threads that this turn has gathered, and the number of them in each action.
   private var gathered: ArraySlice<Unchecked> = []
   private var share = 1
-  /// The number of frames that the node is checking.
+  /// The load of the frames that are gathered or being checked: in all, and by sender.
   private(set) var inProgress = 0
+  private var loads: [WorkAccount.Owner: Int] = [:]
   private var allowanceLeft = Self.allowance
 
-  mutating func add(_ frame: [UInt8], from source: Inbox<[UInt8]>.Source, to replica: inout Replica)
-  {
+  /// Returns false if the frame was dropped.
+  mutating func add(
+    _ frame: [UInt8], from source: Inbox<[UInt8]>.Source, on machine: UInt64?,
+    to replica: inout Replica
+  ) -> Bool {
     if !isUsed { inbox = Inbox(members: replica.members, parameters: replica.parameters) }
     isUsed = true
-    _ = inbox?.add(frame, bytes: frame.count, from: source)
+    return inbox?.add(frame, bytes: frame.count, from: source, on: machine) == nil
   }
 
-  mutating func next(for replica: inout Replica) -> HostAction? {
+  mutating func next(
+    for replica: inout Replica, charging accounts: inout WorkAccounts, at now: Micros
+  ) -> HostAction? {
     if epoch != replica.epoch { inbox?.beginEpoch(replica.members) }
     epoch = replica.epoch
-    while inProgress + gathered.count < Self.framesPerThread * threads,
-      let (frame, source) = inbox?.next()
-    {
+    while let (frame, source, owner) = take(&accounts, at: now) {
       let vote = SignedStatement(vote: frame)
-      if let vote, replica.isRedundant(vote) { continue }
-      let unchecked = Unchecked(frame: frame, source: source, verifier: replica.verifier)
-      if allowanceLeft > 0, vote != nil || inProgress == 0 && frame.count < 4_096 {
-        allowanceLeft -= vote != nil ? 1 : 8 + frame.count / 128
-        inProgress += 1
-        return .check(unchecked)
+      if let vote, replica.isRedundant(vote) {
+        // Otherwise a member whose votes always come last would seem to have stopped voting.
+        accounts[owner].lastVote = replica.timeOfDay
+        continue
       }
-      gathered.append(unchecked)
-      share = min(16, (gathered.count + threads - 1) / threads)
+      let isRequest = frame.count > 1 && frame[1] == Message.requestTag
+      if case .replica = source, vote == nil,
+        isRequest ? accounts.isResting(owner, at: now) : replica.isUnrequested(frame)
+      {
+        accounts.recordWaste(of: frame.count, from: owner)
+        continue
+      }
+      let unchecked = Unchecked(
+        frame: frame, source: source, owner: owner, verifier: replica.verifier)
+      if isRequest || source.isClient {
+        accounts.charge(unchecked.work, on: threads, to: owner, at: now)
+      } else {
+        accounts[owner].work = accounts[owner].work + unchecked.work
+      }
+      if let action = begin(unchecked, isVote: vote != nil) { return action }
     }
     guard !gathered.isEmpty else {
       allowanceLeft = Self.allowance
@@ -51,14 +72,72 @@ struct CheckingQueue: Sendable {
     }
     let part = Array(gathered.prefix(share))
     gathered = part.count == gathered.count ? [] : gathered.dropFirst(share)
-    inProgress += part.count
     return .checkInBackground(part)
   }
 
+  /// The next frame of a sender that doesn't rest, and for which some thread has room.
+  private mutating func take(_ accounts: inout WorkAccounts, at now: Micros)
+    -> Inbox<[UInt8]>.Taken?
+  {
+    guard inbox?.isEmpty == false else { return nil }
+    let hasAllowance = allowanceLeft > 0
+    let hasRoom = inProgress < Self.signaturesPerThread * (threads + 1)
+    let senderLimit = Self.signaturesPerThread * max(1, threads - 1)
+    return inbox?.next { [loads] owner, size in
+      if case .machine = owner {
+        if accounts.isResting(owner, at: now) { return false }
+      } else if hasAllowance, size == Self.voteFrame {
+        return true
+      }
+      let load = loads[owner] ?? 0
+      return hasRoom && load < senderLimit || hasAllowance && load == 0 && size < Self.smallFrame
+    }
+  }
+
+  /// Returns the action for a frame, or gathers it.
+  private mutating func begin(_ unchecked: Unchecked, isVote: Bool) -> HostAction? {
+    let size = unchecked.frame.count + InboxRoom.overhead
+    let isAlone = loads[unchecked.owner] == nil
+    inProgress += unchecked.load
+    loads[unchecked.owner, default: 0] += unchecked.load
+    if allowanceLeft > 0,
+      isVote || size <= Self.voteFrame && !unchecked.source.isClient
+        || isAlone && size < Self.smallFrame
+    {
+      allowanceLeft -= isVote ? 1 : 8 + unchecked.frame.count / 128
+      return .check(unchecked)
+    }
+    // The frames of one action are reported together, and none should wait for this one.
+    if unchecked.load == Self.signaturesPerThread { return .checkInBackground([unchecked]) }
+    gathered.append(unchecked)
+    share = min(16, (gathered.count + threads - 1) / threads)
+    return nil
+  }
+
   mutating func finish(_ checked: Checked) {
-    inProgress = max(0, inProgress - 1)
+    inProgress = max(0, inProgress - checked.load)
+    let left = loads[checked.owner, default: 0] - checked.load
+    loads[checked.owner] = left > 0 ? left : nil
     if case .refused(let rejection, _, _) = checked.result {
       inbox?.charge(rejection, to: checked.source)
     }
+  }
+}
+
+extension Inbox.Source {
+  fileprivate var isClient: Bool { if case .client = self { true } else { false } }
+}
+
+extension Unchecked {
+  /// The work of the check, as far as the size shows it. A replica's frame may be full of signatures, up to
+  /// those of a usual block, but a client's has one.
+  fileprivate var work: Micros {
+    let signatures = source.isClient ? 1 : min(256, max(1, frame.count / 128))
+    return WorkAccounts.signatureWork * UInt64(signatures) + Micros(UInt64(frame.count / 256))
+  }
+
+  /// The part of a thread that the check occupies, in signatures.
+  var load: Int {
+    min(CheckingQueue.signaturesPerThread, Int(work.rawValue / WorkAccounts.signatureWork.rawValue))
   }
 }

@@ -9,6 +9,8 @@ struct ClientConnections {
   /// The unanswered requests of each connection, oldest first.
   private var open: [UInt64: [Digest]] = [:]
   private var waiting: [Digest: Set<UInt64>] = [:]
+  /// The machines of the open connections, as far as the node has named them.
+  private var machines: [UInt64: UInt64] = [:]
 
   var awaitedReplies: Int { waiting.count }
 
@@ -16,6 +18,15 @@ struct ClientConnections {
   var openRequests: Int { open.values.reduce(0) { $0 + $1.count } }
 
   mutating func open(_ connection: UInt64) { if open[connection] == nil { open[connection] = [] } }
+
+  mutating func open(_ connection: UInt64, on machine: UInt64) {
+    open(connection)
+    machines[connection] = machine
+  }
+
+  func isOpen(_ connection: UInt64) -> Bool { open[connection] != nil }
+
+  func machine(of connection: UInt64) -> UInt64 { machines[connection] ?? connection }
 
   /// Does nothing if the connection has ended while its frame was checked.
   mutating func add(_ request: Digest, from connection: UInt64) {
@@ -35,6 +46,7 @@ struct ClientConnections {
   }
 
   mutating func remove(_ connection: UInt64) {
+    machines[connection] = nil
     for request in open.removeValue(forKey: connection) ?? [] { forget(request, of: connection) }
   }
 

@@ -1,14 +1,14 @@
-/// The pending queries: bounded, and fair between connections (F46).
+/// The pending queries: bounded, and fair between machines and their connections (F46).
 ///
-/// A query occupies a place until the application has answered it and the interval in which it
-/// arrived is over. So neither a flood of fast queries nor a slow application takes everything.
-/// Queries are counted by connection, not by key, since another connection may replay a client's
-/// old queries.
+/// The thread that answers gets only a few milliseconds of work in advance. Other queries wait here, where
+/// machines take turns by the work that their latest queries have caused. Queries aren't counted by key,
+/// since another connection may replay a client's old queries.
 struct Queries: Sendable {
-  /// The maximum number of queries in an interval, and of those that wait for the application.
+  /// The maximum number and size of the waiting queries.
   static let limit = 1_024
-  /// With `limit`, 16,384 queries a second: as many signatures as one core verifies.
-  static let span: Micros = 62_500
+  static let byteLimit = 16 << 20
+  /// The expected work in progress from which a machine waits. All wait at twice as much.
+  private static let workLimit = Micros.milliseconds(2)
 
   /// The state that an answer is based on.
   enum Basis: Sendable {
@@ -29,52 +29,89 @@ struct Queries: Sendable {
   private var open: [Name: (basis: Basis, root: Digest)] = [:]
   /// The roots of the states that the embedding process reads.
   var retained: [Digest] = []
-  private var shares = FairShares<UInt64>(countLimit: Self.limit)
-  private var spanEnd: Micros = 0
+  private var waiting = ClientQueue<Query>(countLimit: Self.limit, byteLimit: Self.byteLimit)
+  /// The work that is expected of the open queries, with microseconds as bytes.
+  private var inProgress = FairShares<UInt64>()
 
-  /// Adds a query. Returns nil if its connection has no places left.
-  mutating func open(
-    _ query: Query, from connection: UInt64, on basis: Basis, reading root: Digest = .zero,
-    at now: Micros
-  ) -> QueryTicket? {
-    if now >= spanEnd {
-      spanEnd = now + Self.span
-      shares = FairShares(countLimit: Self.limit)
-      // any order: each takes one place
-      for name in open.keys { shares.add(0, of: name.connection) }
-    }
-    guard shares.refusal(of: 0, for: connection) == nil else { return nil }
-    shares.add(0, of: connection)
-    open[Name(query: query.digest, connection: connection)] = (basis, root)
-    let isAttested = if case .attested = basis { true } else { false }
-    return QueryTicket(
-      client: query.client, query: query.digest, connection: connection, isAttested: isAttested)
+  var isWaiting: Bool { !waiting.isEmpty }
+
+  /// Queues a query. Returns false if it has no room.
+  mutating func add(
+    _ query: Query, from connection: UInt64, on machine: UInt64, expecting work: Micros
+  ) -> Bool {
+    let entry = ClientQueue.Entry(
+      item: query, size: query.content.count, connection: connection, machine: machine)
+    return waiting.add(entry, service: Int(clamping: work.rawValue)) == nil
   }
 
-  var count: Int { open.count }
+  /// The next query to answer, or nil if there is none or the thread has enough work.
+  mutating func next(by accounts: inout WorkAccounts, at now: Micros) -> ClientQueue<Query>.Entry? {
+    let limit = Int(Self.workLimit.rawValue)
+    // With a single query, the thread would be idle until the host has seen the answer.
+    guard inProgress.bytes < 2 * limit || inProgress.count < 2 else { return nil }
+    return waiting.next { [inProgress] machine, _ in
+      inProgress.bytes(of: machine) < limit && !accounts.isResting(.machine(machine), at: now)
+    }
+  }
+
+  mutating func open(
+    _ entry: ClientQueue<Query>.Entry, on basis: Basis, reading root: Digest = .zero,
+    expecting work: Micros
+  ) -> QueryTicket {
+    let query = entry.item
+    inProgress.add(Int(work.rawValue), of: entry.machine)
+    open[Name(query: query.digest, connection: entry.connection)] = (basis, root)
+    let isAttested = if case .attested = basis { true } else { false }
+    return QueryTicket(
+      client: query.client, query: query.digest, connection: entry.connection,
+      machine: entry.machine, expectedWork: work, isAttested: isAttested)
+  }
+
+  var count: Int { open.count + waiting.count }
 
   /// The saved states that are being read, and must not be collected.
   var roots: [Digest] { Set(retained + open.values.map(\.root)).subtracting([.zero]).sorted() }
 
   /// Removes a query and returns its basis, or nil if it isn't pending.
   mutating func close(_ ticket: QueryTicket) -> Basis? {
-    open.removeValue(forKey: Name(query: ticket.query, connection: ticket.connection))?.basis
+    let name = Name(query: ticket.query, connection: ticket.connection)
+    guard let basis = open.removeValue(forKey: name)?.basis else { return nil }
+    inProgress.remove(Int(ticket.expectedWork.rawValue), of: ticket.machine)
+    return basis
   }
 
   /// A connection gets one answer for all copies of a query, and pays only for that.
-  func isWaiting(_ query: Query, from connection: UInt64) -> Bool {
+  func isOpen(_ query: Query, from connection: UInt64) -> Bool {
     open[Name(query: query.digest, connection: connection)] != nil
   }
 }
 
 /// Client queries. They are answered from the executed state, or with a proof from a certified one.
 extension Engine {
+  mutating func receive(_ query: Query, from connection: UInt64) {
+    guard connections.isOpen(connection) else { return }
+    let machine = connections.machine(of: connection)
+    let work = accounts[.machine(machine)].queryWork
+    guard !queries.add(query, from: connection, on: machine, expecting: work) else { return }
+    accounts.recordWaste(of: query.content.count, from: .machine(machine))
+    refuse(query, .busy, on: connection)
+  }
+
+  /// Begins the queries whose turn has come. Those of closed connections are dropped.
+  mutating func beginQueries() {
+    while let entry = queries.next(by: &accounts, at: now.uptime) {
+      if connections.isOpen(entry.connection) { begin(entry) }
+    }
+  }
+
   /// Forwards a query to the application. A fast read uses the executed state, never proposals (F48). A
   /// certified or attested read uses the latest certified state.
-  mutating func receive(_ query: Query, from connection: UInt64) {
+  private mutating func begin(_ entry: ClientQueue<Query>.Entry) {
+    let query = entry.item
+    let connection = entry.connection
     guard replica.isServing else { return refuse(query, .notServing, on: connection) }
     guard sessions.permits(query.client) else { return refuse(query, .forbidden, on: connection) }
-    guard !queries.isWaiting(query, from: connection) else { return report(.duplicate) }
+    guard !queries.isOpen(query, from: connection) else { return report(.duplicate) }
     var basis = Queries.Basis.executed
     var summary: CheckpointSummary?
     switch query.mode {
@@ -94,11 +131,8 @@ extension Engine {
       return refuse(query, .stale, on: connection)
     }
     let root = (summary ?? saved)?.applicationRoot ?? .zero
-    guard
-      var ticket = queries.open(query, from: connection, on: basis, reading: root, at: now.uptime)
-    else {
-      return refuse(query, .busy, on: connection)
-    }
+    let work = accounts[.machine(entry.machine)].queryWork
+    var ticket = queries.open(entry, on: basis, reading: root, expecting: work)
     ticket.epoch = replica.epoch
     if query.mode == .fast, isTraced { outputs.append(.fastRead(replica.epoch)) }
     guard query.mode != .fast || query.content != Governance.question else {
@@ -145,6 +179,7 @@ extension Engine {
   /// without a proof is refused.
   mutating func answer(_ ticket: QueryTicket, _ result: QueryResult) {
     guard let basis = queries.close(ticket) else { return report(.unexpectedAnswer) }
+    accounts.charge(query: result.cost, to: .machine(ticket.machine), at: now.uptime)
     var outcome = result.outcome
     if !replica.execution.isTrusted {
       // The state was found to be damaged after the question was asked.

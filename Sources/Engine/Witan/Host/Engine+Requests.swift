@@ -1,12 +1,16 @@
 /// Client requests: admission, proposals and replies.
 extension Engine {
-  mutating func receive(_ request: Request, from connection: UInt64?) {
+  mutating func receive(
+    _ request: Request, from connection: UInt64?, paidBy sender: WorkAccount.Owner?
+  ) {
     if let connection { connections.add(request.digest, from: connection) }
-    receive(request, isForwarded: false)
+    receive(request, isForwarded: false, paidBy: sender)
   }
 
   /// Accepts a request from its client, or forwarded by another replica.
-  mutating func receive(_ request: Request, isForwarded: Bool) {
+  mutating func receive(
+    _ request: Request, isForwarded: Bool, paidBy sender: WorkAccount.Owner? = nil
+  ) {
     // A successor network executes the blocks after a split again, and may get other results.
     guard replica.isServing, !replica.checkpoints.isHopeless else {
       return refuse(request, .notServing, isForwarded)
@@ -24,10 +28,14 @@ extension Engine {
     // A backup has admitted it, and would replace a leader that has no room for it.
     while isForwarded, let pending = mempool.makeRoom(for: request) { shed(pending) }
     do throws(Refusal) {
-      guard try mempool.add(request, at: now.uptime) else { return report(.duplicate) }
-
+      guard try mempool.add(request, from: sender, at: now.uptime) else {
+        return report(.duplicate)
+      }
       ask(.offer(request))
-    } catch { refuse(request, error, isForwarded) }
+    } catch {
+      if let sender { accounts.recordWaste(of: request.footprint, from: sender) }
+      refuse(request, error, isForwarded)
+    }
   }
 
   /// Refuses requests if too many wait for a solver. Call it when the application has seen all offers, so
@@ -123,6 +131,21 @@ extension Engine {
   }
 
   // MARK: Replies
+
+  /// Divides the time that a block took among the senders of its requests, by their costs. Unlike the
+  /// costs, the time includes pure computation.
+  mutating func charge(for requests: [Request], costs: [Int], time: Micros) {
+    let base = 4 * Meter.rowCost
+    let total = UInt64(costs.reduce(0) { $0 + $1 + base })
+    for (request, cost) in zip(requests, costs) {
+      guard let (owner, wasForwarded) = mempool.sender(of: request.digest) else { continue }
+      // In a simulation no time has passed.
+      let work = max(time * UInt64(cost + base) / total, Micros(UInt64(cost / 256)))
+      // A client that gives each member other requests would otherwise get the share of a client from each.
+      let factor = wasForwarded ? UInt64(replica.members.count) : 1
+      accounts.charge(work * factor, to: owner, at: now.uptime)
+    }
+  }
 
   /// Removes the requests of an executed block, and the oldest others that can't run any more.
   /// Returns those that are still in the application's queue.

@@ -103,7 +103,7 @@ extension Engine {
         header: header, maps: [application, sessions.state], members: members,
         endsEpoch: members.digest != present, plannedEnd: sessions.governance.plannedEnd,
         trace: exchange(&trace, with: [])))
-    feed(.executed(header.height))
+    feed(.executed(header.height, isCheckpoint: true))
   }
 
   private mutating func recordSaved(_ roots: [Digest]) {

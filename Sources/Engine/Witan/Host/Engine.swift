@@ -51,8 +51,8 @@ package struct Engine: Sendable {
   /// The time at which the present append to the journal began.
   private var writeBegan: Micros?
   /// The same for any write to the journal or the archive.
-  private var diskBusySince: Micros?
-  private var isDiskFull = false
+  private(set) var diskBusySince: Micros?
+  private(set) var isDiskFull = false
   /// The time for which stake can be slashed: an audit may need the records that the journal drops.
   var auditPeriod = Journal.auditPeriod
 
@@ -102,6 +102,7 @@ package struct Engine: Sendable {
   var postponed: [Question] = []
 
   var checks = CheckingQueue()
+  var accounts = WorkAccounts()
 
   init(
     _ replica: Replica, _ sessions: SessionTable, recovering records: [Journal.Record],
@@ -143,6 +144,11 @@ package struct Engine: Sendable {
   mutating func next() -> Step? {
     if job == .none, fetching != nil || !unsaved.isEmpty { beginJob() }
     if let step = gate.next() { return step }
+    accounts.alarm = nil
+    if queries.isWaiting {
+      beginQueries()
+      if let step = gate.next() { return step }
+    }
     if mempool.isCrowded || !refusals.bodies.isEmpty {
       shedOffers()
       sendRefusals()
@@ -158,8 +164,11 @@ package struct Engine: Sendable {
       if case .rewrite = write { replica.pacemaker.rewrite = (now.uptime, nil) }
       return .act(write)
     }
-    if checks.isUsed, let check = checks.next(for: &replica) { return .act(check) }
+    if checks.isUsed, let check = checks.next(for: &replica, charging: &accounts, at: now.uptime) {
+      return .act(check)
+    }
     alarm = replica.timers.first?.due
+    if let rested = accounts.alarm { alarm = min(alarm ?? rested, rested) }
     return nil
   }
 
@@ -232,13 +241,18 @@ package struct Engine: Sendable {
   // MARK: Events
 
   mutating func handle(_ event: consuming HostEvent, at moment: Moment) {
+    let elapsed = moment.uptime - now.uptime
     now = Moment(max(now.uptime, moment.uptime), timeOfDay: moment.timeOfDay)
     switch consume event {
     case .message(let message): receive(message)
     case .request(let request, let connection):
       if let connection { connections.open(connection) }
-      receive(request.value, from: connection)
-    case .query(let query, let connection): receive(query.value, from: connection)
+      let sender = connection.map { WorkAccount.Owner.machine(connections.machine(of: $0)) }
+      receive(request.value, from: connection, paidBy: sender)
+    case .query(let query, let connection):
+      connections.open(connection)
+      receive(query.value, from: connection)
+    case .clientJoined(let connection, let machine): connections.open(connection, on: machine)
     case .clientLeft(let connection): connections.remove(connection)
     case .diskFull: isDiskFull = true
     case .solved: break
@@ -255,7 +269,7 @@ package struct Engine: Sendable {
     case .read(let request):
       reads -= 1
       feed(.served(request.ticket, request.pages))
-    case .response(let response): respond(response)
+    case .response(let response): respond(response, after: elapsed)
     case .frame(let frame, let source): receive(frame, from: source)
     case .checked(let checked): receive(checked)
     }
@@ -272,9 +286,9 @@ package struct Engine: Sendable {
   }
 
   @inline(__always)
-  private mutating func receive(_ message: Verified<Message>) {
+  mutating func receive(_ message: Verified<Message>, from sender: WorkAccount.Owner? = nil) {
     if case .request(let request) = message.value {
-      receive(request, isForwarded: true)
+      receive(request, isForwarded: true, paidBy: sender)
     } else if case .proved(let signed) = message.value {
       receive(proved: signed)
     } else if !gate.isFull, !isStoreBehind {
@@ -302,40 +316,10 @@ package struct Engine: Sendable {
     feed(.timer(timer))
   }
 
-  // MARK: Checking
-
-  package mutating func isRedundant(_ vote: SignedStatement) -> Bool { replica.isRedundant(vote) }
-
-  /// Whether the frames of replicas are dropped: the records that they cause would fill the memory. The
-  /// replica catches up later.
-  package var isStalled: Bool { isDiskHanging || isDiskFull && diskBusySince != nil }
-
-  var isDiskHanging: Bool { diskBusySince.map { now.uptime - $0 > .seconds(5) } ?? false }
-
-  private mutating func receive(_ frame: [UInt8], from source: Inbox<[UInt8]>.Source) {
-    switch source {
-    case .client(let connection): connections.open(connection)
-    case .replica: if isStalled { return }
-    }
-    checks.add(frame, from: source, to: &replica)
-  }
-
-  private mutating func receive(_ checked: Checked) {
-    checks.finish(checked)
-    switch (checked.result, checked.source) {
-    case (.message(let message), _): receive(message)
-    case (.request(let request), .client(let connection)): receive(request.value, from: connection)
-    case (.query(let query), .client(let connection)): receive(query.value, from: connection)
-    case (.refused(let rejection, let kind, let signer), _):
-      if hasReports { add(.act(.report(.rejected(rejection, kind: kind, from: signer)))) }
-    // A replica's frames are checked as messages.
-    case (.request, .replica), (.query, .replica): break
-    }
-  }
-
   // MARK: The application's responses
 
-  mutating func respond(_ response: Response) {
+  /// `time` has passed since the previous event, which is how long an execution took.
+  mutating func respond(_ response: Response, after time: Micros = 0) {
     switch response {
     case .admitted(let digest):
       mempool.admit(digest, at: now.uptime)
@@ -353,7 +337,7 @@ package struct Engine: Sendable {
       recordDemand()
       feed(.proposal(requests))
     case .validated: feed(.response(response))
-    case .executed(let result): finish(result)
+    case .executed(let result): finish(result, after: time)
     case .answered(let ticket, let result): answer(ticket, result)
     case .damaged(let question): recordDamage(in: question)
     }
@@ -361,7 +345,7 @@ package struct Engine: Sendable {
   }
 
   /// A block was executed: replies to its clients, and takes a checkpoint if one is due.
-  private mutating func finish(_ result: ExecutionResult) {
+  private mutating func finish(_ result: ExecutionResult, after time: Micros) {
     guard let plan = executing, case let execution = plan.execution,
       execution.sequence == result.sequence,
       execution.requests.count == result.results.count
@@ -375,12 +359,13 @@ package struct Engine: Sendable {
     executedBefore = max(executedBefore, execution.sequence)
     lastApplied = execution.sequence
     if isTraced { outputs.append(.executed(execution.header)) }
+    charge(for: execution.requests, costs: result.costs, time: time)
     reply(replies, at: execution.sequence)
     withdraw(remove(execution.block))
     if execution.isCheckpoint {
       add(.freeze(execution))
     } else {
-      feed(.executed(execution.sequence))
+      feed(.executed(execution.sequence, isCheckpoint: false))
     }
   }
 }

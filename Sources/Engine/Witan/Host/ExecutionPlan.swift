@@ -10,6 +10,7 @@ public struct Execution: Sendable {
   public let mayEndEpoch: Bool
   /// Nil unless a ``NetworkChange`` or ``Succession`` has taken effect before this block.
   package var terms: Terms?
+  var budgets = (request: Parameters().requestBudget, block: Parameters().blockBudget)
 
   /// A class, so that executions stay small.
   package final class Terms: Sendable {
@@ -27,6 +28,8 @@ public struct Execution: Sendable {
   /// The block as the application sees it.
   public var input: BlockInput {
     var input = BlockInput(header, requests: requests)
+    input.requestBudget = Int(budgets.request)
+    input.blockBudget = Int(budgets.block)
     input.change = terms.map { ($0.members, $0.parameters) }
     return input
   }
@@ -68,15 +71,19 @@ struct ExecutionPlan: Sendable {
     if running.contains(where: \.isDirective) { running.removeAll(where: \.isDirective) }
     let (parameters, isNew) = (sessions.governance.parameters, sessions.governance.hasChanged)
     execution = Execution(
-      block: block, requests: running, isCheckpoint: parameters.isCheckpoint(block),
+      block: block, requests: running,
+      isCheckpoint: parameters.isCheckpoint(block)
+        || sessions.changedBytes >= parameters.checkpointBytes,
       mayEndEpoch: parameters.epochLength > 0
         && sequence.rawValue.isMultiple(of: parameters.epochLength),
-      terms: isNew ? Execution.Terms(sessions.governance) : nil)
+      terms: isNew ? Execution.Terms(sessions.governance) : nil,
+      budgets: (parameters.requestBudget, parameters.blockBudget))
   }
 
   /// Records the application's results in the sessions, executes directives, and returns the replies.
   func finish(with result: ExecutionResult, _ sessions: inout SessionTable) -> [ReplyBody] {
     let sequence = execution.sequence
+    sessions.changedBytes = execution.isCheckpoint ? 0 : sessions.changedBytes + result.changedBytes
     if execution.terms != nil {
       sessions.governance.hasChanged = false
       if result.failure != nil {

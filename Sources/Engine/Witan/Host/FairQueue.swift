@@ -84,10 +84,13 @@ struct FairQueue<Item: Sendable>: Sendable {
     return node.item
   }
 
-  /// Removes and returns the next item, unless it is larger than `limit`.
+  /// Removes and returns the next item, unless it is larger than `limit`. Lanes whose first item isn't
+  /// ready lose their turn.
   mutating func next(
-    atMost limit: Int = .max
+    atMost limit: Int = .max, where isReady: (Item, _ size: Int) -> Bool = { _, _ in true }
   ) -> (item: Item, size: Int, lane: Int, handle: Handle)? {
+    // The first of the successive lanes that weren't ready.
+    var skipped = Self.none
     while last != Self.none {
       let current = lanes[Int(last)].follower
       let lane = Int(current)
@@ -97,6 +100,13 @@ struct FairQueue<Item: Sendable>: Sendable {
         continue
       }
       let size = nodes[Int(handle)].size
+      guard nodes[Int(handle)].item.map({ isReady($0, size) }) == true else {
+        if skipped == current { return nil }
+        if skipped == Self.none { skipped = current }
+        last = current
+        continue
+      }
+      skipped = Self.none
       guard size <= limit else { return nil }
       let cost = max(size, least)
       // A single lane neither waits for its turn nor pays for it.

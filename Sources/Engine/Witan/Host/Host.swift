@@ -132,6 +132,9 @@ public struct Host: Sendable {
   /// The least expiry with which a request of a client without a session can run.
   package var sessionFloor: SequenceNumber { engine.sessions.floor }
 
+  /// The bytes and the work that each member and each recent machine of clients has caused.
+  public var accounts: [WorkAccount.Owner: WorkAccount] { engine.accounts.all }
+
   public var waitingRequests: Int { engine.mempool.count }
   public func waitingRequests(of client: PublicKey) -> Int { engine.mempool.count(of: client) }
   package func oldestWaitingRequests(_ count: Int) -> [Request] { engine.mempool.oldest(count) }
@@ -257,7 +260,8 @@ public struct Host: Sendable {
   private mutating func ask(_ question: Question) -> HostAction? {
     guard delegated.isDisjoint(with: question.topics) else { return .ask(question) }
     if case .query = question {
-      return QueryJob(question, to: hosted.latest, after: hosted.executed).map { .query($0) }
+      hosted.parameters = engine.replica.parameters
+      return hosted.job(for: question).map { .query($0) }
     }
     if let response = respond(to: question) { engine.respond(response) }
     return nil

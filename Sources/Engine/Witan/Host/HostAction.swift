@@ -38,6 +38,9 @@ public enum HostAction: Sendable {
 public enum HostEvent: Sendable {
   /// A frame arrived from this replica or client, as authenticated by its connection.
   case frame([UInt8], from: Inbox<[UInt8]>.Source)
+  /// A client has connected from the machine with this number, such as its IPv4 address. Without this event,
+  /// each connection counts as a machine, and gets a share of its own.
+  case clientJoined(UInt64, machine: UInt64)
   /// A client's connection has ended.
   case clientLeft(UInt64)
   /// The result of a check.
@@ -89,16 +92,17 @@ public struct PageRequest: Sendable {
 public struct Unchecked: Sendable {
   let frame: [UInt8]
   let source: Inbox<[UInt8]>.Source
+  let owner: WorkAccount.Owner
   let verifier: Verifier
 
   /// Checks all signatures and certificates in the frame. Can run on any thread.
   public func checked() -> Checked {
     var signed: SignedStatement?
-    do throws(Rejection) { return Checked(source: source, result: try result(&signed)) } catch {
-      return Checked(
-        source: source,
-        result: .refused(error, kind: signed?.statement.kind, signer: signed?.signer))
+    let outcome: Checked.Result
+    do throws(Rejection) { outcome = try result(&signed) } catch {
+      outcome = .refused(error, kind: signed?.statement.kind, signer: signed?.signer)
     }
+    return Checked(source: source, owner: owner, bytes: frame.count, load: load, result: outcome)
   }
 
   private func result(_ signed: inout SignedStatement?) throws(Rejection) -> Checked.Result {
@@ -126,11 +130,13 @@ public struct Checked: Sendable {
   }
 
   let source: Inbox<[UInt8]>.Source
+  let owner: WorkAccount.Owner
+  let bytes: Int
+  let load: Int
   let result: Result
 
   /// The message of a replica, if the frame has a valid one.
   package var message: Message? {
     if case .message(let message) = result { message.value } else { nil }
   }
-
 }

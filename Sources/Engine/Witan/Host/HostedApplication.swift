@@ -51,9 +51,14 @@ package struct HostedApplication: Sendable {
       // The state may have been replaced after the question was asked.
       guard execution.sequence == executed.next else { return nil }
       return .executed(execute(execution))
-    case .query: return QueryJob(question, to: latest, after: executed)?.response
+    case .query: return job(for: question)?.response
     }
     return nil
+  }
+
+  /// Nil unless the question is a query.
+  func job(for question: Question) -> QueryJob? {
+    QueryJob(question, to: latest, after: executed, budget: Int(parameters.requestBudget))
   }
 
   private mutating func offer(_ request: Request) -> Response? {
@@ -93,6 +98,8 @@ package struct HostedApplication: Sendable {
     executed = execution.sequence
     deadline = latest.deadline
     var result = ExecutionResult(sequence: execution.sequence, results: output.replies)
+    result.costs = output.costs
+    result.changedBytes = output.changedBytes
     result.checksum = output.replies.reduce(0) { StateMap.mix($1, into: $0) }
     result.checksum &+= latest.state.checksum &- before
     result.failure = output.migrationError.map { "\($0)" }

@@ -9,8 +9,8 @@
 /// sizes.) The sender of a frame is the authenticated peer of its *connection*: the frame's own
 /// claims aren't checked yet.
 ///
-/// Each member has its own lane, all other replicas share one, and each client with waiting frames
-/// has one.
+/// Each member has its own lane, all other replicas share one, and each machine of clients
+/// with waiting frames has one.
 /// - A lane is limited in frames and bytes (`InboxRoom`), so that a flood displaces only its own
 ///   frames.
 /// - Lanes take turns by bytes, which is roughly the cost of verification: one signature per
@@ -21,9 +21,8 @@
 ///   replicas that were served there last give way to those that were served there longer ago. So
 ///   each replica that keeps trying gets a place before any other is served twice, and a new-view
 ///   arrives whatever others send.
-/// - All clients share one room, and a client may use at most as much as is free: a single one gets
-///   half, and k greedy ones leave 1/(k+1) of it to newcomers. Keys are free, but connections
-///   aren't: the node limits the connections of each address.
+/// - All clients share one room. A connection may use at most as much as is free, and a machine three
+///   times as much, so that newcomers always find some.
 public struct Inbox<Frame: Sendable>: Sendable {
   /// The sender of a frame, as authenticated by its connection.
   public enum Source: Hashable, Sendable {
@@ -72,9 +71,11 @@ public struct Inbox<Frame: Sendable>: Sendable {
     }
   }
 
+  typealias Taken = (frame: Frame, source: Source, owner: WorkAccount.Owner)
+
   private struct Entry: Sendable {
     let frame: Frame
-    let source: Source
+    let sender: ReplicaID
     let isInOverflow: Bool
   }
 
@@ -82,7 +83,7 @@ public struct Inbox<Frame: Sendable>: Sendable {
   private struct Lane: Sendable {
     var frames = 0
     var bytes = 0
-    /// The time, on `overflowClock`, at which a frame of this lane was last taken from the reason
+    /// The time, on `overflowClock`, at which a frame of this lane was last taken from the overflow
     /// area.
     var servedInOverflow: UInt64 = 0
     var tally = Tally()
@@ -109,8 +110,7 @@ public struct Inbox<Frame: Sendable>: Sendable {
   private var overflow: [OverflowEntry] = []
   private var overflowBytes = 0
   private var overflowClock: UInt64 = 0
-  private var clients: FairQueue<Entry>
-  private var shares: FairShares<UInt64>
+  private var clients: ClientQueue<Frame>
   private var clientTally = Tally()
   /// The bytes that clients were served beyond what replicas were, since both have been waiting.
   private var lead = 0
@@ -123,8 +123,7 @@ public struct Inbox<Frame: Sendable>: Sendable {
     room = InboxRoom(members: members.count, parameters: parameters)
     peers = FairQueue(lanes: members.count + 1, quantum: Self.quantum)
     lanes = Array(repeating: Lane(), count: members.count + 1)
-    clients = FairQueue(quantum: Self.quantum)
-    shares = FairShares(countLimit: room.clientFrames, byteLimit: room.clientBytes)
+    clients = ClientQueue(countLimit: room.clientFrames, byteLimit: room.clientBytes)
   }
 
   public var count: Int { peers.count + clients.count }
@@ -139,9 +138,12 @@ public struct Inbox<Frame: Sendable>: Sendable {
     }
   }
 
-  /// Adds a frame of `length` bytes. Returns the reason if it was dropped.
+  /// Adds a frame of `length` bytes. Returns the reason if it was dropped. By default a client's connection
+  /// is the only one of its machine.
   @specialized(where Frame == [UInt8])
-  public mutating func add(_ frame: Frame, bytes length: Int, from source: Source) -> DropReason? {
+  public mutating func add(
+    _ frame: Frame, bytes length: Int, from source: Source, on machine: UInt64? = nil
+  ) -> DropReason? {
     let reason: DropReason?
     switch source {
     case .replica(let id):
@@ -149,25 +151,44 @@ public struct Inbox<Frame: Sendable>: Sendable {
       reason = keep(frame, length: length, of: id, at: lane)
       if let reason { lanes[lane].tally[reason] += 1 } else { lanes[lane].tally.kept += 1 }
     case .client(let number):
-      reason = keep(frame, length: length, ofClient: number)
+      reason = keep(frame, length: length, ofClient: number, on: machine ?? number)
       if let reason { clientTally[reason] += 1 } else { clientTally.kept += 1 }
     }
     return reason
   }
 
   /// Removes and returns the next frame, or nil if the inbox is empty.
-  @specialized(where Frame == [UInt8])
   public mutating func next() -> (frame: Frame, source: Source)? {
+    next { _, _ in true }.map { ($0.frame, $0.source) }
+  }
+
+  /// The same among the senders that are ready for a frame of about this size.
+  @specialized(where Frame == [UInt8])
+  mutating func next(where isReady: (WorkAccount.Owner, _ size: Int) -> Bool) -> Taken? {
     let bothWait = !peers.isEmpty && !clients.isEmpty
-    if peers.isEmpty || (bothWait && lead <= 0) {
-      guard let (entry, size, _, _) = clients.next() else { return nil }
-      lead = bothWait ? lead + size : 0
-      if case .client(let number) = entry.source { shares.remove(size, of: number) }
-      bytes -= size
-      return (entry.frame, entry.source)
-    }
-    guard let (entry, size, lane, handle) = peers.next() else { return nil }
-    lead = bothWait ? lead - size : 0
+    let before = bytes
+    let prefersClients = lead <= 0
+    guard
+      let taken = prefersClients
+        ? nextOfClients(where: isReady) ?? nextOfReplicas(where: isReady)
+        : nextOfReplicas(where: isReady) ?? nextOfClients(where: isReady)
+    else { return nil }
+    let isClient = if case .client = taken.source { true } else { false }
+    // Senders that weren't ready have no claim to the service that they missed.
+    let step = isClient ? before - bytes : bytes - before
+    lead = bothWait && isClient == prefersClients ? lead + step : 0
+    return taken
+  }
+
+  private mutating func nextOfClients(where isReady: (WorkAccount.Owner, Int) -> Bool) -> Taken? {
+    guard let entry = clients.next(where: { isReady(.machine($0), $1) }) else { return nil }
+    bytes -= entry.size
+    return (entry.item, .client(entry.connection), .machine(entry.machine))
+  }
+
+  private mutating func nextOfReplicas(where isReady: (WorkAccount.Owner, Int) -> Bool) -> Taken? {
+    guard let (entry, size, lane, handle) = peers.next(where: { isReady(.replica($0.sender), $1) })
+    else { return nil }
     bytes -= size
     if entry.isInOverflow {
       overflowClock += 1
@@ -181,7 +202,7 @@ public struct Inbox<Frame: Sendable>: Sendable {
       lanes[lane].frames -= 1
       lanes[lane].bytes -= size
     }
-    return (entry.frame, entry.source)
+    return (entry.frame, .replica(entry.sender), .replica(entry.sender))
   }
 
   /// Records that a frame was refused after verification. If no correct replica sends such a frame,
@@ -208,10 +229,9 @@ public struct Inbox<Frame: Sendable>: Sendable {
     let old = self
     self = Inbox(members: members, parameters: members.parameters ?? parameters)
     clients = old.clients
-    shares = old.shares
     clientTally = old.clientTally
     lead = old.lead
-    bytes = old.shares.bytes
+    bytes = old.clients.bytes
     for (index, member) in old.members.members.enumerated() {
       if let seat = members.seat(of: member.id) {
         lanes[seat.index].tally = old.lanes[index].tally
@@ -220,7 +240,7 @@ public struct Inbox<Frame: Sendable>: Sendable {
     lanes[members.count].tally = old.lanes[old.members.count].tally
     var waiting = old.peers
     while let (entry, size, _, _) = waiting.next() {
-      guard case .replica(let id) = entry.source else { continue }
+      let id = entry.sender
       let lane = lane(of: id)
       let reason = keep(entry.frame, length: size - InboxRoom.overhead, of: id, at: lane)
       if let reason { lanes[lane].tally[reason] += 1 }
@@ -243,7 +263,7 @@ public struct Inbox<Frame: Sendable>: Sendable {
       guard size > InboxRoom.overflowMinimum else { return isCounted ? .tooMuch : .tooMany }
       guard makeRoom(for: size, at: lane) else { return .crowded }
     }
-    let entry = Entry(frame: frame, source: .replica(id), isInOverflow: isInOverflow)
+    let entry = Entry(frame: frame, sender: id, isInOverflow: isInOverflow)
     let handle = peers.append(entry, size: size, to: lane)
     bytes += size
     if isInOverflow {
@@ -286,18 +306,17 @@ public struct Inbox<Frame: Sendable>: Sendable {
   // MARK: Clients
 
   private mutating func keep(
-    _ frame: Frame, length: Int, ofClient number: UInt64
+    _ frame: Frame, length: Int, ofClient number: UInt64, on machine: UInt64
   ) -> DropReason? {
     guard (0...room.clientFrameBytes).contains(length) else { return .tooLong }
     let size = length + InboxRoom.overhead
-    switch shares.refusal(of: size, for: number) {
+    let entry = ClientQueue.Entry(item: frame, size: size, connection: number, machine: machine)
+    switch clients.add(entry, service: size) {
     case .full: return .crowded
     case .tooMany: return .tooMany
     case .tooMuch: return .tooMuch
     case nil: break
     }
-    let entry = Entry(frame: frame, source: .client(number), isInOverflow: false)
-    _ = clients.append(entry, size: size, to: shares.add(size, of: number))
     bytes += size
     return nil
   }

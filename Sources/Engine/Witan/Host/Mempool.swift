@@ -15,6 +15,8 @@ struct Mempool: Sendable {
 
   private struct Entry: Sendable {
     let request: Request
+    /// The account that pays for it. Nil for the node's own requests, and for directives.
+    let sender: WorkAccount.Owner?
     /// The time at which the request arrived, or was admitted by the application.
     var since: Micros
     /// The time that the application needed to admit it, or nil while it is pending.
@@ -35,6 +37,9 @@ struct Mempool: Sendable {
   private var head = 0
   private var indexes: [Digest: Int] = [:]
   private var shares = FairShares<PublicKey>(countLimit: Self.countLimit, byteLimit: Self.byteLimit)
+  /// Keys cost nothing, so senders have shares as well. The room that they leave is for directives.
+  private var senderShares = FairShares<WorkAccount.Owner>(
+    countLimit: Self.countLimit - 256, byteLimit: Self.byteLimit - 4 << 20, factor: 3)
   /// The requests that the application hasn't admitted or declined yet.
   private var validating = (count: 0, bytes: 0)
   /// The number of requests that could be proposed now.
@@ -46,7 +51,8 @@ struct Mempool: Sendable {
   var count: Int { indexes.count }
   /// Whether any of the counters that requests raise isn't zero.
   var isCharged: Bool {
-    shares.count != 0 || shares.bytes != 0 || validating != (0, 0) || ready != 0
+    shares.count != 0 || shares.bytes != 0 || senderShares.count != 0 || validating != (0, 0)
+      || ready != 0
   }
   var bytes: Int { shares.bytes }
   var hasAdmitted: Bool { count > validating.count }
@@ -55,19 +61,31 @@ struct Mempool: Sendable {
 
   subscript(digest: Digest) -> Request? { indexes[digest].flatMap { entries[$0]?.request } }
 
+  /// The account that pays for a request, and whether the leader had to be told of it.
+  func sender(of digest: Digest) -> (owner: WorkAccount.Owner, wasForwarded: Bool)? {
+    guard let entry = indexes[digest].flatMap({ entries[$0] }) else { return nil }
+    return entry.sender.map { ($0, entry.forwardedAt != nil) }
+  }
+
   func isProposed(_ digest: Digest) -> Bool {
     indexes[digest].flatMap { entries[$0]?.isProposed } ?? false
   }
 
   /// Adds a request, which the application then has to admit. Returns false if it is already here.
-  mutating func add(_ request: Request, at now: Micros) throws(Refusal) -> Bool {
+  mutating func add(_ request: Request, from sender: WorkAccount.Owner? = nil, at now: Micros)
+    throws(Refusal) -> Bool
+  {
     guard indexes[request.digest] == nil else { return false }
     let size = request.footprint
-    guard shares.refusal(of: size, for: request.client) == nil else { throw .busy }
+    let sender = request.isDirective ? nil : sender
+    guard shares.refusal(of: size, for: request.client) == nil,
+      sender.flatMap({ senderShares.refusal(of: size, for: $0) }) == nil
+    else { throw .busy }
+    if let sender { senderShares.add(size, of: sender) }
     shares.add(size, of: request.client)
     validating = (validating.count + 1, validating.bytes + size)
     indexes[request.digest] = entries.count
-    entries.append(Entry(request: request, since: now))
+    entries.append(Entry(request: request, sender: sender, since: now))
     return true
   }
 
@@ -118,6 +136,7 @@ struct Mempool: Sendable {
     }
     let size = entry.request.footprint
     shares.remove(size, of: entry.request.client)
+    if let sender = entry.sender { senderShares.remove(size, of: sender) }
     if entry.validationTime == nil { validating = (validating.count - 1, validating.bytes - size) }
     if entry.isReady { ready -= 1 }
     entries[index] = nil

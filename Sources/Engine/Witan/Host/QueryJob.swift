@@ -5,15 +5,19 @@ public struct QueryJob: Sendable {
   private let checkpoint: CheckpointSummary?
   private let application: Deployment
   private let executed: SequenceNumber
+  private let budget: Int
 
   /// Nil unless the question is a query.
-  init?(_ question: Question, to application: Deployment, after executed: SequenceNumber) {
+  init?(
+    _ question: Question, to application: Deployment, after executed: SequenceNumber, budget: Int
+  ) {
     guard case .query(let ticket, let content, let checkpoint) = question else { return nil }
     self.ticket = ticket
     self.content = content
     self.checkpoint = checkpoint
     self.application = application
     self.executed = executed
+    self.budget = budget
   }
 
   /// Answers the query. Can run on any thread, so that slow queries don't delay votes.
@@ -28,16 +32,20 @@ public struct QueryJob: Sendable {
   /// Nil if the state can't be read.
   private var latestResult: QueryResult? {
     let failures = application.state.reader.failures
-    let answer = application.answer(content, for: ticket.client)
-    return application.state.reader.failures == failures ? QueryResult(answer, at: executed) : nil
+    let state = Snapshot(application.state, budget: budget)
+    let answer = application.latestAnswer(to: content, for: ticket.client, in: state)
+    guard application.state.reader.failures == failures else { return nil }
+    return QueryResult(answer, at: executed, cost: state.meter.cost)
   }
 
   /// Nil if the state can't be read.
   private func result(under checkpoint: CheckpointSummary) -> QueryResult? {
     let state = StateMap(root: checkpoint.applicationRoot, in: application.state.reader.source)
     if ticket.isAttested {
-      let answer = application.attestedAnswer(to: content, for: ticket.client, in: state)
-      return state.reader.failures == 0 ? QueryResult(answer, at: checkpoint.sequence) : nil
+      let snapshot = Snapshot(state, budget: budget)
+      let answer = application.attestedAnswer(to: content, for: ticket.client, in: snapshot)
+      guard state.reader.failures == 0 else { return nil }
+      return QueryResult(answer, at: checkpoint.sequence, cost: snapshot.meter.cost)
     }
     guard
       let (answer, proof) = try? state.proving({

@@ -64,6 +64,9 @@ public struct ExecutionResult: Sendable {
   public let sequence: SequenceNumber
   /// A result for each request that ran, in order.
   public let results: [[UInt8]]
+  /// The cost of each of them.
+  var costs: [Int] = []
+  var changedBytes = 0
   /// A checksum of the block's writes and results.
   var checksum: UInt64 = 0
   /// The reason why the application couldn't adopt new parameters.
@@ -82,6 +85,9 @@ public struct QueryTicket: Hashable, Sendable {
   public let query: Digest
   /// The connection on which the query arrived. No other gets the answer.
   let connection: UInt64
+  /// The machine that pays for the query, and the work that was expected of it.
+  var machine: UInt64 = 0
+  var expectedWork: Micros = 0
   /// Whether a checkpoint answers without a proof.
   var isAttested = false
   /// The epoch in which the query arrived.
@@ -95,14 +101,19 @@ public struct QueryResult: Sendable {
   public let sequence: SequenceNumber
   /// For a certified read, the proof of the result against the root of the checkpoint's state.
   public let proof: [UInt8]
+  /// The cost of reading the rows, and of the answer and its proof.
+  private(set) var cost: Int
 
   public init(outcome: Outcome, at sequence: SequenceNumber, proof: [UInt8] = []) {
     self.outcome = outcome
     self.sequence = sequence
     self.proof = proof
+    cost = proof.count
+    if case .result(let answer) = outcome { cost += answer.count }
   }
 
-  init(_ answer: [UInt8]?, at sequence: SequenceNumber) {
+  init(_ answer: [UInt8]?, at sequence: SequenceNumber, cost: Int = 0) {
     self.init(outcome: answer.map { .result($0) } ?? .refused(.declined), at: sequence)
+    self.cost += cost
   }
 }

@@ -75,6 +75,7 @@ extension Engine {
     return ResourceUsage(counts: [
       .init("waiting requests", mempool.count, atMost: UInt64(Mempool.countLimit)),
       .init("bytes of waiting requests", mempool.bytes, atMost: UInt64(Mempool.byteLimit)),
+      .init("accounts", accounts.all.count, atMost: 2 * UInt64(WorkAccounts.limit)),
       .init("bytes of replies", recentReplies.bytes, atMost: UInt64(RecentReplies.byteLimit)),
       .init(
         "awaited replies", connections.awaitedReplies, atMost: UInt64(connections.openRequests)),

@@ -47,6 +47,9 @@ struct SessionTable: Sendable {
   private var parameters: Parameters { governance.parameters }
   private(set) var count: UInt64
   private(set) var floor: SequenceNumber
+  /// The memory that blocks have changed since the last checkpoint. It needn't be stored, because every
+  /// replica starts from a checkpoint.
+  var changedBytes = 0
   /// No session was used before this key. It saves skipping the same deleted keys for each block.
   private var oldest: [UInt8] = []
 

@@ -39,6 +39,24 @@ extension Replica {
     requestBlock(digest, at: next, into: &effects)
   }
 
+  /// Whether a frame has a block or pages that this replica would refuse. Only its first bytes are read.
+  mutating func isUnrequested(_ frame: [UInt8]) -> Bool {
+    guard frame.count > 1 else { return false }
+    if frame[1] == StatementKind.chunk.rawValue { return !transfer.isActive }
+    guard frame[1] == StatementKind.block.rawValue,
+      let offer = try? SignedStatement(
+        decoding: Array(frame[1...].prefix(1 + SignedStatement.encodedSize))
+      ).statement
+    else { return false }
+    guard window.contains(offer.sequence) else { return true }
+    if viewChanges.requestedBlocks.contains(offer.digest) { return false }
+    let slot = window[offer.sequence]
+    guard slot.proposal == nil else {
+      return slot.proposedDigest != offer.digest || slot.block(offer.digest) != nil
+    }
+    return slot.isDecided || slot.commits.digest(reaching: quorum, members: members) != offer.digest
+  }
+
   mutating func receive(fetched block: Block, into effects: inout Effects) -> Rejection? {
     let sequence = block.header.height
     guard window.contains(sequence) else {

@@ -19,7 +19,7 @@ extension Replica {
     effects.append(.execute(block))
   }
 
-  mutating func executed(_ sequence: SequenceNumber, into effects: inout Effects) -> Rejection? {
+  mutating func executed(_ sequence: SequenceNumber, isCheckpoint: Bool) -> Rejection? {
     guard let block = execution.inFlight, block.header.height == sequence else {
       return .unexpectedAnswer
     }
@@ -28,7 +28,7 @@ extension Replica {
     execution.lastBlock = block.digest
     recordRoundProgress()
     pacemaker.recordProgress(at: now)
-    if parameters.isCheckpoint(block) { execution.unsaved += 1 }
+    if isCheckpoint { execution.unsaved += 1 }
     return nil
   }
 

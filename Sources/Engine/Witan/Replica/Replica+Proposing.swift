@@ -18,8 +18,8 @@ struct Proposer: Sendable {
   /// that it accepts alone: after a refusal the next block has half as many, and after a valid
   /// block the limit doubles.
   var limit = UInt32.max
-  /// The requests of withdrawn blocks, which are proposed before any other. At the end of the queue,
-  /// one could be part of a refused block each time.
+  /// Each client's first request in withdrawn blocks. They are proposed before any other: at the end of
+  /// the queue, one could be part of a refused block each time. A client's further requests wait for its turn.
   var withdrawn: [Request] = []
 
   mutating func recordValid() { limit = limit > .max / 2 ? .max : limit * 2 }
@@ -165,7 +165,18 @@ extension Replica {
     let dropped = awaitedVerdicts.filter { $0.sequence >= first }
     awaitedVerdicts.removeAll { $0.sequence >= first }
     if !dropped.isEmpty { effects.append(.ask(.withdraw(dropped.map(\.digest)))) }
-    proposer.withdrawn = requests.dropFirst(refused.count == 1 ? 1 : 0) + proposer.withdrawn
+    requests = requests.dropFirst(refused.count == 1 ? 1 : 0) + proposer.withdrawn
+    var clients: Set<PublicKey> = []
+    proposer.withdrawn = []
+    var further: [Request] = []
+    for request in requests {
+      if clients.insert(request.client).inserted {
+        proposer.withdrawn.append(request)
+      } else {
+        further.append(request)
+      }
+    }
+    if !further.isEmpty { effects.append(.returned(further)) }
     proposer.limit = UInt32(max(1, refused.count / 2))
     if refused.count == 1 { effects.append(.discard(refused[0].digest)) }
   }

@@ -89,7 +89,8 @@ extension Replica {
       .status,
       StatusBody(
         isChangingView: phase == .changingView, stable: stable?.sequence ?? 0,
-        held: held, firstSeat: UInt32(firstSeat), probe: probe, standing: standing), view: view,
+        held: held, firstSeat: UInt32(firstSeat), probe: probe, standing: standing, time: timeOfDay),
+      view: view,
       sequence: probe.isAnswer ? furthestExecuted : execution.executed)
   }
 

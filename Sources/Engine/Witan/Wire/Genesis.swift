@@ -171,7 +171,7 @@ public enum ImpossibleGenesis: Error, Hashable, Sendable, CustomStringConvertibl
   public enum Rule: Hashable, Sendable {
     case checkpointInterval, window, epochLength, blockRequestLimit, blockByteLimit
     case requestByteLimit, sessionLimit, sessionHorizon, viewTimeout, batchDelay
-    case revision
+    case revision, budgets
   }
 
   public var description: String {
@@ -197,6 +197,8 @@ extension ImpossibleGenesis.Rule: CustomStringConvertible {
     case .blockByteLimit: "block-byte-limit must be from 1 to \(Bounds.blockBytes) bytes"
     case .requestByteLimit:
       "request-byte-limit must be from \(Request.probeFootprint) to block-byte-limit"
+    case .budgets:
+      "request-budget must be from 1 KiB to half of block-budget, which may be 1 GiB at most"
     case .sessionLimit: "session-limit must be at least 1"
     case .sessionHorizon: "session-horizon must be from window to 2^40 sequences"
     case .viewTimeout:

@@ -1,7 +1,7 @@
 /// Settings that all replicas of a network share. The genesis has the first ones, and
 /// ``NetworkChange/set(_:)`` changes them.
 public struct Parameters: Hashable, Sendable, Canonical {
-  /// A checkpoint follows each multiple of this, and each empty block.
+  /// A checkpoint follows each multiple of this, each empty block, and large changes.
   public var checkpointInterval: UInt64 = 64
   /// The number of sequences between the watermarks: at least two checkpoint intervals, so that one
   /// can become stable while the next is in progress.
@@ -44,6 +44,11 @@ public struct Parameters: Hashable, Sendable, Canonical {
   /// The maximum budget of a claim, in the solver's own steps. A ``ReplicatedApplication``'s request shares it
   /// between its claims.
   public var claimBudget: UInt32 = 10_000_000
+  /// The maximum cost of a transaction, an alarm or a query: the bytes that it reads, writes, emits and
+  /// returns, and 128 for each row, event and alarm.
+  public var requestBudget: UInt32 = 2 << 20
+  /// The cost that the requests of a block share. A request that gets too little of it is sent again.
+  public var blockBudget: UInt32 = 8 << 20
 
   /// The latest version of the protocol that this library implements.
   public static let latestProtocolVersion: UInt32 = 1
@@ -76,9 +81,14 @@ public struct Parameters: Hashable, Sendable, Canonical {
     return parameters
   }
 
+  /// Whether a checkpoint follows this block, however little has changed.
   func isCheckpoint(_ block: Block) -> Bool {
     block.header.height.rawValue.isMultiple(of: checkpointInterval) || block.requests.isEmpty
   }
+
+  /// Once blocks have changed this many bytes, a checkpoint follows the next one. Changes stay in memory
+  /// until they are saved.
+  package var checkpointBytes: Int { 4 * Int(blockBudget) }
 
   /// What a program with this revision of the application lacks to follow these parameters, or nil.
   func missingSupport(ofRevision own: Int) -> Outdated? {
@@ -120,6 +130,10 @@ public struct Parameters: Hashable, Sendable, Canonical {
       ),
       (batchDelay >= .zero && batchDelay <= minimumViewTimeout, .batchDelay),
       (revision > 0 && protocolVersion > 0, .revision),
+      (
+        requestBudget >= 1_024 && requestBudget <= blockBudget / 2 && blockBudget <= 1 << 30,
+        .budgets
+      ),
     ]
     return rules.first { !$0.0 }.map { .parameter($0.1) }
   }
@@ -164,7 +178,8 @@ extension Parameters {
     Field("certification-delay", \.certificationDelay.count, .microseconds),
     Field("storage-quota", \.storageQuota, .bytes), Field("revision", \.revision),
     Field("protocol-version", \.protocolVersion), Field("solver", \.solver.rawValue, .version),
-    Field("claim-budget", \.claimBudget),
+    Field("claim-budget", \.claimBudget), Field("request-budget", \.requestBudget, .bytes),
+    Field("block-budget", \.blockBudget, .bytes),
   ]
 }
 

@@ -23,11 +23,14 @@ public struct StatusBody: StatementBody {
   /// The first of the successive seats that receive this status.
   public let firstSeat: UInt32
   public let probe: Probe
+  /// The sender's time of day. Only metrics use it.
+  public let time: Timestamp
 
   public init(
     isChangingView: Bool, stable: SequenceNumber, held: UInt64, firstSeat: UInt32 = 0,
-    probe: Probe = Probe(), standing: Standing = .voting
+    probe: Probe = Probe(), standing: Standing = .voting, time: Timestamp = 0
   ) {
+    self.time = time
     self.standing = standing
     self.isChangingView = isChangingView
     self.stable = stable
@@ -56,6 +59,7 @@ public struct StatusBody: StatementBody {
     writer.write(probe.sentAt)
     writer.write(probe.isAnswer)
     writer.write(standing.rawValue)
+    writer.write(time)
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
@@ -68,6 +72,7 @@ public struct StatusBody: StatementBody {
     let tag = try reader.readUInt8()
     guard let standing = Standing(rawValue: tag) else { throw .unknownTag(tag, of: "standing") }
     self.standing = standing
+    time = try reader.read()
   }
 }
 

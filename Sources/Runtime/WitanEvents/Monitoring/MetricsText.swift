@@ -12,7 +12,7 @@ package struct MetricsText {
       add("\(value)", labels)
     }
 
-    mutating func sample(_ value: Double, _ labels: [(name: String, value: String)] = []) {
+    package mutating func sample(_ value: Double, _ labels: [(name: String, value: String)] = []) {
       add(value.shortDescription, labels)
     }
 

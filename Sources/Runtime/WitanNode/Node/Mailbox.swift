@@ -19,6 +19,7 @@ final class Mailbox: Sendable {
     var events: [Event] = []
     /// The bytes of received frames.
     var bytes = 0
+    var isStopping = false
     var isClosed = false
   }
 
@@ -55,6 +56,16 @@ final class Mailbox: Sendable {
     guard let alarm else { return state.wait(for: take) }
     return state.wait(until: alarm, for: take) ?? []
   }
+
+  /// Asks the replica's thread to end.
+  func stop() {
+    state.enter { state in
+      state.events.append(.stop)
+      state.isStopping = true
+    }
+  }
+
+  var isStopping: Bool { state.enter { $0.isStopping } }
 
   /// The replica's thread has ended: no events are taken any more.
   func close() { state.enter { $0.isClosed = true } }

@@ -17,6 +17,7 @@ public final class Node<App: ReplicatedApplication>: Sendable {
   private let mailbox = Mailbox()
   private let published = PublishedState()
   private let inspections = Inspections()
+  private let watch: ExecutionWatch
 
   /// Has no side effects. Throws if the configuration can't work, or the genesis is of another application.
   public convenience init(_ application: App, _ configuration: NodeConfiguration) throws {
@@ -37,7 +38,10 @@ public final class Node<App: ReplicatedApplication>: Sendable {
         remedy: "start it as the other members do")
     }
     solver = try configuration.makeSolver(for: application)
-    self.application = application
+    watch = ExecutionWatch(log: configuration.log)
+    var watched = application
+    watched.observer = { [watch] in watch.observe($0) }
+    self.application = watched
     self.configuration = configuration
     self.identity = identity
   }
@@ -45,7 +49,8 @@ public final class Node<App: ReplicatedApplication>: Sendable {
   /// Runs the node until the task is cancelled. Then it finishes what it is writing, closes its
   /// connections, and returns.
   ///
-  /// Throws if the node can't start, or if a write to the disk fails. A node runs only once: create
+  /// Throws if the node can't start, or if a write to the disk fails. It also throws if it is cancelled while
+  /// a command hangs; that thread then runs until the process ends. A node runs only once: create
   /// another one to start again.
   public func run() async throws {
     guard published.begin() else {
@@ -54,13 +59,32 @@ public final class Node<App: ReplicatedApplication>: Sendable {
     try await withTaskCancellationHandler {
       try await withCheckedThrowingContinuation { (end: CheckedContinuation<Void, any Error>) in
         do {
-          try SystemThread(stackBytes: 64 << 20) { [self] in
-            end.resume(with: Result { try serve() })
-          }.detach()
+          try SystemThread { [self] in end.resume(with: Result { try supervise() }) }.detach()
         } catch { end.resume(throwing: error) }
       }
     } onCancel: { [mailbox] in
-      mailbox.append(.stop)
+      mailbox.stop()
+    }
+  }
+
+  /// Runs the replica on another thread, and watches it until it ends.
+  private func supervise() throws {
+    let outcome = ConditionLock<Result<Void, any Error>?>(nil)
+    try SystemThread(stackBytes: 64 << 20) { [self] in
+      watch.reportTrapsOfThisThread()
+      let result = Result { try serve() }
+      outcome.enter { $0 = result }
+    }.detach()
+    while true {
+      if let result = outcome.wait(until: SystemClock.uptime + ExecutionWatch.period, for: { $0 }) {
+        return try result.get()
+      }
+      let stuck = watch.look()
+      published.update { $0.stuckBlock = stuck }
+      guard let stuck, mailbox.isStopping else { continue }
+      throw Diagnostic.environment(
+        "the node stops while the application still executes block \(stuck)",
+        remedy: ExecutionWatch.remedy)
     }
   }
 
@@ -91,7 +115,7 @@ public final class Node<App: ReplicatedApplication>: Sendable {
     let transport = try configuration.makeTransport()
     let mailbox = mailbox
     let address = try transport.start { [published] events in
-      mailbox.append(published.answerDuringMigration(events, over: transport))
+      mailbox.append(published.answerWhileBusy(events, over: transport))
     }
     defer { transport.stop() }
     configuration.log(.notice, "\(identity) of \(configuration.genesis.name) listens at \(address)")

@@ -11,6 +11,7 @@ extension NodeStatus {
       "connected": .array(connected.sorted().map { .count($0.rawValue) }),
       "waitingRequests": .count(waitingRequests), "votes": .bool(votes),
       "migration": .optional(migration, JSON.count),
+      "stuckBlock": .optional(stuckBlock) { .unsigned($0.rawValue) },
       "solverProblem": .optional(solverProblem, JSON.string),
       "executedRequests": .unsigned(metrics.executedRequests),
       "fetchedBytes": .unsigned(metrics.fetchedBytes),

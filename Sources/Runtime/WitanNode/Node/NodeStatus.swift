@@ -29,6 +29,8 @@ public struct NodeStatus: Sendable {
   public internal(set) var lacksState = false
   /// The revision to which the node is migrating its state. It does nothing else meanwhile.
   public internal(set) var migration: Int?
+  /// The block that the application has been executing for about five seconds or more. The log names the command.
+  public internal(set) var stuckBlock: SequenceNumber?
   /// Whether the members' states differ, and no quorum has the same one.
   public internal(set) var isSplit = false
   /// Whether the present members know the replica by its ID and key, and it is neither a learner nor following.
@@ -61,6 +63,7 @@ extension NodeStatus {
   /// Whether the replica takes its full part. Otherwise it counts as faulty.
   public var votes: Bool {
     isRunning && hasSeat && !lacksState && !isSplit && !isDiskFull && !isDiskHanging
+      && stuckBlock == nil
   }
 
   package var counters: [Metric] {
@@ -100,12 +103,14 @@ final class PublishedState: Sendable {
 
   func update(_ body: (inout NodeStatus) -> Void) { state.withLock { body(&$0.status) } }
 
-  /// While a migration occupies the replica's thread, answers questions for the status on the calling one.
+  /// While a migration or a stuck block occupies the replica's thread, answers questions for the status on the calling one.
   /// Returns the other events.
-  func answerDuringMigration(_ events: [TransportEvent], over transport: any Transport)
+  func answerWhileBusy(_ events: [TransportEvent], over transport: any Transport)
     -> [TransportEvent]
   {
-    guard state.withLock({ $0.status.migration != nil }) else { return events }
+    guard state.withLock({ $0.status.migration != nil || $0.status.stuckBlock != nil }) else {
+      return events
+    }
     return events.filter { event in
       guard case .frame(let frame, .client(let connection)) = event, NodeQuestion.isQuestion(frame),
         let (id, question) = NodeQuestion.read(frame), question.method == "status"

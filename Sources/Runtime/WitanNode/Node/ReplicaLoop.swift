@@ -168,6 +168,8 @@ final class ReplicaLoop {
         metrics.receivedFrames += 1
       }
       host.handle(.frame(frame, from: source), at: SystemClock.now)
+    case .clientJoined(let connection, let machine):
+      host.handle(.clientJoined(connection, machine: machine), at: SystemClock.now)
     case .clientLeft(let connection): host.handle(.clientLeft(connection), at: SystemClock.now)
     case .connected(let id):
       connected.insert(id)

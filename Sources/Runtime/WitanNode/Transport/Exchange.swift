@@ -142,6 +142,7 @@ final class Exchange: @unchecked Sendable {
     switch event {
     case .opened:
       guests.add(connection.origin)
+      events.append(.clientJoined(connection.number, machine: connection.origin))
       clients[connection.number] = (connection.origin, SystemClock.uptime)
       guard let origin = guests.crowding(after: connection.origin) else { return }
       let idlest = clients.lazy.filter { $0.value.origin == origin }.min {

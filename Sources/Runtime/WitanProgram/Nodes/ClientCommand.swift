@@ -90,6 +90,7 @@ package enum ClientCommand {
           number("executedRequests", "requests"),
           Fact("fetchedBytes", status?["fetchedBytes"] ?? nil),
           Fact("migration", status?["migration"] ?? nil),
+          Fact("stuckBlock", status?["stuckBlock"] ?? nil),
           Fact("solverProblem", status?["solverProblem"] ?? nil),
           Fact("toleratedFailures", .optional(tolerated) { .count($0) }),
         ]
@@ -97,6 +98,9 @@ package enum ClientCommand {
     for id in replicas {
       if let revision = statuses[id]?["migration"]?.unsigned {
         output.line("\(id) is migrating its state to revision \(revision).")
+      }
+      if let block = statuses[id]?["stuckBlock"]?.unsigned {
+        output.line("\(id) is stuck in block \(block); its log names the sender and the command.")
       }
       if let problem = statuses[id]?["solverProblem"]?.string {
         output.line("\(id) judges no claims: \(problem.harmless)")

@@ -22,6 +22,7 @@ struct NodeHealth: Sendable {
     var split: StateSplit?
     var brokenInvariant: String?
     var isMigrationAborted = false
+    var accounts: [WorkAccount.Owner: WorkAccount] = [:]
     /// Those of the application.
     var alerts: [Alert] = []
     var gauges: [NodeStatus.Metric] = []
@@ -33,6 +34,7 @@ struct NodeHealth: Sendable {
   private(set) var isResponsive = false
   /// Nil for a storage that isn't a folder.
   private(set) var disk: (free: UInt64, total: UInt64)?
+  private(set) var senders = RecentSenders()
   private var now: Micros = 0
   /// The last time at which a block was executed, or no request waited.
   private var progressed: Micros = 0
@@ -62,6 +64,7 @@ struct NodeHealth: Sendable {
     self.disk = disk
     isResponsive = new != nil
     inspection = new ?? inspection
+    if let new { senders.update(new.accounts, at: now) }
     for (id, old) in before where old != standing(of: id) || changed[id] == nil {
       changed[id] = now
     }
@@ -69,6 +72,7 @@ struct NodeHealth: Sendable {
 
   /// The reason why clients shouldn't use this node now, or nil if they may.
   var obstacle: String? {
+    if let stuck { return stuck }
     if !isResponsive { return "the replica doesn't run" }
     if let fault = inspection.brokenInvariant { return "the replica has stopped: \(fault)" }
     if status.isDiskFull { return "the disk is full" }
@@ -97,6 +101,10 @@ struct NodeHealth: Sendable {
         name: "aborted_migration", rule: "The latest revision didn't take effect.",
         problem: inspection.isMigrationAborted
           ? "its migration was aborted; the log has the reason" : nil),
+      Alert(
+        name: "stuck_application", rule: "The execution of a block has taken five seconds.",
+        problem: stuck),
+      Alert(name: "flood", rule: RecentSenders.floodRule, problem: senders.flood),
       Alert(name: "no_state", rule: "The state is damaged or outdated.", problem: missingState),
       Alert(name: "no_solver", rule: "The node can't judge claims.", problem: status.solverProblem),
       Alert(
@@ -106,6 +114,10 @@ struct NodeHealth: Sendable {
         name: "low_disk_space", rule: "Less than 1 GiB or 5 % of the data folder's disk is free.",
         problem: shortage),
     ]
+  }
+
+  private var stuck: String? {
+    status.stuckBlock.map { "the application is stuck in block \($0); the log names the command" }
   }
 
   private var missingState: String? {

@@ -155,8 +155,9 @@ extension NodeService {
       }
       // No client has this key, and the application's first state doesn't name it either.
       let stranger = PublicKey(bytes: configuration.genesis.digest.bytes) ?? PublicKey()
-      let (block, answer) = try inspect {
-        ($0.replica.executed, $0.application.answer(query, for: stranger))
+      let (block, answer) = try inspect { host in
+        let answer = host.application.answer(query, for: stranger, under: host.replica.parameters)
+        return (host.replica.executed, answer)
       }
       guard let answer else { throw RPCFailure.parameters("the application refuses the query") }
       return ["block": .unsigned(block.rawValue), "answer": .hex(answer)]

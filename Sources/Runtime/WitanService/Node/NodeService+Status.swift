@@ -52,7 +52,7 @@ extension NodeService {
       "executed": .count, "stable": .count, "connected": [.count], "waitingRequests": .count,
       "votes": .flag, "executedRequests": .count, "fetchedBytes": .count, "viewChanges": .count,
       "migration": .optional(.count), "solverProblem": .optional(.text), "journalWrites": .count,
-      "journalMillis": .number,
+      "journalMillis": .number, "stuckBlock": .optional(.count),
     ]
     return RPCMethod(
       "node_getStatus", "The network, the view, the leader and the last block.", returns: result,

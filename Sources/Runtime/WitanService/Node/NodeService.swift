@@ -117,7 +117,7 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
         members: replica.currentMembers, evidence: replica.gatheredEvidence,
         peers: replica.peerStandings, convicted: convicted.map(\.culprit), split: replica.split,
         brokenInvariant: replica.brokenInvariant,
-        isMigrationAborted: host.governance.isMigrationAborted)
+        isMigrationAborted: host.governance.isMigrationAborted, accounts: host.accounts)
       return (inspection, needsState ? host.application : nil)
     }
     var inspection = found?.0
@@ -165,7 +165,7 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
       page.gauge(name, help) { $0.sample(value) }
     }
     page.gauge("witan_ready", "Whether /readyz succeeds.") {
-      $0.sample(health.obstacle == nil ? 1 : 0)
+      $0.sample(UInt64(health.obstacle == nil ? 1 : 0))
     }
     page.gauge(
       "witan_tolerated_failures", "Further members that may fail; absent without a quorum."
@@ -177,9 +177,10 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
         $0.sample(disk.free)
       }
     }
+    page.add(health.inspection.accounts, of: health.inspection.members, health.senders)
     page.gauge("witan_alert", "Whether an alert of node_getAlerts fires.") { family in
       for alert in health.alerts {
-        family.sample(alert.problem == nil ? 0 : 1, [("name", alert.name)])
+        family.sample(UInt64(alert.problem == nil ? 0 : 1), [("name", alert.name)])
       }
     }
     return page.text + history { $0.monitor.metrics }

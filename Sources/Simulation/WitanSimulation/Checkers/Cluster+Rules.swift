@@ -84,6 +84,18 @@ extension Cluster {
     fabric.emit(.reports, index, .lapsed(detail))
   }
 
+  /// A request that fits into no block would hold up all that follow it.
+  mutating func checkWaitingRequests(at index: Int) {
+    let host = machines[index].host
+    let limit = max(
+      host.engine.replica.parameters.requestByteLimit, host.governance.parameters.requestByteLimit)
+    // The queue is revised when a view begins, which waits for the journal.
+    guard machines[index].tasks.isEmpty, host.engine.replica.phase == .active,
+      host.oldestWaitingRequests(64).contains(where: { $0.footprint > limit })
+    else { return }
+    fabric.emit(.reports, index, .lapsed("a waiting request exceeds the limit of \(limit) bytes"))
+  }
+
   /// A replica may get blocks and states only from epochs in which, or after which, it is a member.
   mutating func checkDisclosure(_ message: Message, from index: Int, to receiver: ReplicaID) {
     var first: Epoch?

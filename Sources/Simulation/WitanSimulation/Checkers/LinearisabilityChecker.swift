@@ -62,6 +62,8 @@ public struct LinearisabilityChecker: Checker {
     _ open: OpenCall, _ result: Result<CallOutcome, ClientFailure>, _ observation: Observation
   ) {
     switch result {
+    case .success(let outcome) where outcome.results.contains(where: \.isOverBudget):
+      for key in open.keys { histories[key]?.cancel(open.name) }
     case .success(let outcome): settle(open, outcome, observation)
     case .failure(let failure) where open.call.isRead || failure.isFinal:
       for key in open.keys { histories[key]?.cancel(open.name) }
@@ -131,6 +133,12 @@ public struct LinearisabilityChecker: Checker {
       return seen
     default: return [:]
     }
+  }
+}
+
+extension CallResult {
+  fileprivate var isOverBudget: Bool {
+    if case .aborted(.overBudget) = self { true } else { false }
   }
 }
 

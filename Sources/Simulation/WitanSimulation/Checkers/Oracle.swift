@@ -202,6 +202,7 @@ public struct Oracle: Sendable {
     validity.observe(observation)
     state.observe(observation)
     if state.frontier > frontier {
+      validity.record(state.reference.output.replies, to: execution.requests)
       for request in execution.requests { linearisability.record(stray: request) }
     }
   }

@@ -2,13 +2,15 @@ import Witan
 
 /// A plain specification of client sessions. A request runs if it hasn't expired, its number is
 /// above the last one of its client's session, and it can't have run in an evicted session. Beyond
-/// the limit, the sessions that were idle longest are evicted, except those of the last two windows.
+/// the limit, the sessions that were idle longest are evicted, except those of the last two windows. A
+/// session counts once more for each 4 KiB of its reply.
 struct SessionModel: Sendable {
   private struct Session {
     var number: UInt64
     var sequence: SequenceNumber
     var lastExpiry: SequenceNumber
     let floor: SequenceNumber
+    var weight = 1
   }
 
   var parameters: Parameters
@@ -19,12 +21,14 @@ struct SessionModel: Sendable {
 
   /// The requests of a block that run, which updates their sessions.
   mutating func run(_ requests: [Request], at sequence: SequenceNumber) -> [Request] {
-    while sessions.count > parameters.sessionLimit,
+    var weight = sessions.values.reduce(0) { $0 + $1.weight }
+    while weight > parameters.sessionLimit,
       let oldest = sessions.min(by: { ($0.value.sequence, $0.key) < ($1.value.sequence, $1.key) }),
       sequence.distance(after: oldest.value.sequence) > 2 * parameters.window
     {
       floor = max(floor, oldest.value.lastExpiry.next)
       sessions[oldest.key] = nil
+      weight -= oldest.value.weight
     }
     return requests.filter { request in
       let last = sessions[request.client]
@@ -38,5 +42,11 @@ struct SessionModel: Sendable {
         floor: last?.floor ?? floor)
       return true
     }
+  }
+
+  /// Takes the reply to a request of the latest block.
+  mutating func record(_ reply: [UInt8], to request: Request) {
+    guard sessions[request.client]?.number == request.number else { return }
+    sessions[request.client]?.weight = 1 + reply.count / 4_096
   }
 }

@@ -49,6 +49,10 @@ public struct StateChecker: Checker {
 
   /// The parameters from each block on.
   private var parameters: [(from: SequenceNumber, value: Parameters)]
+  /// The bytes that blocks have changed since the last checkpoint.
+  private var changedBytes = 0
+  /// The blocks that end with a checkpoint because of those bytes.
+  private var earlyCheckpoints: Set<SequenceNumber> = []
   /// Changes of the network and rejoining members need empty blocks.
   private var directives: Set<Digest> = []
   private var hadRejoining = false
@@ -84,6 +88,10 @@ public struct StateChecker: Checker {
       .application
   }
 
+  private func parameters(at sequence: SequenceNumber) -> Parameters {
+    parameters.last { $0.from <= sequence }?.value ?? context.genesis.parameters
+  }
+
   public mutating func observe(_ observation: Observation) {
     if case .unfit = observation.event { hadRejoining = true }
     if case .sent(.status(let status), _) = observation.event, status.body.standing == .rejoining {
@@ -94,6 +102,11 @@ public struct StateChecker: Checker {
     case .executed(let execution):
       if execution.sequence == frontier.next, let new = execution.terms?.parameters {
         parameters.append((execution.sequence, new))
+      }
+      if changedBytes >= parameters(at: frontier.next).checkpointBytes,
+        execution.sequence == frontier.next
+      {
+        earlyCheckpoints.insert(execution.sequence)
       }
       for request in execution.block.requests where request.isDirective {
         directives.insert(request.digest)
@@ -230,8 +243,11 @@ public struct StateChecker: Checker {
     -> String?
   {
     guard let state = state(at: outcome.block) else { return nil }
-    return state.answer(question, for: client) == outcome.results.flatMap(\.encoded)
-      ? nil : "a read returns a wrong value"
+    // Members answer within the budget of their epoch, which may be later than the state's.
+    let isRight = parameters.reversed().contains {
+      state.answer(question, for: client, under: $0.value) == outcome.results.flatMap(\.encoded)
+    }
+    return isRight ? nil : "a read returns a wrong value"
   }
 
   /// Checks that the operations had these results, alone or in a shared request.
@@ -257,13 +273,13 @@ public struct StateChecker: Checker {
 
   /// Checks that each command which ran was called, and that its claims are true.
   private mutating func check(_ request: Request, reply: [UInt8], _ observation: Observation) {
-    var alone = [request]
-    if request.operations.first == Request.separateCalls,
-      let count = try? CallResult.all(in: reply).count
-    {
-      alone = request.operations.dropFirst().prefix(count).map {
+    let results = (try? CallResult.all(in: reply)) ?? []
+    var alone = results.last == .aborted(.deferred) ? [] : [request]
+    if request.operations.first == Request.separateCalls {
+      alone = zip(request.operations.dropFirst(), results).filter { $1 != .aborted(.deferred) }.map
+      {
         Request(
-          client: request.client, number: 0, expiry: 0, operations: [$0], signature: Signature())
+          client: request.client, number: 0, expiry: 0, operations: [$0.0], signature: Signature())
       }
     }
     if let reason = reference.objection(
@@ -296,6 +312,7 @@ public struct StateChecker: Checker {
     }
     if recent.count >= Self.statesKept { recent.removeFirst() }
     recent.append((frontier, reference))
+    changedBytes = execution.isCheckpoint ? 0 : changedBytes + reference.output.changedBytes
     guard execution.isCheckpoint else { return }
     try? reference.state.commit()
     roots[frontier] = reference.root
@@ -304,23 +321,24 @@ public struct StateChecker: Checker {
   }
 
   private mutating func checkPlace(of execution: Execution, _ observation: Observation) {
-    let parameters =
-      parameters.last { $0.from <= execution.sequence }?.value ?? context.genesis.parameters
+    let parameters = parameters(at: execution.sequence)
     let sequence = execution.sequence.rawValue
-    let isDue = sequence.isMultiple(of: parameters.checkpointInterval) || execution.isEmpty
+    let isDue =
+      sequence.isMultiple(of: parameters.checkpointInterval) || execution.isEmpty
+      || earlyCheckpoints.contains(execution.sequence)
     let mayEnd = parameters.epochLength > 0 && sequence.isMultiple(of: parameters.epochLength)
     if execution.isEmpty, !hadRejoining, directives.isEmpty, execution.sequence == frontier.next,
-      roots[frontier] != nil, execution.terms == nil,
+      roots[frontier] != nil, !earlyCheckpoints.contains(frontier), execution.terms == nil,
       reference.deadline == nil, !context.isFaulty(execution.header.proposer)
     {
       findings.add(
         .state, at: observation, execution.sequence,
         detail: "an empty block of a correct leader has no purpose")
     }
-    // Without a checkpoint where one is due: a later state is certified already.
-    if execution.isCheckpoint, !isDue {
+    if execution.isCheckpoint != isDue {
       findings.add(
-        .state, at: observation, execution.sequence, detail: "takes a checkpoint where none is due")
+        .state, at: observation, execution.sequence,
+        detail: isDue ? "omits a checkpoint that is due" : "takes a checkpoint where none is due")
     }
     if execution.mayEndEpoch != mayEnd {
       findings.add(

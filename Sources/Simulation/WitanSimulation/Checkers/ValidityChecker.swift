@@ -86,6 +86,11 @@ public struct ValidityChecker: Checker {
     }
   }
 
+  /// Takes the replies of the latest block, whose sizes decide when sessions are evicted.
+  mutating func record(_ replies: [[UInt8]], to requests: [Request]) {
+    for (reply, request) in zip(replies, requests) { model.record(reply, to: request) }
+  }
+
   /// A client relies on these refusals: it signs an expired request again, and gives a stale one up.
   private func fault(in reply: Reply) -> String? {
     let last = lastRun[reply.body.client]

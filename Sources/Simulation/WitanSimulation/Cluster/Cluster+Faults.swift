@@ -179,6 +179,9 @@ extension Cluster {
     machines[index].die()
     resetProcessor(at: index)
     overlay?.leave(index, on: &fabric)
+    for client in clients.indices {
+      fabric.breakConnection(between: index, machines.count + client, at: fabric.now)
+    }
     fabric.emit(.reports, index, .died)
   }
 

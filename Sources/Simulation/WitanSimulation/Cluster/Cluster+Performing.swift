@@ -284,7 +284,9 @@ extension Cluster {
       fabric.emit(.deliveries, index, .fired(timer.kind.rawValue))
     }
     handle(.alarm, at: index)
-    if machines[index].host.engine.isTraced, machines[index].isUp { checkTimeouts(at: index) }
+    guard machines[index].host.engine.isTraced, machines[index].isUp else { return }
+    checkTimeouts(at: index)
+    if administration.isActive { checkWaitingRequests(at: index) }
   }
 
   /// Whether a machine is running. `mutating` only to avoid copying the cluster.

@@ -203,7 +203,7 @@ struct Fabric: Sendable {
   }
 
   /// A real connection loses a frame only when it breaks, which its client notices.
-  private mutating func breakConnection(between one: Int, _ other: Int, at time: Micros) {
+  mutating func breakConnection(between one: Int, _ other: Int, at time: Micros) {
     let client = max(one, other) - names.count
     guard client >= 0 else { return }
     queue.schedule(.brokenConnection, node: client, number: UInt32(min(one, other)), at: time)

@@ -126,6 +126,9 @@ extension Scenario {
     Setting(
       "block-bytes", \.blockBytes, .size(1_024...UInt64(Bounds.blockBytes)),
       "maximum size of a block's requests"),
+    Setting(
+      "budget", \.budget, .size(1_024...(1 << 29)),
+      "budget of a request, and half that of a block, unless they are the default ones"),
     Setting("batch-delay", \.batchDelay, .duration(), "time that a busy leader gathers requests"),
     Setting(
       "certification-delay", \.certificationDelay, .duration(),

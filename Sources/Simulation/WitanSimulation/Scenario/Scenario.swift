@@ -123,6 +123,8 @@ public struct Scenario: Hashable, Sendable {
   public var batch: UInt32 = 256
   /// The maximum size of a block's requests.
   public var blockBytes: UInt64 = 1 << 20
+  /// The budget of a request. A block has twice as much. Nil for a network's default budgets.
+  public var budget: UInt64?
   /// The longest time that a leader gathers requests while its previous block is undecided.
   public var batchDelay = Micros(Parameters().batchDelay)
   /// The time after which an empty block certifies a write; 0 is never.
@@ -203,6 +205,10 @@ public struct Scenario: Hashable, Sendable {
     configuration.parameters.blockByteLimit = UInt32(clamping: blockBytes)
     configuration.parameters.requestByteLimit = min(
       configuration.parameters.requestByteLimit, configuration.parameters.blockByteLimit)
+    if let budget {
+      configuration.parameters.requestBudget = UInt32(clamping: budget)
+      configuration.parameters.blockBudget = UInt32(clamping: 2 * budget)
+    }
     configuration.parameters.batchDelay = Duration(batchDelay)
     configuration.parameters.certificationDelay = Duration(certificationDelay)
     configuration.entries = entries

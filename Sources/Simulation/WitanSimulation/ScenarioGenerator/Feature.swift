@@ -136,6 +136,8 @@ public enum Feature: String, CaseIterable, Sendable {
   case longAbsence = "long-absence"
   /// Some values are larger than the least limit for requests.
   case largeValues = "large-values"
+  /// Requests and reads exceed their budget, or wait for that of a later block. Checkpoints come early.
+  case smallBudget = "small-budget"
 
   /// The probability of the feature in the default profile.
   var usualShare: Double {
@@ -161,6 +163,7 @@ public enum Feature: String, CaseIterable, Sendable {
     // Each takes some windows of blocks.
     case .governance: 0.2
     case .episodes: 0.45
+    case .smallBudget: 0.15
     // Few clusters are small and fast enough for it.
     case .longAbsence, .largeValues: 0.08
     case .upgrade, .mistake, .bug: 0.05
@@ -239,6 +242,7 @@ extension Scenario {
     case .manyCalls: return calls > 1
     case .oldNetwork: return origin != Origin()
     case .largeState: return entries > 0
+    case .smallBudget: return budget != nil
     case .largeValues: return largeValues != nil
     case .directDelivery: return !usesInbox
     case .slowWork: return saveTime != nil || queryTime != nil || solverTime != nil

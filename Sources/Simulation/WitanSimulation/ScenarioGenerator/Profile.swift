@@ -102,7 +102,7 @@ public enum Profile: String, CaseIterable, Sendable {
         feature.usualShare
       // These would only help the Byzantine replicas to stay undetected.
       case .slowVerdicts, .shortMemory, .gossip, .strategy, .sustainedLoad, .governance, .upgrade,
-        .mistake, .bug, .episodes, .longAbsence, .largeValues:
+        .mistake, .bug, .episodes, .longAbsence, .largeValues, .smallBudget:
         0
       default: feature.usualShare / 8
       }

@@ -64,6 +64,7 @@ extension Scenario {
     draft.drawOrigin(&draw)
     draft.drawAbsence(&draw)
     draft.drawLargeValues(&draw)
+    draft.drawBudget(&draw)
     self = draft.scenario
   }
 }

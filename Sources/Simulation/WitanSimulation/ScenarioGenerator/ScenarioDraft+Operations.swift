@@ -73,6 +73,16 @@ extension ScenarioDraft {
     scenario.faults.sort { $0.begins < $1.begins }
   }
 
+  /// A budget that is just enough for a request with small values.
+  mutating func drawBudget(_ draw: inout Draw) {
+    guard draw.chance(profile.share(of: .smallBudget)), scenario.application.isStore else { return }
+    let budget = 1_024 * UInt64(scenario.operations) * draw.integer(in: 1...3)
+    scenario.budget = budget
+    guard allowsOperations, scenario.epoch == 0, draw.chance(0.25) else { return }
+    add(.set("block-budget", 4 * budget), from: moment(&draw), until: nil)
+    scenario.faults.sort { $0.begins < $1.begins }
+  }
+
   private mutating func drawMistakes(_ draw: inout Draw) {
     for _ in 0..<draw.integer(in: 1...2) {
       let operation = draw.pick([Fault.Operation.wipe, .wipe, .rollBack, .misplace]) ?? .wipe

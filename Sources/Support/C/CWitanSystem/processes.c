@@ -138,6 +138,33 @@ void witan_end_by_interrupt(void) {
   raise(SIGINT);
 }
 
+static _Thread_local struct {
+  void (*report)(void *);
+  void *context;
+} trap_reporter;
+static struct sigaction earlier_trap_actions[2];
+
+static void report_trap(int number, siginfo_t *info, void *unused) {
+  (void)unused;
+  sigaction(number, &earlier_trap_actions[number == SIGTRAP], NULL);
+  if (trap_reporter.report) trap_reporter.report(trap_reporter.context);
+  // Only an illegal instruction is sure to raise its signal again by itself.
+  if (number == SIGTRAP || info->si_code <= 0) raise(number);
+}
+
+static void catch_traps(void) {
+  struct sigaction action = {.sa_sigaction = report_trap, .sa_flags = SA_SIGINFO};
+  sigaction(SIGILL, &action, &earlier_trap_actions[0]);
+  sigaction(SIGTRAP, &action, &earlier_trap_actions[1]);
+}
+
+void witan_report_traps(void (*report)(void *), void *context) {
+  static pthread_once_t once = PTHREAD_ONCE_INIT;
+  trap_reporter.report = report;
+  trap_reporter.context = context;
+  pthread_once(&once, catch_traps);
+}
+
 // MARK: Confinement
 
 void witan_confine(unsigned long address_bytes) {

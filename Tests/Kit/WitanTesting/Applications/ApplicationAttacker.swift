@@ -14,7 +14,7 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
   private let checks: Checks<App>
   private let location: SourceLocation
   private let name = String("\(App.self)".prefix { $0.isLetter || $0.isNumber })
-  private let counts = Mutex<[String: (succeeded: Int, refused: Int)]>([:])
+  private let tallies = Mutex<[String: CommandTally]>([:])
   private let alarms = Atomic(0)
   /// Once two runs have differed, each is repeated often enough for that to recur.
   private let isThorough = Atomic(false)
@@ -118,18 +118,17 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
   }
 
   private var coverage: (lines: [String], idle: [String]) {
-    let counts = counts.withLock { $0 }
+    let tallies = tallies.withLock { $0 }
     let width = Self.kinds.map(\.count).max() ?? 0
     var lines = Self.kinds.map { kind in
-      let (succeeded, refused) = counts[kind] ?? (0, 0)
-      return kind + String(repeating: " ", count: width - kind.count)
-        + "  \(succeeded) succeeded, \(refused) refused"
+      kind + String(repeating: " ", count: width - kind.count)
+        + "  \(tallies[kind] ?? CommandTally())"
     }
     if App.Alarm.self != Never.self {
       lines.append("\(alarms.load(ordering: .relaxed)) blocks for alarms")
     }
     return (
-      lines, Self.kinds.filter { counts[$0]?.succeeded ?? 0 == 0 && !checks.excused.contains($0) }
+      lines, Self.kinds.filter { tallies[$0]?.succeeded ?? 0 == 0 && !checks.excused.contains($0) }
     )
   }
 
@@ -150,6 +149,7 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
     {
       if !step.isEarly { try run.upgrade() }
       guard step.isEarly == run.state.isEarly else { continue }
+      let stateBytes = run.sizes.total
       let succeeded = try run.perform(step)
       count += 1
       if succeeded { steps.append(step) }
@@ -158,12 +158,9 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
         try run.checkReads(isFinal: false, seed: seed)
       }
       let kind = EnumCases<App.Command>()?.name(of: step.command) ?? Self.kinds[0]
-      counts.withLock {
-        if succeeded {
-          $0[kind, default: (0, 0)].succeeded += 1
-        } else {
-          $0[kind, default: (0, 0)].refused += 1
-        }
+      tallies.withLock { [cost = run.cost] in
+        $0[kind, default: CommandTally()].add(
+          succeeded: succeeded, cost: cost, stateBytes: stateBytes)
       }
     }
     try run.upgrade()

@@ -53,6 +53,17 @@ extension CheckedRun {
       check: "commuting", "\(text(first.command)) and \(text(step.command)) don't commute")
   }
 
+  /// Repeats a step with too small a budget, as in a crowded block. Only traps and hangs count here.
+  func checkExceedingBudget(of block: BlockInput, from before: Sandbox<App>) {
+    guard cost > 0 else { return }
+    draw.begin(
+      activity: "in `apply` for the last step, when its budget has run out and rows appear absent")
+    var copy = before
+    var block = block
+    block.requestBudget = cost * Int(digest.bytes[0]) / 256
+    _ = try? copy.execute(block)
+  }
+
   /// Any client can send any bytes. Only traps and hangs count here.
   func checkMalformed(_ step: Step<App>) {
     // A command of bytes has a format of its own.

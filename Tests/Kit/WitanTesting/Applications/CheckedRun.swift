@@ -20,7 +20,6 @@ struct BlockEffect: Equatable {
 
 /// Runs an application alone, and checks each block.
 struct CheckedRun<App: ReplicatedApplication> {
-
   let make: @Sendable () -> App
   let checks: Checks<App>
   let draw: Draw
@@ -37,6 +36,8 @@ struct CheckedRun<App: ReplicatedApplication> {
   private(set) var digest = Digest.zero
   /// The number of blocks for alarms.
   private(set) var alarms = 0
+  /// The cost of the last step.
+  private(set) var cost = 0
 
   init(
     _ make: @escaping @Sendable () -> App,
@@ -74,10 +75,13 @@ struct CheckedRun<App: ReplicatedApplication> {
     if state.deployment.deadline ?? .distantFuture <= state.now { try wait(.microseconds(1)) }
     let before = state
     let block = state.block(of: [step.operation], by: step.sender)
+    cost = 0
     draw.begin(activity: "in `claims` for the last step")
     guard state.admits(block), state.objection(to: block) == nil else { return false }
     draw.begin(activity: "in `apply` for the last step")
     let result = try execute(block)[0]
+    cost = state.deployment.output.costs.first ?? 0
+    checkExceedingBudget(of: block, from: before)
     if step.isEarly {
       guard let reply = try? result.get(or: App.Former.Failure.self) as App.Former.Reply else {
         return false
@@ -213,8 +217,7 @@ struct CheckedRun<App: ReplicatedApplication> {
 
   /// A value as Swift source, with the names of the clients.
   func text(_ value: some Any) -> String {
-
-    return state.clients.reduce(swiftLiteral(value)) { $0.replacing($1.key.hex, with: "\($1).key") }
+    state.clients.reduce(swiftLiteral(value)) { $0.replacing($1.key.hex, with: "\($1).key") }
       .replacing(/[0-9A-F]{8}(?:-[0-9A-F]{4}){3}-[0-9A-F]{12}(?!")/) {
         "UUID(uuidString: \"\($0.0)\")!"
       }

@@ -122,7 +122,7 @@ extension ContractRefusal {
   init(_ error: any Error) {
     switch error as? Aborted {
     case .malformed, .unexpected: self = .malformed
-    case .unwritable: self = .tooLarge
+    case .unwritable, .overBudget: self = .tooLarge
     default: self = error as? Self ?? .unreadable
     }
   }

@@ -188,6 +188,8 @@ void witan_ignore_broken_pipes(void);
 /// Catches SIGINT, unless it is ignored as in a shell's background job.
 void witan_catch_interrupt(void (*handler)(int));
 void witan_end_by_interrupt(void);
+/// Has a trap of this thread call `report` first. The first trap of any thread restores the earlier handling, and gets it.
+void witan_report_traps(void (*report)(void *), void *context);
 
 // MARK: Confinement
 

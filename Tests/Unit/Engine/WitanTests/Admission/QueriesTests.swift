@@ -3,71 +3,51 @@ import Testing
 @testable import Witan
 
 struct QueriesTests {
-  private let network: Network
-  private var queries = Queries()
+  private var cluster: ManualCluster
   private var count: UInt64 = 0
 
-  init() throws { network = try Network(4) }
-
-  private mutating func open(_ connection: UInt64, at now: Micros) -> QueryTicket? {
-    count += 1
-    return queries.open(network.query(count.encoded), from: connection, on: .executed, at: now)
-  }
-
-  @Test("A connection gets half of the remaining room")
-  mutating func shares() {
-    var taken = 0
-    while open(1, at: 1) != nil { taken += 1 }
-    #expect(taken == Queries.limit / 2)
-    taken = 0
-    while open(2, at: 1) != nil { taken += 1 }
-    #expect(taken == Queries.limit / 4)
-    #expect(open(3, at: 1) != nil)
-  }
-
-  @Test("An answered query gives its room back after a fixed span")
-  mutating func spans() {
-    for _ in 0..<Queries.limit / 2 {
-      guard let ticket = open(1, at: 1) else { break }
-      #expect(queries.close(ticket) != nil)
-    }
-    #expect(open(1, at: 2) == nil)
-    #expect(open(1, at: 2 + Queries.span) != nil)
-  }
-
-  @Test("An unanswered query keeps its room")
-  mutating func unanswered() {
-    var tickets: [QueryTicket] = []
-    while let ticket = open(1, at: 1) { tickets.append(ticket) }
-    #expect(open(1, at: .seconds(60)) == nil)
-    #expect(open(2, at: .seconds(60)) != nil)
-    for ticket in tickets { #expect(queries.close(ticket) != nil) }
-    #expect(open(1, at: .seconds(120)) != nil)
-  }
-
-  @Test("Each query is answered once, even if two have the same number")
-  mutating func tickets() throws {
-    let tickets = [open(1, at: 1), open(1, at: 1)].compactMap { $0 }
-    #expect(Set(tickets).count == 2)
-    #expect(queries.close(tickets[0]) != nil)
-    #expect(queries.close(tickets[0]) == nil)
-    let opened = open(1, at: 1)
-    let third = try #require(opened)
-    #expect(queries.close(tickets[0]) == nil)
-    #expect(queries.close(tickets[1]) != nil)
-    #expect(queries.close(third) != nil)
-  }
-
-  @Test("An answer goes only to the connection that asked")
-  func connections() throws {
-    var cluster = try ManualCluster()
+  init() throws {
+    cluster = try ManualCluster()
     cluster.withhold(.query)
-    for connection in UInt64(1)...2 { try cluster.ask(cluster.query([1]), at: 0, from: connection) }
-    cluster.withheld.removeLast()
-    cluster.answerWithheld()
-    let receivers = cluster.nodes[0].latest.compactMap {
-      if case .answer(_, let connections) = $0 { connections } else { nil }
+  }
+
+  private mutating func ask(from connection: UInt64) throws {
+    count += 1
+    try cluster.ask(cluster.query(storeQuestion(1), number: count), at: 0, from: connection)
+  }
+
+  /// Answers the oldest question that the application has, and returns the connection that gets the answer.
+  private mutating func answerOne() -> UInt64? {
+    guard !cluster.withheld.isEmpty,
+      let response = cluster.nodes[0].host.respond(to: cluster.withheld.removeFirst().question)
+    else { return nil }
+    cluster.handle(.response(response), at: 0)
+    for case .answer(_, let connections) in cluster.nodes[0].latest { return connections.first }
+    return nil
+  }
+
+  @Test mutating func `a query doesn't wait behind those of another machine`() throws {
+    for connection in UInt64(1)...500 {
+      cluster.handle(.clientJoined(connection, machine: 7), at: 0)
+      try ask(from: connection)
     }
-    #expect(receivers == [[1]])
+    let inProgress = cluster.withheld.count
+    #expect((1...20).contains(inProgress))
+    try ask(from: 1_000)
+    #expect((0...inProgress).map { _ in answerOne() }.contains(1_000))
+  }
+
+  @Test mutating func `the queries of a closed connection are dropped`() throws {
+    for _ in 0..<500 { try ask(from: 1) }
+    let inProgress = cluster.withheld.count
+    cluster.handle(.clientLeft(1), at: 0)
+    cluster.answerWithheld()
+    #expect(cluster.nodes[0].answers.count <= inProgress)
+    #expect(cluster.nodes[0].host.engine.queries.count == 0)
+  }
+
+  @Test mutating func `an answer goes only to the connection that asked`() throws {
+    for connection in UInt64(1)...2 { try cluster.ask(cluster.query([1]), at: 0, from: connection) }
+    #expect([answerOne(), answerOne(), answerOne()] == [1, 2, nil])
   }
 }

@@ -131,6 +131,17 @@ struct ConnectedClientTests {
     #expect(batch.rows.map(\.value) == [[7]] && batch.block > 2)
   }
 
+  @Test func `a large row without a quorum of answers is read from a certified state`() throws {
+    var client = try ConnectedClient { $0.certificationDelay = .seconds(1) }
+    let value = [UInt8](repeating: 7, count: 20_000)
+    let command = KeyValueStore.Command.put(key: [1], value: value)
+    try client.handle(.call(.submit([command]), tag: 1))
+    try client.wait(for: 1)
+    client.unreachable = [2, 3]
+    try client.handle(.call(.read(row), tag: 2))
+    #expect(try client.wait(for: 2).0 == value)
+  }
+
   @Test("A request is repeated early only after a connection has broken")
   func patience() throws {
     var client = try ConnectedClient()

@@ -17,18 +17,19 @@ struct FloodFaults {
   @Test("F46: a connection that floods queries is refused, and others are served")
   func f46OneConnectionFloods() throws {
     var cluster = try ManualCluster()
-    let flood = cluster.query(storeQuestion(1))
-    var outcomes: [Outcome?: Int] = [:]
-    for _ in 0..<2_000 { outcomes[try ask(flood, of: 0, in: &cluster), default: 0] += 1 }
-    #expect(outcomes[.found(nil)] == Queries.limit / 2)
-    #expect(outcomes[.refused(.busy)] == 2_000 - Queries.limit / 2)
-    #expect(cluster.rejections(at: 0).contains(.refused(.busy)))
-    for connection in UInt64(1)...50 {
-      let query = cluster.query(storeQuestion(1), number: connection + 1)
-      #expect(try ask(query, from: connection, of: 0, in: &cluster) == .found(nil))
+    cluster.withhold(.query)
+    var refused = 0
+    for number in UInt64(1)...2_000 {
+      let query = cluster.query(storeQuestion(1), number: number)
+      if try ask(query, of: 0, in: &cluster) == .refused(.busy) { refused += 1 }
     }
-    cluster.now = cluster.now + Queries.span
-    #expect(try ask(flood, of: 0, in: &cluster) == .found(nil))
+    #expect(refused == 2_000 - Queries.limit / 2 - cluster.withheld.count)
+    for connection in UInt64(1)...50 {
+      #expect(
+        try ask(cluster.query(storeQuestion(1)), from: connection, of: 0, in: &cluster) == nil)
+    }
+    cluster.answerWithheld()
+    #expect(cluster.nodes[0].answers.count { $0.body.outcome == .found(nil) } == 2_050 - refused)
   }
 
   // Red if waiting certified reads are counted only in total.
@@ -48,7 +49,9 @@ struct FloodFaults {
       chain: cluster.chain)
     #expect(try ask(other, from: 7, of: 0, in: &cluster) == nil, "accepted and not answered yet")
     cluster.answerWithheld()
-    #expect(cluster.nodes[0].answers.last?.body.client == cluster.client(7).publicKey)
+    #expect(
+      cluster.nodes[0].answers.contains { $0.body.client == cluster.client(7).publicKey }
+    )
   }
 
   // Red if an answer names the sequence at which it is sent.

@@ -91,4 +91,19 @@ struct LoadFaults {
     dump(queue, to: &text)
     #expect(text.count < 100_000)
   }
+
+  // Red if all requests of refused blocks are proposed before any other.
+  @Test("F100: a flood of requests that exclude each other delays other clients by a few blocks")
+  func f100FloodInRefusedBlocks() throws {
+    var cluster = try ManualCluster { $0.window = 64 }
+    cluster.verdict = { _, block in
+      block.requests.count > 1 ? .invalid(InvalidBlock(code: 1, "two requests")) : .valid
+    }
+    cluster.fill(0, with: (1...200).map { cluster.request($0, by: 1) })
+    try cluster.submit(cluster.request(201, by: 1), to: [0])
+    let honest = try cluster.submit(cluster.request(1, by: 2), to: [0])
+    cluster.run()
+    let reply = try #require(cluster.nodes[0].replies.first { $0.body.request == honest.digest })
+    #expect(reply.statement.sequence < 25 && cluster[0].executed > 25)
+  }
 }

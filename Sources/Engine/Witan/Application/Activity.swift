@@ -1,0 +1,29 @@
+/// What an application is executing. No budget covers pure computation, so a node needs this to name a
+/// command that hangs or traps.
+package struct Activity: Sendable, CustomStringConvertible {
+  /// Is told of each activity as it begins, and of the end of a block by nil.
+  package typealias Observer = @Sendable (Activity?) -> Void
+
+  package let block: SequenceNumber
+  /// The command or alarm with its type. Nil while a ``BlockPolicy`` runs.
+  var call: (sender: PublicKey, bytes: [UInt8], type: any (Decodable & Sendable).Type)?
+
+  /// Decodes the call, which is too slow to do for each one.
+  package var description: String {
+    guard let (sender, bytes, type) = call else { return "block \(block), outside its commands" }
+    func text<Value: Decodable>(as _: Value.Type) -> String {
+      (try? CBOR.decode(Value.self, from: bytes)).map { "\($0)" } ?? Hex.encode(bytes)
+    }
+    let printable = text(as: type).utf8.prefix(300).map { (0x20...0x7E).contains($0) ? $0 : 0x3F }
+    return "block \(block), sender \(sender.hex): \(String(decoding: printable, as: UTF8.self))"
+  }
+}
+
+extension BlockInput {
+  func announceOwnWork() { observer?(Activity(block: header.height)) }
+
+  func announce(_ bytes: [UInt8], of type: any (Decodable & Sendable).Type, from sender: PublicKey)
+  {
+    observer?(Activity(block: header.height, call: (sender, bytes, type)))
+  }
+}
