@@ -110,6 +110,8 @@ struct ProgressChecker: Sendable {
       guard let since = turns[node].busySince, header.height >= turns[node].accepted else { return }
       turns[node].work = turns[node].work + (observation.time - since)
       turns[node].busySince = nil
+    // A replica may have crashed between writing a decision and reporting it.
+    case .executed(let execution): decided[node] = max(decided[node], execution.sequence)
     case .installed(let summary):
       decided[node] = max(decided[node], summary.sequence)
       turns[node] = Turn()
