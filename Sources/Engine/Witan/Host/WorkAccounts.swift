@@ -12,12 +12,13 @@ public struct WorkAccount: Hashable, Sendable {
   /// The size of those that were useless: unrequested, invalid, or beyond its room. Each counts as 1 KiB at least.
   public internal(set) var wastedBytes: UInt64 = 0
   /// The time for checks, queries and execution. That of checks and queries is an estimate.
-  public internal(set) var work: Micros = 0
+  public var workTime: Duration { Duration(work) }
   /// This host's time of day when a member's latest proposal or vote arrived.
   public internal(set) var lastVote: Timestamp?
   /// The amount by which a member says that its clock is ahead, less the latency of its message.
   public internal(set) var clockOffset: Duration?
 
+  package internal(set) var work: Micros = 0
   fileprivate var lastFrame: Micros = 0
   fileprivate var restsUntil: Micros = 0
   /// The work to expect of its next query.

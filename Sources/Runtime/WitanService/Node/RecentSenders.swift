@@ -89,7 +89,7 @@ extension MetricsText {
       samples { Double($0.wastedBytes) })
     counter(
       "witan_member_work_seconds_total", "The work that a member has caused.",
-      samples { Duration($0.work) / .seconds(1) })
+      samples { $0.workTime / .seconds(1) })
     gauge(
       "witan_member_last_vote_seconds", "The time of a member's latest vote, since 1970.",
       samples { $0.lastVote.map { ($0 - Timestamp(0)) / .seconds(1) } })
