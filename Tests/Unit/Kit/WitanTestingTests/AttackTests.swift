@@ -37,6 +37,21 @@ private func digit(_ draw: inout Draw, _: Sandbox<Log>) -> Step<Log> {
   Step(by: "ada", [draw.integer(in: 0...9)])
 }
 
+private struct Census: ReplicatedApplication {
+  enum Command: Codable { case register, count }
+  static let settings = Settings(name: "census")
+  static let people = Table<UInt64, Done>("people")
+  var trustsItsRows = false
+
+  func apply(_ command: Command, in tx: inout Transaction) -> Int {
+    guard command == .register else { return tx[Self.people.all].count { _ in true } }
+    let row = Self.people[tx.block.rawValue]
+    tx[row] = Done()
+    if trustsItsRows, tx[row] == nil { trap("the row is gone") }
+    return 1
+  }
+}
+
 @Suite(.property { $0.isSaving = false }) struct AttackTests {
   @Test func `hash values differ in the second process`() async throws {
     let log = Log { state, new in state = "\(new.hashValue)".utf8Bytes }
@@ -49,6 +64,15 @@ private func digit(_ draw: inout Draw, _: Sandbox<Log>) -> Step<Log> {
       state = [first]
     }
     try await examineAttack(log, step: digit).expect("malformed command []", steps: 1)
+  }
+
+  @Test(.cases(12)) func `a command whose cost grows with the state is named`() async throws {
+    let lines = try await examineAttack(Census()).distribution.filter { $0.contains("cost") }
+    #expect(lines.map { $0.contains("grows with the state") } == [false, true], "\(lines)")
+  }
+
+  @Test func `a command must not trap when its budget runs out`() async throws {
+    try await examineAttack(Census(trustsItsRows: true)).expect("budget has run out", steps: 1)
   }
 
   @Test(.cases(12)) func `invariants, models, commutation and limits are checked`() async throws {
