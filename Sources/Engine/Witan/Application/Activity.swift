@@ -1,7 +1,7 @@
 /// What an application is executing. No budget covers pure computation, so a node needs this to name a
 /// command that hangs or traps.
 package struct Activity: Sendable, CustomStringConvertible {
-  /// Is told of each activity as it begins, and of the end of a block by nil.
+  /// Receives each activity when it begins, and nil when the block ends.
   package typealias Observer = @Sendable (Activity?) -> Void
 
   package let block: SequenceNumber

@@ -5,7 +5,7 @@ import WitanEvents
 @testable import WitanService
 
 struct RecentSendersTests {
-  @Test func `an alert names those who send useless frames, while they do`() throws {
+  @Test func `the flood alert names the sender, and ends with the flood`() throws {
     var (honest, flooder) = (WorkAccount(), WorkAccount())
     var senders = RecentSenders()
     func update(at seconds: UInt64) {

@@ -71,7 +71,7 @@ struct AccountTests {
     #expect(add(Directive.approve(.restrict(true)).operation, from: heavy))
   }
 
-  @Test func `a block that nobody has asked for is dropped unchecked`() throws {
+  @Test func `an unrequested block is dropped before it is checked`() throws {
     var cluster = try ManualCluster(faulty: [3])
     let block = cluster.block(1, [cluster.request(1)])
     let frame = Message.block(cluster.seal(.block, block, at: 1, by: 3)).encoded
