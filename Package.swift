@@ -51,7 +51,7 @@ folder("Sources/Support") {
 folder("Sources/Engine") {
   module("WitanCrypto", uses: "CWitanCrypto", "CWitanSodium").optimisable
   module("WitanState", uses: "WitanCrypto").optimisable
-  module("Witan", uses: "WitanState").optimisable
+  module("Witan", uses: "WitanState", "WitanText").optimisable
   module("WitanStore", uses: "Witan").onPublicAPI.optimisable
   module("WitanSpecification")
   module("WitanProofs", uses: "Witan", "WitanSpecification", "CWitanZ3")

@@ -47,6 +47,7 @@ let package = Package(
     test("ProcessTests"),
     test("StudyTests"),
     program("Benchmarks", excluding: ["Peers/probe.c"]),
+    program("Floods"),
     program("Year"),
   ]
 )

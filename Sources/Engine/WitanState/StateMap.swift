@@ -35,7 +35,7 @@ public struct StateMap: Sendable {
   }
 
   public static let keyLimit = 255
-  public static let valueLimit = 8 << 20
+  public static let valueLimit = 1_536 << 10
 
   var base = Root()
   /// The changes up to each checkpoint that isn't saved yet, oldest first. Then those before each

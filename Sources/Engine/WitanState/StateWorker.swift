@@ -31,10 +31,13 @@ public struct StateJob: Sendable {
   package init(_ kind: Kind) { self.kind = kind }
 }
 
+extension StateJob {
+  /// The number of bytes that are written at once.
+  package static let batchBytes = 16 << 20
+}
+
 /// Saves checkpoints, collects old pages and stores fetched ones. Use one for each run of a replica.
 public struct StateWorker<Store: PageStore>: Sendable {
-  /// The number of bytes that are written at once.
-  private static var batchBytes: Int { 20 << 20 }
   /// The number of pages that are deleted at once.
   private static var deletionLimit: Int { 65_536 }
 
@@ -94,7 +97,7 @@ public struct StateWorker<Store: PageStore>: Sendable {
         batch.append(page)
         batchBytes += page.bytes.count
         unswept += max(page.bytes.count, Page.capacity)
-        guard batchBytes >= Self.batchBytes else { return }
+        guard batchBytes >= StateJob.batchBytes else { return }
         try store.write(batch, deleting: garbage.sorted())
         batch = []
         batchBytes = 0

@@ -197,6 +197,7 @@ private struct JSONReader {
     }
     guard take("\"") else { throw expected("a quotation mark") }
     guard let text = String(validating: content, as: UTF8.self) else { throw expected("UTF-8") }
+    guard !text.hasTooManyMarks else { throw expected("fewer successive combining marks") }
     return text
   }
 

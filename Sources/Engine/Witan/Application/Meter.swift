@@ -6,14 +6,17 @@ final class Meter {
   /// The cost of a row, an event or an alarm, besides its bytes.
   static let rowCost = 128
 
+  // These change several times for each row, and checks for overlapping accesses would take longer than that.
+  // No access lasts beyond one statement.
+
   /// The first error of the present call.
-  var fault: Aborted?
+  @exclusivity(unchecked) var fault: Aborted?
   /// The limit for each call. Earlier calls don't count, so that they can't hide rows from a cheap one.
-  var budget = Int.max
-  private(set) var cost = 0
+  @exclusivity(unchecked) var budget = Int.max
+  @exclusivity(unchecked) private(set) var cost = 0
   /// The part of the cost that stays in memory until the next checkpoint.
-  private(set) var changedBytes = 0
-  private var costBeforeCall = 0
+  @exclusivity(unchecked) private(set) var changedBytes = 0
+  @exclusivity(unchecked) private var costBeforeCall = 0
 
   func beginCall() { costBeforeCall = cost }
 

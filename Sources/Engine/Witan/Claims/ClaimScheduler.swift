@@ -7,14 +7,17 @@
 ///      nextQuestion ◀─ finish ◀─ the node's solver ◀─ nextRun
 /// ```
 ///
-/// Blocks come before offered requests, because a vote waits for them. Clients take turns with one claim
-/// each, so a flood delays the claims of another client by one claim only.
+/// Blocks come before offered requests, because a vote waits for them. The senders of offers take turns by the
+/// time that their claims have taken, and each sender's clients with one claim each. So a flood under any number
+/// of keys gets no more of the solver than another machine that has claims.
 struct ClaimScheduler: Sendable {
   private typealias Item = (claim: any Provable, digest: Digest)
 
   /// A question whose response needs further rulings.
   private struct Waiting: Sendable {
     let question: Question
+    /// Nil for a block.
+    let sender: WorkAccount.Owner?
     /// The rulings so far. Unlike the caches, they include those that depend on this machine.
     var rulings = Rulings()
     /// The claims without a ruling, and those of them that no run has begun with.
@@ -22,7 +25,7 @@ struct ClaimScheduler: Sendable {
     var unstarted: ArraySlice<Item> = []
   }
 
-  private static let cacheLimit = 65_536
+  static let cacheLimit = 16_384
   private static let spareLimit = 1_024
 
   /// The maximum number of runs in progress.
@@ -65,9 +68,11 @@ struct ClaimScheduler: Sendable {
 
   /// The rulings on the claims of an offer or a block. If some are unknown, returns nil, and
   /// `nextQuestion` returns the question once they are judged.
-  mutating func rulings(on claims: [any Provable], for question: Question) -> Rulings? {
+  mutating func rulings(
+    on claims: [any Provable], for question: Question, of sender: WorkAccount.Owner? = nil
+  ) -> Rulings? {
     guard let subject = question.subject, waiting[subject]?.open.isEmpty ?? true else { return nil }
-    var entry = waiting.removeValue(forKey: subject) ?? Waiting(question: question)
+    var entry = waiting.removeValue(forKey: subject) ?? Waiting(question: question, sender: sender)
     entry.unstarted = []
     for claim in claims {
       let digest = claim.digest
@@ -79,8 +84,14 @@ struct ClaimScheduler: Sendable {
     }
     guard !entry.open.isEmpty else { return entry.rulings }
     waiting[subject] = entry
-    if let request = question.offered { offers.append(request) } else { blocks.append(subject) }
+    if question.offered == nil { blocks.append(subject) } else { queue(entry) }
     return nil
+  }
+
+  /// Lets an offer's next claim wait for its turn.
+  private mutating func queue(_ entry: Waiting) {
+    guard let request = entry.question.offered else { return }
+    offers.append(request, from: entry.sender ?? .machine(0))
   }
 
   /// Drops the questions about these requests or blocks. Runs in progress still fill the caches.
@@ -119,7 +130,9 @@ struct ClaimScheduler: Sendable {
   private mutating func takeRun() -> SolverRun? {
     func run(_ item: Item, for subject: Digest?, isUrgent: Bool = false) -> SolverRun {
       SolverRun(
-        claim: item.claim, solver: solver, isUrgent: isUrgent, digest: item.digest, subject: subject
+        claim: item.claim, solver: solver, isUrgent: isUrgent, digest: item.digest,
+        subject: subject,
+        sender: subject.flatMap { waiting[$0]?.sender }
       )
     }
     while let block = blocks.first {
@@ -134,7 +147,9 @@ struct ClaimScheduler: Sendable {
     return spare.popFirst().map { run($0, for: nil) }
   }
 
-  mutating func finish(_ run: SolverRun, with ruling: Ruling, wasQuick: Bool) {
+  mutating func finish(
+    _ run: SolverRun, with ruling: Ruling, wasQuick: Bool, after time: Micros = 0
+  ) {
     running = max(0, running - 1)
     guard run.solver == solver else { return }
     if ruling.isReproducible { known.add(ruling, for: run.digest) }
@@ -146,6 +161,8 @@ struct ClaimScheduler: Sendable {
       if wasQuick || !run.isUrgent { quick.add(ruling, for: run.digest) }
     }
     record(ruling, of: run)
+    // A millisecond counts about as much as a turn.
+    if let sender = run.sender { offers.charge(Int(min(time, .minutes(1)).rawValue), to: sender) }
   }
 
   private func cached(_ digest: Digest, isUrgent: Bool) -> Ruling? {
@@ -161,9 +178,8 @@ struct ClaimScheduler: Sendable {
     let wasOpen = entry.open.remove(run.digest) != nil
     if entry.open.isEmpty {
       if wasOpen { complete.append(subject) }
-    } else if let request = entry.question.offered {
-      // The next claim waits for the client's next turn.
-      offers.append(request)
+    } else {
+      queue(entry)
     }
   }
 }

@@ -74,7 +74,8 @@ extension Engine {
     let requests = mempool.oldest(.max)
     offerParameters = replica.parameters
     earlyProofs = [:]
-    let earlier = exchange(&mempool, with: Mempool())
+    let earlier = exchange(&mempool, with: Mempool(under: offerParameters))
+    gate.byteLimit = offerParameters.queueBytes
     withdraw(requests.map(\.digest))
     // A request beyond a lowered limit would fit into no block, and hold up all that follow it.
     for request in requests where request.footprint <= replica.parameters.requestByteLimit {

@@ -9,6 +9,9 @@ public struct SolverRun: Sendable {
   let digest: Digest
   /// The request or block that waits for the ruling.
   let subject: Digest?
+  /// The account that pays for an offered request's claim.
+  let sender: WorkAccount.Owner?
+  var began: Micros = 0
 
   /// The event that reports the ruling. `wasQuick` tells whether the shorter time would have been enough.
   public func finished(with ruling: Ruling, wasQuick: Bool = true) -> HostEvent {

@@ -5,7 +5,8 @@
 /// are stored by name, so that a later version can add cases and optional fields. Floating-point
 /// numbers always have 64 bits, and there is one NaN.
 ///
-/// Decoding takes time and memory in proportion to the number of bytes, whatever they are.
+/// Decoding takes time and memory in proportion to the number of bytes, whatever they are. For that, a string
+/// may have at most 64 successive combining marks.
 public enum CBOR {
   /// The maximum depth of nested values.
   public static let depthLimit = 64
@@ -87,6 +88,7 @@ package final class CBORInput {
   fileprivate func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
     let end = try end(ofItemAt: 0)
     guard end == bytes.count else { throw Malformed.trailingBytes(bytes.count - end) }
+    try CBOR.checkTexts(in: bytes)
     return try CBORDecoder(input: self, offset: 0, depth: 0).decode(type)
   }
 

@@ -92,11 +92,13 @@ struct CBOREncoder: Encoder {
   static func encode(_ value: some Encodable, depth: Int = 0) throws -> [UInt8] {
     var bytes: [UInt8] = []
     bytes.reserveCapacity(24)
-    if bytes.append(scalar: value) { return bytes }
-    let output = CBOROutput()
-    try Self(output: output, index: 0, depth: depth + 1).fill(with: value)
-    bytes.reserveCapacity(output.bytes.count + 2 * output.items.count)
-    output.write(0, to: &bytes)
+    if !bytes.append(scalar: value) {
+      let output = CBOROutput()
+      try Self(output: output, index: 0, depth: depth + 1).fill(with: value)
+      bytes.reserveCapacity(output.bytes.count + 2 * output.items.count)
+      output.write(0, to: &bytes)
+    }
+    try CBOR.checkTexts(in: bytes)
     return bytes
   }
 

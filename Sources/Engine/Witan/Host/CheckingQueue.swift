@@ -14,6 +14,10 @@ struct CheckingQueue: Sendable {
   private static let voteFrame = 2 + SignedStatement.encodedSize + InboxRoom.overhead
   /// Enough signatures that a thread doesn't run out of work during a turn.
   static let signaturesPerThread = 64
+  /// The signatures in progress from which a heavy sender waits. It pays for them only afterwards.
+  private static let heavyLoad = 16
+  /// The size of the frames in progress from which large ones wait, however many threads there are.
+  static let byteLimit = 4 << 20
 
   var threads = 1
   /// Created on first use: a node that checks frames itself needs none.
@@ -25,6 +29,7 @@ struct CheckingQueue: Sendable {
   private var share = 1
   /// The load of the frames that are gathered or being checked: in all, and by sender.
   private(set) var inProgress = 0
+  private var bytesInProgress = 0
   private var loads: [WorkAccount.Owner: Int] = [:]
   private var allowanceLeft = Self.allowance
 
@@ -50,21 +55,18 @@ struct CheckingQueue: Sendable {
         accounts[owner].lastVote = replica.timeOfDay
         continue
       }
-      let isRequest = frame.count > 1 && frame[1] == Message.requestTag
-      if case .replica = source, vote == nil,
-        isRequest ? accounts.isResting(owner, at: now) : replica.isUnrequested(frame)
-      {
-        accounts.recordWaste(of: frame.count, from: owner)
-        continue
+      if case .replica = source, vote == nil {
+        if replica.isRedundant(proposal: frame) { continue }
+        if frame.isRequest ? !accounts.mayForward(owner, at: now) : replica.isUnrequested(frame) {
+          accounts.recordWaste(of: frame.count, from: owner)
+          continue
+        }
       }
       let unchecked = Unchecked(
-        frame: frame, source: source, owner: owner, verifier: replica.verifier)
-      if isRequest || source.isClient {
-        accounts.charge(unchecked.work, on: threads, to: owner, at: now)
-      } else {
-        accounts[owner].work = accounts[owner].work + unchecked.work
-      }
-      if let action = begin(unchecked, isVote: vote != nil) { return action }
+        frame: frame, source: source, owner: owner, verifier: replica.verifier,
+        work: Self.work(on: frame, from: source, among: replica.members.count))
+      let isHeavy = accounts.isHeavy(owner, at: now)
+      if let action = begin(unchecked, isVote: vote != nil, isHeavy: isHeavy) { return action }
     }
     guard !gathered.isEmpty else {
       allowanceLeft = Self.allowance
@@ -81,26 +83,26 @@ struct CheckingQueue: Sendable {
   {
     guard inbox?.isEmpty == false else { return nil }
     let hasAllowance = allowanceLeft > 0
-    let hasRoom = inProgress < Self.signaturesPerThread * (threads + 1)
+    let hasRoom =
+      inProgress < Self.signaturesPerThread * (threads + 1) && bytesInProgress < Self.byteLimit
     let senderLimit = Self.signaturesPerThread * max(1, threads - 1)
     return inbox?.next { [loads] owner, size in
-      if case .machine = owner {
-        if accounts.isResting(owner, at: now) { return false }
-      } else if hasAllowance, size == Self.voteFrame {
-        return true
-      }
+      if accounts.isResting(owner, at: now) { return false }
       let load = loads[owner] ?? 0
+      if accounts.isHeavy(owner, at: now) { return hasRoom && load < Self.heavyLoad }
+      if case .replica = owner, hasAllowance, size == Self.voteFrame { return true }
       return hasRoom && load < senderLimit || hasAllowance && load == 0 && size < Self.smallFrame
     }
   }
 
-  /// Returns the action for a frame, or gathers it.
-  private mutating func begin(_ unchecked: Unchecked, isVote: Bool) -> HostAction? {
+  /// Returns the action for a frame, or gathers it. The replica's thread never checks for a heavy sender.
+  private mutating func begin(_ unchecked: Unchecked, isVote: Bool, isHeavy: Bool) -> HostAction? {
     let size = unchecked.frame.count + InboxRoom.overhead
     let isAlone = loads[unchecked.owner] == nil
     inProgress += unchecked.load
+    bytesInProgress += unchecked.frame.count
     loads[unchecked.owner, default: 0] += unchecked.load
-    if allowanceLeft > 0,
+    if allowanceLeft > 0, !isHeavy,
       isVote || size <= Self.voteFrame && !unchecked.source.isClient
         || isAlone && size < Self.smallFrame
     {
@@ -116,6 +118,7 @@ struct CheckingQueue: Sendable {
 
   mutating func finish(_ checked: Checked) {
     inProgress = max(0, inProgress - checked.load)
+    bytesInProgress = max(0, bytesInProgress - checked.bytes)
     let left = loads[checked.owner, default: 0] - checked.load
     loads[checked.owner] = left > 0 ? left : nil
     if case .refused(let rejection, _, _) = checked.result {
@@ -124,20 +127,42 @@ struct CheckingQueue: Sendable {
   }
 }
 
+extension [UInt8] {
+  /// Whether this frame claims to be a request.
+  var isRequest: Bool { count > 1 && self[1] == Message.requestTag }
+}
+
 extension Inbox.Source {
   fileprivate var isClient: Bool { if case .client = self { true } else { false } }
 }
 
-extension Unchecked {
-  /// The work of the check, as far as the size shows it. A replica's frame may be full of signatures, up to
-  /// those of a usual block, but a client's has one.
-  fileprivate var work: Micros {
-    let signatures = source.isClient ? 1 : min(256, max(1, frame.count / 128))
-    return WorkAccounts.signatureWork * UInt64(signatures) + Micros(UInt64(frame.count / 256))
+extension CheckingQueue {
+  /// The work of a check, as far as the frame's kind and size show it. A client's frame has one signature. That
+  /// of a replica may be full of them, up to those of a usual block.
+  static func work(on frame: [UInt8], from source: Inbox<[UInt8]>.Source, among members: Int)
+    -> Micros
+  {
+    var signatures = 1
+    if !source.isClient, frame.count > 1, let kind = StatementKind(rawValue: frame[1]),
+      kind != .chunk
+    {
+      // The requests of a decided block aren't checked.
+      signatures = min(kind == .decision ? members : 256, max(1, frame.count / 128))
+    }
+    return WorkAccounts.signatureWork * UInt64(signatures)
+      + WorkAccounts.work(forBytes: frame.count)
   }
 
-  /// The part of a thread that the check occupies, in signatures.
-  var load: Int {
-    min(CheckingQueue.signaturesPerThread, Int(work.rawValue / WorkAccounts.signatureWork.rawValue))
+  /// The part of a thread that a check occupies, in signatures.
+  fileprivate static func load(of work: Micros) -> Int {
+    min(signaturesPerThread, Int(work.rawValue / WorkAccounts.signatureWork.rawValue))
   }
+}
+
+extension Unchecked {
+  fileprivate var load: Int { CheckingQueue.load(of: work) }
+}
+
+extension Checked {
+  fileprivate var load: Int { CheckingQueue.load(of: work) }
 }

@@ -31,6 +31,12 @@ struct ClientQueue<Item: Sendable>: Sendable {
     machineShares = FairShares(countLimit: countLimit, byteLimit: byteLimit, factor: 3)
   }
 
+  /// Changes the room. Waiting entries stay.
+  mutating func limitBytes(to limit: Int) {
+    connectionShares.byteLimit = limit
+    machineShares.byteLimit = limit
+  }
+
   var count: Int { turns.count }
   var isEmpty: Bool { turns.isEmpty }
   var bytes: Int { machineShares.bytes }

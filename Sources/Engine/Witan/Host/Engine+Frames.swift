@@ -24,25 +24,66 @@ extension Engine {
     accounts.recordFrame(of: frame.count, from: owner, at: now.uptime)
     if !checks.add(frame, from: source, on: machine, to: &replica) {
       accounts.recordWaste(of: frame.count, from: owner)
+      droppedFrames &+= 1
     }
   }
 
   mutating func receive(_ checked: Checked) {
     checks.finish(checked)
     let owner = checked.owner
+    if case .machine = owner {
+      accounts.charge(request: checked.time, on: checks.threads, to: owner, at: now.uptime)
+    } else if checked.isRequest {
+      accounts.charge(request: checked.time, to: owner, at: now.uptime)
+    }
     switch (checked.result, checked.source) {
     case (.message(let message), _):
       if !message.isRelayed { record(message.value, of: owner) }
+      effects.hasRefused = false
       receive(message, from: owner)
+      charge(checked.time, for: message, to: owner)
     case (.request(let request), .client(let connection)):
       receive(request.value, from: connection, paidBy: owner)
     case (.query(let query), .client(let connection)): receive(query.value, from: connection)
     case (.refused(let rejection, let kind, let signer), _):
       accounts.recordWaste(of: checked.bytes, from: owner)
+      if case .replica = owner, !checked.isRequest {
+        accounts.charge(checked.time, to: owner, at: now.uptime)
+      }
       if hasReports { add(.act(.report(.rejected(rejection, kind: kind, from: signer)))) }
     // A replica's frames are checked as messages.
     case (.request, .replica), (.query, .replica): break
     }
+  }
+
+  /// Charges a member for the check of a message that the replica has just handled.
+  private mutating func charge(
+    _ work: Micros, for message: Verified<Message>, to member: WorkAccount.Owner
+  ) {
+    switch message.value {
+    // Charged as a forwarded request.
+    case .request: break
+    // The replica accepts only a bounded number of these for each block, or for each of its own questions.
+    case .prePrepare, .prepare, .commit, .block, .decision, .chunk:
+      guard effects.hasRefused else { return accounts.record(work, of: member, at: now.uptime) }
+      accounts.charge(work, to: member, at: now.uptime)
+    // A new-view may name the view-changes of a whole quorum, which the replica then fetches.
+    case .viewChange where message.isRelayed && !effects.hasRefused:
+      accounts.record(work, of: member, at: now.uptime)
+    default: accounts.charge(work, to: member, at: now.uptime)
+    }
+  }
+
+  /// Charges a member for the blocks or pages that answer its question.
+  mutating func charge(for message: Message, requestedBy member: ReplicaID) {
+    let bytes: Int
+    switch message {
+    case .prePrepare(let sealed), .block(let sealed): bytes = sealed.body.footprint
+    case .decision(let sealed): bytes = sealed.body.block.footprint
+    case .chunk(let sealed): bytes = sealed.body.byteCount
+    default: return
+    }
+    accounts.charge(WorkAccounts.work(forBytes: bytes), to: .replica(member), at: now.uptime)
   }
 
   private mutating func record(_ message: Message, of member: WorkAccount.Owner) {

@@ -6,7 +6,9 @@
 struct Queries: Sendable {
   /// The maximum number and size of the waiting queries.
   static let limit = 1_024
-  static let byteLimit = 16 << 20
+  static let byteLimit = 4 << 20
+  /// The number of queries in progress, of which a machine gets half. Each answer may have a large proof.
+  static let openLimit = 16
   /// The expected work in progress from which a machine waits. All wait at twice as much.
   private static let workLimit = Micros.milliseconds(2)
 
@@ -48,9 +50,11 @@ struct Queries: Sendable {
   mutating func next(by accounts: inout WorkAccounts, at now: Micros) -> ClientQueue<Query>.Entry? {
     let limit = Int(Self.workLimit.rawValue)
     // With a single query, the thread would be idle until the host has seen the answer.
-    guard inProgress.bytes < 2 * limit || inProgress.count < 2 else { return nil }
+    guard inProgress.bytes < 2 * limit || inProgress.count < 2, inProgress.count < Self.openLimit
+    else { return nil }
     return waiting.next { [inProgress] machine, _ in
-      inProgress.bytes(of: machine) < limit && !accounts.isResting(.machine(machine), at: now)
+      inProgress.bytes(of: machine) < limit && inProgress.count(of: machine) < Self.openLimit / 2
+        && !accounts.isResting(.machine(machine), at: now)
     }
   }
 
@@ -111,6 +115,7 @@ extension Engine {
     let connection = entry.connection
     guard replica.isServing else { return refuse(query, .notServing, on: connection) }
     guard sessions.permits(query.client) else { return refuse(query, .forbidden, on: connection) }
+    accounts.recordActivity(of: .machine(entry.machine), at: now.uptime)
     guard !queries.isOpen(query, from: connection) else { return report(.duplicate) }
     var basis = Queries.Basis.executed
     var summary: CheckpointSummary?
@@ -179,7 +184,8 @@ extension Engine {
   /// without a proof is refused.
   mutating func answer(_ ticket: QueryTicket, _ result: QueryResult) {
     guard let basis = queries.close(ticket) else { return report(.unexpectedAnswer) }
-    accounts.charge(query: result.cost, to: .machine(ticket.machine), at: now.uptime)
+    accounts.charge(
+      query: result.cost, after: result.time, to: .machine(ticket.machine), at: now.uptime)
     var outcome = result.outcome
     if !replica.execution.isTrusted {
       // The state was found to be damaged after the question was asked.

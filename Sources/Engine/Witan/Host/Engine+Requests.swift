@@ -20,6 +20,11 @@ extension Engine {
     case .refused(.notServing): return recordDamage()
     case .refused(let refusal): return refuse(request, refusal, isForwarded)
     case .repeated(let outcome, let sequence):
+      if let sender, case .result(let stored) = outcome {
+        // The result is read, hashed and sent again.
+        accounts.charge(
+          request: WorkAccounts.work(forBytes: 2 * stored.count), to: sender, at: now.uptime)
+      }
       // Only the client gets an answer: its first reply may have been lost (OSDI '99 §4.1).
       return isForwarded
         ? report(.duplicate) : replyAgain(ReplyBody(to: request, outcome: outcome), at: sequence)
@@ -31,6 +36,7 @@ extension Engine {
       guard try mempool.add(request, from: sender, at: now.uptime) else {
         return report(.duplicate)
       }
+      if let sender { accounts.charge(accepted: request, to: sender, at: now.uptime) }
       ask(.offer(request))
     } catch {
       if let sender { accounts.recordWaste(of: request.footprint, from: sender) }
@@ -132,18 +138,23 @@ extension Engine {
 
   // MARK: Replies
 
-  /// Divides the time that a block took among the senders of its requests, by their costs. Unlike the
-  /// costs, the time includes pure computation.
-  mutating func charge(for requests: [Request], costs: [Int], time: Micros) {
-    let base = 4 * Meter.rowCost
-    let total = UInt64(costs.reduce(0) { $0 + $1 + base })
-    for (request, cost) in zip(requests, costs) {
+  /// Divides the time that a block took among the senders of its requests, by their costs. `time` is that of
+  /// its execution, which unlike the costs includes pure computation.
+  mutating func charge(for execution: Execution, costs: [Int], time: Micros) {
+    let isKept = replica.window.keeps(execution.sequence)
+    let proposedAt = isKept ? replica.window[execution.sequence].proposedAt : nil
+    let delay = blockTimes.delay(ofBlockProposedAt: proposedAt, executedAt: now.uptime)
+    let weights = zip(execution.requests, costs).map { UInt64($0.footprint + $1) }
+    let total = weights.reduce(0, +)
+    for (request, weight) in zip(execution.requests, weights) {
       guard let (owner, wasForwarded) = mempool.sender(of: request.digest) else { continue }
+      // A delay may have other causes, so a request is blamed only in proportion to its size.
+      let blamed = min(delay * weight / total, Micros(weight / 2))
       // In a simulation no time has passed.
-      let work = max(time * UInt64(cost + base) / total, Micros(UInt64(cost / 256)))
+      let work = max(time * weight / total, blamed, Micros(weight / 256))
       // A client that gives each member other requests would otherwise get the share of a client from each.
       let factor = wasForwarded ? UInt64(replica.members.count) : 1
-      accounts.charge(work * factor, to: owner, at: now.uptime)
+      accounts.charge(executed: request, work: work * factor, to: owner, at: now.uptime)
     }
   }
 

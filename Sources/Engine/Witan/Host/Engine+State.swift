@@ -20,10 +20,8 @@ extension Engine {
     case outdated
   }
 
-  /// The maximum number of queries for pages that wait for the disk.
-  private static let readLimit = 64
   /// The maximum number of bytes of fetched pages that wait for the disk.
-  private static let storeLimit = 64 << 20
+  static let storeLimit = 8 << 20
 
   /// Whether messages must be dropped, because they could bring further pages.
   @inline(__always)
@@ -125,9 +123,10 @@ extension Engine {
 
   // MARK: Transfers
 
+  /// A member gets as many reads at once as a transfer asks for, so that it can't crowd out another one.
   mutating func serve(_ ticket: ChunkTicket) {
-    guard reads < Self.readLimit else { return }
-    reads += 1
+    guard reads.count(of: ticket.replica) < StateTransfer.breadth else { return }
+    reads.add(0, of: ticket.replica)
     add(.act(.read(PageRequest(ticket: ticket, source: sessions.state.reader.source))))
   }
 

@@ -47,7 +47,7 @@ package struct Engine: Sendable {
   /// The time of the next timer, as of the last call of `next()` that returned nil.
   package private(set) var alarm: Micros?
   var effects = Effects()
-  private(set) var gate: Gate
+  var gate: Gate
   /// The time at which the present append to the journal began.
   private var writeBegan: Micros?
   /// The same for any write to the journal or the archive.
@@ -57,7 +57,7 @@ package struct Engine: Sendable {
   var auditPeriod = Journal.auditPeriod
 
   // Clients.
-  var mempool = Mempool()
+  var mempool: Mempool
   var sessions: SessionTable
   var queries = Queries()
   var connections = ClientConnections()
@@ -96,13 +96,16 @@ package struct Engine: Sendable {
   var job = Job.none
   var schedule = SaveSchedule()
   var emptyBlocks = EmptyBlocks()
-  /// The number of `.read` actions in progress.
-  var reads = 0
+  /// The `.read` actions in progress, by the member that has asked for the pages.
+  var reads = FairShares<ReplicaID>()
   /// The questions to ask again when the state is repaired.
   var postponed: [Question] = []
 
   var checks = CheckingQueue()
   var accounts = WorkAccounts()
+  var blockTimes = BlockTimes()
+  /// The number of frames that the inbox had no room for.
+  package internal(set) var droppedFrames: UInt64 = 0
 
   init(
     _ replica: Replica, _ sessions: SessionTable, recovering records: [Journal.Record],
@@ -111,11 +114,13 @@ package struct Engine: Sendable {
     self.replica = replica
     self.sessions = sessions
     offerParameters = replica.parameters
+    mempool = Mempool(under: replica.parameters)
     self.now = now
     // The records of the last run may not have reached the disk.
     gate = Gate(
       JournalWriter(records, window: replica.parameters.window),
       initial: records.isEmpty ? replica.progress : Gate.Progress())
+    gate.byteLimit = replica.parameters.queueBytes
     executedBefore = recovery.lastDecided
     saved = recovery.foundation?.summary
     outputs += [
@@ -145,6 +150,9 @@ package struct Engine: Sendable {
     if job == .none, fetching != nil || !unsaved.isEmpty { beginJob() }
     if let step = gate.next() { return step }
     accounts.alarm = nil
+    if mempool.count > 0, let machine = accounts.lightest?.owner, mempool.count(from: machine) > 0 {
+      accounts.recordActivity(of: machine, at: now.uptime)
+    }
     if queries.isWaiting {
       beginQueries()
       if let step = gate.next() { return step }
@@ -203,6 +211,7 @@ package struct Engine: Sendable {
       }
     case .send(let message, let receiver):
       if isTraced { outputs.append(.message(message, to: receiver)) }
+      if let receiver { charge(for: message, requestedBy: receiver) }
       add(.act(.send(message, to: receiver)))
     case .adopted(let position): if isTraced { outputs.append(.adopted(position)) }
     case .report(let report): add(.act(.report(report)))
@@ -267,7 +276,7 @@ package struct Engine: Sendable {
       gate.recordArchived()
     case .worked(let done): finishJob(done)
     case .read(let request):
-      reads -= 1
+      reads.remove(0, of: request.ticket.replica)
       feed(.served(request.ticket, request.pages))
     case .response(let response): respond(response, after: elapsed)
     case .frame(let frame, let source): receive(frame, from: source)
@@ -359,7 +368,7 @@ package struct Engine: Sendable {
     executedBefore = max(executedBefore, execution.sequence)
     lastApplied = execution.sequence
     if isTraced { outputs.append(.executed(execution.header)) }
-    charge(for: execution.requests, costs: result.costs, time: time)
+    charge(for: execution, costs: result.costs, time: time)
     reply(replies, at: execution.sequence)
     withdraw(remove(execution.block))
     if execution.isCheckpoint {

@@ -15,7 +15,7 @@ struct FairShares<Owner: Hashable & Sendable>: Sendable {
   }
 
   private let countLimit: Int
-  private let byteLimit: Int
+  var byteLimit: Int
   private let factor: Int
   private var shares: [Owner: Share] = [:]
   private var freeLanes: [Int] = []

@@ -217,7 +217,9 @@ public struct Host: Sendable {
   public mutating func handle(_ event: consuming HostEvent, at now: Moment) {
     engine.emptyBlocks.deadline = hosted.deadline
     if case .solved(let run, let ruling, let wasQuick) = event {
-      hosted.claims.finish(run, with: ruling, wasQuick: wasQuick)
+      let time = now.uptime - run.began
+      hosted.claims.finish(run, with: ruling, wasQuick: wasQuick, after: time)
+      if let sender = run.sender { engine.accounts.record(time, of: sender, at: now.uptime) }
     }
     engine.handle(consume event, at: now)
   }
@@ -243,7 +245,10 @@ public struct Host: Sendable {
 
   private mutating func nextForClaims() -> Engine.Step? {
     guard !hosted.claims.isIdle else { return nil }
-    if let run = hosted.claims.nextRun() { return .act(.solve(run)) }
+    if var run = hosted.claims.nextRun() {
+      run.began = engine.now.uptime
+      return .act(.solve(run))
+    }
     return hosted.claims.nextQuestion().map { .act(.ask($0)) }
   }
 
@@ -271,7 +276,11 @@ public struct Host: Sendable {
   /// solver: ``next()`` then returns it again later.
   public mutating func respond(to question: Question) -> Response? {
     hosted.parameters = engine.replica.parameters
-    return hosted.respond(to: question)
+    // Directives and the node's own requests have the replica's share.
+    return hosted.respond(to: question) { request in
+      let sender = request.isDirective ? nil : engine.mempool.sender(of: request.digest)?.owner
+      return sender ?? .replica(engine.replica.id)
+    }
   }
 
   /// The application's present or last certified state, whose pages are kept until `release`.

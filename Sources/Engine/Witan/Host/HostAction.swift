@@ -90,19 +90,29 @@ public struct PageRequest: Sendable {
 
 /// A received frame with the verifier that checks it.
 public struct Unchecked: Sendable {
-  let frame: [UInt8]
-  let source: Inbox<[UInt8]>.Source
+  package let frame: [UInt8]
+  package let source: Inbox<[UInt8]>.Source
   let owner: WorkAccount.Owner
   let verifier: Verifier
+  /// An estimate of the check's duration.
+  let work: Micros
 
   /// Checks all signatures and certificates in the frame. Can run on any thread.
-  public func checked() -> Checked {
+  ///
+  /// With a monotonic `clock`, the sender is charged for the measured time, and otherwise for an estimate.
+  public func checked(clock: (() -> Duration)? = nil) -> Checked {
+    let began = clock?() ?? .zero
     var signed: SignedStatement?
     let outcome: Checked.Result
     do throws(Rejection) { outcome = try result(&signed) } catch {
       outcome = .refused(error, kind: signed?.statement.kind, signer: signed?.signer)
     }
-    return Checked(source: source, owner: owner, bytes: frame.count, load: load, result: outcome)
+    // A thread that was preempted must not make a correct member rest. Decoding tiny parts is slow, though.
+    let longest = work * 8 + WorkAccounts.work(forBytes: 32 * frame.count)
+    let time = clock.map { min(Micros($0() - began), longest) } ?? work
+    return Checked(
+      source: source, owner: owner, bytes: frame.count, work: work, time: time,
+      isRequest: frame.isRequest, result: outcome)
   }
 
   private func result(_ signed: inout SignedStatement?) throws(Rejection) -> Checked.Result {
@@ -132,7 +142,10 @@ public struct Checked: Sendable {
   let source: Inbox<[UInt8]>.Source
   let owner: WorkAccount.Owner
   let bytes: Int
-  let load: Int
+  /// The estimate for the check, and the time that it took.
+  let work: Micros
+  let time: Micros
+  let isRequest: Bool
   let result: Result
 
   /// The message of a replica, if the frame has a valid one.

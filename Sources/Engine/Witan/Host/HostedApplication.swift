@@ -25,9 +25,12 @@ package struct HostedApplication: Sendable {
   // MARK: Questions
 
   /// The application's response to a question. Nil if the question needs none, or waits for the solver.
-  package mutating func respond(to question: Question) -> Response? {
+  /// `sender` returns the account that pays for a request.
+  package mutating func respond(
+    to question: Question, sender: (Request) -> WorkAccount.Owner = { _ in .machine(0) }
+  ) -> Response? {
     let failures = failures
-    let response = uncheckedResponse(to: question)
+    let response = uncheckedResponse(to: question, sender: sender)
     if response != nil, claims.count > 0, let subject = question.subject {
       claims.withdraw([subject])
     }
@@ -36,12 +39,16 @@ package struct HostedApplication: Sendable {
     return response == nil ? nil : .damaged(question)
   }
 
-  private mutating func uncheckedResponse(to question: Question) -> Response? {
+  private mutating func uncheckedResponse(
+    to question: Question, sender: (Request) -> WorkAccount.Owner
+  ) -> Response? {
     switch question {
-    case .offer(let request): return offer(request)
+    case .offer(let request): return offer(request, from: sender(request))
     case .returned(let requests):
       queue.remove(requests.map(\.digest))
-      for request in requests { queue.append(request, rulings: claims.known) }
+      for request in requests {
+        queue.append(request, from: sender(request), rulings: claims.known)
+      }
     case .withdraw(let digests):
       queue.remove(digests)
       claims.withdraw(digests)
@@ -61,15 +68,16 @@ package struct HostedApplication: Sendable {
     QueryJob(question, to: latest, after: executed, budget: Int(parameters.requestBudget))
   }
 
-  private mutating func offer(_ request: Request) -> Response? {
+  private mutating func offer(_ request: Request, from sender: WorkAccount.Owner) -> Response? {
     guard request.isDirective || latest.admits(request) else { return .declined(request.digest) }
     guard !request.isDirective,
       let requirement = latest.requirement(for: [request], under: parameters)
     else {
-      queue.append(request, rulings: claims.known)
+      queue.append(request, from: sender, rulings: claims.known)
       return .admitted(request.digest)
     }
-    guard let rulings = claims.rulings(on: requirement.claims, for: .offer(request)) else {
+    guard let rulings = claims.rulings(on: requirement.claims, for: .offer(request), of: sender)
+    else {
       return nil
     }
     return requirement.objection(rulings).map { .declined(request.digest, reason: $0) }

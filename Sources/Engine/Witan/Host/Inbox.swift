@@ -229,6 +229,7 @@ public struct Inbox<Frame: Sendable>: Sendable {
     let old = self
     self = Inbox(members: members, parameters: members.parameters ?? parameters)
     clients = old.clients
+    clients.limitBytes(to: room.clientBytes)
     clientTally = old.clientTally
     lead = old.lead
     bytes = old.clients.bytes
@@ -254,7 +255,7 @@ public struct Inbox<Frame: Sendable>: Sendable {
   private mutating func keep(
     _ frame: Frame, length: Int, of id: ReplicaID, at lane: Int
   ) -> DropReason? {
-    guard (0...Bounds.frameBytes).contains(length) else { return .tooLong }
+    guard (0...room.replicaFrameBytes).contains(length) else { return .tooLong }
     let size = length + InboxRoom.overhead
     let isCounted = lanes[lane].frames < room.replicaFrames
     let isInOverflow = !isCounted || lanes[lane].bytes + size > room.replicaBytes

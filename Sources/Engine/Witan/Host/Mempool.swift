@@ -8,14 +8,12 @@ extension Replica {
 struct Mempool: Sendable {
   /// Sixty-four full blocks of the default size.
   static let countLimit = 16_384
-  /// In bytes, as counted by `Request.footprint`.
-  static let byteLimit = 64 << 20
   /// The limits for the requests that all backups together forward to the leader at once.
   private static let forwardedAtOnce = (count: 256, bytes: 4 << 20)
 
   private struct Entry: Sendable {
     let request: Request
-    /// The account that pays for it. Nil for the node's own requests, and for directives.
+    /// The account that pays for it. Nil for the node's own requests.
     let sender: WorkAccount.Owner?
     /// The time at which the request arrived, or was admitted by the application.
     var since: Micros
@@ -29,6 +27,8 @@ struct Mempool: Sendable {
     /// The time at which this replica repeats that it has proved them.
     var proofDue: Micros?
 
+    /// The sender whose share it takes.
+    var shareOwner: WorkAccount.Owner? { request.isDirective ? nil : sender }
     var isReady: Bool { validationTime != nil && !isProposed }
   }
 
@@ -36,10 +36,11 @@ struct Mempool: Sendable {
   private var entries: [Entry?] = []
   private var head = 0
   private var indexes: [Digest: Int] = [:]
-  private var shares = FairShares<PublicKey>(countLimit: Self.countLimit, byteLimit: Self.byteLimit)
+  /// In bytes, as counted by `Request.footprint`.
+  let byteLimit: Int
+  private var shares: FairShares<PublicKey>
   /// Keys cost nothing, so senders have shares as well. The room that they leave is for directives.
-  private var senderShares = FairShares<WorkAccount.Owner>(
-    countLimit: Self.countLimit - 256, byteLimit: Self.byteLimit - 4 << 20, factor: 3)
+  private var senderShares: FairShares<WorkAccount.Owner>
   /// The requests that the application hasn't admitted or declined yet.
   private var validating = (count: 0, bytes: 0)
   /// The number of requests that could be proposed now.
@@ -47,6 +48,13 @@ struct Mempool: Sendable {
   /// An overdue request of the last round, too far back for the single ones that members forward to reach it. If it
   /// has been proposed since, the leader works through the same queue.
   private var marker: Digest?
+
+  init(under parameters: Parameters = Parameters()) {
+    byteLimit = 2 * parameters.queueBytes
+    shares = FairShares(countLimit: Self.countLimit, byteLimit: byteLimit)
+    senderShares = FairShares(
+      countLimit: Self.countLimit - 256, byteLimit: byteLimit - byteLimit / 16, factor: 3)
+  }
 
   var count: Int { indexes.count }
   /// Whether any of the counters that requests raise isn't zero.
@@ -58,6 +66,8 @@ struct Mempool: Sendable {
   var hasAdmitted: Bool { count > validating.count }
 
   func count(of client: PublicKey) -> Int { shares.count(of: client) }
+
+  func count(from sender: WorkAccount.Owner) -> Int { senderShares.count(of: sender) }
 
   subscript(digest: Digest) -> Request? { indexes[digest].flatMap { entries[$0]?.request } }
 
@@ -77,21 +87,21 @@ struct Mempool: Sendable {
   {
     guard indexes[request.digest] == nil else { return false }
     let size = request.footprint
-    let sender = request.isDirective ? nil : sender
+    let entry = Entry(request: request, sender: sender, since: now)
     guard shares.refusal(of: size, for: request.client) == nil,
-      sender.flatMap({ senderShares.refusal(of: size, for: $0) }) == nil
+      entry.shareOwner.flatMap({ senderShares.refusal(of: size, for: $0) }) == nil
     else { throw .busy }
-    if let sender { senderShares.add(size, of: sender) }
+    if let sender = entry.shareOwner { senderShares.add(size, of: sender) }
     shares.add(size, of: request.client)
     validating = (validating.count + 1, validating.bytes + size)
     indexes[request.digest] = entries.count
-    entries.append(Entry(request: request, sender: sender, since: now))
+    entries.append(entry)
     return true
   }
 
   /// Whether requests that take long to admit have more than half of the room.
   var isCrowded: Bool {
-    validating.count > Self.countLimit / 2 || validating.bytes > Self.byteLimit / 2
+    validating.count > Self.countLimit / 2 || validating.bytes > byteLimit / 2
   }
 
   /// Removes the latest of those requests, if they are too many.
@@ -136,7 +146,7 @@ struct Mempool: Sendable {
     }
     let size = entry.request.footprint
     shares.remove(size, of: entry.request.client)
-    if let sender = entry.sender { senderShares.remove(size, of: sender) }
+    if let sender = entry.shareOwner { senderShares.remove(size, of: sender) }
     if entry.validationTime == nil { validating = (validating.count - 1, validating.bytes - size) }
     if entry.isReady { ready -= 1 }
     entries[index] = nil

@@ -103,6 +103,8 @@ public struct QueryResult: Sendable {
   public let proof: [UInt8]
   /// The cost of reading the rows, and of the answer and its proof.
   private(set) var cost: Int
+  /// The time that the answer took, if it was measured.
+  var time: Micros = 0
 
   public init(outcome: Outcome, at sequence: SequenceNumber, proof: [UInt8] = []) {
     self.outcome = outcome

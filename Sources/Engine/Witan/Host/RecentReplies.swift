@@ -3,7 +3,7 @@
 /// Under load, a block often overtakes the client's own copy of a request. A new reply to that copy would cost the
 /// replica a signature, and the client a check.
 struct RecentReplies: Sendable {
-  static let byteLimit = 8 << 20
+  static let byteLimit = 4 << 20
   private static let blockLimit = 64
 
   private var blocks: [(statement: Statement, replies: [Reply], bytes: Int)] = []

@@ -36,7 +36,7 @@ extension Host {
       "the inbox": engine.checks.inbox?.bytes ?? 0 != 0,
       "the checks in progress": engine.checks.inProgress != 0,
       "the open queries": engine.queries.count != 0,
-      "the reads of pages": engine.reads != 0,
+      "the reads of pages": engine.reads.count != 0,
       "the postponed questions": !engine.postponed.isEmpty,
       "the solver's places": hosted.claims.running != 0 || hosted.claims.count != 0,
       // After a decision the question is withdrawn. A late verdict would still count, but may never come.
@@ -74,7 +74,7 @@ extension Engine {
       * UInt64(parameters.blockRequestLimit) * UInt64(1 + Bounds.replyBytes / 4_096)
     return ResourceUsage(counts: [
       .init("waiting requests", mempool.count, atMost: UInt64(Mempool.countLimit)),
-      .init("bytes of waiting requests", mempool.bytes, atMost: UInt64(Mempool.byteLimit)),
+      .init("bytes of waiting requests", mempool.bytes, atMost: UInt64(mempool.byteLimit)),
       .init("accounts", accounts.all.count, atMost: 2 * UInt64(WorkAccounts.limit)),
       .init("bytes of replies", recentReplies.bytes, atMost: UInt64(RecentReplies.byteLimit)),
       .init(
@@ -85,7 +85,7 @@ extension Engine {
       .init("unsaved checkpoints", unsaved.count, atMost: 2),
       .init("blocks", blocks.count, atMost: (2 * peers + 6) * parameters.window),
       .init("bytes of blocks", bytes, atMost: 2 * slots * UInt64(parameters.blockByteLimit)),
-      .init("bytes that wait for the journal", gate.waitingBytes, atMost: UInt64(Gate.byteLimit)),
+      .init("bytes that wait for the journal", gate.waitingBytes, atMost: UInt64(gate.byteLimit)),
       .init("awaited verdicts", replica.awaitedVerdicts.count, atMost: parameters.window),
       .init("uncertified checkpoints", replica.checkpoints.candidateCount, atMost: checkpoints + 1),
       .init(

@@ -11,7 +11,7 @@ public struct WorkAccount: Hashable, Sendable {
   public internal(set) var bytes: UInt64 = 0
   /// The size of those that were useless: unrequested, invalid, or beyond its room. Each counts as 1 KiB at least.
   public internal(set) var wastedBytes: UInt64 = 0
-  /// The time for checks, queries and execution. That of checks and queries is an estimate.
+  /// The time for its checks, queries, blocks and claims, and for the blocks and pages that it has asked for.
   public var workTime: Duration { Duration(work) }
   /// This host's time of day when a member's latest proposal or vote arrived.
   public internal(set) var lastVote: Timestamp?
@@ -21,31 +21,59 @@ public struct WorkAccount: Hashable, Sendable {
   package internal(set) var work: Micros = 0
   fileprivate var lastFrame: Micros = 0
   fileprivate var restsUntil: Micros = 0
-  /// The work to expect of its next query.
+  /// The time from which a member may forward requests again.
+  fileprivate var forwardsFrom: Micros = 0
+  /// The work to expect of its next query, and of each KiB of its next request.
   fileprivate(set) var queryWork = WorkAccounts.leastQueryWork
+  fileprivate var requestWork: Micros = 0
+  /// Its work as of the period with a number. Each later period halves it.
+  private var recent: Micros = 0
+  private var recentPeriod: UInt64 = 0
+
+  private static let period = Micros.milliseconds(500)
+
+  fileprivate func recentWork(at now: Micros) -> Micros {
+    let period = now.rawValue / Self.period.rawValue
+    return Micros(recent.rawValue >> (period - min(period, recentPeriod)))
+  }
+
+  fileprivate mutating func add(_ more: Micros, at now: Micros) {
+    work = work + more
+    recent = recentWork(at: now) + more
+    recentPeriod = now.rawValue / Self.period.rawValue
+  }
+
+  fileprivate mutating func recordFrame(of size: Int, at now: Micros) {
+    bytes &+= UInt64(size)
+    lastFrame = now
+  }
 }
 
 /// The accounts of all senders.
 ///
 /// Queues share a thread in turns, but a turn can't be interrupted: with turns alone, each cheap request would
-/// wait for an expensive one. So a sender *rests* for as long as it has been served, while clients on
-/// other machines are active. Its frames and queries wait meanwhile. A member's votes never wait, but the requests
-/// that it forwards are dropped.
+/// wait for an expensive one. So while a machine with less work is active, a heavier one *rests* for as long as it
+/// has been served. Its frames and queries wait meanwhile. Each of the two then gets at least half of the time.
+///
+/// A member rests longer, but not for the votes and blocks that an agreement needs, so a correct one hardly ever
+/// does. Nor does it rest for requests that it forwards, because clients cause those: further ones are dropped instead.
 struct WorkAccounts: Sendable {
   /// The time to check a signature, and to answer a query that reads nothing.
   static let signatureWork: Micros = 77
   static let leastQueryWork: Micros = 100
+  /// The least work for a KiB of a request: it is hashed, sent on, and written to the journal and the state.
+  private static let leastRequestWork: Micros = 16
   /// The number of accounts at which the older half is evicted.
   static let limit = 8_192
-  /// The idle time that a sender can save up, so that a short burst needs no rest.
-  private static let credit = Micros.milliseconds(20)
+  /// The work that a sender can save up, so that a short burst needs no rest.
+  private static let credit = Micros.milliseconds(10)
   private static let longestRest = Micros.seconds(2)
-  /// The time after its last frame for which a machine is active.
+  /// The time after its last call for which a machine is active.
   private static let activity = Micros.seconds(1)
 
   private(set) var all: [WorkAccount.Owner: WorkAccount] = [:]
-  /// The machine with the latest frame, the time of that, and the time of the latest frame of any other.
-  private var latest: (owner: WorkAccount.Owner?, at: Micros?, otherAt: Micros?)
+  /// The active machine with the least recent work, and the time until which it is active.
+  private(set) var lightest: (owner: WorkAccount.Owner, until: Micros)?
   /// The end of the first rest that keeps work waiting.
   var alarm: Micros?
 
@@ -54,44 +82,29 @@ struct WorkAccounts: Sendable {
     _modify { yield &all[owner, default: WorkAccount()] }
   }
 
+  /// The time to decode and hash some bytes, or to encode and send them.
+  static func work(forBytes count: Int) -> Micros { Micros(UInt64(count / 256)) }
+
+  // MARK: Recording
+
   mutating func recordFrame(of bytes: Int, from owner: WorkAccount.Owner, at now: Micros) {
     if all.count >= Self.limit { evict() }
     self[owner].recordFrame(of: bytes, at: now)
-    guard case .machine = owner else { return }
-    latest = (owner, now, latest.owner == owner ? latest.otherAt : latest.at)
+  }
+
+  /// A machine's call was accepted, or still waits. Other frames don't count: anyone could make others rest with them.
+  mutating func recordActivity(of sender: WorkAccount.Owner, at now: Micros) {
+    guard case .machine = sender, !hasLighter(than: sender, at: now) else { return }
+    lightest = (sender, now + Self.activity)
   }
 
   mutating func recordWaste(of bytes: Int, from owner: WorkAccount.Owner) {
     self[owner].wastedBytes &+= UInt64(max(1_024, bytes))
   }
 
-  /// Records work that several threads share, and makes its sender rest if others are active.
-  mutating func charge(
-    _ work: Micros, on threads: Int = 1, to owner: WorkAccount.Owner, at now: Micros
-  ) {
-    let other = latest.owner == owner ? latest.otherAt : latest.at
-    let isContended = other.map { now - $0 < Self.activity } ?? false
-    var account = self[owner]
-    account.work = account.work + work
-    if isContended {
-      let end = max(account.restsUntil, now - Self.credit) + work * 2 / UInt64(threads)
-      account.restsUntil = min(end, now + Self.longestRest)
-    }
-    all[owner] = account
-  }
-
-  /// Charges for a query of this cost. After an expensive one, further ones are expected for a while.
-  mutating func charge(query cost: Int, to owner: WorkAccount.Owner, at now: Micros) {
-    let work = Self.leastQueryWork + Micros(UInt64(cost / 32))
-    charge(work, to: owner, at: now)
-    self[owner].queryWork = max(work, self[owner].queryWork * 7 / 8)
-  }
-
-  /// Whether a sender's work must wait. The alarm is then set.
-  mutating func isResting(_ owner: WorkAccount.Owner, at now: Micros) -> Bool {
-    guard let end = all[owner]?.restsUntil, end > now else { return false }
-    alarm = min(alarm ?? end, end)
-    return true
+  /// Records work after which its sender needn't rest.
+  mutating func record(_ work: Micros, of owner: WorkAccount.Owner, at now: Micros) {
+    self[owner].add(work, at: now)
   }
 
   private mutating func evict() {
@@ -99,11 +112,109 @@ struct WorkAccounts: Sendable {
     let byAge = all.map { (lastFrame: $0.value.lastFrame, owner: $0.key) }.sorted(by: <)
     for (_, owner) in byAge.prefix(Self.limit / 2) { all[owner] = nil }
   }
-}
 
-extension WorkAccount {
-  fileprivate mutating func recordFrame(of size: Int, at now: Micros) {
-    bytes &+= UInt64(size)
-    lastFrame = now
+  // MARK: Charging
+
+  /// Records work, and makes its sender rest.
+  mutating func charge(_ work: Micros, to owner: WorkAccount.Owner, at now: Micros) {
+    record(work, of: owner, at: now)
+    guard hasLighter(than: owner, at: now) else { return }
+    self[owner].restsUntil = Self.rest(of: owner, from: self[owner].restsUntil, for: work, at: now)
   }
+
+  /// Charges for a query of this cost. After an expensive one, further ones are expected for a while.
+  mutating func charge(
+    query cost: Int, after time: Micros, to owner: WorkAccount.Owner, at now: Micros
+  ) {
+    let work = max(Self.leastQueryWork + Micros(UInt64(cost / 32)), time)
+    charge(work, to: owner, at: now)
+    self[owner].queryWork = max(work, self[owner].queryWork * 7 / 8)
+  }
+
+  /// Charges for work on a client's frame or a forwarded request, which several threads may share.
+  mutating func charge(
+    request work: Micros, on threads: Int = 1, to owner: WorkAccount.Owner, at now: Micros
+  ) {
+    record(work, of: owner, at: now)
+    delayRequests(of: owner, for: work / UInt64(threads), at: now)
+  }
+
+  /// Charges in advance for a request that has been accepted. Otherwise a sender could fill many blocks
+  /// before the first one is executed.
+  mutating func charge(accepted request: Request, to owner: WorkAccount.Owner, at now: Micros) {
+    recordActivity(of: owner, at: now)
+    guard request.isDirective else {
+      return delayRequests(of: owner, for: expectedWork(for: request, of: owner), at: now)
+    }
+    // The engine executes a directive outside the application's time. Decoding one takes up to a microsecond a byte.
+    charge(request: Micros(UInt64(request.footprint)), to: owner, at: now)
+  }
+
+  /// Charges for what the execution of a request has taken beyond the advance.
+  mutating func charge(
+    executed request: Request, work: Micros, to owner: WorkAccount.Owner, at now: Micros
+  ) {
+    delayRequests(of: owner, for: work - expectedWork(for: request, of: owner), at: now)
+    record(work, of: owner, at: now)
+    let perKiB = work * 1_024 / UInt64(request.footprint)
+    self[owner].requestWork = (perKiB + self[owner].requestWork * 3) / 4
+  }
+
+  private func expectedWork(for request: Request, of owner: WorkAccount.Owner) -> Micros {
+    max(self[owner].requestWork, Self.leastRequestWork) * UInt64(request.footprint) / 1_024
+  }
+
+  private mutating func delayRequests(of owner: WorkAccount.Owner, for work: Micros, at now: Micros)
+  {
+    guard hasLighter(than: owner, at: now) else { return }
+    if case .replica = owner {
+      self[owner].forwardsFrom = Self.rest(
+        of: owner, from: self[owner].forwardsFrom, for: work, at: now)
+    } else {
+      self[owner].restsUntil = Self.rest(
+        of: owner, from: self[owner].restsUntil, for: work, at: now)
+    }
+  }
+
+  // MARK: Resting
+
+  /// A sender gets one part in this many of the time.
+  private static func parts(for owner: WorkAccount.Owner) -> UInt64 {
+    if case .replica = owner { 8 } else { 2 }
+  }
+
+  /// The end of a sender's rest after further work.
+  private static func rest(
+    of owner: WorkAccount.Owner, from earlier: Micros, for work: Micros, at now: Micros
+  ) -> Micros {
+    let parts = parts(for: owner)
+    return min(max(earlier, now - credit * parts) + work * parts, now + longestRest)
+  }
+
+  /// Whether another machine is active that could use this sender's time. Members yield to any.
+  private func hasLighter(than owner: WorkAccount.Owner, at now: Micros) -> Bool {
+    guard let lightest, lightest.owner != owner, now < lightest.until else { return false }
+    if case .replica = owner { return true }
+    return self[lightest.owner].recentWork(at: now) < self[owner].recentWork(at: now)
+  }
+
+  /// Whether a sender's work must wait. The alarm is then set.
+  mutating func isResting(_ owner: WorkAccount.Owner, at now: Micros) -> Bool {
+    guard let lightest, lightest.owner != owner, let end = all[owner]?.restsUntil, end > now,
+      hasLighter(than: owner, at: now)
+    else { return false }
+    alarm = min(alarm ?? end, end, lightest.until)
+    return true
+  }
+
+  /// Whether a sender has used up half of its credit.
+  func isHeavy(_ owner: WorkAccount.Owner, at now: Micros) -> Bool {
+    hasLighter(than: owner, at: now)
+      && self[owner].restsUntil + Self.credit * Self.parts(for: owner) / 2 > now
+  }
+
+  func mayForward(_ member: WorkAccount.Owner, at now: Micros) -> Bool {
+    self[member].forwardsFrom <= now || !hasLighter(than: member, at: now)
+  }
+
 }

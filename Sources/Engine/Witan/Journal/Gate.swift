@@ -40,7 +40,7 @@ struct Gate: Sendable {
 
   /// The maximum size of the messages that wait, and of the records, for example for a disk that
   /// hangs. Beyond it, messages are dropped, as the network may do.
-  static let byteLimit = 32 << 20
+  var byteLimit = Parameters().queueBytes
 
   private(set) var journal: JournalWriter
   private var added = Queue()
@@ -64,7 +64,7 @@ struct Gate: Sendable {
 
   /// Whether received messages must be dropped, because they could add further records.
   @inline(__always)
-  var isFull: Bool { journal.pendingBytes > Self.byteLimit }
+  var isFull: Bool { journal.pendingBytes > byteLimit }
 
   mutating func add(_ step: consuming Engine.Step) { added.append(step) }
 
@@ -78,7 +78,7 @@ struct Gate: Sendable {
     }
     while let step = added.next() {
       guard !journal.isDurable, step.dependsOnJournal else { return step }
-      guard waitingBytes + step.droppableBytes <= Self.byteLimit else { continue }
+      guard waitingBytes + step.droppableBytes <= byteLimit else { continue }
       waitingBytes += step.droppableBytes
       waiting.append(step, position: journal.position)
     }

@@ -43,11 +43,7 @@ extension Replica {
   mutating func isUnrequested(_ frame: [UInt8]) -> Bool {
     guard frame.count > 1 else { return false }
     if frame[1] == StatementKind.chunk.rawValue { return !transfer.isActive }
-    guard frame[1] == StatementKind.block.rawValue,
-      let offer = try? SignedStatement(
-        decoding: Array(frame[1...].prefix(1 + SignedStatement.encodedSize))
-      ).statement
-    else { return false }
+    guard let offer = Statement(.block, beginning: frame) else { return false }
     guard window.contains(offer.sequence) else { return true }
     if viewChanges.requestedBlocks.contains(offer.digest) { return false }
     let slot = window[offer.sequence]
@@ -55,6 +51,15 @@ extension Replica {
       return slot.proposedDigest != offer.digest || slot.block(offer.digest) != nil
     }
     return slot.isDecided || slot.commits.digest(reaching: quorum, members: members) != offer.digest
+  }
+
+  /// Whether a frame has a proposal that this replica has, or no longer needs. Only its first bytes are read.
+  mutating func isRedundant(proposal frame: [UInt8]) -> Bool {
+    guard let proposal = Statement(.prePrepare, beginning: frame), proposal.epoch == position.epoch,
+      proposal.view == view, phase == .active
+    else { return false }
+    guard window.contains(proposal.sequence) else { return proposal.sequence <= window.low }
+    return window[proposal.sequence].proposedBlock?.digest == proposal.digest
   }
 
   mutating func receive(fetched block: Block, into effects: inout Effects) -> Rejection? {

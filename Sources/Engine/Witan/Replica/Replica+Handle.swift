@@ -132,6 +132,7 @@ extension Replica {
   mutating func reject(
     _ message: Verified<Message>, _ rejection: Rejection, into effects: inout Effects
   ) {
+    effects.hasRefused = true
     let signed = message.value.signed
     // The relaying replica may know only one of two conflicting statements, and may have been asked
     // for it.

@@ -101,6 +101,17 @@ extension SignedStatement {
   }
 }
 
+extension Statement {
+  /// The unverified statement with which a frame begins, if it is of this kind. The body isn't decoded.
+  init?(_ kind: StatementKind, beginning frame: [UInt8]) {
+    guard frame.count > 1, frame[1] == kind.rawValue,
+      let signed = try? SignedStatement(
+        decoding: Array(frame[1...].prefix(1 + SignedStatement.encodedSize)))
+    else { return nil }
+    self = signed.statement
+  }
+}
+
 extension Message: Canonical {
   public func encode(to writer: inout ByteWriter) {
     writer.write(ByteWriter.formatVersion)

@@ -12,7 +12,7 @@ public struct Parameters: Hashable, Sendable, Canonical {
   /// The maximum number of requests in a block.
   public var blockRequestLimit: UInt32 = 256
   /// The maximum memory of a block's requests: the sum of their ``Request/footprint``s.
-  public var blockByteLimit: UInt32 = 1 << 20
+  public var blockByteLimit: UInt32 = 1 << 19
   /// The maximum ``Request/footprint``. It also limits the calls of one client in a block.
   public var requestByteLimit: UInt32 = 1 << 18
   /// The number of client sessions beyond which the one that was idle longest is evicted. Sessions
@@ -48,7 +48,7 @@ public struct Parameters: Hashable, Sendable, Canonical {
   /// returns, and 128 for each row, event and alarm.
   public var requestBudget: UInt32 = 2 << 20
   /// The cost that the requests of a block share. A request that gets too little of it is sent again.
-  public var blockBudget: UInt32 = 8 << 20
+  public var blockBudget: UInt32 = 4 << 20
 
   /// The latest version of the protocol that this library implements.
   public static let latestProtocolVersion: UInt32 = 1
@@ -89,6 +89,9 @@ public struct Parameters: Hashable, Sendable, Canonical {
   /// Once blocks have changed this many bytes, a checkpoint follows the next one. Changes stay in memory
   /// until they are saved.
   package var checkpointBytes: Int { 4 * Int(blockBudget) }
+
+  /// The size of a queue of frames, records or requests: sixteen full blocks, within fixed limits.
+  package var queueBytes: Int { min(max(16 * Int(blockByteLimit), 8 << 20), 32 << 20) }
 
   /// What a program with this revision of the application lacks to follow these parameters, or nil.
   func missingSupport(ofRevision own: Int) -> Outdated? {

@@ -62,8 +62,8 @@ public struct ClaimQueue: Sendable {
 
   public var waiting: Int { claims.count { !$1.isTaken } }
 
-  public mutating func append(_ request: Request, weight: Weight) {
-    guard weight.difficulty > 0 else { return others.append(request) }
+  public mutating func append(_ request: Request, from sender: WorkAccount.Owner, weight: Weight) {
+    guard weight.difficulty > 0 else { return others.append(request, from: sender) }
     arrivals += 1
     let entry = Entry(weight: weight, bytes: request.footprint, arrival: arrivals, turn: turn)
     claims[request.digest, default: entry].isTaken = false

@@ -87,6 +87,7 @@ public enum PlannedFaultKind: UInt8, Sendable, CaseIterable {
   case bug = 19
   case install = 20
   case rollBack = 21
+  case flood = 22
 }
 
 /// A Byzantine replica's deviation from the protocol. The numbers are part of the file format.

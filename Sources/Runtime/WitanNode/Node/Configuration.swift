@@ -22,11 +22,11 @@ public struct NodeConfiguration: Sendable {
   /// The number of threads that check signatures. By default one for each processor.
   public var checkingThreads: Int?
   /// The memory for pages of the state that were read recently.
-  public var cacheBytes = 64 << 20
+  public var cacheBytes = 32 << 20
   /// The time for which records for audits are kept: as long as stake can be slashed.
   public var auditPeriod = Journal.auditPeriod
   /// The maximum number of clients with a connection.
-  public var clientLimit = 4_096
+  public var clientLimit = 1_024
   /// Receives messages for the operator.
   public var log: LogFunction = { _, _ in }
   /// The absolute path of the Z3 library for each version that the network uses or will use, besides the one

@@ -26,21 +26,27 @@ final class Mailbox: Sendable {
   private let state = ConditionLock(State())
 
   /// More bytes wait in the sockets: a long execution must not fill the memory.
-  private static let byteLimit = 64 << 20
+  static let byteLimit = 4 << 20
+  /// The time after which frames are dropped instead. The transport's thread also answers for the status of a
+  /// node whose replica is busy.
+  private static let patience = Micros.milliseconds(250)
 
   func append(_ event: Event) { state.enter { $0.events.append(event) } }
 
-  /// Waits while there are too many bytes.
+  /// Waits for a moment if there are too many bytes.
   func append(_ events: [TransportEvent]) {
     let bytes = events.reduce(0) { sum, event in
       if case .frame(let frame, _) = event { sum + frame.count + InboxRoom.overhead } else { sum }
     }
-    state.wait { state -> Void? in
+    let isAdded = state.wait(until: SystemClock.uptime + Self.patience) { state -> Bool? in
       guard state.bytes < Self.byteLimit || state.isClosed else { return nil }
       state.bytes += bytes
       state.events.append(.received(events))
-      return ()
+      return true
     }
+    guard isAdded == nil else { return }
+    let others = events.filter { if case .frame = $0 { false } else { true } }
+    if !others.isEmpty { append(.received(others)) }
   }
 
   /// Removes all events. Waits for one until the given time.

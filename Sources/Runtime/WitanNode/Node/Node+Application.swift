@@ -19,6 +19,24 @@ extension Node {
     try inspect { RetainedState(of: &$0, isCertified: false, in: self) }??.read(body)
   }
 
+  /// The application's answer to a query, from the latest state. It is computed on the calling thread, which
+  /// may block. Nil if the node has no state to offer.
+  package func answerBlocking(_ query: [UInt8], for reader: PublicKey) -> (
+    answer: [UInt8]?, block: SequenceNumber
+  )? {
+    let found = inspect { host in
+      (
+        RetainedState(of: &host, isCertified: false, in: self), host.application,
+        host.replica.parameters
+      )
+    }
+    guard case (let state?, var application, let parameters)? = found else { return nil }
+    application.state = state.map
+    return try? state.read { _ in
+      (application.answer(query, for: reader, under: parameters), state.block)
+    }
+  }
+
   /// All events after a cursor, as soon as this node has their state certified.
   public func events(after cursor: EventCursor) -> EventFeed<App.Event> {
     EventFeed(after: cursor) { [self] cursor in

@@ -37,6 +37,9 @@ public struct NodeStatus: Sendable {
   public internal(set) var hasSeat = false
   /// The reason why the node can't judge claims. It then votes only for blocks without any.
   public internal(set) var solverProblem: String?
+  /// The bytes of memory that the node needs at most under the present members and parameters. The page cache,
+  /// the solver's workers and the HTTP service aren't included.
+  public internal(set) var memoryBound = 0
   public internal(set) var metrics = NodeMetrics()
 }
 
@@ -88,6 +91,7 @@ extension NodeStatus {
       ("last_block", "The last executed block.", executed.rawValue),
       ("connected_replicas", "Other replicas with a connection.", UInt64(connected.count)),
       ("waiting_requests", "Requests in the mempool.", UInt64(waitingRequests)),
+      ("memory_bound_bytes", "The memory that the node needs at most.", UInt64(memoryBound)),
       ("migrating", "Whether the node is migrating its state.", migration == nil ? 0 : 1),
       ("votes", "Whether the replica votes.", votes ? 1 : 0),
     ]

@@ -46,6 +46,13 @@ final class ReplicaLoop {
   /// The epoch whose members the transport admits.
   private var admitted: Epoch = 0
   private var hasFormerMembers = false
+  /// The frames of clients that the host has dropped in this turn.
+  private var dropped: [(connection: UInt64, bytes: Int)] = []
+  /// The replica's epoch and the latest known one, when the limits were last derived from them.
+  private var limitedEpochs: (own: Epoch, latest: Epoch)?
+  private let memoryBound: (_ members: Int, Parameters) -> MemoryBound
+
+  private static let clock: @Sendable () -> Duration = { Duration(SystemClock.uptime) }
 
   init(
     _ host: Host, _ worker: StateWorker<PatientStorage>,
@@ -65,6 +72,7 @@ final class ReplicaLoop {
     agent = configuration.agent
     self.solver = solver
     handlers = configuration.questions
+    memoryBound = configuration.memoryBound
     signer = Signer(configuration.key)
     requestDue = agent == nil ? nil : 0
     self.host.delegated = [.judging, .blocks]
@@ -167,7 +175,11 @@ final class ReplicaLoop {
       } else {
         metrics.receivedFrames += 1
       }
+      let before = host.engine.droppedFrames
       host.handle(.frame(frame, from: source), at: SystemClock.now)
+      if host.engine.droppedFrames != before, case .client(let connection) = source {
+        dropped.append((connection, frame.count))
+      }
     case .clientJoined(let connection, let machine):
       host.handle(.clientJoined(connection, machine: machine), at: SystemClock.now)
     case .clientLeft(let connection): host.handle(.clientLeft(connection), at: SystemClock.now)
@@ -198,6 +210,7 @@ final class ReplicaLoop {
     while let action = host.next() { perform(action) }
     flush()
     admitMembers()
+    updateLimits()
     dismissFormerMembers()
     watchDisk()
     watchSolver()
@@ -223,6 +236,7 @@ final class ReplicaLoop {
   }
 
   private func flush() {
+    if !dropped.isEmpty { transport.slowDown(after: exchange(&dropped, with: [])) }
     guard !outgoing.isEmpty else { return }
     metrics.sentFrames += UInt64(outgoing.count)
     transport.send(exchange(&outgoing, with: []))
@@ -242,9 +256,25 @@ final class ReplicaLoop {
     for epoch in [verifier.latestEpoch.previous, verifier.latestEpoch] where epoch > admitted {
       if let members = verifier.members(of: epoch) { transport.admit(members.members) }
     }
-    transport.limitRequests(to: Int(verifier.parameters.requestByteLimit))
     admitted = verifier.latestEpoch
     hasFormerMembers = true
+  }
+
+  /// A replica that is behind gets the frames of two epochs.
+  private func updateLimits() {
+    let epochs = (own: host.replica.epoch, latest: host.replica.verifier.latestEpoch)
+    if let limitedEpochs, limitedEpochs == epochs { return }
+    limitedEpochs = epochs
+    let members = host.replica.currentMembers.count
+    var limits = FrameLimits(members: members, parameters: host.replica.parameters)
+    let latest = host.verifier.members(of: epochs.latest)?.count ?? members
+    limits.formUnion(FrameLimits(members: latest, parameters: host.verifier.parameters))
+    transport.limitFrames(to: limits)
+
+    let bound = memoryBound(members, host.replica.parameters).bytes
+    guard bound != published.status.memoryBound else { return }
+    published.update { $0.memoryBound = bound }
+    log(.info, "the node needs at most \((bound - 1) >> 20 + 1) MiB of memory")
   }
 
   private func dismissFormerMembers() {
@@ -280,10 +310,12 @@ final class ReplicaLoop {
     case .send(let message, let replica): send(message, to: replica)
     case .reply(let reply, let connections): send(reply.encoded, over: connections)
     case .answer(let answer, let connections): send(answer.encoded, over: connections)
-    case .check(let frame): handle(frame.checked())
+    case .check(let frame): handle(frame.checked(clock: Self.clock))
     case .checkInBackground(let frames):
-      checkers.submit { [mailbox] in mailbox.append(.checked(frames.map { $0.checked() })) }
-    case .query(let job): submit(to: answerers) { job.answer() }
+      checkers.submit { [mailbox] in
+        mailbox.append(.checked(frames.map { $0.checked(clock: Self.clock) }))
+      }
+    case .query(let job): submit(to: answerers) { job.answer(clock: Self.clock) }
     case .solve(let run): solver?.begin(run) { [mailbox] in mailbox.append(.host($0)) }
     case .ask(let question): ask(question)
     case .report(let report): record(report)

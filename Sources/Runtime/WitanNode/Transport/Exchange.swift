@@ -12,7 +12,7 @@ final class Exchange: @unchecked Sendable {
   private let context: TLSContext
   private let connections: Connections
   private let signer: Signer
-  var clientFrameBytes: Int
+  private var clientFrameBytes: Int
   /// The connections of clients, each with the time at which it last sent a frame.
   private var clients: [UInt64: (origin: UInt64, usedAt: Micros)] = [:]
   /// The latest clients that left. Their machines still pay for the answers to their questions.
@@ -21,6 +21,12 @@ final class Exchange: @unchecked Sendable {
   /// The bytes from and to clients since their buffers were last measured.
   private var traffic = 0
   private var events: [TransportEvent] = []
+  /// The size of the frames among the events.
+  private var eventBytes = 0
+  private var deliver: (@Sendable ([TransportEvent]) -> Void)?
+
+  /// The size of the frames that are delivered even before the loop's turn has ended.
+  static let deliveryBytes = 1 << 20
 
   init(
     _ loop: EventLoop, _ genesis: Genesis, identity: ReplicaID, key: Ed25519.SecretKey,
@@ -44,11 +50,10 @@ final class Exchange: @unchecked Sendable {
     at address: Address, advertising advertised: Address?,
     _ deliver: @escaping @Sendable ([TransportEvent]) -> Void
   ) throws(Diagnostic) -> Address {
+    self.deliver = deliver
     loop.turnEnded = { [unowned self] in
       connections.flush()
-      guard !events.isEmpty else { return }
-      deliver(events)
-      events.removeAll(keepingCapacity: true)
+      deliverEvents()
     }
     let port: UInt16
     do {
@@ -61,11 +66,31 @@ final class Exchange: @unchecked Sendable {
     if let own = advertised ?? (bound.isWildcard ? nil : bound) {
       members.book.announce(own, by: signer, sequence: SystemClock.timeOfDay.rawValue)
     }
-    members.start { [unowned self] in events.append($0) }
+    members.start { [unowned self] in add($0) }
     return bound
   }
 
+  private func add(_ event: TransportEvent) {
+    events.append(event)
+    guard case .frame(let frame, _) = event else { return }
+    eventBytes += frame.count + InboxRoom.overhead
+    if eventBytes > Self.deliveryBytes { deliverEvents() }
+  }
+
+  private func deliverEvents() {
+    guard !events.isEmpty else { return }
+    deliver?(events)
+    events.removeAll(keepingCapacity: true)
+    eventBytes = 0
+  }
+
+  func limitFrames(to limits: FrameLimits) {
+    clientFrameBytes = limits.clientFrameBytes
+    members.limits = limits
+  }
+
   func end() {
+    deliver = nil
     members.stop()
     connections.closeAll()
   }
@@ -132,7 +157,6 @@ final class Exchange: @unchecked Sendable {
       // TLS lets a handshake succeed in which no protocol was offered.
       return connections.close(connection, ConnectionFailure("it names no protocol"))
     }
-    connection.channel.queueLimit = purpose.queueLimit
     if purpose == .client { serve(connection, event) } else { members.handle(connection, event) }
   }
 
@@ -141,6 +165,7 @@ final class Exchange: @unchecked Sendable {
   private func serve(_ connection: Connection, _ event: Connections.Event) {
     switch event {
     case .opened:
+      connection.channel.queueLimit = ConnectionPurpose.client.queueLimit
       guests.add(connection.origin)
       events.append(.clientJoined(connection.number, machine: connection.origin))
       clients[connection.number] = (connection.origin, SystemClock.uptime)
@@ -157,7 +182,7 @@ final class Exchange: @unchecked Sendable {
         !NodeQuestion.isQuestion(frame)
           || guests.allowsQuestion(from: connection.origin, at: SystemClock.uptime)
       else { return }
-      events.append(.frame(frame, from: .client(connection.number)))
+      add(.frame(frame, from: .client(connection.number)))
     case .read(let bytes, let pieces):
       let debt = guests.charge(
         bytes: bytes, pieces: pieces, to: connection.origin, at: SystemClock.uptime)
@@ -174,16 +199,24 @@ final class Exchange: @unchecked Sendable {
     }
   }
 
+  /// Reads less from a client's machine, because a frame of this size was dropped.
+  func slowDown(_ number: UInt64, after bytes: Int) {
+    guard let connection = connections[number] else { return }
+    let debt = guests.charge(dropped: bytes, to: connection.origin, at: SystemClock.uptime)
+    if debt > 0 { connections.pause(connection, for: debt) }
+  }
+
   /// Closes the connections that hold most memory, if all together hold too much.
   private func limitBuffers(after bytes: Int) {
     traffic += bytes
-    guard traffic > GuestLimits.bufferedBytes / 8 else { return }
+    guard traffic > GuestLimits.uncountedBytes else { return }
     traffic = 0
     let open = clients.keys.compactMap { connections[$0] }
+    let limit = GuestLimits.bufferedBytes(forFramesOf: clientFrameBytes)
     var total = 0
-    for connection in open.sorted(by: { $0.channel.bufferedBytes < $1.channel.bufferedBytes }) {
-      total += connection.channel.bufferedBytes
-      guard total > GuestLimits.bufferedBytes else { continue }
+    for connection in open.sorted(by: { $0.bufferedBytes < $1.bufferedBytes }) {
+      total += connection.bufferedBytes
+      guard total > limit else { continue }
       connections.close(connection, ConnectionFailure("clients hold too much memory"))
     }
   }

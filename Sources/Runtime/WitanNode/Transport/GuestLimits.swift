@@ -17,8 +17,8 @@ struct GuestLimits {
   /// The number of handshakes in progress, and of those that a member's machine can't lose.
   static let handshakes = 256
   private static let reservedHandshakes = 4
-  /// The bytes of incomplete and of unsent frames of all clients together.
-  static let bufferedBytes = 64 << 20
+  /// The traffic after which the buffers of clients are measured again.
+  static let uncountedBytes = 2 << 20
   /// A frame or TLS record costs as much as this many bytes, however short it is.
   private static let pieceCost = 1_024
   /// A machine can exceed its allowance by more only with many connections at once.
@@ -38,6 +38,9 @@ struct GuestLimits {
   var reserved: Set<UInt64> = []
 
   init(connections: Int) { self.connections = connections }
+
+  /// The limit for incomplete and unsent frames of all clients together.
+  static func bufferedBytes(forFramesOf bytes: Int) -> Int { max(16 << 20, 8 * bytes) }
 
   /// Whether this origin may begin another handshake.
   mutating func allowsHandshake(from origin: UInt64, at now: Micros) -> Bool {
@@ -78,6 +81,14 @@ struct GuestLimits {
   mutating func charge(bytes: Int, pieces: Int, to origin: UInt64, at now: Micros) -> Micros? {
     guard origins[origin]?.bytes.charge(0, at: now) ?? 0 <= Self.debtLimit else { return nil }
     return origins[origin]?.bytes.charge(bytes + pieces * Self.pieceCost, at: now) ?? 0
+  }
+
+  /// Counts a frame again that the node had no room for, several times. Returns the time for which its connection
+  /// must not be read. It is short enough that no connection has to end.
+  mutating func charge(dropped bytes: Int, to origin: UInt64, at now: Micros) -> Micros {
+    guard let debt = origins[origin]?.bytes.charge(0, at: now) else { return 0 }
+    guard debt < Self.debtLimit / 8 else { return debt }
+    return origins[origin]?.bytes.charge(16 * (bytes + Self.pieceCost), at: now) ?? 0
   }
 
   /// Whether this origin may ask another ``NodeQuestion``.

@@ -16,7 +16,7 @@ public final class TCPTransport: Transport {
   /// described at ``NodeConfiguration/advertisedAddress``. No socket is opened before ``start(_:)``.
   public init(
     genesis: Genesis, identity: ReplicaID, key: Ed25519.SecretKey, listening address: Address,
-    advertising advertised: Address? = nil, peers: [ReplicaID: Address], clientLimit: Int = 4_096
+    advertising advertised: Address? = nil, peers: [ReplicaID: Address], clientLimit: Int = 1_024
   ) throws(Diagnostic) {
     loop = try EventLoop()
     exchange = try Exchange(
@@ -57,9 +57,14 @@ public final class TCPTransport: Transport {
     loop.submit { exchange.members.dismissFormerMembers() }
   }
 
-  public func limitRequests(to bytes: Int) {
+  public func limitFrames(to limits: FrameLimits) {
     let exchange = exchange
-    loop.submit { exchange.clientFrameBytes = InboxRoom.clientFrameBytes(forRequestsOf: bytes) }
+    loop.submit { exchange.limitFrames(to: limits) }
+  }
+
+  public func slowDown(after dropped: [(connection: UInt64, bytes: Int)]) {
+    let exchange = exchange
+    loop.submit { for frame in dropped { exchange.slowDown(frame.connection, after: frame.bytes) } }
   }
 
   public func stop() {

@@ -16,15 +16,21 @@ public protocol Transport: Sendable {
   /// Closes the connections of the removed members, and refuses their keys from now on.
   func dismissFormerMembers()
 
-  /// Reports a change of the network's limit for requests. Does nothing by default.
-  func limitRequests(to bytes: Int)
+  /// Reports the limits at the start, and when they change. The node's memory is bounded only if the transport
+  /// keeps to them. Does nothing by default.
+  func limitFrames(to limits: FrameLimits)
+
+  /// Reports frames of clients for which the node had no room. Reading more of them would be wasted work. Does
+  /// nothing by default.
+  func slowDown(after dropped: [(connection: UInt64, bytes: Int)])
 
   /// Closes all connections.
   func stop()
 }
 
 extension Transport {
-  public func limitRequests(to bytes: Int) {}
+  public func limitFrames(to limits: FrameLimits) {}
+  public func slowDown(after dropped: [(connection: UInt64, bytes: Int)]) {}
 }
 
 /// A frame with its receiver.

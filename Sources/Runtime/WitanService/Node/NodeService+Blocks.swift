@@ -155,9 +155,8 @@ extension NodeService {
       }
       // No client has this key, and the application's first state doesn't name it either.
       let stranger = PublicKey(bytes: configuration.genesis.digest.bytes) ?? PublicKey()
-      let (block, answer) = try inspect { host in
-        let answer = host.application.answer(query, for: stranger, under: host.replica.parameters)
-        return (host.replica.executed, answer)
+      guard let (answer, block) = node.answerBlocking(query, for: stranger) else {
+        throw RPCFailure.unavailable("the node has no state yet; it may be starting")
       }
       guard let answer else { throw RPCFailure.parameters("the application refuses the query") }
       return ["block": .unsigned(block.rawValue), "answer": .hex(answer)]

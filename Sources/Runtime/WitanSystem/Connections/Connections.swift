@@ -16,7 +16,7 @@ package final class Connection {
   fileprivate var unsent: ArraySlice<UInt8> = []
   fileprivate var hasOutput = false
   fileprivate var isWaitingToWrite = false
-  fileprivate(set) var isClosed = false
+  package fileprivate(set) var isClosed = false
   fileprivate var handle: (Connection, Connections.Event) -> Void
 
   fileprivate init(
@@ -29,6 +29,9 @@ package final class Connection {
     self.origin = origin
     self.handle = handle
   }
+
+  /// The memory of incomplete and of unsent frames.
+  package var bufferedBytes: Int { channel.bufferedBytes + unsent.endIndex }
 }
 
 /// The sockets of a node or client. Everything runs on the thread of its event loop.
@@ -258,6 +261,8 @@ package final class Connections {
           witan_send(connection.socket, $0.baseAddress, $0.count)
         }
         if sent > 0 { connection.unsent = connection.unsent.dropFirst(sent) }
+        // An empty slice would keep its storage.
+        if connection.unsent.isEmpty { connection.unsent = [] }
       }
       guard connection.unsent.isEmpty else {
         return watchForRoom(connection, true)

@@ -5,40 +5,49 @@ import Witan
 struct FrameReader {
   /// The maximum length of a frame. Memory grows only with the bytes that have arrived.
   var limit: Int
+  /// Longer frames are skipped, and take no memory.
+  var keptLength = Int.max
   private var buffer: [UInt8] = []
   private var start = 0
+  /// The number of bytes that a skipped frame still has.
+  private var skipped = 0
 
   init(limit: Int) { self.limit = limit }
 
-  mutating func append(_ bytes: UnsafeRawBufferPointer) { buffer.append(contentsOf: bytes) }
+  mutating func append(_ bytes: UnsafeRawBufferPointer) {
+    let count = min(skipped, bytes.count)
+    skipped -= count
+    buffer.append(contentsOf: UnsafeRawBufferPointer(rebasing: bytes[count...]))
+  }
 
   var bytes: Int { buffer.count }
 
   /// The next complete frame, or nil.
   mutating func next() throws(ConnectionFailure) -> [UInt8]? {
-    let available = buffer.count - start
-    guard available >= 4 else {
-      if start > 0 { compact() }
-      return nil
+    while buffer.count - start >= 4 {
+      let length = buffer.withUnsafeBytes {
+        Int(UInt32(littleEndian: $0.loadUnaligned(fromByteOffset: start, as: UInt32.self)))
+      }
+      guard length <= limit else {
+        throw ConnectionFailure("a frame of \(length) bytes exceeds the limit of \(limit)")
+      }
+      let end = start + 4 + length
+      if length > keptLength {
+        skipped = max(0, end - buffer.count)
+        start = end - skipped
+        continue
+      }
+      guard end <= buffer.count else { break }
+      defer { start = end }
+      return Array(buffer[start + 4..<end])
     }
-    let length = buffer.withUnsafeBytes {
-      Int(UInt32(littleEndian: $0.loadUnaligned(fromByteOffset: start, as: UInt32.self)))
-    }
-    guard length <= limit else {
-      throw ConnectionFailure("a frame of \(length) bytes exceeds the limit of \(limit)")
-    }
-    guard available >= 4 + length else {
-      if start > 0 { compact() }
-      return nil
-    }
-    let frame = Array(buffer[start + 4..<start + 4 + length])
-    start += 4 + length
-    return frame
+    if start > 0 { compact() }
+    return nil
   }
 
   private mutating func compact() {
     // An idle connection must not keep the memory of its largest frame.
-    if buffer.capacity > 32 << 10 {
+    if buffer.capacity > 8 << 10 {
       buffer = Array(buffer[start...])
     } else {
       buffer.removeFirst(start)

@@ -34,6 +34,10 @@ package final class MemberConnections {
   private var allowances: [Route: Allowance] = [:]
   /// A client's only use of a fallback: it asks for the changes of members, which are certified.
   package var lineage: (question: () -> [UInt8], receive: ([UInt8]) -> Void)?
+  /// The limits for the connections between a node and other members.
+  package var limits: FrameLimits? {
+    didSet { for (route, connection) in open { limit(connection, for: route.purpose) } }
+  }
   /// Nil unless it runs.
   private var deliver: ((TransportEvent) -> Void)?
 
@@ -238,16 +242,21 @@ package final class MemberConnections {
     var route = Route(replica: id, purpose: purpose)
     if standing != .current { route.rank = dialled == nil ? .acceptedFallback : .dialledFallback }
     switch event {
-    case .opened where route.rank == .regular: opened(connection, on: route)
-    case .opened: openedFallback(connection, on: route)
+    case .opened:
+      limit(connection, for: purpose)
+      if route.rank == .regular {
+        opened(connection, on: route)
+      } else {
+        openedFallback(connection, on: route)
+      }
     case .frame(let frame) where identity == nil && route.rank != .regular:
       if connection.addressFrames.take(at: SystemClock.uptime) { lineage?.receive(frame) }
     case .frame(let frame):
       guard standing.allowsReceiving(Self.kind(of: frame)) else { return }
       if !receiveAddresses(frame, from: connection) { deliver?(.frame(frame, from: .replica(id))) }
     case .read(let bytes, var pieces):
-      // Clients decode on this thread.
-      if identity == nil { pieces += bytes >> 10 }
+      // Clients decode on this thread, and nodes only decrypt.
+      pieces += bytes >> (identity == nil ? 10 : 11)
       let debt = allowances[route, default: Self.allowance].charge(pieces, at: SystemClock.uptime)
       // A member that reconnects isn't paused, and its debt grows.
       guard debt < .seconds(1) else {
@@ -261,6 +270,11 @@ package final class MemberConnections {
       if purpose != .bulk { deliver?(.disconnected(id, reason: reason.description)) }
       dial()
     }
+  }
+
+  private func limit(_ connection: Connection, for purpose: ConnectionPurpose) {
+    connection.channel.queueLimit = limits?.queueBytes(for: purpose) ?? purpose.queueLimit
+    connection.channel.keptFrameBytes = limits?.replicaFrameBytes ?? .max
   }
 
   private func opened(_ connection: Connection, on route: Route) {

@@ -23,11 +23,14 @@ package final class Channel {
   private let context: TLSContext
   package let session: OpaquePointer
   /// Received and outgoing bytes. They belong to the session.
-  private let (input, outgoing): (OpaquePointer, OpaquePointer)
+  private var input: OpaquePointer
+  private var outgoing: OpaquePointer
+  /// The size of the largest batch in `outgoing`.
+  private var largestBatch = 0
   private let role: Role
   package private(set) var purpose: ConnectionPurpose?
   /// The key of the other side, or nil for a client.
-  private(set) var peer: PublicKey?
+  package private(set) var peer: PublicKey?
   /// Whether the handshake is over.
   package private(set) var isOpen = false
   /// The bytes that the handshake may still take. In records of one byte, the longest that TLS allows
@@ -44,6 +47,8 @@ package final class Channel {
 
   /// The number of bytes that are sealed together.
   private static let batch = 64 << 10
+  /// OpenSSL's buffers never shrink. A node replaces those of a client once they have had more bytes than this.
+  private static let keptBuffer = 2 << 10
   /// A key update, like any message of TLS itself, costs as much as a thousand records.
   private static let bytesPerKeyUpdate = 16 << 20
 
@@ -97,6 +102,7 @@ package final class Channel {
       isOpen = true
     }
     BIO_write(input, bytes.baseAddress?.advanced(by: first), Int32(bytes.count - first))
+    if let purpose { reader.limit = frameLimit(purpose) }
     var frames: [[UInt8]] = []
     var result: Int32 = 0
     repeat {
@@ -110,7 +116,17 @@ package final class Channel {
     } while result > 0
     guard credit >= 0 else { throw ConnectionFailure("it updates its TLS keys too often") }
     try check(result)
+    if bytes.count > Self.keptBuffer, let fresh = replacement(for: input) {
+      SSL_set0_rbio(session, fresh)
+      input = fresh
+    }
     return frames
+  }
+
+  /// A new buffer for an empty one of a client's connection.
+  private func replacement(for buffer: OpaquePointer) -> OpaquePointer? {
+    guard case .server = role, purpose == .client, BIO_ctrl_pending(buffer) == 0 else { return nil }
+    return BIO_new(BIO_s_mem())
   }
 
   /// Throws unless the session only waits for more bytes.
@@ -131,8 +147,14 @@ package final class Channel {
     set { queue.limit = newValue }
   }
 
+  /// Longer frames are skipped. A replica that is behind may get some under parameters that it doesn't know yet.
+  package var keptFrameBytes: Int {
+    get { reader.keptLength }
+    set { reader.keptLength = newValue }
+  }
+
   /// The bytes of incomplete and of unsent frames.
-  package var bufferedBytes: Int { reader.bytes + queue.bytes }
+  package var bufferedBytes: Int { reader.bytes + queue.bytes + largestBatch }
 
   /// The bytes that TLS has sealed and the other side hasn't taken.
   package var unsentBytes: Int { BIO_ctrl_pending(outgoing) }
@@ -145,6 +167,11 @@ package final class Channel {
       queue.take(Self.batch, into: &batch)
       // Succeeds at once: the bytes go to memory.
       SSL_write(session, batch, Int32(batch.count))
+      largestBatch = max(largestBatch, batch.count)
+    } else if largestBatch > Self.keptBuffer, let fresh = replacement(for: outgoing) {
+      SSL_set0_wbio(session, fresh)
+      outgoing = fresh
+      largestBatch = 0
     }
     return max(0, Int(BIO_read(outgoing, buffer.baseAddress, Int32(buffer.count))))
   }
@@ -166,6 +193,17 @@ package final class Channel {
 
   private static func channel(of session: OpaquePointer?) -> Channel? {
     SSL_get_ex_data(session, 0).map { Unmanaged<Channel>.fromOpaque($0).takeUnretainedValue() }
+  }
+
+  /// Called by OpenSSL with each handshake message, in its own buffer, before it parses that.
+  ///
+  /// This callback has no way to end a handshake. So a message that could be expensive is overwritten with one whose
+  /// lengths don't add up, which OpenSSL then refuses at once.
+  static func screen(_ message: UnsafeMutableRawBufferPointer) {
+    guard let type = message.first, CertificateMessage.types.contains(type),
+      !CertificateMessage.isHarmless(Array(message))
+    else { return }
+    for index in message.indices.dropFirst(4) { message[index] = 0xFF }
   }
 
   /// Called by OpenSSL with the certificate of the other side. It has also checked that the other

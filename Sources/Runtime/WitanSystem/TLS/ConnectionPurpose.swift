@@ -8,7 +8,7 @@ package enum ConnectionPurpose: String, CaseIterable, Sendable {
   case bulk
   case client
 
-  /// The bytes that may wait at a node to be sent.
+  /// The bytes that may wait to be sent, unless ``FrameLimits`` are given.
   package var queueLimit: Int {
     switch self {
     case .votes: 8 << 20

@@ -25,8 +25,11 @@ package final class TLSContext: @unchecked Sendable {
     // Idle connections take 34 KB less.
     SSL_CTX_ctrl(pointer, SSL_CTRL_MODE, Int(SSL_MODE_RELEASE_BUFFERS), nil)
     SSL_CTX_set_num_tickets(pointer, 0)
-    SSL_CTX_set_msg_callback(pointer) { isSent, _, type, _, _, session, _ in
-      if isSent == 0 { Channel.count(type, in: session) }
+    SSL_CTX_set_msg_callback(pointer) { isSent, _, type, bytes, count, session, _ in
+      guard isSent == 0 else { return }
+      Channel.count(type, in: session)
+      guard type == SSL3_RT_HANDSHAKE else { return }
+      Channel.screen(.init(start: UnsafeMutableRawPointer(mutating: bytes), count: count))
     }
     SSL_CTX_set_cert_verify_callback(
       pointer, { store, _ in Channel.judgeCertificate(in: store) }, nil)

@@ -265,7 +265,7 @@ extension Fault.Effect {
     case .cutClients(let nodes): return changed(nodes).map { .cutClients($0) }
     case .operate(let operation, let nodes): return changed(nodes).map { .operate(operation, $0) }
     case .lose(let kinds, let nodes): return changed(nodes).map { .lose(kinds, at: $0) }
-    case .restartClients, .reconfigure, .set, .cancel, .ballots, .restrict: return self
+    case .restartClients, .flood, .reconfigure, .set, .cancel, .ballots, .restrict: return self
     }
   }
 

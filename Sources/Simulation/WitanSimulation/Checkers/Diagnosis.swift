@@ -34,11 +34,17 @@ private struct Inspection {
   var power: String? {
     let threshold = connections.members.quorum.leastSum(
       of: connections.members.members.map(\.power))
-    let lack = VotingPower(threshold.rawValue - min(threshold, connections.power).rawValue)
-    let have = cluster.weight(of: connections.power)
+    let voters = connections.core.filter { !cluster.replica(at: $0).hasLostVotes }
+    let voting = connections.members.power(of: voters.map(cluster.name(of:)))
+    let lack = VotingPower(threshold.rawValue - min(threshold, voting).rawValue)
+    let have = cluster.weight(of: voting)
     let need = cluster.weight(of: threshold)
-    if connections.hasQuorum {
+    if lack == 0 {
       return "A quorum of correct members hear each other (\(have) of the \(need) needed)."
+    }
+    if connections.hasQuorum {
+      return
+        "Nothing can be decided: without those that have lost their journals, the correct members weigh \(have), and a quorum weighs \(need)."
     }
     return
       "Nothing can be decided: the correct members that run and hear each other weigh \(have), and a quorum weighs \(need), so that \(cluster.weight(of: lack)) is lacking."

@@ -187,7 +187,7 @@ package struct Clients: RandomAccessCollection, Sendable {
         send(
           .request(request), from: fabric.names.count + client, to: Array(receivers), on: &fabric)
       }
-      begin(.behaviour(hostile), at: client, after: hostile.period, on: &fabric)
+      begin(.behaviour(hostile), at: client, after: HostileClient.period, on: &fabric)
     }
   }
 

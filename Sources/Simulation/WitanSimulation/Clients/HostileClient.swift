@@ -4,8 +4,6 @@ import Witan
 public enum HostileBehaviour: String, CaseIterable, Hashable, Sendable {
   /// Signs two requests with each number, and sends them to different halves of the replicas.
   case equivocates
-  /// Sends more requests than the cluster can process.
-  case floods
   /// Signs with another key, or something else.
   case signsBadly = "signs-badly"
 
@@ -14,7 +12,6 @@ public enum HostileBehaviour: String, CaseIterable, Hashable, Sendable {
     switch self {
     case .equivocates:
       "Sends different requests with the same number to two halves of the replicas."
-    case .floods: "Sends more requests than the cluster can process."
     case .signsBadly: "Sends requests with wrong signatures."
     }
   }
@@ -29,9 +26,7 @@ struct HostileClient: Sendable {
   var pairs: [UInt64: (requests: [Request], replies: [Reply])] = [:]
 
   /// The time between its turns.
-  var period: Micros { behaviour == .floods ? .milliseconds(5) : .milliseconds(50) }
-
-  private static let flood = 32
+  static let period = Micros.milliseconds(50)
 
   /// Receipts for both requests with the reply's number, from all replies that equal it.
   mutating func receipts(with reply: Reply, lineage: [EpochChange]) -> [Receipt] {
@@ -67,11 +62,6 @@ struct HostileClient: Sendable {
       // A replica replies only to the request that it got, so each gets the other one a turn later.
       let earlier = pairs[number - 1]?.requests ?? []
       return Array(zip(earlier.reversed(), halves)) + zip(pair, halves)
-    case .floods:
-      return (0..<Self.flood).map { _ in
-        number += 1
-        return (request(1), machines)
-      }
     case .signsBadly:
       number += 1
       let honest = request(1)

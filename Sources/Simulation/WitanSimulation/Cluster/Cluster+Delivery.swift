@@ -14,7 +14,9 @@ extension Cluster {
 
   /// A client's connection has the number of its node.
   mutating func send(_ content: Packet.Content, from index: Int, over connections: [UInt64]) {
-    let receivers = connections.map { Int($0) }.filter { $0 >= machines.count }
+    let receivers = connections.filter { $0 >= machines.count && $0 < Self.stranger }.map {
+      Int($0)
+    }
     let departure = hasCosts ? spend(0, at: index) : fabric.now
     fabric.post(content, from: index, to: receivers, at: departure)
   }
@@ -136,7 +138,11 @@ extension Cluster {
     machines[index].host.handle(
       .frame(fabric.packets.frame(at: position), from: source),
       at: machines[index].clock.moment(at: fabric.now))
-    // Like a node, a machine takes all frames that have arrived before it acts on any.
+    scheduleTurn(of: index)
+  }
+
+  /// Like a node, a machine takes all frames that have arrived before it acts on any.
+  mutating func scheduleTurn(of index: Int) {
     guard !exchange(&machines[index].hasTurn, with: true) else { return }
     fabric.queue.schedule(.turn, node: index, at: fabric.now)
   }

@@ -172,7 +172,7 @@ extension Cluster {
       case .adversary: fabric.queue.schedule(ticket, at: fabric.now)
       case .gossip, .relay, .acquaintance: overlay?.discard(event, on: fabric)
       case .alarm, .clientAlarm, .brokenConnection, .clientTurn, .task, .turn, .planned, .heartbeat,
-        .publication, .discovery, .churn:
+        .publication, .discovery, .churn, .flood:
         break
       }
     }

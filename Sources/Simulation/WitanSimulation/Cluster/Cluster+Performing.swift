@@ -102,6 +102,7 @@ extension Cluster {
         fabric.emit(.seam, index, .reached(own.summary.sequence, root: own.summary.applicationRoot))
       }
       machines[index].recordCheckpoints(in: records)
+    case .check(let frame) where hasCosts: spend(timeToCheck([frame]), at: index)
     case .rewrite(let records): machines[index].recordCheckpoints(in: records)
     case .archive: machines[index].disk.keepsArchive = fabric.log.observed.contains(.messages)
     case .ask(.withdraw(let digests)) where configuration.validationTime != nil:
@@ -142,7 +143,8 @@ extension Cluster {
     case .work(_, let delay):
       return onDisk(after: Micros(delay) + (sample(configuration.saveTime) ?? 0))
     // Up to the time of two signatures.
-    case .checkInBackground: return sample(.uniform(low: 0, high: 150))
+    case .checkInBackground(let frames):
+      return sample(.uniform(low: 0, high: 150)).map { $0 + timeToCheck(frames) }
     case .query: return sample(configuration.queryTime)
     case .solve: return sample(configuration.solverTime)
     // A block is delayed even if its requests were checked before: an immediate response would test less.

@@ -62,6 +62,7 @@ extension Cluster {
           handle(.clientLeft(UInt64(machines.count + client)), at: index)
         }
       }
+    case .flood: fabric.queue.schedule(.flood, node: 0, number: UInt32(cause), at: fabric.now)
     case .reconfigure(let seats): reconfigure(seats)
     case .set(let name, let value): approve(.set([name: value]))
     case .cancel: approve(.cancel)
@@ -88,7 +89,8 @@ extension Cluster {
     case .operate(let operation, let nodes):
       for node in nodes { end(operation, at: node, cause: cause) }
     case .restrict: approve(.restrict(false), by: .administrators)
-    case .cancel, .ballots, .swizzle, .flip, .damage, .restartClients, .reconfigure, .set: break
+    case .cancel, .ballots, .swizzle, .flip, .damage, .restartClients, .flood, .reconfigure, .set:
+      break
     }
   }
 

@@ -290,6 +290,7 @@ public struct Cluster: Sendable {
       clients.takeTurn(event, executed: machines[0].host.engine.replica.executed, on: &fabric)
     case .adversary: wakeAdversary(event)
     case .planned: changeFault(event)
+    case .flood: continueFlood(event)
     case .gossip, .heartbeat, .relay, .acquaintance, .discovery, .churn:
       if !isPaused(event.node, for: event) { overlay?.handle(event, on: &fabric) }
     case .publication:

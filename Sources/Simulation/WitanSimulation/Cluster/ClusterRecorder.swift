@@ -219,6 +219,7 @@ extension PlannedFaultKind {
       case .damage: .damage
       case .cutClients: .cutClients
       case .restartClients: .restartClients
+      case .flood: .flood
       case .reconfigure: .reconfigure
       case .set, .cancel, .ballots, .restrict: .set
       case .operate(.wipe, _): .wipe

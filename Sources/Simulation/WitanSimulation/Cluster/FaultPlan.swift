@@ -19,6 +19,8 @@ struct FaultPlan: Sendable {
 
   /// The kinds of message that are lost at present.
   var losses: [(kinds: MessageKinds, receivers: NodeSet, cause: Int)] = []
+  /// The number of frames that floods have sent.
+  var floodFrames = 0
 
   mutating func add(_ fault: Fault, on fabric: inout Fabric) {
     fabric.log.statistics.recorder?.add(fault)

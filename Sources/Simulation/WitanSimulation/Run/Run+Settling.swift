@@ -38,13 +38,15 @@ extension Run {
     let allowed = span ?? bound.total
     let limit = began + allowed
     var isSettled = false
-    var goal = furthest(in: Connections(in: cluster))
+    let first = Connections(in: cluster)
+    var goal = furthest(in: first)
     var pause = bound.exchange / 64
     while true {
       let connections = Connections(in: cluster)
       isSettled = isAtRest(connections, goal)
-      // A change of the network may leave machines behind, and a wrong vote may show only later.
-      if cluster.administration.isActive
+      // A change of the network may leave machines behind, the application may choose members that have lost
+      // their journals, and a wrong vote may show only later.
+      if cluster.administration.isActive || connections.members != first.members
         || cluster.machines.contains(where: { $0.lastWrongVote > 0 })
       {
         noProgressReason = noProgressReason ?? NoProgressReason(for: cluster)

@@ -121,6 +121,12 @@ package struct FaultForm: Sendable {
       .restartClients
     },
     FaultForm(
+      "flood", "small-writes", "a stranger floods all machines, with a new key for each frame"
+    ) {
+      (words) throws(Diagnostic) in
+      .flood(try words.value("a kind of flood", as: ValueKind<Flood>.oneOf()))
+    },
+    FaultForm(
       "reconfigure", "0 1 2* 4:2",
       "ask for these members from the next epoch, with their weights; * replaces the key"
     ) { (words) throws(Diagnostic) in
@@ -225,6 +231,7 @@ extension Fault.Effect: CustomStringConvertible {
     case .lose(let kinds, let nodes): "lose \(kinds) at \(nodes)"
     case .restrict(let count): "restrict \(count)"
     case .restartClients: "restart-clients"
+    case .flood(let flood): "flood \(flood.rawValue)"
     case .set(let name, let value): "set \(name) \(value)"
     case .operate(let operation, let nodes): "\(operation.rawValue) \(nodes)"
     case .reconfigure(let seats):

@@ -35,6 +35,8 @@ public struct Fault: Hashable, Sendable {
     case cutClients(NodeSet)
     /// Restarts all clients. They keep only their keys.
     case restartClients
+    /// A stranger floods all machines.
+    case flood(Flood)
     /// Requests other members: of the application if there are epochs, and otherwise by approvals.
     case reconfigure([Seat])
     /// Changes a parameter, by its name in `Parameters.fields`.
@@ -137,7 +139,7 @@ extension Fault.Effect {
       .cutClients(let nodes):
       nodes
     case .lose(_, let nodes): nodes
-    case .restartClients, .set, .cancel, .ballots, .restrict: []
+    case .restartClients, .flood, .set, .cancel, .ballots, .restrict: []
     case .reconfigure(let seats): NodeSet(seats.map(\.machine))
     }
   }

@@ -122,7 +122,7 @@ public struct Scenario: Hashable, Sendable {
   /// The maximum number of requests in a block.
   public var batch: UInt32 = 256
   /// The maximum size of a block's requests.
-  public var blockBytes: UInt64 = 1 << 20
+  public var blockBytes = UInt64(Parameters().blockByteLimit)
   /// The budget of a request. A block has twice as much. Nil for a network's default budgets.
   public var budget: UInt64?
   /// The longest time that a leader gathers requests while its previous block is undecided.

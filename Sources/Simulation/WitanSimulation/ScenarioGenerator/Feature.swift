@@ -138,6 +138,8 @@ public enum Feature: String, CaseIterable, Sendable {
   case largeValues = "large-values"
   /// Requests and reads exceed their budget, or wait for that of a later block. Checkpoints come early.
   case smallBudget = "small-budget"
+  /// A stranger sends expensive frames, over several connections and under many keys.
+  case flood
 
   /// The probability of the feature in the default profile.
   var usualShare: Double {
@@ -166,6 +168,8 @@ public enum Feature: String, CaseIterable, Sendable {
     case .smallBudget: 0.15
     // Few clusters are small and fast enough for it.
     case .longAbsence, .largeValues: 0.08
+    // Hundreds of requests need more blocks than the rest of a run.
+    case .flood: 0.08
     case .upgrade, .mistake, .bug: 0.05
     // Each replica stores it.
     case .largeState: 0.12
@@ -272,6 +276,7 @@ extension Fault {
     case .damage: .damage
     case .cutClients: .cutClients
     case .restartClients: .restartClients
+    case .flood: .flood
     case .set("revision", _), .operate(.install, _): .upgrade
     case .set, .cancel, .ballots, .restrict: .governance
     case .operate(.bug, _): .bug

@@ -91,7 +91,7 @@ public enum Profile: String, CaseIterable, Sendable {
       }
     case .overload:
       switch feature {
-      case .manyClients, .smallBatch: 0.9
+      case .manyClients, .smallBatch, .flood: 0.9
       case .bandwidth, .adversary, .smallWindow: 0.5
       default: feature.usualShare / 2
       }
@@ -102,7 +102,7 @@ public enum Profile: String, CaseIterable, Sendable {
         feature.usualShare
       // These would only help the Byzantine replicas to stay undetected.
       case .slowVerdicts, .shortMemory, .gossip, .strategy, .sustainedLoad, .governance, .upgrade,
-        .mistake, .bug, .episodes, .longAbsence, .largeValues, .smallBudget:
+        .mistake, .bug, .episodes, .longAbsence, .largeValues, .smallBudget, .flood:
         0
       default: feature.usualShare / 8
       }

@@ -65,6 +65,7 @@ extension Scenario {
     draft.drawAbsence(&draw)
     draft.drawLargeValues(&draw)
     draft.drawBudget(&draw)
+    draft.drawFloods(&draw)
     self = draft.scenario
   }
 }

@@ -81,6 +81,21 @@ extension ScenarioDraft {
     if draw.chance(profile.share(of: .directDelivery)) { scenario.delivery = .direct }
   }
 
+  /// One or two short floods of a stranger, whose frames take time.
+  mutating func drawFloods(_ draw: inout Draw) {
+    guard draw.chance(profile.share(of: .flood)), !isCustom, scenario.application.isStore,
+      scenario.usesInbox
+    else { return }
+    scenario.costs = .measured
+    for _ in 0..<draw.integer(in: 1...2) {
+      let begins = moment(&draw)
+      // Each request may need a block of its own.
+      let span = Micros.milliseconds(draw.integer(in: 10...(scenario.batch < 8 ? 40 : 150)))
+      add(.flood(draw.pick(Flood.allCases) ?? .smallWrites), from: begins, until: begins + span)
+    }
+    scenario.faults.sort { $0.begins < $1.begins }
+  }
+
   /// Starts from trusted checkpoints. The reserve then starts late, without a journal.
   mutating func drawStart(_ draw: inout Draw) {
     guard draw.chance(profile.share(of: .trustedStart)), scenario.reserve > 0 || !damaged.isEmpty

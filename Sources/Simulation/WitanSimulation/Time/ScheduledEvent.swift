@@ -38,6 +38,8 @@ struct ScheduledEvent: Equatable, Sendable {
     case churn
     /// A core has verified a packet. The number is the packet's index.
     case verified
+    /// A flood sends its next frames. The number is the index of its fault.
+    case flood
   }
 
   let kind: Kind

@@ -56,10 +56,10 @@ struct InboxCase: DrawnCase {
     switch draw.integer(in: 0...15) {
     case 0...4: 128
     case 5...7: draw.integer(in: 0...5_000)
-    case 8...10: draw.integer(in: 0...2 << 20)
-    case 11...13: draw.integer(in: 0...64 << 20)
-    case 14: 64 << 20
-    default: [-1, (64 << 20) + 1, .max, .min][draw.integer(in: 0...3)]
+    case 8...10: draw.integer(in: 0...1 << 19)
+    case 11...13: draw.integer(in: 0...2 << 20)
+    case 14: 2 << 20
+    default: [-1, (2 << 20) + 1, .max, .min][draw.integer(in: 0...3)]
     }
   }
 

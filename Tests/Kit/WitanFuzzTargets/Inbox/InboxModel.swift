@@ -104,7 +104,7 @@ struct InboxModel {
     let queue = queues[lane] ?? Queue()
     let size = length.addingReportingOverflow(InboxRoom.overhead).partialValue
     guard case .client = lane else {
-      guard (0...Bounds.frameBytes).contains(length) else { return [.tooLong] }
+      guard (0...room.replicaFrameBytes).contains(length) else { return [.tooLong] }
       // Each lane has its own space, whatever other senders do.
       if queue.frames.count < room.replicaFrames, queue.bytes + size <= room.replicaBytes {
         return [nil]

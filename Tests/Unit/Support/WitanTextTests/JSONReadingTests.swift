@@ -4,6 +4,14 @@ import Testing
 @testable import WitanText
 
 struct JSONReadingTests {
+  @Test func `text that would take quadratic time to compare is refused`() throws {
+    func text(marks: Int) -> String {
+      "{\"" + String(repeating: "\\u0301", count: marks) + "\": 1}"
+    }
+    _ = try JSON(parsing: text(marks: 64))
+    #expect(throws: JSON.Malformed.self) { try JSON(parsing: text(marks: 65)) }
+  }
+
   @Test func `written JSON is parsed to the same value`() throws {
     let value: JSON = [
       "nothing": nil, "truth": true, "count": -7, "large": .unsigned(.max), "share": 0.125,

@@ -79,8 +79,8 @@ struct LedgerQueue: RequestQueue {
     return weight
   }
 
-  mutating func append(_ request: Request, rulings: Rulings) {
-    queue.append(request, weight: weight(of: request, rulings))
+  mutating func append(_ request: Request, from sender: WorkAccount.Owner, rulings: Rulings) {
+    queue.append(request, from: sender, weight: weight(of: request, rulings))
   }
 
   mutating func remove(_ digests: [Digest]) { queue.remove(digests) }

@@ -7,7 +7,7 @@ struct AccountTests {
   private let heavy = WorkAccount.Owner.machine(1)
   private let light = WorkAccount.Owner.machine(2)
 
-  @Test func `a sender rests after its work only while others are active`() {
+  @Test func `a sender rests after its work only while a lighter one is active`() {
     var accounts = WorkAccounts()
     var now = Micros.seconds(10)
     func restsAfterWork() -> Bool {
@@ -15,17 +15,63 @@ struct AccountTests {
       accounts.charge(.milliseconds(100), to: heavy, at: now)
       return accounts.isResting(heavy, at: now + .milliseconds(100))
     }
-    #expect(!restsAfterWork())
     accounts.recordFrame(of: 100, from: light, at: now)
+    #expect(!restsAfterWork(), "a frame that wasn't accepted doesn't count")
+    accounts.recordActivity(of: light, at: now)
     accounts.charge(.milliseconds(1), to: light, at: now)
     #expect(restsAfterWork())
     let rests = (
       accounts.isResting(light, at: now), accounts.isResting(heavy, at: now + .seconds(1))
     )
     #expect(rests == (false, false))
+    accounts.charge(.milliseconds(500), to: light, at: now)
+    #expect(!restsAfterWork(), "the other one is heavier by now")
     now = now + .seconds(5)
     #expect(!restsAfterWork())
-    #expect(accounts[heavy].work == .milliseconds(300) && accounts[heavy].bytes == 300)
+    #expect(accounts[heavy].work == .milliseconds(400) && accounts[heavy].bytes == 400)
+  }
+
+  @Test func `after expensive requests, a sender pays for further ones in advance`() throws {
+    let request = try ManualCluster().request(1)
+    var accounts = WorkAccounts()
+    var now = Micros.seconds(10)
+    func acceptedBeforeRest() -> Int {
+      accounts.recordActivity(of: light, at: now)
+      return (0..<1_000).prefix { _ in
+        accounts.charge(accepted: request, to: heavy, at: now)
+        return !accounts.isResting(heavy, at: now)
+      }.count
+    }
+    accounts.record(1, of: heavy, at: now)
+    #expect(acceptedBeforeRest() == 1_000)
+    for _ in 0..<4 {
+      accounts.charge(executed: request, work: .milliseconds(10), to: heavy, at: now)
+    }
+    now = now + .milliseconds(500)
+    #expect(acceptedBeforeRest() == 1)
+  }
+
+  @Test func `a directive is charged to its sender`() throws {
+    let cluster = try ManualCluster()
+    let names = (0..<5_000).map { ("name \($0)", UInt64(1)) }
+    let change = NetworkChange.set(Dictionary(uniqueKeysWithValues: names))
+    let request = Request(
+      client: PublicKey(), number: 1, expiry: 1, operations: [change.operation],
+      signature: Signature())
+    var accounts = WorkAccounts()
+    accounts.recordActivity(of: light, at: cluster.now)
+    accounts.charge(accepted: request, to: .replica(3), at: cluster.now)
+    #expect(accounts[.replica(3)].work > .milliseconds(40))
+    #expect(!accounts.mayForward(.replica(3), at: cluster.now))
+  }
+
+  @Test func `a block is charged for its delay, and not for round trips or earlier blocks`() {
+    var times = BlockTimes()
+    func delay(_ proposed: UInt64, _ executed: UInt64) -> UInt64 {
+      times.delay(ofBlockProposedAt: .milliseconds(proposed), executedAt: .milliseconds(executed))
+        .rawValue / 1_000
+    }
+    #expect([delay(0, 100), delay(10, 110), delay(200, 351), delay(210, 360)] == [0, 0, 50, 9])
   }
 
   @Test func `the accounts of idle machines are forgotten`() {
@@ -80,6 +126,28 @@ struct AccountTests {
     let account = try #require(cluster.nodes[0].host.accounts[.replica(3)])
     #expect(account.work == 0 && account.wastedBytes > 0)
     #expect(account.bytes == UInt64(frame.count))
+  }
+
+  /// Whether r3 rests at r0, which has an active client, after it has sent these messages.
+  private func rests(after messages: [Message], in cluster: inout ManualCluster) -> Bool {
+    cluster.nodes[0].host.engine.accounts.recordActivity(of: light, at: cluster.now)
+    for message in messages { cluster.handle(.frame(message.encoded, from: .replica(3)), at: 0) }
+    return cluster.nodes[0].host.engine.accounts.isResting(.replica(3), at: cluster.now)
+  }
+
+  @Test func `a member rests for useless votes, and not for those that count`() throws {
+    var cluster = try ManualCluster(faulty: [3])
+    let vote = cluster.prepare(cluster.block(1, [cluster.request(1)]), by: 3)
+    #expect(!rests(after: [vote], in: &cluster))
+    #expect(rests(after: Array(repeating: vote, count: 200), in: &cluster))
+  }
+
+  @Test func `a member's forwarded requests are dropped, and its votes don't wait`() throws {
+    var cluster = try ManualCluster(faulty: [3])
+    let requests = (UInt64(1)...500).map { Message.request(cluster.request(1, by: $0)) }
+    #expect(!rests(after: requests, in: &cluster))
+    #expect(cluster.nodes[0].host.waitingRequests < 200)
+    #expect(cluster.nodes[0].host.accounts[.replica(3)]?.wastedBytes ?? 0 > 0)
   }
 
   @Test func `a member's account has its last vote and its clock`() throws {

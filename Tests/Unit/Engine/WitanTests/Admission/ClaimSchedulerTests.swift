@@ -52,6 +52,25 @@ struct ClaimSchedulerTests {
     #expect(scheduler.nextQuestion()?.subject == block.subject)
   }
 
+  @Test mutating func `machines share the solver's time, whatever keys they use`() throws {
+    for key in UInt64(0)..<20 {
+      _ = scheduler.rulings(
+        on: [Named(title: "slow \(key)")], for: offer(1, by: key), of: .machine(1))
+      _ = scheduler.rulings(
+        on: [Named(title: "\(key)")], for: offer(key + 1, by: 99), of: .machine(2))
+    }
+    var slow = 0
+    for _ in 0..<21 {
+      let next = scheduler.nextRun()
+      let run = try #require(next)
+      let isSlow = run.claim.title.hasPrefix("slow")
+      if isSlow { slow += 1 }
+      scheduler.finish(
+        run, with: Ruling(.proved), wasQuick: true, after: .milliseconds(isSlow ? 500 : 5))
+    }
+    #expect(slow == 1)
+  }
+
   @Test mutating func `a claim is judged once for all questions`() {
     ask(offer(1), "aa")
     ask(offer(1, by: 1), "a")

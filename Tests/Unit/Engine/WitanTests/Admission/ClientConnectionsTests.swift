@@ -28,6 +28,20 @@ struct ClientConnectionsTests {
     #expect(clients.takeReceivers(for: requests[0]) == [1])
   }
 
+  @Test func `a machine's connections share a bounded number of requests`() {
+    var clients = ClientConnections()
+    for connection in UInt64(1)...200 {
+      clients.open(connection, on: 1)
+      for request in requests { clients.add(request, from: connection) }
+    }
+    #expect(clients.openRequests < ClientConnections.requestLimit)
+    clients.open(500, on: 2)
+    for request in requests.prefix(64) { clients.add(request, from: 500) }
+    #expect(requests.prefix(64).allSatisfy { clients.takeReceivers(for: $0).contains(500) })
+    for connection in UInt64(1)...200 { clients.remove(connection) }
+    #expect(clients.openRequests == 0 && clients.awaitedReplies == 0)
+  }
+
   @Test func `a connection has a bounded number of requests, and none after its end`() {
     var clients = ClientConnections()
     func served() -> [Digest] {

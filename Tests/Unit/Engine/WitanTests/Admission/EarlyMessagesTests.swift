@@ -57,7 +57,7 @@ struct EarlyMessagesTests {
     var early = EarlyMessages(peers: 4, parameters: Parameters())
     var kept = 0
     for sequence in UInt64(1)...10
-    where early.keep(try proposal(SequenceNumber(sequence), bytes: 1_000_000), from: Seat(0)) {
+    where early.keep(try proposal(SequenceNumber(sequence), bytes: 500_000), from: Seat(0)) {
       kept += 1
     }
     #expect(kept == 2)

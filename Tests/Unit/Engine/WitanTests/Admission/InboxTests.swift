@@ -20,7 +20,7 @@ struct InboxTests {
   }
 
   private static let vote = 128
-  private static let block = 1 << 20
+  private static let block = Int(Parameters().blockByteLimit)
 
   private func drained(_ inbox: inout Inbox<Int>, atMost limit: Int = .max) -> [(
     frame: Int, source: Inbox<Int>.Source
@@ -72,10 +72,10 @@ struct InboxTests {
 
   @Test("Frames above the size limit are refused")
   mutating func tooLong() {
-    #expect(inbox.add(1, bytes: Bounds.frameBytes + 1, from: .replica(0)) == .tooLong)
+    #expect(inbox.add(1, bytes: inbox.room.replicaFrameBytes + 1, from: .replica(0)) == .tooLong)
     #expect(inbox.add(1, bytes: -1, from: .replica(0)) == .tooLong)
     #expect(inbox.add(1, bytes: .max, from: .client(0)) == .tooLong)
-    #expect(inbox.add(1, bytes: Bounds.frameBytes, from: .replica(0)) == nil)
+    #expect(inbox.add(1, bytes: inbox.room.replicaFrameBytes, from: .replica(0)) == nil)
     #expect(inbox.add(1, bytes: Bounds.queryBytes + 200, from: .client(0)) == nil)
     #expect(inbox.tally(of: .replica(0))[.tooLong] == 2)
     #expect(inbox.tally(of: .client(5))[.tooLong] == 1)
@@ -98,10 +98,12 @@ struct InboxTests {
     while attempts < 200, !drained(&inbox, atMost: 1).contains(where: { $0.source == .replica(0) })
     {
       for id in 1..<UInt32(40) {
-        while inbox.add(0, bytes: Bounds.frameBytes, from: .replica(ReplicaID(id))) == nil {}
+        while inbox.add(0, bytes: inbox.room.replicaFrameBytes, from: .replica(ReplicaID(id)))
+          == nil
+        {}
       }
       if !isKept {
-        isKept = inbox.add(1, bytes: Bounds.frameBytes, from: .replica(0)) == nil
+        isKept = inbox.add(1, bytes: inbox.room.replicaFrameBytes, from: .replica(0)) == nil
         if inbox.tally(of: .replica(0))[.displaced] > 0 { isKept = false }
       }
       attempts += 1
@@ -112,14 +114,13 @@ struct InboxTests {
 
   @Test("A frame displaced from the shared room is counted")
   mutating func displacement() {
-    let half = Bounds.frameBytes
-    #expect(inbox.add(1, bytes: half, from: .replica(1)) == nil)
-    #expect(inbox.add(2, bytes: half, from: .replica(1)) == nil)
+    let size = inbox.room.replicaFrameBytes
+    for frame in [1, 2, 2] { #expect(inbox.add(frame, bytes: size, from: .replica(1)) == nil) }
     #expect(
-      inbox.add(3, bytes: half, from: .replica(2)) == .crowded, "neither was served more recently")
+      inbox.add(3, bytes: size, from: .replica(2)) == .crowded, "neither was served more recently")
     #expect(inbox.next()?.frame == 1)
-    #expect(inbox.add(4, bytes: half, from: .replica(1)) == nil)
-    #expect(inbox.add(5, bytes: half, from: .replica(2)) == nil)
+    #expect(inbox.add(4, bytes: size, from: .replica(1)) == nil)
+    #expect(inbox.add(5, bytes: size, from: .replica(2)) == nil)
     #expect(inbox.tally(of: .replica(1))[.displaced] == 1)
     #expect(Set(drained(&inbox).map(\.frame)).isSuperset(of: [5]))
     #expect(inbox.bytes == 0)
@@ -151,7 +152,7 @@ struct InboxTests {
     #expect(drained(&inbox, atMost: 20).contains { $0.source == .client(2) })
     var bytes = 0
     while inbox.add(0, bytes: Bounds.queryBytes, from: .client(3)) == nil { bytes += 1 }
-    #expect(bytes == 16, "of thirty-two megabytes")
+    #expect(bytes == 4, "of eight megabytes")
     #expect(inbox.tally(of: .client(9))[.tooMuch] == 1)
   }
 
@@ -168,7 +169,7 @@ struct InboxTests {
       let large = (0..<60).count { client in
         inbox.add(0, bytes: 1_000_000, from: .client(round << 32 | UInt64(client))) == nil
       }
-      #expect(large == 33, "the same number in each round")
+      #expect(large == 8, "the same number in each round")
       #expect(drained(&inbox).count == large && inbox.bytes == 0)
     }
   }

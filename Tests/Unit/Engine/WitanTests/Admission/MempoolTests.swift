@@ -32,8 +32,8 @@ struct MempoolTests {
     #expect(fill(&mempool, by: 1) == Mempool.countLimit / 2)
     mempool = Mempool()
     _ = fill(&mempool, by: 1, bytes: 1 << 16)
-    #expect(mempool.bytes <= Mempool.byteLimit / 2 + (1 << 17))
-    #expect(mempool.bytes > Mempool.byteLimit / 2 - (1 << 17))
+    #expect(mempool.bytes <= mempool.byteLimit / 2 + (1 << 17))
+    #expect(mempool.bytes > mempool.byteLimit / 2 - (1 << 17))
   }
 
   @Test func `other clients' requests are accepted while one client floods`() throws {
@@ -56,7 +56,7 @@ struct MempoolTests {
       _ = fill(&mempool, by: client, bytes: bytes, isAdmitted: false)
     }
     #expect(mempool.count <= Mempool.countLimit / 2 + 1)
-    #expect(mempool.bytes <= Mempool.byteLimit / 2 + (1 << 17) && mempool.ready == 0)
+    #expect(mempool.bytes <= mempool.byteLimit / 2 + (1 << 17) && mempool.ready == 0)
     // The last request is removed unless it is admitted at once.
     let (slow, quick) = (request(0, of: 9, bytes: bytes), request(1, of: 9, bytes: bytes))
     #expect(try mempool.add(slow, at: 0))
@@ -85,7 +85,7 @@ struct MempoolTests {
     for client in UInt64(0)..<40 {
       _ = fill(&mempool, by: client, bytes: bytes)
       #expect(mempool.count <= Mempool.countLimit)
-      #expect(mempool.bytes <= Mempool.byteLimit)
+      #expect(mempool.bytes <= mempool.byteLimit)
     }
   }
 

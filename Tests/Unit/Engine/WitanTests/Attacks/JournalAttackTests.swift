@@ -145,7 +145,7 @@ struct JournalAttackTests {
     host.engine.leave(for: 1, because: .joined, at: cluster.moment)
     for _ in 0..<70_000 { host.engine.add(.act(.send(.commit(cluster.sample), to: nil))) }
     while host.next() != nil {}
-    #expect(host.engine.gate.waitingBytes == Gate.byteLimit)
+    #expect(host.engine.gate.waitingBytes == host.engine.gate.byteLimit)
     let value = [UInt8](repeating: 1, count: 3 << 20)
     var previous = cluster.chain
     for height in UInt64(1)...16 {
@@ -154,7 +154,7 @@ struct JournalAttackTests {
       host.handle(.message(try host.verifier.verify(cluster.decide(block))), at: cluster.moment)
       previous = block.digest
     }
-    #expect(host.replica.firstUndecided == 12)
+    #expect(host.replica.firstUndecided == 4)
   }
 
   /// r4 replaces r3, and starts from the genesis in the control.

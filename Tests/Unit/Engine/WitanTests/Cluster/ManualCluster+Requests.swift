@@ -80,7 +80,7 @@ extension ManualCluster {
     for request in requests {
       _ = try? nodes[index].host.engine.mempool.add(request, at: now)
       nodes[index].host.engine.mempool.admit(request.digest, at: now)
-      nodes[index].host.hosted.queue.append(request, rulings: Rulings())
+      nodes[index].host.hosted.queue.append(request, from: .machine(0), rulings: Rulings())
     }
   }
 

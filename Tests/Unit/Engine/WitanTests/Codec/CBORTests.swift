@@ -5,6 +5,26 @@ import WitanPropertyKit
 @testable import Witan
 
 struct CBORTests {
+  @Test(
+    "F102: text that would take quadratic time to compare is neither read nor written",
+    arguments: ["\u{301}\u{316}", "\u{F73}\u{F75}", "\u{10EFD}\u{1E4EC}"])
+  func f102CombiningMarks(pair: String) throws {
+    let (most, tooMany) = (
+      "a" + String(repeating: pair, count: 32), String(repeating: pair, count: 33)
+    )
+    let usual = [most + most: String(repeating: "ภาษาไทยไม่เว้นวรรค漢字", count: 100)]
+    #expect(try CBOR.decode(from: CBOR.encode(usual)) == usual)
+
+    var text: [UInt8] = []
+    tooMany.append(to: &text)
+    let other: [UInt8] = [0x61, 0x61]
+    for bytes in [[0xA1] + text + other, [0xA1] + other + text] {
+      #expect(throws: Malformed.self) { try CBOR.decode([String: String].self, from: bytes) }
+    }
+    #expect(throws: Malformed.self) { try CBOR.encode(tooMany) }
+    #expect(throws: Malformed.self) { try CBOR.encode([[tooMany: 1]]) }
+  }
+
   indirect enum Tree: Hashable, Codable {
     case leaf
     case numbers(Int8, Int, UInt64, Int128, Double)

@@ -37,10 +37,9 @@ struct MessageSizeTests {
     let size = message.encoded.count
     #expect(quorum == 667 && window == 128)
     #expect((91_000...92_000).contains(size), "\(size)")
-    #expect(size * 500 < Bounds.frameBytes)
   }
 
-  @Test("A view-change takes less than a tenth of a frame", arguments: [true, false])
+  @Test("A view-change fits into a frame", arguments: [true, false])
   func viewChange(areDecided: Bool) throws {
     let network = try Network()
     let header = network.block().header
@@ -61,8 +60,23 @@ struct MessageSizeTests {
       Sealed(signed: statement(.viewChange, body.statementDigest, by: 1), body: body))
     let bytes = message.encoded
     #expect((5_400_000...5_600_000).contains(bytes.count), "\(bytes.count)")
-    #expect(bytes.count * 10 < Bounds.frameBytes)
+    #expect(
+      bytes.count < InboxRoom(members: Self.members, parameters: parameters).replicaFrameBytes)
     #expect(try Message(decoding: bytes) == message)
+  }
+
+  @Test("The largest manifest and chunk reach a replica that knows only a small network")
+  func catchingUp() throws {
+    let network = try Network(Self.members)
+    let certificate = CheckpointCertificate(
+      summary: network.summary(after: network.block().header), epoch: 0,
+      signatures: signatures(Self.members))
+    let change = EpochChange(certificate: certificate, members: network.members)
+    let manifest = Manifest(
+      lineage: Array(repeating: change, count: Bounds.lineage), certificate: certificate)
+    let limit = InboxRoom(members: 1, parameters: parameters).replicaFrameBytes
+    #expect(manifest.encoded.count + 4_096 < limit)
+    #expect(Bounds.chunkBytes + Page.byteLimit + 4_096 < limit)
   }
 
   @Test("The largest query for view-changes takes a few kilobytes")

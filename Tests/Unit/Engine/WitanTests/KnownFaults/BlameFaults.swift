@@ -162,7 +162,7 @@ struct BlameFaults {
   @Test("F44: many requests of one client cause no view change")
   func f44OneAfterTheOther() throws {
     // A block has room for one request, and the faulty leader proposes one at a time.
-    var cluster = try ManualCluster(faulty: [0]) { $0.requestByteLimit = 1 << 20 }
+    var cluster = try ManualCluster(faulty: [0]) { $0.requestByteLimit = $0.blockByteLimit }
     let requests = (UInt64(1)...300).map { cluster.request($0, by: 9) }
     for request in requests { try cluster.submit(request) }
     var previous = cluster.chain

@@ -123,7 +123,7 @@ struct BlockFaults {
     #expect(recent.reply(with: body, at: 1, in: 0) == nil)
     let large = Reply(signed: first[0].signed, body: body, index: 0, count: 1, path: [])
     for _ in 0..<3 { recent.add(Array(repeating: large, count: 50)) }
-    #expect((100 * Bounds.replyBytes...RecentReplies.byteLimit).contains(recent.bytes))
+    #expect((RecentReplies.byteLimit / 2...RecentReplies.byteLimit).contains(recent.bytes))
   }
 
   // Red if a prepare is sent before a verdict or despite a negative one.

@@ -29,6 +29,11 @@ struct FloodFaults {
         try ask(cluster.query(storeQuestion(1)), from: connection, of: 0, in: &cluster) == nil)
     }
     cluster.answerWithheld()
+    // The flooder rests between its answers.
+    for _ in 0..<100 {
+      cluster.elapse(.milliseconds(10))
+      cluster.handle(.alarm, at: 0)
+    }
     #expect(cluster.nodes[0].answers.count { $0.body.outcome == .found(nil) } == 2_050 - refused)
   }
 

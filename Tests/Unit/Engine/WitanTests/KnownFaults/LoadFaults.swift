@@ -41,14 +41,14 @@ struct LoadFaults {
   func f46LargeBlocks() throws {
     var cluster = try ManualCluster(faulty: [2, 3])
     let value = [UInt8](repeating: 7, count: 60_000)
-    let requests = (UInt64(0)..<16).map { cluster.request(1, by: $0, .put(key: [1], value: value)) }
+    let requests = (UInt64(0)..<8).map { cluster.request(1, by: $0, .put(key: [1], value: value)) }
     cluster.send(cluster.decide(cluster.block(1, requests), by: [1, 2, 3]), to: 0)
     var answers = 0
     for _ in 0..<200 {
       cluster.send(cluster.status(by: 3), to: 0)
       answers += cluster.answers(by: 0)
     }
-    #expect((1...12).contains(answers), "a megabyte each, eight of them a second")
+    #expect((1...24).contains(answers), "half a megabyte each, sixteen of them a second")
   }
 
   // Red if a repeated proposal costs no more than a vote.
@@ -57,12 +57,12 @@ struct LoadFaults {
     var cluster = try ManualCluster(faulty: [1, 2, 3])
     cluster.withhold(.assemble)
     let value = [UInt8](repeating: 7, count: 60_000)
-    for client in UInt64(0)..<16 {
+    for client in UInt64(0)..<8 {
       try cluster.submit(cluster.request(1, by: client, .put(key: [1], value: value)))
     }
     cluster.answerWithheld()
     for _ in 0..<200 { cluster.send(cluster.status(by: 3), to: 0) }
-    #expect((2...12).contains(cluster.sent(.prePrepare, by: 0).count), "a megabyte each")
+    #expect((2...24).contains(cluster.sent(.prePrepare, by: 0).count), "half a megabyte each")
   }
 
   // Red if former members share the allowance of a member.
@@ -84,7 +84,7 @@ struct LoadFaults {
     var queue = ClientTurns()
     for number in UInt64(1)...2_000 {
       let request = cluster.request(number, by: number % 50)
-      queue.append(request)
+      queue.append(request, from: .machine(number))
       queue.remove([request.digest])
     }
     var text = ""

@@ -64,6 +64,20 @@ struct ChannelTests {
     }
   }
 
+  @Test func `frames that a member has no use for are skipped, and take no memory`() throws {
+    var draw = Draw(seed: 2)
+    var pair = try Pair()
+    pair.server.keptFrameBytes = 1_000
+    let frames = [5, 1_001, 300_000, 1_000, 70_000, 0].map { [UInt8](repeating: 7, count: $0) }
+    for frame in frames { _ = pair.client.send(frame) }
+    try pair.exchange(&draw)
+    #expect(pair.received.map(\.count) == [5, 1_000, 0])
+
+    _ = pair.client.send(frames[2])
+    _ = try Pair.output(of: pair.client).withUnsafeBytes { try pair.server.receive($0) }
+    #expect(pair.server.bufferedBytes == 0)
+  }
+
   @Test("Members identify each other by their keys, and frames arrive whole and in order")
   func frames() throws {
     var draw = Draw(seed: 1)
@@ -75,6 +89,39 @@ struct ChannelTests {
     #expect(pair.received == frames)
     #expect(pair.server.peer == Keys.member.publicKey && pair.server.purpose == .votes)
     #expect(pair.client.peer == Keys.server.publicKey)
+  }
+
+  @Test(
+    "F101: only a single certificate with an Ed25519 key reaches OpenSSL's parser",
+    arguments: [true, false])
+  func f101FurtherCertificates(ofServer: Bool) throws {
+    var draw = Draw(seed: 7)
+    var pair = try Pair()
+    let session = (ofServer ? pair.server : pair.client).session
+    #expect(SSL_ctrl(session, SSL_CTRL_CHAIN_CERT, 1, .init(SSL_get_certificate(session))) == 1)
+    #expect(throws: ConnectionFailure.self) { try pair.exchange(&draw) }
+    #expect((ofServer ? pair.client : pair.server).peer == nil)
+  }
+
+  @Test func `a certificate's key is found by its place, and not by its bytes`() {
+    func value(_ tag: UInt8, _ content: [UInt8]) -> [UInt8] {
+      [tag, UInt8(content.count)] + content
+    }
+    func key(_ algorithm: UInt8) -> [UInt8] {
+      value(
+        0x30,
+        value(0x30, value(6, [0x2B, 0x65, algorithm])) + value(3, .init(repeating: 0, count: 33)))
+    }
+    func isHarmless(subject: [UInt8], key: [UInt8]) -> Bool {
+      let fields = [2, 1, 1, 0x30, 0, 0x30, 0, 0x30, 0] + value(0x30, subject) + key
+      let certificate = value(0x30, value(0x30, fields))
+      let size = UInt8(certificate.count)
+      let header: [UInt8] = [11, 0, 0, size + 9, 0, 0, 0, size + 5, 0, 0, size]
+      return CertificateMessage.isHarmless(header + certificate + [0, 0])
+    }
+    #expect(isHarmless(subject: [], key: key(0x70)))
+    #expect(!isHarmless(subject: [], key: key(0x71)))
+    #expect(!isHarmless(subject: key(0x70), key: key(0x71)))
   }
 
   @Test("Clients need no certificate")

@@ -1,0 +1,28 @@
+import Witan
+
+extension NodeConfiguration {
+  /// The memory of a client's connection or handshake: its TLS session with one incomplete record.
+  private static let connectionBytes = 40 << 10
+  /// The memory of an idle node, and of its cache of signatures.
+  private static let programBytes = 16 << 20
+
+  /// The memory that a node with these settings needs at most. The page cache, the solver's workers and the HTTP
+  /// service aren't included.
+  package func memoryBound(members: Int, parameters: Parameters) -> MemoryBound {
+    let limits = FrameLimits(members: members, parameters: parameters)
+    var bound = MemoryBound(members: members, parameters: parameters)
+    bound.add("the cache of pages", cacheBytes)
+
+    let sessions = (clientLimit + GuestLimits.handshakes) * Self.connectionBytes
+    let buffers = GuestLimits.bufferedBytes(forFramesOf: limits.clientFrameBytes)
+    bound.add("connections of clients", sessions + buffers + GuestLimits.uncountedBytes)
+
+    let unsent = limits.queueBytes(for: .votes) + limits.queueBytes(for: .bulk)
+    bound.add("connections of members", (members - 1) * (2 * limits.replicaFrameBytes + unsent))
+
+    // The replica's thread handles one batch while the next one is gathered.
+    bound.add("frames between threads", 2 * (Mailbox.byteLimit + Exchange.deliveryBytes))
+    bound.add("the program", Self.programBytes)
+    return bound
+  }
+}

@@ -1,0 +1,58 @@
+import Harness
+import Witan
+import WitanClient
+import WitanStore
+
+/// A client that makes one call after the other.
+struct HonestClient: Sendable {
+  enum Call: String, CaseIterable {
+    case write, row, range, proof, events
+  }
+
+  /// The calls of one kind that have succeeded.
+  struct Measurement {
+    let count: Int
+    let total: Micros
+    let median: Micros
+
+    /// The throughput of a client that makes only such calls.
+    var perSecond: Double { 1e6 * Double(count) / Double(total.rawValue) }
+  }
+
+  let client: ApplicationClient<KeyValueStore>
+  private static let row: [UInt8] = Array("honest".utf8)
+
+  init(of network: ProcessCluster, key: Ed25519.SecretKey) throws {
+    client = try ApplicationClient(
+      genesis: network.folder.genesis, peers: network.folder.addresses, key: key,
+      timeout: .seconds(30))
+  }
+
+  /// Makes each kind of call in turn for a while. Throws if one fails.
+  func measure(for span: Micros) async throws -> [Call: Measurement] {
+    let end = SystemClock.uptime + span
+    var times: [Call: [Micros]] = [:]
+    repeat {
+      for call in Call.allCases {
+        let began = SystemClock.uptime
+        try await perform(call)
+        times[call, default: []].append(SystemClock.uptime - began)
+      }
+    } while SystemClock.uptime < end
+    return times.mapValues { times in
+      Measurement(
+        count: times.count, total: times.reduce(0, +), median: times.sorted()[times.count / 2])
+    }
+  }
+
+  func perform(_ call: Call) async throws {
+    let row = KeyValueStore.values[Self.row]
+    switch call {
+    case .write: try await client.submit(.put(key: [2], value: Self.row))
+    case .row: _ = try await client.read(row)
+    case .range: _ = try await client.read(KeyValueStore.values[from: Self.row], limit: 8)
+    case .proof: _ = try await client.read(row, provedAfter: 1)
+    case .events: _ = try await client.eventBatch(after: nil)
+    }
+  }
+}

@@ -1,0 +1,37 @@
+import Foundation
+import Testing
+import Witan
+
+@testable import WitanNode
+
+struct MemoryBoundTests {
+  private static let guide = URL(filePath: #filePath)
+    .appending(path: "../../../../../../Sources/Documentation/Operate/Nodes.md").standardized
+
+  private func bound(members: Int = 4, _ change: (inout Parameters) -> Void = { _ in }) throws
+    -> MemoryBound
+  {
+    var parameters = Parameters()
+    change(&parameters)
+    return try LocalNetwork(1).configuration(of: 0)
+      .memoryBound(members: members, parameters: parameters)
+  }
+
+  @Test func `a node of four needs at most 512 MiB by default, and the guide lists each part`()
+    throws
+  {
+    let bound = try bound { $0.solver = SolverVersion(rawValue: 4_008_012) }
+    #expect(bound.bytes <= 512 << 20)
+    let guide = try String(contentsOf: Self.guide, encoding: .utf8)
+    for (name, bytes) in bound.parts {
+      #expect(guide.contains("| \(name) | \(((bytes - 1) >> 20) + 1) |"))
+    }
+  }
+
+  @Test func `the bound follows the members and the parameters`() throws {
+    let usual = try bound().bytes
+    #expect((try bound(members: 5).bytes - usual) >> 20 == 17)
+    #expect(try bound { $0.window *= 2 }.bytes > usual + (128 << 20))
+    #expect(try bound { $0.blockBudget *= 2 }.bytes > usual)
+  }
+}
