@@ -194,7 +194,9 @@ extension ClientSession {
         executed.raise(to: statement.sequence)
         confirmedAt = now
       }
-      finish(readAt: index, .answered(bytes, at: statement.sequence), into: &effects)
+      // If the answers needn't name the same block, the last one may be a faulty member's.
+      let block = agreement == .sameState ? statement.sequence : executed.credible(members)
+      finish(readAt: index, .answered(bytes, at: block), into: &effects)
     } else if claim == .forbidden, members.quorum.isReached(by: power) {
       finish(readAt: index, .notTaken(.forbidden), into: &effects)
     } else if !tally.canAgree(members.quorum) {

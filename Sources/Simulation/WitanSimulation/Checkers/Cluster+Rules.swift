@@ -23,6 +23,20 @@ extension Cluster {
     fabric.emit(.reports, index, .lapsed(detail, kind: .forgery))
   }
 
+  /// Records how long the answers to a machine's probes have waited for their check.
+  mutating func recordWaits(of frames: [Unchecked], at index: Int) {
+    for unchecked in frames where unchecked.frame.dropFirst().first == StatementKind.status.rawValue
+    {
+      guard case .replica(let peer) = unchecked.source,
+        fabric.homes(of: peer).allSatisfy({ machines[$0].isHonest }),
+        case .status(let status)? = try? Message(decoding: unchecked.frame),
+        status.body.probe.isAnswer
+      else { continue }
+      let uptime = machines[index].clock.monotonic(at: fabric.now)
+      machines[index].timeouts.add(roundTripUntilCheck: uptime - status.body.probe.sentAt)
+    }
+  }
+
   private mutating func ruleBroken(by content: Packet.Content, from sender: Int, at index: Int)
     -> String?
   {

@@ -3,7 +3,7 @@ import Witan
 /// The limits of a machine's time-outs, from the delays that the simulator has caused since the machine started.
 /// Faulty members add nothing to them. The checks of progress may therefore count in these time-outs.
 struct TimeoutRules: Sendable {
-  /// The longest round trip to a correct peer, and the longest write or check.
+  /// The longest round trip to a correct peer, and the longest write or check, with its wait.
   private var longestRoundTrip: Micros = 0
   private var longestTask: Micros = 0
   /// The latest round trips to each correct peer.
@@ -15,6 +15,11 @@ struct TimeoutRules: Sendable {
   mutating func add(roundTrip: Micros, to peer: Int) {
     longestRoundTrip = max(longestRoundTrip, roundTrip)
     recent[peer] = recent[peer, default: []].suffix(7) + [roundTrip]
+  }
+
+  /// A correct peer's answer is checked. It has waited in the inbox if that peer had to rest.
+  mutating func add(roundTripUntilCheck roundTrip: Micros) {
+    longestTask = max(longestTask, roundTrip - longestRoundTrip)
   }
 
   mutating func begin(task: UInt32, at uptime: Micros) { taskStarts[task] = uptime }

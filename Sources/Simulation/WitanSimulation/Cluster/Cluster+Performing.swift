@@ -102,7 +102,11 @@ extension Cluster {
         fabric.emit(.seam, index, .reached(own.summary.sequence, root: own.summary.applicationRoot))
       }
       machines[index].recordCheckpoints(in: records)
-    case .check(let frame) where hasCosts: spend(timeToCheck([frame]), at: index)
+    case .check(let frame):
+      if hasCosts { spend(timeToCheck([frame]), at: index) }
+      if machines[index].host.engine.isTraced { recordWaits(of: [frame], at: index) }
+    case .checkInBackground(let frames) where machines[index].host.engine.isTraced:
+      recordWaits(of: frames, at: index)
     case .rewrite(let records): machines[index].recordCheckpoints(in: records)
     case .archive: machines[index].disk.keepsArchive = fabric.log.observed.contains(.messages)
     case .ask(.withdraw(let digests)) where configuration.validationTime != nil:

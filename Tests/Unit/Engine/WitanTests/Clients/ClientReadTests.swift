@@ -80,6 +80,16 @@ struct ClientReadTests {
     }
   }
 
+  @Test("F103: one member can't choose the block of equal answers")
+  func f103BlockOfEqualAnswers() throws {
+    var client = try ClientHarness()
+    client.handle(.read(tag: 1, question: [5], .fast(.sameAnswer)))
+    let query = client.query?.query
+    client.receive(.result([1]), to: query, at: 5, from: [0, 1])
+    client.receive(.result([1]), to: query, at: 9_000, from: [3])
+    #expect(client.finished[1] == .answered([1], at: 5))
+  }
+
   @Test("A certified read accepts one replica's proved answer")
   func certified() throws {
     let row = try ProvedRow()
