@@ -162,11 +162,12 @@ extension Bank: ProofPolicy {
     var mandate = tx[row, default: Mandate()]
     if mandate.day != today { (mandate.day, mandate.spent) = (today, 0) }
     guard mandate.permits(amount) else { throw .againstRule }
+    let balance = tx[Self.balances[payer], default: 0]
     // The payee may not learn the balance.
-    guard amount <= tx[Self.balances[payer], default: 0] else { throw .invalidAmount }
+    guard amount <= balance else { throw .invalidAmount }
     mandate.spent += amount
     tx[row] = mandate
-    tx[Self.balances[payer], default: 0] -= amount
+    tx[Self.balances[payer]] = balance - amount
     tx[Self.balances[tx.sender], default: 0] += amount
     tx.emit(Event(cause: .charge, from: payer, to: tx.sender, amount: amount))
   }
