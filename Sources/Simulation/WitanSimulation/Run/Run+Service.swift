@@ -25,7 +25,7 @@ extension Run {
     guard !busy.isEmpty else { return }
     let limit = cluster.now + ProgressBound(for: cluster).total
     var pause = Micros.milliseconds(10)
-    while let (node, name) = busy.first, noProgressReason == nil {
+    while let (node, name) = busy.first, noProgressReason == nil, !hasFound {
       guard cluster.now < limit else {
         return oracle.recordLeak(of: name, at: node, time: cluster.now)
       }
@@ -54,7 +54,7 @@ extension Run {
     let clocks = cluster.machines.map { $0.clock.timeOfDay(at: cluster.now + .seconds(1)) }
     let deadline = oracle.state.reference.deadline.flatMap { $0 <= clocks.min() ?? 0 ? $0 : nil }
     var pause = delay
-    while noProgressReason == nil {
+    while noProgressReason == nil, !hasFound {
       let late = Connections(in: cluster).core.first {
         cluster.replica(at: $0).stableSequence < written
       }
