@@ -33,7 +33,7 @@ struct ClientTurnsTests {
     #expect(next.filter(honest.map(\.digest).contains) == honest.map(\.digest))
   }
 
-  @Test func `a client's requests keep their order, whoever has sent them`() {
+  @Test func `a client's requests keep their order across senders`() {
     var queue = ClientTurns()
     for client in UInt64(0)..<10 { queue.append(request(client, 1), from: .machine(1)) }
     let own = [request(20, 1), request(20, 2)]
