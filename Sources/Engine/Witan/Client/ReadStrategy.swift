@@ -5,7 +5,7 @@
 /// ---------------  ------------------  --------------  ---------------------------------
 /// the latest row   shared fast read    in a request    from the beginning
 /// ... if large     shared fast read    in a request    certified after the request, then fast
-/// anything latest  fast read           a barrier       certified after the barrier, then fast
+/// anything latest  three fast reads    a barrier       certified after the barrier, then fast
 /// proved, events   certified read                      from the beginning
 /// governance       fast read                           from the beginning
 /// ```
@@ -30,6 +30,8 @@ struct ReadStrategy: Sendable {
   /// Whether the caller wants a certified state, and not the latest one.
   private let isProved: Bool
   private(set) var attempt = Attempt.pause
+  /// Under load the replicas differ for a moment after each block, and a barrier waits for a checkpoint.
+  private var repetitionsLeft = 2
 
   init(_ call: ClientCall) {
     self.call = call
@@ -49,7 +51,9 @@ struct ReadStrategy: Sendable {
     case .certified where call.reading == nil: attempt = .pause
     // The first state has no certificate, so a proved read of it asks a quorum instead.
     case .certified: attempt = !isProved || least == 0 ? .fast : .pause
-    case .fast: attempt = least == nil && call.reading != nil ? .barrier : .pause
+    case .fast where least != nil || call.reading == nil: attempt = .pause
+    case .fast where repetitionsLeft > 0: repetitionsLeft -= 1
+    case .fast: attempt = .barrier
     case .inRequest, .barrier: attempt = .pause
     }
   }

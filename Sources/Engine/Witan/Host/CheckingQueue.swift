@@ -44,11 +44,12 @@ struct CheckingQueue: Sendable {
   }
 
   mutating func next(
-    for replica: inout Replica, charging accounts: inout WorkAccounts, at now: Micros
+    for replica: inout Replica, beside mempool: borrowing Mempool,
+    charging accounts: inout WorkAccounts, at now: Micros
   ) -> HostAction? {
     if epoch != replica.epoch { inbox?.beginEpoch(replica.members) }
     epoch = replica.epoch
-    while let (frame, source, owner) = take(&accounts, at: now) {
+    while let (frame, source, owner) = take(&accounts, mempool.admittedBytes, at: now) {
       let vote = SignedStatement(vote: frame)
       if let vote, replica.isRedundant(vote) {
         // Otherwise a member whose votes always come last would seem to have stopped voting.
@@ -78,7 +79,9 @@ struct CheckingQueue: Sendable {
   }
 
   /// The next frame of a sender that doesn't rest, and for which some thread has room.
-  private mutating func take(_ accounts: inout WorkAccounts, at now: Micros)
+  private mutating func take(
+    _ accounts: inout WorkAccounts, _ backlogs: [WorkAccount.Owner: Int], at now: Micros
+  )
     -> Inbox<[UInt8]>.Taken?
   {
     guard inbox?.isEmpty == false else { return nil }
@@ -88,6 +91,9 @@ struct CheckingQueue: Sendable {
     let senderLimit = Self.signaturesPerThread * max(1, threads - 1)
     return inbox?.next { [loads] owner, size in
       if accounts.isResting(owner, at: now) { return false }
+      if case .machine = owner, accounts.hasBacklog(owner, of: backlogs[owner] ?? 0, at: now) {
+        return false
+      }
       let load = loads[owner] ?? 0
       if accounts.isHeavy(owner, at: now) { return hasRoom && load < Self.heavyLoad }
       if case .replica = owner, hasAllowance, size == Self.voteFrame { return true }

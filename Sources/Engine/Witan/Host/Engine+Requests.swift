@@ -140,18 +140,20 @@ extension Engine {
 
   /// Divides the time that a block took among the senders of its requests, by their costs. `time` is that of
   /// its execution, which unlike the costs includes pure computation.
-  mutating func charge(for execution: Execution, costs: [Int], time: Micros) {
+  mutating func charge(for execution: Execution, with result: ExecutionResult, time: Micros) {
     let isKept = replica.window.keeps(execution.sequence)
     let proposedAt = isKept ? replica.window[execution.sequence].proposedAt : nil
-    let delay = blockTimes.delay(ofBlockProposedAt: proposedAt, executedAt: now.uptime)
-    let weights = zip(execution.requests, costs).map { UInt64($0.footprint + $1) }
+    let delay = accounts.times.delay(ofBlockProposedAt: proposedAt, executedAt: now.uptime)
+    let saving = accounts.times.timeToSave(result.changedBytes)
+    accounts.times.changedBytes += result.changedBytes
+    let weights = zip(execution.requests, result.costs).map { UInt64($0.footprint + $1) }
     let total = weights.reduce(0, +)
     for (request, weight) in zip(execution.requests, weights) {
       guard let (owner, wasForwarded) = mempool.sender(of: request.digest) else { continue }
       // A delay may have other causes, so a request is blamed only in proportion to its size.
       let blamed = min(delay * weight / total, Micros(weight / 2))
       // In a simulation no time has passed.
-      let work = max(time * weight / total, blamed, Micros(weight / 256))
+      let work = max(time * weight / total, blamed, Micros(weight / 256)) + saving * weight / total
       // A client that gives each member other requests would otherwise get the share of a client from each.
       let factor = wasForwarded ? UInt64(replica.members.count) : 1
       accounts.charge(executed: request, work: work * factor, to: owner, at: now.uptime)

@@ -8,6 +8,7 @@ struct UnsavedCheckpoint: Sendable {
   let endsEpoch: Bool
   let plannedEnd: SequenceNumber
   let trace: [UInt64]
+  let changedBytes: Int
 }
 
 /// The stored state: checkpoints, transfers and damage. Everything that may take long is a job for
@@ -100,12 +101,14 @@ extension Engine {
       UnsavedCheckpoint(
         header: header, maps: [application, sessions.state], members: members,
         endsEpoch: members.digest != present, plannedEnd: sessions.governance.plannedEnd,
-        trace: exchange(&trace, with: [])))
+        trace: exchange(&trace, with: []),
+        changedBytes: exchange(&accounts.times.changedBytes, with: 0)))
     feed(.executed(header.height, isCheckpoint: true))
   }
 
   private mutating func recordSaved(_ roots: [Digest]) {
     let checkpoint = unsaved.removeFirst()
+    accounts.times.recordSave(of: checkpoint.changedBytes, after: schedule.lastDuration)
     let header = checkpoint.header
     let sequence = checkpoint.header.height
     sessions.state.rebase(on: roots[1], of: sequence.rawValue)

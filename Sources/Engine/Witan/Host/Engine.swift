@@ -103,7 +103,6 @@ package struct Engine: Sendable {
 
   var checks = CheckingQueue()
   var accounts = WorkAccounts()
-  var blockTimes = BlockTimes()
   /// The number of frames that the inbox had no room for.
   package internal(set) var droppedFrames: UInt64 = 0
 
@@ -172,7 +171,9 @@ package struct Engine: Sendable {
       if case .rewrite = write { replica.pacemaker.rewrite = (now.uptime, nil) }
       return .act(write)
     }
-    if checks.isUsed, let check = checks.next(for: &replica, charging: &accounts, at: now.uptime) {
+    if checks.isUsed,
+      let check = checks.next(for: &replica, beside: mempool, charging: &accounts, at: now.uptime)
+    {
       return .act(check)
     }
     alarm = replica.timers.first?.due
@@ -368,7 +369,7 @@ package struct Engine: Sendable {
     executedBefore = max(executedBefore, execution.sequence)
     lastApplied = execution.sequence
     if isTraced { outputs.append(.executed(execution.header)) }
-    charge(for: execution, costs: result.costs, time: time)
+    charge(for: execution, with: result, time: time)
     reply(replies, at: execution.sequence)
     withdraw(remove(execution.block))
     if execution.isCheckpoint {

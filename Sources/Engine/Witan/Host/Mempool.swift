@@ -43,6 +43,8 @@ struct Mempool: Sendable {
   private var senderShares: FairShares<WorkAccount.Owner>
   /// The requests that the application hasn't admitted or declined yet.
   private var validating = (count: 0, bytes: 0)
+  /// The size of each sender's admitted requests.
+  private(set) var admittedBytes: [WorkAccount.Owner: Int] = [:]
   /// The number of requests that could be proposed now.
   private(set) var ready = 0
   /// An overdue request of the last round, too far back for the single ones that members forward to reach it. If it
@@ -60,7 +62,7 @@ struct Mempool: Sendable {
   /// Whether any of the counters that requests raise isn't zero.
   var isCharged: Bool {
     shares.count != 0 || shares.bytes != 0 || senderShares.count != 0 || validating != (0, 0)
-      || ready != 0
+      || ready != 0 || !admittedBytes.isEmpty
   }
   var bytes: Int { shares.bytes }
   var hasAdmitted: Bool { count > validating.count }
@@ -134,6 +136,9 @@ struct Mempool: Sendable {
     entries[index]?.since = now
     validating = (validating.count - 1, validating.bytes - entry.request.footprint)
     if !entry.isProposed { ready += 1 }
+    if let sender = entry.shareOwner {
+      admittedBytes[sender, default: 0] += entry.request.footprint
+    }
     return true
   }
 
@@ -147,7 +152,12 @@ struct Mempool: Sendable {
     let size = entry.request.footprint
     shares.remove(size, of: entry.request.client)
     if let sender = entry.shareOwner { senderShares.remove(size, of: sender) }
-    if entry.validationTime == nil { validating = (validating.count - 1, validating.bytes - size) }
+    if entry.validationTime == nil {
+      validating = (validating.count - 1, validating.bytes - size)
+    } else if let sender = entry.shareOwner {
+      let left = admittedBytes[sender, default: 0] - size
+      admittedBytes[sender] = left > 0 ? left : nil
+    }
     if entry.isReady { ready -= 1 }
     entries[index] = nil
     while entries.count > head, case .some(nil) = entries.last { entries.removeLast() }

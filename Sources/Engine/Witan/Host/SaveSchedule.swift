@@ -16,7 +16,9 @@ struct SaveSchedule: Sendable {
 
   /// The time from which a checkpoint that isn't required keeps the worker busy for at most a tenth of
   /// the time.
-  var restedAt: Micros { lastJob.ended + (lastJob.ended - lastJob.began) * 9 }
+  var restedAt: Micros { lastJob.ended + lastDuration * 9 }
+
+  var lastDuration: Micros { lastJob.ended - lastJob.began }
 
   mutating func end(at now: Micros) { lastJob.ended = now }
 }

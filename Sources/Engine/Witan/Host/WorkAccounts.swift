@@ -25,7 +25,7 @@ public struct WorkAccount: Hashable, Sendable {
   fileprivate var forwardsFrom: Micros = 0
   /// The work to expect of its next query, and of each KiB of its next request.
   fileprivate(set) var queryWork = WorkAccounts.leastQueryWork
-  fileprivate var requestWork: Micros = 0
+  fileprivate var requestWork = WorkAccounts.firstRequestWork
   /// Its work as of the period with a number. Each later period halves it.
   private var recent: Micros = 0
   private var recentPeriod: UInt64 = 0
@@ -63,6 +63,10 @@ struct WorkAccounts: Sendable {
   static let leastQueryWork: Micros = 100
   /// The least work for a KiB of a request: it is hashed, sent on, and written to the journal and the state.
   private static let leastRequestWork: Micros = 16
+  /// The work that is expected of a KiB until a sender's first request has run.
+  fileprivate static let firstRequestWork: Micros = 512
+  /// The work that may wait in the mempool for a sender that has the node to itself.
+  private static let longestBacklog = Micros.milliseconds(250)
   /// The number of accounts at which the older half is evicted.
   static let limit = 8_192
   /// The work that a sender can save up, so that a short burst needs no rest.
@@ -76,6 +80,7 @@ struct WorkAccounts: Sendable {
   private(set) var lightest: (owner: WorkAccount.Owner, until: Micros)?
   /// The end of the first rest that keeps work waiting.
   var alarm: Micros?
+  var times = BlockTimes()
 
   subscript(owner: WorkAccount.Owner) -> WorkAccount {
     get { all[owner] ?? WorkAccount() }
@@ -144,7 +149,8 @@ struct WorkAccounts: Sendable {
   mutating func charge(accepted request: Request, to owner: WorkAccount.Owner, at now: Micros) {
     recordActivity(of: owner, at: now)
     guard request.isDirective else {
-      return delayRequests(of: owner, for: expectedWork(for: request, of: owner), at: now)
+      return delayRequests(
+        of: owner, for: expectedWork(forBytes: request.footprint, of: owner), at: now)
     }
     // The engine executes a directive outside the application's time. Decoding one takes up to a microsecond a byte.
     charge(request: Micros(UInt64(request.footprint)), to: owner, at: now)
@@ -154,14 +160,15 @@ struct WorkAccounts: Sendable {
   mutating func charge(
     executed request: Request, work: Micros, to owner: WorkAccount.Owner, at now: Micros
   ) {
-    delayRequests(of: owner, for: work - expectedWork(for: request, of: owner), at: now)
+    delayRequests(
+      of: owner, for: work - expectedWork(forBytes: request.footprint, of: owner), at: now)
     record(work, of: owner, at: now)
     let perKiB = work * 1_024 / UInt64(request.footprint)
     self[owner].requestWork = (perKiB + self[owner].requestWork * 3) / 4
   }
 
-  private func expectedWork(for request: Request, of owner: WorkAccount.Owner) -> Micros {
-    max(self[owner].requestWork, Self.leastRequestWork) * UInt64(request.footprint) / 1_024
+  private func expectedWork(forBytes count: Int, of owner: WorkAccount.Owner) -> Micros {
+    max(self[owner].requestWork, Self.leastRequestWork) * UInt64(count) / 1_024
   }
 
   private mutating func delayRequests(of owner: WorkAccount.Owner, for work: Micros, at now: Micros)
@@ -213,8 +220,24 @@ struct WorkAccounts: Sendable {
       && self[owner].restsUntil + Self.credit * Self.parts(for: owner) / 2 > now
   }
 
+  /// Whether a sender has so many bytes in the mempool that further requests must wait for their execution.
+  ///
+  /// Blocks run in order, so whatever has been proposed delays all later requests. Rests don't bound this
+  /// backlog: it also grows at a backup that gets other requests than the leader, and is proposed at once when
+  /// that backup leads. While no blocks are executed, nothing waits, so that queries are still answered.
+  mutating func hasBacklog(_ owner: WorkAccount.Owner, of bytes: Int, at now: Micros) -> Bool {
+    let end = times.lastExecution + Self.longestRest
+    guard bytes > 0, now < end else { return false }
+    // A sender needs work in progress for the whole duration of a block to get its share.
+    let least = hasLighter(than: owner, at: now) ? Self.credit / 2 : Self.longestBacklog
+    guard expectedWork(forBytes: bytes, of: owner) > least + (times.shortest ?? 0) else {
+      return false
+    }
+    alarm = min(alarm ?? end, end)
+    return true
+  }
+
   func mayForward(_ member: WorkAccount.Owner, at now: Micros) -> Bool {
     self[member].forwardsFrom <= now || !hasLighter(than: member, at: now)
   }
-
 }

@@ -26,7 +26,7 @@ final class ReplicaLoop {
   private let states: WorkerPool
   /// Reads pages for peers.
   private let readers: WorkerPool
-  /// Answers queries, which may read many rows.
+  /// Answers queries, which may read many rows. A machine with expensive ones occupies only one thread.
   private let answerers: WorkerPool
   private let checkers: WorkerPool
   private var outgoing: [OutgoingFrame] = []
@@ -81,7 +81,7 @@ final class ReplicaLoop {
     self.host.auditPeriod = configuration.auditPeriod
     self.host.checkingThreads = configuration.checkingThreads ?? SystemThread.processors
     journal = try WorkerPool(threads: 1)
-    answerers = try WorkerPool(threads: 1)
+    answerers = try WorkerPool(threads: 2)
     states = try WorkerPool(threads: 1)
     readers = try WorkerPool(threads: 1)
     checkers = try WorkerPool(threads: self.host.checkingThreads)
