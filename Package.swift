@@ -94,7 +94,7 @@ folder("Sources/Applications/Ledger") {
 folder("Sources/Applications/Rollup") {
   module("WitanRollup", uses: "WitanLedger", "WitanGossip")
   module("WitanRollupEvents", uses: "WitanRollup", "WitanEvents")
-  module("WitanRollupNode", uses: "WitanRollupEvents", "WitanNodeProofs", "WitanService")
+  module("WitanRollupNode", uses: "WitanRollupEvents", "WitanService")
     .onPublicAPI
   module(
     "WitanRollupSimulation", uses: "WitanRollupEvents", "WitanSimulation", "WitanEventFiles",

@@ -26,11 +26,12 @@ class Cluster:
     def __init__(self, test, options, processes):
         self.test, self.folder, self.port = test, Path(tempfile.mkdtemp()), next(PORTS)
         test.addCleanup(shutil.rmtree, self.folder)
+        self.log = test.enterContext(open(self.folder / "log", "a"))
         self.process = self.start(f"cluster --data net --port {self.port} --json {options}")
         self.processes = {line["name"]: line for line in map(json.loads, itertools.islice(self.process.stdout, processes))}
 
     def start(self, line):
-        process = subprocess.Popen([WITAN, *line.split()], cwd=self.folder, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+        process = subprocess.Popen([WITAN, *line.split()], cwd=self.folder, stdout=subprocess.PIPE, stderr=self.log)
         self.test.addCleanup(lambda: (process.terminate(), process.communicate()))
         return process
 
@@ -44,14 +45,14 @@ class Cluster:
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as answer:
             return json.load(answer)
 
-    def kill(self, *names):
+    def kill(self, *names, using=signal.SIGKILL):
         for name in names:
-            os.kill(self.processes[name]["process"], signal.SIGKILL)
+            os.kill(self.processes[name]["process"], using)
 
 
 class Ledger(unittest.TestCase):
     def test_a_byzantine_node_loses_its_stake_and_its_seat(self):
-        net = Cluster(self, "--application ledger --adversary double-voter", 4)
+        net = Cluster(self, "--application ledger --term 2s --adversary double-voter", 4)
         (net.folder / "claim.smt2").write_text("(assert false)")
         net.run("ledger prove claim.smt2")
         # An idle network gives no occasion for further offences.
@@ -64,29 +65,95 @@ class Ledger(unittest.TestCase):
         self.assertIn("already punished", net.run("ledger report evidence", code=2))
 
     def test_staking_makes_a_member(self):
-        net = Cluster(self, "--application ledger", 4)
+        net = Cluster(self, "--application ledger --term 10s", 4)
         for name in "ada", "node":
             net.run(f"keygen --out {name}.key", network="")
         self.assertIn("has no tokens", net.run("ledger stake 1 --key ada.key", code=2))
         net.run("ledger transfer ada.key 50000.5")
         self.assertEqual(net.run("ledger balance ada.key")["balance"], 50_000.5 * TOKEN)
         own = "--key ada.key --validator node.key"
-        self.assertIn("no quorum", net.run(f"ledger stake 20000 {own}", code=2))
-        self.assertTrue(net.run(f"ledger stake 12000 {own}")["member"])
+        self.assertFalse(net.run(f"ledger stake 12000 {own}")["member"])
         net.run("node init --data data", network="")
         net.start(f"node run --config net/r0/config --key node.key --data data --replica 4 --listen 127.0.0.1:{net.port + 4}")
+        wait_for(lambda: 4 in net.run("ledger show")["members"])
         # The others have no quorum without the new member.
         net.kill("r0")
         (net.folder / "claim.smt2").write_text("(assert false)")
         net.run("ledger prove claim.smt2 --key ada.key")
-        left = net.run(f"ledger unstake {own}")
-        self.assertTrue(left["earned"] > 0 and not left["member"])
+        self.assertGreater(net.run(f"ledger unstake 1 {own}")["earned"], 0)
+        # P19: the absent r0 loses its seat and no stake, and the network tolerates a failure again.
+        wait_for(lambda: net.run("ledger show")["members"] == [1, 2, 3, 4], 150)
+        self.assertEqual(net.run("ledger show")["validators"][0]["stake"], 10_000 * TOKEN)
+        net.kill("r1")
+        net.run(f"ledger unstake {own}")
         self.assertIn("can't be withdrawn yet", net.run(f"ledger unstake {own}", code=2))
+
+    def test_a_stake_without_a_node_gets_no_power(self):
+        net = Cluster(self, "--application ledger --term 5s", 4)
+        net.run("keygen --out eve.key", network="")
+        net.run("ledger transfer eve.key 20002")
+        net.run("ledger stake 1000 --key eve.key")
+        wait_for(lambda: net.call("r0", "node_getStatus")["epoch"])
+        net.run("ledger stake 19001 --key eve.key")
+        def is_dropped():
+            shown = net.run("ledger show")
+            self.assertEqual(shown["members"], [0, 1, 2, 3])
+            return shown["validators"][4]["suspended"] and not net.run("network show")["pending"]
+        wait_for(is_dropped, 150)
+        net.run("ledger transfer eve.key 1")
+
+    def test_epochs_are_rare_and_receipts_short(self):
+        short = "--application ledger --set checkpoint-interval=2 --set window=4 --set epoch-length=2"
+        epoch = lambda: net.call("r0", "node_getStatus")["epoch"]
+        churn = lambda: net.run("ledger stake 0.000001 --key net/r3/key")
+        net = Cluster(self, short, 4)
+        for _ in range(30):
+            churn()
+        self.assertEqual(wait_for(epoch), 1)
+        # Short terms stand for an old network. A checkpoint replaces all earlier epochs.
+        net = Cluster(self, short + " --term 1s", 4)
+        wait_for(lambda: churn() and epoch() >= 12)
+        net.run("client checkpoint net/r0/data recent")
+        (net.folder / "claim.smt2").write_text("(assert false)")
+        sizes = []
+        for trust in "", "--trust recent":
+            net.run(f"ledger prove claim.smt2 {trust}")
+            net.run(f"client verify claim.smt2.receipt --claim claim.smt2 {trust}")
+            sizes.append((net.folder / "claim.smt2.receipt").stat().st_size)
+        self.assertTrue(sizes[1] < 3_000 < 7_000 < sizes[0], sizes)
+
+    def test_transitions_and_attribution(self):
+        net = Cluster(self, "--application ledger", 4)
+        is_certified = lambda: (status := net.call("r0", "node_getStatus"))["stable"] == status["executed"] > 0
+        (net.folder / "claim.smt2").write_text("(assert false)")
+        attribute = "ledger attribute claim.smt2 --member net/r0/key --other net/r1/key --other net/r2/key"
+        self.assertIn("isn't recorded as proved", net.run(attribute, code=2))
+        net.run("ledger transfer net/r0/key 1")
+        wait_for(is_certified)
+        net.run("node backup net/r0/data backup", network="")
+        net.run("ledger prove claim.smt2")
+        self.assertEqual(net.run(attribute)["members"], 3)
+        self.assertIn("already attributed", net.run(attribute, code=2))
+        wait_for(is_certified)
+        made = net.run("ledger transition backup net/r0/data changes")
+        self.assertGreater(net.run(f"ledger verify changes --root {made['root']}", network="")["changes"], 5)
+        net.run(f"ledger verify changes --root {made['before']}", code=1, network="")
+        net.run("ledger transition net/r0/data backup changes", code=2)
+
+    def test_padding_mints_nothing(self):
+        net = Cluster(self, "--application ledger", 4)
+        binders = "(forall (" + "".join(f"(x{index:x} S)" for index in range(4_300)) + ") true)"
+        (net.folder / "padded.smt2").write_text(
+            f"(set-info :witan-budget 1000)(declare-sort T 38)(define-sort S () (T{' (_ BitVec 1)' * 38}))"
+            f"(define-fun q () Bool {binders})(assert false)")
+        self.assertGreater(net.run("ledger prove padded.smt2")["difficulty"], 800_000)
+        shown = net.run("ledger show")["supply"]
+        self.assertLessEqual(shown["rewarded"], 2 * shown["burnt"])
 
 
 class Rollup(unittest.TestCase):
-    def cluster(self):
-        net = Cluster(self, "--application rollup --validators 8 --provers 2", 14)
+    def cluster(self, validators=8):
+        net = Cluster(self, f"--application rollup --validators {validators} --provers 2", validators + 6)
         net.status = lambda name="v0": net.call(name, "rollup_getStatus")
         wait_for(lambda: net.status()["pending"])
         return net
@@ -111,6 +178,26 @@ class Rollup(unittest.TestCase):
             self.assertEqual(net.run("rollup send ada.key 5")["chain"], "finalised")
         self.assertEqual(net.run("rollup status ada.key")["balance"], "20")
         self.assertEqual(net.status("v6")["steps"]["collect"]["count"], 0)
+
+    def test_a_faulty_committee(self):
+        """One validator becomes the whole committee while the others pause, and signs wrong roots."""
+        net = self.cluster(4)
+        net.run("rollup send")
+        wait_for((net.folder / "net/v3/state").exists)
+        net.kill("v3")
+        self.join(net, "v3", "net/v3/key", "--adversary invalid-blocks --state net/v3/state")
+        wait_for(lambda: "continues from the saved state" in (net.folder / "log").read_text())
+        wait_for(lambda: any(each["missedProposalsStreak"] >= 3 for each in net.call("v0", "node_getSlashable")["validators"]), 120)
+        net.kill("v0", "v1", "v2", using=signal.SIGSTOP)
+        try:
+            wait_for(lambda: "is invalid" in (net.folder / "log").read_text(), 120)
+            time.sleep(16)
+            contracts = net.call("r0", "rollup_getContracts")
+            self.assertLess(contracts["proven"], contracts["pending"])
+        finally:
+            net.kill("v0", "v1", "v2", using=signal.SIGCONT)
+        wait_for(lambda: net.call("r0", "rollup_getContracts")["validators"] == 3)
+        self.assertEqual(net.run("rollup send --timeout 120s")["chain"], "finalised")
 
     def test_governance(self):
         net = self.cluster()

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Measures how four ledger nodes handle claims. Exits with 1 if a goal is missed, unless the miss is a known one.
 
-usage: claims.py WITAN VERSION=LIBRARY [PART…]
+usage: claims.py WITAN LIBRARY,LIBRARY [PART…]
 
-LIBRARY is the libz3.so of a VERSION other than the installed one. The parts are stall, rate, change and registry;
+Each LIBRARY is the libz3.so of a version other than the installed one. The parts are stall, rate, mixed, unsound and registry;
 each has a new network. SCALE=0.1 shrinks the sizes, and PORT is the first of eight ports. Needs libsodium.
 """
 import contextlib, ctypes, ctypes.util, itertools, json, os, select, socket, ssl, statistics, struct, subprocess
@@ -28,6 +28,10 @@ def sign(seed, message):
     sodium.crypto_sign_seed_keypair(public, secret, seed)
     sodium.crypto_sign_detached(signature, None, message, ctypes.c_ulonglong(len(message)), secret)
     return public.raw, signature.raw
+
+def seed_in(file):
+    words = Path(file).read_text().split()
+    return bytes.fromhex(words[words.index("seed") + 1])
 
 def scaled(count):
     return max(1, round(count * SCALE))
@@ -130,8 +134,9 @@ class User(client.Client):
                         return results[node]
                 elif frame[125:165] == request[2:42] and frame[197] == client.DECLINED:
                     reason = Reader(frame[198:]).text().decode()
-                    require(len(nodes) > 1 or not reason, f"node {node} declined a request: {reason}")
-        results = {}
+                    decliners.update([node] if reason else [])
+                    require(len(decliners) < min(QUORUM, len(nodes)), f"node {node} declined a request: {reason}")
+        results, decliners = {}, set()
         result = wait_for("the execution of a request", attempt)
         return result[0] and result[-1]
 
@@ -147,7 +152,7 @@ class User(client.Client):
         signature = sign(self.seed, text(b"witan/1C") + self.network + self.key + claim)[1]
         prove = cbor({"prove": {"_0": claim + self.key + signature + listed([])}})
         deposit = {"commitment": sha256(b"witan/1D", self.key, prove), "amount": struct.pack("<Q", 5 * (500_000 + budget + len(script)))}
-        return Record(prove=prove, deposit=cbor({"deposit": deposit}), digest=sha256(claim))
+        return Record(prove=prove, deposit=cbor({"deposit": deposit}), digest=sha256(claim), encoded=claim)
 
     def prepare(self, scripts, size, budget=400_000):
         """Pays the deposits, and returns signed requests with this many claims each."""
@@ -168,8 +173,7 @@ class Network:
         for node in NODES:
             witan("node", "init", "--data", f"data{node}")
             self.start(node)
-        words = Path("owner.key").read_text().split()
-        self.owner = User(bytes.fromhex(words[words.index("seed") + 1]))
+        self.owner = User(seed_in("owner.key"))
 
     def start(self, node, *options):
         if node in self.nodes:
@@ -231,41 +235,51 @@ def rate(network):
         goal(decided >= 0.8 * allowed, f"{decided:.1f} claims/s are {decided / allowed:.0%} of the solver's {allowed:.1f}; the goal is 80%",
              is_known=bits == 16 and decided >= 0.7 * allowed)
 
-def change(network):
-    def settle(claim):
-        """Sends the claim each time, because a restarted node has forgotten its verdict."""
-        prover.send(prover.signed([claim.prove]))
-        return (rpc(len(claims) % 4, "ledger_getClaim", digest="0x" + claim.digest.hex()) or {}).get("settlement")
-    def prove():
-        claims.append(claim := prover.claim(typical()))
-        prover.run(claim.deposit)
-        wait_for("a settlement", lambda: settle(claim))
-    shown = lambda: json.loads(witan("network", "show", "--json", *AS_OWNER).stdout)
-    stakes = lambda: [[validator["stake"] for validator in rpc(node, "ledger_getRewards")["validators"]] for node in NODES]
-    payer, prover, claims, before, old = network.user(), network.user(), [], stakes(), shown()["solver"]
-    prove()
-    with repeating(payer.transfer) as waits, repeating(prove) as settlements:
-        witan("network", "set", "solver=" + SOLVER.split("=")[0], *AS_OWNER)
-        for node in NODES:
-            network.start(node, "--solvers", SOLVER)
-            if node + 1 == QUORUM:
-                start = time.monotonic()
-                wait_for("the new solver", lambda: shown()["solver"] != old)
-                print(f"  the change took effect {time.monotonic() - start:.1f} s after a quorum had the library")
-            time.sleep(SCALE * (12 if node + 2 == QUORUM else 3))
-            state, is_due = shown(), node + 1 >= QUORUM
-            goal((state["solver"] != old, state["pending"]) == (is_due, not is_due),
-                 f"with the library on {node + 1} of 4 nodes, the change is {'in effect' if is_due else 'pending'}")
-            unable = [other for other in NODES if "no_solver" in (alert["name"] for alert in rpc(other, "node_getAlerts") if alert["firing"])]
-            goal(unable == [3] * (node == 2) and ("r3 judges no claims" in witan("client", *AS_OWNER, "status").stdout) == bool(unable),
-                 f"the nodes that report the lack of a solver are {unable}")
-    prove()
-    for name, times in ("transfers", waits), ("settled claims", settlements):
-        goal(max(times) <= 15, f"{len(times)} {name}, the slowest in {max(times):.1f} s; the goal is at most 15 s")
-    for claim in claims[:scaled(10)]:
-        wait_for("new verdicts", lambda: settle(claim))
-    time.sleep(3)
-    goal(stakes() == before, "no stake is lost, although nodes judged old claims again and report false verdicts")
+def stakes():
+    return [float(validator["stake"]) for validator in rpc(0, "ledger_getRewards")["validators"]]
+
+def mixed(network):
+    """Three versions of Z3 judge claims whose budgets are enough for all, some or none of them."""
+    def judged(file, library, budget):
+        done = subprocess.run([WITAN, "judge", "--json", "--budget", str(budget), file], env={"LD_PRELOAD": library}, capture_output=True)
+        return json.loads(done.stdout)
+    def attempt(case):
+        user, script, budget, provers = case
+        user.run((claim := user.claim(script, budget)).deposit)
+        start = time.monotonic()
+        try:
+            user.send(user.signed([claim.prove]))
+        except ValueError as error:
+            print(f"  {provers} provers, after {time.monotonic() - start:.1f} s: {error}")
+            return provers < QUORUM and "for now" in str(error) and time.monotonic() - start < 20
+        return provers >= QUORUM and wait_for("a settlement", lambda: (rpc(0, "ledger_getClaim", digest="0x" + claim.digest.hex()) or {}).get("settlement"))
+    libraries, before, cases = [*SOLVERS, "", ""], stakes(), []
+    for node, library in enumerate(SOLVERS):
+        network.start(node, "--solver", library)
+    for bits in 11, 12, 14, 16:
+        file = saved(script := typical(bits))
+        steps = sorted({judged(file, library, 10**6)["resources"] for library in set(libraries)})
+        for budget in [steps[0] // 2, *(count + 2 for count in steps)]:
+            provers = sum(judged(file, library, budget)["verdict"] == "proved" for library in libraries)
+            cases.append((network.user(), script, budget, provers))
+    view = rpc(0, "node_getStatus")["view"]
+    answers, counts = together(attempt, cases), sorted(case[3] for case in cases)
+    goal(all(answers) and {0, 3, 4} < set(counts), f"each claim is settled or declined; the numbers of nodes that prove them are {counts}")
+    goal(rpc(0, "node_getStatus")["view"] == view, "no leader is deposed")
+    time.sleep(20)
+    roots = {rpc(node, "ledger_getValue", key="0x06")["proof"]["root"] for node in NODES}
+    goal(stakes() == before and len(roots) == 1, "no stake is lost, and the states agree")
+
+def unsound(network):
+    """A member signs that a false claim is proved. Only a real counterexample convicts it."""
+    claim = network.owner.claim("(declare-const x Int)(assert (not (> x 0)))")
+    outcome = claim.digest + struct.pack("<BQ", 1, 1)
+    verdict = outcome + struct.pack("<I", 3) + sign(seed_in("3.key"), b"witan/1o" + network.owner.network + outcome)[1]
+    for value, stake in (b"1", 10_000), (b"0", 9_500):
+        report = {"_0": verdict, "claim": claim.encoded, "counterexample": b"(define-fun x () Int " + value + b")"}
+        network.owner.send(network.owner.signed([cbor({"refute": report})]))
+        time.sleep(0.5)
+        goal(stakes() == [10_000] * 3 + [stake], f"after the report x = {value.decode()}, the stakes are {stakes()}")
 
 def registry(network):
     def balance():
@@ -290,11 +304,10 @@ def registry(network):
 
 
 if __name__ == "__main__":
-    parts = {part.__name__: part for part in (stall, rate, change, registry)}
-    if len(sys.argv) < 3 or "=" not in sys.argv[2] or not set(sys.argv[3:]) <= set(parts) or sodium.sodium_init() < 0:
+    parts = {part.__name__: part for part in (stall, rate, mixed, unsound, registry)}
+    if len(sys.argv) < 3 or sys.argv[2].count(",") != 1 or not set(sys.argv[3:]) <= set(parts) or sodium.sodium_init() < 0:
         sys.exit(__doc__)
-    version, library = sys.argv[2].split("=", 1)
-    WITAN, SOLVER, client.sign = os.path.abspath(sys.argv[1]), f"{version}={os.path.abspath(library)}", sign
+    WITAN, SOLVERS, client.sign = os.path.abspath(sys.argv[1]), list(map(os.path.abspath, sys.argv[2].split(","))), sign
     for name in sys.argv[3:] or parts:
         print(name, flush=True)
         with tempfile.TemporaryDirectory() as folder, contextlib.chdir(folder), contextlib.ExitStack() as cleanup:

@@ -19,14 +19,19 @@ enum BuiltInApplication: String, CaseIterable, Sendable {
 
   /// Throws if the options don't fit the application.
   func genesis(
-    from draft: GenesisDraft, owner: PublicKey?, validators: [PublicKey], rollup: RollupSettings
+    from draft: GenesisDraft, owner: PublicKey?, validators: [PublicKey], rollup: RollupSettings,
+    term: Micros?
   ) throws -> Genesis {
     guard self == .rollup || validators.isEmpty && rollup == RollupSettings() else {
       throw Diagnostic("a \(self) has no validators and slots", remedy: "give --application rollup")
     }
+    guard self == .ledger || term == nil else {
+      throw Diagnostic("a \(self) has no --term", remedy: "give --application ledger")
+    }
     switch (self, owner) {
     case (.store, nil): return try StoreApplication.genesis(from: draft)
-    case (.ledger, let owner?): return try LedgerApplication.genesis(from: draft, owner: owner)
+    case (.ledger, let owner?):
+      return try LedgerApplication.genesis(from: draft, owner: owner, term: term)
     case (.rollup, let owner?):
       return try rollup.genesis(from: draft, owner: owner, validators: validators)
     case (.store, _?):

@@ -1,5 +1,6 @@
 import CWitanSystem
 import Witan
+import WitanLedgerCommands
 import WitanNode
 import WitanProgram
 import WitanRollupCommands
@@ -16,6 +17,7 @@ struct ClusterCommand: Sendable {
   var validators: Int?
   var provers: Int?
   var rollup = RollupSettings()
+  var term: Micros?
   var adversary: NodeAdversary?
 
   static let command: Command = Command(
@@ -42,6 +44,7 @@ struct ClusterCommand: Sendable {
         "validators", \.validators, .integer(1...64),
         "number of a new rollup's validators (default: 4)"),
       .option("provers", \.provers, .integer(0...64), "number of its provers (default: 1)"),
+      LedgerApplication.term.lifted(into: \.term),
     ] + RollupSettings.parameters.map { $0.lifted(into: \.rollup) },
     examples: [
       Example("witan cluster --data net", "runs four nodes until Ctrl-C"),
@@ -117,7 +120,8 @@ struct ClusterCommand: Sendable {
           isRollup
           ? try ClusterFolder.create(validators: validators ?? 4, provers: provers ?? 1, in: path)
           : []
-        return try application.genesis(from: draft, owner: owner, validators: keys, rollup: rollup)
+        return try application.genesis(
+          from: draft, owner: owner, validators: keys, rollup: rollup, term: term)
       }
     }
     let folder = try ClusterFolder(path)

@@ -1,4 +1,5 @@
 import Witan
+import WitanLedgerCommands
 import WitanNode
 import WitanProgram
 import WitanRollupCommands
@@ -15,6 +16,7 @@ struct GenesisCommand: Sendable {
   var owner: String?
   var validators: [String]?
   var rollup = RollupSettings()
+  var term: Micros?
   var out: String?
 
   static let command: Command = Command(
@@ -43,6 +45,7 @@ struct GenesisCommand: Sendable {
       .option(
         "validators", \.validators, .keys,
         "the keys of a rollup's first validators, numbered from 0"),
+      LedgerApplication.term.lifted(into: \.term),
     ] + RollupSettings.parameters.map { $0.lifted(into: \.rollup) },
     examples: [
       Example(
@@ -69,7 +72,7 @@ struct GenesisCommand: Sendable {
       }, settings: options.settings)
     draft.clients = try options.clients?.map { try PublicKey(argument: $0, of: "--clients") }
     let genesis = try options.application.genesis(
-      from: draft, owner: owner, validators: validators, rollup: options.rollup)
+      from: draft, owner: owner, validators: validators, rollup: options.rollup, term: options.term)
     try TextFile.create(out)
     try TextFile.write(genesis.encoded, to: out)
     let tolerated = genesis.members.toleratedFailures(among: genesis.members.members.map(\.id))

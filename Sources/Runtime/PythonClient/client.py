@@ -166,7 +166,7 @@ def read_cbor(reader):
 
 
 def read_parameters(reader):
-    values = reader.fields("20Q")
+    values = reader.fields("19Q")
     return Record(window=values[1], horizon=values[7])
 
 

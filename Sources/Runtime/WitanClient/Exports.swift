@@ -29,7 +29,6 @@
 @_exported import struct Witan.Rows
 @_exported import struct Witan.SequenceNumber
 @_exported import struct Witan.Snapshot
-@_exported import struct Witan.SolverVersion
 @_exported import struct Witan.Table
 @_exported import struct Witan.Timestamp
 @_exported import struct Witan.TrustedCheckpoint

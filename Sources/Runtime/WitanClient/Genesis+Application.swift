@@ -16,9 +16,6 @@ extension Genesis {
     let first = try Deployment(application)
     var parameters = parameters
     parameters.revision = UInt32(clamping: App.settings.revision)
-    if parameters.solver == .none, let claim = first.obligation {
-      parameters.solver = try claim.solver
-    }
     try self.init(
       name: name, members: keys.enumerated().map { Member(id: ReplicaID(UInt32($0)), key: $1) },
       parameters: parameters, applicationName: App.settings.name,

@@ -21,12 +21,13 @@ public final class ProofPool: Adjudicator {
     /// Threads in this process. Only for trusted claims, since a claim may crash the solver.
     case none
 
-    /// Worker processes of this executable, by default with its own Z3 library. With a version, they give no
-    /// ruling unless the library proves to be that one.
-    public static func workers(_ solver: SolverVersion? = nil, library: String? = nil) -> Self {
-      let library = library ?? witan_solver_library().map { String(cString: $0) }
+    /// Worker processes of this executable, by default with its own Z3 library. If `isTested`, they give no
+    /// ruling unless they have loaded that library, and it passes the `SolverSelfTest`.
+    public static func workers(library: String? = nil, isTested: Bool = false) -> Self {
+      let loaded = library ?? witan_solver_library().map { String(cString: $0) }
       let variables = [
-        solver.map { "\(ProofWorker.solverVariable)=\($0)" }, library.map { "LD_PRELOAD=\($0)" },
+        isTested ? "\(ProofWorker.solverVariable)=\(library ?? "")" : nil,
+        loaded.map { "LD_PRELOAD=\($0)" },
       ]
       return .processes(
         executable: String(cString: witan_executable()), arguments: [WITAN_WORKER_ARGUMENT],

@@ -1,3 +1,4 @@
+import CWitanProofWorker
 import CWitanSystem
 import Witan
 import WitanNode
@@ -10,7 +11,7 @@ import WitanProofs
 /// A process that judges untrusted claims: it reads claims from a socket and writes rulings to it,
 /// and can do nothing else.
 enum ProofWorker {
-  /// The variable of the environment with the version that a node's worker must have.
+  /// The variable of the environment that asks for the self-test. It names the library, or is empty for any.
   static let solverVariable = "WITAN_WORKER_SOLVER"
 
   /// A claim that every working solver proves.
@@ -58,13 +59,14 @@ enum ProofWorker {
     witan_exit(1)
   }
 
-  /// A node's worker proves its version. Returns the reason if it can't.
+  /// Returns the reason why a node must not rely on this worker's solver, or nil.
   private static func prepareForNode() -> String? {
-    guard
-      let needed = witan_getenv(solverVariable).map({ SolverVersion(String(cString: $0)) ?? .none })
-    else { return nil }
-    do { try needed.verify() } catch { return error.description }
-    return nil
+    guard let needed = witan_getenv(solverVariable).map({ String(cString: $0) }) else { return nil }
+    // The loader ignores a file that it can't use, and takes the system's library.
+    guard needed.isEmpty || witan_solver_library().map({ String(cString: $0) }) == needed else {
+      return "\(needed) can't be loaded as Z3"
+    }
+    return SolverSelfTest.findFault()
   }
 
   private static func answer(on socket: Int32, unless mismatch: String?) -> Never {

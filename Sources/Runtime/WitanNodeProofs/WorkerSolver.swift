@@ -1,26 +1,19 @@
 import CWitanSystem
-import Synchronization
 import Witan
 import WitanNode
 import WitanProofs
 
-/// Has a pool of workers judge a node's claims, with the version of Z3 that the network uses.
+/// Has a pool of workers judge a node's claims.
 final class WorkerSolver: NodeSolver {
-  /// The library of each version that can be used; nil for the one that this process has loaded.
-  private let libraries: [SolverVersion: String?]
-  private let present = Mutex<(solver: SolverVersion, pool: ProofPool)?>(nil)
-  let width = witan_processors()
+  private let pool: ProofPool
 
-  /// Throws if a library of the configuration isn't what it says.
+  /// Throws if the configuration names a library that fails the self-test.
   init(for configuration: NodeConfiguration) throws(Diagnostic) {
-    var libraries: [SolverVersion: String?] =
-      SolverVersion.supported.contains(.linked) ? [.linked: nil] : [:]
-    for (solver, library) in configuration.solvers {
-      if let fault = ProofPool(.workers(solver, library: library), lanes: 1).findFault() {
-        throw Diagnostic(
-          "a trial claim fails: \(fault)", remedy: "give the libz3.so of Z3 \(solver)", in: library)
-      }
-      libraries[solver] = library
+    pool = ProofPool(.workers(library: configuration.solverLibrary, isTested: true))
+    if let library = configuration.solverLibrary, let fault = pool.findFault() {
+      throw Diagnostic(
+        "a trial claim fails: \(fault)", remedy: "give the absolute path of a libz3.so", in: library
+      )
     }
     if !witan_can_filter_calls() {
       configuration.log(
@@ -28,28 +21,16 @@ final class WorkerSolver: NodeSolver {
         "the sandbox for claims is weaker on this system: the solver has resource limits, but no filter of system calls"
       )
     }
-    self.libraries = libraries
   }
 
-  var versions: [SolverVersion] { Array(libraries.keys) }
+  var width: Int { pool.width }
 
   func begin(_ run: SolverRun, report: @escaping @Sendable (HostEvent) -> Void) {
-    guard let claim = run.claim as? Claim, run.solver != .none else {
-      let reason =
-        "the network names no solver; claims need witan network set solver=\(SolverVersion.linked)"
-      return report(run.finished(with: Ruling(.rejected(.unavailable(reason)))))
+    guard let claim = run.claim as? Claim else {
+      return report(run.finished(with: Ruling(.rejected(.unavailable("it isn't a claim for Z3")))))
     }
-    pool(for: run.solver).judge([claim], isOffer: !run.isUrgent) {
+    pool.judge([claim], isOffer: !run.isUrgent) {
       report(run.finished(with: $0[0].ruling, wasQuick: $0[0].wasQuick(for: claim)))
-    }
-  }
-
-  private func pool(for solver: SolverVersion) -> ProofPool {
-    present.withLock { present in
-      if let present, present.solver == solver { return present.pool }
-      let pool = ProofPool(.workers(solver, library: libraries[solver, default: nil]), lanes: width)
-      present = (solver, pool)
-      return pool
     }
   }
 }

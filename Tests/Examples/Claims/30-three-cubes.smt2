@@ -2,7 +2,7 @@
 (set-info :witan-asserts unsat)
 (set-info :witan-budget 50000)
 (set-info :notes "undecided")
-; True, and beyond this solver: Euler needed more than arithmetic. The budget ends it, on every machine alike.
+; True, and beyond this solver: Euler needed more than arithmetic. The budget ends it.
 (declare-const x Int)
 (declare-const y Int)
 (declare-const z Int)

@@ -29,7 +29,6 @@ enum RollupBenchmarks {
     scenario.validators = validators
     scenario.slot = .seconds(36)
     scenario.tps = 0
-    scenario.proving = .modelled
     return scenario
   }
 

@@ -12,7 +12,7 @@ struct DutyTests {
   private func run(_ change: (inout RollupScenario) -> Void) throws -> (RollupRun, EventLog) {
     var scenario = RollupScenario()
     (scenario.validators, scenario.committee, scenario.epochs) = (40, 16, 8)
-    (scenario.tps, scenario.proving) = (0, .off)
+    (scenario.tps, scenario.proving) = (0, false)
     change(&scenario)
     var run = try RollupRun(scenario)
     var log = EventLog()

@@ -225,7 +225,7 @@ struct RollupRunTests {
   ) throws {
     let done = try FinishedRun {
       ($0.validators, $0.committee, $0.offlineSequencers) = (100, 48, 100 - online)
-      ($0.epochs, $0.tps, $0.proving, $0.nat.honest) = (isSweeping ? 30 : 8, 0, .off, 0)
+      ($0.epochs, $0.tps, $0.proving, $0.nat.honest) = (isSweeping ? 30 : 8, 0, false, 0)
     }
     // Around two thirds, every other committee has a quorum, and the absent stay in the draw.
     let slots = Int(done.run.progress) - 16
@@ -244,7 +244,7 @@ struct RollupRunTests {
       ($0.validators, $0.committee, $0.offlineSequencers, $0.shares) = (
         25, 25, 5, .init(0.4, 0.4, 0.2)
       )
-      ($0.epochs, $0.tps, $0.proving) = (10, 0, .off)
+      ($0.epochs, $0.tps, $0.proving) = (10, 0, false)
     }
     #expect(done.run.result.tips.pending >= 20)
   }
@@ -294,7 +294,7 @@ struct RollupRunTests {
   }
 
   @Test func `--proving off and --fees off have no proofs and fees`() throws {
-    let done = try FinishedRun { $0.proving = .off }
+    let done = try FinishedRun { $0.proving = false }
     #expect(done.run.result.tips.proven == 0 && done.events(.proofStarted).isEmpty)
     let free = try FinishedRun { $0.fees = false }
     #expect(
@@ -330,7 +330,7 @@ struct RollupRunTests {
       ({ $0.slot = 0 }, "there is no time without slots"),
       (
         {
-          $0.bonds = true; $0.proving = .off
+          $0.bonds = true; $0.proving = false
         },
         "bonds need provers and proofs"
       ),

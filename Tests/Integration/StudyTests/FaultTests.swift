@@ -133,13 +133,6 @@ struct RollupFaultTests {
     #expect(open.events(.transactionSubmitted).allSatisfy { $0.detail == 0 })
   }
 
-  @Test func `judged and modelled proofs give the same events`() throws {
-    let judged = try FinishedRun()
-    let added = try FinishedRun { $0.proving = .modelled }
-    #expect(judged.log.elementsEqual(added.log))
-    #expect(judged.run.result.tips.proven > 0)
-  }
-
   @Test func `validators with more stake are in more committees`() throws {
     let done = try FinishedRun {
       $0.validators = 30
@@ -147,7 +140,7 @@ struct RollupFaultTests {
       $0.epochs = 200
       $0.slotsPerEpoch = 1
       $0.tps = 0
-      $0.proving = .off
+      $0.proving = false
       $0.stakes = .spread
     }
     let contracts = done.run.l1.contracts

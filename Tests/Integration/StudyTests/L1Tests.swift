@@ -29,7 +29,7 @@ struct L1Tests {
         $0.seed = seed
         $0.l1Reorganisation = 0.4
         $0.epochs = 8
-        ($0.tps, $0.proving) = (0, .off)
+        ($0.tps, $0.proving) = (0, false)
       }
       // Attestations from before the reorganisation are refused, later ones aren't.
       let branches = Set(done.events(.l1Reorganised).map(\.time))

@@ -10,7 +10,7 @@ struct ModelAgreementTests {
     let model = try FinishedRun {
       $0 = RollupCluster.local.scenario
       ($0.offlineSequencers, $0.invalidBlocks, $0.epochs, $0.tps, $0.proving) = (
-        offline, invalid, 6, 0, .modelled
+        offline, invalid, 6, 0, true
       )
       ($0.proposing.honest, $0.attesting.honest, $0.downtime.honest, $0.l1Finality) = (1, 1, 0, 1)
     }

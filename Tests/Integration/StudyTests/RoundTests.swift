@@ -13,7 +13,7 @@ struct RoundTests {
   private func lottery(_ change: (inout RollupScenario) -> Void) throws -> FinishedRun {
     try FinishedRun {
       $0.selection = .fernet
-      $0.proving = .off
+      $0.proving = false
       $0.tps = 0
       $0.downtime = .init(0, 0, 0)
       $0.proposing = .init(1, 1, 1)

@@ -39,7 +39,7 @@ extension LedgerFixture {
     case 2, 3: return (person, settlement(&draw, silent: silent))
     case 4:
       guard !silent.contains(validator) else { return (person, []) }
-      if let lie = lies.popLast() { return (person, [.refute(lie)]) }
+      if draw.chance(0.3) { return (person, [try refutation(of: validator)]) }
       return (person, [.convict(doubleSigning(validator, at: draw.integer(in: 1...9)))])
     case 5:
       guard !silent.contains(validator) else { return (person, []) }
@@ -53,7 +53,7 @@ extension LedgerFixture {
 
   private mutating func settlement(_ draw: inout Draw, silent: Set<Int>) -> [LedgerOperation] {
     let outcome = ClaimOutcome(
-      claim: newClaim(), isProved: true, difficulty: draw.integer(in: 0...3_000_000))
+      claim: newClaim(), .proved, difficulty: draw.integer(in: 0...3_000_000))
     let able = (0..<seats).filter { index in
       guard !silent.contains(index), let validator = try? self.validator(index) else {
         return false
@@ -62,7 +62,6 @@ extension LedgerFixture {
     }
     let attackers: Set<Int> = draw.chance(0.4) ? Set(able.filter { _ in draw.chance(0.2) }) : []
     let verdicts = verdicts(outcome, by: draw.shuffled(able), attackers: attackers)
-    lies += verdicts.filter { $0.outcome != outcome }
     return [.settle(VerdictCertificate(verdicts))]
   }
 }

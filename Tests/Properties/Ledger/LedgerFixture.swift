@@ -3,6 +3,7 @@ import Witan
 import WitanCrypto
 import WitanDraw
 import WitanLedger
+import WitanProofs
 import WitanPropertyKit
 
 /// A ledger with accounts and validators for random operations.
@@ -16,8 +17,6 @@ struct LedgerFixture {
   /// The events of all blocks.
   private(set) var events: [Ledger.Event] = []
   private(set) var height: SequenceNumber = 0
-  /// Refuted verdicts that weren't punished yet.
-  var lies: [SignedOutcome] = []
   var epoch: Epoch = 0
   private var numbers: UInt64 = 0
   private var claims: UInt64 = 0
@@ -41,6 +40,7 @@ struct LedgerFixture {
       applicationName: Ledger.Rules.settings.name,
       applicationRoot: ledger.root)
     ledger.network = Ledger.Network(genesis: genesis, scheme: .simulated(Self.authority))
+    ledger.network?.recordsClaims = false
     ledger.leavesTransitions = true
     first = ledger
   }
@@ -81,7 +81,12 @@ struct LedgerFixture {
       timestamp: Timestamp(since1970: .seconds(height.rawValue)),
       epoch: epoch, requests: requests
     ).header
-    let receipts = try ledger.execute(requests, in: header)
+    var input = BlockInput(header, requests: requests)
+    if let present = try ledger.epochMembers(), present.epoch < epoch {
+      let staying = present.seats.map { Member(id: $0.id, key: PublicKey(), power: $0.power) }
+      input.change = (ledger.nextMembers ?? staying, Parameters())
+    }
+    let receipts = try ledger.execute(input)
     if let transition = ledger.transition { transitions.append(transition) }
     events += ledger.events
     return receipts
@@ -106,8 +111,18 @@ struct LedgerFixture {
   func verdicts(
     _ outcome: ClaimOutcome, by validators: [Int], attackers: Set<Int> = []
   ) -> [SignedOutcome] {
-    let denial = ClaimOutcome(claim: outcome.claim, isProved: false, difficulty: 0)
+    let denial = ClaimOutcome(claim: outcome.claim, .refuted)
     return validators.map { verdict($0, attackers.contains($0) ? denial : outcome) }
+  }
+
+  /// The report of a validator's verdict on a new, false claim.
+  mutating func refutation(of validator: Int, finding: ClaimOutcome.Finding = .proved) throws
+    -> LedgerOperation
+  {
+    let claim = try Claim(newClaim().hex, script: Array("(declare-const p Bool)(assert p)".utf8))
+    return .refute(
+      verdict(validator, ClaimOutcome(claim: claim.digest, finding)), claim: claim,
+      counterexample: Array("(define-fun p () Bool true)".utf8))
   }
 
   /// Two conflicting prepares of a validator.

@@ -12,7 +12,7 @@ struct OffenceTests {
       let order = draw.shuffled(Array(0..<7))
       let attackers = Set(draw.shuffled(order).prefix(draw.integer(in: 1...5)))
       let outcome = ClaimOutcome(
-        claim: fixture.newClaim(), isProved: true, difficulty: draw.integer(in: 1...1_000_000))
+        claim: fixture.newClaim(), .proved, difficulty: draw.integer(in: 1...1_000_000))
       let verdicts = fixture.verdicts(outcome, by: order, attackers: attackers)
       let before = fixture.ledger
       let receipt = try fixture.ask(
@@ -55,15 +55,12 @@ struct OffenceTests {
           Amount(draw.integer(in: 1_000_000_000...1_300_000_000))
         }, economy: economy)
       let attacker = draw.integer(in: 0...3)
-      let outcome = ClaimOutcome(claim: fixture.newClaim(), isProved: true, difficulty: 1)
-      let verdicts = fixture.verdicts(outcome, by: Array(0..<4), attackers: [attacker])
+      let report = try fixture.refutation(of: attacker)
       let informer = LedgerFixture.person(1)
-      #expect(
-        try fixture.ask(LedgerFixture.person(0), .settle(VerdictCertificate(verdicts))) == .done)
       let (stake, purse) = (try fixture.validator(attacker).stake, try fixture.balance(informer))
       _ = try fixture.ask(
-        informer, fixture.ledger.deposit(for: .refute(verdicts[attacker]), by: informer.publicKey))
-      #expect(try fixture.ask(informer, .refute(verdicts[attacker])) == .done)
+        informer, fixture.ledger.deposit(for: report, by: informer.publicKey))
+      #expect(try fixture.ask(informer, report) == .done)
       let taken = stake.share(economy.falseVerdictPenalty, of: 10_000)
       let rate = economy.falseVerdictPenalty * economy.whistleblowerShare
       let share = try stake.minus(taken).share(rate, of: 100_000_000)
@@ -74,7 +71,7 @@ struct OffenceTests {
       #expect(try supply.burnt.plus(supply.pool) == taken)
       // A second report has no effect.
       #expect(
-        try fixture.ask(LedgerFixture.person(2), .refute(verdicts[attacker]))
+        try fixture.ask(LedgerFixture.person(2), report)
           == .refused(.punished, operation: 0))
       #expect(try fixture.imbalance() == 0)
     }
@@ -94,7 +91,7 @@ struct OffenceTests {
         try fixture.ask(LedgerFixture.owner(poor), .unstake(id, amount: taken)) == .done)
       let isBelow = try fixture.validator(poor).stake < fixture.first.economy.minimumStake
       draw.cover(atLeast: 0.5, "a validator has less than the minimum", when: isBelow)
-      let outcome = ClaimOutcome(claim: fixture.newClaim(), isProved: true, difficulty: 1_000)
+      let outcome = ClaimOutcome(claim: fixture.newClaim(), .proved, difficulty: 1_000)
       let all = VerdictCertificate(fixture.verdicts(outcome, by: Array(0..<7)))
       let receipt = try fixture.ask(LedgerFixture.person(0), .settle(all))
       #expect(receipt == (isBelow ? .refused(.notMember, operation: 0) : .done))
@@ -120,25 +117,19 @@ struct OffenceTests {
     }
   }
 
-  @Test(.cases(10)) func `a verdict of another solver is no offence`() {
+  @Test(.cases(10)) func `only calling a false claim proved is an offence`() {
     property { draw in
       var fixture = try LedgerFixture(drawing: &draw)
-      let settled = ClaimOutcome(claim: fixture.newClaim(), isProved: true, difficulty: 5)
-      _ = try fixture.ask(
-        LedgerFixture.person(0),
-        .settle(VerdictCertificate(fixture.verdicts(settled, by: Array(0..<fixture.seats)))))
-      let other = ClaimOutcome(
-        claim: settled.claim, isProved: true, difficulty: 6, solver: SolverVersion(rawValue: 1))
+      let report = try fixture.refutation(of: 0, finding: draw.chance(0.5) ? .undecided : .refuted)
       try expectEqual(
-        fixture.ask(LedgerFixture.person(0), .refute(fixture.verdict(0, other))),
-        .refused(.noOffence, operation: 0))
+        fixture.ask(LedgerFixture.person(0), report), .refused(.noOffence, operation: 0))
     }
   }
 
   @Test(.cases(100)) func `P30 unsigned or badly signed words change nothing`() {
     property { draw in
       var fixture = try LedgerFixture(drawing: &draw)
-      let settled = ClaimOutcome(claim: fixture.newClaim(), isProved: true, difficulty: 5)
+      let settled = ClaimOutcome(claim: fixture.newClaim(), .proved, difficulty: 5)
       let by = Array(0..<fixture.seats)
       _ = try fixture.ask(
         LedgerFixture.person(0), .settle(VerdictCertificate(fixture.verdicts(settled, by: by))))
@@ -153,13 +144,13 @@ struct OffenceTests {
         }
         return try #require(Signature(bytes: bytes))
       }
-      let open = ClaimOutcome(claim: fixture.newClaim(), isProved: true, difficulty: 7)
+      let open = ClaimOutcome(claim: fixture.newClaim(), .proved, difficulty: 7)
       var verdicts = fixture.verdicts(open, by: by)
       let good = verdicts[culprit]
       verdicts[culprit] = SignedOutcome(good.outcome, by: id, signature: try spoilt(good.signature))
-      let denial = ClaimOutcome(claim: settled.claim, isProved: false, difficulty: 0)
-      let lie = SignedOutcome(
-        denial, by: id, signature: try spoilt(fixture.verdict(culprit, denial).signature))
+      guard case .refute(let real, let claim, let values) = try fixture.refutation(of: culprit)
+      else { return }
+      let lie = SignedOutcome(real.outcome, by: id, signature: try spoilt(real.signature))
       guard case .conflict(let one, let two) = fixture.doubleSigning(culprit, at: 3) else { return }
       let false2 = SignedStatement(
         statement: two.statement, signer: id, signature: try spoilt(two.signature))
@@ -169,7 +160,8 @@ struct OffenceTests {
       let registration = try spoilt(signed.withUnsafeBytes { key.sign($0) })
       let root = fixture.ledger.root
       for (operation, refusal) in [
-        (.settle(VerdictCertificate(verdicts)), .badSignature), (.refute(lie), .badSignature),
+        (.settle(VerdictCertificate(verdicts)), .badSignature),
+        (.refute(lie, claim: claim, counterexample: values), .badSignature),
         (.convict(.conflict(one, false2)), .noOffence),
         (.register(50, key: key.publicKey, signature: registration), .badSignature),
       ] as [(LedgerOperation, LedgerRefusal)] {
@@ -191,7 +183,7 @@ struct OffenceTests {
       for _ in 0..<draw.integer(in: 1...30) {
         let isRight = !draw.chance(rate)
         verdicts.append(isRight)
-        let outcome = ClaimOutcome(claim: fixture.newClaim(), isProved: true, difficulty: 1)
+        let outcome = ClaimOutcome(claim: fixture.newClaim(), .proved, difficulty: 1)
         let certificate = VerdictCertificate(
           fixture.verdicts(outcome, by: Array(0..<4), attackers: isRight ? [] : [2]))
         _ = try fixture.ask(LedgerFixture.person(0), .settle(certificate))

@@ -16,7 +16,7 @@ struct RewardTests {
       let difficulties = (0..<3).map { _ in draw.integer(in: UInt64(0)...20_000_000) }.sorted()
       let rewards = try difficulties.map { difficulty in
         var fixture = fixture
-        let outcome = ClaimOutcome(claim: .zero, isProved: true, difficulty: difficulty)
+        let outcome = ClaimOutcome(claim: .zero, .proved, difficulty: difficulty)
         let verdicts = fixture.verdicts(outcome, by: Array(0..<fixture.seats))
         #expect(
           try fixture.ask(LedgerFixture.person(0), .settle(VerdictCertificate(verdicts))) == .done)
@@ -35,7 +35,7 @@ struct RewardTests {
       let order = draw.shuffled(Array(0..<count))
       let attackers = Set(draw.shuffled(order).prefix(draw.integer(in: 0...(count - 1) / 3)))
       let outcome = ClaimOutcome(
-        claim: fixture.newClaim(), isProved: true, difficulty: draw.integer(in: 1...5_000_000))
+        claim: fixture.newClaim(), .proved, difficulty: draw.integer(in: 1...5_000_000))
       let verdicts = fixture.verdicts(outcome, by: order, attackers: attackers)
       #expect(
         try fixture.ask(LedgerFixture.person(0), .settle(VerdictCertificate(verdicts))) == .done)
@@ -62,7 +62,7 @@ struct RewardTests {
       let before = fixture
       let outcomes = (0..<draw.integer(in: 1...3)).map { _ in
         ClaimOutcome(
-          claim: fixture.newClaim(), isProved: true, difficulty: draw.integer(in: 0...3_000_000))
+          claim: fixture.newClaim(), .proved, difficulty: draw.integer(in: 0...3_000_000))
       }
       try fixture.block(
         outcomes.map {
@@ -93,7 +93,7 @@ struct RewardTests {
     property { draw in
       var fixture = try LedgerFixture(drawing: &draw)
       let outcome = ClaimOutcome(
-        claim: fixture.newClaim(), isProved: true, difficulty: draw.integer(in: 1_000...3_000_000))
+        claim: fixture.newClaim(), .proved, difficulty: draw.integer(in: 1_000...3_000_000))
       let verdicts = fixture.verdicts(outcome, by: draw.shuffled(Array(0..<fixture.seats)))
       _ = try fixture.ask(LedgerFixture.person(0), .settle(VerdictCertificate(verdicts)))
       let paid = try (0..<fixture.seats).map { try fixture.validator($0).earned }

@@ -72,14 +72,15 @@ struct ProofTests {
   @Test(.cases(100)) func `P5 a false verification is rejected, recorded and costs stake`() {
     property { draw in
       var application = try ClaimApplication()
-      let word = draw.pick(Self.words) ?? "refuted"
+      let word = draw.pick(Self.words + ["refuted", "refuted"]) ?? "refuted"
       let good = try application.claim("proved 1")
       let block = application.block([
         application.request([good]),
         application.request([try application.claim("\(word) 2"), try application.claim("proved 3")]
         ),
       ])
-      let isFalse = word != "proved"
+      // Correct solvers may differ in what they leave open or reject.
+      let isFalse = word == "refuted"
       draw.cover(atLeast: 0.2, "it is false", when: isFalse)
       let voter = draw.integer(in: UInt32(0)...3)
       let vote = application.vote(draw.chance(0.5) ? .prepare : .prePrepare, for: block, by: voter)

@@ -49,7 +49,7 @@ struct ClaimApplication {
       return .init(id: ReplicaID(UInt32(index)), key: key, owner: key, stake: .tokens(10_000))
     }
     var parameters = Parameters()
-    (parameters.solver, parameters.claimBudget) = (.linked, 1_000)
+    parameters.claimBudget = 1_000
     var ledger = try Ledger(ledgerGenesis)
     genesis = try Genesis(
       name: "courthouse", members: ledgerGenesis.members, parameters: parameters,
@@ -69,7 +69,7 @@ struct ClaimApplication {
     parties: [UInt64] = [], signed: [UInt64]? = nil
   ) throws -> SignedClaim {
     let claim = try Claim(
-      title, script: Array("(assert false)".utf8), budget: budget,
+      title, script: Array("(assert \(title.hasPrefix("refuted")))".utf8), budget: budget,
       parties: parties.map { authority.signer($0).publicKey }, spends: spends)
     return SignedClaim(
       claim, author: authority.signer(author),

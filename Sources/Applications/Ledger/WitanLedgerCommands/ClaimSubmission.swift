@@ -39,11 +39,6 @@ struct ClaimSubmission {
     self.options = options
     self.client = client
     parameters = try options.wait { try await client.governance().parameters }
-    guard parameters.solver == .linked else {
-      throw Diagnostic.environment(
-        "the network judges with Z3 \(parameters.solver), and this is \(SolverVersion.linked)",
-        remedy: "set LD_PRELOAD to the libz3.so of that version")
-    }
   }
 
   private struct Unfit: Error { let reason: String }
@@ -77,6 +72,11 @@ struct ClaimSubmission {
     }
     guard let receipt else { throw ClientFailure.unknown }
     try TextFile.write(receipt.encoded, to: given.name + ".receipt")
+    if receipt.lineage.reduce(0, { $0 + $1.encoded.count }) > 32 << 10 {
+      output.note(
+        "the receipt lists \(receipt.lineage.count) changes of members; with a recent checkpoint as --trust, it lists only the later ones"
+      )
+    }
     let record = try options.wait { [client] in
       try await client.wait(for: .claim(claim.digest)) { $0 != nil }
     }

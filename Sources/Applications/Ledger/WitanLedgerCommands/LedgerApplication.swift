@@ -13,23 +13,29 @@ package enum LedgerApplication: NodeApplication {
   private struct Founding: CanonicalAsCBOR {
     let owner: PublicKey
     let start: Timestamp
+    let term: Micros
   }
 
   package static let power = VotingPower(Amount.tokens(10_000).units)
   package static let hooks = ServiceHooks<Ledger.Rules>.ledger
+  package static let term = Parameter<Micros?>.option(
+    "term", \.self, .duration(.seconds(1)...Micros.seconds(86_400)),
+    "least time between a new ledger's changes of members (default: 60m)")
 
   package static let theorem = ReceiptTheorem(of: name) { operation in
     guard case .prove(let signed)? = try? LedgerOperation(decoding: operation) else { return nil }
     return signed.claim.theorem
   }
 
-  package static func genesis(from draft: GenesisDraft, owner: PublicKey) throws -> Genesis {
+  package static func genesis(from draft: GenesisDraft, owner: PublicKey, term: Micros? = nil)
+    throws -> Genesis
+  {
     var draft = draft
-    // A ledger's members follow its stakes. Shorter epochs would also shorten the leaders' turns.
+    // A ledger's members follow its stakes.
     draft.parameters.epochLength = draft.parameters.checkpointInterval &* 4
     draft.parameters.apply(draft.settings)
-    try draft.chooseSolver()
-    let founding = Founding(owner: owner, start: SystemClock.timeOfDay)
+    let founding = Founding(
+      owner: owner, start: SystemClock.timeOfDay, term: term ?? Micros(Economy().term))
     return try draft.genesis(of: Self.self, data: founding.encoded) {
       Ledger.Rules(ledger($0, founding))
     }
@@ -48,7 +54,8 @@ package enum LedgerApplication: NodeApplication {
   private static func ledger(_ members: [Member], _ founding: Founding) -> LedgerGenesis {
     var genesis = LedgerGenesis()
     genesis.economy.start = founding.start
-    // Nodes pay a deposit to report a vote for false claims.
+    genesis.economy.term = Duration(founding.term)
+    // Nodes pay a fee to report a vote for false claims.
     genesis.balances =
       [(founding.owner, .tokens(1_000_000))] + members.map { ($0.key, .tokens(1_000)) }
     genesis.seats = members.map {

@@ -10,10 +10,9 @@ extension LedgerCommand {
 
   static let stake = transaction(
     "stake", "stake tokens, to become a member",
-    "With 1,000 tokens a validator is a member, and its stake is its voting power. Then run its node with the number that this prints as --replica.",
+    "With 1,000 tokens a validator is a member, and its stake is its voting power. Run its node with the number that this prints as --replica: it gets its seat once that node has the state. The ledger chooses its members at most once in a term. Staking any amount also ends a suspension.",
     [amount(isRequired: true), validator], example: "5000 --validator node.key"
   ) { options, client, own in
-    let (amount, members) = try await (options.amount ?? 0, client.governance().members)
     let known = try await client.validator(with: options.subject)
     var id = known?.id ?? 0
     var operations = [LedgerOperation]()
@@ -26,9 +25,9 @@ extension LedgerCommand {
       ]
     }
     operations.append(
-      .stake(id, amount: amount, nonce: try await client[.account(own)].account.nonce))
-    return try await client.change(
-      id, to: amount.plus(known?.stake ?? 0), among: members, by: operations)
+      .stake(id, amount: options.amount ?? 0, nonce: try await client[.account(own)].account.nonce))
+    try await client.submit(atomically: operations)
+    return try await client.facts(of: id)
   }
 
   static let unstake = transaction(
@@ -41,9 +40,8 @@ extension LedgerCommand {
     }
     let isDue = known.leaving.contains { $0.due.map { $0 <= SystemClock.timeOfDay } == true }
     let amount = options.amount ?? (isDue ? 0 : known.stake)
-    return try await client.change(
-      known.id, to: known.stake.minus(amount), among: client.governance().members,
-      by: [amount == 0 ? .withdraw(known.id) : .unstake(known.id, amount: amount)])
+    try await client.submit(amount == 0 ? .withdraw(known.id) : .unstake(known.id, amount: amount))
+    return try await client.facts(of: known.id)
   }
 }
 
@@ -54,28 +52,5 @@ extension ApplicationClient<Ledger.Rules> {
         .validatorKey(PublicKey(argument: key ?? "", of: "--validator"))]
     else { return nil }
     return try await self[.validator(id)].validator
-  }
-
-  /// Changes a stake unless that would stop the network, and waits for the epoch with the new voting power.
-  fileprivate func change(
-    _ id: ReplicaID, to stake: Amount, among members: Membership, by operations: [LedgerOperation]
-  ) async throws -> [Fact] {
-    let power = stake < Economy().minimumStake ? 0 : stake.units
-    let next =
-      members.members.filter { $0.id != id }.map { ($0.id, $0.power.rawValue) } + [(id, power)]
-    let statuses = await self.statuses(within: .seconds(2))
-    let voting = next.filter { statuses[$0.0]?["votes"] == true }.reduce(0) { $0 + $1.1 }
-    guard 3 * voting > 2 * next.reduce(0, { $0 + $1.1 }) else {
-      throw Diagnostic(
-        "the members that vote now would have no quorum",
-        remedy: "change the stake by less, and start all nodes before the next step")
-    }
-    try await submit(atomically: operations)
-    if try await self.governance().parameters.epochLength > 0 {
-      try await wait(for: .epochMembers) {
-        $0.epochMembers?.seats.first { $0.id == id }?.power.rawValue ?? 0 == power
-      }
-    }
-    return try await facts(of: id)
   }
 }

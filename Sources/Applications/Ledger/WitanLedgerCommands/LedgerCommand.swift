@@ -18,7 +18,10 @@ package enum LedgerCommand {
       Example("witan ledger --cluster net show", "prints the supply and all validators"),
       Example("witan ledger --cluster net prove theorem.smt2", "has a network check a claim"),
     ],
-    subcommands: [show, balance, transfer, stake, unstake, ClaimSubmission.command, report, verify])
+    subcommands: [
+      show, balance, transfer, stake, unstake, ClaimSubmission.command, attribute, report,
+      transition, verify,
+    ])
 
   private static let show: Command = .client(
     "show", "print the supply and all validators", options: Options(),
@@ -95,7 +98,7 @@ package enum LedgerCommand {
   }
 
   private static let verify = Command(
-    "verify", .run, "check the proof of a record, from a node's JSON-RPC", options: Options(),
+    "verify", .run, "check the proof of a record or a transition", options: Options(),
     parameters: [
       .operand(\.subject, .file, isRequired: true, "the proof"),
       .option("root", \.root, .hexadecimal("ROOT"), "trusted root; default: the one in the file"),
@@ -105,7 +108,7 @@ package enum LedgerCommand {
       Example("witan ledger verify mine.proof --json", "prints its root and its record"),
     ]
   ) { options, output in
-    let bytes = try TextFile.readBytes(options.subject ?? "", limit: 1 << 24)
+    let bytes = try TextFile.readBytes(options.subject ?? "", limit: 1 << 30)
     do { try LedgerReport.verify(proof: bytes, under: options.root, output) } catch {
       output.warning("the proof is invalid: \(error)")
       output.record(["valid": false, "reason": "\(error)"])

@@ -17,17 +17,7 @@ struct LedgerReport {
 
   /// Reads the last certified state in a node's folder, and checks all its records.
   init(folder: String) throws {
-    let source = try DataFolder(folder).remains(isComplete: false)
-    guard let root = Journal.Recovery(source.records).foundation?.summary.applicationRoot else {
-      throw Diagnostic(
-        "it has no certified state yet", remedy: "ask the network with --cluster", in: folder)
-    }
-    guard let ledger = try? Ledger(state: StateMap(root: root, in: source.pages)),
-      (try? ledger.audit().holdings) == 0
-    else {
-      throw Diagnostic(
-        "its state is damaged, or isn't a ledger", remedy: "give another node's folder", in: folder)
-    }
+    let ledger = try Ledger.certified(in: folder).ledger
     read = { try ledger.record($0) }
   }
 
@@ -80,6 +70,15 @@ struct LedgerReport {
 
   /// Verifies a proof under a trusted root, or under the root that the proof names.
   static func verify(proof bytes: [UInt8], under root: Digest?, _ output: Output) throws {
+    if bytes.first == ByteWriter.formatVersion {
+      let transition = try StateTransition(decoding: bytes)
+      try transition.check(on: transition.chain)
+      if let root, root != transition.after {
+        throw TransitionFault.wrongRoot(claimed: root, found: transition.after)
+      }
+      output.note("compare both roots with certified ones")
+      return output.show([Fact.verdict("valid", true)] + transition.facts)
+    }
     let proof = try LedgerProof(decoding: bytes)
     let record = try proof.record(under: root ?? proof.root)
     if root == nil { output.note("this is the root in the proof; give --root to check another") }
@@ -103,5 +102,24 @@ struct LedgerReport {
     case let record?: return row(.string(Hex.encode(record.encoded)), "of another kind")
     case nil: return row(.null, "none")
     }
+  }
+}
+
+extension Ledger {
+  /// The last certified state in a node's folder.
+  static func certified(in folder: String) throws -> (ledger: Ledger, block: SequenceNumber) {
+    let source = try DataFolder(folder).remains(isComplete: false)
+    guard let summary = Journal.Recovery(source.records).foundation?.summary else {
+      throw Diagnostic(
+        "it has no certified state yet", remedy: "ask the network with --cluster", in: folder)
+    }
+    guard
+      let ledger = try? Ledger(state: StateMap(root: summary.applicationRoot, in: source.pages)),
+      (try? ledger.audit().holdings) == 0
+    else {
+      throw Diagnostic(
+        "its state is damaged, or isn't a ledger", remedy: "give another node's folder", in: folder)
+    }
+    return (ledger, summary.sequence)
   }
 }

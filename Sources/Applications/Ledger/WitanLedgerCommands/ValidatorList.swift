@@ -41,7 +41,8 @@ struct ValidatorList {
       Fact(
         "accuracy", .number(Double(accuracy.permille) / 1_000), "accuracy",
         accuracy.count == 0 ? "" : percent(UInt64(accuracy.permille)), isLow ? .bad : nil),
-      .text("", isLow ? "below \(percent(floor))" : "", .bad),
+      Fact("suspended", .bool(validator.isSuspended)),
+      .text("", validator.isSuspended ? "suspended" : isLow ? "below \(percent(floor))" : "", .bad),
     ]
   }
 }

@@ -24,7 +24,7 @@ extension Ledger {
         record(.rewardPaid(block, validator: id, units: amount.units))
       case .slashed(let id, let offence, let amount):
         record(.slashed(block, validator: id, units: amount.units, offence: offence.rawValue))
-      case .inaccurate, .rewarded, .doubleSpent: break
+      case .inaccurate, .rewarded, .doubleSpent, .suspended: break
       }
     }
     guard let examiner = ledger.network?.examiner,

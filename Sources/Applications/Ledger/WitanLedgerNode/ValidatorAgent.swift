@@ -3,7 +3,7 @@ import WitanLedger
 import WitanNode
 import WitanProofs
 
-/// Submits the verdicts of a ledger's node, and reports the offences that it sees. Give it to
+/// Submits the verdicts of a ledger's node, answers roll calls, and reports the offences that it sees. Give it to
 /// `NodeConfiguration.agent`.
 public struct ValidatorAgent: NodeAgent {
   private let examiner: BlockExaminer
@@ -34,9 +34,6 @@ public struct ValidatorAgent: NodeAgent {
         host.judgeWhenIdle(claim)
         unsettled = unsettled.suffix(Self.unsettledLimit) + [(claim, now + .minutes(10))]
       }
-      for case .outvoted(let verdict) in host.application.output.events(of: Ledger.Rules.self) {
-        agent.add(.refute(verdict), at: now)
-      }
     }
   }
 
@@ -45,9 +42,15 @@ public struct ValidatorAgent: NodeAgent {
     // Only some at a time, because looking up a ruling hashes the claim.
     for _ in 0..<min(64, unsettled.count) {
       let next = unsettled.removeFirst()
-      if !settle(next.claim, on: host, at: now), now < next.expiry { unsettled.append(next) }
+      if settle(next.claim, on: host, at: now) { continue }
+      // The claim crashes this solver, or takes too long. The others may need this verdict for their quorum.
+      if now < next.expiry {
+        unsettled.append(next)
+      } else {
+        submit(Ruling(.undecided(.incomplete)), on: next.claim, as: host.replica.id, at: now)
+      }
     }
-    // Validators take turns, because only the first gets its deposit back.
+    // Validators take turns, because each report costs a fee.
     let turn = now + .seconds(5) * UInt64(host.replica.id.rawValue % 16)
     var offences: Set<Offence> = []
     for vote in exchange(&falseVotes, with: []) where offences.insert(Offence(vote)).inserted {
@@ -59,10 +62,15 @@ public struct ValidatorAgent: NodeAgent {
   /// Signs the verdict on a claim. Returns false if the solver hasn't judged it yet.
   private mutating func settle(_ claim: Claim, on host: Host, at now: Timestamp) -> Bool {
     guard let ruling = host.rulings[claim] else { return false }
-    if let outcome = ClaimOutcome(ruling, on: claim, by: host.replica.parameters.solver) {
-      let verdict = SignedOutcome(outcome, by: host.replica.id, with: signer, chain: examiner.chain)
-      agent.add(.settle(VerdictCertificate([verdict])), at: now)
-    }
+    submit(ruling, on: claim, as: host.replica.id, at: now)
     return true
+  }
+
+  private mutating func submit(
+    _ ruling: Ruling, on claim: Claim, as id: ReplicaID, at now: Timestamp
+  ) {
+    let verdict = SignedOutcome(
+      ClaimOutcome(ruling, on: claim), by: id, with: signer, chain: examiner.chain)
+    agent.add(.settle(VerdictCertificate([verdict])), at: now)
   }
 }

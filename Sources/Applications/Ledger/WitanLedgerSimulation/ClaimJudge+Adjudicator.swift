@@ -12,7 +12,8 @@ extension ClaimJudge {
 }
 
 /// Trusts the status that a claim's script declares in `(set-info :status …)`, and derives the
-/// difficulty from the claim's digest. It replaces Z3 where claims only need an outcome.
+/// difficulty from the claim's digest. Its `:source` is the counterexample.
+/// It replaces Z3 where claims only need an outcome.
 package struct SimulatedAdjudicator: Adjudicator {
   package init() {}
 
@@ -34,7 +35,10 @@ package struct SimulatedAdjudicator: Adjudicator {
       case .sat, .unsat: .refuted("it says so itself")
       case .unknown, nil: .undecided(.incomplete)
       }
-    return Ruling(outcome, resources: resources, size: claim.size)
+    let source = script.information.first { $0.keyword == ":source" }?.value ?? ""
+    return Ruling(
+      outcome, resources: resources, size: claim.size,
+      counterexample: Array(source.utf8.dropFirst().dropLast()))
   }
 }
 
@@ -53,9 +57,12 @@ enum SampleClaims {
   /// A refuted claim.
   static func falseClaim(_ number: UInt64, by author: Signer, chain: Digest) -> SignedClaim? {
     signed(
-      "(set-info :status sat)(declare-const x Int)(assert (> x \(number)))", "lie \(number)",
+      "(set-info :status sat)(set-info :source |\(counterexample(number))|)"
+        + "(declare-const x Int)(assert (> x \(number)))", "lie \(number)",
       by: author, chain: chain)
   }
+
+  static func counterexample(_ number: UInt64) -> String { "(define-fun x () Int (+ \(number) 1))" }
 
   static func signed(
     _ script: String, _ title: String, budget: UInt32 = 100_000, spends: [Spend] = [],

@@ -16,6 +16,12 @@ extension LedgerWorkload {
     switch observation.event {
     case .report(.evidence(let proof)):
       run.duties.agent.add(.convict(proof), at: Timestamp(observation.time))
+    case .executed:
+      let events = run.cluster.machines[node].host.application.output.events(of: Ledger.Rules.self)
+      for case .slashed(let id, let kind, _) in events
+      where (kind == .falseVote || kind == .falseVerdict) && !run.oracle.context.isFaulty(id) {
+        run.cluster.observe(.lapsed("the correct \(id) is slashed", kind: .falseEvidence), at: node)
+      }
     case .died: run.duties.detectors[node] = nil
     case .delivered(let message, _) where run.cluster.configuration.judging != .none:
       guard let signed = message.signed,

@@ -17,14 +17,10 @@ struct LedgerWorkload: Workload {
       return PublicKey(bytes: name.bytes).map { ($0, .tokens(1)) }
     }
     let first = try Deployment(Ledger.Rules(ledgerGenesis))
-    var configuration = configuration
-    // The same on every machine, so that runs don't depend on the installed one.
-    if configuration.judging != .none {
-      configuration.parameters.solver = SolverVersion.supported[0]
-    }
     let genesis = try configuration.genesis(of: first, members: ledgerGenesis.members)
-    let rules = Ledger.Rules(
-      ledgerGenesis, network: Ledger.Network(genesis: genesis, scheme: scheme))
+    var network = Ledger.Network(genesis: genesis, scheme: scheme)
+    network.recordsClaims = configuration.judging != .none
+    let rules = Ledger.Rules(ledgerGenesis, network: network)
     return (genesis, Deployment(rules, state: first.state))
   }
 
@@ -71,6 +67,7 @@ struct LedgerWorkload: Workload {
   private static func ledgerGenesis(of members: [Member], clients: [PublicKey]) -> LedgerGenesis {
     var ledgerGenesis = LedgerGenesis()
     ledgerGenesis.economy.fees = .free
+    ledgerGenesis.economy.term = .seconds(1)
     let power = members.reduce(UInt64(1)) { $0 &+ $1.power.rawValue }
     let unit = min(Amount.tokens(10_000).units, Amount.limit.units / 4 / max(1, power))
     ledgerGenesis.economy.minimumStake = Amount(

@@ -98,30 +98,31 @@ extension Run {
     }
   }
 
-  /// The outcome of a claim to settle: of a proved claim, or a made-up one if claims aren't
-  /// checked.
-  private mutating func finding(_ ledger: Ledger) -> ClaimOutcome? {
-    guard let examiner else {
-      return ClaimOutcome(
-        claim: SHA256.hash(Array("claim \(asked)".utf8)), isProved: true,
+  /// Each machine's outcome of a claim to settle: of a proved claim, or a made-up one if claims aren't checked.
+  private mutating func outcomes(_ ledger: Ledger) -> [ClaimOutcome]? {
+    guard cluster.configuration.judging != .none else {
+      let outcome = ClaimOutcome(
+        claim: SHA256.hash(Array("claim \(asked)".utf8)), .proved,
         difficulty: draw.integer(in: 1...2_000_000))
+      return Array(repeating: outcome, count: cluster.machines.count)
     }
     let index = duties.unsettled.firstIndex {
       (try? ledger.record(.proof($0.digest))) != .some(nil)
     }
     guard let index else { return nil }
     let claim = duties.unsettled.remove(at: index)
-    let ruling = examiner.adjudicator.rulings(on: [claim])[0]
-    return ClaimOutcome(ruling, on: claim)
+    return cluster.machines.indices.map {
+      ClaimOutcome(cluster.machines[$0].ruling(on: claim), on: claim)
+    }
   }
 
   /// The validators' verdicts on a claim, in random order. `silent` ones give none;
-  /// `wrong-verdicts` ones sometimes give false ones, which are refuted.
+  /// `wrong-verdicts` ones sometimes deny it, and call a false claim proved instead.
   private mutating func giveVerdicts(_ ledger: Ledger) {
-    guard let epochMembers = try? ledger.epochMembers(), let outcome = finding(ledger) else {
+    guard let epochMembers = try? ledger.epochMembers(), let outcomes = outcomes(ledger) else {
       return
     }
-    let denial = ClaimOutcome(claim: outcome.claim, isProved: false, difficulty: 0)
+    let denial = ClaimOutcome(claim: outcomes[0].claim, .refuted)
     var verdicts: [SignedOutcome] = []
     var refutations: [LedgerOperation] = []
     // As many as fit into a request, with room for other operations.
@@ -136,10 +137,10 @@ extension Run {
       guard !isCast(machine, as: "silent") else { continue }
       let isFalse = isCast(machine, as: "wrong-verdicts") && draw.chance(0.5)
       let verdict = SignedOutcome(
-        isFalse ? denial : outcome, by: seat.id, with: cluster.machines[machine].signer,
+        isFalse ? denial : outcomes[machine], by: seat.id, with: cluster.machines[machine].signer,
         chain: cluster.genesis.digest)
       verdicts.append(verdict)
-      if isFalse { refutations.append(.refute(verdict)) }
+      if isFalse, let report = refutation(ofMachine: machine) { refutations.append(report) }
     }
     // A made-up claim has no record at which verdicts could wait, and large networks would take too long.
     let isJoint = cluster.configuration.judging == .none || verdicts.count > 16
@@ -147,6 +148,20 @@ extension Run {
     for operation in parts.map({ .settle(VerdictCertificate($0)) }) + refutations {
       duties.agent.add(operation, at: Timestamp(cluster.now))
     }
+  }
+
+  /// A machine's verdict that a false claim is proved, with the counterexample.
+  private func refutation(ofMachine index: Int) -> LedgerOperation? {
+    let signer = cluster.machines[index].signer
+    let chain = cluster.genesis.digest
+    guard let claim = SampleClaims.falseClaim(asked, by: signer, chain: chain)?.claim else {
+      return nil
+    }
+    let verdict = SignedOutcome(
+      ClaimOutcome(claim: claim.digest, .proved, difficulty: 1), by: cluster.machines[index].id,
+      with: signer, chain: chain)
+    return .refute(
+      verdict, claim: claim, counterexample: Array(SampleClaims.counterexample(asked).utf8))
   }
 
   private func isCast(_ machine: Int, as role: String) -> Bool {

@@ -7,7 +7,7 @@ import WitanRollup
 /// The further files of a rollup's cluster.
 ///
 /// ```
-/// v0/, p0/       the key and log of a validator; the log of a prover
+/// v0/, p0/       the key, log and saved state of a validator; the log and state of a prover
 /// validators     the URLs of the validators
 /// ```
 extension ClusterFolder {
@@ -24,7 +24,8 @@ extension ClusterFolder {
     guard let indices = try? RollupGenesis(in: genesis).validators.indices else { return [] }
     let provers = try (0..<64).filter { witan_exists("\(path)/p\($0)") }.map {
       try program(
-        "p\($0)", at: "", httpBase: httpBase, offset: 200 + $0, arguments: ["rollup", "prover"])
+        "p\($0)", at: "", httpBase: httpBase, offset: 200 + $0,
+        arguments: ["rollup", "prover", "--cluster", path, "--state", "\(path)/p\($0)/state"])
     }
     let addresses = indices.map { "127.0.0.1:\(port + 100 + $0)" }
     let list = indices.map { "\($0)=\(addresses[$0])" }.joined(separator: ",")
@@ -34,6 +35,7 @@ extension ClusterFolder {
       }
       let own = [
         "--key", "\(path)/v\(index)/key", "--listen", addresses[index], "--validators", list,
+        "--state", "\(path)/v\(index)/state",
       ]
       return try program(
         "v\(index)", at: addresses[index], httpBase: httpBase, offset: 100 + index,

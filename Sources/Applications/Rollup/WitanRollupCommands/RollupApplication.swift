@@ -1,5 +1,4 @@
 import Witan
-import WitanNodeProofs
 import WitanProgram
 import WitanRollup
 import WitanRollupNode

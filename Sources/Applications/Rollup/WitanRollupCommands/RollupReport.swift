@@ -38,7 +38,7 @@ package struct RollupReport {
         "\(Human.time(metrics.updates.longest)) passed between two pending blocks, which is more "
           + "than 30 s")
     }
-    if scenario.proving != .off, result.tips.proven < result.tips.pending {
+    if scenario.proving, result.tips.proven < result.tips.pending {
       limits.append(
         "\(result.tips.pending.rawValue - result.tips.proven.rawValue) blocks aren't proven")
     }
@@ -163,6 +163,7 @@ extension ContractEvent.Offence {
     case .named: "two blocks in one slot"
     case .silence: "leading a slot and revealing nothing"
     case .noProver: "an epoch without a prover"
+    case .invalidBlock: "an invalid block"
     case .noContribution: "not contributing to a seed"
     case .noProof: "a proof that didn't come"
     }

@@ -30,8 +30,6 @@ package struct RollupSettings: Hashable, Sendable {
     genesis.slot = slot
     genesis.slotsPerEpoch = slotsPerEpoch
     genesis.committeeSize = committee
-    var draft = draft
-    try draft.chooseSolver()
     return try draft.genesis(of: RollupApplication.self, data: CBOR.encode(genesis)) { _ in
       try genesis.contracts().application
     }

@@ -1,6 +1,5 @@
 import CWitanSystem
 import Witan
-import WitanNodeProofs
 import WitanProgram
 import WitanRollup
 import WitanRollupNode
@@ -13,17 +12,28 @@ enum ValidatorCommands {
     var peers: [Peer]?
     var service = ServiceOptions()
     var adversary: Adversary?
-    var jobs: Int?
+    var state: String?
+
+    var storage: ChainStorage? {
+      state.map { path in
+        ChainStorage(
+          load: { try witan_exists(path) ? TextFile.readBytes(path, limit: 1 << 32) : nil },
+          save: { try TextFile.write($0, to: path) })
+      }
+    }
   }
 
   private enum Adversary: String, CaseIterable { case invalidBlocks = "invalid-blocks" }
 
   static let all = [validator, prover] + registry
 
+  private static let state = Parameter<Options>.option(
+    "state", \.state, .file, "a file in which it saves its state, to restart from there")
+
   private static let validator: Command = .client(
     "validator", "run a validator until it is interrupted",
     discussion: [
-      "It needs no data folder: it syncs from L1, which --cluster, or --genesis and --peers name. It sends the token of --token-file to its provers."
+      "It syncs from L1, which --cluster, or --genesis and --peers name. Without --state, each start executes all blocks. It sends the token of --token-file to its provers."
     ],
     options: Options(),
     parameters: [
@@ -34,6 +44,7 @@ enum ValidatorCommands {
       .option(
         "validators", \.peers, .peers, "some other validators; the rest is found through them"),
       .repeatable("prover", \.node.provers, .url, "a prover; further ones replace it if it fails"),
+      state,
       .option("adversary", \.adversary, .oneOf(), "misbehave in this way, to test the others"),
     ] + ServiceOptions.parameters(default: "none").map { $0.lifted(into: \.service) },
     examples: [
@@ -60,6 +71,7 @@ enum ValidatorCommands {
     }
     configuration.http = try options.service.http.map(options.service.configuration)
     configuration.makesInvalidBlocks = options.adversary != nil
+    configuration.storage = options.storage
     configuration.log = Log.print
     let genesis = try RollupGenesis(in: network.genesisAlone())
     let key = try network.secret()
@@ -69,28 +81,32 @@ enum ValidatorCommands {
     return .success
   }
 
-  private static let prover = Command(
-    "prover", .run, "run a prover until it is interrupted", options: Options(),
-    parameters: [.jobs(\.jobs)]
+  private static let prover: Command = .client(
+    "prover", "run a prover until it is interrupted", options: Options(),
+    parameters: [state]
       + ServiceOptions.parameters(default: "8800").map { $0.lifted(into: \.service) },
     examples: [
-      Example("witan rollup prover --token-file token", "serves the validators on this machine"),
       Example(
-        "witan rollup prover --token-file token --http 10.0.0.9:8800", "serves those on others"),
+        "witan rollup prover --cluster net --token-file token",
+        "serves the validators on this machine"),
+      Example(
+        "witan rollup prover --cluster net --token-file token --http 10.0.0.9:8800",
+        "serves those on others"),
     ]
-  ) { options, _ in
+  ) { options, network, _ in
     var signals = Signals()
     let http = try options.service.configuration(
       at: options.service.http ?? Address(host: "127.0.0.1", port: 8_800))
     guard http.token != nil else {
       throw Diagnostic("--token-file is missing", remedy: "give the token that its validators send")
     }
-    let pool = ProofPool(lanes: options.jobs)
-    if let fault = pool.findFault() {
-      throw Diagnostic.environment("a trial claim fails: \(fault)", remedy: "see witan node doctor")
-    }
-    Log.print(.notice, "proves \(pool.width) claims at once at http://\(http.address)")
-    try signals.run { try await http.serve(ProverNode(pool).methods) }
+    witan_ignore_broken_pipes()
+    let genesis = try RollupGenesis(in: network.genesisAlone())
+    let client = try network.client(of: L1.self)
+    _ = try network.wait { try await client.read(L1.head) }
+    let node = try ProverNode(genesis, l1: client, storage: options.storage, log: Log.print)
+    Log.print(.notice, "proves blocks at http://\(http.address)")
+    try signals.run { try await node.run(serving: http) }
     return .success
   }
 

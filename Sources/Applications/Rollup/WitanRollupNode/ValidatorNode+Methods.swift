@@ -32,7 +32,9 @@ extension ValidatorNode {
       let state = try synced { $0 }
       let validator = state.validator
       let table = state.validator.state.rules.timetable
-      let proven = validator.unproven.reduce(validator.transactions) { $0 - Int($1.transactions) }
+      let proven = validator.chain.unproven.reduce(validator.chain.transactions) {
+        $0 - Int($1.transactions)
+      }
       let steps = RollupValidator.Step.allCases.map { step in
         let (count, transactions, time) = state.steps[step] ?? (0, 0, 0)
         return JSON.Member(
@@ -50,7 +52,7 @@ extension ValidatorNode {
         "proven": .count(validator.status?.head.proven.rawValue ?? 0),
         "finalised": .count(state.finalised.rawValue),
         "stateRoot": .hex(validator.state.root.bytes),
-        "pendingTransactions": .count(validator.transactions),
+        "pendingTransactions": .count(validator.chain.transactions),
         "provenTransactions": .count(proven), "waitingTransactions": .count(validator.queue.count),
         "peers": .count(validator.peers),
         "committee": .list(validator.status?.committee.members ?? []) { .hex($0.bytes) },

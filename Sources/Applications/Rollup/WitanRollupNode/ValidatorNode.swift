@@ -1,6 +1,5 @@
 import Synchronization
 import Witan
-import WitanProofs
 import WitanRollup
 import WitanService
 
@@ -15,6 +14,8 @@ public final class ValidatorNode: Sendable {
     /// The first is used until it fails.
     public var provers: [RPCClient] = []
     public var http: ServiceConfiguration?
+    /// Without it, each start executes all blocks.
+    public var storage: ChainStorage?
     public var makesInvalidBlocks = false
     public var log: LogFunction = { _, _ in }
 
@@ -34,6 +35,7 @@ public final class ValidatorNode: Sendable {
   let genesis: RollupGenesis
   private let key: Ed25519.SecretKey
   private let l1: ApplicationClient<L1>
+  private let follower: ChainFollower
   private let configuration: Configuration
 
   /// Has no side effects. `l1` must use the same key.
@@ -45,18 +47,31 @@ public final class ValidatorNode: Sendable {
     self.key = key
     self.l1 = l1
     self.configuration = configuration
+    follower = ChainFollower(
+      genesis: genesis, l1: l1, storage: configuration.storage, log: configuration.log)
+    let chain = try PendingChain(genesis, scheme: follower.scheme)
+    state = Mutex(State(validator: try Self.validator(on: chain, key: key, configuration)))
+  }
+
+  private static func validator(
+    on chain: PendingChain, key: Ed25519.SecretKey, _ configuration: Configuration
+  ) throws -> RollupValidator {
     var validator = try RollupValidator(
-      genesis, signer: Signer(key), scheme: .remembered(VerificationCache(capacity: 1 << 16)),
-      seed: .random(in: 0 ... .max), at: Micros(SystemClock.timeOfDay))
+      chain, signer: Signer(key), seed: .random(in: 0 ... .max), at: Micros(SystemClock.timeOfDay))
     validator.makesInvalidBlocks = configuration.makesInvalidBlocks
-    state = Mutex(State(validator: validator))
+    return validator
   }
 
   /// Runs until the task is cancelled. Throws if the key has no stake, or an address is in use.
   public func run() async throws {
-    guard let id = try await l1.ask(key.publicKey).stake?.id else {
+    let status = try await l1.ask(key.publicKey)
+    guard let id = status.stake?.id else {
       throw Diagnostic(
         "the key \(key.publicKey.hex) has no stake on L1", remedy: "call witan rollup stake first")
+    }
+    if let chain = try await follower.restore() {
+      let validator = try Self.validator(on: chain, key: key, configuration)
+      state.withLock { $0.validator = validator }
     }
     let transport = try TCPTransport(
       genesis: Genesis(
@@ -65,32 +80,20 @@ public final class ValidatorNode: Sendable {
       identity: id, key: key, listening: configuration.address,
       advertising: configuration.advertisedAddress, peers: configuration.peers, clientLimit: 1)
     state.withLock { $0.transport = transport }
-    try await admitStakers()
+    try await admitStakers(with: status.committee)
     let address = try transport.start { [self] events in for event in events { handle(event) } }
     defer { transport.stop() }
     configuration.log(.notice, "validator \(id.rawValue) listens at \(address)")
     try await withThrowingDiscardingTaskGroup { [self] group in
       group.addTask { try await self.configuration.http?.serve(self.methods) }
-      group.addTask { await self.repeatedly { self.update { $0.tick(at: $1) } } }
-      group.addTask { await self.repeatedly { try await self.followL1() } }
-      group.addTask { await self.repeatedly { try await self.followFinality() } }
-      group.addTask { await self.repeatedly { try await self.callProver() } }
-    }
-  }
-
-  /// Runs `body` at each tenth of a slot. An error is logged unless it repeats the last one.
-  private func repeatedly(_ body: () async throws -> Void) async {
-    let step = genesis.slot.rawValue / 10
-    var last = ""
-    repeat {
-      do { try await body() } catch {
-        if exchange(&last, with: "\(error)") != last, !Task.isCancelled {
-          configuration.log(.warning, last)
-        }
+      group.addTask { await self.follower.repeatedly { self.update { $0.tick(at: $1) } } }
+      group.addTask { await self.follower.repeatedly { try await self.followL1() } }
+      group.addTask { await self.follower.repeatedly { try await self.followFinality() } }
+      group.addTask { await self.follower.repeatedly { try await self.callProver() } }
+      group.addTask {
+        await self.follower.keepSaving { self.state.withLock { $0.validator.chain } }
       }
-    } while (try? await Task.sleep(
-      for: .microseconds(step - (Micros(SystemClock.timeOfDay) - genesis.start).rawValue % step)))
-      != nil
+    }
   }
 
   /// Calls the validator with the time of day, and performs its effects.
@@ -102,6 +105,10 @@ public final class ValidatorNode: Sendable {
         switch effect {
         case .send(let frame, let peer): frames.append(OutgoingFrame(frame, to: .replica(peer)))
         case .witnessed(let report): state.duties.add(report, of: state.validator)
+        case .foundInvalid(let block):
+          configuration.log(
+            .error,
+            "block \(block.header.number) of \(block.proposer.hex) is invalid; proving that to L1")
         case .finished(let step, let count, let since):
           let old = state.steps[step] ?? (0, 0, 0)
           let time = Micros(SystemClock.timeOfDay) - since
@@ -132,24 +139,26 @@ public final class ValidatorNode: Sendable {
   }
 
   private func followL1() async throws {
-    if case let calls = update({ $0.nextCalls(at: $1) }), !calls.isEmpty {
+    // A long proof must not keep the validator from its slots.
+    let end = ContinuousClock.now + Duration(genesis.slot / 5)
+    var calls = update { $0.nextCalls(at: $1) }
+    while !calls.isEmpty {
       do { try await l1.submit(atomically: calls) } catch {
         configuration.log(.notice, "L1 refused a transaction: \(error)")
       }
+      calls = ContinuousClock.now < end ? update { validator, _ in validator.nextParts() } : []
     }
     let status = try await l1.ask(key.publicKey)
     let epoch = state.withLock { $0.duties.stakesEpoch }
-    repeat {
-      let next = state.withLock { $0.validator.state.number.next }
-      // The latest states are read faster from a quorum, and older ones with a proof from one replica.
-      let isFar = next.advanced(by: 8) < status.head.pending
-      let rows =
-        next > status.head.pending
-        ? [] : try await l1.read(L1.blocks[from: next], provedAfter: isFar ? 1 : nil).rows
-      update { $0.follow(status, blocks: rows.map(\.value), at: $1) }
-    } while state.withLock({ !$0.validator.isSynced })
+    let tip = state.withLock { $0.validator.state.number }
+    try await follower.readBlocks(after: tip, upTo: status.head) { blocks in
+      update { validator, now in
+        validator.follow(status, blocks: blocks, at: now)
+        return validator.state.number
+      }
+    }
     guard epoch != status.committee.epoch else { return }
-    try await admitStakers()
+    try await admitStakers(with: status.committee)
     state.withLock { $0.duties.stakesEpoch = status.committee.epoch }
   }
 
@@ -161,7 +170,8 @@ public final class ValidatorNode: Sendable {
     state.withLock { $0.finalised = min(status.head.proven, head?.proven ?? 0) }
   }
 
-  private func admitStakers() async throws {
+  /// A validator that has left stays a peer only while it sits on the committee.
+  private func admitStakers(with committee: Committee) async throws {
     var stakes = [(key: PublicKey, value: StakeRecord)]()
     var rest = Optional(L1.stakes.all)
     while let range = rest {
@@ -169,10 +179,13 @@ public final class ValidatorNode: Sendable {
       stakes = stakes + batch.rows
       rest = batch.rest
     }
+    let peers = stakes.filter {
+      $1.isActive || $1.state == .queued || committee.members.contains($0)
+    }
     state.withLock { state in
-      state.validator.stakers = Set(stakes.map(\.key))
       state.duties.enrol(stakes, state.validator.state.rules.timetable)
-      state.transport?.admit(stakes.map { Member(id: $1.id, key: $0) })
+      state.transport?.admit(peers.map { Member(id: $1.id, key: $0) })
+      state.transport?.dismissFormerMembers()
     }
   }
 
@@ -180,9 +193,9 @@ public final class ValidatorNode: Sendable {
     while !configuration.provers.isEmpty, let call = update({ $0.nextProverCall(at: $1) }) {
       let prover = configuration.provers[
         state.withLock { $0.validator.proverFailures } % configuration.provers.count]
-      var claims: [Claim]?
-      defer { update { [claims] in $0.proverAnswered(claims, at: $1) } }
-      claims = try await prover.claims(after: call)
+      var parts: [ProofPart]?
+      defer { update { [parts] in $0.proverAnswered(parts, at: $1) } }
+      parts = try await prover.parts(after: call)
       if case .finalizeEpoch = call { return }
     }
   }

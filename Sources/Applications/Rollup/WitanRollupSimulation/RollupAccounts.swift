@@ -1,7 +1,6 @@
 import Witan
 import WitanDraw
 import WitanLedger
-import WitanProofs
 import WitanRollup
 
 /// The keys of all participants, and their initial accounts on L1.
@@ -44,6 +43,7 @@ struct RollupAccounts: Sendable {
     rules.committeeSize = scenario.committee
     // The time for execution limits the size of simulated blocks.
     rules.transactionLimit = .max
+    rules.verifiesStates = false
     // Stakes leave room for some penalties.
     let least = Amount(rules.minimumStake.units / 3 * 5)
     if scenario.selection == .fernet {
@@ -67,10 +67,8 @@ struct RollupAccounts: Sendable {
     genesis.rewards = .tokens(100_000)
     genesis.deposits = .tokens(1_000_000)
     genesis.randomness = withUnsafeBytes(of: scenario.seed.littleEndian) { SHA256.hash($0) }
-    var contracts = try Contracts(
+    return try Contracts(
       rules, genesis: genesis,
       network: .init(chain: chain, scheme: scheme))
-    if scenario.proving != .on { contracts.adjudicator = nil }
-    return contracts
   }
 }

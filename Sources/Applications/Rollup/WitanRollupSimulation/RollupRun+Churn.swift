@@ -1,6 +1,5 @@
 import Witan
 import WitanEvents
-import WitanProofs
 import WitanRollup
 
 extension RollupRun {

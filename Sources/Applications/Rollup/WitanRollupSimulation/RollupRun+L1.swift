@@ -11,7 +11,7 @@ extension RollupRun {
       for observation in try l1.advance() { record(observation) }
       let now = max(tick, l1.knownSince)
       recordFinalised(l1.final.head.proven, at: now)
-      if scenario.proving != .off { finalizeEpochs(at: now) }
+      if scenario.proving { finalizeEpochs(at: now) }
     }
     finishProofs(upTo: time)
   }

@@ -190,19 +190,15 @@ extension RollupRun {
     var headers: [RollupHeader] = []
     var archive = Digest.zero
     for number in head.proven.next.rawValue...head.pending.rawValue {
-      guard let block = contracts.block(BlockNumber(number)),
+      // No witness leads to a wrong root.
+      guard let block = contracts.block(BlockNumber(number)), block.header.stateRoot != .zero,
         table.epoch(of: block.header.slot) <= epoch
       else { break }
       headers.append(block.header)
       archive = block.archive
     }
     guard let last = headers.last else { return }
-    let signer = scenario.bonds ? proving.accounts[session.prover] : signers[coordinator]
-    guard
-      let proof = try? EpochProof(
-        EpochStatement(headers), archive: archive, at: now, by: signer, chain: chainID)
-    else { return }
-    let call = ContractCall.processProvenBlock(last.number, archive: archive, proof: proof)
+    let call = ContractCall.processProvenBlock(last.number, archive: archive)
     if scenario.bonds {
       l1.submit(proving.transaction(call, by: session.prover, for: last.slot, at: now))
     } else {

@@ -225,7 +225,7 @@ public struct RollupRun: Sendable {
     }
     contributeToSeed(at: start)
     slashConvicts(at: start)
-    if scenario.proving != .off { startEpoch(epoch, at: start) }
+    if scenario.proving { startEpoch(epoch, at: start) }
   }
 
   /// Validators use the committee that L1 has, or will draw at the start of the epoch.

@@ -64,7 +64,7 @@ extension RollupScenario {
         ["offline-provers"], "\(offlineProvers) provers can't be offline of \(provers)",
         remedy: "give \(provers) at most")
     }
-    if bonds, proving == .off || provers == 0 {
+    if bonds, !proving || provers == 0 {
       return Diagnostic(
         ["bonds", "proving", "provers"], "bonds need provers and proofs",
         remedy: "give --bonds off, or a prover and --proving on")

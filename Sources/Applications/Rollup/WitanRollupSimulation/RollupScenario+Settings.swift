@@ -100,7 +100,7 @@ extension RollupScenario {
     Setting(
       "transaction-size", \.transactionSize, .size(0...(1 << 20)),
       "data of a transaction on L1, at one gas per byte"),
-    Setting("proving", \.proving, .oneOf(), "epochs are proved by Z3, by a model, or not at all"),
+    Setting("proving", \.proving, .onOff, "finished epochs are proven"),
     Setting("bonds", \.bonds, .onOff, "provers stake a bond on an epoch and lose it if late"),
     Setting("race", \.race, .onOff, "any prover may prove an epoch without a bond"),
     Setting("fees", \.fees, .onOff, "transactions pay fees"),

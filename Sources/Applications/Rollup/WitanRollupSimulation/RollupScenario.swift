@@ -35,15 +35,6 @@ public struct RollupScenario: Equatable, Sendable {
     case fernet
   }
 
-  /// The proofs of finished epochs.
-  public enum Proving: String, CaseIterable, Sendable {
-    /// Z3 judges the claims of each proof.
-    case on
-    /// Claims are accepted if their statement is correct.
-    case modelled
-    case off
-  }
-
   /// The distribution of stakes.
   public enum Stakes: String, CaseIterable, Sendable {
     /// Equal stakes, and committees drawn without weights.
@@ -129,7 +120,8 @@ public struct RollupScenario: Equatable, Sendable {
 
   /// Whether messages spread by gossip, and aren't sent directly.
   public var p2p = true
-  public var proving = Proving.on
+  /// Whether finished epochs are proven. Only the time for a proof is simulated.
+  public var proving = true
   /// Whether provers pay a bond for an epoch before they prove it.
   public var bonds = false
   /// Whether any prover may prove an epoch without a bond.

@@ -1,7 +1,6 @@
 import Witan
 import WitanDraw
 import WitanLedger
-import WitanProofs
 import WitanRollup
 
 /// The shipped validators, provers and contracts in virtual time, in steps of a tenth of a slot.
@@ -44,7 +43,8 @@ public struct ValidatorNetwork {
   private var now: Micros = 0
   /// The validator and clock offset of each machine.
   private let machines: [(id: UInt32, skew: Micros)]
-  private var provers = [Prover(capacity: 1), Prover(capacity: 2)]
+  private var provers: [Prover]
+  private let firstChain: PendingChain
   private var frames: [(frame: [UInt8], from: Int, to: Int)] = []
   private var isCut: [Bool]
   private var sent: [RollupTransaction] = []
@@ -68,14 +68,25 @@ public struct ValidatorNetwork {
     self.roles = machines.map { roles[Int($0.id)] }
     isCut = machines.map { _ in false }
     contracts = try genesis.contracts(scheme: .simulated(authority))
-    contracts.adjudicator = nil
-    for index in machines.indices { validators.append(try start(index)) }
+    firstChain = try PendingChain(genesis, scheme: .simulated(authority))
+    provers = [Prover(firstChain), Prover(firstChain)]
+    for index in machines.indices { validators.append(try start(index, on: firstChain)) }
   }
 
-  private mutating func start(_ index: Int) throws -> RollupValidator {
+  /// The chain after a restart: a saved one, or the first.
+  private mutating func restarting(_ chain: PendingChain) throws -> PendingChain {
+    guard chain.verified.number > 0, draw.chance(0.5) else { return firstChain }
+    return try PendingChain(genesis, scheme: .simulated(authority), saved: chain.saved)
+  }
+
+  private func blocks(after chain: PendingChain) -> [PendingBlock] {
+    contracts.snapshot[L1.blocks[from: chain.tip.number.next]].prefix(8).map(\.value)
+  }
+
+  private mutating func start(_ index: Int, on chain: PendingChain) throws -> RollupValidator {
     let (id, skew) = machines[index]
     var validator = try RollupValidator(
-      genesis, signer: authority.signer(UInt64(id)), scheme: .simulated(authority),
+      chain, signer: authority.signer(UInt64(id)),
       seed: draw.next(), at: now + skew)
     validator.makesInvalidBlocks = roles[index] == .invalidBlocks || index != id && hasInvalidTwins
     for peer in machines where peer.id != id { validator.connect(ReplicaID(peer.id), at: now) }
@@ -98,7 +109,9 @@ public struct ValidatorNetwork {
       }
       for index in draw.shuffled(roles.indices) where roles[index] != .offline { try serve(index) }
       for index in provers.indices {
-        if let claim = provers[index].nextJob() { provers[index].finish(claim, Ruling(.proved)) }
+        let news = blocks(after: provers[index].chain)
+        provers[index].follow(contracts.head, blocks: news)
+        provers[index].work()
       }
       now = now + genesis.slot / 10
     }
@@ -108,9 +121,9 @@ public struct ValidatorNetwork {
   private mutating func beginSlot() throws {
     if draw.chance(0.2) || disorder == 0 { isCut = isCut.map { _ in draw.chance(disorder) } }
     for index in roles.indices where draw.chance(disorder / 8) {
-      validators[index] = try start(index)
+      validators[index] = try start(index, on: restarting(validators[index].chain))
     }
-    if draw.chance(disorder) { provers[1] = Prover(capacity: 2) }
+    if draw.chance(disorder) { provers[1] = Prover(try restarting(provers[1].chain)) }
     for nonce in UInt64(sent.count)..<UInt64(sent.count + load) {
       sent.append(
         RollupTransaction(
@@ -135,19 +148,18 @@ public struct ValidatorNetwork {
       _ = try? contracts.perform(calls, from: key)
     }
     if !draw.chance(disorder) {
-      let blocks = contracts.snapshot[L1.blocks[from: validators[index].state.number.next]].prefix(
-        8
-      ).map(\.value)
+      let blocks = blocks(after: validators[index].chain)
       validators[index].follow(
         try contracts.application.answer(key, for: key, in: contracts.snapshot), blocks: blocks,
         at: time)
-      if !blocks.isEmpty, role == .correct { try check(validators[index].state) }
+      if !blocks.isEmpty, role == .correct { try check(validators[index].chain) }
     }
     while let call = validators[index].nextProverCall(at: time) {
       let prover = (index + validators[index].proverFailures) % provers.count
       let answer = prover < offlineProvers ? nil : try? provers[prover].handle(call)
+      let wrong = ProofPart(block: contracts.head.verified.next, transactions: 0..<1, witness: [])
       validators[index].proverAnswered(
-        draw.chance(disorder / 4) ? [try Claim("wrong", script: [])] : answer, at: time)
+        draw.chance(disorder / 4) ? [wrong] : answer, at: time)
       guard case .addTx = call else { break }
     }
     for effect in exchange(&validators[index].effects, with: []) { perform(effect, of: index) }
@@ -171,10 +183,11 @@ public struct ValidatorNetwork {
     }
   }
 
-  /// Each payment has run at most once, and no correct validator has signed a wrong root.
-  private func check(_ state: WorldState) throws {
+  /// Each payment has run at most once. No correct validator has signed an invalid block, and L1 has verified none.
+  private func check(_ chain: PendingChain) throws {
+    let state = chain.tip
     let owner = state[genesis.owner]
-    let block = contracts.block(state.number)
+    let block = chain.invalid
     let members =
       block.flatMap { contracts.committee(of: state.rules.timetable.epoch(of: $0.header.slot)) }?
       .members ?? []
@@ -182,8 +195,9 @@ public struct ValidatorNetwork {
       block?.signers.compactMap { genesis.validators.firstIndex(of: members[Int($0)]) } ?? []
     guard owner.balance.units + 1_001 * owner.nonce == Amount.tokens(1_000_000).units,
       state.transactions.allSatisfy({ state[$0.receiver].balance == 1 }),
-      block?.header.stateRoot == state.root
-        || signers.allSatisfy({ roles[$0] == .invalidBlocks || roles[$0] == .twin })
+      contracts.block(state.number)?.header.stateRoot ?? state.root == state.root,
+      block == nil || contracts.head.verified <= state.number,
+      signers.allSatisfy({ roles[$0] == .invalidBlocks || roles[$0] == .twin })
     else {
       throw Violation(isSafety: true, description: "the state after block \(state.number) is wrong")
     }
@@ -220,10 +234,12 @@ public struct ValidatorNetwork {
           description:
             "validator \(index) is blamed; the roles are \(network.roles.map { "\($0)" })")
       }
-      let block = network.sent.last.flatMap {
-        network.validators[online - 1].queue.block(of: $0.digest)
+      let state = network.validators[online - 1].chain.verified
+      if state[network.genesis.owner].nonce == network.sent.count,
+        state.number <= network.contracts.head.proven
+      {
+        return
       }
-      if let block, block <= network.contracts.head.proven { return }
     }
     throw Violation(
       isSafety: false,

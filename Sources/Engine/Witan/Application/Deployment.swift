@@ -198,10 +198,7 @@ public struct Deployment: Sendable {
     let parts = ([current] + later).compactMap(\.proofs).flatMap { policy in
       requests.compactMap { policy.requirement(for: $0, under: parameters) }
     }
-    guard !parts.isEmpty else { return nil }
-    return ProofRequirement(parts.flatMap(\.claims)) { rulings in
-      parts.lazy.compactMap { $0.objection(rulings) }.first
-    }
+    return parts.isEmpty ? nil : ProofRequirement(joining: parts)
   }
 
   /// The reason why replicas would refuse the claims of these requests, or nil. Waits for the solver.
@@ -256,7 +253,11 @@ public struct Deployment: Sendable {
     return times.compactMap(\.self).min().map { timeScale?.unscaled($0) ?? $0 }
   }
 
-  /// The members of the next epoch, or nil if they stay.
+  /// For scripted tests of the replica, which need the end of an epoch at an exact block: named members vote from the
+  /// next multiple of the epoch length. No node or scenario sets this.
+  package var skipsReadiness = false
+
+  /// The members that the application wants, or nil if it has no wish.
   public var nextMembers: [Member]? { current.rules.nextMembers(in: snapshot) }
 
   // MARK: Reads

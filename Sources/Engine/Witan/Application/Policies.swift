@@ -72,8 +72,13 @@ public struct BlockInput: Sendable {
   public var header: BlockHeader
   /// The requests that run, in order.
   public var requests: [Request]
-  /// The new members and parameters, in the first block after a ``NetworkChange`` or a ``Succession``.
+  /// The new members and parameters, in the first block of an epoch.
   public var change: (members: [Member], parameters: Parameters)?
+  /// Whether a ``NetworkChange`` or a ``Succession`` has chosen those members. An application that names the
+  /// members should then take them over.
+  public var hasAppointedMembers = false
+  /// The members whose nodes a pending change waits for. An application should stop naming one that stays away.
+  public var awaitedMembers: [ReplicaID] = []
   package var requestBudget: Int
   package var blockBudget: Int
   var observer: Activity.Observer?

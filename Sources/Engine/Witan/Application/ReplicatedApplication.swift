@@ -54,8 +54,9 @@ public protocol ReplicatedApplication: Sendable {
   /// Answers or refuses a query. It can read all tables, whatever `mayRead` says.
   func answer(_ query: Query, for reader: PublicKey, in state: Snapshot) throws(Failure) -> Answer
 
-  /// The members of the next epoch, or nil if they stay. Only a network with an
-  /// ``Parameters/epochLength`` asks for them.
+  /// The members that the application wants, or nil if it has no wish. A network with an
+  /// ``Parameters/epochLength`` asks at each checkpoint. A new choice takes effect like an approved one, once
+  /// its nodes are ready: see ``Governance``.
   func nextMembers(in state: Snapshot) -> [Member]?
 
   /// The previous revision, as it was released. See `Documentation/Build/Upgrades.md`.

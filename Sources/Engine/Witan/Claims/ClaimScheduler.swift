@@ -18,7 +18,7 @@ struct ClaimScheduler: Sendable {
     let question: Question
     /// Nil for a block.
     let sender: WorkAccount.Owner?
-    /// The rulings so far. Unlike the caches, they include those that depend on this machine.
+    /// The rulings so far. Unlike the caches, they include those that depend on the moment.
     var rulings = Rulings()
     /// The claims without a ruling, and those of them that no run has begun with.
     var open: Set<Digest> = []
@@ -31,15 +31,14 @@ struct ClaimScheduler: Sendable {
   /// The maximum number of runs in progress.
   var width = 1
   private(set) var running = 0
-  private var solver = SolverVersion.none
   /// The reason why the last run found no solver.
   private(set) var problem: String?
 
-  /// The rulings that every replica would reach.
+  /// The rulings that this solver would reach again.
   private(set) var known = Rulings(limit: cacheLimit)
   /// The rulings that were reached within the time for offers. Without this second cache, a faulty leader
   /// could have slow claims judged once, and correct leaders would then propose them.
-  private var quick = Rulings(limit: cacheLimit)
+  private(set) var quick = Rulings(limit: cacheLimit)
 
   /// By the digest of the request or block.
   private var waiting: [Digest: Waiting] = [:]
@@ -54,15 +53,6 @@ struct ClaimScheduler: Sendable {
   var count: Int { waiting.count }
 
   var isIdle: Bool { waiting.isEmpty && spare.isEmpty }
-
-  /// Another solver may rule differently. The host asks its questions again after such a change.
-  mutating func use(_ next: SolverVersion) {
-    guard next != solver else { return }
-    let old = exchange(&self, with: ClaimScheduler())
-    solver = next
-    width = old.width
-    running = old.running
-  }
 
   // MARK: Questions
 
@@ -130,7 +120,7 @@ struct ClaimScheduler: Sendable {
   private mutating func takeRun() -> SolverRun? {
     func run(_ item: Item, for subject: Digest?, isUrgent: Bool = false) -> SolverRun {
       SolverRun(
-        claim: item.claim, solver: solver, isUrgent: isUrgent, digest: item.digest,
+        claim: item.claim, isUrgent: isUrgent, digest: item.digest,
         subject: subject,
         sender: subject.flatMap { waiting[$0]?.sender }
       )
@@ -151,7 +141,6 @@ struct ClaimScheduler: Sendable {
     _ run: SolverRun, with ruling: Ruling, wasQuick: Bool, after time: Micros = 0
   ) {
     running = max(0, running - 1)
-    guard run.solver == solver else { return }
     if ruling.isReproducible { known.add(ruling, for: run.digest) }
     if case .rejected(.unavailable(let reason)) = ruling.outcome {
       problem = problem ?? reason

@@ -1,8 +1,5 @@
 /// A statement that a solver can prove, such as `Claim` of `WitanProofs`.
 public protocol Provable: Sendable {
-  /// The solver with which a new network begins. Throws if this program has no suitable one.
-  static var solver: SolverVersion { get throws }
-
   var digest: Digest { get }
   var title: String { get }
   /// The most steps that the solver may take.
@@ -13,30 +10,60 @@ public protocol Provable: Sendable {
   func judgeInThisProcess() -> Ruling
 }
 
-/// The claims of a request, and what their rulings must be.
+/// The claims that must be proved before a request runs.
 public struct ProofRequirement: Sendable {
-  public let claims: [any Provable]
-  /// Returns the reason to refuse the request, or nil. The client receives the reason.
-  public let objection: @Sendable (Rulings) -> String?
-
-  public init(_ claims: [any Provable], objection: @escaping @Sendable (Rulings) -> String?) {
-    self.claims = claims
-    self.objection = objection
+  /// What a replica's own rulings say about the request. The client receives the reasons.
+  enum Finding: Equatable {
+    case proved
+    /// The request is invalid.
+    case refused(reason: String)
+    /// The solver has tried each claim, and refuted none, but has left some open.
+    case inconclusive(reason: String)
+    /// The solver hasn't run.
+    case unjudged(reason: String)
   }
 
-  /// Demands that all claims are proved.
-  public init(_ claims: [any Provable]) {
-    self.init(claims) { rulings in
-      for claim in claims {
-        let ruling = rulings[claim] ?? .missing
-        if ruling.isProved { continue }
-        let prefix = ruling.isReproducible ? "" : Ruling.provisional
-        return "\(prefix)'\(claim.title)' is \(ruling.outcome)"
-      }
-      return nil
-    }
+  public let claims: [any Provable]
+  private var refusal: String?
+
+  public init(_ claims: [any Provable]) { self.claims = claims }
+
+  /// Demands all that the parts demand.
+  init(joining parts: [Self]) {
+    refusal = parts.lazy.compactMap(\.refusal).first
+    claims = refusal == nil ? parts.flatMap(\.claims) : []
   }
 
   /// Refuses the request without asking a solver.
-  public static func refusal(_ reason: String) -> Self { Self([]) { _ in reason } }
+  public static func refusal(_ reason: String) -> Self {
+    var requirement = Self([])
+    requirement.refusal = reason
+    return requirement
+  }
+
+  /// The reason why these rulings don't meet the requirement, or nil.
+  public func objection(_ rulings: Rulings) -> String? {
+    switch finding(under: rulings) {
+    case .proved: nil
+    case .refused(let reason), .inconclusive(let reason), .unjudged(let reason): reason
+    }
+  }
+
+  func finding(under rulings: Rulings) -> Finding {
+    if let refusal { return .refused(reason: refusal) }
+    var finding = Finding.proved
+    for claim in claims {
+      let ruling = rulings[claim] ?? .missing
+      if ruling.isProved { continue }
+      let reason = "'\(claim.title)' is \(ruling.outcome)"
+      if case .rejected(.unavailable) = ruling.outcome {
+        finding = .unjudged(reason: Ruling.provisional + reason)
+      } else if !ruling.isInconclusive {
+        return .refused(reason: reason)
+      } else if finding == .proved {
+        finding = .inconclusive(reason: Ruling.provisional + reason)
+      }
+    }
+    return finding
+  }
 }

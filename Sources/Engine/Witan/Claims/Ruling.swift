@@ -35,22 +35,36 @@ public struct Ruling: Hashable, Sendable {
   }
 
   public let outcome: Outcome
-  /// The work, in units of Z3's resource counter.
+  /// The work, in units of Z3's resource counter. It differs between versions and processors.
   public let resources: UInt64
   /// The difficulty, which determines the reward; zero unless the claim is proved.
   public let difficulty: UInt64
+  /// Definitions in SMT-LIB that refute the claim. Empty if the solver found none within 4 KiB.
+  public let counterexample: [UInt8]
 
   /// Creates a ruling on a claim of `size` tokens. The difficulty is the solver's work plus one unit
   /// per token, so that a large script alone earns little and no claim is free.
-  public init(_ outcome: Outcome, resources: UInt64 = 0, size: Int = 0) {
+  public init(
+    _ outcome: Outcome, resources: UInt64 = 0, size: Int = 0, counterexample: [UInt8] = []
+  ) {
+    self.counterexample = counterexample.count <= Self.textBytes ? counterexample : []
     self.outcome = outcome
     self.resources = resources
     difficulty = outcome == .proved ? resources &+ UInt64(size) : 0
   }
 
   public var isProved: Bool { outcome == .proved }
+  public var isRefuted: Bool { if case .refuted = outcome { true } else { false } }
 
-  /// Whether every machine rules the same. Crashes, memory and time limits depend on the machine.
+  /// Whether the solver has tried, and found no answer. That of another member may find one.
+  public var isInconclusive: Bool {
+    switch outcome {
+    case .undecided, .rejected(.crashed), .rejected(.outOfMemory), .rejected(.timedOut): true
+    case .proved, .refuted, .rejected(.script), .rejected(.witness), .rejected(.unavailable): false
+    }
+  }
+
+  /// Whether the same solver would rule the same again. Crashes, memory and time depend on the moment.
   public var isReproducible: Bool {
     guard case .rejected(let reason) = outcome else { return true }
     switch reason {
@@ -126,6 +140,7 @@ extension Ruling: Canonical {
     }
     writer.write(resources)
     writer.write(difficulty)
+    writer.write(bytes: counterexample)
   }
 
   private static func write(_ tag: UInt8, _ text: String, to writer: inout ByteWriter) {
@@ -156,5 +171,6 @@ extension Ruling: Canonical {
     }
     resources = try reader.readUInt64()
     difficulty = try reader.readUInt64()
+    counterexample = try reader.readBytes("bytes of a counterexample", limit: Self.textBytes)
   }
 }

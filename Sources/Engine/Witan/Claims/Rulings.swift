@@ -4,8 +4,9 @@ public struct Rulings: Sendable {
   /// The claims' digests, oldest first.
   private var order: ArraySlice<Digest> = []
   private let limit: Int
+  private var weight = 0
 
-  /// Beyond `limit` rulings, the oldest are forgotten.
+  /// Beyond `limit` rulings, the oldest are forgotten. A long one counts as several.
   public init(limit: Int = .max) { self.limit = limit }
 
   /// Judges all claims now.
@@ -19,13 +20,20 @@ public struct Rulings: Sendable {
   package subscript(digest: Digest) -> Ruling? { rulings[digest] }
 
   package mutating func add(_ ruling: Ruling, for digest: Digest) {
-    guard rulings.updateValue(ruling, forKey: digest) == nil else { return }
-    order.append(digest)
-    if order.count > limit { rulings[order.removeFirst()] = nil }
+    let replaced = rulings.updateValue(ruling, forKey: digest)
+    weight += ruling.weight - (replaced?.weight ?? 0)
+    if replaced == nil { order.append(digest) }
+    while weight > limit, let oldest = order.popFirst() {
+      weight -= rulings.removeValue(forKey: oldest)?.weight ?? 0
+    }
   }
 }
 
 extension Ruling {
+  fileprivate var weight: Int {
+    1 + (counterexample.count + (outcome.reason ?? "").utf8.count) / 128
+  }
+
   /// Stands for a ruling that isn't known. It is evidence against no one.
   package static let missing = Ruling(.rejected(.unavailable("the claim isn't judged yet")))
 }

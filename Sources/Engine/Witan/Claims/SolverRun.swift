@@ -1,8 +1,6 @@
 /// A claim that a node has to judge for its host.
 public struct SolverRun: Sendable {
   public let claim: any Provable
-  /// The network's solver.
-  public let solver: SolverVersion
   /// Whether a vote waits for the ruling. Give other runs only a quarter of the time: a correct leader
   /// must not propose claims that slower replicas can't judge before they vote.
   public let isUrgent: Bool

@@ -7,8 +7,7 @@ extension Engine {
     guard let signer = replica.keyring.all.last(where: { $0.publicKey == awaited?.key }),
       !replica.hasLostVotes, !replica.lacksState, !replica.isBehind,
       pending.parameters.missingSupport(ofRevision: replica.revision) == nil,
-      (revisions + [Int(replica.parameters.revision)]).contains(Int(pending.parameters.revision)),
-      solvers.map({ $0 + [replica.parameters.solver] })?.contains(pending.parameters.solver) ?? true
+      (revisions + [Int(replica.parameters.revision)]).contains(Int(pending.parameters.revision))
     else { return }
     let operations = [Directive.ready(pending.encodedDigest).operation]
     if let readiness, readiness.operations == operations,

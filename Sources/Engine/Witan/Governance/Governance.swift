@@ -5,6 +5,7 @@
 /// step      lasts until                                          then
 /// --------  ---------------------------------------------------  -------------------------------------
 /// approval  most administrators, or a quorum of members, agree   the change is pending
+/// or choice the application names other members                  the change is pending
 /// joining   an epoch has made new members learners               they fetch the state
 /// waiting   all learners are ready, and then a quorum of the     the end of the epoch is planned
 ///           next members
@@ -57,6 +58,12 @@ public struct Governance: Hashable, Codable, Sendable {
   private var votes: [Vote] = []
   /// Whether the application hasn't seen the last change yet.
   package internal(set) var hasChanged: Bool
+  /// Whether that change has brought members that the application didn't choose.
+  var hasAppointed = false
+  /// Whether the pending members are the application's choice, and not that of a ``NetworkChange``.
+  public private(set) var isChoicePending = false
+  /// The digest of the application's last choice.
+  private var choice: Digest?
   var abortedRevision: UInt32?
   /// Grows whenever this value is saved. Replicas that give equal answers therefore have the same version
   /// of it, and not one from before a change and one from after its reversal.
@@ -125,29 +132,60 @@ public struct Governance: Hashable, Codable, Sendable {
     plannedEnd = SequenceNumber(latest.rawValue / interval * interval)
   }
 
-  /// Passes a sequence at which the epoch may end. `named` are the members that the application chose.
-  mutating func reachEnd(at sequence: SequenceNumber, named: [Member]?) throws(ImpossibleMembership)
-  {
-    var next = members.members
-    var changed = members.parameters
+  /// Passes a sequence at which the epoch may end, and takes the next step of the pending change if it is due.
+  mutating func reachEnd(at sequence: SequenceNumber) {
     if let step = nextStep {
-      if step.parameters != parameters { changed = step.parameters }
-      if step.members.allSatisfy({ $0.power > 0 }) { pending?.members = nil }
-      next = step.members
+      let changed = step.parameters == parameters ? members.parameters : step.parameters
+      if step.members != members.members || changed != members.parameters {
+        members = (try? members.successor(step.members, parameters: changed)) ?? members
+      }
+      if pending?.members != nil, step.members.allSatisfy({ $0.power > 0 }) {
+        pending?.members = nil
+        hasAppointed = !isChoicePending
+        isChoicePending = false
+      }
       parameters = step.parameters
       if pending == Pending(members: nil, parameters: parameters) { pending = nil }
       ready = []
       hasChanged = true
     }
-    defer {
-      if next != members.members || changed != members.parameters {
-        members = (try? members.successor(next, parameters: changed)) ?? members
-      }
-      plannedEnd = 0
-      plan(at: sequence)
-    }
-    // Members that can't form an epoch are ignored, equally by all replicas (F41).
-    if let named { next = try Membership(named).members }
+    plannedEnd = 0
+    plan(at: sequence)
+  }
+
+  /// Makes the members that the application has named the pending ones.
+  ///
+  /// An approved change comes first, and the application must have seen it. Each choice counts only once, or it
+  /// would undo the replacement of a stolen key. Members that can't form an epoch are ignored, equally by all
+  /// replicas (F41).
+  mutating func choose(_ named: [Member], at sequence: SequenceNumber) throws(ImpossibleMembership)
+  {
+    let digest = SHA256.hash(named.flatMap(\.encoded))
+    guard digest != choice, !hasChanged, isChoicePending || pending?.members == nil else { return }
+    choice = digest
+    var changed = self
+    try changed.prepare(named, under: pending?.parameters ?? parameters)
+    changed.isChoicePending = changed.pending?.members != nil
+    self = changed
+    plan(at: sequence)
+  }
+
+  /// See `Deployment.skipsReadiness`.
+  mutating func seatAtOnce(_ named: [Member]) throws(ImpossibleMembership) {
+    guard try Membership(named).members != members.members else { return }
+    members = try members.successor(named, parameters: members.parameters)
+  }
+
+  /// Makes these members and parameters the pending ones.
+  private mutating func prepare(_ next: [Member], under settings: Parameters)
+    throws(ImpossibleMembership)
+  {
+    let before = pending
+    let next = try Membership(next).members
+    pending = Pending(members: next == members.members ? nil : next, parameters: settings)
+    _ = try members.successor(voters + learners, parameters: nil)
+    if pending?.members == nil, settings == parameters { pending = nil }
+    if pending != before { ready = [] }
   }
 
   mutating func recordReady(_ key: PublicKey, for digest: Digest) {
@@ -198,10 +236,13 @@ public struct Governance: Hashable, Codable, Sendable {
   }
 
   private mutating func apply(_ change: NetworkChange) throws(Refused) {
-    var next = nextMembers
+    // The application's choice may wait for a newcomer that never comes, and must not hold up a removal.
+    var next = isChoicePending ? voters : nextMembers
     var settings = pending?.parameters ?? parameters
     func remove(_ id: ReplicaID) throws(Refused) {
-      guard next.contains(where: { $0.id == id }) else { throw Refused("\(id) isn't a member") }
+      guard (next + nextMembers).contains(where: { $0.id == id }) else {
+        throw Refused("\(id) isn't a member")
+      }
       next.removeAll { $0.id == id }
     }
     switch change {
@@ -211,7 +252,9 @@ public struct Governance: Hashable, Codable, Sendable {
       try remove(member.id)
       next.append(member)
     case .members(let all): next = all
-    case .set(let values): settings = try setting(values, in: settings)
+    case .set(let values):
+      next = nextMembers
+      settings = try setting(values, in: settings)
     case .cancel:
       next = voters
       settings = parameters
@@ -228,17 +271,12 @@ public struct Governance: Hashable, Codable, Sendable {
     case .permit, .revoke: return
     }
     let before = pending
-    do {
-      next = try Membership(next).members
-      pending = Pending(members: next == members.members ? nil : next, parameters: settings)
-      _ = try members.successor(voters + learners, parameters: nil)
-    } catch { throw Refused("\(error)") }
-    if pending?.members == nil, settings == parameters { pending = nil }
+    do { try prepare(next, under: settings) } catch { throw Refused("\(error)") }
     guard pending != before else { throw .idle }
-    guard pending?.members == nil || settings.epochLength == 0 && parameters.epochLength == 0 else {
-      throw Refused("the application chooses the members, because epoch-length isn't 0")
-    }
-    ready = []
+    guard pending?.members != before?.members else { return }
+    isChoicePending = false
+    // No step will tell the application that its choice was withdrawn, so that choice counts again.
+    if pending?.members == nil { choice = nil }
   }
 
   private func setting(_ values: [String: UInt64], in base: Parameters) throws(Refused)
@@ -281,6 +319,7 @@ public struct Governance: Hashable, Codable, Sendable {
     let aborted = abortedRevision
     self = Governance(of: genesis)
     hasChanged = true
+    hasAppointed = true
     abortedRevision = aborted
   }
 }

@@ -64,10 +64,8 @@ extension NetworkChange: CustomStringConvertible {
       "\(member.id) \(member.key.hex) with power \(member.power)"
     }
     func setting(_ name: String, _ value: UInt64) -> String {
-      name == "solver"
-        ? "solver=\(SolverVersion(rawValue: UInt32(clamping: value)))"
-        : Parameters.fields.contains { $0.name == name && $0.unit == .microseconds }
-          ? "\(name)=\(Micros(value))" : "\(name)=\(value)"
+      Parameters.fields.contains { $0.name == name && $0.unit == .microseconds }
+        ? "\(name)=\(Micros(value))" : "\(name)=\(value)"
     }
     return switch self {
     case .add(let member): "add \(text(member))"

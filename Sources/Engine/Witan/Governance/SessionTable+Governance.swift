@@ -37,14 +37,18 @@ extension SessionTable {
     return (try? CBOR.encode(approval)) ?? []
   }
 
-  /// Ends the epoch if a change is due after this block. `named` are the members that the application
-  /// chose.
-  mutating func reachEnd(after execution: Execution, named: [Member]?) throws(ImpossibleMembership)
+  /// At a checkpoint, ends the epoch if a change is due, and takes the members that the application has named.
+  mutating func reachEnd(after execution: Execution, named: [Member]?, skipsReadiness: Bool)
+    throws(ImpossibleMembership)
   {
-    guard execution.mayEndEpoch || execution.sequence == governance.plannedEnd else { return }
+    let mayEnd = execution.mayEndEpoch || execution.sequence == governance.plannedEnd
+    guard mayEnd || named != nil else { return }
     let before = governance
     defer { if governance != before { saveGovernance() } }
-    try governance.reachEnd(at: execution.sequence, named: named)
+    if mayEnd { governance.reachEnd(at: execution.sequence) }
+    guard let named else { return }
+    guard skipsReadiness else { return try governance.choose(named, at: execution.sequence) }
+    if execution.mayEndEpoch { try governance.seatAtOnce(named) }
   }
 
   mutating func saveGovernance() {

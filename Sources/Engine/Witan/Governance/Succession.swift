@@ -205,8 +205,9 @@ public struct Succession {
       timestamp = max(timestamp, block.header.timestamp)
       let plan = ExecutionPlan(block, &sessions)
       _ = plan.finish(with: hosted.execute(plan.execution), &sessions)
-      let named = plan.execution.mayEndEpoch ? hosted.latest.nextMembers : nil
-      try? sessions.reachEnd(after: plan.execution, named: named)
+      let named = plan.execution.asksForMembers ? hosted.latest.nextMembers : nil
+      try? sessions.reachEnd(
+        after: plan.execution, named: named, skipsReadiness: application.skipsReadiness)
     }
     let governance = sessions.governance
     var parameters = governance.parameters
@@ -226,7 +227,7 @@ public struct Succession {
     sessions.governance.succeed(with: successor)
     sessions.saveGovernance()
     sessions.flush()
-    guard let state = hosted.freeze(mayEndEpoch: false)?.state, reader.failures == 0 else {
+    guard let state = hosted.freeze(asksForMembers: false)?.state, reader.failures == 0 else {
       throw StateFault.storeLost
     }
     var added = MemoryPages()

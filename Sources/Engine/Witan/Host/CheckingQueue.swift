@@ -66,6 +66,7 @@ struct CheckingQueue: Sendable {
       let unchecked = Unchecked(
         frame: frame, source: source, owner: owner, verifier: replica.verifier,
         work: Self.work(on: frame, from: source, among: replica.members.count))
+      if source.isClient, loads[owner] == nil { accounts[owner].checkedSince = now }
       let isHeavy = accounts.isHeavy(owner, at: now)
       if let action = begin(unchecked, isVote: vote != nil, isHeavy: isHeavy) { return action }
     }

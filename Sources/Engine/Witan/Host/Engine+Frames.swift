@@ -32,7 +32,7 @@ extension Engine {
     checks.finish(checked)
     let owner = checked.owner
     if case .machine = owner {
-      accounts.charge(request: checked.time, on: checks.threads, to: owner, at: now.uptime)
+      accounts.charge(check: checked.time, on: checks.threads, to: owner, at: now.uptime)
     } else if checked.isRequest {
       accounts.charge(request: checked.time, to: owner, at: now.uptime)
     }

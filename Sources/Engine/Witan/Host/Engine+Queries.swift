@@ -52,10 +52,14 @@ struct Queries: Sendable {
     // With a single query, the thread would be idle until the host has seen the answer.
     guard inProgress.bytes < 2 * limit || inProgress.count < 2, inProgress.count < Self.openLimit
     else { return nil }
-    return waiting.next { [inProgress] machine, _ in
+    let entry = waiting.next { [inProgress] machine, _ in
       inProgress.bytes(of: machine) < limit && inProgress.count(of: machine) < Self.openLimit / 2
         && !accounts.isResting(.machine(machine), at: now)
     }
+    if let machine = entry?.machine, inProgress.count(of: machine) == 0 {
+      accounts[.machine(machine)].answeredSince = now
+    }
+    return entry
   }
 
   mutating func open(
@@ -98,6 +102,7 @@ extension Engine {
     let work = accounts[.machine(machine)].queryWork
     guard !queries.add(query, from: connection, on: machine, expecting: work) else { return }
     accounts.recordWaste(of: query.content.count, from: .machine(machine))
+    accounts.charge(request: WorkAccounts.signatureWork, to: .machine(machine), at: now.uptime)
     refuse(query, .busy, on: connection)
   }
 

@@ -82,6 +82,7 @@ extension Engine {
   mutating func decline(_ digest: Digest, reason: String) {
     guard let request = mempool[digest] else { return }
     let isProposed = mempool.isProposed(digest)
+    for proof in mempool[proofsOf: digest].statements { keepEarly(proof, from: proof.signer) }
     mempool.remove(digest)
     guard !isProposed, !hasOutdatedSessions else { return }
     reply([ReplyBody(declining: request, reason: reason)], at: replica.executed)

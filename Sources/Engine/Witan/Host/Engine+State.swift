@@ -87,11 +87,14 @@ extension Engine {
   /// Completes the state of a checkpoint. Execution continues, and only the vote waits until it is
   /// saved.
   mutating func beginCheckpoint(
-    after execution: Execution, of application: StateMap, nextMembers: [Member]?
+    after execution: Execution, of application: StateMap, nextMembers: [Member]?,
+    skipsReadiness: Bool
   ) {
     let header = execution.header
     let present = sessions.governance.members.digest
-    do { try sessions.reachEnd(after: execution, named: nextMembers) } catch {
+    do {
+      try sessions.reachEnd(after: execution, named: nextMembers, skipsReadiness: skipsReadiness)
+    } catch {
       if hasReports { add(.act(.report(.impossibleMembers(header.height, error)))) }
     }
     let members = sessions.governance.members

@@ -73,11 +73,12 @@ package struct Engine: Sendable {
   var lastApplied: SequenceNumber = 0
 
   // Claims.
-  var solvers: [SolverVersion]?
   /// The parameters under which the waiting requests were offered.
   var offerParameters: Parameters
-  /// The latest requests that each member has proved before they arrived here.
-  var earlyProofs: [ReplicaID: [Digest]] = [:]
+  /// The latest proofs that each member has sent for requests that aren't in the mempool.
+  var earlyProofs: [ReplicaID: [SignedStatement]] = [:]
+  /// The proposed blocks that wait for a quorum's proofs of some requests.
+  var undecidedBlocks: [(block: Block, requests: [Digest])] = []
 
   // Execution and states.
   /// The revisions of the application that this program has.
@@ -220,7 +221,9 @@ package struct Engine: Sendable {
       if case .assemble(let count, let bytes) = question { room = (count, bytes) }
       ask(question)
     case .beganView:
-      if offerParameters != replica.parameters { offerAgain() }
+      if offerParameters != replica.parameters || mempool.hasProofs(before: replica.epoch) {
+        offerAgain()
+      }
       let requests = mempool.beginView()
       if !requests.isEmpty { ask(.returned(requests)) }
     case .proposed(let block):
@@ -300,7 +303,7 @@ package struct Engine: Sendable {
     if case .request(let request) = message.value {
       receive(request, isForwarded: true, paidBy: sender)
     } else if case .proved(let signed) = message.value {
-      receive(proved: signed)
+      receive(proved: signed, from: sender)
     } else if !gate.isFull, !isStoreBehind {
       feed(.message(message))
       if isTraced, case .manifest(let manifest) = message.value,
@@ -335,7 +338,11 @@ package struct Engine: Sendable {
       mempool.admit(digest, at: now.uptime)
       // The request may have been proposed or executed in the meantime.
       if mempool[digest] == nil || mempool.isProposed(digest) { withdraw([digest]) }
-    case .proved(let digest): announceProof(of: digest)
+    case .proved(let digest): recordJudged(digest, isProved: true)
+    case .endorsed(let digest): recordJudged(digest, isProved: false)
+    case .undecided(let block, let requests):
+      undecidedBlocks.append((block, requests))
+      validateEndorsedBlocks()
     case .declined(let digest, let reason): decline(digest, reason: reason)
     case .assembled(let digests):
       let requests = proposable(digests)

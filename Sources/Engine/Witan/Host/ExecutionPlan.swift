@@ -6,8 +6,11 @@ public struct Execution: Sendable {
   public let requests: [Request]
   /// Whether a checkpoint is taken after the block.
   public let isCheckpoint: Bool
-  /// Whether the application may choose other members after the block.
+  /// Whether the block's height is a multiple of ``Parameters/epochLength``.
   public let mayEndEpoch: Bool
+  /// Whether the application is asked for the next members after the block.
+  var asksForMembers = false
+  var awaited: [ReplicaID] = []
   /// Nil unless a ``NetworkChange`` or ``Succession`` has taken effect before this block.
   package var terms: Terms?
   var budgets = (request: Parameters().requestBudget, block: Parameters().blockBudget)
@@ -16,10 +19,12 @@ public struct Execution: Sendable {
   package final class Terms: Sendable {
     package let parameters: Parameters
     package let members: [Member]
+    let isAppointed: Bool
 
     init(_ governance: Governance) {
       parameters = governance.parameters
       members = governance.voters
+      isAppointed = governance.hasAppointed
     }
   }
 
@@ -31,6 +36,8 @@ public struct Execution: Sendable {
     input.requestBudget = Int(budgets.request)
     input.blockBudget = Int(budgets.block)
     input.change = terms.map { ($0.members, $0.parameters) }
+    input.hasAppointedMembers = terms?.isAppointed ?? false
+    input.awaitedMembers = awaited
     return input
   }
 
@@ -70,12 +77,15 @@ struct ExecutionPlan: Sendable {
       treatments.isEmpty ? requests : zip(requests, treatments).filter { $0.1 == .run }.map(\.0)
     if running.contains(where: \.isDirective) { running.removeAll(where: \.isDirective) }
     let (parameters, isNew) = (sessions.governance.parameters, sessions.governance.hasChanged)
+    let isCheckpoint =
+      parameters.isCheckpoint(block) || sessions.changedBytes >= parameters.checkpointBytes
     execution = Execution(
       block: block, requests: running,
-      isCheckpoint: parameters.isCheckpoint(block)
-        || sessions.changedBytes >= parameters.checkpointBytes,
+      isCheckpoint: isCheckpoint,
       mayEndEpoch: parameters.epochLength > 0
         && sequence.rawValue.isMultiple(of: parameters.epochLength),
+      asksForMembers: isCheckpoint && parameters.epochLength > 0,
+      awaited: sessions.governance.awaited.map(\.id),
       terms: isNew ? Execution.Terms(sessions.governance) : nil,
       budgets: (parameters.requestBudget, parameters.blockBudget))
   }
@@ -86,6 +96,7 @@ struct ExecutionPlan: Sendable {
     sessions.changedBytes = execution.isCheckpoint ? 0 : sessions.changedBytes + result.changedBytes
     if execution.terms != nil {
       sessions.governance.hasChanged = false
+      sessions.governance.hasAppointed = false
       if result.failure != nil {
         sessions.governance.abortedRevision = execution.terms?.parameters.revision
       }

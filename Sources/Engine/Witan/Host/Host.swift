@@ -181,31 +181,20 @@ public struct Host: Sendable {
     set { hosted.claims.width = max(1, newValue) }
   }
 
-  /// The solver's latest rulings, as far as every replica would reach them.
+  /// The solver's latest rulings, except those that a crash or a limit of this machine has caused.
   public var rulings: Rulings { hosted.claims.known }
 
   /// Has a claim judged when nothing else waits for the solver. Its ruling then appears in ``rulings``.
   public mutating func judgeWhenIdle(_ claim: any Provable) { hosted.claims.judgeWhenIdle(claim) }
 
   /// The reason why this node can't judge claims at present, or nil.
-  public var solverProblem: String? {
-    let needed = replica.parameters.solver
-    guard needed != .none, solvers?.contains(needed) == false else { return hosted.claims.problem }
-    return "the network uses Z3 \(needed); add its library to this node's solvers, and restart it"
-  }
+  public var solverProblem: String? { hosted.claims.problem }
 
   /// The time for which the records that an ``Audit`` needs are archived: as long as stake can be
   /// slashed.
   public var auditPeriod: Duration {
     get { engine.auditPeriod }
     set { engine.auditPeriod = newValue }
-  }
-
-  /// The solvers that this node can judge claims with; nil if it needs none. It isn't ready for a change
-  /// to another one.
-  public var solvers: [SolverVersion]? {
-    get { engine.solvers }
-    set { engine.solvers = newValue }
   }
 
   /// Adds another key of this replica, for the epoch in which the members know it by that key.
@@ -280,6 +269,8 @@ public struct Host: Sendable {
     return hosted.respond(to: question) { request in
       let sender = request.isDirective ? nil : engine.mempool.sender(of: request.digest)?.owner
       return sender ?? .replica(engine.replica.id)
+    } isEndorsed: { request in
+      engine.isEndorsed(request.digest)
     }
   }
 
@@ -310,10 +301,12 @@ public struct Host: Sendable {
   mutating func perform(_ step: consuming Engine.Step) {
     switch consume step {
     case .freeze(let execution):
-      guard let (state, members) = hosted.freeze(mayEndEpoch: execution.mayEndEpoch) else {
+      guard let (state, members) = hosted.freeze(asksForMembers: execution.asksForMembers) else {
         return engine.recordDamage()
       }
-      engine.beginCheckpoint(after: execution, of: state, nextMembers: members)
+      engine.beginCheckpoint(
+        after: execution, of: state, nextMembers: members,
+        skipsReadiness: application.skipsReadiness)
     case .rebase(let checkpoint):
       hosted.update { [reader = engine.sessions.state.reader] state in
         state.reader = reader

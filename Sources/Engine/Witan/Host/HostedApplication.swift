@@ -7,9 +7,7 @@ package struct HostedApplication: Sendable {
   private let first: Deployment
   var deadline: Timestamp?
   /// Those of the replica's epoch, under which claims are judged.
-  package var parameters = Parameters() {
-    didSet { claims.use(parameters.solver) }
-  }
+  package var parameters = Parameters()
 
   /// The application is in its first state.
   package init(_ application: Deployment) {
@@ -25,12 +23,13 @@ package struct HostedApplication: Sendable {
   // MARK: Questions
 
   /// The application's response to a question. Nil if the question needs none, or waits for the solver.
-  /// `sender` returns the account that pays for a request.
+  /// `sender` returns the account that pays for a request, and `isEndorsed` whether a quorum has proved it.
   package mutating func respond(
-    to question: Question, sender: (Request) -> WorkAccount.Owner = { _ in .machine(0) }
+    to question: Question, sender: (Request) -> WorkAccount.Owner = { _ in .machine(0) },
+    isEndorsed: (Request) -> Bool = { _ in false }
   ) -> Response? {
     let failures = failures
-    let response = uncheckedResponse(to: question, sender: sender)
+    let response = uncheckedResponse(to: question, sender: sender, isEndorsed: isEndorsed)
     if response != nil, claims.count > 0, let subject = question.subject {
       claims.withdraw([subject])
     }
@@ -40,10 +39,10 @@ package struct HostedApplication: Sendable {
   }
 
   private mutating func uncheckedResponse(
-    to question: Question, sender: (Request) -> WorkAccount.Owner
+    to question: Question, sender: (Request) -> WorkAccount.Owner, isEndorsed: (Request) -> Bool
   ) -> Response? {
     switch question {
-    case .offer(let request): return offer(request, from: sender(request))
+    case .offer(let request): return offer(request, from: sender(request), isEndorsed: isEndorsed)
     case .returned(let requests):
       queue.remove(requests.map(\.digest))
       for request in requests {
@@ -53,7 +52,7 @@ package struct HostedApplication: Sendable {
       queue.remove(digests)
       claims.withdraw(digests)
     case .assemble(let count, let bytes): return .assembled(queue.next(count: count, bytes: bytes))
-    case .validate(let block): return verdict(on: block).map { .validated(block.digest, $0) }
+    case .validate(let block): return validate(block, isEndorsed: isEndorsed)
     case .execute(let execution):
       // The state may have been replaced after the question was asked.
       guard execution.sequence == executed.next else { return nil }
@@ -68,7 +67,9 @@ package struct HostedApplication: Sendable {
     QueryJob(question, to: latest, after: executed, budget: Int(parameters.requestBudget))
   }
 
-  private mutating func offer(_ request: Request, from sender: WorkAccount.Owner) -> Response? {
+  private mutating func offer(
+    _ request: Request, from sender: WorkAccount.Owner, isEndorsed: (Request) -> Bool
+  ) -> Response? {
     guard request.isDirective || latest.admits(request) else { return .declined(request.digest) }
     guard !request.isDirective,
       let requirement = latest.requirement(for: [request], under: parameters)
@@ -80,24 +81,49 @@ package struct HostedApplication: Sendable {
     else {
       return nil
     }
-    return requirement.objection(rulings).map { .declined(request.digest, reason: $0) }
-      ?? .proved(request.digest)
+    switch requirement.finding(under: rulings) {
+    case .proved: return .proved(request.digest)
+    case .inconclusive where isEndorsed(request): return .endorsed(request.digest)
+    case .refused(let reason), .inconclusive(let reason), .unjudged(let reason):
+      return .declined(request.digest, reason: reason)
+    }
   }
 
   /// Nil while the solver judges the block's claims.
-  private mutating func verdict(on block: Block) -> Verdict? {
+  private mutating func validate(_ block: Block, isEndorsed: (Request) -> Bool) -> Response? {
     let own = block.withoutDirectives
     let verdict = latest.validate(own)
-    guard verdict == .valid,
-      let requirement = latest.requirement(for: own.requests, under: parameters)
-    else { return verdict }
-    guard let rulings = claims.rulings(on: requirement.claims, for: .validate(block)) else {
-      return nil
+    guard verdict == .valid, latest.obligation != nil else {
+      return .validated(block.digest, verdict)
     }
-    guard requirement.objection(rulings) == nil else {
-      return .invalid(InvalidBlock(code: 3, "it contains a claim that isn't proved"))
+    var parts: [(request: Request, requirement: ProofRequirement)] = []
+    for request in own.requests {
+      guard let requirement = latest.requirement(for: [request], under: parameters) else {
+        continue
+      }
+      // The solver has tried this request when it arrived. A longer attempt could outlast the view.
+      if case .inconclusive = requirement.finding(under: claims.quick), isEndorsed(request) {
+        continue
+      }
+      parts.append((request, requirement))
     }
-    return .valid
+    let whole = ProofRequirement(joining: parts.map(\.requirement))
+    guard let rulings = claims.rulings(on: whole.claims, for: .validate(block)) else { return nil }
+    var open: [Digest] = []
+    var isJudged = true
+    for (request, requirement) in parts {
+      switch requirement.finding(under: rulings) {
+      case .proved: break
+      case .inconclusive: if !isEndorsed(request) { open.append(request.digest) }
+      case .unjudged: isJudged = false
+      case .refused:
+        let reason = InvalidBlock(code: 3, "it contains a claim that isn't proved")
+        return .validated(block.digest, .invalid(reason))
+      }
+    }
+    // A replica without a solver never votes for claims, but has no reason to suspect the leader.
+    guard isJudged else { return nil }
+    return open.isEmpty ? .validated(block.digest, .valid) : .undecided(block, requests: open)
   }
 
   mutating func execute(_ execution: Execution) -> ExecutionResult {
@@ -121,9 +147,9 @@ package struct HostedApplication: Sendable {
 
   /// The present state as that of a checkpoint, with the members that the application names. Nil if
   /// the state can't be read.
-  mutating func freeze(mayEndEpoch: Bool) -> (state: StateMap, nextMembers: [Member]?)? {
+  mutating func freeze(asksForMembers: Bool) -> (state: StateMap, nextMembers: [Member]?)? {
     let failures = failures
-    let members = mayEndEpoch ? latest.nextMembers : nil
+    let members = asksForMembers ? latest.nextMembers : nil
     latest.state.freeze(as: executed.rawValue)
     return self.failures == failures ? (latest.state, members) : nil
   }

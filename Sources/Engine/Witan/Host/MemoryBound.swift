@@ -32,9 +32,7 @@ package struct MemoryBound: Sendable {
     let early = EarlyMessages(peers: 0, parameters: parameters).byteBound
     let served = StateTransfer.breadth * Bounds.chunkBytes
     add("early messages and served pages", (members - 1) * (early + served))
-    if parameters.solver != .none {
-      add("rulings", 2 * ClaimScheduler.cacheLimit * Self.entryBytes)
-    }
+    add("rulings", 2 * ClaimScheduler.cacheLimit * Self.entryBytes)
   }
 
   /// The memory for a request in all queues and indexes, beyond its footprint.

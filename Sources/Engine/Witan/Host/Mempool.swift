@@ -22,10 +22,7 @@ struct Mempool: Sendable {
     /// Whether a block of the current view contains it.
     var isProposed = false
     var forwardedAt: Micros?
-    /// The members that have proved its claims.
-    var provers: [ReplicaID] = []
-    /// The time at which this replica repeats that it has proved them.
-    var proofDue: Micros?
+    var proofs = ProofTally()
 
     /// The sender whose share it takes.
     var shareOwner: WorkAccount.Owner? { request.isDirective ? nil : sender }
@@ -178,27 +175,31 @@ struct Mempool: Sendable {
 
   // MARK: Claims
 
-  func provers(of digest: Digest) -> [ReplicaID] {
-    indexes[digest].flatMap { entries[$0]?.provers } ?? []
+  /// Empty unless the request is here.
+  subscript(proofsOf digest: Digest) -> ProofTally {
+    get { indexes[digest].flatMap { entries[$0]?.proofs } ?? ProofTally() }
+    set { if let index = indexes[digest] { entries[index]?.proofs = newValue } }
+  }
+
+  func hasProofs(before epoch: Epoch) -> Bool {
+    entries[head...].contains {
+      $0?.proofs.statements.contains { $0.statement.epoch < epoch } == true
+    }
   }
 
   func age(of digest: Digest, at now: Micros) -> Micros {
     now - (indexes[digest].flatMap { entries[$0]?.since } ?? now)
   }
 
-  mutating func recordProof(of digest: Digest, by member: ReplicaID, repeatingAt due: Micros? = nil)
-  {
-    guard let index = indexes[digest], !provers(of: digest).contains(member) else { return }
-    entries[index]?.provers.append(member)
-    if let due { entries[index]?.proofDue = due }
-  }
-
-  /// The requests without a proposal whose proofs have been due for longest, within the limits of forwarding.
+  /// The requests whose proofs have been due for longest, within the limits of forwarding.
   ///
-  /// The others may have lost a request that they had proved. So their proofs are forgotten once they count.
-  mutating func dueProofs(at now: Micros, again: Micros, among members: Int) -> [Request] {
+  /// The others may have lost a request that they had proved. So all get it again while it waits for a proposal.
+  mutating func dueProofs(
+    at now: Micros, again: Micros, among members: Int, includingProposed: Bool
+  ) -> [Request] {
     let due = entries.indices.dropFirst(head).compactMap { index -> (time: Micros, index: Int)? in
-      guard let time = entries[index]?.proofDue, time <= now, entries[index]?.isProposed == false
+      guard let time = entries[index]?.proofs.due, time <= now,
+        includingProposed || entries[index]?.isProposed == false
       else { return nil }
       return (time, index)
     }
@@ -209,10 +210,8 @@ struct Mempool: Sendable {
         return nil
       }
       size += entry.request.footprint
-      // A request on which machines disagree stays until it expires.
-      let isStuck = !entry.isReady && now - entry.since > .minutes(1)
-      entries[index]?.proofDue = now + max(again, isStuck ? .seconds(5) : 0)
-      if entry.isReady { entries[index]?.provers = [] }
+      entries[index]?.proofs.due = now + again
+      if entry.isReady, now - entry.since >= again { entries[index]?.proofs.informed = [] }
       return entry.request
     }
   }

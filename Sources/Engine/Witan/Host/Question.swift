@@ -48,6 +48,10 @@ public enum Response: Sendable {
   case admitted(Digest)
   /// The request's claims are proved. It is `.returned` to the queue when a quorum has proved them.
   case proved(Digest)
+  /// The solver has left claims of the request open, but a quorum has proved them.
+  case endorsed(Digest)
+  /// The solver has left claims of these requests open. The question comes again if a quorum proves them.
+  indirect case undecided(Block, requests: [Digest])
   /// The request must not be proposed.
   case declined(Digest, reason: String = "")
   /// The requests of the next block, in order.

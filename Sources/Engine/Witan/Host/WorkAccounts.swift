@@ -21,6 +21,10 @@ public struct WorkAccount: Hashable, Sendable {
   package internal(set) var work: Micros = 0
   fileprivate var lastFrame: Micros = 0
   fileprivate var restsUntil: Micros = 0
+  /// The times since which some check, and some query, has been in progress.
+  var checkedSince: Micros = 0
+  var answeredSince: Micros = 0
+  private var servedUntil: Micros = 0
   /// The time from which a member may forward requests again.
   fileprivate var forwardsFrom: Micros = 0
   /// The work to expect of its next query, and of each KiB of its next request.
@@ -41,6 +45,12 @@ public struct WorkAccount: Hashable, Sendable {
     work = work + more
     recent = recentWork(at: now) + more
     recentPeriod = now.rawValue / Self.period.rawValue
+  }
+
+  /// The time in service that isn't charged yet. It includes the waits for a thread: a node on a busy
+  /// machine would otherwise give away half of a processor that it doesn't have.
+  fileprivate mutating func endService(since start: Micros, at now: Micros) -> Micros {
+    now - max(start, exchange(&servedUntil, with: now))
   }
 
   fileprivate mutating func recordFrame(of size: Int, at now: Micros) {
@@ -72,6 +82,8 @@ struct WorkAccounts: Sendable {
   /// The work that a sender can save up, so that a short burst needs no rest.
   private static let credit = Micros.milliseconds(10)
   private static let longestRest = Micros.seconds(2)
+  /// A wait beyond this multiple of the work isn't charged: the whole node may have been paused.
+  private static let greatestSlowdown: UInt64 = 64
   /// The time after its last call for which a machine is active.
   private static let activity = Micros.seconds(1)
 
@@ -132,16 +144,27 @@ struct WorkAccounts: Sendable {
     query cost: Int, after time: Micros, to owner: WorkAccount.Owner, at now: Micros
   ) {
     let work = max(Self.leastQueryWork + Micros(UInt64(cost / 32)), time)
-    charge(work, to: owner, at: now)
+    let service = self[owner].endService(since: self[owner].answeredSince, at: now)
+    record(work, of: owner, at: now)
+    delayRequests(of: owner, for: max(work, min(service, work * Self.greatestSlowdown)), at: now)
     self[owner].queryWork = max(work, self[owner].queryWork * 7 / 8)
   }
 
-  /// Charges for work on a client's frame or a forwarded request, which several threads may share.
+  /// Charges for the check of a client's frame, which ran on one of several threads.
   mutating func charge(
-    request work: Micros, on threads: Int = 1, to owner: WorkAccount.Owner, at now: Micros
+    check work: Micros, on threads: Int, to owner: WorkAccount.Owner, at now: Micros
   ) {
+    let service = self[owner].endService(since: self[owner].checkedSince, at: now)
     record(work, of: owner, at: now)
-    delayRequests(of: owner, for: work / UInt64(threads), at: now)
+    delayRequests(
+      of: owner, for: max(work / UInt64(threads), min(service, work * Self.greatestSlowdown)),
+      at: now)
+  }
+
+  /// Charges for other work on a request.
+  mutating func charge(request work: Micros, to owner: WorkAccount.Owner, at now: Micros) {
+    record(work, of: owner, at: now)
+    delayRequests(of: owner, for: work, at: now)
   }
 
   /// Charges in advance for a request that has been accepted. Otherwise a sender could fill many blocks

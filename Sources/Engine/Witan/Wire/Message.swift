@@ -42,7 +42,7 @@ public indirect enum Message: Equatable, Sendable {
   /// Whether other replicas than the signer may deliver this message. Questions and answers concern
   /// only two replicas.
   public var mayBeRelayed: Bool {
-    kind.map { $0.isExclusive || $0 == .evidence } ?? true
+    kind.map { $0.isExclusive || $0 == .evidence || $0 == .proved } ?? true
   }
 
   static let requestTag: UInt8 = 32

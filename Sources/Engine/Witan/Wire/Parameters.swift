@@ -6,8 +6,8 @@ public struct Parameters: Hashable, Sendable, Canonical {
   /// The number of sequences between the watermarks: at least two checkpoint intervals, so that one
   /// can become stable while the next is in progress.
   public var window: UInt64 = 128
-  /// The application chooses the members at multiples of this, which is a multiple of the checkpoint
-  /// interval. With 0 they change by a ``NetworkChange``.
+  /// Unless this is 0, the application names the members, and a pending change can take its next step at each
+  /// multiple of it. It is a multiple of the checkpoint interval.
   public var epochLength: UInt64 = 0
   /// The maximum number of requests in a block.
   public var blockRequestLimit: UInt32 = 256
@@ -39,8 +39,6 @@ public struct Parameters: Hashable, Sendable, Canonical {
   public var revision: UInt32 = 1
   /// The version of Witan's protocol that is in effect.
   public var protocolVersion: UInt32 = 1
-  /// The solver that judges claims. Other versions may rule differently.
-  public var solver = SolverVersion.none
   /// The maximum budget of a claim, in the solver's own steps. A ``ReplicatedApplication``'s request shares it
   /// between its claims.
   public var claimBudget: UInt32 = 10_000_000
@@ -145,7 +143,7 @@ public struct Parameters: Hashable, Sendable, Canonical {
 extension Parameters {
   /// A parameter with its name in changes and options.
   public struct Field: Sendable {
-    public enum Unit: Sendable { case count, bytes, microseconds, version }
+    public enum Unit: Sendable { case count, bytes, microseconds }
 
     public let name: String
     public let unit: Unit
@@ -180,7 +178,7 @@ extension Parameters {
     Field("batch-delay", \.batchDelay.count, .microseconds),
     Field("certification-delay", \.certificationDelay.count, .microseconds),
     Field("storage-quota", \.storageQuota, .bytes), Field("revision", \.revision),
-    Field("protocol-version", \.protocolVersion), Field("solver", \.solver.rawValue, .version),
+    Field("protocol-version", \.protocolVersion),
     Field("claim-budget", \.claimBudget), Field("request-budget", \.requestBudget, .bytes),
     Field("block-budget", \.blockBudget, .bytes),
   ]

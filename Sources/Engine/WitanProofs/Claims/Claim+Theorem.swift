@@ -9,7 +9,9 @@ extension Claim {
     writer.write(bytes: Array("witan/1t".utf8))
     writer.write(expectation == .unsatisfiable)
     // No generated text begins with a zero.
-    writer.write(bytes: (try? Script(script)).map { Array($0.solverText.utf8) } ?? [0] + script)
+    writer.write(
+      bytes: (try? Script(ignoringOptionsOf: script)).map { Array($0.solverText.utf8) } ?? [0]
+        + script)
     return SHA256.hash(writer.bytes)
   }
 

@@ -26,11 +26,4 @@ public enum ClaimFault: Error, Hashable, Sendable, CustomStringConvertible {
     case .ruled(let ruling): "it is \(ruling.outcome)"
     }
   }
-
-  /// Whether every replica finds the same fault on any machine. Only then is a vote for the claim
-  /// punishable.
-  public var isReproducible: Bool {
-    if case .ruled(let ruling) = self { return ruling.isReproducible }
-    return true
-  }
 }

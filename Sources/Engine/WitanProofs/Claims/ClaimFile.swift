@@ -48,7 +48,7 @@ package struct ClaimFile: Hashable, Sendable {
 
   /// The texts of a file's claims: one for each `check-sat`, after `push` and `pop`.
   package static func parts(of bytes: [UInt8]) throws(Fault) -> [[UInt8]] {
-    do { return try Script.checks(in: bytes) } catch { throw .script(error) }
+    do { return try ScriptSplitter.scripts(in: bytes) } catch { throw .script(error) }
   }
 
   /// Reads a file; `title` and `budget` are defaults for files without them.

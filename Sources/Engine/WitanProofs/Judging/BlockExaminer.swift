@@ -171,12 +171,6 @@ public enum BlockFault: Error, Hashable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// Whether every replica finds the same fault.
-  public var isReproducible: Bool {
-    if case .claim(_, let fault) = self { return fault.isReproducible }
-    return true
-  }
-
   /// The reason for the consensus core. Its text contains no data from the claims.
   public var reason: InvalidBlock {
     switch self {

@@ -3,19 +3,44 @@ import Witan
 /// Evidence that a replica voted for an invalid block: its signed pre-prepare or prepare, and the
 /// invalid part of the block.
 ///
-/// It can be verified with the genesis and the network's solver version. A correct replica examines
-/// a block before it votes, or relies on a quorum that did, so it can't be convicted while at most
-/// f are faulty. Only reproducible faults count: a crash of one machine's solver proves nothing.
+/// Anyone can verify it without a solver: the block has a wrong signature, conflicting claims, or a claim with a
+/// counterexample. Budgets, and what a solver or its reader has said, prove nothing, because correct members may
+/// differ in them. A correct replica examines a block before it votes, or relies on a quorum that did.
 public struct FalseVote: Equatable, Sendable, CodableAsBytes {
   /// The replica's signed vote.
   public let vote: SignedStatement
   /// The requests that make the block invalid.
   public let block: BlockExcerpt
+  /// Nil if the block is invalid whatever its claims say.
+  public let counterexample: Counterexample?
+
+  /// Values that refute a claim: see ``Claim/isRefuted(by:)``.
+  public struct Counterexample: Equatable, Sendable, Canonical {
+    /// The digest of the claim.
+    public let claim: Digest
+    public let values: [UInt8]
+
+    public init(to claim: Claim, values: [UInt8]) {
+      self.claim = claim.digest
+      self.values = values
+    }
+
+    public func encode(to writer: inout ByteWriter) {
+      writer.write(claim)
+      writer.write(bytes: values)
+    }
+
+    public init(from reader: inout ByteReader) throws(Malformed) {
+      claim = try reader.readFixed()
+      values = try reader.readBytes("bytes of a counterexample", limit: ScriptBounds.bytes)
+    }
+  }
 
   /// Creates evidence without verifying it.
-  public init(vote: SignedStatement, block: BlockExcerpt) {
+  public init(vote: SignedStatement, block: BlockExcerpt, counterexample: Counterexample? = nil) {
     self.vote = vote
     self.block = block
+    self.counterexample = counterexample
   }
 
   public var culprit: ReplicaID { vote.signer }
@@ -30,10 +55,8 @@ public struct FalseVote: Equatable, Sendable, CodableAsBytes {
     case notMember(ReplicaID)
     /// The signature is wrong.
     case badSignature
-    /// The requests contain no fault.
+    /// The evidence shows no fault in the requests.
     case validBlock
-    /// Other replicas may judge the block differently.
-    case notReproducible(BlockFault)
 
     public var description: String {
       switch self {
@@ -41,8 +64,7 @@ public struct FalseVote: Equatable, Sendable, CodableAsBytes {
       case .otherBlock: "the statement is about another block"
       case .notMember(let id): "\(id) wasn't a member of that epoch"
       case .badSignature: "the signature isn't the signer's"
-      case .validBlock: "the included requests contain no fault"
-      case .notReproducible(let fault): "other replicas may judge differently: \(fault)"
+      case .validBlock: "it shows no fault in the included requests"
       }
     }
   }
@@ -71,9 +93,15 @@ public struct FalseVote: Equatable, Sendable, CodableAsBytes {
   /// Verifies that the block is invalid, and returns its fault. An invalid subset of the requests
   /// is enough.
   public func verifyBlock(_ examiner: BlockExaminer) throws(Fault) -> BlockFault {
-    guard let fault = examiner.examine(requests: block.requests).fault else { throw .validBlock }
-    guard fault.isReproducible else { throw .notReproducible(fault) }
-    return fault
+    guard let counterexample else {
+      guard let (fault, _) = examiner.findFormalFault(in: block.requests) else { throw .validBlock }
+      return fault
+    }
+    guard let claims = try? examiner.claims(of: block.requests).map(\.claim),
+      let index = claims.firstIndex(where: { $0.digest == counterexample.claim }),
+      claims[index].isRefuted(by: counterexample.values)
+    else { throw .validBlock }
+    return .claim(index, .ruled(Ruling(.refuted("it has a counterexample"))))
   }
 
   /// Whether statements of this kind are votes for a block.
@@ -82,10 +110,23 @@ public struct FalseVote: Equatable, Sendable, CodableAsBytes {
   public func encode(to writer: inout ByteWriter) {
     writer.write(vote)
     writer.write(block)
+    writer.write(counterexample)
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
     vote = try SignedStatement(from: &reader)
     block = try BlockExcerpt(from: &reader)
+    counterexample = try reader.readOptional("counterexample")
+  }
+}
+
+extension BlockExaminer {
+  /// A fault that depends neither on a solver nor on the network's budgets.
+  func findFormalFault(in requests: [Request]) -> (fault: BlockFault, indexes: [Int])? {
+    var examiner = asking(Rulings())
+    examiner.rules = ProofRules(claimBudget: .max, blockBudget: .max)
+    let found = examiner.findFault(in: requests)
+    if case .claim(_, .ruled)? = found?.fault { return nil }
+    return found
   }
 }

@@ -13,18 +13,30 @@ public struct FalseVoteDetector: Sendable {
     public init() {}
   }
 
+  private struct RefusedBlock: Sendable {
+    let block: BlockExcerpt
+    var counterexample: FalseVote.Counterexample?
+
+    /// Nil if the vote is for another block.
+    func evidence(against vote: SignedStatement) -> FalseVote? {
+      guard vote.statement.digest == block.header.digest else { return nil }
+      return FalseVote(vote: vote, block: block, counterexample: counterexample)
+    }
+  }
+
   private let memory: Memory
   private var votes: [SignedStatement] = []
   private var oldest = 0
-  private var refused: [BlockExcerpt] = []
+  private var refused: [RefusedBlock] = []
 
   public init(_ memory: Memory = Memory()) { self.memory = memory }
 
   /// Records a verified statement, and returns evidence if it is a vote for a refused block.
   public mutating func record(_ statement: SignedStatement) -> FalseVote? {
     guard FalseVote.vouches(statement.statement.kind) else { return nil }
-    let block = refused.first { $0.header.digest == statement.statement.digest }
-    if let block { return FalseVote(vote: statement, block: block) }
+    if let evidence = refused.compactMap({ $0.evidence(against: statement) }).first {
+      return evidence
+    }
     if votes.count < memory.votes {
       votes.append(statement)
     } else {
@@ -35,15 +47,33 @@ public struct FalseVoteDetector: Sendable {
   }
 
   /// Records a refused block, and returns evidence against all replicas that voted for it. Returns
-  /// nothing if the block's claims aren't the reason, or if other replicas may judge differently.
+  /// nothing unless the fault can be shown without a solver.
   public mutating func refuse(_ block: Block, _ examiner: BlockExaminer) -> [FalseVote] {
-    guard !refused.contains(where: { $0.header.digest == block.digest }),
-      let (fault, indexes) = examiner.findFault(in: block.requests), fault.isReproducible
+    guard !refused.contains(where: { $0.block.header.digest == block.digest }),
+      let found = Self.findFault(in: block, examiner)
     else { return [] }
-    let excerpt = BlockExcerpt(block, at: indexes)
     if refused.count >= memory.blocks { refused.removeFirst() }
-    refused.append(excerpt)
-    return votes.filter { $0.statement.digest == block.digest }
-      .map { FalseVote(vote: $0, block: excerpt) }
+    refused.append(found)
+    return votes.compactMap(found.evidence)
+  }
+
+  private static func findFault(in block: Block, _ examiner: BlockExaminer) -> RefusedBlock? {
+    if let (_, indexes) = examiner.findFormalFault(in: block.requests) {
+      return RefusedBlock(block: BlockExcerpt(block, at: indexes))
+    }
+    // The replica's thread evaluates these, and a faulty leader could propose thousands.
+    var attemptsLeft = 4
+    for (index, request) in block.requests.enumerated() {
+      let claims = ((try? examiner.claims(of: [request])) ?? []).map(\.claim)
+      for (claim, ruling) in zip(claims, examiner.adjudicator.rulings(on: claims))
+      where ruling.isRefuted && attemptsLeft > 0 {
+        attemptsLeft -= 1
+        guard claim.isRefuted(by: ruling.counterexample) else { continue }
+        return RefusedBlock(
+          block: BlockExcerpt(block, at: [index]),
+          counterexample: .init(to: claim, values: ruling.counterexample))
+      }
+    }
+    return nil
   }
 }

@@ -9,8 +9,8 @@ public protocol Adjudicator: Sendable {
 
 /// Judges claims one after another in the calling process.
 ///
-/// A ruling depends only on the claim and the solver's version: each claim gets a new context with
-/// fixed settings and a budget in Z3's own steps. The order of claims and the thread don't matter.
+/// Each claim gets a new context with fixed settings and a budget in Z3's own steps, so the order of
+/// claims and the thread don't matter. The number of steps differs between versions and processors.
 /// A claim can crash the solver and with it the process, so judge untrusted claims in separate
 /// processes.
 public struct Judge: Adjudicator {
@@ -32,8 +32,11 @@ public struct Judge: Adjudicator {
     do throws(SolverFault) {
       switch claim.expectation {
       case .unsatisfiable:
-        return try contradiction(in: script, of: claim, context.takeOrMake())
+        let ruling = try contradiction(in: script, of: claim, context.takeOrMake())
+        // A proof without some equation also holds with it, but a counterexample may not.
+        return ruling.isRefuted ? script.rulingOnRecursion ?? ruling : ruling
       case .satisfiable(let witness):
+        if let ruling = script.rulingOnRecursion { return ruling }
         return try satisfaction(of: script, by: witness, claim, in: &context)
       }
     } catch .outOfMemory {
@@ -57,7 +60,7 @@ public struct Judge: Adjudicator {
     switch answer {
     case _ where resources > budget: outcome = .undecided(.overBudget)
     case .unsat: outcome = .proved
-    case .sat: outcome = try refutation(of: script, by: solver)
+    case .sat: return try refutation(of: script, by: solver, after: resources)
     case .overBudget: outcome = .undecided(.overBudget)
     case .unknown: outcome = .undecided(.incomplete)
     }
@@ -65,18 +68,22 @@ public struct Judge: Adjudicator {
   }
 
   /// Z3 sometimes returns an assignment that breaks an assertion.
-  private func refutation(of script: Script, by solver: borrowing Solver) throws(SolverFault)
-    -> Ruling.Outcome
+  private func refutation(of script: Script, by solver: borrowing Solver, after resources: UInt64)
+    throws(SolverFault)
+    -> Ruling
   {
     let model = try solver.model()
     let values = model.constants.compactMap { name, value in
       script.spellings[name].map { "\($0) = \(script.spelling(value))" }
     }.sorted()
     guard !model.breaks(Z3_solver_get_assertions(solver.context.raw, solver.raw)) else {
-      return .undecided(.incomplete)
+      return Ruling(.undecided(.incomplete), resources: resources)
     }
-    return .refuted(
-      Ruling.clipped(values.isEmpty ? "it doesn't hold" : values.joined(separator: ", ")))
+    let text = Ruling.clipped(values.isEmpty ? "it doesn't hold" : values.joined(separator: ", "))
+    // Each definition takes some bytes, and a ruling has no room for more.
+    let fits = script.declarations.count <= Ruling.textBytes / 16
+    let counterexample = fits ? try? model.witness(for: script) : nil
+    return Ruling(.refuted(text), resources: resources, counterexample: counterexample ?? [])
   }
 
   /// Searches for an assignment that satisfies a script, to be used as a claim's witness; nil if
@@ -88,5 +95,15 @@ public struct Judge: Adjudicator {
     try solver.add(script)
     guard try solver.check() == .sat else { return nil }
     return try solver.model().witness(for: script)
+  }
+}
+
+extension Script {
+  /// Nil unless a recursive function lacks its equation.
+  fileprivate var rulingOnRecursion: Ruling? {
+    doubtfulFunction.map { name in
+      let remedy = "recurse on a part of a datatype, or on (- n 1) under a test such as (> n 0)"
+      return Ruling(.rejected(.script("\(name) may not terminate; \(remedy)")))
+    }
   }
 }

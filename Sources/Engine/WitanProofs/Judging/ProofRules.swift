@@ -16,13 +16,6 @@ public struct ProofRules: Hashable, Sendable {
 extension Claim: Provable {
   private static let adjudicator = CachingAdjudicator(Judge())
 
-  public static var solver: SolverVersion {
-    get throws {
-      try SolverVersion.linked.verify()
-      return .linked
-    }
-  }
-
   public func judgeInThisProcess() -> Ruling { Self.adjudicator.rulings(on: [self])[0] }
 }
 

@@ -61,6 +61,10 @@ public struct Script: Sendable {
   var functions: [Name: Function] = [:]
   /// The number of each datatype's constructors.
   var constructorCounts: [String: Int] = [:]
+  var constructors: Set<String> = []
+  var selectors: [String: (constructor: String, sort: String)] = [:]
+  /// The first recursive function that is used, but has no equation because it may not terminate.
+  var doubtfulFunction: String?
   /// The declared functions, which a witness must define.
   var declarations: [Function] = []
   /// The names as written, by their generated ones.
@@ -74,6 +78,14 @@ public struct Script: Sendable {
   /// Parses a script, and throws if it isn't accepted.
   public init(_ bytes: [UInt8]) throws(ScriptRefusal) {
     var reader = try ScriptReader(bytes)
+    self = try reader.claim()
+  }
+
+  /// Parses a script during execution. Releases may differ in the options that they accept, and that must
+  /// change only their votes, not their states.
+  init(ignoringOptionsOf bytes: [UInt8]) throws(ScriptRefusal) {
+    var reader = try ScriptReader(bytes)
+    reader.checksOptions = false
     self = try reader.claim()
   }
 
@@ -110,5 +122,5 @@ public struct Script: Sendable {
 
 extension UInt8 {
   /// Generated text has one of these between any two tokens.
-  fileprivate var isSeparator: Bool { self == 0x20 || self == 0x28 || self == 0x29 }
+  var isSeparator: Bool { self == 0x20 || self == 0x28 || self == 0x29 }
 }

@@ -164,6 +164,8 @@ extension ScriptReader {
         name: $0, parameters: fields.map(\.result), result: sort, isOfDatatype: true,
         selectors: fields.map(\.name))
     }
+    script.constructors.insert(constructor.name)
+    for field in fields { script.selectors[field.name] = (constructor.name, sort.head) }
     return "(\(constructor.name)\(fields.isEmpty ? "" : " ")\(fields.text))"
   }
 }

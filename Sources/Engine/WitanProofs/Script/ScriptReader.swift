@@ -3,6 +3,19 @@
 struct ScriptReader {
   typealias Variable = (token: ScriptToken, sort: ScriptSort)
 
+  /// The definition of a recursive function.
+  struct Equation {
+    let name: String
+    let variables: [Script.Function]
+    let body: String
+
+    var axiom: String {
+      guard !variables.isEmpty else { return "(= \(name) \(body))" }
+      let call = "(\(name) \(variables.map(\.name).joined(separator: " ")))"
+      return "(forall (\(variables.text)) (! (= \(call) \(body)) :pattern (\(call))))"
+    }
+  }
+
   let bytes: [UInt8]
   let tokens: [ScriptToken]
   var position = 0
@@ -19,14 +32,18 @@ struct ScriptReader {
   var expansion = 0
   /// The number of times that each name occurs; empty until it is needed.
   private var occurrences: [Script.Name: Int] = [:]
+  /// The groups of recursive functions, by the index of the command that declares the last of each.
+  private var recursions: [Int: [Equation]] = [:]
+  var checksOptions = true
   private(set) var isWitness = false
   private var isEnded = false
-  private var line = 1
+  private(set) var line = 1
   private var counted = 0
 
-  init(_ bytes: [UInt8]) throws(ScriptRefusal) {
+  /// A file may contain many claims, and has higher limits.
+  init(_ bytes: [UInt8], isFile: Bool = false) throws(ScriptRefusal) {
     self.bytes = bytes
-    tokens = try ScriptLexer.tokens(of: bytes)
+    tokens = try ScriptLexer.tokens(of: bytes, isFile: isFile)
   }
 
   mutating func claim() throws(ScriptRefusal) -> Script {
@@ -39,6 +56,7 @@ struct ScriptReader {
     guard script.commands.contains(where: { $0.kind == .assertion }) else {
       throw refusal(.nothingAsserted)
     }
+    if !recursions.isEmpty { addEquations() }
     return script
   }
 
@@ -89,10 +107,7 @@ struct ScriptReader {
     case _ where Vocabulary.queries.contains(command), "set-logic": try skipRest()
     case "set-info": try setInfo()
     case "set-option":
-      guard let option = take(.keyword) else { throw expected(.keyword) }
-      if Vocabulary.isRefused(option: text(option)) {
-        throw refusal(.attribute(shown(option)), at: option)
-      }
+      if checksOptions { _ = try option() }
       try skipRest()
     // A solver's answer wouldn't include it.
     case _ where isEnded: throw refusal(.misplaced(shown(word)), at: word)
@@ -119,6 +134,16 @@ struct ScriptReader {
       _ = try list { (reader) throws(ScriptRefusal) in try reader.assertion() }
     default: throw refusal(.command(shown(word)), at: word)
     }
+  }
+
+  /// Reads the name of a harmless option.
+  mutating func option() throws(ScriptRefusal) -> String {
+    guard let token = take(.keyword) else { throw expected(.keyword) }
+    let name = text(token).dropFirst().lowercased().replacing("-", with: "_")
+    guard Vocabulary.harmlessOptions.contains(name) else {
+      throw refusal(.option(shown(token)), at: token)
+    }
+    return name
   }
 
   private mutating func setInfo() throws(ScriptRefusal) {
@@ -195,31 +220,47 @@ struct ScriptReader {
       "(define-fun \(function.name) (\(body.variables.text)) \(result.text) \(body.text))")
   }
 
-  /// Writes declarations and equations, which is how SMT-LIB defines recursion. Z3's own recursive functions
-  /// ignore the budget. Unused functions get no equations, as in other solvers: one that doesn't terminate
-  /// could prove anything.
+  /// Declares the functions. Z3's own recursive functions ignore the budget, so they get equations instead.
   private mutating func defineRecursively(_ signatures: [Signature]) throws(ScriptRefusal) {
     var names: [String] = []
     for (token, variables, result) in signatures {
       names.append(try declare(token, variables.map(\.sort), result))
     }
-    var axioms: [String] = []
-    let start = position
-    let own = Set(signatures.map { name($0.token) })
     for (name, signature) in zip(names, signatures) {
+      let known = script.functions.count
       let (bound, body, _) = try body(over: signature.variables, of: signature.result)
-      let call = "(\(name) \(bound.map(\.name).joined(separator: " ")))"
-      let axiom =
-        bound.isEmpty
-        ? "(= \(name) \(body))"
-        : "(forall (\(bound.text)) (! (= \(call) \(body)) :pattern (\(call))))"
-      axioms.append(axiom)
+      // The name of a term could hide a call.
+      guard script.functions.count == known else { throw refusal(.misplaced(":named")) }
+      recursions[script.commands.count - 1, default: []].append(
+        Equation(name: name, variables: bound, body: body))
     }
-    let calls = tokens[start..<position].count { $0.isSymbol && own.contains(name($0)) }
-    let uses = signatures.map { count(of: name($0.token)) - 1 }.reduce(0, +)
-    guard uses > calls else { return }
-    for axiom in axioms { emit(.assertion, "(assert \(axiom))") }
-    if signatures.contains(where: { !$0.variables.isEmpty }) { script.hasQuantifiers = true }
+  }
+
+  /// Adds the equations of the recursive functions that later commands use, and that terminate.
+  private mutating func addEquations() {
+    var used: Set<String> = []
+    func use(_ text: String) {
+      for word in text.utf8.split(whereSeparator: \.isSeparator) {
+        used.insert(String(decoding: word, as: UTF8.self))
+      }
+    }
+    for (index, command) in script.commands.enumerated().reversed() {
+      if command.kind != .declaration { use(command.text) }
+      guard let group = recursions[index], group.contains(where: { used.contains($0.name) }) else {
+        continue
+      }
+      guard Termination.isShown(for: group, in: script) else {
+        script.doubtfulFunction = script.spelling(group[0].name)
+        continue
+      }
+      for equation in group.reversed() {
+        use(equation.body)
+        let axiom = Script.Command(
+          kind: .assertion, text: "(assert \(equation.axiom))", line: command.line)
+        script.commands.insert(axiom, at: index + 1)
+        if !equation.variables.isEmpty { script.hasQuantifiers = true }
+      }
+    }
   }
 
   /// The number of times that a name occurs in the script.

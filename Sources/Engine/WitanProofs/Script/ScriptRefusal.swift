@@ -26,6 +26,10 @@ public struct ScriptRefusal: Error, Hashable, Sendable {
     case expected(Expectation, found: String)
     /// The command isn't accepted.
     case command(String)
+    /// The option isn't known to be harmless.
+    case option(String)
+    /// An assertion follows the last question.
+    case unasked
     /// The attribute isn't accepted.
     case attribute(String)
     /// The name is neither declared nor part of an accepted theory.
@@ -58,6 +62,8 @@ public struct ScriptRefusal: Error, Hashable, Sendable {
     case depth = "nested parentheses"
     case commands
     case checks = "check-sat commands"
+    case fileBytes = "bytes in a file"
+    case claimBytes = "bytes in all claims of a file"
     case sortBytes = "bytes in a sort"
     case symbolBytes = "bytes in a symbol"
     case digits = "digits in a number"
@@ -85,6 +91,7 @@ public struct ScriptRefusal: Error, Hashable, Sendable {
     case numeral = "a number"
     case keyword = "an attribute"
     case value = "a value"
+    case boolean = "true or false"
   }
 }
 
@@ -105,6 +112,8 @@ extension ScriptRefusal.Reason: CustomStringConvertible {
     case .unopened: "this closing parenthesis has no counterpart"
     case .expected(let due, let found): "expected \(due.rawValue), found \(found)"
     case .command(let name): "the command \(name) isn't admitted"
+    case .option(let name): "the option \(name) isn't known to be harmless; remove it"
+    case .unasked: "no question follows this assertion; add (check-sat), or remove it"
     case .attribute(let name): "the attribute \(name) isn't admitted"
     case .unknown(let name): "\(name) is neither declared nor part of an accepted theory"
     case .arguments(let name): "\(name) can't have these arguments"

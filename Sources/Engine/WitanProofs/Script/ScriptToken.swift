@@ -21,9 +21,13 @@ struct ScriptLexer {
 
   init(_ bytes: [UInt8]) { self.bytes = bytes }
 
-  static func tokens(of bytes: [UInt8]) throws(ScriptRefusal) -> [ScriptToken] {
-    guard bytes.count <= ScriptBounds.bytes else {
+  static func tokens(of bytes: [UInt8], isFile: Bool = false) throws(ScriptRefusal) -> [ScriptToken]
+  {
+    guard isFile || bytes.count <= ScriptBounds.bytes else {
       throw ScriptRefusal(.tooLong(bytes.count), at: 0, in: [])
+    }
+    guard bytes.count <= ScriptBounds.fileBytes else {
+      throw ScriptRefusal(.tooMany(.fileBytes, limit: ScriptBounds.fileBytes), at: 0, in: [])
     }
     if let fault = firstInvalidUTF8(in: bytes) {
       throw ScriptRefusal(.invalidUTF8, at: fault, in: bytes)
@@ -38,7 +42,7 @@ struct ScriptLexer {
       guard depth <= ScriptBounds.depth + 1 else {
         throw ScriptRefusal(.tooMany(.depth, limit: ScriptBounds.depth), at: token.start, in: bytes)
       }
-      guard tokens.count < ScriptBounds.tokens else {
+      guard isFile || tokens.count < ScriptBounds.tokens else {
         throw ScriptRefusal(
           .tooMany(.tokens, limit: ScriptBounds.tokens), at: token.start, in: bytes)
       }
@@ -70,11 +74,10 @@ struct ScriptLexer {
   private mutating func skipBlanks() throws(ScriptRefusal) {
     while offset < bytes.count {
       if bytes[offset].isBlank {
+        try checkPrintable()
         offset += 1
       } else if bytes[offset] == UInt8(ascii: ";") {
-        while offset < bytes.count, bytes[offset] != UInt8(ascii: "\n"),
-          bytes[offset] != UInt8(ascii: "\r")
-        {
+        while offset < bytes.count, bytes[offset] != UInt8(ascii: "\n") {
           try checkPrintable()
           offset += 1
         }
@@ -194,7 +197,10 @@ struct ScriptLexer {
 
   private func checkPrintable() throws(ScriptRefusal) {
     let byte = bytes[offset]
-    guard byte.isBlank || byte >= 0x20 && byte != 0x7F else {
+    // A lone carriage return hides text in a terminal, and solvers differ in whether it ends a comment.
+    let isLoneReturn =
+      byte == UInt8(ascii: "\r") && bytes[(offset + 1)...].first != UInt8(ascii: "\n")
+    guard !isLoneReturn, byte.isBlank || byte >= 0x20 && byte != 0x7F else {
       throw refusal(.character(byte), at: offset)
     }
   }

@@ -7,14 +7,34 @@ enum Vocabulary {
     get-unsat-core get-value simplify
     """)
 
-  /// Whether an option would write a file, or change a budget or scopes. Others are dropped, but dropping these would
-  /// surprise their author.
-  static func isRefused(option: String) -> Bool {
-    let parts = option.lowercased().split { !$0.isLetter }
-    return parts.contains { $0.hasSuffix("limit") || refusedOptions.contains(String($0)) }
-  }
+  /// Commands that introduce names.
+  static let declarations = words(
+    """
+    declare-const declare-datatype declare-datatypes declare-fun declare-sort define-const define-fun
+    define-fun-rec define-funs-rec define-sort
+    """)
 
-  private static let refusedOptions = words("channel dump file global log memory timeout trace")
+  /// The options that change a solver's output, limits or search, but not the meaning of a formula. The judge has
+  /// its own settings, and drops these. Any other option is refused.
+  static let harmlessOptions = words(
+    """
+    global_declarations global_decls incremental interactive_mode print_success produce_assertions
+    produce_assignments produce_models produce_proofs produce_unsat_assumptions produce_unsat_cores
+    type_check verbosity well_sorted_check
+
+    model model.compact model.completion model.partial model.v2 model_compress model_evaluator.completion
+    model_validate pi.warnings pp.bv_literals pp.decimal pp.max_depth unsat_core
+
+    memory_max_size reproducible_resource_limit rlimit rlimit_per timeout tlimit tlimit_per
+
+    auto_config fp.spacer.order_children fp.spacer.random_seed nlsat.randomize nlsat.seed nlsat.shuffle_vars
+    nnf.sk_hack pi.enabled random_seed rewriter.sort_disjunctions sat.phase sat.random_seed
+    sls.random_offset sls.random_seed sls.restart_init sls.walksat_ucb smt.arith.nl
+    smt.arith.random_initial_value smt.arith.solver smt.auto_config smt.bv.reflect smt.case_split
+    smt.delay_units smt.delay_units_threshold smt.ematching smt.mbqi smt.phase_selection smt.qi.cost
+    smt.qi.eager_threshold smt.qi.lazy_threshold smt.qi.max_multi_patterns smt.random_seed smt.relevancy
+    smt.restart_factor smt.restart_strategy
+    """)
 
   /// Names that a script can't define, because its readers rely on them.
   static let reserved = words(

@@ -18,37 +18,35 @@ extension Term {
     try reader.require(.bool, of: self)
   }
 
-  /// Whether a condition is true for these values. It isn't if one is missing, or a result exceeds 128 bits.
-  public func holds(_ values: [String: some BinaryInteger]) -> Bool {
-    sort == .bool && value(values.compactMapValues { Int128(exactly: $0) }) == 1
-  }
-
-  /// Truth is 1, and falsity 0.
-  private func value(_ values: [String: Int128]) -> Int128? {
-    func exact(_ result: (partialValue: Int128, overflow: Bool)) -> Int128? {
-      result.overflow ? nil : result.partialValue
-    }
-    switch node {
-    case .symbol(let symbol): return sort == .int ? values[symbol.name] : nil
-    case .literal(let text): return Int128(text)
-    case .apply("not", let terms): return terms[0].value(values).map { $0 == 0 ? 1 : 0 }
-    case .apply(let name, let terms) where terms.count == 2:
-      guard let a = terms[0].value(values), let b = terms[1].value(values) else { return nil }
-      return switch name {
-      case "+": exact(a.addingReportingOverflow(b))
-      case "-": exact(a.subtractingReportingOverflow(b))
-      case "*": exact(a.multipliedReportingOverflow(by: b))
-      case "and": a & b
-      case "or": a | b
-      case "=": a == b ? 1 : 0
-      case "distinct": a != b ? 1 : 0
-      case "<": a < b ? 1 : 0
-      case "<=": a <= b ? 1 : 0
-      case ">": a > b ? 1 : 0
-      case ">=": a >= b ? 1 : 0
-      default: nil
+  /// Whether a condition is true for these values of its variables. A Boolean variable is 0 or 1.
+  ///
+  /// It evaluates the text that Z3 reads, so it agrees with everything that Z3 has proved about the term. It
+  /// throws if it can't tell: for example after a division by zero, or if a number exceeds 128 bits.
+  public func holds(_ values: [String: some BinaryInteger]) throws(EvaluationError) -> Bool {
+    var text = ""
+    for symbol in symbols {
+      guard symbol.parameters.isEmpty else { throw .unsupported }
+      guard let literal = values[symbol.name].flatMap(symbol.result.literal) else {
+        throw .missingValue(symbol.name)
       }
-    default: return nil
+      text += "(define-const \(symbol.spelling) \(symbol.result) \(literal))"
+    }
+    let script: Script
+    do { script = try Script(text + "(assert \(self.text))") } catch {
+      throw .invalid(error.reason)
+    }
+    return try Evaluator.satisfies(script)
+  }
+}
+
+extension Sort {
+  /// Nil if the sort lacks this value.
+  fileprivate func literal(_ value: some BinaryInteger) -> String? {
+    switch self {
+    case .int, .real: value < 0 ? "(- \(value.magnitude))" : "\(value)"
+    case .bool where value == 0 || value == 1: "\(value == 1)"
+    case .bits(let width) where value >> width == 0: "(_ bv\(value) \(width))"
+    case .bool, .bits, .array: nil
     }
   }
 }

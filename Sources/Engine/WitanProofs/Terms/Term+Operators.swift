@@ -15,7 +15,7 @@ extension Term {
   public static func + (a: Term, b: Term) -> Term { apply("+", bits: "bvadd", a, b) }
   public static func - (a: Term, b: Term) -> Term { apply("-", bits: "bvsub", a, b) }
   public static func * (a: Term, b: Term) -> Term { apply("*", bits: "bvmul", a, b) }
-  /// Division, rounded down for integers and bit vectors.
+  /// Division. Integers and bit vectors are rounded so that the remainder isn't negative.
   public static func / (a: Term, b: Term) -> Term {
     apply(a.sort == .real ? "/" : "div", bits: "bvudiv", a, b)
   }

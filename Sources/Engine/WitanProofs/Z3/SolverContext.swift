@@ -28,7 +28,7 @@ public final class SolverContext {
 
   deinit { Z3_del_context(raw) }
 
-  /// The full version. Rulings are comparable only for equal versions.
+  /// The full version.
   public static var version: String { Z3_get_full_version().map { String(cString: $0) } ?? "" }
 
   /// Limits the total memory of all contexts in this process. The limit can't be removed, so use it

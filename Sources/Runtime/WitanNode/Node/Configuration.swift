@@ -29,9 +29,8 @@ public struct NodeConfiguration: Sendable {
   public var clientLimit = 1_024
   /// Receives messages for the operator.
   public var log: LogFunction = { _, _ in }
-  /// The absolute path of the Z3 library for each version that the network uses or will use, besides the one
-  /// that this program has loaded.
-  public var solvers: [SolverVersion: String] = [:]
+  /// The absolute path of the Z3 library that judges claims. By default it is the one that this program has loaded.
+  public var solverLibrary: String?
   /// Sends requests with the node's own key.
   public var agent: (any NodeAgent)?
   /// Further questions that clients may ask this node with `ApplicationClient.askNodes`, by method. Each handler

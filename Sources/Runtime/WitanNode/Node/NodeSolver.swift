@@ -2,7 +2,6 @@ import Witan
 
 /// Judges claims in worker processes. A node never runs a solver on hostile claims in its own process.
 package protocol NodeSolver: Sendable {
-  var versions: [SolverVersion] { get }
   /// The number of claims that it judges at the same time.
   var width: Int { get }
 

@@ -76,7 +76,6 @@ final class ReplicaLoop {
     signer = Signer(configuration.key)
     requestDue = agent == nil ? nil : 0
     self.host.delegated = [.judging, .blocks]
-    self.host.solvers = solver?.versions
     self.host.solverRunsAtOnce = solver?.width ?? 1
     self.host.auditPeriod = configuration.auditPeriod
     self.host.checkingThreads = configuration.checkingThreads ?? SystemThread.processors

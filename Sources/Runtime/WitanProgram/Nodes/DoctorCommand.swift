@@ -46,9 +46,9 @@ enum DoctorCommand {
   // MARK: The machine
 
   private static func solver() -> Finding {
-    guard let fault = ProofPool(.workers(.linked), lanes: 1).findFault() else {
+    guard let fault = ProofPool(.workers(isTested: true), lanes: 1).findFault() else {
       return Finding(
-        subject: "claims", text: "Z3 \(SolverVersion.linked) checks them in a process of its own")
+        subject: "claims", text: "Z3 \(SolverSelfTest.version) checks them in a process of its own")
     }
     return Finding(
       subject: "claims", text: "Z3 doesn't work: \(fault)",
@@ -142,7 +142,7 @@ enum DoctorCommand {
     if let problem = status?["solverProblem"]?.string {
       return Finding(
         subject: "\(id)", text: "it judges no claims: \(problem.harmless)",
-        remedy: "correct its --solvers, and restart it")
+        remedy: "give it another Z3 with --solver, and restart it")
     }
     let block = status?["executed"]?.text
     return Finding(

@@ -25,15 +25,6 @@ package struct GenesisDraft: Sendable {
     parameters.apply(settings)
   }
 
-  /// Names the installed Z3, unless the operator has chosen a version.
-  package mutating func chooseSolver() throws(Diagnostic) {
-    guard parameters.solver == .none else { return }
-    do { parameters.solver = try Claim.solver } catch {
-      throw Diagnostic(
-        "no network can start with this: \(error)", remedy: "give --set solver=VERSION")
-    }
-  }
-
   /// Completes the genesis. `data` is what the application needs to make its first state again.
   package func genesis<App: NodeApplication>(
     of _: App.Type, data: [UInt8] = [], application: ([Member]) throws -> App.App

@@ -18,7 +18,7 @@ package enum NodeCommand {
     var log: LogLevel?
     var archiveBytes: UInt64?
     var auditDays: UInt64?
-    var solvers: [SolverLibrary]?
+    var solver: String?
     var service = ServiceOptions()
     var config: String?
     var printsConfig = false
@@ -48,8 +48,7 @@ package enum NodeCommand {
         "days for which records for audits are kept (default: 21)"),
       .option("archive-size", \.archiveBytes, .size(), "their maximum size (default: 16GiB)"),
       .option(
-        "solvers", \.solvers, .list(of: .solver, count: 1...8, example: "4.13.3=/opt/libz3.so"),
-        "Z3 libraries besides the installed one"),
+        "solver", \.solver, .file, "the Z3 library that judges claims (default: the installed one)"),
       .option(
         "log", \.log, .oneOf(placeholder: "LEVEL"),
         "the least important messages to print (default: info)"),
@@ -163,7 +162,7 @@ package enum NodeCommand {
       peers: options.peers?.addresses ?? [:])
     configuration.identity = options.replica.map { ReplicaID($0) }
     configuration.advertisedAddress = options.advertise
-    for solver in options.solvers ?? [] { configuration.solvers[solver.version] = solver.path }
+    configuration.solverLibrary = options.solver
     configuration.checkpoint = try options.checkpoint.map { try TrustedCheckpoint(file: $0) }
     if let days = options.auditDays { configuration.auditPeriod = .days(days) }
     if let bytes = options.archiveBytes {

@@ -108,7 +108,6 @@ extension Parameters.Field {
   func text(_ value: UInt64) -> String {
     switch unit {
     case .count: "\(value)"
-    case .version: "\(SolverVersion(rawValue: UInt32(clamping: value)))"
     case .bytes: ValueKind<UInt64>.size().format(value)
     case .microseconds: "\(Micros(value))"
     }
@@ -132,7 +131,6 @@ extension ValueKind where Value == Parameters.Setting {
         switch field.unit {
         case .count: try ValueKind<UInt64>.integer(0...(1 << 40)).parse(parts[1])
         case .bytes: try ValueKind<UInt64>.size().parse(parts[1])
-        case .version: UInt64(try SolverVersion(parsing: parts[1]).rawValue)
         case .microseconds: try ValueKind<Micros>.duration().parse(parts[1]).rawValue
         }
       var trial = Parameters()
@@ -142,37 +140,6 @@ extension ValueKind where Value == Parameters.Setting {
       return Parameters.Setting(field: field, value: value)
     },
     format: { "\($0.field.name)=\($0.field.text($0.value))" })
-}
-
-extension SolverVersion {
-  fileprivate init(parsing text: String) throws(Diagnostic) {
-    guard let version = SolverVersion(text), Self.supported.contains(version) else {
-      throw Diagnostic(
-        "is not a version of Z3 whose defects Witan guards against",
-        remedy: "give \(Self.supported.map(\.description).listed(by: "or"))")
-    }
-    self = version
-  }
-}
-
-package struct SolverLibrary: Equatable, Sendable {
-  let version: SolverVersion
-  let path: String
-}
-
-extension ValueKind where Value == SolverLibrary {
-  /// `4.13.3=/opt/z3/libz3.so`
-  static let solver = ValueKind(
-    placeholder: "VERSION=FILE",
-    parse: { (text) throws(Diagnostic) in
-      let parts = text.split(separator: "=", maxSplits: 1).map(String.init)
-      guard parts.count == 2, parts[1].hasPrefix("/") else {
-        throw Diagnostic(
-          "is not a version with an absolute path", remedy: "give one like 4.13.3=/opt/libz3.so")
-      }
-      return SolverLibrary(version: try SolverVersion(parsing: parts[0]), path: parts[1])
-    },
-    format: { "\($0.version)=\($0.path)" })
 }
 
 extension PublicKey {

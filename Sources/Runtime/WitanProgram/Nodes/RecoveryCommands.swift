@@ -116,7 +116,8 @@ enum RecoveryCommands {
         .option(
           "trust", \.checkpoint, .file, "the checkpoint from which those nodes started, if any"),
         .option(
-          "keys", \.keys, .keys, "the successor's members, numbered from 0 (default: the last ones)"
+          "keys", \.keys, .keys,
+          "the successor's members, numbered from 0; those of a ledger keep their numbers (default: the last ones)"
         ),
         .repeatable("set", \.settings, .setting, "a parameter of the successor"),
         .flag(
@@ -188,6 +189,20 @@ enum RecoveryCommands {
     }
   }
 
+  /// A key of `kept` keeps its number. The others take over those of the dropped members, and then further ones.
+  private static func members(with keys: [PublicKey], power: VotingPower, keeping kept: [Member])
+    -> [Member]
+  {
+    let staying = kept.filter { keys.contains($0.key) }
+    let further = (0..<UInt32(keys.count + kept.count)).map { ReplicaID($0) }
+    var free =
+      kept.filter { !staying.contains($0) }.map(\.id)
+      + further.filter { !kept.map(\.id).contains($0) }
+    return keys.map { key in
+      Member(id: staying.first { $0.key == key }?.id ?? free.removeFirst(), key: key, power: power)
+    }
+  }
+
   private static func perform(
     _ succession: Succession, of genesis: Genesis, with kind: (any NodeApplication.Type)?,
     in folder: DataFolder, out: String,
@@ -203,9 +218,11 @@ enum RecoveryCommands {
       succession.blocks = []
     }
     let application = try kind?.firstState(of: genesis) ?? Deployment(NoApplication())
-    let members = try options.keys?.enumerated().map {
-      Member(
-        id: ReplicaID(UInt32($0)), key: try PublicKey(argument: $1), power: kind?.power ?? 1)
+    // An application that names the members knows them by their numbers, and may have tied stakes to those.
+    let kept = genesis.parameters.epochLength > 0 ? succession.members : []
+    let members = try options.keys.map { texts in
+      Self.members(
+        with: try texts.map { try PublicKey(argument: $0) }, power: kind?.power ?? 1, keeping: kept)
     }
     try TextFile.create(out)
     var isWritten = false

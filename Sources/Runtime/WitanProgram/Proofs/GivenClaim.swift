@@ -10,32 +10,35 @@ package struct GivenClaim: Sendable {
   package let file: ClaimFile
 
   /// Reads the claims of a file; `-` is standard input. `expected` overrides the expectation in the file.
+  ///
+  /// An invalid script is an invalid claim, not a usage error, and doesn't affect the file's other claims.
   static func read(
     _ path: String, budget: UInt32, _ expected: Expected? = nil
-  ) throws -> [GivenClaim] {
+  ) throws -> [Result<GivenClaim, Unreadable>] {
     let name = path == "-" ? "standard input" : path
-    // Larger than any valid claim, so that the scanner reports the size.
-    let bytes = try TextFile.readBytes(path == "-" ? "/dev/stdin" : path, limit: 1 << 24)
-
-    do throws(ClaimFile.Fault) {
-      let parts = try ClaimFile.parts(of: bytes)
-      return try parts.indices.map { (index) throws(ClaimFile.Fault) in
-        let number = parts.count > 1 ? "#\(index + 1)" : ""
+    let bytes = try TextFile.readBytes(
+      path == "-" ? "/dev/stdin" : path, limit: ScriptBounds.fileBytes)
+    let parts: [[UInt8]]
+    do { parts = try ClaimFile.parts(of: bytes) } catch {
+      return [.failure(Unreadable(name: name, fault: "\(error)"))]
+    }
+    return try parts.enumerated().map { index, part in
+      let name = parts.count > 1 ? "\(name)#\(index + 1)" : name
+      do throws(ClaimFile.Fault) {
         // A renamed file is the same claim.
-        let file = try ClaimFile(parts[index], title: "claim", budget: budget)
-        return GivenClaim(name: name + number, file: try file.expecting(expected))
+        let file = try ClaimFile(part, title: "claim", budget: budget)
+        return .success(GivenClaim(name: name, file: try file.expecting(expected)))
+      } catch {
+        if case .script = error { return .failure(Unreadable(name: name, fault: "\(error)")) }
+        throw Diagnostic("\(error)", remedy: "see witan help judge", in: name)
       }
-    } catch {
-      // An invalid script is an invalid claim, not a usage error.
-      if case .script = error { throw Unreadable(name: name, fault: "\(error)") }
-      throw Diagnostic("\(error)", remedy: "see witan help judge", in: name)
     }
   }
 
   /// Like `read`, but an invalid script is a usage error.
   package static func readValid(_ path: String, budget: UInt32) throws -> [GivenClaim] {
-    do { return try read(path, budget: budget) } catch let error as Unreadable {
-      throw Diagnostic(error.fault, remedy: "correct the claim", in: error.name)
+    try read(path, budget: budget).map { result in
+      try result.mapError { Diagnostic($0.fault, remedy: "correct the claim", in: $0.name) }.get()
     }
   }
 

@@ -13,12 +13,16 @@ package enum JudgeCommand {
     var jobs: Int?
   }
 
+  private static let negation =
+    "To prove a goal, assert its negation: (assert (not GOAL)). A claim is refuted by values that satisfy all of its assertions."
+
   package static let command: Command = Command(
     "judge", .prove, "check claims with Z3",
     discussion: [
       "A claim is a file in SMT-LIB 2. It is proved if its assertions are unsatisfiable or, if it "
         + "asserts sat, satisfiable. Each claim is checked in a separate process. Exits with 1 unless "
         + "all are proved.",
+      negation,
       "A file with push, pop or several check-sat has a claim for each question: FILE#1, FILE#2, and so on.",
     ],
     options: Options(),
@@ -42,17 +46,18 @@ package enum JudgeCommand {
     var results: [(name: String, measuredRuling: MeasuredRuling?)] = []
     var claims: [(index: Int, claim: Claim)] = []
     for path in options.files {
-      do {
-        for given in try GivenClaim.read(path, budget: options.budget, options.expected) {
+      for result in try GivenClaim.read(path, budget: options.budget, options.expected) {
+        switch result {
+        case .success(let given):
           switch try given.completed(by: adjudicator) {
           case .claim(let claim):
             claims.append((results.count, claim))
             results.append((given.name, nil))
           case .ruling(let ruling): results.append((given.name, MeasuredRuling(ruling)))
           }
+        case .failure(let error):
+          results.append((error.name, MeasuredRuling(Ruling(.rejected(.script(error.fault))))))
         }
-      } catch let error as GivenClaim.Unreadable {
-        results.append((error.name, MeasuredRuling(Ruling(.rejected(.script(error.fault))))))
       }
     }
     let heard = adjudicator.measuredRulings(
@@ -64,6 +69,10 @@ package enum JudgeCommand {
       measuredRuling.map { (name, $0) }
     }
     output.show(measuredRulings.map { facts($0, $1) })
+    let hasCounterexample = zip(claims, heard).contains {
+      $0.claim.expectation == .unsatisfiable && $1.ruling.isRefuted
+    }
+    if hasCounterexample { output.note(negation) }
     return measuredRulings.allSatisfy(\.1.ruling.isProved) ? .success : .bad
   }
 

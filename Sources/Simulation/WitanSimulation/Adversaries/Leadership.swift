@@ -160,6 +160,8 @@ struct EpochChurner: Adversary {
   private mutating func changePower(_ context: inout AdversaryContext) {
     changed = context.epoch
     let members = context.members.members
+    // A newcomer that is still getting ready has no power to change.
+    guard !members.contains(where: { $0.id == context.id && $0.power == 0 }) else { return }
     let factor = members.allSatisfy { $0.power.rawValue < Self.scale } ? Self.scale : 1
     let next = members.map { member in
       var power = member.power.rawValue * factor

@@ -135,6 +135,8 @@ private struct PolicedStore<Former: ReplicatedApplication, Claim>: ReplicatedApp
 
 extension PolicedStore: ProofPolicy where Claim == ModelClaim {
   func claims(for command: Command) -> [ModelClaim] {
+    // The operators' commands and the last writes of a run must get through, even if solvers differ.
+    if case .put = command, command != .refutable { return [] }
     let claim = ModelClaim(digest: command.encodedDigest, isTrue: command != .refutable)
     return !claim.isTrue || claim.digest.bytes[0] < 64 ? [claim] : []
   }
@@ -142,8 +144,6 @@ extension PolicedStore: ProofPolicy where Claim == ModelClaim {
 
 /// A claim that knows its own ruling, so that scenarios with claims need no Z3.
 private struct ModelClaim: Provable {
-  static var solver: SolverVersion { .none }
-
   let digest: Digest
   let isTrue: Bool
   let title = "the command"
@@ -153,8 +153,12 @@ private struct ModelClaim: Provable {
 }
 
 extension Deployment {
-  /// The store of a scenario without policies, in its first state.
-  package static var store: Deployment { StorePolicies().deployment }
+  /// The store without policies, in its first state, for scripted tests.
+  package static var store: Deployment {
+    var store = StorePolicies().deployment
+    store.skipsReadiness = true
+    return store
+  }
 
   /// The store's value of a key.
   public subscript(key: [UInt8]) -> [UInt8]? { snapshot[KeyValueStore.values[key]] }

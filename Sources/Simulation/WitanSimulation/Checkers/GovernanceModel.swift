@@ -2,7 +2,8 @@ import Witan
 
 /// Counts approvals and reports of readiness by itself, and compares each state's `Governance` with the count.
 ///
-/// - A change is adopted exactly when most present administrators, or a quorum of members, approve it.
+/// - A change is adopted exactly when most present administrators, or a quorum of members, approve it. Only
+///   the application's choice of members needs no approval, and it displaces no approved one.
 /// - It takes effect only at a planned end, which is a window ahead and never moves.
 /// - By then each new member and a quorum of the next members are ready for this very change.
 /// - An upgrade also needs a quorum of the present members to be ready.
@@ -88,8 +89,16 @@ struct GovernanceModel: Sendable {
     }
     let length = before.parameters.epochLength
     let mayEnd = block == before.plannedEnd || length > 0 && block.rawValue.isMultiple(of: length)
+    let isChoice =
+      length > 0 && actual.members == before.members && actual.parameters == before.parameters
+      && actual.pending?.members != before.pending?.members
+      && actual.pending?.parameters ?? actual.parameters == before.pending?.parameters
+        ?? before.parameters
+      && (before.isChoicePending || before.pending?.members == nil)
+    if isChoice { ready = [] }
     if actual.approvers != approvals.map(\.key) || actual.administrators != before.administrators
-      || actual.isRestricted != before.isRestricted || actual.pending != before.pending && !mayEnd
+      || actual.isRestricted != before.isRestricted
+      || actual.pending != before.pending && !mayEnd && !isChoice
     {
       return "the open approvals or the adopted changes aren't those that the directives lead to"
     }
@@ -110,7 +119,10 @@ struct GovernanceModel: Sendable {
     {
       return "a change to invalid or lower parameters is adopted"
     }
-    guard let pending = before.pending,
+    if actual.members != before.members, before.pending == nil {
+      return "the members change without a pending change"
+    }
+    guard !isChoice, let pending = before.pending,
       actual.pending != pending || actual.parameters != before.parameters
     else { return nil }
     defer { ready = [] }
@@ -120,7 +132,7 @@ struct GovernanceModel: Sendable {
       (try? Membership(next))?.hasQuorum(prepared) == true
       && next.allSatisfy { before.members.power(of: [$0.id]) > 0 || prepared.contains($0.id) }
     guard actual.pending?.parameters ?? actual.parameters == pending.parameters,
-      pending.members ?? actual.members.members == actual.members.members || length > 0
+      pending.members ?? actual.members.members == actual.members.members
     else {
       return "another change than the adopted one takes effect"
     }

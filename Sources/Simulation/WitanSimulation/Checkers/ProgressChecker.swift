@@ -208,10 +208,12 @@ struct ProgressChecker: Sendable {
     guard !old.isEmpty else { return nil }
     let bound = ProgressBound(for: cluster)
     for open in old {
+      // A member waits up to two turns for the proofs of others, and then declines the request.
+      let proofs = cluster.configuration.undecided > 0 ? open.pace.turn * 2 + bound.exchange * 4 : 0
       let (what, allowed): (String, Micros) =
         switch open.wait {
         case .request(let client, _):
-          ("the request of client \(client)", Self.service(of: open, voters, bound))
+          ("the request of client \(client)", Self.service(of: open, voters, bound) + proofs)
         case .answer(let client, _): ("client \(client)", bound.total)
         case .block(let sequence, let node):
           (

@@ -329,7 +329,8 @@ public struct StateChecker: Checker {
     let mayEnd = parameters.epochLength > 0 && sequence.isMultiple(of: parameters.epochLength)
     if execution.isEmpty, !hadRejoining, directives.isEmpty, execution.sequence == frontier.next,
       roots[frontier] != nil, !earlyCheckpoints.contains(frontier), execution.terms == nil,
-      reference.deadline == nil, !context.isFaulty(execution.header.proposer)
+      reference.deadline == nil, reference.nextMembers == nil,
+      !context.isFaulty(execution.header.proposer)
     {
       findings.add(
         .state, at: observation, execution.sequence,

@@ -33,6 +33,8 @@ extension Cluster {
     public var saveTime: Distribution?
     public var queryTime: Distribution?
     public var solverTime: Distribution?
+    /// The share of claims that each machine's solver leaves open. Machines differ in which these are.
+    public var undecided = 0.0
     /// The number of keys that administer the network.
     public var administrators = 1
     /// The keys that approve changes of members and parameters.
@@ -81,6 +83,20 @@ extension Cluster {
 
     var solver: @Sendable (any Provable) -> Ruling {
       { [application, judging] in application.workload.ruling(on: $0, by: judging) }
+    }
+
+    /// If solvers differ, they also count other steps.
+    func solver(of machine: Int) -> @Sendable (any Provable) -> Ruling {
+      guard undecided > 0 else { return solver }
+      return { [solver, undecided] claim in
+        let dice = SHA256.hash(claim.digest.bytes + UInt64(machine).encoded).bytes
+        guard Double(dice[0]) >= undecided * 256 else {
+          return Ruling(.undecided(.overBudget), resources: UInt64(claim.budget))
+        }
+        let ruling = solver(claim)
+        return ruling.isProved
+          ? Ruling(.proved, resources: ruling.difficulty + UInt64(dice[1])) : ruling
+      }
     }
 
     /// The time for a sync while the disk has no fault.

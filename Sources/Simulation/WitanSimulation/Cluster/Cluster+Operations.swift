@@ -60,7 +60,7 @@ extension Cluster {
     let invalid: [NetworkChange] = [
       .remove(99), .members([]), .administrators(keys + keys), .set(["colour": 1]),
       .set(["request-byte-limit": 1_000]), .set(["window": 8_192]),
-      .remove(parameters.epochLength > 0 ? 0 : 98),
+      .set(["revision": 0]),
     ]
     let choices = (changes + draw.shuffled(invalid).prefix(2)).map(Directive.approve)
     let agenda = draw.shuffled(choices + [.ready(.zero)]).prefix(draw.integer(in: 2...8))

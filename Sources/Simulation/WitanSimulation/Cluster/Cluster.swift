@@ -107,7 +107,7 @@ public struct Cluster: Sendable {
       beginningWith: awaitsUpgrade ? application.predecessor : nil,
       disk: disk, clock: LocalClock(from: configuration.origin.time),
       diskDraw: draw.split("machine", UInt64(index)))
-    machine.solver = configuration.solver
+    machine.solver = configuration.solver(of: index)
     machine.disk.syncTime = configuration.usualSyncTime
     // Offset the twin's clock so that the two copies propose different blocks.
     if index >= fabric.homes.count { machine.clock.step(by: Self.twinOffset) }

@@ -48,6 +48,7 @@ extension Scenario {
     Setting(
       "query-time", \.queryTime, .distribution, "time an application needs to answer a query"),
     Setting("solver-time", \.solverTime, .distribution, "time the solver needs for a claim"),
+    Setting("undecided", \.undecided, .probability, "share of claims that each solver leaves open"),
     Setting(
       "administrators", \.administrators, .integer(1...16), "keys that administer the network"),
     Setting(

@@ -97,6 +97,8 @@ public struct Scenario: Hashable, Sendable {
   public var saveTime: Distribution?
   public var queryTime: Distribution?
   public var solverTime: Distribution?
+  /// The share of claims that each machine's solver leaves open.
+  public var undecided = 0.0
   /// The number of keys that administer the network.
   public var administrators = 1
   /// The keys that approve changes of members and parameters.
@@ -181,6 +183,7 @@ public struct Scenario: Hashable, Sendable {
     configuration.saveTime = saveTime
     configuration.queryTime = queryTime
     configuration.solverTime = solverTime
+    configuration.undecided = undecided
     configuration.administrators = administrators
     configuration.approvers = approvers
     configuration.start = start

@@ -38,6 +38,7 @@ extension ScenarioDraft {
 
   /// Has half of the adversaries attack claims.
   mutating func attackClaims(_ draw: inout Draw) {
+    if draw.chance(0.5) { scenario.undecided = draw.pick([0.05, 0.25]) ?? 0 }
     let roles = ["invalid-blocks", "wrong-verdicts"].filter(profile.adversaries.contains)
     guard !roles.isEmpty, scenario.twins.isEmpty else { return }
     for index in scenario.adversaries.indices where draw.chance(0.5) {

@@ -48,7 +48,7 @@ extension ScenarioDraft {
         case 1: .set("checkpoint-interval", draw.integer(in: 1...8))
         case 2: .set("block-request-limit", draw.integer(in: 1...8))
         case 3: .set("batch-delay", draw.integer(in: 0...20_000))
-        case 4: .set("solver", 4_013_003)
+        case 4: .set("claim-budget", 5_000_000)
         default: .set("view-timeout", 200_000 * draw.integer(in: 1...5))
         }
       let time = moment(&draw)

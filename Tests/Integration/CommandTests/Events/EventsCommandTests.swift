@@ -20,7 +20,6 @@ struct EventsCommandTests {
     scenario.validators = 12
     scenario.committee = 8
     scenario.epochs = 2
-    scenario.proving = .modelled
     var run = try RollupRun(scenario)
     let writers = try EventFormat.allCases.map {
       try EventWriter(path: folder.appending(path: "run.\($0.rawValue)").path)

@@ -52,9 +52,10 @@ struct ProofCommandTests {
     #expect(lines[1].contains(#""verdict":"refuted","reason":"x = 3","difficulty":0"#))
     #expect(
       lines[2].contains(
-        #""reason":"line 2, column 13: the attribute :regular-output-channel isn't admitted""#))
+        #""reason":"line 2, column 13: the option :regular-output-channel isn't known to be harmless; remove it""#
+      ))
     #expect(!FileManager.default.fileExists(atPath: "\(folder.path("out"))"))
-    #expect(run.errors == "")
+    #expect(run.errors.hasPrefix("witan judge: note: To prove a goal, assert its negation"))
   }
 
   @Test func `--expect overrides the expected answer`() throws {
@@ -95,7 +96,7 @@ struct ProofCommandTests {
       [
         "(set-option :regular-output-channel \"witan-was-here\")(assert false)",
         "(set-option :diagnostic-output-channel \"witan-was-here\")(assert false)",
-        "(set-option :rlimit 0)(assert false)", "(include \"/etc/passwd\")",
+        "(set-option :no-such-option true)(assert false)", "(include \"/etc/passwd\")",
         "(reset)(assert false)", "(exit)", "(assert \"",
         "(assert |", "(assert " + String(repeating: "(not ", count: 9_000),
         "(assert (= 1 " + String(repeating: "9", count: 20_000) + "))",

@@ -47,7 +47,7 @@ struct ParameterTests {
   }
 
   private static let network = [
-    "validators 12", "epochs 1", "l1-finality 2", "proving modelled", "tps 0", "downtime 0.1",
+    "validators 12", "epochs 1", "l1-finality 2", "tps 0", "downtime 0.1",
   ]
   private static let economy = [
     "timesteps 150", "sequencers 4", "provers 2", "staking 0.95", "cooldown 10", "reveal 0.5",

@@ -68,7 +68,7 @@ struct RollupCommandTests {
     ("--partition 60s..9s:0.5", "--partition 60s..9s:0.5 ends before it begins"),
     ("--partition 60s:0.5", "--partition 60s:0.5 has no duration"),
     ("--partition 60s..90s:2", "--partition 60s..90s:2 "),
-    ("--proving maybe", "--proving maybe is unknown; give on, modelled or off"),
+    ("--proving maybe", "--proving maybe is neither on nor off; give on or off"),
     ("--preset moon", "--preset moon is unknown; give local, sprtn or devnet"),
     ("--epochs 1 --events out.xml", "out.xml: its extension isn't a format"),
   ])

@@ -21,15 +21,14 @@ extension Example {
         Attestation(
           seat: UInt32(seat), signature: signed.withUnsafeBytes { network.signers[seat].sign($0) })
       }
-      let proof = try EpochProof(
-        EpochStatement([header]), archive: header.archive, at: 1, by: payer, chain: network.chain)
       let committee = Committee(epoch: 0, seed: network.chain, members: secrets.map(\.publicKey))
       return [
         .propose([.allocateRewards(payee, 5), .publish([1]), .slash([payee])]),
         Entry(for: 1, in: committee, by: secrets[0]).map { .enter(1, $0) },
         .reveal(header, effects: [1]), committee.contribution(by: Signer(secrets[0])),
         .processPendingBlock(header, archive: header.archive, signatures: signatures),
-        .processProvenBlock(1, archive: header.archive, proof: proof),
+        .processProvenBlock(1, archive: header.archive),
+        .verify(ProofPart(block: 1, transactions: 0..<3, witness: StateProof([]).encoded)),
       ]
     }
   }

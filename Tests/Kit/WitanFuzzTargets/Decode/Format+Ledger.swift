@@ -42,7 +42,7 @@ extension Example {
   static let verdicts = VerdictCertificate(
     (0..<3).map { seat in
       SignedOutcome(
-        ClaimOutcome(claim: network.chain, isProved: true, difficulty: 1_000_000),
+        ClaimOutcome(claim: network.chain, .proved, difficulty: 1_000_000),
         by: ReplicaID(UInt32(seat)), with: network.signers[seat], chain: network.chain)
     })
 
@@ -63,6 +63,7 @@ extension Example {
       }
       var ledger = try Ledger(
         ledgerGenesis, network: Ledger.Network(genesis: network.genesis, scheme: network.scheme))
+      ledger.network?.recordsClaims = false
       ledger.leavesTransitions = true
       let operations: [LedgerOperation] = [
         .transfer(to: payee, amount: .tokens(1), nonce: 0), .unstake(0, amount: .tokens(10)),
@@ -93,7 +94,8 @@ extension Example {
         .register(
           7, key: newcomer.publicKey,
           signature: registration.withUnsafeBytes { newcomer.sign($0) }),
-        .settle(verdicts), .convict(evidence[1]), .refute(verdicts.verdicts[0]),
+        .settle(verdicts), .convict(evidence[1]), .attend(3),
+        .refute(verdicts.verdicts[0], claim: try claim.claim, counterexample: [40, 41]),
         .formRing(secrets.map(\.publicKey)), attribution, .prove(try claim),
         .denounce(falseVote), .deposit(commitment: network.chain, amount: 5),
       ]

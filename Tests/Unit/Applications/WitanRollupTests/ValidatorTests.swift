@@ -1,7 +1,6 @@
 import Testing
 import Witan
 import WitanLedger
-import WitanProofs
 
 @testable import WitanRollup
 
@@ -45,7 +44,7 @@ struct ValidatorTests {
 
   @Test func `a peer that floods is ignored for the rest of the slot`() throws {
     var validator = try RollupValidator(
-      genesis, signer: TestRollup.signer(0), scheme: scheme, seed: 1, at: 0)
+      PendingChain(genesis, scheme: scheme), signer: TestRollup.signer(0), seed: 1, at: 0)
     validator.connect(1, at: 0)
     for nonce: UInt64 in 0..<1_024 {
       validator.receive([2] + payment(nonce: nonce, by: 7).encoded, from: 1, at: 0)
@@ -57,28 +56,35 @@ struct ValidatorTests {
     }
   }
 
-  @Test func `D19 a prover judges one claim per lane, and returns only proved ones`() throws {
-    let first = try WorldState(genesis, scheme: scheme).executing([payment(nonce: 0)], in: 0)
-    var headers = try [need(first.header), need(first.executing([], in: 1).header)]
-    var prover = Prover(capacity: 1)
-    func prove() throws -> [Claim] {
-      for call in [.startEpoch(0)] + headers.map({ Prover.Call.addTx(0, $0) }) + [.finalizeEpoch(0)]
-      { #expect(try prover.handle(call) == []) }
-      while let claim = prover.nextJob() {
-        #expect(prover.nextJob() == nil)
-        prover.finish(claim, Judge().ruling(on: claim))
+  @Test func `a vote is forwarded only once its signer is known to be on the committee`() throws {
+    let contracts = try genesis.contracts(scheme: scheme)
+    let status = try contracts.application.answer(
+      genesis.owner, for: genesis.owner, in: contracts.snapshot)
+    let header = try need(WorldState(genesis, scheme: scheme).executing([], in: 0).header)
+    let proposer = try need(status.committee.proposer(of: 0))
+    for (key, isForwarded) in [(proposer, true), (TestRollup.key(7), false)] {
+      var validator = try RollupValidator(
+        PendingChain(genesis, scheme: scheme), signer: TestRollup.signer(8), seed: 1, at: 0)
+      for peer: ReplicaID in [1, 2] { validator.connect(peer, at: 0) }
+      validator.tick(at: .seconds(1))
+      let signed = RollupHeader.signedBytes(
+        archive: header.archive, proposer: key, chain: genesis.chain)
+      let signature = signed.withUnsafeBytes(TestRollup.authority.signer(for: key).sign)
+      let vote = RollupValidator.Vote(
+        header: header, proposer: key, signer: key, signature: signature, effects: [])
+      let frame = [0] + vote.encoded
+      func hasForwarded() -> Bool {
+        validator.effects.contains { if case .send(frame, _) = $0 { true } else { false } }
       }
-      return try prover.handle(.finalizeEpoch(0))
+      validator.receive(frame, from: 1, at: .seconds(1))
+      #expect(!hasForwarded())
+      validator.follow(status, blocks: [], at: .seconds(1))
+      #expect(hasForwarded() == isForwarded)
     }
-    #expect(throws: Prover.Refusal.notStarted) { try prover.handle(.finalizeEpoch(0)) }
-    #expect(try prove() == EpochStatement(headers).claims)
-    #expect(throws: Prover.Refusal.notNextBlock) { try prover.handle(.addTx(0, headers[0])) }
-    headers[1].valueAfter = 0
-    #expect(throws: Prover.Refusal.unproved) { try prove() }
   }
 
-  @Test func `the largest block and the largest proof fit into a request`() throws {
-    var state = try WorldState(genesis, scheme: scheme).executing(
+  @Test func `the largest block fits into a request`() throws {
+    let state = try WorldState(genesis, scheme: scheme).executing(
       (0..<500).map { payment(nonce: $0) }, in: 0)
     let (header, signatures) = (
       try need(state.header), (0..<64).map { Attestation(seat: $0, signature: Signature()) }
@@ -87,14 +93,6 @@ struct ValidatorTests {
       .publish(header.encoded), .publish(state.transactions.flatMap(\.encoded)),
       .processPendingBlock(header, archive: .zero, signatures: signatures),
     ]
-    let headers = try (0..<Prover.blockLimit).map { _ in
-      state = state.executing([], in: 1)
-      return try need(state.header)
-    }
-    let proof = try EpochProof(
-      EpochStatement(headers), archive: .zero, at: 0, by: TestRollup.prover, chain: .zero)
-    for calls in [block, [.processProvenBlock(1, archive: .zero, proof: proof)]] {
-      #expect(Request.footprint(of: calls.map(\.encoded)) <= Parameters().requestByteLimit)
-    }
+    #expect(Request.footprint(of: block.map(\.encoded)) <= Parameters().requestByteLimit)
   }
 }

@@ -32,6 +32,8 @@ public struct Economy: Equatable, Sendable, CanonicalAsCBOR {
   /// block timestamps. During that time a signature on a false state costs the validator its stake,
   /// so clients may rely on it: see ``trustingPeriod``.
   public var unstakeDelay: Duration = .seconds(21 * 86_400)
+  /// The least time between two choices of members, and between two roll calls.
+  public var term: Duration = .hours(1)
   /// The time at which the emission schedule begins.
   public var start: Timestamp = 0
   /// The emission schedule, by ascending time. By default it halves each year, and ends after three.

@@ -4,15 +4,15 @@ import WitanProofs
 /// The prices of solver work and of permanent state. Fees are burnt, so that a leader can't pay
 /// them to itself.
 public struct Fees: Equatable, Sendable, Codable {
-  /// The price of a million units of difficulty. With half the reward for that difficulty, holders
+  /// The price of a million units of difficulty. A claim earns at most twice what it has cost, so holders
   /// of less than half of the stake lose by submitting claims for the sake of the reward.
   public var work: Amount = .tokens(5)
   /// The price of a new account, paid by the sender of its first transfer.
   public var account: Amount = .tokens(1)
   /// The price of a deposit, a spend, a validator's name or key, or a key of a ring.
   public var record = Amount(Amount.token / 100)
-  /// The price of verifying a ring signature, valid or not.
-  public var attribution: Amount = .tokens(1)
+  /// The price of verifying a ring signature or a counterexample, valid or not.
+  public var verification: Amount = .tokens(1)
 
   public init() {}
 
@@ -22,7 +22,7 @@ public struct Fees: Equatable, Sendable, Codable {
     fees.work = 0
     fees.account = 0
     fees.record = 0
-    fees.attribution = 0
+    fees.verification = 0
     return fees
   }
 

@@ -7,11 +7,12 @@ extension Ledger.Rules: AdmissionPolicy {
   }
 
   /// Whether all operations of a request are valid ledger operations. A request may contain one
-  /// attribution, because verifying a ring of 100 keys takes as long as hundreds of signatures.
+  /// ring signature or counterexample, because verifying it may take as long as hundreds of signatures.
   public func admits(_ request: Request, in state: Snapshot) -> Bool {
     // Only the canonical encoding, by whose first bytes later checks recognise claims.
     let operations = try? request.commands.map { try LedgerOperation(decoding: $0) }
-    return operations.map { $0.count(where: \.isAttribution) <= 1 } ?? false
+    return operations != nil
+      && request.commands.count(where: LedgerOperation.needsVerification) <= 1
   }
 
   /// Checks the rules for a block as a whole: no conflicting claims, and no more than the block's budget.
@@ -31,10 +32,9 @@ extension Ledger.Rules: ProofPolicy {
     operation.claim.map { [$0.claim] } ?? []
   }
 
-  /// Claims must be proved, and denounced votes must have been for invalid blocks. The voter's signature is
-  /// verified on execution, because validators' keys are part of a state that a lagging replica may not have yet.
+  /// Claims must be signed, within their budgets, and proved.
   public func requirement(for request: Request, under parameters: Parameters) -> ProofRequirement? {
-    let operations = request.commands.filter(LedgerOperation.needsSolver).compactMap {
+    let operations = request.commands.filter(LedgerOperation.carriesClaim).compactMap {
       try? LedgerOperation(decoding: $0)
     }
     guard !operations.isEmpty else { return nil }
@@ -45,17 +45,7 @@ extension Ledger.Rules: ProofPolicy {
     {
       return .refusal("\(fault)")
     }
-    let own = ProofRequirement(operations.flatMap(claims))
-    let votes = operations.compactMap(\.denounced)
-    // A block that fails the cheap checks is invalid without a solver.
-    let denounced = votes.compactMap { try? examiner.claims(of: $0.block.requests) }.filter {
-      examiner.screen($0) == nil
-    }
-    return ProofRequirement(own.claims + denounced.joined().map(\.claim)) { [examiner] rulings in
-      let isGuilty = votes.allSatisfy { (try? $0.verifyBlock(examiner.asking(rulings))) != nil }
-      return own.objection(rulings)
-        ?? (isGuilty ? nil : "the denounced vote isn't for an invalid block")
-    }
+    return ProofRequirement(operations.flatMap(claims))
   }
 }
 
@@ -73,8 +63,7 @@ struct LedgerQueue: RequestQueue {
   func weight(of request: Request, _ rulings: some Adjudicator) -> ClaimQueue.Weight {
     guard let claims = try? examiner.claims(of: [request]) else { return ClaimQueue.Weight() }
     var weight = ClaimQueue.Weight(claims, rulings.rulings(on: claims.map(\.claim)))
-    weight.budget += examiner.budget(ofDenounced: [request])
-    // A denunciation proves no claim, but uses the block's budget too.
+    // A claim that only other members have proved uses the block's budget too.
     if weight.budget > 0 { weight.difficulty = max(1, weight.difficulty) }
     return weight
   }

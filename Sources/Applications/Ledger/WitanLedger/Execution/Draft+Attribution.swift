@@ -33,7 +33,7 @@ extension Draft {
 }
 
 extension Ledger {
-
-  /// The maximum number in a block. Verifying one takes as long as hundreds of signatures.
-  static let attributionLimit = 16
+  /// The maximum number of ring signatures and counterexamples in a block. Verifying one may take as long as
+  /// hundreds of signatures.
+  static let verificationLimit = 16
 }

@@ -5,7 +5,7 @@ import Witan
 /// Settling a claim fixes its reward and each member's share of it. A share is paid for that
 /// member's verdict or not at all, so leaving out a verdict gains nothing.
 extension Draft {
-  /// Settles a claim with the outcome that a quorum signed, or adds verdicts to a settled one. Verdicts on a
+  /// Settles a claim once a quorum has given verdicts, or adds verdicts to a settled one. Verdicts on a
   /// proved claim wait for their quorum, so that each validator can submit its own.
   mutating func settle(
     _ certificate: VerdictCertificate, _ events: inout [Ledger.Event], in context: Context
@@ -29,16 +29,17 @@ extension Draft {
     verdicts += earlier.filter {
       !signers.contains($0.signer) && members.index(of: $0.signer) != nil
     }
-    guard let outcome = members.outcome(of: verdicts) else {
-      guard try record(.proof(claim)) != nil else { throw .noQuorum }
+    let isRecorded = try record(.proof(claim)) != nil
+    guard let outcome = members.outcome(of: verdicts, isRecorded: isRecorded) else {
+      guard isRecorded else { throw .noQuorum }
       guard Set(verdicts) != Set(earlier) else { throw .counted }
       return try set(.verdicts(claim), .verdicts(VerdictCertificate(verdicts)))
     }
     try set(.verdicts(claim), nil)
-    let difficulty = try closeDeposit(for: outcome, in: context) ? outcome.difficulty : 0
+    let limit = try closeDeposit(for: outcome, in: context)
     let settled = SettledClaim(
       outcome: outcome, height: context.height, time: context.timestamp, epoch: members.epoch,
-      reward: try issue(forDifficulty: difficulty, &events, in: context))
+      reward: try issue(forDifficulty: outcome.difficulty, upTo: limit, &events, in: context))
     try credit(verdicts, settled, among: members, &events, in: context)
   }
 
@@ -56,28 +57,30 @@ extension Draft {
     }
   }
 
-  /// Pays back a claim's deposit without its cost, and returns whether the claim earns a reward. A
-  /// network without a solver records no claims: its validators choose what they sign.
+  /// Pays back a claim's deposit without its cost, and returns the most that the claim may earn.
+  ///
+  /// Padding can raise a difficulty beyond what the deposit covers. With a reward of at most twice the cost, a
+  /// member with less than half of the stake still gets back less than it has burnt.
   private mutating func closeDeposit(
     for outcome: ClaimOutcome, in context: Context
-  ) throws(LedgerRefusal) -> Bool {
+  ) throws(LedgerRefusal) -> Amount {
     guard case .proof(let proved)? = try record(.proof(outcome.claim)) else {
-      guard context.network?.genesis.parameters.solver == SolverVersion.none else {
-        throw .unproved
-      }
-      return true
+      guard context.network?.recordsClaims == false else { throw .unproved }
+      return .limit
     }
-    let cost = context.economy.fees.cost(ofDifficulty: outcome.difficulty, deposit: proved.deposit)
-    try release(
-      proved.deposit, to: proved.submitter, burning: outcome.isProved ? cost : proved.deposit)
-    return proved.isFirst
+    let fees = context.economy.fees
+    let cost = fees.cost(ofDifficulty: outcome.difficulty, deposit: proved.deposit)
+    try release(proved.deposit, to: proved.submitter, burning: cost)
+    guard proved.isFirst else { return 0 }
+    return fees.work > 0 ? cost.times(2) : .limit
   }
 
   /// Issues a reward within the second's emission limit, adds the pool, and holds the sum.
   private mutating func issue(
-    forDifficulty difficulty: UInt64, _ events: inout [Ledger.Event], in context: Context
+    forDifficulty difficulty: UInt64, upTo limit: Amount, _ events: inout [Ledger.Event],
+    in context: Context
   ) throws(LedgerRefusal) -> Amount {
-    guard difficulty > 0 else { return 0 }
+    guard difficulty > 0, limit > 0 else { return 0 }
     var supply = try supply()
     if context.economy.second(at: supply.rewardedAt) < context.economy.second(at: context.timestamp)
     {
@@ -85,7 +88,7 @@ extension Draft {
     }
     let room = try context.economy.emissionLimit(at: context.timestamp).minus(supply.recent)
     let left = try Amount.limit.minus(supply.issued)
-    let issued = min(context.economy.reward(forDifficulty: difficulty), room, left)
+    let issued = min(context.economy.reward(forDifficulty: difficulty), limit, room, left)
     let sum = try issued.plus(supply.pool)
     supply.issued = try supply.issued.plus(issued)
     supply.rewarded = try supply.rewarded.plus(issued)
@@ -99,7 +102,7 @@ extension Draft {
   }
 
   /// Pays each new correct verdict its share by voting power, scaled by the validator's recent
-  /// accuracy. Other verdicts lower the accuracy.
+  /// accuracy. A contrary verdict lowers the accuracy, and an undecided one has no effect.
   private mutating func credit(
     _ verdicts: [SignedOutcome], _ before: SettledClaim, among members: EpochMembers,
     _ events: inout [Ledger.Event], in context: Context
@@ -108,14 +111,14 @@ extension Draft {
     let outcome = settled.outcome
     let shares = RewardShares.split(settled.reward, by: members.seats.map(\.power.rawValue))
     for verdict in verdicts {
-      guard verdict.outcome.solver == outcome.solver, let seat = members.index(of: verdict.signer),
-        settled.count(seat: seat)
+      guard let seat = members.index(of: verdict.signer),
+        settled.count(seat: seat), verdict.outcome.finding != .undecided
       else {
         continue
       }
       var validator = try validator(verdict.signer)
       let id = validator.id
-      let isRight = verdict.outcome == outcome
+      let isRight = verdict.outcome.finding == outcome.finding
       validator.accuracy.record(isCorrect: isRight, window: context.economy.accuracyWindow)
       let accuracy = validator.accuracy.permille
       let share = isRight ? shares[seat].share(accuracy, of: 1_000) : 0
@@ -135,13 +138,24 @@ extension Draft {
 }
 
 extension EpochMembers {
-  /// The outcome that has a quorum among verdicts of different members, if any.
-  fileprivate func outcome(of verdicts: [SignedOutcome]) -> ClaimOutcome? {
-    var powers: [ClaimOutcome: VotingPower] = [:]
-    for verdict in verdicts {
-      powers[verdict.outcome, default: 0] += power(of: verdict.signer) ?? 0
+  /// The outcome of verdicts of different members, or nil without a quorum. A recorded claim is proved, because a
+  /// quorum has voted for its block.
+  ///
+  /// The difficulty is the median by voting power. Faulty members have less than half of any quorum, so they
+  /// can't move it beyond the range of the correct ones.
+  fileprivate func outcome(of verdicts: [SignedOutcome], isRecorded: Bool) -> ClaimOutcome? {
+    for finding in [ClaimOutcome.Finding.proved, .refuted] {
+      let counted = verdicts.filter { isRecorded || $0.outcome.finding == finding }
+      let total = counted.reduce(VotingPower(0)) { $0 + (power(of: $1.signer) ?? 0) }
+      guard quorum.isReached(by: total) else { continue }
+      var below = VotingPower(0)
+      for verdict in counted.sorted(by: { $0.outcome.difficulty < $1.outcome.difficulty }) {
+        below += power(of: verdict.signer) ?? 0
+        guard below.rawValue >= total.rawValue - below.rawValue else { continue }
+        return ClaimOutcome(
+          claim: verdict.outcome.claim, finding, difficulty: verdict.outcome.difficulty)
+      }
     }
-    // any order: at most one outcome has a quorum.
-    return powers.first { quorum.isReached(by: $0.value) }?.key
+    return nil
   }
 }

@@ -71,14 +71,12 @@ extension Draft {
 extension LedgerOperation {
   /// The deposit for the claims that replicas judge before they admit the operation.
   func requiredDeposit(_ fees: Fees) -> Amount {
-    if let claim { return fees.deposit(for: [claim.claim]) }
-    let operations = denounced?.block.requests.flatMap(\.operations) ?? []
-    return fees.deposit(for: operations.compactMap { try? Self.claim(in: $0)?.claim })
+    claim.map { fees.deposit(for: [$0.claim]) } ?? 0
   }
 }
 
 extension Ledger {
-  /// The deposit that must be executed before a client sends a claim or a report.
+  /// The deposit that must be executed before a client sends a claim, or a report that is to earn a bounty.
   public func deposit(for operation: LedgerOperation, by client: PublicKey) -> LedgerOperation {
     .deposit(
       commitment: operation.commitment(by: client), amount: operation.requiredDeposit(economy.fees))

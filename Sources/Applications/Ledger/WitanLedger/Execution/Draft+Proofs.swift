@@ -31,18 +31,15 @@ extension Draft {
     }
   }
 
-  /// Slashes a validator that voted for an invalid block under the present rules. The block was judged before
-  /// the vote on the denunciation.
+  /// Slashes a validator that voted for an invalid block.
   mutating func denounce(
     _ vote: FalseVote, _ events: inout [Ledger.Event], in context: Context
   ) throws(LedgerRefusal) {
     let network = try context.requireNetwork()
-    if case .mark(let since)? = try record(.rulesChange), vote.block.header.height < since {
-      throw .noOffence
-    }
     let key = try validator(vote.culprit).key
     do throws(FalseVote.Fault) {
       try vote.verifyVote(key: key, chain: network.genesis.digest, scheme: network.scheme)
+      _ = try vote.verifyBlock(network.examiner)
     } catch { throw .noOffence }
     try report(Offence(vote), by: .denounce(vote), &events, in: context)
   }
@@ -51,13 +48,6 @@ extension Draft {
 extension LedgerOperation {
   /// The claim of a `prove` operation.
   var claim: SignedClaim? { if case .prove(let claim) = self { claim } else { nil } }
-
-  /// The vote of a `denounce` operation.
-  var denounced: FalseVote? { if case .denounce(let vote) = self { vote } else { nil } }
-
-  static func needsSolver(_ bytes: [UInt8]) -> Bool {
-    carriesClaim(bytes) || matches(bytes, "denounce")
-  }
 
   /// The claim in an encoded operation; nil for other kinds of operation.
   static func claim(in bytes: [UInt8]) throws(Malformed) -> SignedClaim? {
@@ -70,27 +60,6 @@ extension BlockExaminer {
   /// The reason why requests can't be in one block, regardless of the solver's rulings; nil if they
   /// can.
   func jointFault(in requests: [Request]) -> BlockFault? {
-    do throws(BlockFault) {
-      let claims = try claims(of: requests)
-      if let fault = jointFault(of: claims) { return fault }
-      let budget = claims.reduce(budget(ofDenounced: requests)) { $0 + UInt64($1.claim.budget) }
-      return budget <= rules.blockBudget ? nil : .blockBudget(budget, limit: rules.blockBudget)
-    } catch { return error }
-  }
-
-  /// The budget needed to judge the blocks behind denounced votes, which each replica does before
-  /// it votes.
-  func budget(ofDenounced requests: [Request]) -> UInt64 {
-    var sum: UInt64 = 0
-    for operation in requests.lazy.flatMap(\.operations)
-    where LedgerOperation.matches(operation, "denounce") {
-      guard let vote = (try? LedgerOperation(decoding: operation))?.denounced,
-        let claims = try? claims(of: vote.block.requests)
-      else { continue }
-      let budget = claims.reduce(0) { $0 + UInt64($1.claim.budget) }
-      // A block beyond the budget is invalid without asking a solver.
-      if budget <= rules.blockBudget { sum += budget }
-    }
-    return sum
+    do throws(BlockFault) { return jointFault(of: try claims(of: requests)) } catch { return error }
   }
 }

@@ -5,7 +5,7 @@ import WitanProofs
 /// it is punished once.
 public struct Offence: Hashable, Sendable {
   public enum Kind: UInt8, Codable, Sendable, CaseIterable {
-    /// Signed a verdict that contradicts a quorum's.
+    /// Called a claim proved that has a counterexample.
     case falseVerdict = 1
     /// Equivocated, or voted in an epoch after its term.
     case doubleSigning = 2
@@ -97,19 +97,20 @@ extension Draft {
     try report(Offence(evidence), by: .convict(evidence), &events, in: context)
   }
 
-  /// Slashes for a signed verdict that contradicts the settled outcome of a claim.
+  /// Slashes for calling a false claim proved. No other verdict is an offence: solvers differ in their
+  /// steps, and so in what they can prove.
   mutating func refute(
-    _ verdict: SignedOutcome, _ events: inout [Ledger.Event], in context: Context
+    _ verdict: SignedOutcome, on claim: Claim, by counterexample: [UInt8],
+    _ events: inout [Ledger.Event], in context: Context
   ) throws(LedgerRefusal) {
     let network = try context.requireNetwork()
-    guard case .claim(let settled)? = try record(.claim(verdict.outcome.claim)) else {
-      throw .unknownClaim
-    }
-    guard settled.outcome.solver == verdict.outcome.solver, settled.outcome != verdict.outcome
-    else { throw .noOffence }
     let validator = try validator(verdict.signer)
     guard verdict.isSigned(by: validator.key, in: network) else { throw .badSignature }
-    try report(Offence(verdict), by: .refute(verdict), &events, in: context)
+    guard verdict.outcome.isProved, verdict.outcome.claim == claim.digest,
+      claim.isRefuted(by: counterexample)
+    else { throw .noOffence }
+    let operation = LedgerOperation.refute(verdict, claim: claim, counterexample: counterexample)
+    try report(Offence(verdict), by: operation, &events, in: context)
   }
 
   /// Punishes an offence once, and pays its bounty once.
@@ -122,7 +123,7 @@ extension Draft {
     in context: Context
   ) throws(LedgerRefusal) {
     let economy = context.economy
-    let (since, paidAt, deposit) = try useDeposit(for: operation, in: context)
+    let (since, paidAt, _) = try useDeposit(for: operation, in: context)
     var punished: SequenceNumber?
     if case .mark(let height)? = try record(.offence(offence.digest)) { punished = height }
     let isInTime =
@@ -139,8 +140,7 @@ extension Draft {
       try set(.bounty(offence.digest), .mark(context.height))
       taken = try taken.plus(bounty)
     }
-    // Offences of a validator without stake must not buy solver time or records.
-    try release(deposit, to: context.client, burning: try deposit.minus(min(deposit, taken)))
+    // Offences of a validator without stake must not buy records.
     if taken < economy.fees.record { try charge(records: 1, in: context) }
     events.append(.slashed(offence.culprit, offence.kind, taken))
   }
@@ -174,6 +174,7 @@ extension Draft {
     }
     validator.slashed = validator.slashed.tallied(with: taken)
     try set(.validator(id), .validator(validator))
+    try outdateChoice()
     return taken
   }
 }

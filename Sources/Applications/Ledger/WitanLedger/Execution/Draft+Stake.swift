@@ -47,19 +47,15 @@ extension Draft {
     var validator = try validator(id, of: context.client)
     let before = validator.stake
     validator.stake = try before.plus(amount)
+    if validator.isSuspended {
+      // Until the next choice has dropped it, an absent validator could keep itself chosen for ever.
+      guard !validator.isRemoved, try chosenMembers().index(of: id) == nil else { throw .suspended }
+      validator.isSuspended = false
+    }
     try set(.validator(id), .validator(validator))
     let minimum = context.economy.minimumStake
     if before < minimum, validator.stake >= minimum { try enroll(id) }
-    // New voting power may be absent at first, and then must not block a quorum.
-    guard context.network?.genesis.parameters.epochLength ?? 0 > 0 else { return }
-    let members = try epochMembers()
-    var staying: UInt64 = 0
-    var new: UInt64 = 0
-    for name in try roster() {
-      guard case let stake = try self.validator(name).stake, stake >= minimum else { continue }
-      if members.index(of: name) == nil { new += stake.units } else { staying += stake.units }
-    }
-    guard members.index(of: id) != nil || 2 * new < staying else { throw .sudden }
+    try outdateChoice()
   }
 
   /// Unstaked value keeps its vote until the epoch ends. The delay starts then, and the value can
@@ -76,6 +72,7 @@ extension Draft {
       power: try epochMembers().power(of: id), after: context.economy.unstakeDelay,
       at: context.timestamp)
     try set(.validator(id), .validator(validator))
+    try outdateChoice()
   }
 
   /// Pays out what is due, unless it still backs the validator's vote because the epoch hasn't
@@ -105,26 +102,5 @@ extension Validator {
     for index in leaving.indices where leaving[index].due == nil {
       leaving[index].due = timestamp + delay
     }
-  }
-}
-
-extension Ledger {
-  /// The members of the next epoch: validators with the minimum stake, weighted by stake. Nil if
-  /// nothing changes or no validator qualifies.
-  public var nextMembers: [Member]? {
-    guard let validators = try? validators(), let epochMembers = try? epochMembers() else {
-      return nil
-    }
-    let able = validators.filter { $0.stake >= economy.minimumStake }
-    // If there are too many, the largest stakes win, then the lowest names.
-    let chosen = able.sorted { $0.stake == $1.stake ? $0.id < $1.id : $0.stake > $1.stake }
-      .prefix(EpochMembers.limit)
-    let members = chosen.map {
-      Member(id: $0.id, key: $0.key, power: VotingPower($0.stake.units))
-    }.sorted { $0.id < $1.id }
-    guard !members.isEmpty, members.map(EpochMembers.Seat.init) != epochMembers.seats else {
-      return nil
-    }
-    return members
   }
 }

@@ -11,8 +11,8 @@ extension Ledger {
     return operations
   }
 
-  /// Executes a block. Each request is executed completely or not at all, except for the fee of an
-  /// attribution.
+  /// Executes a block. Each request is executed completely or not at all, except for the fee of a
+  /// verification.
   public mutating func execute(
     _ requests: [Request], in header: BlockHeader
   ) throws(LedgerRefusal) -> [LedgerReceipt] {
@@ -41,50 +41,19 @@ extension Ledger {
     return output.replies.compactMap { LedgerReceipt($0) }
   }
 
-  /// The changes in the first block of an epoch. Its members follow from the state that the last
-  /// checkpoint certified, unless a change of the network began it.
-  fileprivate func records(beginningEpochOf header: BlockHeader, appointed: [Member]?) -> [(
-    StateKey, Record
-  )] {
-    guard let former = try? epochMembers(), header.epoch > former.epoch else { return [] }
-    let next =
-      (appointed ?? nextMembers).map { EpochMembers(epoch: header.epoch, members: $0) }
-      ?? EpochMembers(epoch: header.epoch, seats: former.seats)
-    var records: [(StateKey, Record)] = [
-      (.epochMembers, .epochMembers(next)), (.formerMembers, .epochMembers(former)),
-    ]
-    for var validator in (try? validators()) ?? [] where !validator.leaving.isEmpty {
-      validator.release(
-        power: next.power(of: validator.id), after: economy.unstakeDelay, at: header.timestamp)
-      records.append((.validator(validator.id), .validator(validator)))
-    }
-    return records
-  }
-
 }
 
 extension Ledger.Rules: BlockPolicy {
-  public mutating func begin(_ block: BlockInput, in tx: inout Transaction) {
+  public mutating func begin(_ block: BlockInput, in tx: inout Transaction) throws {
     findDoubleSpends(in: block.requests, &tx)
-    let records = Ledger(self, tx.state).records(
-      beginningEpochOf: block.header, appointed: block.change?.members)
-    for (key, record) in records { tx[key.row] = record }
-    guard let (members, parameters) = block.change else { return }
-    // A change of the network may have added members, or replaced their keys.
-    for member in members {
-      var validator =
-        tx[StateKey.validator(member.id).row].validator
-        ?? Validator(id: member.id, key: member.key, owner: member.key)
-      validator.key = member.key
-      tx[StateKey.validator(member.id).row] = .validator(validator)
-      tx[StateKey.validatorKey(member.key).row] = .name(member.id)
-    }
-    // Votes before this block may have been right or wrong by other proof rules.
-    if let first = network?.genesis.parameters,
-      first.solver != parameters.solver || first.claimBudget != parameters.claimBudget
-        || tx[StateKey.rulesChange.row] != nil
-    {
-      tx[StateKey.rulesChange.row] = .mark(block.header.height)
+    awaitedMembers = block.awaitedMembers
+    let context = context(of: tx)
+    try Draft.run(in: &tx) { (draft) throws(LedgerRefusal) in
+      if let members = block.change?.members {
+        if block.hasAppointedMembers { try draft.appoint(members, in: context) }
+        try draft.begin(EpochMembers(epoch: block.header.epoch, members: members), in: context)
+      }
+      try draft.chooseMembers(in: context)
     }
   }
 
@@ -104,22 +73,23 @@ extension Ledger.Rules: BlockPolicy {
     }
   }
 
-  /// Sells places among the block's attributions. The fee is kept even if the request is refused,
+  /// Sells places among the block's verifications. The fee is kept even if the request is refused,
   /// and a client that can't pay takes no place.
   public mutating func charge(_ request: Request, in tx: inout Transaction) throws(LedgerRefusal) {
-    let count = request.operations.count { LedgerOperation.matches($0, "attribute") }
+    let count = request.operations.count(where: LedgerOperation.needsVerification)
     guard count > 0 else { return }
-    guard attributions + count <= Ledger.attributionLimit else { throw .crowded }
+    guard verifications + count <= Ledger.verificationLimit else { throw .crowded }
     let context = context(of: tx)
     try Draft.run(in: &tx) { (draft) throws(LedgerRefusal) in
-      try draft.charge(context.economy.fees.attribution.times(UInt64(count)), in: context)
+      try draft.charge(context.economy.fees.verification.times(UInt64(count)), in: context)
     }
-    attributions += count
+    verifications += count
   }
 
-  /// An idle network makes blocks until a change of stakes has taken effect.
+  /// An idle network makes a block for the next choice of members.
   public func deadline(in state: Snapshot) -> Timestamp? {
-    network?.genesis.parameters.epochLength ?? 0 > 0 && nextMembers(in: state) != nil ? 0 : nil
+    let seating = state[StateKey.seating.row].seating
+    return seating.isOutdated ? seating.nextChoice : nil
   }
 }
 
@@ -137,9 +107,10 @@ extension Ledger {
 
     let founding: LedgerGenesis
     let network: Network?
-    /// The double spends of the present block, and its attributions, including refused ones.
+    /// The double spends of the present block, and its verifications, including refused ones.
     var conflicts: Set<AccountNonce> = []
-    var attributions = 0
+    var verifications = 0
+    var awaitedMembers: [ReplicaID] = []
 
     /// The first state doesn't depend on the network, whose genesis names that state.
     public init(_ founding: LedgerGenesis, network: Network? = nil) {
@@ -151,7 +122,13 @@ extension Ledger {
 
     public func start(in tx: inout Transaction) throws { try Draft.run(in: &tx, founding.write) }
 
-    public func nextMembers(in state: Snapshot) -> [Member]? { Ledger(self, state).nextMembers }
+    public func nextMembers(in state: Snapshot) -> [Member]? {
+      state[StateKey.chosenMembers.row].epochMembers?.seats.compactMap { seat in
+        state[StateKey.validator(seat.id).row].validator.map {
+          Member(id: seat.id, key: $0.key, power: seat.power)
+        }
+      }
+    }
 
     public func apply(_ operation: LedgerOperation, in tx: inout Transaction) throws(LedgerRefusal)
       -> Done
@@ -173,7 +150,8 @@ extension Ledger {
 
     func context(of tx: Transaction) -> Context {
       Context(
-        client: tx.sender, height: tx.block, timestamp: tx.now, economy: economy, network: network)
+        client: tx.sender, height: tx.block, timestamp: tx.now, economy: economy, network: network,
+        awaitedMembers: awaitedMembers)
     }
   }
 
@@ -192,6 +170,7 @@ struct Context {
   let timestamp: Timestamp
   let economy: Economy
   let network: Ledger.Network?
+  let awaitedMembers: [ReplicaID]
 
   func requireNetwork() throws(LedgerRefusal) -> Ledger.Network {
     guard let network else { throw .noNetwork }
@@ -219,7 +198,9 @@ extension LedgerOperation {
     case .withdraw(let id): try draft.withdraw(id, in: context)
     case .settle(let certificate): try draft.settle(certificate, &events, in: context)
     case .convict(let evidence): try draft.convict(evidence, &events, in: context)
-    case .refute(let verdict): try draft.refute(verdict, &events, in: context)
+    case .attend(let number): try draft.attend(number, &events, in: context)
+    case .refute(let verdict, let claim, let counterexample):
+      try draft.refute(verdict, on: claim, by: counterexample, &events, in: context)
     case .formRing(let keys): try draft.formRing(keys, in: context)
     case .prove(let claim): try draft.prove(claim, in: context)
     case .denounce(let vote): try draft.denounce(vote, &events, in: context)

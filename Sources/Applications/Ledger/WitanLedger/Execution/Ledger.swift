@@ -20,8 +20,10 @@ public struct Ledger: Sendable {
     public let scheme: SignatureScheme
     /// Checks claims, apart from what the solver decides.
     public let examiner: BlockExaminer
+    /// Whether only claims that a block has proved can be settled. Studies of rewards turn this off, and
+    /// make their claims up.
+    public var recordsClaims = true
 
-    /// For claims, the parameters must name a solver.
     public init(
       genesis: Genesis, scheme: SignatureScheme = .ed25519,
       blockBudget: UInt64 = ProofRules().blockBudget
@@ -41,9 +43,11 @@ public struct Ledger: Sendable {
     /// A validator's accuracy fell below the floor.
     case inaccurate(ReplicaID, permille: UInt64)
     case slashed(ReplicaID, Offence.Kind, Amount)
+    /// A validator has stayed away, and loses its seat without a penalty.
+    case suspended(ReplicaID)
     /// A claim's reward was issued.
     case rewarded(Amount, difficulty: UInt64)
-    /// A validator's verdict contradicted the quorum's.
+    /// A validator's verdict contradicted the quorum's. That lowers its accuracy, but is no offence.
     case outvoted(SignedOutcome)
     /// A validator's verdict matched the quorum's.
     case confirmed(ReplicaID, claim: Digest)

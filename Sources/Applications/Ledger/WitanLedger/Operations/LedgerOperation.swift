@@ -13,19 +13,21 @@ public enum LedgerOperation: Equatable, Sendable, CanonicalAsCBOR {
   case unstake(ReplicaID, amount: Amount)
   /// Pays out unstaked value whose delay has passed.
   case withdraw(ReplicaID)
-  /// Submits verdicts on a claim. It is settled once a quorum has the same one.
+  /// Answers a roll call, with a member's own key.
+  case attend(UInt64)
+  /// Submits verdicts on a claim. It is settled once a quorum has given one.
   case settle(VerdictCertificate)
   /// Submits evidence of a protocol violation.
   case convict(Evidence)
-  /// Submits a validator's signed verdict that contradicts the quorum's.
-  case refute(SignedOutcome)
+  /// Submits a counterexample to a claim that a validator has called proved.
+  indirect case refute(SignedOutcome, claim: Claim, counterexample: [UInt8])
   /// Registers a ring of keys for anonymous attributions.
   case formRing([PublicKey])
   /// Attributes the client's theorem to an anonymous member of a ring.
   case attribute(theorem: Digest, ring: Digest, signature: RingSignature)
   /// Records a claim as proved. Every replica judges it before voting for the block.
   indirect case prove(SignedClaim)
-  /// Submits a vote for an invalid block. Every replica judges that block before voting.
+  /// Submits a vote for an invalid block.
   indirect case denounce(FalseVote)
   /// Pays in advance for a claim or a report without revealing it: see ``Ledger/deposit(for:by:)``.
   /// Only that operation can return the amount.
@@ -62,8 +64,9 @@ public enum LedgerOperation: Equatable, Sendable, CanonicalAsCBOR {
     return hash.finish()
   }
 
-  var isAttribution: Bool {
-    if case .attribute = self { true } else { false }
+  /// Whether the operation has a ring signature or a counterexample.
+  static func needsVerification(_ bytes: [UInt8]) -> Bool {
+    matches(bytes, "attribute") || matches(bytes, "refute") || matches(bytes, "denounce")
   }
 
   /// The account nonce that the operation uses, if any.

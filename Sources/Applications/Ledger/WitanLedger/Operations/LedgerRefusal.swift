@@ -18,7 +18,6 @@ public enum LedgerRefusal: UInt8, Error, Codable, CaseIterable, CustomStringConv
   case counted = 14
   case noQuorum = 15
   case settled = 16
-  case unknownClaim = 17
   case noOffence = 18
   case punished = 19
   case badRing = 20
@@ -35,7 +34,8 @@ public enum LedgerRefusal: UInt8, Error, Codable, CaseIterable, CustomStringConv
   case unproved = 31
   case notAuthor = 32
   case early = 33
-  case sudden = 34
+  case wrongRollCall = 34
+  case suspended = 35
 
   public var description: String {
     switch self {
@@ -51,11 +51,10 @@ public enum LedgerRefusal: UInt8, Error, Codable, CaseIterable, CustomStringConv
     case .crowded: "the limit is reached"
     case .notDue: "the stake can't be withdrawn yet"
     case .badSignature: "a signature is invalid"
-    case .notMember: "a verdict's signer isn't a member, or has less than the minimum stake"
+    case .notMember: "the signer isn't a member, or has less than the minimum stake"
     case .counted: "a validator's verdict is included twice"
     case .noQuorum: "no outcome has a quorum"
     case .settled: "the claim is already settled"
-    case .unknownClaim: "the claim isn't settled"
     case .noOffence: "the evidence proves no offence"
     case .punished: "the offence was already punished"
     case .badRing: "a ring must have 3 to 100 different keys in ascending order"
@@ -70,7 +69,9 @@ public enum LedgerRefusal: UInt8, Error, Codable, CaseIterable, CustomStringConv
     case .depositUsed: "the deposit's operation has already run"
     case .unproved: "the claim or theorem isn't recorded as proved"
     case .notAuthor: "only the theorem's author can do this"
-    case .sudden: "the new members of one epoch must have less than a third of all stake"
+    case .wrongRollCall: "the roll call hasn't begun, or is answered already"
+    case .suspended:
+      "the validator is suspended until the next term, or was removed by an approved change"
     case .early: "the evidence is about an epoch that hasn't begun"
     case .noNetwork: "the ledger has no network for which to verify signatures"
     }

@@ -23,6 +23,7 @@ public enum Record: Equatable, Sendable {
   indirect case proof(ProvedClaim)
   indirect case theorem(Theorem)
   case verdicts(VerdictCertificate)
+  indirect case seating(Seating)
 
   static let rosterLimit = 4_096
 
@@ -37,7 +38,7 @@ public enum Record: Equatable, Sendable {
       Int128(supply.burnt.units) + Int128(supply.pool.units) + Int128(supply.held.units)
         - Int128(supply.issued.units)
     case .name, .roster, .epochMembers, .economy, .claim, .mark, .ring, .deposit, .proof, .theorem,
-      .verdicts:
+      .verdicts, .seating:
       0
     }
   }
@@ -70,6 +71,7 @@ extension Record: CodableAsBytes {
     case .proof(let claim): writer.write(tag: 12, claim)
     case .theorem(let theorem): writer.write(tag: 13, theorem)
     case .verdicts(let verdicts): writer.write(tag: 14, verdicts)
+    case .seating(let seating): writer.write(tag: 15, seating)
     }
   }
 
@@ -92,6 +94,7 @@ extension Record: CodableAsBytes {
     case 12: self = .proof(try ProvedClaim(from: &reader))
     case 13: self = .theorem(try Theorem(from: &reader))
     case 14: self = .verdicts(try VerdictCertificate(from: &reader))
+    case 15: self = .seating(try Seating(from: &reader))
     case let tag: throw .unknownTag(tag, of: "record")
     }
   }
@@ -109,8 +112,11 @@ extension Record? {
   public var epochMembers: EpochMembers? {
     if case .epochMembers(let epochMembers) = self { epochMembers } else { nil }
   }
+  public var seating: Seating {
+    if case .seating(let seating) = self { seating } else { Seating() }
+  }
   var deposit: Deposit? { if case .deposit(let deposit) = self { deposit } else { nil } }
-  var theorem: Theorem? { if case .theorem(let theorem) = self { theorem } else { nil } }
+  public var theorem: Theorem? { if case .theorem(let theorem) = self { theorem } else { nil } }
   var verdicts: [SignedOutcome] { if case .verdicts(let all) = self { all.verdicts } else { [] } }
   public var supply: Supply { if case .supply(let supply) = self { supply } else { Supply() } }
 }

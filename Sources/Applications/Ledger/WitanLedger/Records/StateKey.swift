@@ -30,8 +30,9 @@ public enum StateKey: Hashable, Sendable {
   case bounty(Digest)
   /// The members before the current ones.
   case formerMembers
-  /// The last block at which the solver or the budget of claims may have changed.
-  case rulesChange
+  /// The members that the ledger has named last.
+  case chosenMembers
+  case seating
   /// The verdicts on a proved claim that have no quorum yet.
   case verdicts(Digest)
 }
@@ -63,8 +64,9 @@ extension StateKey: CodableAsBytes {
     case .theorem(let digest): writer.write(tag: 15, digest)
     case .bounty(let digest): writer.write(tag: 16, digest)
     case .formerMembers: writer.write(UInt8(17))
-    case .rulesChange: writer.write(UInt8(18))
+    case .chosenMembers: writer.write(UInt8(18))
     case .verdicts(let digest): writer.write(tag: 19, digest)
+    case .seating: writer.write(UInt8(20))
     }
   }
 
@@ -89,8 +91,9 @@ extension StateKey: CodableAsBytes {
     case 15: self = .theorem(try reader.readFixed())
     case 16: self = .bounty(try reader.readFixed())
     case 17: self = .formerMembers
-    case 18: self = .rulesChange
+    case 18: self = .chosenMembers
     case 19: self = .verdicts(try reader.readFixed())
+    case 20: self = .seating
     case let tag: throw .unknownTag(tag, of: "state key")
     }
   }

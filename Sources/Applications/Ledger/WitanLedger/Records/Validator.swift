@@ -30,7 +30,7 @@ public struct Validator: Equatable, Sendable, Canonical {
   /// The key that signs its votes and verdicts.
   public internal(set) var key: PublicKey
   /// The account that staked, and that receives rewards and withdrawals.
-  public let owner: PublicKey
+  public internal(set) var owner: PublicKey
   /// The slashable stake, which determines the voting power.
   public var stake: Amount = 0
   /// Pending withdrawals.
@@ -41,6 +41,12 @@ public struct Validator: Equatable, Sendable, Canonical {
   public var slashed: Amount = 0
   /// The share of recent verdicts that matched the quorum's.
   public var accuracy = Accuracy()
+  /// Whether it was absent or removed. It keeps its stake, but gets no seat.
+  public var isSuspended = false
+  /// Whether only an approved change can end the suspension. Otherwise its owner can, by staking.
+  public var isRemoved = false
+  /// The first roll call that it hasn't answered.
+  var nextRollCall: UInt64 = 0
 
   /// The maximum number of pending withdrawals.
   static let leavingLimit = 16
@@ -60,6 +66,9 @@ public struct Validator: Equatable, Sendable, Canonical {
     writer.write(earned)
     writer.write(slashed)
     writer.write(accuracy)
+    writer.write(isSuspended)
+    writer.write(isRemoved)
+    writer.write(nextRollCall)
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
@@ -71,6 +80,9 @@ public struct Validator: Equatable, Sendable, Canonical {
     earned = try Amount(from: &reader)
     slashed = try Amount(from: &reader)
     accuracy = try Accuracy(from: &reader)
+    isSuspended = try reader.readFlag("suspension")
+    isRemoved = try reader.readFlag("removal")
+    nextRollCall = try reader.readUInt64()
   }
 }
 

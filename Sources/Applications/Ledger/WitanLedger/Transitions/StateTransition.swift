@@ -54,6 +54,23 @@ public struct StateTransition: Equatable, Sendable {
       sum: sum)
   }
 
+  /// Records the transition between two states, which may be many blocks apart. Reads both completely.
+  public init(height: SequenceNumber, from state: StateMap, to next: StateMap, chain: Digest) throws
+  {
+    var changes: [StateMap.Change] = []
+    var entries = state.entries()
+    while let entry = try entries.next() {
+      if try next.value(of: entry.key) == nil { changes.append(StateMap.Change(entry.key, nil)) }
+    }
+    entries = next.entries()
+    while let entry = try entries.next() {
+      if try state.value(of: entry.key) != entry.value {
+        changes.append(StateMap.Change(entry.key, entry.value))
+      }
+    }
+    try self.init(height: height, from: state, changes: changes, chain: chain)
+  }
+
   /// Verifies everything that doesn't need the state: the changes lead from one root to the other,
   /// all records are valid, and the total value is unchanged.
   public func check(on chain: Digest) throws(TransitionFault) {

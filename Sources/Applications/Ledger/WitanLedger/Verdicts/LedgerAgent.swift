@@ -1,7 +1,7 @@
 import Witan
 import WitanProofs
 
-/// The verdicts and reports that a validator submits by itself, as a value without I/O.
+/// The verdicts, reports and answers to roll calls that a validator submits by itself, as a value without I/O.
 ///
 /// Each operation is tried on a copy of the ledger, and sent again until the ledger has no use for it.
 /// The agent therefore needs no replies, and doesn't repeat what another validator has reported.
@@ -9,8 +9,8 @@ public struct LedgerAgent: Sendable {
   private var waiting:
     [(operation: LedgerOperation, due: Timestamp, retry: Duration, expiry: Timestamp)] =
       []
-  /// A report whose block is being judged. A later request would replace it.
-  private var awaited: (vote: FalseVote, until: Timestamp)?
+  /// The open roll call, and the time at which the agent answers it.
+  private var rollCall: (number: UInt64, due: Timestamp)?
 
   /// After many verdicts it gathers the next ones for longer, because each request may cost a block.
   private var restsUntil: Timestamp = 0
@@ -32,33 +32,23 @@ public struct LedgerAgent: Sendable {
   public mutating func nextRequest(by client: PublicKey, to ledger: Ledger, at now: Timestamp)
     -> [LedgerOperation]
   {
-    if let awaited, now < awaited.until, !ledger.hasPunished(awaited.vote) { return [] }
+    answerRollCall(of: ledger, at: now)
     guard now >= restsUntil else { return [] }
     let limit = ledger.network?.genesis.parameters.requestByteLimit ?? .max
     var trial = ledger
     var operations = [LedgerOperation]()
     var room = Int(min(limit, 1 << 16)) / 4 * 3
     for index in waiting.indices where waiting[index].due <= now && room > 0 {
-      var operation = waiting[index].operation
+      let operation = waiting[index].operation
       guard operation.isVerdict || operations.isEmpty else { break }
       waiting[index].due = now + waiting[index].retry
       let size = Request.footprint(of: [operation.encoded])
-      var refusal = size > limit ? .malformed : trial.attempt(operation, by: client, at: now)
-      if refusal == .noDeposit, let vote = operation.denounced,
-        !ledger.hasPunished(vote)
-      {
-        operation = ledger.deposit(for: operation, by: client)
-        refusal = trial.attempt(operation, by: client, at: now)
-      }
-      switch refusal {
+      switch size > limit ? .malformed : trial.attempt(operation, by: client, at: now) {
       case nil:
         operations.append(operation)
         room = operation.isVerdict ? room - (size - Request.footprint(of: [])) : 0
-        awaited = operation.denounced.map {
-          ($0, now + min(.seconds(30), waiting[index].retry / 2))
-        }
         waiting[index].retry = waiting[index].retry * 2
-      case .early, .unknownClaim: waiting[index].due = now
+      case .early: waiting[index].due = now
       case .insufficient, .unreadable: break
       default: waiting[index].expiry = 0
       }
@@ -69,6 +59,18 @@ public struct LedgerAgent: Sendable {
     waiting.removeAll { $0.expiry <= now }
     return operations
   }
+
+  private mutating func answerRollCall(of ledger: Ledger, at now: Timestamp) {
+    guard let number = try? ledger.record(.seating).seating.rollCall else { return }
+    if rollCall?.number != number {
+      rollCall = (number, now + ledger.economy.term)
+      // A quorum may have closed the last one before this member's answer.
+      if number > 0 { add(.attend(number - 1), at: now) }
+    } else if let due = rollCall?.due, due <= now {
+      rollCall?.due = now + ledger.economy.term
+      add(.attend(number), at: now)
+    }
+  }
 }
 
 extension LedgerOperation {
@@ -76,10 +78,6 @@ extension LedgerOperation {
 }
 
 extension Ledger {
-  fileprivate func hasPunished(_ vote: FalseVote) -> Bool {
-    (try? record(.offence(Offence(vote).digest))) != nil
-  }
-
   fileprivate mutating func attempt(
     _ operation: LedgerOperation, by client: PublicKey, at now: Timestamp
   ) -> LedgerRefusal? {

@@ -1,49 +1,49 @@
 import Witan
 import WitanProofs
 
-/// The result of checking a claim. It depends only on the claim and the solver, so all correct
-/// validators find the same.
+/// The result of checking a claim. Correct validators may differ in it, but none refutes what another has proved.
 public struct ClaimOutcome: Hashable, Sendable, CodableAsBytes {
+  public enum Finding: UInt8, Sendable { case refuted, proved, undecided }
+
   public let claim: Digest
-  /// Whether the claim holds.
-  public let isProved: Bool
-  /// The solver's resource count.
+  public let finding: Finding
+  /// The solver's work.
   public let difficulty: UInt64
-  /// Outcomes of different solvers never contradict each other.
-  public let solver: SolverVersion
+
+  public var isProved: Bool { finding == .proved }
 
   /// The maximum difficulty of a claim, which keeps the sum of a block from overflowing.
   public static let difficultyLimit: UInt64 = 1 << 40
 
-  /// Creates an outcome. The difficulty is clamped, and zero for a claim that isn't proved.
-  public init(claim: Digest, isProved: Bool, difficulty: UInt64, solver: SolverVersion = .none) {
+  /// Creates an outcome. The difficulty is clamped, and zero for a refuted claim.
+  public init(claim: Digest, _ finding: Finding, difficulty: UInt64 = 0) {
     self.claim = claim
-    self.solver = solver
-    self.isProved = isProved
-    self.difficulty = isProved ? min(difficulty, Self.difficultyLimit) : 0
+    self.finding = finding
+    self.difficulty = finding == .refuted ? 0 : min(difficulty, Self.difficultyLimit)
   }
 
-  /// The outcome that a validator signs; nil if other machines may rule differently, because a
-  /// signature could then cost stake.
-  public init?(_ ruling: Ruling, on claim: Claim, by solver: SolverVersion = .none) {
-    guard ruling.isReproducible else { return nil }
+  /// The outcome that a validator signs. If its solver has no answer, it reports the whole budget.
+  public init(_ ruling: Ruling, on claim: Claim) {
     self.init(
-      claim: claim.digest, isProved: ruling.isProved, difficulty: ruling.difficulty, solver: solver)
+      claim: claim.digest, ruling.isProved ? .proved : ruling.isRefuted ? .refuted : .undecided,
+      difficulty: ruling.isProved ? ruling.difficulty : UInt64(claim.budget))
   }
 
   public func encode(to writer: inout ByteWriter) {
     writer.write(claim)
-    writer.write(isProved)
+    writer.write(finding.rawValue)
     writer.write(difficulty)
-    writer.write(solver.rawValue)
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
     claim = try reader.readFixed()
-    isProved = try reader.readFlag("outcome of a claim")
+    let tag = try reader.readUInt8()
+    guard let finding = Finding(rawValue: tag) else {
+      throw .unknownTag(tag, of: "outcome of a claim")
+    }
+    self.finding = finding
     difficulty = try reader.readUInt64()
-    solver = SolverVersion(rawValue: try reader.readUInt32())
-    guard difficulty <= Self.difficultyLimit, isProved || difficulty == 0 else {
+    guard difficulty <= Self.difficultyLimit, finding != .refuted || difficulty == 0 else {
       throw .invalid("difficulty of a claim")
     }
   }
@@ -85,7 +85,7 @@ public struct SignedOutcome: Hashable, Sendable, CodableAsBytes {
     return Array("witan/1o".utf8) + chain.bytes + writer.bytes
   }
 
-  public static let encodedSize = 45 + 4 + 64
+  public static let encodedSize = 41 + 4 + 64
 
   public func encode(to writer: inout ByteWriter) {
     writer.write(outcome)

@@ -1,8 +1,7 @@
 import Witan
-import WitanProofs
 
-/// A prover, as a value without I/O. It queues a claim for each block as it arrives, and for the whole epoch at
-/// its end. Its host has Z3 judge them.
+/// A prover, as a value without I/O. It follows the pending chain, and makes the witness of each block that a
+/// coordinator asks for.
 public struct Prover: Sendable {
   /// A coordinator's call.
   public enum Call: Hashable, Sendable {
@@ -10,27 +9,40 @@ public struct Prover: Sendable {
     case startEpoch(Epoch)
     /// Adds the transactions of the next block, by its header.
     case addTx(Epoch, RollupHeader)
-    /// Asks for the proof. The coordinator repeats this until it is ready.
+    /// Asks for the next parts of the proof. The coordinator repeats this until L1 has verified all.
     case finalizeEpoch(Epoch)
   }
 
-  public enum Refusal: Error { case notStarted, notNextBlock, busy, unproved }
+  public enum Refusal: Error { case notStarted, notNextBlock }
 
   /// The most blocks in a proof. A longer backlog takes several.
   public static let blockLimit = 64
+  /// The size from which an answer gets no further block.
+  private static let answerBytes = 2 << 20
 
-  /// The number of claims that may be judged at once, and the largest number that were.
-  public let capacity: Int
+  public private(set) var chain: PendingChain
+  /// The largest number of blocks whose witnesses have waited for L1 at once.
   public private(set) var peak = 0
   private var sessions: [(epoch: Epoch, headers: [RollupHeader])] = []
-  private var queue: [Claim] = []
-  private var running: [Claim] = []
-  private var judged: [(claim: Digest, isProved: Bool)] = []
+  /// The parts of the blocks after the last verified one, and the state after those blocks.
+  private var witnesses: [(block: BlockNumber, parts: [ProofPart])] = []
+  private var state: WorldState
 
-  public init(capacity: Int) { self.capacity = capacity }
+  public init(_ chain: PendingChain) {
+    self.chain = chain
+    state = chain.verified
+  }
 
-  /// Returns the epoch's claims once they are finalised and proved, and otherwise none.
-  public mutating func handle(_ call: Call) throws -> [Claim] {
+  /// Takes over L1's head, and some of the pending blocks after the chain's tip.
+  public mutating func follow(_ head: ChainHead, blocks: [PendingBlock]) {
+    chain.follow(head, blocks: blocks)
+    witnesses.removeAll { $0.block <= head.verified }
+    if state.number < chain.verified.number { state = chain.verified }
+  }
+
+  /// Only `finalizeEpoch` returns parts: those of whole blocks, as far as they are ready.
+  public mutating func handle(_ call: Call) throws -> [ProofPart] {
+    var parts: [ProofPart] = []
     switch call {
     case .startEpoch(let epoch):
       sessions = sessions.filter { $0.epoch != epoch }.suffix(7) + [(epoch, [])]
@@ -40,11 +52,15 @@ public struct Prover: Sendable {
       guard headers.count < Self.blockLimit,
         headers.last?.archive ?? header.previous == header.previous
       else { throw Refusal.notNextBlock }
-      _ = try prove([header])
       sessions[index].headers.append(header)
-    case .finalizeEpoch(let epoch): return try prove(sessions[session(of: epoch)].headers)
+    case .finalizeEpoch(let epoch):
+      let last = try sessions[session(of: epoch)].headers.last?.number ?? 0
+      for witness in witnesses where witness.block <= last {
+        parts += witness.parts
+        if parts.reduce(0, { $0 + $1.witness.count }) >= Self.answerBytes { break }
+      }
     }
-    return []
+    return parts
   }
 
   private func session(of epoch: Epoch) throws -> Int {
@@ -54,31 +70,16 @@ public struct Prover: Sendable {
     return index
   }
 
-  private mutating func prove(_ headers: [RollupHeader]) throws -> [Claim] {
-    guard let claim = try EpochStatement(headers).claims.first, !queue.contains(claim),
-      !running.contains(claim)
-    else { return [] }
-    if let index = judged.lastIndex(where: { $0.claim == claim.digest }) {
-      if judged[index].isProved { return [claim] }
-      // The solver may only have crashed.
-      judged.remove(at: index)
-      throw Refusal.unproved
-    }
-    guard queue.count < 4 * Self.blockLimit else { throw Refusal.busy }
-    queue.append(claim)
-    return []
-  }
-
-  /// The next claim to judge, if there is one and room for it.
-  public mutating func nextJob() -> Claim? {
-    guard running.count < capacity, !queue.isEmpty else { return nil }
-    running.append(queue.removeFirst())
-    peak = max(peak, running.count)
-    return running.last
-  }
-
-  public mutating func finish(_ claim: Claim, _ ruling: Ruling) {
-    running.removeAll { $0 == claim }
-    judged = judged.suffix(16 * Self.blockLimit) + [(claim.digest, ruling.isProved)]
+  /// Makes the witness of one block. Returns false if none is due.
+  @discardableResult
+  public mutating func work() -> Bool {
+    let next = state.number.next
+    guard witnesses.count < Self.blockLimit, let block = chain.block(next),
+      sessions.contains(where: { $0.headers.last?.number ?? 0 >= next })
+    else { return false }
+    witnesses.append((next, state.proof(of: block)))
+    state = state.executing(block)
+    peak = max(peak, witnesses.count)
+    return true
   }
 }

@@ -12,10 +12,15 @@ extension RollupValidator {
     let effects: [UInt8]
   }
 
-  enum Kind: UInt8 { case vote, control, transactions }
+  enum Kind: UInt8 {
+    case vote, control, transactions
 
-  /// The bytes of each kind that a peer can have checked in a slot. Useful votes and duplicates are free.
-  private static let budget = 256 << 10
+    /// The bytes that a peer can have checked in a slot. Useful votes and duplicates are free.
+    ///
+    /// A correct peer must never reach this: it may forward two proposals and all votes of four slots, and
+    /// faulty proposers can give each validator other ones.
+    fileprivate var budget: Int { self == .vote ? 1 << 20 : 256 << 10 }
+  }
 
   /// All peers subscribe. A peer that restarts unnoticed would not be told so.
   public mutating func connect(_ peer: ReplicaID, at now: Micros) {
@@ -33,8 +38,12 @@ extension RollupValidator {
 
   public mutating func receive(_ frame: [UInt8], from peer: ReplicaID, at now: Micros) {
     guard frame.count <= 1 << 16, let kind = frame.first.flatMap(Kind.init),
-      spent[Pair(peer, frame[0]), default: 0] < Self.budget
+      spent[Pair(peer, frame[0]), default: 0] < kind.budget
     else { return }
+    if kind == .vote, let slot = unknownSlot(ofVote: frame, at: now) {
+      charge(frame, to: peer)
+      return early.append((frame, peer, slot))
+    }
     if kind == .control { charge(frame, to: peer) }
     if kind != .control {
       route(
@@ -43,6 +52,27 @@ extension RollupValidator {
         at: now)
     } else if let control: GossipControl = try? CBOR.decode(from: Array(frame.dropFirst())) {
       route(.received(.control(control), from: peer.node), at: now)
+    }
+  }
+
+  /// The slot of a vote whose committee L1 hasn't shown yet. Until then, any key could claim to be its proposer,
+  /// so the vote is neither counted nor forwarded.
+  private func unknownSlot(ofVote frame: [UInt8], at now: Micros) -> SlotNumber? {
+    let present = table.slot(at: now)
+    guard committee(of: present.next) == nil,
+      let slot = try? Vote(decoding: Array(frame.dropFirst())).header.slot,
+      (present...present.next).contains(slot), committee(of: slot) == nil
+    else { return nil }
+    return slot
+  }
+
+  mutating func receiveEarlyVotes(at now: Micros) {
+    for vote in exchange(&early, with: []) {
+      if committee(of: vote.slot) == nil {
+        early.append(vote)
+      } else {
+        receive(vote.frame, from: vote.peer, at: now)
+      }
     }
   }
 
@@ -102,7 +132,13 @@ extension RollupValidator {
   {
     let batch = RollupTransaction.all(in: bytes)
     guard batch.allSatisfy({ $0.isSigned(for: state.chain, state.scheme) }) else { return .reject }
-    return batch.count { (try? queue.add($0, in: state)) == true } > 0 ? .accept : .ignore
+    let fresh = batch.filter { (try? queue.add($0, in: state)) == true }
+    guard fresh.isEmpty || fresh.count * RollupTransaction.size < bytes.count else {
+      return .accept
+    }
+    // Forwarding old transactions would use up this validator's budget at its peers.
+    unsent += fresh.prefix(max(0, TransactionQueue.limit - unsent.count))
+    return .ignore
   }
 
   /// A second proposal is forwarded, so that no validator blames the members that received the other one.
@@ -118,9 +154,10 @@ extension RollupValidator {
     let isSecond =
       isProposal && first?.signature != vote.signature
       && rounds[slot]?.equivocators.contains(vote.signer) == false
-    guard (present.previous...present.next).contains(slot), stakers.contains(vote.signer),
+    guard (present.previous...present.next).contains(slot),
+      committee(of: slot)?.members.contains(vote.signer) == true,
       first == nil || isSecond,
-      proposer ?? vote.proposer == vote.proposer
+      proposer == vote.proposer
     else { return .ignore }
     let signed = RollupHeader.signedBytes(
       archive: vote.header.archive, proposer: vote.proposer, chain: state.chain)

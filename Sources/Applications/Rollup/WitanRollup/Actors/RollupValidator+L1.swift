@@ -1,5 +1,4 @@
 import Witan
-import WitanProofs
 
 extension RollupValidator {
   /// Takes over L1's state, and some of the pending blocks after ``state``.
@@ -8,14 +7,10 @@ extension RollupValidator {
     if committees.last != status.committee {
       committees = committees.suffix(3) + [status.committee]
     }
-    for block in blocks where block.header.previous == state.archive {
+    let invalid = chain.invalid
+    for (block, state) in chain.follow(status.head, blocks: blocks) {
       let slot = block.header.slot
-      state = state.executing(RollupTransaction.all(in: block.effects), in: slot)
-      // If a faulty committee signed a wrong root, the next correct block has the right one again.
-      state.header = block.header
       queue.follow(state)
-      unproven.append(block.header)
-      transactions += Int(block.header.transactions)
       rounds[slot]?.signersOnL1 = block.signers
       // A late block has displaced the later ones on the same parent.
       for later in rounds.keys.sorted() where later > slot { rounds[later]?.isTimely = false }
@@ -23,10 +18,11 @@ extension RollupValidator {
       finish(.advance, state, since: now)
       if block.proposer == signer.publicKey { finish(.submit, state, since: table.end(of: slot)) }
     }
-    unproven.removeFirst(unproven.prefix { $0.number <= status.head.proven }.count)
+    if let block = chain.invalid, block != invalid { effects.append(.foundInvalid(block)) }
     if isSynced, !exchange(&hasSynced, with: true) {
-      effects.append(.finished(.sync, transactions: transactions, since: startedAt))
+      effects.append(.finished(.sync, transactions: chain.transactions, since: startedAt))
     }
+    receiveEarlyVotes(at: now)
     takePart(at: now)
   }
 
@@ -51,14 +47,7 @@ extension RollupValidator {
           own.header, archive: own.header.archive, signatures: attestations(in: slot)),
       ]
     }
-    if let claims = session?.claims, !claims.isEmpty, let last = session.take()?.sent.last {
-      let signed = claims.map { SignedClaim($0, author: signer, chain: state.chain) }
-      let block = ClaimBatch(
-        previous: last.archive, timestamp: Timestamp(now), claims: signed, proposer: signer,
-        chain: state.chain
-      )
-      return [.processProvenBlock(last.number, archive: last.archive, proof: EpochProof(block))]
-    }
+    if case let calls = nextProofCalls(after: status.head), !calls.isEmpty { return calls }
     guard isSynced, let stake = status.stake,
       state.rules.needsPresence(of: stake, at: status.head, in: present),
       exchange(&presenceSlot, with: present) != present
@@ -71,14 +60,40 @@ extension RollupValidator {
   struct ProofSession: Sendable {
     let epoch: Epoch
     var sent: [RollupHeader] = []
+    /// The time since which the coordinator has waited for further parts.
     var finalisedAt: Micros?
-    var claims: [Claim] = []
+  }
+
+  private mutating func nextProofCalls(after head: ChainHead) -> [ContractCall] {
+    parts = parts.drop { $0.block <= head.verified }
+    // The coordinators may belong to the committee that has signed the invalid block.
+    if parts.isEmpty, !makesInvalidBlocks, let invalid = chain.invalid {
+      parts = chain.verified.proof(of: chain.block(chain.verified.number.next) ?? invalid)[...]
+    }
+    guard parts.isEmpty else { return nextParts() }
+    guard session?.finalisedAt != nil, let last = session?.sent.last, last.number <= head.verified
+    else { return [] }
+    session = nil
+    return [.processProvenBlock(last.number, archive: last.archive)]
+  }
+
+  /// The next transaction with parts of a proof. The host needn't follow L1 between these.
+  public mutating func nextParts() -> [ContractCall] {
+    var calls: [ContractCall] = []
+    var room = 2 * ProofPart.byteLimit
+    // L1 checks the signatures of all transactions, and its other calls wait meanwhile.
+    while calls.count < 4, let part = parts.first, calls.isEmpty || part.witness.count <= room {
+      room -= part.witness.count
+      calls.append(.verify(parts.removeFirst()))
+    }
+    return calls
   }
 
   /// The coordinator's next call to its prover. It acts during its epoch and the next, and includes the blocks
   /// that earlier coordinators have left.
   public mutating func nextProverCall(at now: Micros) -> Prover.Call? {
     let present = table.epoch(at: now)
+    let unproven = chain.unproven
     guard isSynced, let oldest = unproven.first,
       let epoch = [present.previous, present].first(where: {
         oldest.slot <= table.lastSlot(of: $0)
@@ -93,7 +108,7 @@ extension RollupValidator {
       session = ProofSession(epoch: epoch)
       return .startEpoch(epoch)
     }
-    guard open.claims.isEmpty else { return nil }
+    guard parts.isEmpty else { return nil }
     if let header = due.dropFirst(open.sent.count).first {
       session?.sent.append(header)
       return .addTx(epoch, header)
@@ -106,13 +121,17 @@ extension RollupValidator {
   }
 
   /// Passes on the prover's answer, or nil if there was none. A wrong or overdue proof is a failure, too.
-  public mutating func proverAnswered(_ claims: [Claim]?, at now: Micros) {
+  public mutating func proverAnswered(_ answer: [ProofPart]?, at now: Micros) {
     guard let open = session else { return }
-    if claims == [], now - (open.finalisedAt ?? now) < table.slotLength * table.slotsPerEpoch / 2 {
+    // The prover may have seen an earlier or later state of L1.
+    var news = answer?.filter { $0.block > chain.verified.number }
+    if news?.first?.block ?? 0 > chain.verified.number.next { news = [] }
+    if news == [], now - (open.finalisedAt ?? now) < table.slotLength * table.slotsPerEpoch / 2 {
       return
     }
-    if let claims, open.finalisedAt != nil, claims == (try? EpochStatement(open.sent).claims) {
-      session?.claims = claims
+    if let news, !news.isEmpty, open.finalisedAt != nil, chain.isProof(news) {
+      parts = news[...]
+      session?.finalisedAt = now
     } else {
       session = nil
       proverFailures = proverFailures + 1

@@ -12,6 +12,7 @@ import WitanLedger
 /// | its slot has ended with enough attestations | publishes the block on L1 |
 /// | L1 has new blocks | executes them; a new validator syncs in the same way |
 /// | it proposes last in an epoch | has a prover prove the epoch, and submits the proof |
+/// | L1 has an invalid block | submits the witnesses up to that block itself, so that L1 prunes it |
 ///
 /// The host calls ``tick(at:)`` and ``follow(_:blocks:at:)`` ten times per slot, passes frames on, and performs
 /// ``effects``. It asks for ``nextCalls(at:)`` and ``nextProverCall(at:)`` whenever the previous one has ended.
@@ -22,6 +23,7 @@ public struct RollupValidator: Sendable {
     /// A step that began at this time has ended.
     case finished(Step, transactions: Int, since: Micros)
     case witnessed(SlotReport)
+    case foundInvalid(PendingBlock)
   }
 
   public enum Step: String, CaseIterable, Sendable {
@@ -56,18 +58,13 @@ public struct RollupValidator: Sendable {
 
   /// The host removes them as it performs them.
   public var effects: [Effect] = []
-  /// The keys with a stake on L1. Votes of others are ignored.
-  public var stakers: Set<PublicKey>
   /// For tests of the others: proposes wrong state roots, and attests to them.
   public var makesInvalidBlocks = false
-  /// The state at the end of the pending chain.
-  public internal(set) var state: WorldState
+  public internal(set) var chain: PendingChain
+  /// The state after the last valid block of the pending chain.
+  public var state: WorldState { chain.tip }
   public internal(set) var status: L1Status?
   public internal(set) var queue = TransactionQueue()
-  /// The pending blocks without a proof.
-  public internal(set) var unproven: [RollupHeader] = []
-  /// The number of transactions in the pending chain.
-  public internal(set) var transactions = 0
   /// The number of times that a prover has failed. The host then uses its next one.
   public internal(set) var proverFailures = 0
 
@@ -86,12 +83,15 @@ public struct RollupValidator: Sendable {
   var hasSynced = false
   var presenceSlot: SlotNumber?
   var session: ProofSession?
+  /// The parts of a proof that it hasn't sent to L1 yet.
+  var parts: ArraySlice<ProofPart> = []
+  /// Votes for slots whose committee isn't known yet.
+  var early: [(frame: [UInt8], peer: ReplicaID, slot: SlotNumber)] = []
 
   public init(
-    _ genesis: RollupGenesis, signer: Signer, scheme: SignatureScheme, seed: UInt64, at now: Micros
+    _ chain: PendingChain, signer: Signer, seed: UInt64, at now: Micros
   ) throws {
-    state = try WorldState(genesis, scheme: scheme)
-    stakers = Set(genesis.validators)
+    self.chain = chain
     self.signer = signer
     startedAt = now
     var parameters = GossipParameters()
@@ -129,6 +129,7 @@ public struct RollupValidator: Sendable {
     }
     if slot != table.slot(at: lastTick) { spent = [:] }
     lastTick = now
+    early.removeAll { $0.slot.next < slot }
     takePart(at: now)
     if !unsent.isEmpty {
       let batch = Array(unsent.prefix(Int(state.rules.transactionLimit) / 4))

@@ -1,6 +1,5 @@
 import Witan
 import WitanLedger
-import WitanProofs
 
 /// The settings from which all participants of a rollup derive its rules and first state.
 public struct RollupGenesis: Hashable, Sendable, CanonicalAsCBOR {
@@ -25,7 +24,7 @@ public struct RollupGenesis: Hashable, Sendable, CanonicalAsCBOR {
   /// Binds signatures to this rollup, also if its L1 is recovered under another genesis.
   public var chain: Digest { encodedDigest }
 
-  /// A full block with its signatures, and the proof of an epoch, each fit into a request of 64 KiB.
+  /// A full block with its signatures fits into a request of 64 KiB.
   public func rules() throws(ContractRefusal) -> RollupRules {
     guard var table = Timetable(slotLength: slot, slotsPerEpoch: slotsPerEpoch),
       slotsPerEpoch <= Prover.blockLimit, committeeSize <= 64
@@ -46,6 +45,7 @@ public struct RollupGenesis: Hashable, Sendable, CanonicalAsCBOR {
     genesis.treasury = .tokens(100_000_000)
     genesis.rewards = .tokens(100_000_000)
     genesis.deposits = Self.deposits
+    genesis.stateRoot = try WorldState(self, scheme: scheme).root
     genesis.randomness = chain
     return try Contracts(
       rules(), genesis: genesis,

@@ -16,37 +16,30 @@ public struct WorldState: Sendable {
     rules = try genesis.rules()
     chain = genesis.chain
     self.scheme = scheme
-    self[genesis.owner].balance = RollupGenesis.deposits
+    var owner = Account()
+    owner.balance = RollupGenesis.deposits
+    try? accounts.set(genesis.owner.bytes, to: owner.encoded)
   }
 
   public var number: BlockNumber { header?.number ?? 0 }
   public var archive: Digest { header?.archive ?? .zero }
   public var root: Digest { (try? accounts.root) ?? .zero }
 
-  public private(set) subscript(key: PublicKey) -> Account {
-    get { (try? accounts.value(of: key.bytes).map { try Account(decoding: $0) }) ?? Account() }
-    set { try? accounts.set(key.bytes, to: newValue.encoded) }
-  }
+  var payments: PaymentRules { PaymentRules(rules: rules, chain: chain, scheme: scheme) }
+
+  public subscript(key: PublicKey) -> Account { (try? accounts.account(of: key)) ?? Account() }
 
   /// The sender's balance after the amount and the fee.
   func balance(after transaction: RollupTransaction) throws(LedgerRefusal) -> Amount {
     try self[transaction.sender].balance.minus(transaction.amount).minus(rules.transactionFee)
   }
 
-  /// The state after a block with the valid ones of these transactions. Proposers, attesters and followers of L1
-  /// all use this, so that not even a faulty committee can spend an account's tokens.
+  /// The state after a block with the valid ones of these transactions.
   func executing(_ candidates: [RollupTransaction], in slot: SlotNumber) -> WorldState {
     var next = self
     next.transactions = []
     for transaction in candidates where next.transactions.count < rules.transactionLimit {
-      guard next[transaction.sender].nonce == transaction.nonce,
-        let rest = try? next.balance(after: transaction),
-        transaction.isSigned(for: chain, scheme)
-      else { continue }
-      next[transaction.sender].balance = rest
-      next[transaction.sender].nonce += 1
-      next[transaction.receiver].balance = Amount(
-        next[transaction.receiver].balance.units + transaction.amount.units)
+      guard (try? payments.apply(transaction, to: &next.accounts)) == true else { continue }
       next.transactions.append(transaction)
     }
     try? next.accounts.commit()
@@ -59,5 +52,58 @@ public struct WorldState: Sendable {
       fees: fees,
       valueBefore: value, valueAfter: Amount(value.units - fees.units))
     return next
+  }
+
+  /// The state after the transactions of the next pending block. Its header differs if that block is invalid.
+  func executing(_ block: PendingBlock) -> WorldState {
+    executing(RollupTransaction.all(in: block.effects), in: block.header.slot)
+  }
+
+  /// The parts with which L1 can tell whether the next pending block is valid.
+  func proof(of block: PendingBlock) -> [ProofPart] {
+    let all = payments.transactions(of: block) ?? []
+    var parts: [ProofPart] = []
+    var state: StateMap? = accounts
+    var range = all.indices
+    while let before = state,
+      let (after, pages) = try? before.proving({ try payments.applying(all[range], to: $0) })
+    {
+      let witness = pages.encoded
+      guard witness.count <= ProofPart.byteLimit || range.count <= 1 else {
+        range = range.prefix(range.count / 2)
+        continue
+      }
+      parts.append(ProofPart(block: block.header.number, transactions: range, witness: witness))
+      state = range.upperBound < all.count ? after : nil
+      range = (range.upperBound..<all.count).prefix(range.count)
+    }
+    return parts
+  }
+
+  // MARK: Saving
+
+  func save(to writer: inout ByteWriter) {
+    writer.write(chain)
+    writer.write(header)
+    var entries = accounts.entries()
+    while let entry = try? entries.next() {
+      writer.write(bytes: entry.key)
+      writer.write(bytes: entry.value)
+    }
+  }
+
+  /// Reads all remaining bytes. Throws unless the accounts have the root that their header names.
+  mutating func restore(from reader: inout ByteReader) throws {
+    guard try reader.readFixed() == chain else {
+      throw Malformed.invalid("rollup of a saved state")
+    }
+    header = try reader.readOptional("header")
+    accounts = StateMap()
+    while reader.remaining > 0 {
+      try accounts.set(
+        reader.readBytes("key", limit: 32), to: reader.readBytes("account", limit: 16))
+    }
+    try accounts.commit()
+    guard root == header?.stateRoot else { throw Malformed.invalid("root of a saved state") }
   }
 }

@@ -1,6 +1,5 @@
 import Witan
 import WitanLedger
-import WitanProofs
 
 /// A contract call, in the name of the transaction's sender.
 public enum ContractCall: Hashable, Sendable, CanonicalAsCBOR {
@@ -36,8 +35,10 @@ public enum ContractCall: Hashable, Sendable, CanonicalAsCBOR {
   case reveal(RollupHeader, effects: [UInt8])
   /// Adds a block to the pending chain.
   case processPendingBlock(RollupHeader, archive: Digest, signatures: [Attestation])
-  /// Adds all pending blocks up to a number to the proven chain.
-  case processProvenBlock(BlockNumber, archive: Digest, proof: EpochProof)
+  /// Submits the next part of a proof. If it shows that its block is invalid, the pending chain is pruned.
+  case verify(ProofPart)
+  /// Adds all blocks up to a number to the proven chain, once their parts are verified.
+  case processProvenBlock(BlockNumber, archive: Digest)
   /// Commits the sender to proving an epoch, secured by a bond.
   case postBond(Epoch)
 

@@ -29,12 +29,16 @@ public enum ContractEvent: Hashable, Codable, Sendable {
     case noProof = 3
     /// Didn't contribute to the next seed.
     case noContribution = 4
+    /// It proposed a block whose transactions don't lead to its state.
+    case invalidBlock = 5
   }
 
   /// A block was added to the pending chain (`L2PendingBlockProcessed`).
   case pendingBlockProcessed(BlockNumber, slot: SlotNumber, proposer: PublicKey)
   /// A block and all before it were proven (`L2ProvenBlockProcessed`).
   case provenBlockProcessed(BlockNumber, coordinator: PublicKey)
+  /// This block was invalid, and has left the pending chain with all later ones.
+  case pruned(from: BlockNumber, proposer: PublicKey)
   /// The committee of an epoch was drawn.
   case committeeDrawn(Epoch, size: Int)
   /// After a period without blocks, committees are drawn only from validators seen since this

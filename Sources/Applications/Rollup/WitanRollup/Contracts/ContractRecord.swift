@@ -1,6 +1,5 @@
 import Witan
 import WitanLedger
-import WitanProofs
 
 /// A block of L1, as the contracts see it.
 public struct L1Block: Hashable, Sendable, Codable {
@@ -17,6 +16,9 @@ public struct L1Block: Hashable, Sendable, Codable {
 public struct ChainHead: Equatable, Sendable, CodableAsBytes {
   public var pending: BlockNumber = 0
   public var proven: BlockNumber = 0
+  /// The last block whose state L1 has computed from a witness, and the root of that state.
+  public var verified: BlockNumber = 0
+  public var stateRoot: Digest = .zero
   /// The first slot that the next block can use.
   public var nextSlot: SlotNumber = 0
   /// Commits to all pending blocks.
@@ -35,6 +37,8 @@ public struct ChainHead: Equatable, Sendable, CodableAsBytes {
   public func encode(to writer: inout ByteWriter) {
     writer.write(pending)
     writer.write(proven)
+    writer.write(verified)
+    writer.write(stateRoot)
     writer.write(nextSlot)
     writer.write(archive)
     writer.write(value)
@@ -46,6 +50,8 @@ public struct ChainHead: Equatable, Sendable, CodableAsBytes {
   public init(from reader: inout ByteReader) throws(Malformed) {
     pending = try BlockNumber(from: &reader)
     proven = try BlockNumber(from: &reader)
+    verified = try BlockNumber(from: &reader)
+    stateRoot = try reader.readFixed()
     nextSlot = try SlotNumber(from: &reader)
     archive = try reader.readFixed()
     value = try Amount(from: &reader)
@@ -64,6 +70,8 @@ public struct PendingBlock: Equatable, Sendable, Codable {
   /// The seats whose signatures were submitted.
   public var signers: [UInt32]
   public var effects: [UInt8]
+  /// The sender of its witness. Only the record of an unproven block has it.
+  var prover: PublicKey?
 }
 
 /// A validator's stake.

@@ -23,7 +23,6 @@ public enum ContractRefusal: UInt8, Error, Codable, CaseIterable, CustomStringCo
   case epochIncomplete = 23
   case notCoordinator = 24
   case badProof = 25
-  case notProver = 26
   // The lottery
   case notContributor = 27
   case badContribution = 28
@@ -92,7 +91,6 @@ public enum ContractRefusal: UInt8, Error, Codable, CaseIterable, CustomStringCo
     case .notCoordinator:
       "the sender must be the coordinator or bonded prover of the epoch, or of a later one"
     case .badProof: "the proof must be valid for these blocks and signed by its prover"
-    case .notProver: "the sender must have signed the proof"
     case .notContributor: "only the committee's contributors can add to the seed, once each"
     case .badContribution: "the contribution must be the sender's for this epoch"
     case .noTicket: "the sequencer doesn't hold this ticket in this epoch"

@@ -1,6 +1,5 @@
 import Witan
 import WitanLedger
-import WitanProofs
 
 /// The calls and tables of the contracts. Their client is an `ApplicationClient<L1>`.
 public struct L1: ReplicatedApplication {
@@ -15,6 +14,10 @@ public struct L1: ReplicatedApplication {
   public static let committees = Table<Epoch, Committee>("committees", .public)
   public static let blocks = Table<BlockNumber, PendingBlock>("blocks", .public)
   public static let bonds = Table<Epoch, EpochBond>("bonds", .public)
+  /// The blocks that aren't proven, without their effects: those of a long epoch would exceed a call's budget.
+  static let unproven = Table<BlockNumber, PendingBlock>("unproven", .public)
+  static let verifications = Table<PublicKey, BlockVerification>("verifications", .public)
+  static let lastProposals = Table<PublicKey, BlockNumber>("last proposals", .public)
   static let publications = Table<PublicKey, Publications>("publications", .public)
   static let data = Table<Pair<PublicKey, Digest>, [UInt8]>("data", .public)
   static let rounds = Table<SlotNumber, SlotRound>("rounds", .public)
@@ -100,14 +103,6 @@ extension L1: AdmissionPolicy {
   public func validate(_ block: Block, in state: Snapshot) -> Verdict { .valid }
 
   public func makeQueue() -> any RequestQueue { ClientTurns() }
-}
-
-extension L1: ProofPolicy {
-  /// The claims of an epoch's proof. Execution checks that they are those of the pending blocks.
-  public func claims(for call: ContractCall) -> [Claim] {
-    guard case .processProvenBlock(_, _, let proof) = call else { return [] }
-    return proof.block.claims.map(\.claim)
-  }
 }
 
 extension ContractRefusal {

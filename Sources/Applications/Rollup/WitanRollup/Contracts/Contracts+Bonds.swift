@@ -102,7 +102,7 @@ extension ContractDraft {
   private mutating func settleBond(of epoch: Epoch, wasDue: Bool) throws(ContractRefusal) {
     guard let bond = tx[L1.bonds[epoch]] else { return }
     write(nil, to: L1.bonds[epoch])
-    let isProven = try head().proven >= bond.due
+    let isProven = try head().proven >= min(bond.due, head().pending)
     if isProven || !wasDue {
       try pay(bond.amount, to: bond.prover)
       tx.emit(.bondReturned(epoch, bond.prover, bond.amount))

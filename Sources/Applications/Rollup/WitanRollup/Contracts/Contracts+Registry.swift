@@ -33,10 +33,11 @@ extension ContractDraft {
     guard key == sender else { throw .notYourKey }
     guard let stake = tx[L1.stakes[key]] else { throw .notStaked }
     guard case .leaving(let due) = stake.state, try epoch() >= due, try !isEntered(by: key),
-      try !isCoordinating(key)
+      try !isCoordinating(key), try !hasUnverifiedBlock(key)
     else { throw .graceRunning }
     write(nil, to: L1.stakes[key])
     tx[L1.publications[key]] = nil
+    tx[L1.lastProposals[key]] = nil
     for (name, _) in tx[L1.data[first: key]] { tx[L1.data[name]] = nil }
     try pay(stake.amount, to: key)
     tx.emit(.withdrawn(key, stake.amount))

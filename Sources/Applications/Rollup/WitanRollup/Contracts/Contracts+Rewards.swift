@@ -27,8 +27,8 @@ extension ContractDraft {
     for uncle in uncles { try reward(each, to: uncle, for: .uncle) }
   }
 
-  /// Pays for proven blocks: their proposers and the prover. In an open race the prover gets the
-  /// full reward for the blocks of that epoch.
+  /// Pays for proven blocks: their proposers and the prover. In an open race, the sender of a
+  /// block's witness gets its full reward.
   mutating func rewardProven(
     _ blocks: [PendingBlock], by prover: PublicKey
   ) throws(ContractRefusal) {
@@ -38,7 +38,7 @@ extension ContractDraft {
       let own = rules.provenReward.share(share, of: 10_000)
       let rest = try rules.provenReward.taking(own)
       try reward(rest, to: block.proposer, for: .proven)
-      try reward(own, to: prover, for: .proving)
+      try reward(own, to: isWon ? block.prover ?? prover : prover, for: .proving)
     }
   }
 
@@ -83,7 +83,7 @@ extension ContractDraft {
     for key in keys { try slashStake(rules.slashShare, of: key, for: .named) }
   }
 
-  /// Burns a share of a stake. If the slasher named it, or the rest is below the minimum and can't be topped up, the
+  /// Burns a share of a stake. If the slasher named it, its block was invalid, or the rest is below the minimum and can't be topped up, the
   /// validator leaves. Withdrawn stakes are skipped, so that the other validators on a list are
   /// still slashed.
   mutating func slashStake(
@@ -96,7 +96,9 @@ extension ContractDraft {
     write(stake, to: L1.stakes[key])
     try burn(taken)
     tx.emit(.slashed(key, taken, offence))
-    if offence == .named, stake.isActive { return try leave(stake, of: key) }
+    if offence == .named || offence == .invalidBlock, stake.isActive {
+      return try leave(stake, of: key)
+    }
     guard case .active = stake.state, stake.amount < rules.minimumStake else { return }
     try topUp(&stake, of: key)
     if stake.amount < rules.minimumStake { try leave(stake, of: key) }

@@ -47,10 +47,15 @@ extension ContractDraft {
     head.archive = archive
     head.value = header.valueAfter
     head.quietSince = try self.epoch().next
+    if !rules.verifiesStates { head.verified = header.number }
     tx[L1.head] = head
-    tx[L1.blocks[header.number]] = PendingBlock(
+    var block = PendingBlock(
       header: header, archive: archive, proposer: sender, signers: signatures.map(\.seat),
-      effects: effects)
+      effects: [])
+    tx[L1.unproven[header.number]] = block
+    block.effects = effects
+    tx[L1.blocks[header.number]] = block
+    tx[L1.lastProposals[sender]] = header.number
     tx.emit(
       .pendingBlockProcessed(header.number, slot: header.slot, proposer: sender))
     try rewardPending(sender, uncles: try fill(header.slot, by: sender))
@@ -77,7 +82,7 @@ extension ContractDraft {
   }
 
   mutating func processProvenBlock(
-    _ last: BlockNumber, _ archive: Digest, _ proof: EpochProof, from sender: PublicKey
+    _ last: BlockNumber, _ archive: Digest, from sender: PublicKey
   ) throws(ContractRefusal) {
     var head = try head()
     guard last <= head.pending, let block = tx[L1.blocks[last]],
@@ -93,17 +98,14 @@ extension ContractDraft {
       throw .epochIncomplete
     }
     guard try canProve(sender, epoch) else { throw .notCoordinator }
-    guard proof.block.proposer == sender else { throw .notProver }
+    guard last <= head.verified else { throw .badProof }
     var blocks: [PendingBlock] = []
     for number in head.proven.next.rawValue...last.rawValue {
-      guard let block = tx[L1.blocks[BlockNumber(number)]] else {
+      guard let block = tx[L1.unproven[BlockNumber(number)]] else {
         throw .unreadable
       }
       blocks.append(block)
-    }
-    let statement = EpochStatement(blocks.map(\.header))
-    guard proof.verifies(statement, archive: archive, before: network.examiner) else {
-      throw .badProof
+      tx[L1.unproven[block.header.number]] = nil
     }
     head.proven = last
     tx[L1.head] = head

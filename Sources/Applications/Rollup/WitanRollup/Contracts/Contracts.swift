@@ -1,6 +1,5 @@
 import Witan
 import WitanLedger
-import WitanProofs
 
 /// The rollup's contracts on L1, as a deterministic state machine on a `StateMap`.
 ///
@@ -13,18 +12,17 @@ import WitanProofs
 /// It is a value type with cheap copies, so L1 can revert blocks. Its behaviour depends only on its
 /// state and the calls.
 public struct Contracts: Sendable {
-  /// The network to which signatures are bound, and the examiner of proofs.
+  /// The network to which signatures are bound.
   public struct Network: Sendable {
-    public let examiner: BlockExaminer
+    public let chain: Digest
+    public let scheme: SignatureScheme
     /// Verified lottery scores, shared by all replicas in a process.
     let scores = VerificationCache()
 
     public init(chain: Digest, scheme: SignatureScheme) {
-      examiner = BlockExaminer(rules: ProofRules(), chain: chain, scheme: scheme)
+      self.chain = chain
+      self.scheme = scheme
     }
-
-    public var chain: Digest { examiner.chain }
-    public var scheme: SignatureScheme { examiner.scheme }
   }
 
   /// The initial state.
@@ -38,6 +36,8 @@ public struct Contracts: Sendable {
     public var rewards: Amount = 0
     /// Tokens deposited by the rollup's users.
     public var deposits: Amount = 0
+    /// The root of the rollup's first state.
+    public var stateRoot: Digest = .zero
     /// Seeds the first committee.
     public var randomness: Digest = .zero
 
@@ -47,8 +47,6 @@ public struct Contracts: Sendable {
   public var state: StateMap
   /// The rules that the nodes of L1 run.
   public let application: L1
-  /// Judges claims in ``perform(_:from:)``, as the replicas of L1 do before they vote. Nil trusts all claims.
-  public var adjudicator: (any Adjudicator)? = CachingAdjudicator(Judge())
   public var rules: RollupRules { application.rules }
   public var network: Network { application.network }
   public var snapshot: Snapshot { Snapshot(state) }
@@ -92,10 +90,8 @@ public struct Contracts: Sendable {
   public mutating func perform(
     _ calls: [ContractCall], from sender: PublicKey
   ) throws(ContractRefusal) -> [ContractEvent] {
-    let claims = calls.flatMap(application.claims)
-    return try change(in: clock) { [adjudicator] (draft) throws(ContractRefusal) in
+    try change(in: clock) { (draft) throws(ContractRefusal) in
       for call in calls { try draft.perform(call, from: sender) }
-      guard adjudicator?.rulings(on: claims).allSatisfy(\.isProved) ?? true else { throw .badProof }
     }
   }
 }
@@ -110,6 +106,7 @@ extension L1 {
     treasury.rewards = genesis.rewards
     treasury.deposits = genesis.deposits
     head.value = genesis.deposits
+    head.stateRoot = genesis.stateRoot
     registry.active = UInt64(genesis.validators.count)
     registry.stakes = UInt32(clamping: registry.active)
     for part in [genesis.treasury, genesis.rewards, genesis.deposits]
@@ -179,8 +176,9 @@ extension ContractDraft {
     case .enter(let slot, let entry): try enter(slot, entry, from: sender)
     case .processPendingBlock(let header, let archive, let signatures):
       try processPendingBlock(header, archive, signatures, from: sender)
-    case .processProvenBlock(let last, let archive, let proof):
-      try processProvenBlock(last, archive, proof, from: sender)
+    case .verify(let part): try verify(part, from: sender)
+    case .processProvenBlock(let last, let archive):
+      try processProvenBlock(last, archive, from: sender)
     case .allocateRewards(let key, let amount): try allocateRewards(amount, to: key, from: sender)
     case .pullRewards: try pullRewards(to: sender)
     case .slash(let keys): try slash(keys, from: sender)

@@ -1,5 +1,4 @@
 import Witan
-import WitanProofs
 
 /// The lottery of a slot with its results.
 struct SlotRound: Equatable, Sendable, Codable {

@@ -1,5 +1,4 @@
 import Witan
-import WitanProofs
 
 /// The validators that propose and attest in an epoch, in random order.
 public struct Committee: Hashable, Sendable, CodableAsBytes {

@@ -16,6 +16,12 @@ struct ValidatorSet: Sendable {
     var attestationsMissed: Int32 = 0
     /// The index of the last miss since then; −1 for none.
     var last: Int32 = -1
+    /// The times since its last valid proposal that it missed one, and then attested again.
+    var lapses: Int32 = 0
+    var lastMissedProposal: Inactivity.Miss?
+
+    /// An outage is one lapse, however long it takes. A validator with several is online, but doesn't propose.
+    var shirksProposals: Bool { lapses >= 3 }
   }
 
   private var totals: [Totals] = []
@@ -45,6 +51,8 @@ struct ValidatorSet: Sendable {
     if result.contains(.proposed) { totals[index].proposedAt = slot.start }
     if result.contains(.attested) { totals[index].attestedAt = slot.start }
     if !result.isDisjoint(with: .activity) {
+      if totals[index].proposals > 0 { totals[index].lapses += 1 }
+      if result.contains(.proposed) { totals[index].lapses = 0 }
       totals[index].proposals = 0
       totals[index].attestations = 0
       totals[index].last = -1
@@ -55,6 +63,7 @@ struct ValidatorSet: Sendable {
       let turn = Event(
         .proposerAssigned, at: slot.assignedAt, slot: slot.number, subject: slot.leader)
       add(.init(duty: .proposal, cause: turn), of: index)
+      totals[index].lastMissedProposal = misses.last?.miss
     }
     if result.contains(.missedAttestation) {
       totals[index].attestations += 1
@@ -79,19 +88,22 @@ struct ValidatorSet: Sendable {
 
   func entries(_ validators: [ValidatorRecord]) -> [Inactivity.Entry] {
     var entries: [Inactivity.Entry] = []
-    for (index, total) in totals.enumerated() where total.last >= 0 {
+    for (index, total) in totals.enumerated() where total.last >= 0 || total.shirksProposals {
       var why: [Inactivity.Miss] = []
       var next = total.last
       while next >= 0 {
         why.append(misses[Int(next)].miss)
         next = misses[Int(next)].before
       }
+      if total.shirksProposals, total.proposals == 0, let miss = total.lastMissedProposal {
+        why.append(miss)
+      }
       entries.append(
         Inactivity.Entry(
           validator: NodeID(index), key: validators[index].key,
           lastBlockProposedAt: total.proposedAt, lastBlockAttestedAt: total.attestedAt,
           missedAttestationsStreak: Int(total.attestations),
-          missedProposalsStreak: Int(total.proposals),
+          missedProposalsStreak: Int(total.proposals + (total.shirksProposals ? total.lapses : 0)),
           missedProposalsRate: Self.share(total.proposalsMissed, of: total.proposalsDue),
           missedAttestationsRate: Self.share(
             total.attestationsMissed, of: total.attestationsDue),

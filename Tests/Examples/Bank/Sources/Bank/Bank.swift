@@ -129,7 +129,8 @@ extension Bank: ProofPolicy {
 
     func permits(_ amount: UInt64) -> Bool {
       guard amount > 0, let rule, let term = try? Bank.term(rule) else { return false }
-      return term.holds(["amount": amount, "spent": spent])
+      // A rule that overflows permits nothing.
+      return (try? term.holds(["amount": amount, "spent": spent])) == true
     }
   }
 

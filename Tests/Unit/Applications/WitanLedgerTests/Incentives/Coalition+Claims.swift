@@ -22,7 +22,7 @@ extension Coalition {
   /// Z3's difficulty plus half the budget, which stands for a search that would take long.
   private static func outcome(of claim: Claim) -> ClaimOutcome {
     let difficulty = judge.rulings(on: [claim])[0].difficulty + UInt64(claim.budget / 2)
-    return ClaimOutcome(claim: claim.digest, isProved: true, difficulty: difficulty)
+    return ClaimOutcome(claim: claim.digest, .proved, difficulty: difficulty)
   }
 
   private static func reward(for claim: Claim) -> Amount {
@@ -127,7 +127,7 @@ extension Coalition {
     try expect(try bank.ask(Self.puppet, .formRing(keys)) == .done)
     try bank.ask(Self.puppet, .attribute(theorem: claim.theorem, ring: ring, signature: signature))
     owe(Self.fees.record, times: keys.count)
-    owe(Self.fees.attribution)
+    owe(Self.fees.verification)
     try expect(try bank.theorem(claim.theorem)?.ghost == nil, "the coalition has the attribution")
   }
 }

@@ -203,7 +203,7 @@ struct Coalition {
       signature: RingSignature(tag: PublicKey(), challenge: Scalar(), responses: []))
     let flood = Array(repeating: (Self.puppet, [junk]), count: 16)
     if try bank.block(flood + [(Self.honest, [junk])]).last == .refused(.crowded, operation: 0) {
-      owe(Self.fees.attribution, times: flood.count)
+      owe(Self.fees.verification, times: flood.count)
     }
   }
 }

@@ -116,7 +116,7 @@ struct IncentiveTests {
     var bank = try Bank(fees: Fees()).judging()
     let claim = try Claim("claim", script: Array("(assert false)".utf8))
     let proof = bank.proof(of: claim, by: 0)
-    let outcome = ClaimOutcome(claim: claim.digest, isProved: true, difficulty: 400_000)
+    let outcome = ClaimOutcome(claim: claim.digest, .proved, difficulty: 400_000)
     let settle = bank.settle(outcome, by: [0, 1, 2, 3])
     #expect(try bank.ask(0, settle) == .refused(.unproved, operation: 0))
     // A deposit that is too small, and a copy of the right one.
@@ -150,15 +150,15 @@ struct IncentiveTests {
     #expect(bank.ledger.isPaid(request))
   }
 
-  @Test func `T11 a ruling that depends on the machine has no outcome to sign`() throws {
+  @Test func `T11 a ruling that depends on the machine is signed as undecided`() throws {
     let claim = try Claim("claim", script: [])
     for reason: Ruling.Rejection in [
       .crashed(signal: 11), .outOfMemory, .timedOut, .unavailable(""),
     ] {
-      #expect(ClaimOutcome(Ruling(.rejected(reason)), on: claim) == nil)
+      #expect(ClaimOutcome(Ruling(.rejected(reason)), on: claim).finding == .undecided)
     }
-    #expect(ClaimOutcome(Ruling(.refuted("")), on: claim)?.isProved == false)
-    #expect(ClaimOutcome(Ruling(.proved, resources: 7), on: claim)?.difficulty == 7)
+    #expect(ClaimOutcome(Ruling(.refuted("")), on: claim).isProved == false)
+    #expect(ClaimOutcome(Ruling(.proved, resources: 7), on: claim).difficulty == 7)
   }
 
   @Test func `T12 the bounty goes neither to the owner nor to a later deposit`() throws {

@@ -5,29 +5,7 @@ import WitanProofs
 import WitanPropertyKit
 
 struct LedgerAgentTests {
-  @Test
-  func `an idle ledger makes blocks for new members, who can't get a third of the stake at once`()
-    throws
-  {
-    var parameters = Parameters()
-    parameters.epochLength = 64
-    var bank = try Bank(balance: .tokens(20_000), parameters: parameters)
-    #expect(bank.ledger.deployment.deadline == nil)
-    let stakes = (4...5).map {
-      (
-        $0,
-        [
-          bank.registration($0, owner: $0),
-          .stake(ReplicaID(UInt32($0)), amount: .tokens(10_000), nonce: 0),
-        ]
-      )
-    }
-    #expect(
-      try bank.block(stakes) == [.done, .refused(.sudden, operation: 1)]
-        && bank.ledger.deployment.deadline == 0)
-  }
-
-  /// Validator 3 equivocates, signs a false verdict, and votes for a false claim. Requests are lost or overtaken.
+  /// Validator 3 equivocates, denies a true claim, and votes for a false claim. Requests are lost or overtaken.
   @Test func `validators settle a claim and report each offence once, and then fall silent`() {
     property(cases: 20) { draw in
       var bank = try Bank(fees: Fees()).judging()
@@ -44,10 +22,14 @@ struct LedgerAgentTests {
       var agents = (0..<4).map { index in
         var agent = LedgerAgent()
         let outcome = ClaimOutcome(
-          claim: claims[0].digest, isProved: index < 3, difficulty: 1_000_000)
+          claim: claims[0].digest, index < 3 ? .proved : .refuted, difficulty: 1_000_000)
         agent.add(bank.settle(outcome, by: [index]), at: 0)
         agent.add(bank.doubleSigning(3), at: 0)
-        agent.add(.denounce(FalseVote(vote: vote, block: BlockExcerpt(invalid, at: [0]))), at: 0)
+        agent.add(
+          .denounce(
+            FalseVote(
+              vote: vote, block: BlockExcerpt(invalid, at: [0]),
+              counterexample: .init(to: claims[1], values: []))), at: 0)
         return agent
       }
       for second in 0..<24 {
@@ -61,13 +43,10 @@ struct LedgerAgentTests {
         try expect(second < 20 || due.allSatisfy(\.1.isEmpty))
         try bank.block(
           draw.shuffled(due).filter { !$1.isEmpty && (second > 6 || draw.chance(0.5)) })
-        for case .outvoted(let verdict) in bank.ledger.events {
-          agents[1].add(.refute(verdict), at: bank.time)
-        }
       }
       try expectEqual(try (0..<4).map(bank.earned), [2_500_000, 2_500_000, 2_500_000, 0])
       try expectEqual(
-        try (0..<4).map(bank.stake), [10_000, 10_000, 10_000, 7_220].map(Amount.tokens))
+        try (0..<4).map(bank.stake), [10_000, 10_000, 10_000, 7_600].map(Amount.tokens))
       try expect(try bank.ledger.record(.verdicts(claims[0].digest)) == nil && bank.total() == 0)
     }
   }

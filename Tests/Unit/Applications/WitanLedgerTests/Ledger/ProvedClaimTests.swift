@@ -3,6 +3,7 @@ import Witan
 import WitanCrypto
 import WitanLedger
 import WitanProofs
+import WitanPropertyKit
 
 struct ProvedClaimTests {
   private func bank() throws -> Bank { try Bank().judging() }
@@ -32,7 +33,10 @@ struct ProvedClaimTests {
     let block = block([bank.request(3, claims.map { .prove($0) })], at: 4, in: epoch)
     let vote = Statement(kind, epoch: epoch, view: 0, sequence: 4, digest: block.digest).signed(
       by: ReplicaID(id), with: Bank.validatorSigner(signer ?? Int(id)), chain: bank.chain)
-    return .denounce(FalseVote(vote: vote, block: BlockExcerpt(block, at: [0])))
+    return .denounce(
+      FalseVote(
+        vote: vote, block: BlockExcerpt(block, at: [0]),
+        counterexample: .init(to: claims[0].claim, values: [])))
   }
 
   @Test("A claim is recorded once and marks its spends")
@@ -113,7 +117,7 @@ struct ProvedClaimTests {
     #expect(bank.ledger.events == [.slashed(2, .falseVote, .tokens(500))])
     #expect(try bank.ask(1, guilty) == .refused(.punished, operation: 0))
     let innocent = denunciation(bank, of: 3, for: [holds])
-    #expect(!bank.ledger.accepts(bank.request(1, [innocent])))
+    #expect(try bank.ask(1, innocent) == .refused(.noOffence, operation: 0))
     // A further field, which execution would ignore.
     var padded = innocent.encoded + [0x63, 0x78, 0x78, 0x78, 0]
     padded[10] += 1
@@ -145,70 +149,50 @@ struct ProvedClaimTests {
     #expect(try bank.ask(1, unknown) == .refused(.unknownValidator, operation: 0))
   }
 
-  @Test("Denounced votes share the block's budget with claims")
-  func denouncesInTurn() throws {
-    var bank = try bank()
-    let rules = try #require(bank.ledger.network?.examiner).rules
-    // Each vote needs more than half of the budget.
-    let lies = try (0...rules.blockBudget / 2 / UInt64(rules.claimBudget)).map {
-      try claim(bank, "\($0)", "(assert true)", budget: rules.claimBudget)
-    }
-    let charges = (UInt32(1)...2).map { denunciation(bank, of: $0, for: lies) }
-    let requests = [bank.request(1, [charges[0]]), bank.request(2, [charges[1]])]
-    var host = HostedApplication(bank.ledger.deployment)
-    for request in requests {
-      guard bank.ledger.accepts(request),
-        host.respond(to: .returned([request])) == nil
-      else {
-        Issue.record("the request isn't admitted")
-        return
-      }
-      #expect(bank.ledger.deployment.validate(block([request])) == .valid)
-    }
-    #expect(bank.ledger.deployment.validate(block(requests)) != .valid)
-    #expect(!bank.ledger.accepts(bank.request(1, charges)))
-    // A correct leader proposes them in different blocks.
-    for _ in requests {
-      guard
-        case .assembled(let digests)? = host.respond(
-          to: .assemble(count: 9, bytes: 1 << 20))
-      else {
-        Issue.record("no block was assembled")
-        return
-      }
-      #expect(digests.count == 1)
-    }
-  }
-
-  @Test("T10: a denunciation needs a deposit, which is returned up to the culprit's loss")
-  func denunciationDeposit() throws {
+  @Test func `T10 a denunciation pays for its verification, even if it is refused`() throws {
     var bank = try Bank(fees: Fees()).judging()
-    let lie = try claim(bank, "c", "(assert true)")
-    try bank.ask(5, bank.registration(9, owner: 5))
-    // Validator 9 has no stake, so its offences cost it nothing.
-    for (culprit, client, cost) in [(2, 1, 10_000), (9, 2, 2_525_065)] as [(UInt32, Int, Amount)] {
-      let report = denunciation(bank, of: culprit, for: [lie])
-      let request = bank.request(client, [report])
-      #expect(!bank.ledger.isPaid(request))
-      try bank.announce(client, report)
-      #expect(bank.ledger.isPaid(request))
-      #expect(try bank.ask(client, report) == .done)
-      #expect(try bank.balance(client).plus(cost) == .tokens(1_000))
+    let report = denunciation(bank, of: 2, for: [try claim(bank, "c")])
+    #expect(try bank.ask(1, report) == .refused(.noOffence, operation: 0))
+    #expect(try bank.balance(1) == .tokens(999))
+  }
+
+  /// Proves a claim, and settles it with these validators' difficulties.
+  private func settle(_ difficulties: [(validator: Int, UInt64)], in bank: inout Bank) throws
+    -> SettledClaim?
+  {
+    let signed = try claim(bank, "c")
+    try bank.announce(0, .prove(signed))
+    try bank.ask(0, .prove(signed))
+    for (validator, difficulty) in difficulties {
+      let outcome = ClaimOutcome(claim: signed.claim.digest, .proved, difficulty: difficulty)
+      try bank.ask(0, bank.settle(outcome, by: [validator]))
+    }
+    guard case .claim(let settled)? = try bank.ledger.record(.claim(signed.claim.digest)) else {
+      return nil
+    }
+    return settled
+  }
+
+  @Test func `F104 faulty members can't move a difficulty beyond the range of the correct ones`() {
+    property(cases: 30) { draw in
+      let tokens = (0..<7).map { _ in draw.integer(in: UInt64(1_000)...4_000) }
+      var bank = try Bank(validators: 7, stakes: tokens.map(Amount.tokens)).judging()
+      let faulty = (1...7).count { 3 * tokens.prefix($0).reduce(0, +) < tokens.reduce(0, +) }
+      let lie = draw.chance(0.5) ? 0 : ClaimOutcome.difficultyLimit
+      let verdicts = (0..<7).map { ($0, $0 < faulty ? lie : draw.integer(in: UInt64(900)...1_100)) }
+      try expect((900...1_100).contains(settle(verdicts, in: &bank)?.outcome.difficulty ?? 0))
+      try expect(
+        (0..<7).allSatisfy { try bank.earned($0) > 0 && bank.stake($0) == .tokens(tokens[$0]) })
     }
   }
 
-  @Test(arguments: [false, true])
-  func `a vote isn't judged by the rules of a later solver`(changes: Bool) throws {
-    var bank = try bank()
-    var parameters = try #require(bank.ledger.network).genesis.parameters
-    if changes { parameters.solver.rawValue += 1 }
-    var upgrade = BlockInput(
-      BlockHeader(
-        height: 1_000, previous: .zero, proposer: 0, timestamp: 0, epoch: 0, payload: .zero))
-    upgrade.change = ([], parameters)
-    try bank.ledger.execute(upgrade)
-    let report = denunciation(bank, of: 2, for: [try claim(bank, "c", "(assert true)")])
-    #expect(try bank.ask(1, report) == (changes ? .refused(.noOffence, operation: 0) : .done))
+  @Test(arguments: [1, 400_000, 1_685_648, ClaimOutcome.difficultyLimit])
+  func `T6 a claim earns at most twice what it burns, however it is padded`(_ difficulty: UInt64)
+    throws
+  {
+    var bank = try Bank(fees: Fees()).judging()
+    let settled = try #require(try settle((0..<4).map { ($0, difficulty) }, in: &bank))
+    #expect(try settled.reward > 0 && settled.reward <= bank.ledger.supply().burnt.times(2))
   }
 }
 

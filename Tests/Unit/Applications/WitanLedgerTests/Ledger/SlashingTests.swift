@@ -25,18 +25,23 @@ struct SlashingTests {
     #expect(try bank.total() == 0)
   }
 
-  @Test("4.2: a false verdict costs a twentieth of the stake once the claim is settled")
+  @Test("4.2: a false verdict costs a twentieth of the stake, but only with a counterexample")
   func falseVerdict() throws {
     var bank = try Bank()
-    let lie = bank.verdict(3, bank.outcome(1, isProved: false))
-    #expect(try bank.ask(0, .refute(lie)) == .refused(.unknownClaim, operation: 0))
-    #expect(try bank.ask(0, bank.settle(bank.outcome(1), by: [0, 1, 2])) == .done)
-    #expect(try bank.ask(0, .refute(lie)) == .done)
-    #expect(try bank.stake(3) == .tokens(9_500))
-    #expect(try bank.ask(1, .refute(lie)) == .refused(.punished, operation: 0))
-    let right = bank.verdict(0, bank.outcome(1))
-    #expect(try bank.ask(1, .refute(right)) == .refused(.noOffence, operation: 0))
-    #expect(try bank.total() == 0)
+    let claim = try Claim("false", script: Array("(declare-const x Int)(assert (> x 7))".utf8))
+    let lie = bank.verdict(3, ClaimOutcome(claim: claim.digest, .proved))
+    func report(_ verdict: SignedOutcome, x: String) throws -> LedgerReceipt {
+      try bank.ask(
+        0, .refute(verdict, claim: claim, counterexample: Array("(define-fun x () Int \(x))".utf8)))
+    }
+    for x in ["7", "(div 9 0)", "x", "8)(assert false"] {
+      #expect(try report(lie, x: x) == .refused(.noOffence, operation: 0))
+    }
+    let ofAnotherClaim = bank.verdict(3, bank.outcome(1))
+    #expect(try report(ofAnotherClaim, x: "8") == .refused(.noOffence, operation: 0))
+    #expect(try report(lie, x: "8") == .done)
+    #expect(try report(lie, x: "9") == .refused(.punished, operation: 0))
+    #expect(try bank.stake(3) == .tokens(9_500) && bank.total() == 0)
   }
 
   @Test("Invalid evidence has no effect")
@@ -54,13 +59,9 @@ struct SlashingTests {
       #expect(
         try bank.ask(0, .convict(evidence)) == .refused(.noOffence, operation: 0))
     }
-    let forged = SignedOutcome(
-      bank.outcome(1, isProved: false), by: 2, signature: one.signature)
-    try bank.ask(0, bank.settle(bank.outcome(1), by: [0, 1, 3]))
-    #expect(try bank.ask(0, .refute(forged)) == .refused(.badSignature, operation: 0))
     #expect(try bank.stake(1) == .tokens(10_000))
     #expect(try bank.ledger.supply().burnt == 0)
-    #expect(bank.ledger.root != root)
+    #expect(bank.ledger.root == root)
   }
 
   @Test("Stake that is being withdrawn is slashed too")

@@ -38,6 +38,7 @@ struct Bank {
       name: "bank", members: ledgerGenesis.members, parameters: parameters,
       applicationName: Ledger.Rules.settings.name, applicationRoot: ledger.root)
     ledger.network = Ledger.Network(genesis: genesis, scheme: .simulated(authority))
+    ledger.network?.recordsClaims = false
     ledger.leavesTransitions = true
   }
 
@@ -51,14 +52,7 @@ struct Bank {
   /// The same bank on a network whose replicas judge claims.
   func judging() throws -> Bank {
     var bank = self
-    let network = try #require(ledger.network)
-    var parameters = Parameters()
-    parameters.solver = .linked
-    let genesis = try Genesis(
-      name: "bank", members: network.genesis.members.members, parameters: parameters,
-      applicationName: Ledger.Rules.settings.name, applicationRoot: ledger.root)
-    bank.ledger.network = Ledger.Network(
-      genesis: genesis, scheme: network.scheme)
+    bank.ledger.network?.recordsClaims = true
     return bank
   }
 
@@ -97,7 +91,9 @@ struct Bank {
 
   /// Executes a block with one request per client and list of operations.
   @discardableResult
-  mutating func block(_ orders: [(Int, [LedgerOperation])]) throws -> [LedgerReceipt] {
+  mutating func block(
+    _ orders: [(Int, [LedgerOperation])], _ adjust: (inout BlockInput) -> Void = { _ in }
+  ) throws -> [LedgerReceipt] {
     let requests = orders.map { request($0.0, $0.1) }
     height = height.next
     time = time + .seconds(1)
@@ -105,7 +101,13 @@ struct Bank {
       height: height, previous: .zero, proposer: 0, timestamp: time, epoch: epoch,
       requests: requests
     ).header
-    let receipts = try ledger.execute(requests, in: header)
+    var input = BlockInput(header, requests: requests)
+    if let present = try ledger.epochMembers(), present.epoch < epoch {
+      let staying = present.seats.map { Member(id: $0.id, key: PublicKey(), power: $0.power) }
+      input.change = (ledger.nextMembers ?? staying, Parameters())
+    }
+    adjust(&input)
+    let receipts = try ledger.execute(input)
     if let transition = ledger.transition { transitions.append(transition) }
     return receipts
   }
@@ -135,7 +137,7 @@ struct Bank {
 
   func outcome(_ number: Int, difficulty: UInt64 = 1_000_000, isProved: Bool = true) -> ClaimOutcome
   {
-    ClaimOutcome(claim: claim(number), isProved: isProved, difficulty: difficulty)
+    ClaimOutcome(claim: claim(number), isProved ? .proved : .refuted, difficulty: difficulty)
   }
 
   func verdict(_ validator: Int, _ outcome: ClaimOutcome) -> SignedOutcome {
@@ -148,7 +150,7 @@ struct Bank {
   func settle(
     _ outcome: ClaimOutcome, by validators: [Int], wrong: Set<Int> = []
   ) -> LedgerOperation {
-    let other = ClaimOutcome(claim: outcome.claim, isProved: false, difficulty: 0)
+    let other = ClaimOutcome(claim: outcome.claim, .refuted)
     return .settle(
       VerdictCertificate(validators.map { verdict($0, wrong.contains($0) ? other : outcome) }))
   }

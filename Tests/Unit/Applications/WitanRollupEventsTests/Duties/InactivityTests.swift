@@ -86,6 +86,17 @@ struct InactivityTests {
     #expect(Dictionary(uniqueKeysWithValues: listed) == rule.listed)
   }
 
+  @Test func `attestations don't hide a validator that never proposes`() {
+    var story = DutyScenario()
+    var streaks: [[Int]] = []
+    for _ in 0..<4 {
+      story.tell([1, 2], [.init(leader: 2), .init(leader: 1, gossiped: 1, heard: [2])])
+      streaks.append(story.report.validators.map(\.missedProposalsStreak))
+    }
+    story.tell([1, 2], [.init(leader: 2, gossiped: 2, heard: [1])])
+    #expect(streaks == [[], [], [3], [4]] && story.report.validators.isEmpty)
+  }
+
   @Test func `unselected validators are never listed`() {
     var story = DutyScenario()
     story.tell([1, 2], [.init(leader: 1)])

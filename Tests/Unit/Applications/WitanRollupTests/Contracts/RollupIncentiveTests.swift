@@ -10,7 +10,7 @@ import WitanPropertyKit
 struct RollupIncentiveTests {
   /// A step of a coalition that leads L1 and knows the next seed.
   private enum Move: CaseIterable {
-    case changeTimestamp, exit, addKey, repeatContribution, copyProof, chargeFees
+    case changeTimestamp, exit, addKey, repeatContribution, chargeFees
   }
 
   /// Epoch 0 has a block that any prover can prove. Epoch 1 is in its last slot.
@@ -38,8 +38,6 @@ struct RollupIncentiveTests {
     case .repeatContribution:
       let (call, sender) = try need(rollup.contributions().first)
       try rollup.perform([call], from: sender)
-    case .copyProof:
-      try rollup.perform([rollup.proof(upTo: 1, by: TestRollup.prover.publicKey)], from: user)
     case .chargeFees:
       let fees: Amount = rollup.contracts.head.pending == 1 ? 3_000 : .tokens(900)
       try rollup.propose(in: max(4, rollup.contracts.head.nextSlot), fees: fees)
@@ -201,14 +199,6 @@ struct RollupIncentiveTests {
     expectRefusal(.noTicket, rollup, [.enter(1, entries[2])], from: secret.publicKey)
     let user = TestRollup.user
     expectRefusal(.aboveMaximum, rollup, [.stake(user, .tokens(25_501))], from: user)
-  }
-
-  @Test func `T5 a copy of a proof earns nothing`() throws {
-    var rollup = try Self.start.get()
-    let (worker, thief) = (TestRollup.prover.publicKey, TestRollup.user)
-    let proof = try rollup.proof(upTo: 1, by: worker)
-    for sender in [thief, worker] { _ = try? rollup.perform([proof], from: sender) }
-    #expect([thief, worker].map { rollup.contracts.account($0).claimable } == [0, .tokens(1)])
   }
 
   @Test func `T13 a new key has no ticket for a seed that it could know`() throws {

@@ -2,7 +2,6 @@ import Testing
 import Witan
 import WitanCrypto
 import WitanLedger
-import WitanProofs
 
 @testable import WitanRollup
 
@@ -18,8 +17,6 @@ func need<Value>(_ value: Value?) throws -> Value {
 struct TestRollup {
   static let authority = SimulatedAuthority(seed: 9)
   static let chain = SHA256.hash([1, 2, 3])
-  /// Shared, so that each claim is judged once for all tests.
-  static let adjudicator = CachingAdjudicator(Judge())
   static let slotLength = Micros.seconds(12)
 
   var contracts: Contracts
@@ -48,6 +45,8 @@ struct TestRollup {
     var rules = RollupRules(
       timetable: timetable, owners: Self.owners, approvals: 2, slasher: Self.slasher)
     rules.committeeSize = 6
+    // Its blocks have no real transactions. ValidityProofTests has those.
+    rules.verifiesStates = false
     change(&rules)
     var genesis = Contracts.Genesis()
     genesis.balances = [(Self.user, .tokens(1_000))]
@@ -68,7 +67,6 @@ struct TestRollup {
     contracts = try Contracts(
       rules, genesis: genesis,
       network: .init(chain: Self.chain, scheme: scheme))
-    contracts.adjudicator = Self.adjudicator
   }
 
   var timetable: Timetable { contracts.rules.timetable }
@@ -171,23 +169,13 @@ struct TestRollup {
   /// Submits the sender's own proof.
   @discardableResult
   mutating func prove(upTo last: BlockNumber, from sender: PublicKey) throws -> [ContractEvent] {
-    try perform([proof(upTo: last, by: sender)], from: sender)
+    try perform([proof(upTo: last)], from: sender)
   }
 
-  /// Proves all pending blocks up to this one, by default as the first epoch's coordinator.
-  func proof(upTo last: BlockNumber, by prover: PublicKey? = nil) throws -> ContractCall {
-    let first = contracts.head.proven.next.rawValue
-    guard first <= last.rawValue else { throw Missing() }
-    let headers = try (first...last.rawValue).map {
-      try need(contracts.block(BlockNumber($0))).header
-    }
-    let archive = try need(contracts.block(last)).archive
-    return .processProvenBlock(
-      last, archive: archive,
-      proof: try EpochProof(
-        EpochStatement(headers), archive: archive, at: contracts.clock.time,
-        by: signer(of: prover ?? coordinator(of: 0)),
-        chain: Self.chain))
+  /// Proves all pending blocks up to this one.
+  func proof(upTo last: BlockNumber) throws -> ContractCall {
+    guard contracts.head.proven < last else { throw Missing() }
+    return .processProvenBlock(last, archive: try need(contracts.block(last)).archive)
   }
 
   func coordinator(of epoch: Epoch) throws -> PublicKey {

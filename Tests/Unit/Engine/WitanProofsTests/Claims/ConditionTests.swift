@@ -23,10 +23,11 @@ struct ConditionTests {
       let term = try Term(
         condition: Self.text(&draw, depth: draw.integer(in: 1...3)), over: ["a", "b"])
       let (a, b) = (draw.integer(in: 0...3) - 1, draw.integer(in: 0...3) - 1)
+      let holds = try term.holds(["a": a, "b": b])
       let claim = try Claim("equal") {
         Assume(Term.int("a") .== a)
         Assume(Term.int("b") .== b)
-        Prove(term.holds(["a": a, "b": b]) ? term : !term)
+        Prove(holds ? term : !term)
       }
       try expect(Judge().ruling(on: claim).isProved)
     }
@@ -36,11 +37,11 @@ struct ConditionTests {
     arguments: [
       ("1 + 2 * 3 == 7", true), ("7 - 2 - 1 == 4", true), ("1 < 2 || 1 < 2 && 2 < 1", true),
       ("a + a > a", true),
-      ("a * a * a < 0", false), ("!(a * a * a > 0)", false), ("", nil), ("a", nil), ("b > 0", nil),
+      ("a * a * a < 0", nil), ("!(a * a * a > 0)", nil), ("", nil), ("a", nil), ("b > 0", nil),
       ("1 < a < 3", nil),
       ("a > 0)(assert false", nil), ("a > 0 && 1", nil), (String(repeating: "(", count: 499), nil),
     ] as [(String, Bool?)])
   func `operators bind as in Swift, and nothing overflows`(_ text: String, _ holds: Bool?) {
-    #expect((try? Term(condition: text, over: ["a"]))?.holds(["a": UInt64.max]) == holds)
+    #expect((try? Term(condition: text, over: ["a"]).holds(["a": UInt64.max])) == holds)
   }
 }

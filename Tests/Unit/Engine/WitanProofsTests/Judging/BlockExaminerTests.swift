@@ -53,11 +53,8 @@ struct BlockExaminerTests {
         continue
       }
       #expect(ruling.outcome.word == word)
-      #expect(found?.isReproducible == true)
     }
     #expect(try examiner.examine([claim("a"), claim("b", "(assert true)")]).difficulty == 0)
-    let crash = BlockFault.claim(0, .ruled(Ruling(.rejected(.crashed(signal: 11)))))
-    #expect(!crash.isReproducible)
   }
 
   @Test func `faults that don't need the solver are found without it`() throws {
@@ -96,11 +93,13 @@ struct BlockExaminerTests {
     #expect(rubbish.verdict != .valid)
   }
 
-  @Test func `only the linked solver passes as itself`() throws {
-    #expect(try Claim.solver == .linked)
-    for other in SolverVersion.supported + [.none] where other != .linked {
-      #expect(throws: SolverVersion.Mismatch.self) { try other.verify() }
+  @Test func `the self-test refuses a solver that proves everything, or nothing`() {
+    struct Credulous: Adjudicator {
+      func rulings(on claims: [Claim]) -> [Ruling] { claims.map { _ in Ruling(.proved) } }
     }
+    #expect(SolverSelfTest.findFault() == nil)
+    #expect(SolverSelfTest.findFault(asking: Credulous())?.contains("a false claim") == true)
+    #expect(SolverSelfTest.findFault(asking: Rulings()) != nil)
   }
 
   @Test func `a cache keeps reproducible rulings and drops the oldest`()

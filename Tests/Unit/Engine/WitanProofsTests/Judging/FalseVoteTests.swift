@@ -33,7 +33,10 @@ struct FalseVoteTests {
     let statement = Statement(kind, epoch: 0, view: 2, sequence: sequence, digest: block.digest)
     let signed = statement.signed(
       by: ReplicaID(id), with: authority.signer(signer ?? UInt64(id)), chain: genesis.digest)
-    return FalseVote(vote: signed, block: BlockExcerpt(block, at: [0]))
+    let claim = try? examiner.claims(of: block.requests).first?.claim
+    return FalseVote(
+      vote: signed, block: BlockExcerpt(block, at: [0]),
+      counterexample: claim.map { .init(to: $0, values: []) })
   }
 
   private func fault(_ vote: FalseVote) -> FalseVote.Fault? {
@@ -72,6 +75,28 @@ struct FalseVoteTests {
       vote: vote(.prepare, for: invalid, by: 2).vote, block: BlockExcerpt(invalid, at: []))
     #expect(fault(nothingShown) == .validBlock)
     #expect(fault(other) == .otherBlock)
+  }
+
+  @Test(arguments: [
+    ("(declare-const x Int)(declare-const open Real)(assert (not (> x 0)))", true),
+    ("(declare-const |a b| Real)(assert (= (* 3 |a b|) (- 1)))", true),
+    ("(declare-fun f (Int) Int)(assert (< (f 1) (f 2)))", true),
+    ("(declare-const a (Array Int Int))(assert (< (select a 1) (select a 2)))", true),
+    ("(declare-const b (_ BitVec 8))(assert (bvult (bvadd b #x01) b))", true),
+    ("(assert (= (div 1 0) 7))", false), ("(assert (forall ((x Int)) (>= (abs x) 0)))", false),
+    ("(set-option :new-in-another-release true)(assert false)", false),
+  ])
+  func `a refusal is evidence only with a counterexample, which needs no solver`(
+    _ script: String, _ isEvidence: Bool
+  ) throws {
+    let refused = try block(script)
+    var detector = FalseVoteDetector()
+    let signed = vote(.prepare, for: refused, by: 1).vote
+    _ = detector.record(signed)
+    let found = detector.refuse(refused, examiner)
+    #expect(found.count == (isEvidence ? 1 : 0))
+    for evidence in found { _ = try evidence.verify(by: verifier, examiner.asking(Rulings())) }
+    #expect(fault(FalseVote(vote: signed, block: BlockExcerpt(refused, at: [0]))) == .validBlock)
   }
 
   /// A block with one request per list of scripts.

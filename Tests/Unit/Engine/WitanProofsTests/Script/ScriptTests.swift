@@ -54,7 +54,7 @@ struct ScriptTests {
   static let refusals: [(String, String)] = [
     (
       "(set-option :regular-output-channel \"x\")",
-      "1:13 the attribute :regular-output-channel isn't admitted"
+      "1:13 the option :regular-output-channel isn't known to be harmless; remove it"
     ),
     ("(asert true)", "1:2 the command asert isn't admitted"),
     ("(|assert| true)", "1:2 expected the name of a command, found |assert|"),
@@ -183,8 +183,16 @@ struct ScriptTests {
       "(declare-const a (_ BitVec 1))(declare-const b (_ BitVec 1))(declare-const c (_ BitVec 1))(assert (distinct a b c))",
       "proved"
     ),
-    ("(set-option :rlimit 0)(assert false)", "rejected"),
-    ("(push 1)(set-option :global-declarations true)(pop 1)(assert false)(check-sat)", "rejected"),
+    ("(assert false)(check-sat)(push)(assert true)(pop)", "proved"),
+    ("(set-option :rlimit 0)(set-option :TIMEOUT 1)(assert false)", "proved"),
+    (
+      "(set-option :global-decls true)(push)(define-const p Bool false)(pop)(assert p)(check-sat)",
+      "proved"
+    ),
+    (
+      "(define-const p Bool true)(reset-assertions)(define-const p Bool false)(assert p)(check-sat)",
+      "rejected"
+    ),
     (
       "(declare-datatype B (par (T) ((b (c T)))))(declare-datatype E ((e (f (B E)))))(assert false)",
       "rejected"

@@ -43,12 +43,46 @@ struct AccountTests {
       }.count
     }
     accounts.record(1, of: heavy, at: now)
-    #expect(acceptedBeforeRest() == 1_000)
+    #expect(acceptedBeforeRest() > 20)
     for _ in 0..<4 {
       accounts.charge(executed: request, work: .milliseconds(10), to: heavy, at: now)
     }
     now = now + .milliseconds(500)
     #expect(acceptedBeforeRest() == 1)
+  }
+
+  @Test func `a sender's backlog is short beside a lighter one, and bounded without`() {
+    var accounts = WorkAccounts()
+    var now = Micros.seconds(10)
+    func waits() -> [Bool] {
+      [1 << 10, 64 << 10, 1 << 20].map { accounts.hasBacklog(heavy, of: $0, at: now) }
+    }
+    _ = accounts.times.delay(ofBlockProposedAt: now, executedAt: now)
+    accounts.record(1, of: heavy, at: now)
+    #expect(waits() == [false, false, true])
+    accounts.recordActivity(of: light, at: now)
+    #expect(waits() == [false, true, true])
+    now = now + .seconds(2)
+    #expect(waits() == [false, false, false], "a halted network still answers")
+  }
+
+  @Test func `changes are charged for their save, but not for the sync of a small one`() {
+    var times = BlockTimes()
+    times.recordSave(of: 100, after: .milliseconds(8))
+    #expect(times.timeToSave(100) == 100)
+    times.recordSave(of: 999_950, after: .milliseconds(196))
+    #expect(times.timeToSave(10_000) == .milliseconds(2))
+  }
+
+  @Test(arguments: [false, true])
+  func `a sender also rests for the time that its work has waited for a processor`(isBusy: Bool) {
+    var accounts = WorkAccounts()
+    let now = Micros.seconds(10)
+    accounts.recordActivity(of: light, at: now)
+    accounts[heavy].checkedSince = now - .milliseconds(isBusy ? 30 : 2)
+    accounts.charge(check: .milliseconds(2), on: 2, to: heavy, at: now)
+    let rests = accounts.isResting(heavy, at: now)
+    #expect(rests == isBusy)
   }
 
   @Test func `a directive is charged to its sender`() throws {

@@ -3,7 +3,6 @@ import Testing
 @testable import Witan
 
 private struct Named: Provable {
-  static let solver = SolverVersion.none
   let title: String
   let budget: UInt32 = 1
   var digest: Digest { SHA256.hash(Array(title.utf8)) }
@@ -101,14 +100,5 @@ struct ClaimSchedulerTests {
     scheduler.withdraw([block, offer(1)].compactMap(\.subject))
     scheduler.finish(try #require(run), with: Ruling(.proved), wasQuick: true)
     #expect(judgeAll() == "" && scheduler.nextQuestion() == nil && scheduler.running == 0)
-  }
-
-  @Test mutating func `the rulings of a former solver are forgotten`() throws {
-    ask(block, "a")
-    let run = scheduler.nextRun()
-    scheduler.use(SolverVersion(rawValue: 1))
-    ask(block, "a")
-    scheduler.finish(try #require(run), with: Ruling(.proved), wasQuick: true)
-    #expect(judgeAll() == "a")
   }
 }

@@ -47,6 +47,12 @@ struct ManualCluster: MessageForger {
     /// Whether a job of the worker lasts until `finishJob`.
     var worksSlowly = false
     var job: HostAction?
+    /// Replaces all rulings of its solver.
+    var solverOutcome: Ruling.Outcome?
+
+    func ruling(on claim: any Provable) -> Ruling {
+      solverOutcome.map { Ruling($0) } ?? claim.judgeInThisProcess()
+    }
 
     var replica: Replica {
       get { host.engine.replica }
@@ -65,6 +71,7 @@ struct ManualCluster: MessageForger {
   /// The number of members in the first epoch. Other nodes are observers.
   let count: Int
   let faulty: Set<Int>
+  let application: Deployment
   var nodes: [Node] = []
   var inFlight: [Envelope] = []
   /// Messages to faulty members.
@@ -82,6 +89,7 @@ struct ManualCluster: MessageForger {
 
   init(
     _ count: Int = 4, powers: [VotingPower] = [], faulty: Set<Int> = [], observers: Int = 0,
+    application: Deployment = .store,
     _ adjust: (inout Parameters) -> Void = { _ in }
   ) throws {
     var parameters = Parameters.withoutDelays
@@ -89,12 +97,13 @@ struct ManualCluster: MessageForger {
     adjust(&parameters)
     try self.init(
       powers: powers.isEmpty ? Array(repeating: 1, count: count) : powers, faulty: faulty,
-      observers: observers, parameters: parameters, name: "cluster", at: .seconds(1))
+      observers: observers, parameters: parameters, name: "cluster", at: .seconds(1),
+      application: application)
   }
 
   init(
     powers: [VotingPower], faulty: Set<Int> = [], observers: Int, parameters: Parameters,
-    name: String, at now: Micros
+    name: String, at now: Micros, application: Deployment = .store
   ) throws {
     let authority = SimulatedAuthority(seed: 7)
     let members = powers.enumerated().map {
@@ -102,11 +111,12 @@ struct ManualCluster: MessageForger {
     }
     self.authority = authority
     self.faulty = faulty
+    self.application = application
     self.now = now
     count = powers.count
     genesis = try Genesis(
       name: name, members: members, parameters: parameters, applicationName: "store",
-      applicationRoot: Deployment.store.root)
+      applicationRoot: application.root)
     for index in 0..<count + observers {
       let (id, signer) = (index.replicaID, authority.signer(UInt64(index)))
       nodes.append(Node(id: id, signer: signer, host: try host(id, signer)))
@@ -122,7 +132,7 @@ struct ManualCluster: MessageForger {
     var host = try Host(
       genesis: genesis, from: checkpoint, identity: id, signer: signer, scheme: scheme,
       journal: journal, hasLostVotes: hasLostVotes, pages: pages, at: moment,
-      application: .store)
+      application: application)
     host.delegated = .all
     return host
   }

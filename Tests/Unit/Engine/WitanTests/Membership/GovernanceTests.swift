@@ -34,7 +34,7 @@ private struct GovernanceTests {
     for key in keys {
       governance.recordReady(Self.key(key), for: governance.pending?.encodedDigest ?? .zero)
     }
-    try governance.reachEnd(at: 64, named: nil)
+    governance.reachEnd(at: 64)
     return governance.members.members.map(\.power)
   }
 

@@ -80,7 +80,8 @@ extension Notation {
     case .validated(_, .valid)?: rest += ": valid"
     case .validated(_, .invalid(let reason))?: rest += ": invalid, \(reason)"
     case .damaged?: rest += ": damaged"
-    case .admitted?, .proved?, .executed?, .answered?: break
+    case .undecided?: rest += ": undecided"
+    case .admitted?, .proved?, .endorsed?, .executed?, .answered?: break
     case nil:
       switch question {
       case .assemble, .validate, .execute, .query: rest += " (asked)"

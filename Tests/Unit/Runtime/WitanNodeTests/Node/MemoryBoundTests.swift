@@ -20,7 +20,7 @@ struct MemoryBoundTests {
   @Test func `a node of four needs at most 512 MiB by default, and the guide lists each part`()
     throws
   {
-    let bound = try bound { $0.solver = SolverVersion(rawValue: 4_008_012) }
+    let bound = try bound()
     #expect(bound.bytes <= 512 << 20)
     let guide = try String(contentsOf: Self.guide, encoding: .utf8)
     for (name, bytes) in bound.parts {

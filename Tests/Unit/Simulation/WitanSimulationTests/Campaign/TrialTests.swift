@@ -12,8 +12,8 @@ struct TrialTests {
     try Trial(of: Scenario(parsing: text))
   }
 
-  // The only member with the certificate is outdated and ends, and its vote is lost.
-  @Test func `an epoch that no running member knows demands no progress`() throws {
+  // A member must not end after an upgrade that it lacks, with the only certificate of the next epoch.
+  @Test func `an upgrade among changing members makes progress`() throws {
     let trial = try trial(
       """
       replicas 3
@@ -31,7 +31,7 @@ struct TrialTests {
       301ms.. crash 2
       193ms reconfigure 0 1 3
       """)
-    #expect(trial.verdict == nil && trial.decided == 6)
+    #expect(trial.verdict == nil && trial.decided > 6)
   }
 
   @Test func `a cluster without faults decides and comes to rest`() throws {

@@ -73,17 +73,19 @@ struct StateTests {
 
   @Test func `an answer from the state of an earlier epoch is detected`() throws {
     let scenario = try Scenario(
-      parsing: "checkpoint 2\nwindow 4\nepoch 4\nblocks 6\n0us reconfigure 0 1 2 3:2")
+      parsing: "checkpoint 2\nwindow 4\nepoch 4\nblocks 20\n0us reconfigure 0 1 2 3:2")
     var run = try Run(scenario)
     _ = run.complete(scenario)
     let body = AnswerBody(client: run.cluster.key(of: 0), query: .zero, outcome: .result([]))
-    for sequence: SequenceNumber in [4, 3] {
+    let end = try #require(run.cluster.replica(at: 0).lineage.changes(after: 0).first).certificate
+      .sequence
+    for sequence in [end, end.previous] {
       let answer = Answer(
         .answer, body, epoch: 1, view: 0, sequence: sequence, by: 1, with: recording.members[1],
         chain: .zero)
       run.oracle.observe(Observation(time: run.cluster.now, node: 1, event: .answered(answer)))
     }
-    #expect(run.violations.map(\.sequence) == [3])
+    #expect(run.violations.map(\.sequence) == [end.previous])
   }
 
   @Test func `a wrong result accepted by a client is detected`() throws {

@@ -1,0 +1,78 @@
+import Witan
+import WitanLedger
+import WitanNode
+import WitanProgram
+import WitanProofs
+import WitanText
+
+extension LedgerCommand {
+  private struct Attribution: Sendable {
+    var claim: String?
+    var member: String?
+    var others: [String] = []
+  }
+
+  static let attribute: Command = .client(
+    "attribute", "attribute a theorem to an anonymous member of a ring",
+    discussion: [
+      "The ring consists of --member and all --other keys. The ledger records that one of them has signed, but not which. Each member can sign once in a ring.",
+      "The theorem's author, --key, stays public and pays the fee. So it shouldn't be traceable to the member.",
+    ],
+    options: Attribution(),
+    parameters: [
+      .operand(\.claim, .file, isRequired: true, "a claim that witan ledger prove has proved"),
+      .option("member", \.member, .file, "the key file of the member that signs"),
+      .repeatable("other", \.others, .text("KEY"), "another member of the ring; give 2 to 99"),
+    ],
+    examples: [
+      Example(
+        "witan ledger --cluster net attribute a.smt2 --member a --other b --other c",
+        "hides the signer among the keys of three files"),
+      Example(
+        "witan ledger --cluster net attribute a.smt2 --member a --other KEY --other KEY",
+        "the same with public keys"),
+    ]
+  ) { options, given, output in
+    try given.expect(LedgerApplication.self)
+    guard options.member != nil else {
+      throw Diagnostic("--member is missing", remedy: "give the key file of the member that signs")
+    }
+    let claims = try GivenClaim.readValid(options.claim ?? "", budget: Claim.defaultBudget)
+    guard claims.count == 1 else {
+      throw Diagnostic(
+        "it has \(claims.count) claims", remedy: "give a file with one", in: options.claim ?? "")
+    }
+    let theorem = claims[0].file.claim.theorem
+    let secret = try ClientOptions(key: options.member).secret()
+    let others = try options.others.map { try PublicKey(argument: $0, of: "--other") }
+    let keys = Set(others + [secret.publicKey]).sorted()
+    let ring = LedgerOperation.ringDigest(keys)
+    let network = try given.signing()
+    let client = try network.client(of: Ledger.Rules.self)
+    let message = LedgerOperation.attribution(
+      theorem: theorem, ring: ring, chain: client.genesis.digest)
+    guard let signature = RingSignature(message, by: secret, in: keys, scope: ring) else {
+      throw Diagnostic("these keys are no ring", remedy: "give --other for 2 to 99 further keys")
+    }
+    let own = try network.secret().publicKey
+    try network.wait {
+      // The fee would be kept after these refusals.
+      guard let known = try await client[.theorem(theorem)].theorem else {
+        throw LedgerRefusal.unproved
+      }
+      guard known.author == own else { throw LedgerRefusal.notAuthor }
+      guard known.ghost == nil else { throw LedgerRefusal.attributed }
+      guard try await client[.ringTag(ring: ring, tag: signature.tag)] == nil else {
+        throw LedgerRefusal.acted
+      }
+      if try await client[.ring(ring)] == nil { try await client.submit(.formRing(keys)) }
+      try await client.submit(.attribute(theorem: theorem, ring: ring, signature: signature))
+    }
+    output.show([
+      Fact("theorem", .string(theorem.hex), "theorem"), Fact("ring", .string(ring.hex), "ring"),
+      Fact("members", .count(keys.count), "members"),
+      Fact("tag", .string(signature.tag.hex), "signer's tag"),
+    ])
+    return .success
+  }
+}

@@ -1,0 +1,71 @@
+import CWitanZ3
+import Witan
+
+/// Refuses a Z3 library that is too old, doesn't work, or has known unsound results despite the judge's settings.
+///
+/// Members may use any library that passes, because nothing depends on equal counts of steps.
+public enum SolverSelfTest {
+  private static let oldestVersion: [UInt32] = [4, 8, 12]
+
+  /// The version of the library in this process, such as `4.8.12`.
+  public static var version: String { text(of: versionParts) }
+
+  /// The reason why the library in this process must not judge claims, or nil.
+  public static func findFault(asking judge: some Adjudicator = Judge()) -> String? {
+    guard !versionParts.lexicographicallyPrecedes(oldestVersion) else {
+      return
+        "Z3 \(version) has defects that Witan doesn't guard against; use \(text(of: oldestVersion)) or later"
+    }
+    func rulings(on scripts: [String]) -> [Ruling] {
+      judge.rulings(
+        on: scripts.compactMap { try? Claim("sample", script: Array($0.utf8), budget: 20_000) })
+    }
+    if let failed = rulings(on: theorems).first(where: { !$0.isProved }) {
+      return "with Z3 \(version), a simple theorem is \(failed.outcome)"
+    }
+    guard rulings(on: falsehoods).contains(where: \.isProved) else { return nil }
+    return "this build of Z3 \(version) proves a false claim; use another one"
+  }
+
+  private static var versionParts: [UInt32] {
+    var major: UInt32 = 0
+    var minor: UInt32 = 0
+    var build: UInt32 = 0
+    var revision: UInt32 = 0
+    Z3_get_version(&major, &minor, &build, &revision)
+    return [major, minor, build]
+  }
+
+  private static func text(of version: [UInt32]) -> String {
+    version.map(String.init).joined(separator: ".")
+  }
+
+  /// One for each strategy.
+  private static let theorems = [
+    """
+    (declare-const x Int)(declare-const y Int)
+    (assert (and (<= 0 x) (<= 0 y) (= (+ (* 5 x) (* 7 y)) 23)))
+    """,
+    """
+    (declare-const x (_ BitVec 5))(declare-const y (_ BitVec 5))
+    (assert (distinct (bvadd (bvand x y) (bvor x y)) (bvadd x y)))
+    """,
+    """
+    (declare-const a (Array Int Int))(declare-const k Int)
+    (assert (forall ((i Int)) (> (select a i) 0)))(assert (< (select (store a 1 1) k) 1))
+    """,
+  ]
+
+  /// Z3 4.8.12 proves these with its default settings.
+  private static let falsehoods = [
+    """
+    (declare-datatype E ((a) (b)))(declare-fun f (E E E) E)(assert (= (f a a b) (f b a b)))
+    (assert (forall ((x E) (y E) (z E)) (=> (= (f x z z) (f y z z)) (= x y))))
+    """,
+    """
+    (declare-const m Real)(declare-const v Real)(declare-const x Real)(declare-const y Real)
+    (assert (and (< 0 m) (= 0 (+ 1 (* v v) (* x x (- 1)))) (= 0 (+ 1 (* v v) (* y y (- 1))))
+      (= 0 (+ 1 (* m y) (* m x (- 1))))))
+    """,
+  ]
+}

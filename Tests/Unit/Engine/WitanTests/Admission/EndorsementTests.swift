@@ -1,0 +1,79 @@
+import Testing
+import WitanSimulation
+
+@testable import Witan
+
+/// Claims on which the members' solvers differ.
+struct EndorsementTests {
+  private func cluster(
+    weak: [Int], faulty: Set<Int> = [], outcome: Ruling.Outcome = .undecided(.overBudget)
+  ) throws -> (ManualCluster, Request) {
+    var policies = StorePolicies()
+    policies.hasClaims = true
+    var cluster = try ManualCluster(faulty: faulty, application: policies.deployment)
+    for index in weak { cluster.nodes[index].solverOutcome = outcome }
+    let request = (UInt8(0)...255).map { cluster.request(1, .swap(key: [1], value: [$0])) }.first {
+      cluster.application.requirement(for: [$0], under: Parameters()) != nil
+    }
+    return (cluster, try #require(request))
+  }
+
+  private func proof(of request: Request, by index: Int, in cluster: ManualCluster) -> Message {
+    .proved(cluster[index].sign(.proved, view: 0, sequence: 0, digest: request.digest))
+  }
+
+  private func hasVoted(_ node: ManualCluster.Node) -> Bool {
+    node.sent.contains { $0.kind == .prepare }
+  }
+
+  @Test(arguments: [0, 1], [Ruling.Outcome.undecided(.overBudget), .rejected(.timedOut)])
+  func `F105 a member that proves a request to one replica, and never votes, deposes no leader`(
+    weak: Int, outcome: Ruling.Outcome
+  ) throws {
+    var (cluster, request) = try cluster(weak: [weak], faulty: [3], outcome: outcome)
+    try cluster.submit(request)
+    cluster.run()
+    cluster.send(proof(of: request, by: 3, in: cluster), to: 1 - weak)
+    cluster.elapse(.seconds(5))
+    #expect(cluster.correct.allSatisfy { cluster[$0].executed == 1 && cluster[$0].view == 0 })
+  }
+
+  @Test(arguments: [[0, 1], [2, 3], [0, 1, 2, 3]])
+  func `without a quorum of proofs, all decline in bounded time`(weak: [Int]) throws {
+    var (cluster, request) = try cluster(weak: weak)
+    try cluster.submit(request)
+    cluster.elapse(.seconds(12))
+    for node in cluster.nodes {
+      #expect(node.replies.last?.body.reason.hasPrefix(Ruling.provisional) == true)
+      #expect(
+        node.replica.view == 0 && node.replica.executed == 0 && node.host.waitingRequests == 0)
+    }
+  }
+
+  @Test(
+    arguments: [
+      (.undecided(.overBudget), true), (.refuted("x = 1"), false),
+      (.rejected(.unavailable("no Z3")), false),
+    ] as [(Ruling.Outcome, Bool)])
+  func `P28 only a whole quorum replaces a solver's answer, and only an open one`(
+    outcome: Ruling.Outcome, votes: Bool
+  ) throws {
+    var (cluster, request) = try cluster(weak: [1], faulty: [0, 2, 3], outcome: outcome)
+    cluster.send(
+      .prePrepare(cluster.seal(.prePrepare, cluster.block(1, [request]), at: 1, by: 0)), to: 1)
+    for index in [0, 2, 2] {
+      cluster.send(proof(of: request, by: index, in: cluster), to: 1, from: 0)
+    }
+    #expect(!hasVoted(cluster.nodes[1]))
+    cluster.send(proof(of: request, by: 3, in: cluster), to: 1, from: 0)
+    #expect(hasVoted(cluster.nodes[1]) == votes)
+  }
+
+  @Test func `a replica follows a decided block for which it couldn't vote`() throws {
+    var (cluster, request) = try cluster(weak: [3])
+    cluster.delivers = { $0.to != 3 || $0.kind != .proved }
+    try cluster.submit(request)
+    cluster.elapse(.seconds(5))
+    #expect(cluster[3].executed == 1 && cluster[3].view == 0 && !hasVoted(cluster.nodes[3]))
+  }
+}
