@@ -10,6 +10,7 @@ let package = Package(
     .library(name: "WitanClient", targets: ["WitanClient"]),
     .library(name: "WitanNode", targets: ["WitanNode"]),
     .library(name: "WitanService", targets: ["WitanService"]),
+    .library(name: "WitanProgram", targets: ["WitanProgram"]),
     .library(name: "WitanProofs", targets: ["WitanProofs", "WitanNodeProofs"]),
     // The store, the ledger and the rollup, with their simulators and commands.
     .library(name: "WitanApplications", targets: ["WitanCommand", "WitanLedgerTesting"]),
@@ -138,7 +139,7 @@ package.targets += [
   test("Unit/Engine/WitanGossipTests", uses: "WitanGossip"),
   test("Unit/Runtime/WitanNodeTests", uses: "WitanNodeProofs", "WitanLedger", "CWitanInterception"),
   test("Unit/Runtime/WitanEventsTests", uses: "WitanRollupSimulation"),
-  test("Unit/Runtime/WitanServiceTests", uses: "WitanLedgerNode", "WitanStore"),
+  test("Unit/Runtime/WitanServiceTests", uses: "WitanLedgerNode", "WitanTesting"),
   test("Unit/Simulation/WitanSimulationTests", uses: "WitanTesting", "WitanLedgerSimulation")
     .excluding("Campaign/Found", "Stories"),
   test("Unit/Simulation/WitanReportTests", uses: "WitanReport"),

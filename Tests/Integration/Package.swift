@@ -27,7 +27,10 @@ func program(_ name: String, excluding paths: [String] = []) -> Target {
 let package = Package(
   name: "Integration",
   platforms: [.macOS(.v15)],
-  products: [.executable(name: "witan-bench", targets: ["Benchmarks"])],
+  products: [
+    .executable(name: "witan-bench", targets: ["Benchmarks"]),
+    .executable(name: "registry", targets: ["Registry"]),
+  ],
   traits: [.trait(name: "Optimised", description: "The engine and the simulator are optimised.")],
   dependencies: [
     .package(
@@ -43,6 +46,10 @@ let package = Package(
       ], path: "Harness", packageAccess: false, swiftSettings: asPartOfWitan),
     // Links to the files of WitanTestSupport, which is no product.
     .target(name: "TestSupport", path: "TestSupport"),
+    // Links to the example, so that tests can run its program without building Witan again.
+    .executableTarget(
+      name: "Registry", dependencies: [.product(name: "WitanProgram", package: "Witan")],
+      path: "Registry"),
     test("CommandTests"),
     test("ProcessTests"),
     test("StudyTests"),

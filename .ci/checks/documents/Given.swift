@@ -3,7 +3,10 @@ import WitanDraw
 // The types that the documents' samples take for granted.
 import WitanFuzzTargets
 
-struct Order: Codable {}
+struct Order: Codable {
+  let item: String
+  var due: Timestamp?
+}
 
 struct Shop: ReplicatedApplication {
   static let settings = Settings(name: "shop")

@@ -26,7 +26,7 @@ GIVEN = {
     "admin@Sandbox": "TestClient", "ada@Sandbox": "TestClient", "admin@WitanTesting": "TestClient", "ada@WitanTesting": "TestClient",
 }
 MODULES = """Foundation WitanFuzzTargets Testing WitanEventFiles WitanEvents WitanLedger WitanLedgerNode WitanGossip WitanNodeProofs
-    WitanProofs WitanRollupEvents WitanRollupSimulation WitanService WitanTesting""".split()
+    WitanProgram WitanProofs WitanRollupEvents WitanRollupSimulation WitanService WitanTesting""".split()
 
 
 def samples():
@@ -76,7 +76,8 @@ for right, wrong in [("", ""), ("claims(for", "claims(of"), ("let settings", "le
 done = subprocess.run([
     "swiftc", "-emit-sil", "-o", os.devnull, "-wmo", "-swift-version", "6", "-suppress-warnings", "-module-name", "Samples",
     *modules,
-    ".ci/checks/documents/Given.swift", "Tests/Examples/Guides/Bank.swift", "Tests/Examples/Guides/Guestbook.swift", *sorted(folder.iterdir())])
+    ".ci/checks/documents/Given.swift", "Tests/Examples/Guides/Bank.swift", "Tests/Examples/Guides/Registry.swift",
+    "Tests/Examples/Guides/Guestbook.swift", *sorted(folder.iterdir())])
 if done.returncode or len(found) < 50:
     sys.exit("samples: correct the sample, or add what it takes for granted to .ci/checks/documents")
 print(f"samples: all {len(found)} compile")

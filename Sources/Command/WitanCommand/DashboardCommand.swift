@@ -38,7 +38,8 @@ struct DashboardCommand: Sendable {
     var signals = Signals()
     var configuration = try options.service.configuration(at: options.service.http ?? usualAddress)
     // Other users of the machine can connect, too.
-    let own = configuration.token == nil ? try KeygenCommand.newKey().publicKey.hex.prefix(32) : nil
+    let own =
+      configuration.token == nil ? try Ed25519.SecretKey.generate().publicKey.hex.prefix(32) : nil
     configuration.token = own.map(String.init) ?? configuration.token
     let lab = Lab(.witan, of: .witan)
     defer { lab.close() }

@@ -22,18 +22,17 @@ extension Program {
       EventsCommand.command,
       JudgeCommand.command,
       ProveCommand.command,
-      KeygenCommand.command,
-      NetworkCommand.command(creatingWith: GenesisCommand.command),
-      NodeCommand.command(of: BuiltInApplication.allCases.map(\.node)),
-      ClusterCommand.command,
-      ClientCommand.command(adding: StoreCommands.all, theorem: LedgerApplication.theorem),
-      LedgerCommand.command,
-      RollupCommand.command,
-      SlashCommand.command,
-      HelpCommand.command(
-        of: { .witan }, topics: ["scenario": { ScenarioLanguage.print(to: $0, in: .witan) }]),
-      CompletionsCommand.command(of: { .witan }),
-    ])
+      NewCommand.command,
+    ]
+      + BuiltInNetwork.commands(
+        addingToClient: StoreCommands.all, theorem: LedgerApplication.theorem) + [
+        LedgerCommand.command,
+        RollupCommand.command,
+        SlashCommand.command,
+        HelpCommand.command(
+          of: { .witan }, topics: ["scenario": { ScenarioLanguage.print(to: $0, in: .witan) }]),
+        CompletionsCommand.command(of: { .witan }),
+      ])
 }
 
 extension Laboratory {

@@ -61,6 +61,14 @@ struct Changes: Sendable {
       ?? (index < entries.count ? children[index + 1].first(after: key) : nil)
   }
 
+  /// The change with the greatest key before `key`, or the last of all.
+  func last(before key: [UInt8]?) -> Change? {
+    let (count, isEqual) = key.map { search(Entry(Change($0, nil))) } ?? (entries.count, false)
+    let index = isEqual ? count - 1 : count
+    guard children.isEmpty else { return children[index].last(before: key) }
+    return index > 0 ? entries[index - 1].change : nil
+  }
+
   mutating func set(_ change: Change) {
     guard let (separator, right) = insert(Entry(change)) else { return }
     self = Changes(entries: [separator], children: [self, right])

@@ -182,6 +182,29 @@ public final class Page: Equatable, Sendable {
     }
   }
 
+  /// One of ``keys()``. Earlier entries supply its shared bytes.
+  func key(at index: Int) -> [UInt8] {
+    bytes.withUnsafeBytes { bytes in
+      let length = Entry(at: Int(starts[index]), in: bytes).keyLength
+      return [UInt8](unsafeUninitializedCapacity: length) { key, count in
+        guard let base = key.baseAddress, let source = bytes.baseAddress else { return }
+        var missing = length
+        var index = index
+        // The first entry shares nothing.
+        while missing > 0 {
+          let entry = Entry(at: Int(starts[index]), in: bytes)
+          if entry.shared < missing {
+            UnsafeMutableRawPointer(base + entry.shared).copyMemory(
+              from: source + entry.rest.lowerBound, byteCount: missing - entry.shared)
+            missing = entry.shared
+          }
+          index -= 1
+        }
+        count = length
+      }
+    }
+  }
+
   var firstKey: Key { bytes[entry(0).rest] }
 
   func payload(at index: Int) -> ArraySlice<UInt8> { bytes[entry(index).payload] }

@@ -2,84 +2,133 @@ extension StateMap {
   /// Visits a range of entries in the order of their keys, as they were when it was created. It
   /// reads only the pages that it needs.
   public struct Cursor: Sendable {
-    fileprivate let map: StateMap
-    fileprivate let start: [UInt8]
-    fileprivate let end: [UInt8]?
-    /// The pages above the next hashed entry, each with the index to continue at.
-    private var path: [(node: Node, keys: [Key], index: Int)] = []
+    private let map: StateMap
+    private let start: [UInt8]
+    private let end: [UInt8]?
+    private let isDescending: Bool
+    /// The pages above the next hashed entry, each with the index of the way to it.
+    private var path: [(node: Node, index: Int)] = []
+    /// The key of that entry, or nil if the range has no further one.
+    private var hashed: [UInt8]?
+    private var hasBegun = false
     private var last: [UInt8]?
-    /// The last key of the previous leaf.
-    private var passed: Key?
 
-    fileprivate init(_ map: StateMap, start: [UInt8], end: [UInt8]?) {
+    fileprivate init(_ map: StateMap, start: [UInt8], end: [UInt8]?, isDescending: Bool) {
       self.map = map
       self.start = start
       self.end = end
+      self.isDescending = isDescending
     }
 
     public mutating func next() throws(StateFault) -> (key: [UInt8], value: [UInt8])? {
-      guard let key = try nextKey() else { return nil }
-      if let value = map.change(of: key)?.value { return (key, value) }
-      guard let (leaf, _, index) = path.last else { return nil }
+      guard let (key, changed) = try advance() else { return nil }
+      if let changed { return (key, changed) }
+      guard let (leaf, index) = path.last else { return nil }
       return (key, try map.reader.value(index, of: leaf))
     }
 
     /// Like ``next()``, without reading the value.
-    public mutating func nextKey() throws(StateFault) -> [UInt8]? {
-      if last == nil, let top = try map.base.read(with: map.reader) { try enter(top) }
+    public mutating func nextKey() throws(StateFault) -> [UInt8]? { try advance()?.key }
+
+    /// The next key, with its value unless that is in a page.
+    private mutating func advance() throws(StateFault) -> (key: [UInt8], changed: [UInt8]?)? {
+      if !hasBegun { try seek() }
+      hasBegun = true
       while true {
-        var key = try nextHashedKey()
-        for layer in map.layers {
-          let change =
-            (last == nil ? layer.change(of: start) : nil) ?? layer.first(after: last ?? start)
-          if let changed = change?.key[...], key.map({ compare(changed, $0) < 0 }) ?? true {
-            key = changed
+        if hashed != nil, hashed == last { try moveToNextHashed() }
+        guard let change = nextChange, hashed.map({ !precedes($0, change.key) }) ?? true else {
+          last = hashed ?? last
+          return hashed.map { ($0, nil) }
+        }
+        last = change.key
+        if let value = change.value { return (change.key, value) }
+      }
+    }
+
+    /// Whether the cursor visits `a` before `b`.
+    private func precedes(_ a: [UInt8], _ b: [UInt8]) -> Bool {
+      let order = a.withUnsafeBytes { a in b.withUnsafeBytes { compare(a, $0) } }
+      return isDescending ? order > 0 : order < 0
+    }
+
+    /// Whether the cursor has left the range when it comes to this key.
+    private func isBeyond(_ key: [UInt8]) -> Bool {
+      isDescending ? precedes(start, key) : end.map { !precedes(key, $0) } ?? false
+    }
+
+    // MARK: Changes
+
+    /// The latest change of the next key in the range that has any.
+    private var nextChange: Change? {
+      var first = nextChange(in: map.changes)
+      for layer in map.frozen.reversed() {
+        guard let change = nextChange(in: layer.changes) else { continue }
+        if first.map({ precedes(change.key, $0.key) }) ?? true { first = change }
+      }
+      return first.flatMap { isBeyond($0.key) ? nil : $0 }
+    }
+
+    private func nextChange(in layer: Changes) -> Change? {
+      guard !layer.isEmpty else { return nil }
+      if isDescending { return layer.last(before: last ?? end) }
+      return (last == nil ? layer.change(of: start) : nil) ?? layer.first(after: last ?? start)
+    }
+
+    // MARK: Pages
+
+    /// Descends to the place just outside the range, and takes the first step from there.
+    private mutating func seek() throws(StateFault) {
+      path.reserveCapacity(6)
+      var next = try map.base.read(with: map.reader)
+      while let node = next {
+        let bound = isDescending ? end : start
+        let (found, isEqual) = bound.map { node.page.find($0[...]) } ?? (node.page.count - 1, false)
+        let before = isEqual ? found - 1 : found
+        guard node.page.height > 0 else {
+          path.append((node, isDescending ? before + 1 : before))
+          break
+        }
+        let index = isDescending ? before : found
+        path.append((node, index))
+        next = index < 0 ? nil : try map.reader.child(index, of: node)
+      }
+      try moveToNextHashed()
+    }
+
+    private mutating func moveToNextHashed() throws(StateFault) {
+      let previous = hashed.take()
+      while let (node, passed) = path.popLast() {
+        let index = passed + (isDescending ? -1 : 1)
+        guard index >= 0, index < node.page.count else { continue }
+        path.append((node, index))
+        guard node.page.height > 0 else {
+          let key = node.page.key(at: index)
+          // A forged tree could otherwise lead to the same leaves without end.
+          guard previous.map({ precedes($0, key) }) ?? true else {
+            throw .missing(node.page.digest)
           }
+          if !isBeyond(key) { hashed = key }
+          return
         }
-        guard let key = key.map(Array.init), isBeforeEnd(key[...]) else { return nil }
-        last = key
-        guard let change = map.change(of: key), change.value == nil else { return key }
+        // A proof must not contain pages outside the range: they may be private.
+        guard mayReachRange(child: index, of: node.page),
+          let child = try map.reader.child(index, of: node)
+        else { return }
+        path.append((child, isDescending ? child.page.count : -1))
       }
     }
 
-    private func isBeforeEnd(_ key: Key) -> Bool { end.map { compare(key, $0[...]) < 0 } ?? true }
-
-    private mutating func enter(_ node: Node) throws(StateFault) {
-      let keys = node.page.keys()
-      if node.page.height == 0 {
-        // A forged tree could otherwise lead to the same leaves without end.
-        guard passed.map({ compare($0, keys[0]) < 0 }) ?? true else {
-          throw .missing(node.page.digest)
-        }
-        passed = keys.last
-      }
-      path.append((node, keys, max(0, node.page.find(start[...]).index)))
-    }
-
-    /// Moves to the first hashed entry in the range that wasn't visited.
-    private mutating func nextHashedKey() throws(StateFault) -> Key? {
-      while let (node, keys, index) = path.last {
-        guard index < node.page.count else {
-          path.removeLast()
-          continue
-        }
-        let key = keys[index]
-        guard isBeforeEnd(key) else { return nil }
-        if node.page.height == 0 {
-          if compare(key, (last ?? start)[...]) >= (last == nil ? 0 : 1) { return key }
-          path[path.count - 1].index += 1
-        } else if let child = try map.reader.child(index, of: node) {
-          path[path.count - 1].index += 1
-          try enter(child)
-        }
-      }
-      return nil
+    private func mayReachRange(child index: Int, of page: Page) -> Bool {
+      guard isDescending else { return !isBeyond(page.key(at: index)) }
+      return index + 1 == page.count || precedes(page.key(at: index + 1), start)
     }
   }
 
-  /// The entries from `start` up to, but without, `end`.
-  public func entries(from start: [UInt8] = [], below end: [UInt8]? = nil) -> Cursor {
-    Cursor(self, start: start, end: end)
+  /// The entries from `start` up to, but without, `end`. If they descend, the greatest key comes first.
+  public func entries(
+    from start: [UInt8] = [], below end: [UInt8]? = nil, descending: Bool = false
+  ) -> Cursor {
+    Cursor(self, start: start, end: end, isDescending: descending)
   }
 
   /// The entries whose keys begin with `prefix`, optionally from a later key on.

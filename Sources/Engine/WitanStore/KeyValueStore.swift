@@ -2,7 +2,7 @@ import Witan
 
 /// The application of `witan node` and of the simulator: values by key, which all clients can read and write.
 public struct KeyValueStore: ReplicatedApplication {
-  public static let settings = Settings(name: "store")
+  public static let settings = Settings(name: "store", tables: [values])
 
   public enum Command: Hashable, Sendable {
     /// Sets a value, or deletes it. Reads nothing, and so never waits for the disk.
@@ -55,6 +55,28 @@ extension KeyValueStore.Command: CodableAsBytes {
       let value = try reader.readFlag("value") ? reader.readBytes("value", limit: .max) : nil
       self = tag == 0 ? .put(key: key, value: value) : .swap(key: key, value: value)
     case let tag: throw .unknownTag(tag, of: "command")
+    }
+  }
+}
+
+/// Formats other than CBOR show the cases and their fields.
+extension KeyValueStore.Command {
+  private enum Fields: Codable {
+    case put(key: [UInt8], value: [UInt8]?)
+    case swap(key: [UInt8], value: [UInt8]?)
+  }
+
+  public func encode(to encoder: any Encoder) throws {
+    switch self {
+    case .put(let key, let value): try Fields.put(key: key, value: value).encode(to: encoder)
+    case .swap(let key, let value): try Fields.swap(key: key, value: value).encode(to: encoder)
+    }
+  }
+
+  public init(from decoder: any Decoder) throws {
+    switch try Fields(from: decoder) {
+    case .put(let key, let value): self = .put(key: key, value: value)
+    case .swap(let key, let value): self = .swap(key: key, value: value)
     }
   }
 }

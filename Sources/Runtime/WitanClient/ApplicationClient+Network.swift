@@ -5,6 +5,9 @@ import WitanText
 extension ApplicationClient {
   public var genesis: Genesis { shared.genesis }
 
+  /// The key that signs this client's calls.
+  public var key: PublicKey { driver.key }
+
   /// The latest known members.
   public var members: Membership { driver.members.withLock { $0 } }
 

@@ -107,7 +107,7 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
   @discardableResult
   public func submit(_ command: App.Command) async throws -> Executed<App.Reply> {
     let all = try await submit(atomically: [command])
-    return Executed(reply: all.reply[0], block: all.block, receipt: all.receipt)
+    return Executed(reply: all.reply[0], block: all.block)
   }
 
   /// Has commands executed as one transaction. If one throws, all are rolled back.
@@ -115,10 +115,19 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
   public func submit(atomically commands: [App.Command]) async throws -> Executed<[App.Reply]> {
     let outcome = try await perform(.submit(commands))
     let replies: [App.Reply] = try outcome.values(or: App.Failure.self)
-    guard replies.count == commands.count, let receipt = outcome.receipt else {
-      throw ClientFailure.unknown
-    }
-    return Executed(reply: replies, block: outcome.block, receipt: receipt)
+    guard replies.count == commands.count else { throw ClientFailure.unknown }
+    return Executed(reply: replies, block: outcome.block)
+  }
+
+  /// Has a command executed exactly once, and returns proof of that for others. No node can create it later.
+  ///
+  /// The command gets a request of its own, so that the receipt reveals no other call.
+  public func submitWithReceipt(_ command: App.Command) async throws
+    -> (reply: App.Reply, receipt: Receipt)
+  {
+    let outcome = try await perform(.submit([command], withReceipt: true))
+    guard let receipt = outcome.receipt else { throw ClientFailure.unknown }
+    return (try outcome.value(or: App.Failure.self), receipt)
   }
 
   // MARK: Reads
@@ -154,11 +163,52 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
     try await perform(.read(rows.range, limit: limit, provedAfter: block)).rows(of: rows)
   }
 
+  /// All rows of a range, fetched in batches as they are needed. Each batch may come from a later state.
+  public func rows<Key, Value>(_ rows: Rows<Key, Value>, provedAfter block: SequenceNumber? = nil)
+    -> RowSequence<Key, Value>
+  {
+    RowSequence(of: rows) { [self] in try await read($0, provedAfter: block) }
+  }
+
   /// The application's answer to a query, from a state as for `read`.
   public func ask(_ query: App.Query, provedAfter block: SequenceNumber? = nil) async throws
     -> App.Answer
   {
     try await perform(.ask(query, provedAfter: block)).value(or: App.Failure.self)
+  }
+
+  // MARK: Proofs
+
+  /// A proof of a public row's value, or of its absence. It includes every command that any client has seen executed.
+  public func prove<Value>(_ row: Row<Value>) async throws -> RowProof {
+    try await prove(row.range, limit: 1)
+  }
+
+  /// The same for the first rows of a range, as many as `read` would return.
+  public func prove<Key, Value>(_ rows: Rows<Key, Value>, limit: Int = .max) async throws
+    -> RowProof
+  {
+    try await prove(rows.range, limit: limit)
+  }
+
+  package func prove(_ range: RowRange, limit: Int) async throws -> RowProof {
+    guard range.isPublic else {
+      throw Diagnostic(
+        "\(range.table.quoted) is private, and a proof would reveal adjacent rows",
+        remedy: "keep what must be proved in a public table")
+    }
+    guard !range.isEmpty else {
+      throw Diagnostic("the range ends before it begins", remedy: "check its bounds and its cursor")
+    }
+    var latest = try await perform(.read(range, limit: 1)).block
+    // The first state has no certificate.
+    if latest == genesis.checkpoint?.certificate.sequence ?? 0 {
+      latest = try await perform(.barrier).block
+    }
+    let outcome = try await perform(.read(range, limit: limit, provedAfter: latest))
+    if case .aborted(let error)? = outcome.results.first { throw error }
+    guard let proof = outcome.proof else { throw ClientFailure.unanswered(.unprovable) }
+    return proof
   }
 
   // MARK: Events
@@ -185,8 +235,6 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
 public struct Executed<Reply: Sendable>: Sendable {
   public let reply: Reply
   public let block: SequenceNumber
-  /// Proof for others. It shows all calls that shared the request.
-  public let receipt: Receipt
 }
 
 private final class Cancellation: Sendable { let hasCome = Atomic(false) }

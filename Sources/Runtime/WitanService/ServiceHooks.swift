@@ -50,11 +50,14 @@ public struct ServiceHooks<App: ReplicatedApplication>: Sendable {
   /// Further JSON-RPC methods.
   public var methods: @Sendable (NodeService<App>) -> [RPCMethod] = { _ in [] }
   /// Gauges and alerts are computed once a second from a copy of the state, on another thread.
-  public var gauges: [Gauge] = []
-  public var alerts: [Alert] = []
+  public var gauges: [Gauge]
+  public var alerts: [Alert]
   /// Records events of an executed block for the node with this ID, given the host after it. Called
   /// on the replica's thread: it must return quickly.
   public var record: (@Sendable (Host, Execution, NodeID, inout ReplicaRecorder) -> Void)?
 
-  public init() {}
+  public init(gauges: [Gauge] = [], alerts: [Alert] = []) {
+    self.gauges = gauges
+    self.alerts = alerts
+  }
 }

@@ -41,6 +41,16 @@ extension String {
   }
 }
 
+extension JSON {
+  /// The text for a terminal. It is still JSON.
+  package var harmlessText: String {
+    text.unicodeScalars.map { scalar -> String in
+      guard !scalar.isHarmless else { return String(scalar) }
+      return scalar.utf16.map { "\\u" + String(0x10000 + Int($0), radix: 16).dropFirst() }.joined()
+    }.joined()
+  }
+}
+
 extension Unicode.Scalar {
   fileprivate var isHarmless: Bool {
     guard !isASCII else { return value >= 0x20 && value != 0x7F }

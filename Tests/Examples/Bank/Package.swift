@@ -11,7 +11,7 @@ let package = Package(
       name: "Bank",
       dependencies: [
         .product(name: "WitanProofs", package: "Witan"),
-        .product(name: "WitanService", package: "Witan"),
+        .product(name: "WitanProgram", package: "Witan"),
       ]),
     .testTarget(
       name: "BankTests", dependencies: ["Bank", .product(name: "WitanTesting", package: "Witan")]),

@@ -1,12 +1,13 @@
-import Foundation
 import Testing
-import WitanService
+import WitanNode
+import WitanTesting
 
 /// The promises of Calls.md, with real nodes.
 @Suite(.serialized) struct ClientTests {
   @Test func `concurrent calls share requests, and each has its own result`() async throws {
-    try await withBank(port: 7740) { folder, _ in
-      let (client, key) = try (folder.client(of: "admin"), folder.key(of: "admin").publicKey)
+    try await withLocalNetwork(Bank(administrator: admin.key), timeout: .hours(1)) { network in
+      let client = try network.client(admin.secret)
+      let key = admin.key
       #expect(try await client.read(Bank.administrator, provedAfter: 0) == key)
       try await client.submit(.mint(to: key, amount: 1 << 40))
       // More than a session's queue, its reads, or one request can hold.
@@ -38,13 +39,11 @@ import WitanService
         return try await group.compactMap(\.self).reduce(into: []) { $0.append($1) }
       }
       #expect(Set(held.map(\.1.block)).count < 200)
-      var (rest, stored) = (Optional(Bank.escrows[first: key]), [UInt64: Bank.Reply]())
-      while let rows = rest {
-        let batch = try await client.read(rows, provedAfter: held.map(\.1.block).max())
-        for row in batch.rows {
-          #expect(stored.updateValue(.held(id: row.key.second), forKey: row.value.amount) == nil)
-        }
-        rest = batch.rest
+      var stored: [UInt64: Bank.Reply] = [:]
+      let latestFirst = Bank.escrows[first: key].reversed()
+      for try await row in client.rows(latestFirst, provedAfter: held.map(\.1.block).max()) {
+        #expect(row.key.second == 800 - stored.count)
+        stored[row.value.amount] = .held(id: row.key.second)
       }
       #expect(stored.count == 800 && held.allSatisfy { stored[$0] == $1.reply })
 
@@ -56,46 +55,45 @@ import WitanService
           .done, .done,
         ])
       // Another process may use the key in between.
-      try await folder.client(of: "admin").submit(.release(id: 3))
+      try await ApplicationClient<Bank>(
+        genesis: network.genesis, peers: network.peers, key: admin.secret, timeout: .hours(1)
+      ).submit(.release(id: 3))
       try await client.submit(.release(id: 4))
       for block in [nil, 1] as [SequenceNumber?] {
         await #expect(throws: Aborted.forbidden) {
-          try await folder.client(of: "eve").read(Bank.balances[key], provedAfter: block)
+          try await network.client().read(Bank.balances[key], provedAfter: block)
         }
       }
     }
   }
 
   @Test func `without a quorum, a call ends with its time or its task`() async throws {
-    let folder = Folder(
-      path: "\(NSTemporaryDirectory())/bank-\(UUID())", port: 7760, timeout: .hours(1))
-    try folder.create()
-    defer { try? FileManager.default.removeItem(atPath: folder.path) }
-    let (client, key) = try (folder.client(of: "admin"), folder.key(of: "admin"))
-    let hasty = try ApplicationClient<Bank>(
-      genesis: folder.genesis(), peers: folder.peers, key: key, timeout: .milliseconds(100))
-    await #expect(throws: ClientFailure.notSent(.abandoned)) {
-      try await hasty.submit(.release(id: 1))
-    }
-    await #expect(throws: ClientFailure.unanswered(nil)) { try await hasty.read(Bank.supply) }
-    await #expect(throws: ClientFailure.unanswered(nil)) {
-      try await hasty.read(Bank.supply, provedAfter: 1)
-    }
-
-    let cancelled = Task {
-      withUnsafeCurrentTask { $0?.cancel() }
+    try await withLocalNetwork(Bank(administrator: admin.key), timeout: .hours(1)) { network in
+      for index in 0..<4 { try await network.stop(index) }
+      await #expect(throws: Diagnostic.self) { try await network.nodes[0].read { $0[Bank.supply] } }
+      let key = admin.secret
+      let client = try network.client(key)
+      let hasty = try ApplicationClient<Bank>(
+        genesis: network.genesis, peers: network.peers, key: key, timeout: .milliseconds(100))
       await #expect(throws: ClientFailure.notSent(.abandoned)) {
-        try await client.submit(.mint(to: key.publicKey, amount: 1))
+        try await hasty.submit(.release(id: 1))
       }
-      await #expect(throws: CancellationError.self) { try await client.read(Bank.supply) }
+      await #expect(throws: ClientFailure.unanswered(nil)) { try await hasty.read(Bank.supply) }
+      await #expect(throws: ClientFailure.unanswered(nil)) {
+        try await hasty.read(Bank.supply, provedAfter: 1)
+      }
+
+      let cancelled = Task {
+        withUnsafeCurrentTask { $0?.cancel() }
+        await #expect(throws: ClientFailure.notSent(.abandoned)) {
+          try await client.submit(.mint(to: key.publicKey, amount: 1))
+        }
+        await #expect(throws: CancellationError.self) { try await client.read(Bank.supply) }
+      }
+      await cancelled.value
+      for index in 0..<3 { try await network.start(index) }
+      try await client.submit(.mint(to: key.publicKey, amount: 2))
+      #expect(try await client.read(Bank.supply) == 2)
     }
-    await cancelled.value
-    let servers = try (0..<3).map(folder.server)
-    let running = servers.map { server in Task { try await server.run() } }
-    try await client.submit(.mint(to: key.publicKey, amount: 2))
-    #expect(try await client.read(Bank.supply) == 2)
-    for task in running { task.cancel() }
-    for task in running { try await task.value }
-    await #expect(throws: Diagnostic.self) { try await servers[0].node.read { $0[Bank.supply] } }
   }
 }

@@ -180,7 +180,7 @@ private struct MistakeTests {
       .mayNeverSucceed("release", "permit", "charge"))
     #expect(
       "\(report)".contains("wasn't tested: mint, transfer, escrow.")
-        && "\(report)".contains("mint      0 succeeded"))
+        && "\(report)".contains(/mint +0 succeeded/))
   }
 
   @Test(.cases(16)) func `a closure chooses steps from the state`() async throws {
@@ -204,10 +204,6 @@ private struct MistakeTests {
   }
 
   @Test(.cases(8)) func `the key-value store passes`() async throws {
-    try await attack(KeyValueStore()) { draw, store in
-      let (key, value) = try (store.random([UInt8].self, &draw), store.random([UInt8]?.self, &draw))
-      return Step(
-        by: ada, draw.chance(0.5) ? .put(key: key, value: value) : .swap(key: key, value: value))
-    }
+    try await attack(KeyValueStore())
   }
 }

@@ -13,7 +13,7 @@ struct PageTests {
     let folder = URL(filePath: #filePath).deletingLastPathComponent()
     let files =
       try FileManager.default.contentsOfDirectory(atPath: folder.path) + [
-        "../Bank/Package.swift"
+        "../Bank/Package.swift", "../Bank/Sources/Bank/Program.swift",
       ]
     let code = try files.map {
       words(try String(contentsOf: folder.appending(path: $0), encoding: .utf8))

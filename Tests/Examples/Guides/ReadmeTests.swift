@@ -30,24 +30,14 @@ import WitanTesting
 
   @Test func guestbookSurvives() async throws { try await attack(Guestbook()) }
 
-  @Test func `a node gives a receipt`() async throws {
-    let genesis = try Genesis(name: "book", members: [admin.key], running: Guestbook())
-    let folder = try TemporaryFolder()
-    defer { withExtendedLifetime(folder) {} }
-    try DataFolder.create(folder.path("data"))
-    let address = try Address("127.0.0.1:7780")
-    let configuration = NodeConfiguration(
-      genesis: genesis, key: admin.secret, folder: folder.path("data"), listeningAt: address,
-      peers: [:])
+  @Test func `four nodes give a proof`() async throws {
     // Other tests may occupy all threads for a long time.
-    let client = try ApplicationClient<Guestbook>(
-      genesis: genesis, peers: [0: address], key: ada.secret, timeout: .hours(1))
-
-    async let _ = Node(Guestbook(), configuration).run()
-    let signed = try await client.submit("Hello")
-    let book = try await client.read(Guestbook.lines.all, provedAfter: signed.block)
-    var auditor = LightClient(genesis: genesis, timeOfDay: genesis.timestamp)
-    try auditor.verify(signed.receipt)
-    #expect(book.rows.map { $0.value.hasSuffix(": Hello") } == [true])
+    try await withLocalNetwork(Guestbook(), timeout: .hours(1)) { network in
+      let client = try network.client()
+      try await client.submit("Hello")
+      let proof = try await client.prove(Guestbook.lines[client.key])
+      let line = try proof.value(of: Guestbook.lines[client.key], in: network.genesis)
+      #expect(line.content?.hasSuffix(": Hello") == true)
+    }
   }
 }

@@ -32,13 +32,6 @@ extension ProcessCluster {
     }
   }
 
-  /// The seconds of all nodes together.
-  var processorTime: Double {
-    processes.values.reduce(0) {
-      $0 + Double(SystemClock.processorTime(of: $1.id).rawValue) / 1e6
-    }
-  }
-
   /// The size of the files in a node's data folder.
   func diskSize(of index: Int) throws -> Double {
     try FileManager.default.contentsOfDirectory(

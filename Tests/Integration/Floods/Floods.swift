@@ -19,7 +19,8 @@ struct Floods {
   private static let warmUp = Micros.seconds(1)
   /// The number of blocks before the attacks. The nodes keep the decisions of a window.
   private static let firstBlocks = Parameters().window - 16
-  private static let span = Micros.seconds(4)
+  /// A leader's whole turn, so that both networks change their leader once.
+  private static let span = Micros(Parameters().turn)
 
   private let attacked: ProcessCluster
   private let control: ProcessCluster
@@ -46,8 +47,8 @@ struct Floods {
   private init() throws {
     attacked = try ProcessCluster(stopped: 4)
     control = try ProcessCluster(stopped: 4)
-    permitted = try KeygenCommand.newKey()
-    let key = try KeygenCommand.newKey()
+    permitted = try Ed25519.SecretKey.generate()
+    let key = try Ed25519.SecretKey.generate()
     honest = try (HonestClient(of: attacked, key: key), HonestClient(of: control, key: key))
     for network in [attacked, control] {
       for index in 0..<3 { try network.start(index) }
@@ -130,27 +131,26 @@ struct Floods {
     let began = SystemClock.uptime
     try await honest.attacked.perform(.write)
     let attacker = try Attacker(attack, on: attacked, as: key)
-    _ = try await honest.attacked.measure(for: Self.warmUp)
-    let controlClient = honest.control
-    async let beside = controlClient.measure(for: Self.span)
-    let under = try await honest.attacked.measure(for: Self.span)
-    let controls = try await beside
+    _ = try await honest.attacked.measure(HonestClient.Call.allCases, for: Self.warmUp)
+    // Reads go on while writes wait. If both took turns, all waits would count against a part of the time.
+    let writes = try await compare([.write], for: Self.span)
+    let reads = try await compare(
+      HonestClient.Call.allCases.filter { $0 != .write }, for: Self.span / 2)
     if restricts { try attacked.run("network --cluster . restrict on --timeout 10s") }
     attacker.stop()
     let seconds = Double((SystemClock.uptime - began).rawValue) / 1e6
-    if restricts { try attacked.run("network --cluster . restrict off") }
     try await waitUntilIdle()
+    if restricts { try attacked.run("network --cluster . restrict off") }
     let heap = memory.stop()
 
     var line = Self.column(name, 32)
-    for call in HonestClient.Call.allCases {
-      guard let under = under[call], let control = controls[call] else { continue }
+    for (call, under, control) in writes + reads {
       let throughput = under.perSecond / control.perSecond
       let latency = Double(under.median.rawValue) / Double(control.median.rawValue)
       line += Self.column(String(format: "%.2f %.1f", throughput, latency), 12)
       if throughput < 0.5 || latency > 3 {
         failures.append(
-          "\(name): \(call): \(under.count) calls of \(under.median), beside \(control.count) of \(control.median)"
+          "\(name): \(call): \(under), beside \(control)"
         )
       }
     }
@@ -162,12 +162,27 @@ struct Floods {
     }
   }
 
-  /// Lets the attacked nodes work off what they have accepted.
+  /// Makes the same calls in both networks at the same time.
+  private func compare(_ calls: [HonestClient.Call], for span: Micros) async throws -> [(
+    call: HonestClient.Call, attacked: HonestClient.Measurement, control: HonestClient.Measurement
+  )] {
+    let controlClient = honest.control
+    async let beside = controlClient.measure(calls, for: span)
+    let under = try await honest.attacked.measure(calls, for: span)
+    let controls = try await beside
+    return calls.compactMap { call in
+      under[call].flatMap { own in controls[call].map { (call, own, $0) } }
+    }
+  }
+
+  /// Lets the attacked nodes work off what they have received, so that it doesn't count for the next attack.
   private func waitUntilIdle() async throws {
+    // The attacker rests, and the nodes look idle, for as long as the honest client counts as active.
+    try await Task.sleep(for: .seconds(1))
     for _ in 0..<100 {
-      let statuses = await honest.attacked.client.statuses(within: .milliseconds(200)).values
-      if statuses.allSatisfy({ $0["waitingRequests"]?.unsigned == 0 }) { return }
-      try await Task.sleep(for: .milliseconds(100))
+      let before = attacked.processorTime
+      try await Task.sleep(for: .milliseconds(200))
+      if attacked.processorTime - before < 0.03 { return }
     }
   }
 

@@ -10,10 +10,13 @@ struct HonestClient: Sendable {
   }
 
   /// The calls of one kind that have succeeded.
-  struct Measurement {
+  struct Measurement: CustomStringConvertible {
     let count: Int
     let total: Micros
     let median: Micros
+    let longest: Micros
+
+    var description: String { "\(count) calls of \(median), at most \(longest)" }
 
     /// The throughput of a client that makes only such calls.
     var perSecond: Double { 1e6 * Double(count) / Double(total.rawValue) }
@@ -28,12 +31,12 @@ struct HonestClient: Sendable {
       timeout: .seconds(30))
   }
 
-  /// Makes each kind of call in turn for a while. Throws if one fails.
-  func measure(for span: Micros) async throws -> [Call: Measurement] {
+  /// Makes these kinds of call in turn for a while. Throws if one fails.
+  func measure(_ calls: [Call], for span: Micros) async throws -> [Call: Measurement] {
     let end = SystemClock.uptime + span
     var times: [Call: [Micros]] = [:]
     repeat {
-      for call in Call.allCases {
+      for call in calls {
         let began = SystemClock.uptime
         try await perform(call)
         times[call, default: []].append(SystemClock.uptime - began)
@@ -41,7 +44,8 @@ struct HonestClient: Sendable {
     } while SystemClock.uptime < end
     return times.mapValues { times in
       Measurement(
-        count: times.count, total: times.reduce(0, +), median: times.sorted()[times.count / 2])
+        count: times.count, total: times.reduce(0, +), median: times.sorted()[times.count / 2],
+        longest: times.max() ?? 0)
     }
   }
 

@@ -72,6 +72,13 @@ extension ProcessCluster {
     Address(host: "127.0.0.1", port: UInt16(folder.port + index))
   }
 
+  /// The seconds of all nodes together.
+  package var processorTime: Double {
+    processes.values.reduce(0) {
+      $0 + Double(SystemClock.processorTime(of: $1.id).rawValue) / 1e6
+    }
+  }
+
   /// By default, the memory of a node without mapped files, which the page cache holds.
   package func memory(of index: Int, _ field: String = "RssAnon") -> Double {
     let path = "/proc/\(processes[index]?.id ?? 0)/status"

@@ -64,7 +64,7 @@ final class ClusterStress {
         (program, try program.start(isFaulty ? ["--adversary", "invalid-blocks"] : [])))
     }
     let owner = try Signer(KeyFile.read(from: "\(folder.path)/owner.key"))
-    let users = try (0..<100).map { _ in Signer(try KeygenCommand.newKey()) }
+    let users = try (0..<100).map { _ in Signer(try Ed25519.SecretKey.generate()) }
     try wait(for: "pending", 1)
     try pay(.tokens(1_000), users.map { (owner, $0.publicKey) })
     try wait(for: "pendingTransactions", users.count)

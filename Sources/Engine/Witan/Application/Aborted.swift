@@ -14,6 +14,8 @@ public enum Aborted: Error, Hashable, Codable, CustomStringConvertible {
   case unwritable(table: String)
   /// A row doesn't have the table's types.
   case unreadable(table: String)
+  /// The table has no index for this look-up in the revision in effect.
+  case noIndex(table: String)
   /// A reply, error, answer, event or alarm can't be encoded, or is too large.
   case tooLarge
   /// The rows would exceed the network's ``Parameters/storageQuota``.
@@ -38,10 +40,12 @@ public enum Aborted: Error, Hashable, Codable, CustomStringConvertible {
     case .forbidden:
       "this key may not read these rows; allow it in mayRead, or make the table public"
     case .keyTooLong(let table):
-      "a key of '\(table)' exceeds \(StateMap.keyLimit) bytes with the table's name; limit or hash it"
+      "a key of '\(table)' exceeds \(StateMap.keyLimit) bytes with the table's name and an indexed field; limit or hash it"
     case .unwritable(let table): "a row of '\(table)' \(limit); split it into several rows"
     case .unreadable(let table):
       "a row of '\(table)' has other types; give each table its own name, and make new fields optional"
+    case .noIndex(let table):
+      "'\(table)' has no index for this look-up; the revision in effect must declare one, and list the table in its settings"
     case .tooLarge: "a reply, error, answer, event or alarm \(limit)"
     case .overQuota: "the network's storage quota is used up; delete rows, or raise it"
     case .overBudget(let cost, let budget):

@@ -21,6 +21,8 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
   var unchecked: (any ProofPolicy)?
   /// The bytes that the request's reads of rows may still return.
   var readableBytes = 0
+  /// Those of the revision in effect, whichever application's code is running.
+  var indexedTables: [TableLayout] = []
 
   init(_ map: consuming StateMap, sender: PublicKey, now: Timestamp, block: SequenceNumber) {
     state = Snapshot(map)
@@ -37,14 +39,19 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
         return state.fail(.keyTooLong(table: row.range.table))
       }
       if row.key[0] >= Access.private.rawValue { hasPrivateChanges = true }
-      guard let newValue else { return put(row.key, nil) }
+      guard let newValue else { return write(row.key, nil) }
       guard let bytes = try? CBOR.encode(newValue), row.key.count + bytes.count <= Bounds.rowBytes
       else { return state.fail(.unwritable(table: row.range.table)) }
-      put(row.key, bytes)
+      write(row.key, bytes)
     }
   }
 
-  private mutating func put(_ key: [UInt8], _ value: [UInt8]?) {
+  private mutating func write(_ key: [UInt8], _ value: [UInt8]?) {
+    if !indexedTables.isEmpty { updateIndexes(ofRow: key, to: value) }
+    put(key, value)
+  }
+
+  mutating func put(_ key: [UInt8], _ value: [UInt8]?) {
     let bytes = key.count + (value?.count ?? 0)
     guard state.meter.charge(bytes: bytes, changing: Meter.rowCost + bytes) else { return }
     if quota == nil { quota = state.map.record(ReservedKey.quota()) ?? 0 }
@@ -63,7 +70,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
     set { self[row] = newValue }
   }
 
-  /// The rows by ascending key, as they are now. A loop over them may change the table.
+  /// The rows in order, as they are now. A loop over them may change the table.
   public subscript<Key, Value>(rows: Rows<Key, Value>) -> AnySequence<(key: Key, value: Value)> {
     state[rows]
   }
@@ -118,6 +125,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
     unchecked = other.unchecked
     readableBytes = other.readableBytes
     keepsEvents = other.keepsEvents
+    indexedTables = other.indexedTables
   }
 
   // MARK: The engine's part

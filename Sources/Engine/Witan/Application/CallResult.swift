@@ -96,28 +96,6 @@ package enum Reading: Hashable, Codable, Sendable {
   }
 }
 
-package struct RowList: Codable, Sendable {
-  package var keys: [[UInt8]] = []
-  package var values: [[UInt8]] = []
-  /// Whether the range has further rows.
-  package var hasMore = false
-
-  package init() {}
-
-  /// Reads as many rows as fit into a reply.
-  init(_ range: RowRange, limit: Int, in state: StateMap) throws {
-    var cursor = state.entries(from: range.start, below: range.end)
-    var size = 0
-    while let (key, value) = try cursor.next() {
-      size += key.count + value.count + 64
-      hasMore = !keys.isEmpty && (keys.count >= limit || size > Bounds.rowBytes)
-      if hasMore { return }
-      keys.append(key)
-      values.append(value)
-    }
-  }
-}
-
 extension Request {
   /// As the first operation, this makes each of the others a transaction of its own. No ``CBOR`` item
   /// begins with this byte.

@@ -84,6 +84,19 @@ public struct Deployment: Sendable {
       throw InvalidRevision(
         description: "\(App.self) must have the same name and sharesRequests as \(App.Former.self)")
     }
+    let formerIndexes = former.indexedTables.flatMap(\.indexes)
+    for index in own.indexedTables.flatMap(\.indexes) {
+      // A client of the other revision would find nothing in it, and could even prove that.
+      guard
+        formerIndexes.contains(where: {
+          $0.prefix == index.prefix && "\($0.fieldType)" != "\(index.fieldType)"
+        })
+      else { continue }
+      throw InvalidRevision(
+        description:
+          "the index '\(index.name)' has another field than in \(App.Former.self); give it a new name"
+      )
+    }
     return try [Revision(application)] + revisions(of: application.former)
   }
 
@@ -285,7 +298,9 @@ public struct Deployment: Sendable {
     guard case .rows(let range, let limit) = try CBOR.decode(Reading.self, from: query),
       range.isValid, range.isPublic
     else { return nil }
-    return CallResult(try RowList(range, limit: limit, in: state), limit: .max).encoded
+    do {
+      return CallResult(try RowList(range, limit: limit, in: state), limit: .max).encoded
+    } catch let error as Aborted { return CallResult.aborted(error).encoded }
   }
 
   /// Checks the answer to a certified read, which may come from a Byzantine replica, with nothing but

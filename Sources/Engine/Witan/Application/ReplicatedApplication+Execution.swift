@@ -6,6 +6,8 @@ public struct BlockOutput: Sendable {
   public internal(set) var costs: [Int] = []
   /// The memory that the block's changes and results take until they are saved.
   package internal(set) var changedBytes = 0
+  /// The values of the alarms that have fired.
+  package internal(set) var alarms: [[UInt8]] = []
   /// The first error of an alarm, which no client learns.
   package internal(set) var alarmError: (any Error)?
   /// The reason why the revision that was due didn't take effect.
@@ -35,10 +37,12 @@ extension ReplicatedApplication {
     at now: Timestamp,
     salt: Digest = .zero, _ body: (inout Transaction) throws -> Void
   ) rethrows -> [Event] {
+    let settings = settings
     let kept = settings.keptEvents
     var tx = Transaction(
       StateMap(root: .zero, state.reader), sender: sender, now: now, block: block)
     tx.keepsEvents = kept > 0
+    tx.indexedTables = settings.indexedTables
     swap(&tx.state.map, &state)
     defer { swap(&tx.state.map, &state) }
     try body(&tx)
@@ -54,7 +58,10 @@ extension ReplicatedApplication {
     var state = StateMap()
     state.put(ReservedKey.marker, [])
     state.revision = Self.settings.revision
-    try transact(on: &state, start)
+    try transact(on: &state) { tx in
+      try tx.buildIndexes()
+      try start(in: &tx)
+    }
     try state.commit()
     return state
   }
@@ -64,7 +71,10 @@ extension ReplicatedApplication {
   {
     let events = try transact(on: &state, in: header.height, at: header.timestamp) { tx in
       tx.state.map.revision = Self.settings.revision
+      // Meanwhile a table has rows of both revisions' types.
+      tx.indexedTables = []
       migrate(in: &tx)
+      try tx.buildIndexes()
     }
     output.eventLists.append(events)
   }
@@ -126,6 +136,7 @@ extension ReplicatedApplication {
         meter.count(rows: 1, bytes: row.value.count)
         tx.state.map.put(row.key, nil)
         tx.sender = alarm.sender
+        output.alarms.append(alarm.value)
         block.announce(alarm.value, of: Alarm.self, from: alarm.sender)
         do { try tx.attempt { wake(try CBOR.decode(from: alarm.value), in: &$0) } } catch {
           output.alarmError = output.alarmError ?? error

@@ -30,7 +30,7 @@ extension ReplicatedApplication {
 
   func read(row key: [UInt8], for reader: PublicKey, in state: Snapshot) -> CallResult {
     let range = RowRange(start: key, end: key + [0])
-    guard range.isValid else { return .aborted(.malformed) }
+    guard range.isValid, !range.isIndex else { return .aborted(.malformed) }
     guard range.isPublic || mayRead(range, by: reader, in: state) else {
       return .aborted(.forbidden)
     }
@@ -50,7 +50,7 @@ extension ReplicatedApplication {
       guard range.isValid else { throw Aborted.malformed }
       guard range.isPublic || mayRead(range, by: reader, in: state) else { throw Aborted.forbidden }
       let rows = try RowList(range, limit: limit, in: state.map)
-      meter.count(rows: rows.keys.count, bytes: 0)
+      meter.count(rows: rows.keys.count * (range.isIndex ? 2 : 1), bytes: 0)
       return CallResult(rows, limit: .max)
     case .events(let cursor):
       // A batch ends early instead of failing, because its reader couldn't get past it.

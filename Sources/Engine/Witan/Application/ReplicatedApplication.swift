@@ -98,7 +98,7 @@ public struct Done: Hashable, Codable, Sendable {
 }
 
 /// The constants of one revision of a ``ReplicatedApplication``. Within it, their name is `Settings`.
-public struct ApplicationSettings: Hashable, Sendable {
+public struct ApplicationSettings: Sendable {
   /// The name in the genesis. Keep it in all revisions: nodes, clients and recovery refuse a network
   /// whose application has another name.
   public let name: String
@@ -109,14 +109,20 @@ public struct ApplicationSettings: Hashable, Sendable {
   /// Whether several transactions may share a request. Forbid it if refusing a command is expensive, or
   /// if a policy admits and charges whole requests. Clients rely on it, so keep it in all revisions.
   public let sharesRequests: Bool
+  /// The tables and single rows. The engine keeps their indexes, and the application's program reads them by name.
+  public let tables: [TableLayout]
+  let indexedTables: [TableLayout]
 
   public init(
-    name: String, revision: Int = 1, keptEvents: UInt64 = 1_000_000, sharesRequests: Bool = true
+    name: String, revision: Int = 1, tables: [any AnyTable] = [], keptEvents: UInt64 = 1_000_000,
+    sharesRequests: Bool = true
   ) {
     self.name = name
     self.revision = revision
     self.keptEvents = keptEvents
     self.sharesRequests = sharesRequests
+    self.tables = tables.map(\.layout)
+    indexedTables = self.tables.filter { !$0.indexes.isEmpty }
   }
 }
 

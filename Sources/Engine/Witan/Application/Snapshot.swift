@@ -37,21 +37,28 @@ public struct Snapshot {
     self[row] ?? value()
   }
 
-  /// The rows by ascending key. Each is read when it is needed.
+  /// The rows in order. Each is read when it is needed.
   public subscript<Key, Value>(rows: Rows<Key, Value>) -> AnySequence<(key: Key, value: Value)> {
-    let first = map.entries(from: rows.range.start, below: rows.range.end)
-    return AnySequence(
-      sequence(state: first) { cursor in
-        do {
-          let row = meter.hasBudget ? try cursor.next() : nil
-          guard meter.charge(bytes: row.map { $0.key.count + $0.value.count } ?? 0) else {
-            return nil
-          }
-          return try row.map { try rows.decode($0.key, $0.value) }
-        } catch {
-          fail(.unreadable(table: rows.range.table))
-          return nil
-        }
-      })
+    AnySequence { RowIterator(rows: rows, reader: RowReader(rows.range, in: map), meter: meter) }
+  }
+}
+
+private struct RowIterator<Key: Codable & Sendable, Value: Codable & Sendable>: IteratorProtocol {
+  let rows: Rows<Key, Value>
+  var reader: RowReader
+  let meter: Meter
+
+  mutating func next() -> (key: Key, value: Value)? {
+    do {
+      let row = meter.hasBudget ? try reader.next() : nil
+      if let entry = row?.entry { meter.count(rows: 1, bytes: entry.count) }
+      guard meter.charge(bytes: row.map { $0.key.count + $0.value.count } ?? 0), let row else {
+        return nil
+      }
+      return try rows.decode(row.key, row.value)
+    } catch {
+      meter.fault = meter.fault ?? error as? Aborted ?? .unreadable(table: rows.range.table)
+      return nil
+    }
   }
 }

@@ -12,13 +12,22 @@ public struct ClientCall: Hashable, Sendable {
   }
 
   package let kind: Kind
+  private(set) var needsReceipt = false
 
   package init(_ kind: Kind) { self.kind = kind }
 
   /// Executes commands as one transaction. There is a result for each.
-  public static func submit(_ commands: [some Encodable]) throws -> Self {
-    Self(.commands(try commands.map { try CBOR.encode($0) }))
+  ///
+  /// A call that needs a receipt gets a request of its own, since the receipt shows the whole request.
+  public static func submit(_ commands: [some Encodable], withReceipt: Bool = false) throws -> Self
+  {
+    var call = Self(.commands(try commands.map { try CBOR.encode($0) }))
+    call.needsReceipt = withReceipt
+    return call
   }
+
+  /// Changes nothing, but makes a block.
+  package static let barrier = Self(.commands([ReadStrategy.barrier]))
 
   /// Reads the latest value of a row. The result is empty if there is none.
   public static func read<Value>(_ row: Row<Value>) -> Self { Self(.row(row.key)) }
@@ -79,14 +88,23 @@ public struct CallOutcome: Equatable, Sendable {
   public let results: [CallResult]
   /// The block that executed the call, or the last one in the state that was read.
   public let block: SequenceNumber
-  /// Proof for others, if the call was part of a request.
-  public let receipt: Receipt?
+  /// Proof for others, if public rows were read from a certified state.
+  public let proof: RowProof?
+  /// The receipt of the request that the call was part of. It may show other calls.
+  package let requestReceipt: Receipt?
 
-  package init(_ results: [CallResult], in block: SequenceNumber, receipt: Receipt? = nil) {
+  package init(
+    _ results: [CallResult], in block: SequenceNumber, receipt: Receipt? = nil,
+    proof: RowProof? = nil
+  ) {
     self.results = results
     self.block = block
-    self.receipt = receipt
+    self.proof = proof
+    requestReceipt = receipt
   }
+
+  /// Proof for others, if the call had a request of its own.
+  public var receipt: Receipt? { requestReceipt.flatMap { $0.isShared ? nil : $0 } }
 
   /// The decoded results. Throws the application's error, ``Aborted``, or ``ClientFailure``.
   public func values<Value: Decodable>(or failure: (some Decodable & Error).Type) throws -> [Value]
@@ -110,21 +128,6 @@ public struct CallOutcome: Equatable, Sendable {
 
   /// The rows that a read of this range has found.
   public func rows<Key, Value>(of rows: Rows<Key, Value>) throws -> RowBatch<Key, Value> {
-    let list: RowList = try value(or: Never.self)
-    let rest = list.keys.last.map {
-      Rows<Key, Value>(RowRange(start: $0 + [0], end: rows.range.end))
-    }
-    return RowBatch(
-      rows: try zip(list.keys, list.values).map { try rows.decode($0, $1) },
-      rest: list.hasMore ? rest : nil, block: block)
+    try RowBatch(value(or: Never.self), of: rows, at: block)
   }
-}
-
-/// The first rows of a range, by ascending key.
-public struct RowBatch<Key: Codable & Sendable, Value: Codable & Sendable>: Sendable {
-  public let rows: [(key: Key, value: Value)]
-  /// The remaining range, or nil if it has no rows.
-  public let rest: Rows<Key, Value>?
-  /// The last block in the state that was read.
-  public let block: SequenceNumber
 }

@@ -167,7 +167,7 @@ public struct ClientEngine: Sendable {
       call: call, began: now.uptime, strategy: call.isRead ? ReadStrategy(call) : nil)
     if let timeout { timeouts.add(tag, at: now.uptime + Micros(timeout)) }
     switch call.kind {
-    case .commands(let commands): requests.add(commands, tag: tag)
+    case .commands(let commands): requests.add(commands, tag: tag, isAlone: call.needsReceipt)
     case .approval(let change): requests.add([change.operation], tag: tag, isAlone: true)
     case .row, .read, .events, .governance: makeNextAttempt(tag)
     }
@@ -270,6 +270,7 @@ public struct ClientEngine: Sendable {
 
   private mutating func perform(_ effects: [ClientSession.Effect]) {
     var receipt: Receipt?
+    var proof: RowProof?
     for effect in effects {
       switch effect {
       case .broadcast(let request): broadcast(request)
@@ -279,7 +280,8 @@ public struct ClientEngine: Sendable {
         timers.removeAll { $0.timer.purpose == timer.purpose }
         timers.append((timer, now.uptime + span))
       case .cancelTimer(let purpose): timers.removeAll { $0.timer.purpose == purpose }
-      case .receipt(_, let proof): receipt = proof
+      case .receipt(_, let signed): receipt = signed
+      case .proof(let pages): proof = pages
       case .enteredEpoch(let epoch, let members): actions.append(.enteredEpoch(epoch, members))
       case .congested(let refusal): actions.append(.congested(refusal))
       case .report(let replica, let fault): actions.append(.ignored(replica, fault))
@@ -288,7 +290,7 @@ public struct ClientEngine: Sendable {
     }
     // Last, so that a caller sees the members that its own call has revealed.
     for case .finished(let tag, let completion) in effects {
-      finish(tag, completion.result, receipt)
+      finish(tag, completion.result, receipt, proof)
     }
   }
 
@@ -307,7 +309,8 @@ public struct ClientEngine: Sendable {
 
   /// Gives each call its part of a reply or an answer.
   private mutating func finish(
-    _ sessionTag: UInt64, _ result: ClientSession.Completion.Result, _ receipt: Receipt?
+    _ sessionTag: UInt64, _ result: ClientSession.Completion.Result, _ receipt: Receipt?,
+    _ proof: RowProof?
   ) {
     let bytes = try? result.get().bytes
     var parts: [(tag: UInt64, results: ArraySlice<CallResult>)] = []
@@ -326,7 +329,8 @@ public struct ClientEngine: Sendable {
         case .row where sessionTag > Self.rowsTag: part.map(\.firstRow)
         default: Array(part)
         }
-      conclude(tag, result.map { CallOutcome(results, in: $0.block, receipt: receipt) })
+      conclude(
+        tag, result.map { CallOutcome(results, in: $0.block, receipt: receipt, proof: proof) })
     }
   }
 }

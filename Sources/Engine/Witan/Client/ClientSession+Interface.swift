@@ -48,6 +48,8 @@ extension ClientSession {
     case cancelTimer(Timer.Purpose)
     /// Proof for others that a bundle was executed. It precedes the bundle's result.
     case receipt(tag: UInt64, Receipt)
+    /// Proof for others of a certified read. It precedes the read's result.
+    case proof(RowProof)
     /// The result of a bundle or read. Each tag ends with exactly one of these.
     case finished(tag: UInt64, Completion)
     /// The network is overloaded: a correct replica has refused the request for now. It is repeated

@@ -33,6 +33,9 @@ extension ClientSession {
     /// The members that weren't asked in this round yet.
     var unasked: [ReplicaID] = []
     var attempts: UInt64 = 0
+    /// The block of each member's answer to a fast read, until that member is asked again.
+    var blocks: [(member: ReplicaID, block: SequenceNumber)] = []
+    var askedAgain: [ReplicaID] = []
     var refusal: Refusal?
 
     var isFast: Bool {
@@ -199,8 +202,36 @@ extension ClientSession {
       finish(readAt: index, .answered(bytes, at: block), into: &effects)
     } else if claim == .forbidden, members.quorum.isReached(by: power) {
       finish(readAt: index, .notTaken(.forbidden), into: &effects)
-    } else if !tally.canAgree(members.quorum) {
-      giveUp(readAt: index, into: &effects)
+    } else {
+      if agreement == .sameState {
+        askThoseBehind(after: answer, readAt: index, heard: tally.heard, into: &effects)
+      }
+      if !tally.canAgree(members.quorum), reads[index].askedAgain.isEmpty {
+        giveUp(readAt: index, into: &effects)
+      }
+    }
+  }
+
+  /// Under load the replicas differ for a moment after each block. Once a quorum has answered, those that were behind
+  /// are asked again, a few times. The remaining members may be down, and waiting for them would take a time-out.
+  private mutating func askThoseBehind(
+    after answer: Answer, readAt index: Int, heard: VotingPower, into effects: inout [Effect]
+  ) {
+    var read = reads[index]
+    defer { reads[index] = read }
+    read.askedAgain.removeAll { $0 == answer.signer }
+    read.blocks.removeAll { $0.member == answer.signer }
+    if case .result = answer.body.outcome {
+      read.blocks.append((answer.signer, answer.statement.sequence))
+    }
+    guard members.quorum.isReached(by: heard), let latest = read.blocks.map(\.block).max() else {
+      return
+    }
+    for (member, block) in read.blocks where block < latest && read.attempts < 3 * members.count {
+      read.attempts += 1
+      read.askedAgain.append(member)
+      read.blocks.removeAll { $0.member == member }
+      effects.append(.ask(read.query, member))
     }
   }
 
@@ -287,6 +318,9 @@ extension ClientSession {
     do {
       let bytes = try light.verify(answer, to: query)
       executed.raise(to: answer.statement.sequence)
+      if let certification = answer.body.certification {
+        effects.append(.proof(RowProof(of: query.content, certification, lineage: light.lineage)))
+      }
       finish(readAt: index, .answered(bytes, at: answer.statement.sequence), into: &effects)
       if light.epoch > known { enteredEpoch(into: &effects) }
       return

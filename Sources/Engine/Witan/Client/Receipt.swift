@@ -1,13 +1,12 @@
-/// Proof that a request was executed, and of its outcome: the signed replies of a quorum. A
-/// ``ClientEngine`` creates one for each request that is executed.
+/// Proof that a call was executed, and of its result: the signed replies of a quorum.
 ///
 /// ```swift
-/// var client = LightClient(genesis: genesis, timeOfDay: 0)
-/// try client.verify(receipt)
+/// let call = try receipt.call(of: Bank.self, in: genesis)
+/// print(call.sender, call.commands, call.replies)
 /// ```
 ///
-/// With that time of day, no members are too old to be trusted. So the receipt is as reliable as the
-/// keys of former members are secret.
+/// A receipt doesn't expire. It is as reliable as the keys of former members are secret, unless you give a later
+/// checkpoint that you trust.
 public struct Receipt: Equatable, Sendable, Canonical {
   public var request: Request
   /// The block that executed the request.
@@ -50,9 +49,52 @@ public struct Receipt: Equatable, Sendable, Canonical {
   }
 }
 
+extension Receipt {
+  /// A call that has succeeded: one command, or several as one transaction.
+  public struct Call<App: ReplicatedApplication>: Sendable {
+    public let sender: PublicKey
+    public let commands: [App.Command]
+    public let replies: [App.Reply]
+    public let block: SequenceNumber
+  }
+
+  /// Checks the receipt offline, and returns its call.
+  ///
+  /// If the call was refused, this throws the application's error or ``Aborted``, as the client did. If the receipt
+  /// is invalid, it throws ``LightClient/Fault``.
+  public func call<App>(
+    of _: App.Type, in genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil
+  ) throws -> Call<App> {
+    try genesis.expect(application: App.settings.name)
+    var client = LightClient(genesis: genesis, from: checkpoint, timeOfDay: 0)
+    try client.verify(self)
+    let replies: [App.Reply] = try CallOutcome(results, in: sequence).values(or: App.Failure.self)
+    return Call(
+      sender: request.client,
+      commands: try request.operations.map { try CBOR.decodeStrictly(from: $0) },
+      replies: replies, block: sequence)
+  }
+
+  /// Whether the request has several calls, or reads.
+  var isShared: Bool { request.operations.contains { $0.first == Request.separateCalls[0] } }
+
+  /// A success for each command, or a list that ends with an error.
+  package var results: [CallResult] {
+    get throws(LightClient.Fault) {
+      guard !isShared else { throw .receipt("it isn't that of a single call") }
+      guard case .result(let bytes) = outcome, let all = try? CallResult.all(in: bytes),
+        !all.isEmpty
+      else {
+        throw .receipt("it doesn't show a result")
+      }
+      return all
+    }
+  }
+}
+
 extension LightClient {
-  /// Checks that the request was executed at the receipt's sequence, with its outcome. Follows the
-  /// changes of members in the receipt.
+  /// Checks that the request was executed at the receipt's sequence, with its outcome, which may be a
+  /// refusal by the application: ``Receipt/call(of:in:from:)`` tells them apart. Follows the changes of members in the receipt.
   public mutating func verify(_ receipt: Receipt) throws(Fault) {
     guard receipt.outcome.isExecuted else { throw .receipt("the request was refused") }
     guard let epoch = receipt.replies.first?.statement.epoch else {

@@ -35,6 +35,14 @@ extension Pair: Equatable where First: Equatable, Second: Equatable {}
 extension Pair: Hashable where First: Hashable, Second: Hashable {}
 
 extension [UInt8] {
+  package func appending(key: some Codable) -> [UInt8] {
+    var bytes: [UInt8] = []
+    bytes.reserveCapacity(count + 40)
+    bytes.append(contentsOf: self)
+    bytes.append(key: key)
+    return bytes
+  }
+
   /// Other keys are stored as CBOR. One that can't be encoded counts as too long.
   mutating func append<Key: Codable>(key: Key) {
     func open<Ordered: OrderedKey>(_ type: Ordered.Type) {
@@ -47,7 +55,7 @@ extension [UInt8] {
 }
 
 extension ArraySlice<UInt8> {
-  mutating func removeKey<Key: Codable>(_ type: Key.Type = Key.self) throws -> Key {
+  package mutating func removeKey<Key: Codable>(_ type: Key.Type = Key.self) throws -> Key {
     if let type = type as? any OrderedKey.Type, let key = try type.init(key: &self) as? Key {
       return key
     }

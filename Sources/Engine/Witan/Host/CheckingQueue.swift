@@ -60,6 +60,10 @@ struct CheckingQueue: Sendable {
         if replica.isRedundant(proposal: frame) { continue }
         if frame.isRequest ? !accounts.mayForward(owner, at: now) : replica.isUnrequested(frame) {
           accounts.recordWaste(of: frame.count, from: owner)
+          // Receiving it was work, too. Forwarded requests are caused by clients.
+          if !frame.isRequest {
+            accounts.charge(WorkAccounts.work(forBytes: frame.count), to: owner, at: now)
+          }
           continue
         }
       }

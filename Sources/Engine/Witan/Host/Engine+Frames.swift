@@ -70,8 +70,18 @@ extension Engine {
     // A new-view may name the view-changes of a whole quorum, which the replica then fetches.
     case .viewChange where message.isRelayed && !effects.hasRefused:
       accounts.record(work, of: member, at: now.uptime)
+    // Each turn ends with one of these from every member. If they rested for it, the new view would time out.
+    case .viewChange where isForPresentChange(message.value),
+      .newView where isForPresentChange(message.value):
+      accounts.record(work, of: member, at: now.uptime)
     default: accounts.charge(work, to: member, at: now.uptime)
     }
+  }
+
+  /// Whether the replica has accepted this message for its present view or the next one.
+  private func isForPresentChange(_ message: Message) -> Bool {
+    guard !effects.hasRefused, let statement = message.signed?.statement else { return false }
+    return statement.epoch == replica.epoch && statement.view <= replica.view.next
   }
 
   /// Charges a member for the blocks or pages that answer its question.

@@ -150,11 +150,16 @@ extension Engine {
     let weights = zip(execution.requests, result.costs).map { UInt64($0.footprint + $1) }
     let total = weights.reduce(0, +)
     for (request, weight) in zip(execution.requests, weights) {
-      guard let (owner, wasForwarded) = mempool.sender(of: request.digest) else { continue }
       // A delay may have other causes, so a request is blamed only in proportion to its size.
       let blamed = min(delay * weight / total, Micros(weight / 2))
       // In a simulation no time has passed.
       let work = max(time * weight / total, blamed, Micros(weight / 256)) + saving * weight / total
+      let sender = mempool.sender(of: request.digest)
+      switch sender?.owner {
+      case nil, .replica: accounts.charge(foreign: work, at: now.uptime)
+      case .machine: break
+      }
+      guard let (owner, wasForwarded) = sender else { continue }
       // A client that gives each member other requests would otherwise get the share of a client from each.
       let factor = wasForwarded ? UInt64(replica.members.count) : 1
       accounts.charge(executed: request, work: work * factor, to: owner, at: now.uptime)

@@ -30,19 +30,18 @@ public struct WorkAccount: Hashable, Sendable {
   /// The work to expect of its next query, and of each KiB of its next request.
   fileprivate(set) var queryWork = WorkAccounts.leastQueryWork
   fileprivate var requestWork = WorkAccounts.firstRequestWork
-  /// Its work as of the period with a number. Each later period halves it.
+  /// Its work as of the period with a number, including advances. Each later period halves it.
   private var recent: Micros = 0
   private var recentPeriod: UInt64 = 0
 
-  private static let period = Micros.milliseconds(500)
+  private static let period = Micros.seconds(1)
 
   fileprivate func recentWork(at now: Micros) -> Micros {
     let period = now.rawValue / Self.period.rawValue
     return Micros(recent.rawValue >> (period - min(period, recentPeriod)))
   }
 
-  fileprivate mutating func add(_ more: Micros, at now: Micros) {
-    work = work + more
+  fileprivate mutating func addRecentWork(_ more: Micros, at now: Micros) {
     recent = recentWork(at: now) + more
     recentPeriod = now.rawValue / Self.period.rawValue
   }
@@ -90,6 +89,10 @@ struct WorkAccounts: Sendable {
   private(set) var all: [WorkAccount.Owner: WorkAccount] = [:]
   /// The active machine with the least recent work, and the time until which it is active.
   private(set) var lightest: (owner: WorkAccount.Owner, until: Micros)?
+  /// The machine that was the lightest before. It may be waiting for a call, and make no further one meanwhile.
+  private var displaced: (owner: WorkAccount.Owner, until: Micros)?
+  /// The machine whose rest was extended last.
+  private var lastDelayed: WorkAccount.Owner?
   /// The end of the first rest that keeps work waiting.
   var alarm: Micros?
   var times = BlockTimes()
@@ -112,6 +115,7 @@ struct WorkAccounts: Sendable {
   /// A machine's call was accepted, or still waits. Other frames don't count: anyone could make others rest with them.
   mutating func recordActivity(of sender: WorkAccount.Owner, at now: Micros) {
     guard case .machine = sender, !hasLighter(than: sender, at: now) else { return }
+    if lightest?.owner != sender { displaced = lightest }
     lightest = (sender, now + Self.activity)
   }
 
@@ -121,7 +125,18 @@ struct WorkAccounts: Sendable {
 
   /// Records work after which its sender needn't rest.
   mutating func record(_ work: Micros, of owner: WorkAccount.Owner, at now: Micros) {
-    self[owner].add(work, at: now)
+    self[owner].work = self[owner].work + work
+    addRecentWork(work, of: owner, at: now)
+  }
+
+  /// A flooder is the lightest machine when it begins, and may be again after a long rest. It must lose that
+  /// place with its first expensive frame, or nothing would limit the further ones.
+  private mutating func addRecentWork(_ work: Micros, of owner: WorkAccount.Owner, at now: Micros) {
+    self[owner].addRecentWork(work, at: now)
+    guard let other = displaced, now < other.until, lightest?.owner == owner,
+      self[other.owner].recentWork(at: now) < self[owner].recentWork(at: now)
+    else { return }
+    swap(&lightest, &displaced)
   }
 
   private mutating func evict() {
@@ -172,8 +187,9 @@ struct WorkAccounts: Sendable {
   mutating func charge(accepted request: Request, to owner: WorkAccount.Owner, at now: Micros) {
     recordActivity(of: owner, at: now)
     guard request.isDirective else {
-      return delayRequests(
-        of: owner, for: expectedWork(forBytes: request.footprint, of: owner), at: now)
+      let advance = expectedWork(forBytes: request.footprint, of: owner)
+      addRecentWork(advance, of: owner, at: now)
+      return delayRequests(of: owner, for: advance, at: now)
     }
     // The engine executes a directive outside the application's time. Decoding one takes up to a microsecond a byte.
     charge(request: Micros(UInt64(request.footprint)), to: owner, at: now)
@@ -183,11 +199,21 @@ struct WorkAccounts: Sendable {
   mutating func charge(
     executed request: Request, work: Micros, to owner: WorkAccount.Owner, at now: Micros
   ) {
-    delayRequests(
-      of: owner, for: work - expectedWork(forBytes: request.footprint, of: owner), at: now)
-    record(work, of: owner, at: now)
+    let unpaid = work - expectedWork(forBytes: request.footprint, of: owner)
+    self[owner].work = self[owner].work + work
+    addRecentWork(unpaid, of: owner, at: now)
+    delayRequests(of: owner, for: unpaid, at: now)
     let perKiB = work * 1_024 / UInt64(request.footprint)
     self[owner].requestWork = (perKiB + self[owner].requestWork * 3) / 4
+  }
+
+  /// An expensive request was executed that came through another member. It takes the time of the machine that
+  /// rests, and not that of the lighter one. Otherwise a flooder would get half of the time at each member.
+  mutating func charge(foreign work: Micros, at now: Micros) {
+    guard work > Self.credit, let owner = lastDelayed, self[owner].restsUntil + work > now else {
+      return
+    }
+    delayRequests(of: owner, for: work, at: now)
   }
 
   private func expectedWork(forBytes count: Int, of owner: WorkAccount.Owner) -> Micros {
@@ -201,6 +227,7 @@ struct WorkAccounts: Sendable {
       self[owner].forwardsFrom = Self.rest(
         of: owner, from: self[owner].forwardsFrom, for: work, at: now)
     } else {
+      lastDelayed = owner
       self[owner].restsUntil = Self.rest(
         of: owner, from: self[owner].restsUntil, for: work, at: now)
     }
@@ -228,6 +255,12 @@ struct WorkAccounts: Sendable {
     return self[lightest.owner].recentWork(at: now) < self[owner].recentWork(at: now)
   }
 
+  /// Whether no other machine is known to be active.
+  private func isAlone(_ owner: WorkAccount.Owner, at now: Micros) -> Bool {
+    guard let other = lightest?.owner == owner ? displaced : lightest else { return true }
+    return now >= other.until
+  }
+
   /// Whether a sender's work must wait. The alarm is then set.
   mutating func isResting(_ owner: WorkAccount.Owner, at now: Micros) -> Bool {
     guard let lightest, lightest.owner != owner, let end = all[owner]?.restsUntil, end > now,
@@ -252,7 +285,7 @@ struct WorkAccounts: Sendable {
     let end = times.lastExecution + Self.longestRest
     guard bytes > 0, now < end else { return false }
     // A sender needs work in progress for the whole duration of a block to get its share.
-    let least = hasLighter(than: owner, at: now) ? Self.credit / 2 : Self.longestBacklog
+    let least = isAlone(owner, at: now) ? Self.longestBacklog : Self.credit / 2
     guard expectedWork(forBytes: bytes, of: owner) > least + (times.shortest ?? 0) else {
       return false
     }

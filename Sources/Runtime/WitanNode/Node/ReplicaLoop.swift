@@ -46,8 +46,8 @@ final class ReplicaLoop {
   /// The epoch whose members the transport admits.
   private var admitted: Epoch = 0
   private var hasFormerMembers = false
-  /// The frames of clients that the host has dropped in this turn.
-  private var dropped: [(connection: UInt64, bytes: Int)] = []
+  /// The frames that the host has dropped in this turn.
+  private var dropped: [(source: Inbox<[UInt8]>.Source, bytes: Int)] = []
   /// The replica's epoch and the latest known one, when the limits were last derived from them.
   private var limitedEpochs: (own: Epoch, latest: Epoch)?
   private let memoryBound: (_ members: Int, Parameters) -> MemoryBound
@@ -176,9 +176,7 @@ final class ReplicaLoop {
       }
       let before = host.engine.droppedFrames
       host.handle(.frame(frame, from: source), at: SystemClock.now)
-      if host.engine.droppedFrames != before, case .client(let connection) = source {
-        dropped.append((connection, frame.count))
-      }
+      if host.engine.droppedFrames != before { dropped.append((source, frame.count)) }
     case .clientJoined(let connection, let machine):
       host.handle(.clientJoined(connection, machine: machine), at: SystemClock.now)
     case .clientLeft(let connection): host.handle(.clientLeft(connection), at: SystemClock.now)

@@ -34,7 +34,7 @@ extension Report {
     case .split(let split):
       return (
         .critical,
-        "\(split); compare two data folders with witan node inspect, correct the program, and continue with witan node recover"
+        "\(split); compare two data folders with the command node inspect, correct the program, and continue with node recover"
       )
     case .brokenInvariant(let fault):
       return (

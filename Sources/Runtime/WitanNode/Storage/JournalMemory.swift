@@ -47,7 +47,7 @@ struct JournalMemory {
     try? file?.write(writer.bytes, at: 0)
   }
 
-  /// Simulates a power failure.
+  /// Deletes the file, as a power failure would.
   func forget() { witan_unlink(path) }
 
 }

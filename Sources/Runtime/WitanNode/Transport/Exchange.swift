@@ -199,11 +199,15 @@ final class Exchange: @unchecked Sendable {
     }
   }
 
-  /// Reads less from a client's machine, because a frame of this size was dropped.
-  func slowDown(_ number: UInt64, after bytes: Int) {
-    guard let connection = connections[number] else { return }
-    let debt = guests.charge(dropped: bytes, to: connection.origin, at: SystemClock.uptime)
-    if debt > 0 { connections.pause(connection, for: debt) }
+  /// Reads less from a member or a client's machine, because a frame of this size was dropped.
+  func slowDown(_ source: Inbox<[UInt8]>.Source, after bytes: Int) {
+    switch source {
+    case .replica(let id): members.slowDown(id, after: bytes)
+    case .client(let number):
+      guard let connection = connections[number] else { return }
+      let debt = guests.charge(dropped: bytes, to: connection.origin, at: SystemClock.uptime)
+      if debt > 0 { connections.pause(connection, for: debt) }
+    }
   }
 
   /// Closes the connections that hold most memory, if all together hold too much.

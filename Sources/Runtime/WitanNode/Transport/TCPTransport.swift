@@ -62,9 +62,9 @@ public final class TCPTransport: Transport {
     loop.submit { exchange.limitFrames(to: limits) }
   }
 
-  public func slowDown(after dropped: [(connection: UInt64, bytes: Int)]) {
+  public func slowDown(after dropped: [(source: Inbox<[UInt8]>.Source, bytes: Int)]) {
     let exchange = exchange
-    loop.submit { for frame in dropped { exchange.slowDown(frame.connection, after: frame.bytes) } }
+    loop.submit { for frame in dropped { exchange.slowDown(frame.source, after: frame.bytes) } }
   }
 
   public func stop() {

@@ -20,9 +20,9 @@ public protocol Transport: Sendable {
   /// keeps to them. Does nothing by default.
   func limitFrames(to limits: FrameLimits)
 
-  /// Reports frames of clients for which the node had no room. Reading more of them would be wasted work. Does
+  /// Reports frames for which the node had no room. Reading more of them would be wasted work. Does
   /// nothing by default.
-  func slowDown(after dropped: [(connection: UInt64, bytes: Int)])
+  func slowDown(after dropped: [(source: Inbox<[UInt8]>.Source, bytes: Int)])
 
   /// Closes all connections.
   func stop()
@@ -30,7 +30,7 @@ public protocol Transport: Sendable {
 
 extension Transport {
   public func limitFrames(to limits: FrameLimits) {}
-  public func slowDown(after dropped: [(connection: UInt64, bytes: Int)]) {}
+  public func slowDown(after dropped: [(source: Inbox<[UInt8]>.Source, bytes: Int)]) {}
 }
 
 /// A frame with its receiver.

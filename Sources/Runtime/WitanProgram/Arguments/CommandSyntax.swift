@@ -2,8 +2,10 @@
 package enum Chapter: String, CaseIterable, Sendable {
   case study = "Simulate"
   case prove = "Prove"
+  case build = "Build"
   case rollUp = "Roll up"
   case run = "Run"
+  case use = "Use"
   case learn = "Learn"
 }
 
@@ -50,6 +52,18 @@ package struct CommandSyntax: Hashable, Sendable {
     return copy
   }
 
+  /// The same command, with texts for a program of another name.
+  func renamed(_ program: String) -> CommandSyntax {
+    var copy = self
+    copy.discussion = discussion.map { $0.naming(program) }
+    copy.examples = examples.map { Example($0.line.naming(program), $0.meaning) }
+    for index in parameters.indices {
+      copy.parameters[index].help = parameters[index].help.naming(program)
+    }
+    copy.subcommands = subcommands.map { $0.renamed(program) }
+    return copy
+  }
+
   /// `witan simulate [options]`
   var usage: String {
     let command = subcommands.isEmpty ? [] : [isRunnable ? "[COMMAND]" : "COMMAND"]
@@ -58,4 +72,14 @@ package struct CommandSyntax: Hashable, Sendable {
 
   /// This command and all subcommands, parents first.
   var tree: [CommandSyntax] { [self] + subcommands.flatMap(\.tree) }
+}
+
+extension String {
+  /// Texts are written for `witan`. This puts another program's name before the commands that all programs have.
+  func naming(_ program: String) -> String {
+    guard program != "witan" else { return self }
+    return replacing(
+      /\bwitan(?= (?:keygen|network|node|cluster|client|help|completions)\b|\.fish)/
+        .wordBoundaryKind(.simple), with: program)
+  }
 }

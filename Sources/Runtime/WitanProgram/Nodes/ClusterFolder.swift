@@ -72,7 +72,7 @@ package struct ClusterFolder: Sendable {
   }
 
   package static func makeKey(_ file: String) throws -> PublicKey {
-    let key = try KeygenCommand.newKey()
+    let key = try Ed25519.SecretKey.generate()
     do { try KeyFile.write(key, to: file) } catch {
       throw Diagnostic("\(error)", remedy: "give --data a new folder")
     }
@@ -85,7 +85,7 @@ package struct ClusterFolder: Sendable {
     let descriptor = witan_open(file, WITAN_O_WRONLY | WITAN_O_CREAT | WITAN_O_EXCL, 0o600)
     guard descriptor >= 0 else { return file }
     witan_close(descriptor)
-    try TextFile.write("\(KeygenCommand.newKey().publicKey.hex)\n", to: file)
+    try TextFile.write("\(Ed25519.SecretKey.generate().publicKey.hex)\n", to: file)
     return file
   }
 

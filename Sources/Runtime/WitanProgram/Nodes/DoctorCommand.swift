@@ -37,7 +37,9 @@ enum DoctorCommand {
             "isFine", .bool($0.remedy == nil), "result", $0.remedy == nil ? "fine" : "problem",
             $0.remedy == nil ? .good : .bad),
           Fact("text", .string($0.text), "detail"),
-          Fact("remedy", .optional($0.remedy, JSON.string), "remedy", $0.remedy ?? ""),
+          Fact(
+            "remedy", .optional($0.remedy, JSON.string), "remedy",
+            $0.remedy?.naming(output.program) ?? ""),
         ]
       })
     return findings.allSatisfy { $0.remedy == nil } ? .success : .environment

@@ -7,7 +7,7 @@ import WitanText
 package struct GenesisDraft: Sendable {
   private let name: String
   private let keys: [PublicKey]
-  private let administrators: [PublicKey]
+  let administrators: [PublicKey]
   package var clients: [PublicKey]?
   /// The defaults, with `settings` applied.
   package var parameters = Parameters()
@@ -32,10 +32,14 @@ package struct GenesisDraft: Sendable {
     let members = keys.enumerated().map {
       Member(id: ReplicaID(UInt32($0)), key: $1, power: App.power)
     }
+    var parameters = parameters
+    parameters.revision = UInt32(clamping: App.App.settings.revision)
+    parameters.apply(settings)
     do {
       return try Genesis(
         name: name, members: members, parameters: parameters, applicationName: App.name,
-        applicationRoot: Deployment(application(members)).root, applicationData: data,
+        applicationRoot: Deployment(application(members), revision: Int(parameters.revision)).root,
+        applicationData: data,
         timestamp: timestamp,
         administrators: administrators, clients: clients)
     } catch {

@@ -17,7 +17,7 @@ package enum KeygenCommand {
     guard let out else {
       throw Diagnostic("--out is missing", remedy: "give --out FILE")
     }
-    let key = try newKey()
+    let key = try Ed25519.SecretKey.generate()
     do throws(KeyFile.Failure) { try KeyFile.write(key, to: out) } catch {
       if case .system(let step, let path, let code) = error {
         throw Diagnostic(path, cannot: step, code: code)
@@ -27,10 +27,5 @@ package enum KeygenCommand {
     output.line("\(key.publicKey.hex)")
     output.record(["file": .string(out), "publicKey": .string(key.publicKey.hex)])
     return .success
-  }
-
-  package static func newKey() throws(Diagnostic) -> Ed25519.SecretKey {
-    if let key = Ed25519.SecretKey.random() { return key }
-    throw .environment("the system provides no random numbers", remedy: "check /dev/urandom")
   }
 }

@@ -144,7 +144,7 @@ package enum NetworkCommand {
         Fact(
           "adopted", .bool(approval == .adopted), "result",
           approval == .adopted
-            ? "adopted" : "needs further approvals: witan network approve \(text)"),
+            ? "adopted" : "needs further approvals: \(output.program) network approve \(text)"),
         Fact("text", .string(text)),
       ])
       return .success

@@ -11,6 +11,8 @@ package protocol NodeApplication: SendableMetatype {
   /// The voting power of each first member.
   static var power: VotingPower { get }
   static var hooks: ServiceHooks<App> { get }
+  /// Whether it has a single table, whose keys and values are text. `client` then needs no table's name, and no JSON.
+  static var isPlainText: Bool { get }
 
   static func application(of genesis: Genesis) throws -> App
 
@@ -19,6 +21,8 @@ package protocol NodeApplication: SendableMetatype {
 
 extension NodeApplication {
   package static var power: VotingPower { 1 }
+  package static var isPlainText: Bool { false }
+  static var tables: [TableLayout] { App.settings.tables }
   package static var name: String { App.settings.name }
 
   package static func agent(for configuration: NodeConfiguration) -> (any NodeAgent)? { nil }
@@ -41,6 +45,18 @@ extension NodeApplication {
     defer { trimming.cancel() }
     guard let http else { return try await Node(application, configuration).run() }
     try await NodeService(application, configuration, http, hooks: hooks).run()
+  }
+}
+
+extension [any NodeApplication.Type] {
+  /// The one that a network runs.
+  func find(for genesis: Genesis) throws(Diagnostic) -> any NodeApplication.Type {
+    guard let application = first(where: { $0.name == genesis.applicationName }) else {
+      throw Diagnostic(
+        "the network runs the application \(genesis.applicationName.quoted), which this program doesn't have",
+        remedy: "run the program that created it")
+    }
+    return application
   }
 }
 

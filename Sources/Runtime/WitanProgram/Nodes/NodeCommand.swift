@@ -136,12 +136,7 @@ package enum NodeCommand {
       // A node outlives the reader of its log.
       witan_ignore_broken_pipes()
       let http = try options.service.http.map(options.service.configuration)
-      let name = configuration.genesis.applicationName
-      guard let application = applications.first(where: { $0.name == name }) else {
-        throw Diagnostic(
-          "the network runs the application \(name.quoted), which this program doesn't have",
-          remedy: "run the program that created it")
-      }
+      let application = try applications.find(for: configuration.genesis)
       try signals.run { [configuration] in try await application.run(configuration, serving: http) }
       return .success
     }

@@ -213,7 +213,7 @@ enum RecoveryCommands {
       guard succession.blocks.allSatisfy(\.requests.isEmpty) else {
         throw Diagnostic(
           "only the program of \(genesis.applicationName.quoted) can execute the blocks after the certified state",
-          remedy: "call DataFolder.recover in it, or drop them with --certified-only")
+          remedy: "run that program, or drop them with --certified-only")
       }
       succession.blocks = []
     }

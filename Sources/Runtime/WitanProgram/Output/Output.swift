@@ -23,6 +23,8 @@ package final class Output {
     palette = Palette(isColored: isColored && !shared.json)
   }
 
+  var program: String { String(command.prefix { $0 != " " }) }
+
   /// Prints a line of text, and flushes.
   package func line(_ text: String = "", style: TextStyle? = nil) {
     guard !printsJSON else { return }
@@ -59,6 +61,12 @@ package final class Output {
     guard printsJSON else { return }
     environment.output.write(value.text + "\n")
     environment.output.flush()
+  }
+
+  /// Prints a JSON value on a line, with and without `--json`.
+  func show(json: JSON) {
+    line(json.harmlessText)
+    record(json)
   }
 
   /// Prints one result: a table with a row for each fact, or a JSON object.

@@ -23,8 +23,9 @@ package struct CompletionsCommand: Sendable {
     ) { options, output in
       guard let shell = options.shell else { return .usage }
       guard let line = options.line else {
-        output.line(shell.script)
-        output.record(["shell": .string(shell.rawValue), "script": .string(shell.script)])
+        let script = shell.script.replacing("witan", with: output.program)
+        output.line(script)
+        output.record(["shell": .string(shell.rawValue), "script": .string(script)])
         return .success
       }
       for offer in program().syntax.offers(after: line.split(separator: " ").dropFirst()) {

@@ -4,19 +4,21 @@ import WitanText
 package enum HelpCommand {
   /// `topics` are further pages of help by their names.
   package static func command(
-    of program: @escaping @Sendable () -> Program, topics: [String: @Sendable (Output) -> Void]
+    of program: @escaping @Sendable () -> Program,
+    topics: [String: @Sendable (Output) -> Void] = [:]
   ) -> Command {
     Command(
       "help", .learn, "explain a command, or list all commands",
       options: [String](),
       parameters: [
         .operands(
-          \.self, .text("COMMAND", .commands), atLeastOne: false, "a command, or \"scenario\"")
+          \.self, .text("COMMAND", .commands), atLeastOne: false,
+          (["a command"] + topics.keys.sorted().map(\.doubleQuoted)).joined(separator: ", or "))
       ],
       examples: [
-        Example("witan help simulate", "explains a command"),
-        Example("witan help scenario", "explains scenario files"),
-      ]
+        Example("witan help", "lists all commands"),
+        Example("witan help node run", "explains one of them"),
+      ] + topics.keys.sorted().map { Example("witan help \($0)", "explains \($0) files") }
     ) { path, output in
       if let printTopic = topics[path.joined(separator: " ")] {
         printTopic(output)

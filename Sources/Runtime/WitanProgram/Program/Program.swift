@@ -22,10 +22,10 @@ package struct Program: Sendable {
       path: [name], chapter: .learn, summary: summary, discussion: [],
       parameters: GlobalOptions.parameters.described(with: GlobalOptions()),
       examples: [
-        Example("\(name) help simulate", "explains a command"),
-        Example("\(name) simulate --json", "prints JSON instead of text"),
+        Example("\(name) help node run", "explains a command"),
+        Example("\(name) client --cluster net status --json", "prints JSON instead of text"),
       ],
-      subcommands: commands.map { $0.syntax.below(name) }, isRunnable: true)
+      subcommands: commands.map { $0.syntax.below(name).renamed(name) }, isRunnable: true)
   }
 
   /// Runs the call of this process, and exits.
@@ -75,7 +75,7 @@ package struct Program: Sendable {
   ) -> ExitCode {
     let call = path.joined(separator: " ")
     environment.output.flush()
-    environment.errors.write("\(call): \(error.description.onOneLine)\n")
+    environment.errors.write("\(call): \(error.description.naming(name).onOneLine)\n")
     if error.cause == .input, error.location == nil {
       environment.errors.write("try \(call) --help\n")
     }

@@ -77,7 +77,7 @@ package final class Connections {
     listener = socket
     loop.watch(socket, for: .readable) { [unowned self] _ in
       // Bounded, so that a flood of connections doesn't delay others.
-      for _ in 0..<64 {
+      for _ in 0..<8 {
         var peer = SocketAddress()
         let accepted = witan_accept(socket, &peer.raw)
         guard accepted >= 0 else {

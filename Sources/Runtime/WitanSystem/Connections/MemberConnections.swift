@@ -272,6 +272,20 @@ package final class MemberConnections {
     }
   }
 
+  /// Counts a frame again that the node had no room for, several times. The debt stays far below that at
+  /// which a connection ends: the member may be correct, and this node slow.
+  package func slowDown(_ replica: ReplicaID, after bytes: Int) {
+    let now = SystemClock.uptime
+    let pieces = min(16 * (1 + bytes >> 11), 8_192)
+    for purpose in purposes {
+      let route = Route(replica: replica, purpose: purpose)
+      guard let debt = allowances[route]?.charge(0, at: now), debt < .milliseconds(100) else {
+        continue
+      }
+      _ = allowances[route]?.charge(pieces, at: now)
+    }
+  }
+
   private func limit(_ connection: Connection, for purpose: ConnectionPurpose) {
     connection.channel.queueLimit = limits?.queueBytes(for: purpose) ?? purpose.queueLimit
     connection.channel.keptFrameBytes = limits?.replicaFrameBytes ?? .max

@@ -111,6 +111,13 @@ package enum TextFile {
     try? ChildProcess(["-rf", path], executable: "/bin/rm", log: "/dev/null").wait()
   }
 
+  /// The path without links. Nil if there is no such file.
+  package static func absolutePath(of path: String) -> String? {
+    let target = witan_realpath(path)
+    defer { witan_free(target) }
+    return target.map { String(cString: $0) }
+  }
+
   package static func isFolder(_ path: String) -> Bool { witan_stat(path).isFolder }
 
   /// Whether a path names the standard output, like /dev/stdout.

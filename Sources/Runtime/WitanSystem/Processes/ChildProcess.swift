@@ -17,7 +17,7 @@ package final class ChildProcess {
     environment: [String]? = nil, log: String,
     output: String? = nil
   ) throws {
-    let words = [name ?? executable ?? "witan"] + arguments
+    let words = [name ?? executable ?? CommandLine.arguments[0]] + arguments
     let id = witan_spawn(
       executable ?? String(cString: witan_executable()), words.joined(separator: "\0"), words.count,
       environment?.joined(separator: "\0"), environment?.count ?? 0, -1, log, output)

@@ -219,7 +219,7 @@ public struct StateChecker: Checker {
     }
     switch open.call.kind {
     case .commands(let commands): return fault(in: outcome, of: commands, by: client)
-    case .row(let key) where outcome.receipt != nil:
+    case .row(let key) where outcome.requestReceipt != nil:
       return fault(in: outcome, of: [Request.separateCalls + key], by: client)
     case .row(let key):
       return fault(

@@ -131,7 +131,9 @@ package struct Clients: RandomAccessCollection, Sendable {
     case .send(let call, let replica):
       send(call, from: node, to: fabric.homes(of: replica), on: &fabric)
     case .finished(let tag, let result):
-      if let receipt = try? result.get().receipt { present(receipt, of: client, on: &fabric) }
+      if let receipt = try? result.get().requestReceipt {
+        present(receipt, of: client, on: &fabric)
+      }
       let finished = Cluster.Finished(time: fabric.now, client: client, tag: tag, result: result)
       fabric.emit(.clients, node, .finished(finished))
       guard case .load(var loaded) = all[client].activity, let rest = loaded.nextAfterAnswer()

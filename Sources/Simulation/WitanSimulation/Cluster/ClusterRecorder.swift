@@ -188,7 +188,8 @@ extension AskingOutcome {
     of result: Result<CallOutcome, ClientFailure>
   ) -> (AskingOutcome, SequenceNumber?) {
     switch result {
-    case .success(let outcome): (outcome.receipt == nil ? .answered : .executed, outcome.block)
+    case .success(let outcome):
+      (outcome.requestReceipt == nil ? .answered : .executed, outcome.block)
     case .failure(.resultTooLong(let block)), .failure(.unreadableReply(_, let block)):
       (.executed, block)
     case .failure(.declined), .failure(.unreadableRefusal): (.declined, nil)

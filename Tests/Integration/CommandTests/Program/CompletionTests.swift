@@ -11,7 +11,7 @@ struct CompletionTests {
     ("", "simulate campaign"), ("simulate --signatures", "simulated real"),
     ("simulate --signatures =", "simulated real"), ("simulate --replicas", ""),
     ("--color", "never auto"), ("completions", "bash zsh"), ("help", "simulate campaign"),
-    ("client --cluster read", "submit read"), ("replay", ":files --at"),
+    ("client --cluster read", "call ask"), ("replay", ":files --at"),
     ("events a.sqlite key", ":files --slot"),
   ])
   func `commands, options and values are offered`(line: String, first: String) {

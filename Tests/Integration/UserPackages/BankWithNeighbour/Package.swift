@@ -11,7 +11,7 @@ let package = Package(
       dependencies: [
         .product(name: "Framework", package: "Neighbour"),
         .product(name: "WitanProofs", package: "Witan"),
-        .product(name: "WitanService", package: "Witan"),
+        .product(name: "WitanProgram", package: "Witan"),
       ])
   ]
 )

@@ -88,6 +88,9 @@ enum StateQuestion {
       var entries: StateMap.Cursor = state.entries(from: start, below: end)
       var found: [[UInt8]] = []
       while let (key, value) = try entries.next() { found += [key, value] }
+      // The same again in the other direction.
+      entries = state.entries(from: start, below: end, descending: true)
+      while let (key, value) = try entries.next() { found += [value, key] }
       return found
     case .root(let edits):
       var next = state
@@ -100,9 +103,10 @@ enum StateQuestion {
     switch self {
     case .value(let key): return model.values[key].map { [$0] } ?? []
     case .range(let start, let end):
-      return model.values.filter { key, _ in
+      let found = model.values.filter { key, _ in
         !key.lexicographicallyPrecedes(start) && end.map(key.lexicographicallyPrecedes) ?? true
       }.sorted { $0.key.lexicographicallyPrecedes($1.key) }.flatMap { [$0.key, $0.value] }
+      return found + found.reversed()
     case .root(let edits):
       var next = model
       _ = next.apply(edits.flatMap(\.changes))

@@ -74,6 +74,9 @@ final class Attempt: Sendable {
   /// Nil until the case has ended.
   var result: CaseResult? { ended.withLock { $0 } }
 
+  /// For a case that hangs in code that draws nothing.
+  var choicesSoFar: CaseSource { draw.recording.map { .choices($0.choices) } ?? source }
+
   func run(_ body: Body) async {
     var draw = draw
     start.withLock { $0 = .now }

@@ -38,19 +38,32 @@ struct CallStack: Codable, Sendable {
       .map { $1 - Self.image.lowerBound - ($0 == 0 ? 0 : 1) }
   }
 
+  /// The folders of Witan's libraries.
+  private static let libraries: [String] = {
+    let root = #filePath.components(separatedBy: "/Tests/Kit/WitanPropertyKit/")[0]
+    return ["\(root)/Sources/", "\(root)/Tests/Kit/"]
+  }()
+
   /// Adds the innermost line with source code to a failure, and the reason of a trap that prints
-  /// none.
+  /// none. If that line is in one of Witan's libraries, it also adds the caller's own.
   func explain(_ failure: inout Failure) {
     let reason = "Swift runtime failure: "
+    var isFirst = true
     for line in symbols.split(separator: "\n") {
-      if line.hasPrefix(reason) { failure.message = "trapped: \(line.dropFirst(reason.count))" }
+      if isFirst, line.hasPrefix(reason) {
+        failure.message = "trapped: \(line.dropFirst(reason.count))"
+      }
       let parts = line.split(separator: ":")
       guard parts.count > 1, parts[0].hasSuffix(".swift"),
         let number = Int(parts[1].prefix(while: \.isNumber)), number > 0,
         FileManager.default.fileExists(atPath: String(parts[0]))
       else { continue }
-      failure.message += " at \(parts[0]):\(number)"
-      return
+      let isOwn = !Self.libraries.contains(where: parts[0].hasPrefix)
+      if isFirst || isOwn {
+        failure.message += "\(isFirst ? " at" : ", called at") \(parts[0]):\(number)"
+      }
+      if isOwn { return }
+      isFirst = false
     }
   }
 

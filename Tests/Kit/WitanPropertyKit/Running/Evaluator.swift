@@ -35,7 +35,9 @@ final class Evaluator {
       if let hanging {
         let finished = attempts.compactMap(\.result)
         finished.forEach(record)
-        return finished + [result(ofHanging: hanging.source)]
+        return finished + [
+          result(ofHanging: options.endRound == nil ? hanging.source : hanging.choicesSoFar)
+        ]
       }
     }
     var results: [CaseResult] = []
@@ -69,7 +71,8 @@ final class Evaluator {
       return runInProcess(.choices(result.recording.choices), isExplaining) ?? result
     }
     guard result.failure == nil, !result.log.outputs.isEmpty,
-      let other = runInProcess(attempt.source, isExplaining)
+      let other = runInProcess(
+        options.endRound == nil ? attempt.source : .choices(result.recording.choices), isExplaining)
     else { return result }
     guard other.failure == nil else { return other }
     if let (own, _) = zip(result.log.outputs, other.log.outputs).first(where: {

@@ -50,6 +50,9 @@ public struct PropertyOptions: Sendable {
   /// Replaces the shrinker. It calls the closure with ever simpler choices, and learns whether they
   /// fail in the same way.
   package var simplify: (@Sendable (Choices, @escaping (Choices) -> Bool) -> Void)?
+  /// Called between rounds of cases, with their number so far. It returns whether the property needs another round
+  /// even if it has had enough cases. Later cases may depend on earlier rounds, so only their choices repeat them.
+  package var endRound: (@Sendable (_ cases: Int) -> Bool)?
   /// Invalid environment variables.
   var problems: [String] = []
 

@@ -22,6 +22,7 @@ struct Runner {
   /// The simplest case, if it has passed.
   var simplest: Recording?
   var report: PropertyReport
+  private var needsRound = false
   private let start = ContinuousClock.now
 
   init(_ site: Site, _ options: PropertyOptions, _ evaluator: Evaluator) {
@@ -118,6 +119,7 @@ struct Runner {
       let batch = (index..<(index + size)).map(source)
       index += size
       for result in evaluator.run(batch) { record(result) }
+      needsRound = options.endRound?(tally.cases) ?? false
       if firstFailure == nil, !findings.isEmpty { firstFailure = index }
       if isSmall == nil {
         isSmall = space <= Double(options.cases)
@@ -136,6 +138,7 @@ struct Runner {
 
   /// The number of cases, extended while it is uncertain whether required shares are reached.
   private var wanted: Int {
+    if needsRound, tally.cases >= options.cases { return tally.cases + min(32, options.cases) }
     let isExtended = tally.cases >= options.cases && findings.isEmpty && tally.isUndecided
     return isExtended ? min(tally.cases * 2, options.cases * 16) : options.cases
   }

@@ -1,3 +1,4 @@
+import Foundation
 import Synchronization
 import Testing
 import WitanText
@@ -7,21 +8,22 @@ import WitanText
 /// The choices of a case are a seed for queries, the bytes of a scenario's text, if it has one, and those of each step. So
 /// steps can be shrunk as values, and a token stays valid when the test's closure changes.
 final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
-  typealias Chooser = @Sendable (inout Draw, Sandbox<App>) throws -> Step<App>
+  typealias Chooser = StepPlan<App>.Chooser
 
   private let make: @Sendable () -> App
   private let clients: [TestClient]
   private let checks: Checks<App>
   private let location: SourceLocation
   private let name = String("\(App.self)".prefix { $0.isLetter || $0.isNumber })
-  private let tallies = Mutex<[String: CommandTally]>([:])
-  private let alarms = Atomic(0)
+  private let coverage = Mutex(Coverage<App>())
+  private let exploration = Mutex(Exploration<App>())
+  private let lastReport = Mutex(ContinuousClock.now)
   /// Once two runs have differed, each is repeated often enough for that to recur.
   private let isThorough = Atomic(false)
 
   private var isUpgrade: Bool { App.Former.self != NoApplication.self }
 
-  private static var kinds: [String] { EnumCases<App.Command>()?.names ?? ["\(App.Command.self)"] }
+  private static var kinds: [String] { Kinds<App.Command>().names }
 
   init(
     _ make: @escaping @Sendable () -> App,
@@ -59,7 +61,7 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
 
   // MARK: Properties
 
-  func search(_ choose: @escaping Chooser) async -> PropertyReport {
+  func search(_ choose: Chooser?) async -> PropertyReport {
     var options = PropertyOptions.current {
       $0.failures = 1
       $0.choices = 1 << 22
@@ -67,21 +69,30 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
     options.simplify = { [self] in simplify($0, fails: $1) }
     options.time = options.time.map { $0 / 2 }
     isThorough.store(options.replay != nil, ordering: .relaxed)
+    let least = options.cases
+    options.endRound = { [self] cases in
+      let successes = coverage.withLock { $0.commands.mapValues(\.succeeded) }
+      let isGrowing = exploration.withLock { 100 * $0.endRound(with: successes) > $0.situations }
+      reportProgress(after: cases, rareBelow: least)
+      return cases < 10 * least && (isGrowing || !rare(below: least).isEmpty)
+    }
     var report = await property("alone", options) { [self] in
-      try check(&$0, choose, inCluster: false)
+      try check(&$0, choose, in: .alone)
     }
     guard report.failures.isEmpty, options.replay == nil else { return report }
-    let (lines, idle) = coverage
+    let lines = summary(ofLists: report.cases, rareBelow: least)
+    let idle = coverage.withLock { $0.idleCommands }.filter { !checks.excused.contains($0) }
+    options.endRound = { _ in false }
     // A process that serves cases of the second property has skipped the first.
     if idle.isEmpty || report.cases == 0 {
       options.cases = (options.cases + 3) / 4 + 1
       report = await property("in a cluster", options) { [self] in
-        try check(&$0, choose, inCluster: true)
+        try check(&$0, choose, in: .cluster)
       }
     } else {
       report.fail(
         "never succeeded, and so wasn't tested: \(idle.joined(separator: ", ")). Run more cases, add the client that may "
-          + "send it, choose its arguments in a closure, or pass `.mayNeverSucceed(\"\(idle[0])\")`"
+          + "send it, give `.examples`, choose its arguments in a closure, or pass `.mayNeverSucceed(\"\(idle[0])\")`"
       )
     }
     report.distribution = lines
@@ -96,7 +107,7 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
     options.choices = 1 << 22
     isThorough.store(true, ordering: .relaxed)
     return await property("with fixed steps", options) { [self] in
-      try check(&$0, nil, inCluster: false)
+      try check(&$0, nil, in: .fixedSteps)
     }
   }
 
@@ -117,89 +128,119 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
     return report
   }
 
-  private var coverage: (lines: [String], idle: [String]) {
-    let tallies = tallies.withLock { $0 }
-    let width = Self.kinds.map(\.count).max() ?? 0
-    var lines = Self.kinds.map { kind in
-      kind + String(repeating: " ", count: width - kind.count)
-        + "  \(tallies[kind] ?? CommandTally())"
-    }
-    if App.Alarm.self != Never.self {
-      lines.append("\(alarms.load(ordering: .relaxed)) blocks for alarms")
-    }
-    return (
-      lines, Self.kinds.filter { tallies[$0]?.succeeded ?? 0 == 0 && !checks.excused.contains($0) }
-    )
+  private func rare(below often: Int) -> [String] {
+    coverage.withLock { $0.rare(below: often) }.filter { !checks.excused.contains($0) }
+  }
+
+  /// A long attack would otherwise look like a test that hangs.
+  private func reportProgress(after lists: Int, rareBelow often: Int) {
+    guard lastReport.withLock({ .now - $0 > .seconds(30) }) else { return }
+    lastReport.withLock { $0 = .now }
+    let rare = rare(below: often)
+    let line =
+      "◆ \(name) alone: \(lists) lists so far"
+      + (rare.isEmpty ? "" : "; still rare: \(rare.joined(separator: ", "))")
+    FileHandle.standardError.write(Data("\(line)\n".utf8))
+  }
+
+  private func summary(ofLists count: Int, rareBelow often: Int) -> [String] {
+    let rare = rare(below: often)
+    return [
+      "alone, \(count) lists of steps reached \(exploration.withLock { $0.situations }) situations:"
+    ]
+      + coverage.withLock { $0.lines }
+      + (rare.isEmpty ? [] : ["rare, and so hardly tested: \(rare.joined(separator: ", "))"])
   }
 
   // MARK: Cases
 
-  private func check(_ draw: inout Draw, _ choose: Chooser?, inCluster: Bool) throws {
+  private enum Stage { case alone, cluster, fixedSteps }
+
+  private func check(_ draw: inout Draw, _ choose: Chooser?, in stage: Stage) throws {
     let seed = draw.next()
-    let text = draw.bytes(suggesting: inCluster ? draw.suggestion(drawScenario) : nil)
-    let length = draw.suggestion { $0.integer(in: 8...64) } ?? 0
+    let text = draw.bytes(suggesting: stage == .cluster ? draw.suggestion(drawScenario) : nil)
+    let plan = draw.suggestion { draw in
+      exploration.withLock { StepPlan(in: $0, choose: choose, &draw) }
+    }
     var run = try CheckedRun(
       make, clients, checks, draw, repetitions: isThorough.load(ordering: .relaxed) ? 16 : 1
     )
-    var steps: [Step<App>] = []
-    var count: Int = 0
-    while let step = try nextStep(
-      &draw, count < length ? choose : nil, in: run.state,
-      isEarly: run.state.isEarly && count < length / 2)
-    {
-      if !step.isEarly { try run.upgrade() }
-      guard step.isEarly == run.state.isEarly else { continue }
-      let stateBytes = run.sizes.total
-      let succeeded = try run.perform(step)
-      count += 1
-      if succeeded { steps.append(step) }
-      if step.isEarly { continue }
-      if succeeded, choose == nil || steps.count.isMultiple(of: 3) {
-        try run.checkReads(isFinal: false, seed: seed)
-      }
-      let kind = EnumCases<App.Command>()?.name(of: step.command) ?? Self.kinds[0]
-      tallies.withLock { [cost = run.cost] in
-        $0[kind, default: CommandTally()].add(
-          succeeded: succeeded, cost: cost, stateBytes: stateBytes)
-      }
-    }
+    let steps = try performSteps(of: plan, in: &run, stage, seed: seed, &draw)
     try run.upgrade()
     if let last = steps.last { run.checkMalformed(last) }
     try run.checkReads(isFinal: true, seed: seed)
     let reached = run.state
     try run.wait(.days(36_500))
     if reached.deployment.deadline != nil { try run.checkReads(isFinal: true, seed: seed) }
-    alarms.add(run.alarms, ordering: .relaxed)
+    count(run.takeOccurrences())
     guard text.isEmpty || steps.isEmpty else {
       return try check(steps, reaching: reached, in: String(decoding: text, as: UTF8.self), draw)
     }
-    // A quarter of the long cases is enough for what is the same throughout a process.
-    guard !inCluster, length.isMultiple(of: 4),
-      !isThorough.load(ordering: .relaxed) || choose == nil
-    else {
-      return
-    }
+    // A part of the lists is enough for what is the same throughout a process.
+    guard
+      stage == .fixedSteps
+        || stage == .alone && seed.isMultiple(of: 8) && !isThorough.load(ordering: .relaxed)
+    else { return }
     draw.expectSameInOtherProcess(
       run.digest.hex,
       else: Failure(
-        check: "process",
-        "a second process gets other rows or replies; the application or the test's closure depends on "
+        check: "determinism",
+        "a second process gets other rows or replies; the application depends on "
           + "`hashValue`, or on the order of a `Set` or `Dictionary`"))
   }
 
-  private func nextStep(
-    _ draw: inout Draw, _ choose: Chooser?, in state: Sandbox<App>, isEarly: Bool
-  ) throws -> Step<App>? {
-    let chosen = choose.flatMap { choose in
-      draw.suggestion { seed in
-        Result {
-          try isEarly
-            ? earlyStep(like: choose(&seed, state), in: state, &seed) : choose(&seed, state)
-        }
+  /// Returns the steps that succeeded. Without a plan, it replays recorded ones.
+  private func performSteps(
+    of plan: StepPlan<App>?, in run: inout CheckedRun<App>, _ stage: Stage, seed: UInt64,
+    _ draw: inout Draw
+  ) throws -> [Step<App>] {
+    var plan = plan
+    var steps: [Step<App>] = []
+    // The steps that changed something, and the time of the last of them.
+    var way: (steps: [Step<App>], end: Timestamp) = ([], run.state.now)
+    var situations: [UInt64: Int] = [:]
+    var succeeded = true
+    while var step = try nextStep(of: &plan, in: run.state, afterRefusal: !succeeded, &draw) {
+      if !step.isEarly { try run.upgrade() }
+      guard step.isEarly == run.state.isEarly else { continue }
+      let stateBytes = run.sizes.total
+      succeeded = try run.perform(step)
+      if succeeded { steps.append(step) }
+      if run.hasChanged {
+        step.delay = run.state.now - exchange(&way.end, with: run.state.now)
+        way.steps.append(step)
+      }
+      for situation in run.situations.take() where situations[situation] == nil {
+        situations[situation] = way.steps.count
+      }
+      let occurrences = run.takeOccurrences()
+      if step.isEarly { continue }
+      if succeeded, stage == .fixedSteps || (UInt64(steps.count) &+ seed / 8).isMultiple(of: 4) {
+        try run.checkReads(isFinal: false, seed: seed)
+      }
+      guard plan?.isRepeating == false else { continue }
+      count(occurrences)
+      coverage.withLock { [cost = run.cost] in
+        $0.commands[step.kind, default: CommandTally()].add(
+          succeeded: succeeded, cost: cost, stateBytes: stateBytes)
       }
     }
-    let bytes = try draw.bytes(
-      suggesting: chosen.map { try CBOR.encode($0.get()) })
+    if plan != nil { exploration.withLock { $0.add(way.steps, reaching: situations, seed: seed) } }
+    return steps
+  }
+
+  private func count(_ occurrences: [String]) {
+    coverage.withLock { for name in occurrences { $0.others[name, default: 0] += 1 } }
+  }
+
+  /// Records each step before it runs, also one that is only tried: it may trap.
+  private func nextStep(
+    of plan: inout StepPlan<App>?, in state: Sandbox<App>, afterRefusal: Bool, _ draw: inout Draw
+  ) throws -> Step<App>? {
+    let chosen = try draw.suggestion { seed in
+      Result { try plan?.next(in: state, afterRefusal: afterRefusal, &seed) }
+    }?.get()
+    let bytes = try draw.bytes(suggesting: chosen.map { try CBOR.encode($0) })
     guard !bytes.isEmpty else { return nil }
     guard let step = try? CBOR.decode(Step<App>.self, from: bytes) else {
       // A saved case may be from an earlier version of the commands.
@@ -207,16 +248,6 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
       throw Failure(check: "coding", "a command can't be decoded from its own encoding")
     }
     return step
-  }
-
-  /// The chosen command if the former revision has it too, and otherwise a random one of that revision.
-  private func earlyStep(like step: Step<App>, in state: Sandbox<App>, _ draw: inout Draw) throws
-    -> Step<App>
-  {
-    let same = try? CBOR.decodeStrictly(App.Former.Command.self, from: step.operation)
-    let random =
-      same == nil || draw.chance(0.25) ? try? state.random(App.Former.Command.self, &draw) : nil
-    return (random ?? same).map { Step(by: step.sender, former: $0, after: step.delay) } ?? step
   }
 
   // MARK: Clusters
@@ -298,7 +329,7 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
     -> Choices
   {
     let parts = [scenario?.description.utf8Bytes ?? []] + steps.map(\.bytes) + [[]]
-    return Choices(parts.reduce(into: [seed]) { $0 += [UInt64($1.count)] + $1.map { UInt64($0) } })
+    return Choices(parts.reduce(into: [seed]) { $0 += [UInt64($1.count)] + $1.words })
   }
 
   private func simplify(_ choices: Choices, fails: @escaping (Choices) -> Bool) {
@@ -328,8 +359,23 @@ extension Draw {
   /// Records bytes as choices, their number first. Without a suggestion, replays them.
   mutating func bytes(suggesting suggested: [UInt8]?) -> [UInt8] {
     let count = choice(upTo: 1 << 17) { _ in UInt64(suggested?.count ?? 0) }
-    return (0..<Int(count)).map { index in
-      UInt8(choice(upTo: 255) { _ in UInt64(suggested?[index] ?? 0) })
+    let words = suggested?.words
+    var bytes: [UInt8] = []
+    while bytes.count < count {
+      let word = choice(upTo: .max) { [index = bytes.count / 8] _ in words?[index] ?? 0 }
+      withUnsafeBytes(of: word.littleEndian) { bytes += $0 }
+    }
+    return Array(bytes.prefix(Int(count)))
+  }
+}
+
+extension [UInt8] {
+  /// Eight bytes in each.
+  fileprivate var words: [UInt64] {
+    (self + repeatElement(0, count: 7)).withUnsafeBytes { padded in
+      stride(from: 0, to: count, by: 8).map {
+        padded.loadUnaligned(fromByteOffset: $0, as: UInt64.self).littleEndian
+      }
     }
   }
 }

@@ -16,14 +16,13 @@ import Testing
 ///
 /// - Parameters:
 ///   - application: The expression is evaluated for each run.
-///   - step: Chooses the next step in a state. By default that is ``Sandbox/randomStep(_:)``.
+///   - step: Chooses the next step in a state. By default steps are like ``Sandbox/randomStep(_:)``, and
+///     refused ones are tried again with other fields.
 public func attack<App: ReplicatedApplication>(
   _ application: @autoclosure @escaping @Sendable () -> App,
   clients: [TestClient] = ["ada", "bob", "eve"], _ checks: Check<App>...,
   sourceLocation: SourceLocation = #_sourceLocation,
-  step: @escaping @Sendable (inout Draw, Sandbox<App>) throws -> Step<App> = {
-    try $1.randomStep(&$0)
-  }
+  step: (@Sendable (inout Draw, Sandbox<App>) throws -> Step<App>)? = nil
 ) async throws {
   try await ApplicationAttacker(application, clients, checks, at: sourceLocation).search(
     step
@@ -50,9 +49,7 @@ public func examineAttack<App: ReplicatedApplication>(
   _ application: @autoclosure @escaping @Sendable () -> App,
   clients: [TestClient] = ["ada", "bob", "eve"], _ checks: Check<App>...,
   sourceLocation: SourceLocation = #_sourceLocation,
-  step: @escaping @Sendable (inout Draw, Sandbox<App>) throws -> Step<App> = {
-    try $1.randomStep(&$0)
-  }
+  step: (@Sendable (inout Draw, Sandbox<App>) throws -> Step<App>)? = nil
 ) async throws -> PropertyReport {
   try await ApplicationAttacker(application, clients, checks, at: sourceLocation).search(
     step)
@@ -126,6 +123,14 @@ public struct Step<App: ReplicatedApplication>: Codable, Sendable {
   }
 
   var isEarly: Bool { if case .former = action { true } else { false } }
+
+  /// The case of the command.
+  var kind: String {
+    switch action {
+    case .command(let command): Kinds().name(of: command)
+    case .former(let command): Kinds().name(of: command)
+    }
+  }
 
   /// The command of either revision.
   var value: any Codable & Sendable {

@@ -1,3 +1,5 @@
+import Synchronization
+
 /// A promise of an application, which an attack tries to break.
 public struct Check<App: ReplicatedApplication>: Sendable {
   let add: @Sendable (inout Checks<App>) -> Void
@@ -125,4 +127,20 @@ struct Checks<App: ReplicatedApplication>: Sendable {
   var examples: [App.Command] = []
   var adversaries: [Adversaries.Behaviour] = []
   var conditions: [any NetworkCondition] = []
+  let verdicts = ClaimVerdicts()
+}
+
+/// Remembers the solver's verdicts. An attack sends the same commands many times, and their claims can't read the state.
+final class ClaimVerdicts: Sendable {
+  private let known = Mutex<[[[UInt8]]: Bool]>([:])
+
+  func areProved<App>(claimsOf block: BlockInput, in state: Sandbox<App>) -> Bool {
+    guard state.deployment.obligation != nil else { return true }
+    var key: [[UInt8]] = [[state.isEarly ? 0 : 1]]
+    for request in block.requests { key += [request.client.bytes] + request.operations }
+    if let verdict = known.withLock({ $0[key] }) { return verdict }
+    let verdict = state.objection(to: block) == nil
+    known.withLock { $0[key] = verdict }
+    return verdict
+  }
 }

@@ -6,7 +6,7 @@ extension CheckedRun {
   }
 
   mutating func checkSize(after block: BlockInput, _ effect: BlockEffect) throws {
-    for change in effect.changes where RowRange(prefix: change.key).isValid {
+    for change in effect.rows {
       let size = change.value.map { change.key.count + $0.count } ?? 0
       sizes.total += size - (sizes.rows.updateValue(size, forKey: change.key) ?? 0)
     }
@@ -16,6 +16,20 @@ extension CheckedRun {
     throw Failure(
       check: "size",
       "the rows have \(sizes.total) bytes, and \(limit) are allowed; bound the state, or set `.stateLimit(bytes:)`"
+    )
+  }
+
+  /// A list of tables is written by hand. If there is one, it must be complete.
+  func checkListed(_ effect: BlockEffect) throws {
+    let listed = App.settings.tables.map(\.prefix)
+    guard !state.isEarly, !listed.isEmpty,
+      let row = effect.rows.first(where: {
+        $0.value != nil && !listed.contains(RowRange(prefix: $0.key).prefix)
+      })
+    else { return }
+    throw Failure(
+      check: "tables",
+      "'\(RowRange(prefix: row.key).table)' is written, but isn't among the `tables` of the settings"
     )
   }
 

@@ -15,8 +15,10 @@ extension CheckedRun {
       }
     }
     for reader in readers where isFinal { try checkFeed(as: reader) }
+    // Shrinking keeps a failure best if the same queries are asked in each state.
     var queries = Draw(seed: seed)
-    for reader in readers + readers + readers where App.Query.self != Never.self {
+    for reader in repeatElement(readers, count: isFinal ? 3 : 1).joined()
+    where App.Query.self != Never.self {
       if let query = try? state.random(App.Query.self, &queries) { try check(query, as: reader) }
     }
   }
@@ -54,6 +56,11 @@ extension CheckedRun {
     }
     var inRanges = try Set(keys(from: table.start, below: table.end))
     for row in rows { try inRanges.formUnion(keys(from: row.key, below: table.end)) }
+    if let layout = App.settings.tables.first(where: { $0.prefix == table.prefix }) {
+      for entry in try rows.flatMap({ try layout.entries(ofRow: $0.key, with: $0.value) }) {
+        try inRanges.formUnion(keys(from: entry, below: entry + [0]))
+      }
+    }
     for (key, value) in rows {
       let can = try keys(from: key, below: key + [0]) == [key]
       let may = try checks.readers[table.prefix]?(reader.key, key, value, state) ?? false
@@ -129,6 +136,11 @@ extension CheckedRun {
   }
 }
 
+extension RowRange {
+  /// Whether these are the application's own rows, and not the engine's.
+  var isTable: Bool { isValid && !isIndex }
+}
+
 extension TestClient {
   fileprivate static let stranger = TestClient("a stranger")
 }
@@ -140,7 +152,7 @@ extension Sandbox {
       var cursor = deployment.state.entries()
       var all = [(key: [UInt8], value: [UInt8])]()
       while let entry = try cursor.next() {
-        if RowRange(prefix: entry.key).isValid { all.append(entry) }
+        if RowRange(prefix: entry.key).isTable { all.append(entry) }
       }
       return all
     }

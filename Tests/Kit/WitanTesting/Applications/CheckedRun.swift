@@ -7,6 +7,9 @@ struct BlockEffect: Equatable {
   let changes: [StateMap.Change]
   let members: [Member]?
 
+  /// The changes to the application's own tables.
+  var rows: [StateMap.Change] { changes.filter { RowRange(prefix: $0.key).isTable } }
+
   /// The name of a part that differs.
   func difference(from other: Self) -> String {
     let row = (changes + other.changes).last {
@@ -34,10 +37,14 @@ struct CheckedRun<App: ReplicatedApplication> {
   let repetitions: Int
   /// A digest of all effects.
   private(set) var digest = Digest.zero
-  /// The number of blocks for alarms.
-  private(set) var alarms = 0
-  /// The cost of the last step.
+  /// The cost of the last step, and whether it or an alarm before it has changed the state.
   private(set) var cost = 0
+  private(set) var hasChanged = false
+  var situations = Situations()
+  /// The names of the events and alarms since they were last taken.
+  private var occurrences: [String] = []
+  /// The kinds of command with their errors. The slower checks apply only to the first refusal of each.
+  private var refusals: Set<Pair<String, [UInt8]>> = []
 
   init(
     _ make: @escaping @Sendable () -> App,
@@ -60,9 +67,11 @@ struct CheckedRun<App: ReplicatedApplication> {
     sizes.total = sizes.rows.values.reduce(0, +)
     sizes.limit += sizes.total
     digest = state.deployment.root
-    for command in checks.examples { state.known.add(command) }
+    for command in checks.examples { state.known.add(example: Precedent(command, by: nil)) }
     try checkInvariants("in the first state")
   }
+
+  mutating func takeOccurrences() -> [String] { exchange(&occurrences, with: []) }
 
   /// Returns whether the command succeeded.
   mutating func perform(_ step: Step<App>) throws -> Bool {
@@ -70,6 +79,7 @@ struct CheckedRun<App: ReplicatedApplication> {
       "Step(by: \(text(step.sender).replacing(".key", with: "")), \(step.isEarly ? "former: " : "")\(text(step.value))"
         + (step.delay == .zero ? ")" : ", after: \(step.delay.literal))")
         + ",")
+    hasChanged = false
     try wait(step.delay)
     // Otherwise a rule would take the effects of overdue alarms for those of the command.
     if state.deployment.deadline ?? .distantFuture <= state.now { try wait(.microseconds(1)) }
@@ -77,24 +87,28 @@ struct CheckedRun<App: ReplicatedApplication> {
     let block = state.block(of: [step.operation], by: step.sender)
     cost = 0
     draw.begin(activity: "in `claims` for the last step")
-    guard state.admits(block), state.objection(to: block) == nil else { return false }
+    guard state.admits(block), checks.verdicts.areProved(claimsOf: block, in: state) else {
+      return false
+    }
     draw.begin(activity: "in `apply` for the last step")
-    let result = try execute(block)[0]
-    cost = state.deployment.output.costs.first ?? 0
-    checkExceedingBudget(of: block, from: before)
+    let kind = step.kind
+    let effect = try execute(block, of: kind)
+    defer { situations.add(effect, of: kind, from: before, to: state) }
     if step.isEarly {
-      guard let reply = try? result.get(or: App.Former.Failure.self) as App.Former.Reply else {
+      guard let reply = try? effect.results[0].get(or: App.Former.Failure.self) as App.Former.Reply
+      else {
         return false
       }
-      state.known.add(reply)
-      state.known.add(step.value)
+      state.known.add(Precedent(step.value, by: step.sender, results: [reply]))
       return true
     }
-    do { state.known.add(try result.get(or: App.Failure.self) as App.Reply) } catch is App.Failure {
+    do {
+      let reply: App.Reply = try effect.results[0].get(or: App.Failure.self)
+      let events: [Any] = Array(state.events[before.events.count...])
+      state.known.add(Precedent(step.command, by: step.sender, results: [reply] + events))
+    } catch is App.Failure {
       return false
     } catch { throw Failure(check: "aborted", "the last step was aborted: \(error)") }
-    state.known.add(step.command)
-    for event in state.events[before.events.count...] { state.known.add(event) }
     for (name, holds) in checks.rules where !holds(step, before, state) {
       throw Failure(
         check: "rule \(name)", "the last step succeeded, and broke the rule \"\(name)\"")
@@ -108,7 +122,7 @@ struct CheckedRun<App: ReplicatedApplication> {
     guard state.isEarly else { return }
     draw.begin(activity: "in `migrate`")
     let before = state
-    try execute(state.blockForUpgrade)
+    try execute(state.blockForUpgrade, of: "upgrade")
     for (name, holds) in checks.migrationRules where !holds(before, state) {
       throw Failure(check: "rule \(name)", "`migrate` broke the rule \"\(name)\"")
     }
@@ -126,11 +140,11 @@ struct CheckedRun<App: ReplicatedApplication> {
       }
       draw.begin(activity: "in `wake`")
       let before = state
-      try execute(block)
+      let effect = try execute(block, of: "alarm")
+      situations.add(effect, of: "alarm", from: before, to: state)
       for (name, holds) in checks.alarmRules where !state.isEarly && !holds(before, state) {
         throw Failure(check: "rule \(name)", "an alarm broke the rule \"\(name)\"")
       }
-      alarms += 1
       if state.deployment.deadline ?? .distantFuture <= state.now { overdue += 1 }
     }
     guard overdue > 40 else { return }
@@ -140,7 +154,7 @@ struct CheckedRun<App: ReplicatedApplication> {
   }
 
   @discardableResult
-  mutating func execute(_ block: BlockInput) throws -> [CallResult] {
+  private mutating func execute(_ block: BlockInput, of kind: String) throws -> BlockEffect {
     let before = state
     let began = witan_thread_time()
     let effect = try Self.effect(of: block, on: &state, clock: 0)
@@ -150,15 +164,36 @@ struct CheckedRun<App: ReplicatedApplication> {
     {
       digest = SHA256.hash(digest.bytes + bytes)
     }
-    try checkRepeating(block, from: before, effect)
+    record(effect, from: before)
+    var isNew = true
+    if case .failure(let error)? = effect.results.first {
+      isNew = refusals.insert(Pair(kind, error)).inserted
+    }
+    if isNew { try checkRepeating(block, from: before, effect) }
     try checkModels(block, effect)
     try checkSize(after: block, effect)
+    try checkListed(effect)
     if !effect.changes.isEmpty {
       try checkInvariants(
         block.change != nil
           ? "after the upgrade" : block.requests.isEmpty ? "after an alarm" : "after the last step")
     }
-    return effect.results
+    if isNew { checkExceedingBudget(of: block, from: before) }
+    return effect
+  }
+
+  private mutating func record(_ effect: BlockEffect, from before: Sandbox<App>) {
+    let output = state.deployment.output
+    cost = output.costs.first ?? 0
+    guard !effect.changes.isEmpty else { return }
+    let former = before.deployment.state
+    if effect.changes.contains(where: { $0.value != (try? former.value(of: $0.key)) }) {
+      hasChanged = true
+    }
+    for row in effect.rows { state.known.add(numbersIn: row.value ?? []) }
+    occurrences += state.events[before.events.count...].map(Coverage<App>.name(ofEvent:))
+    occurrences += output.alarms.compactMap { try? CBOR.decode(from: $0) }.map(
+      Coverage<App>.name(ofAlarm:))
   }
 
   func checkInvariants(_ moment: @autoclosure () -> String) throws {
@@ -220,6 +255,10 @@ struct CheckedRun<App: ReplicatedApplication> {
     state.clients.reduce(swiftLiteral(value)) { $0.replacing($1.key.hex, with: "\($1).key") }
       .replacing(/[0-9A-F]{8}(?:-[0-9A-F]{4}){3}-[0-9A-F]{12}(?!")/) {
         "UUID(uuidString: \"\($0.0)\")!"
+      }
+      .replacing(/"(\w)\1{15,}"/) { "String(repeating: \"\($0.1)\", count: \($0.0.count - 2))" }
+      .replacing(/\[(\d+)(?:, \1){7,}\]/) {
+        "Array(repeating: \($0.1), count: \($0.0.split(separator: ",").count))"
       }
       .replacing(/(-?\d[\d.e+-]*) seconds(?=[,)\]])/) {
         Duration.microseconds(((Double($0.1) ?? 0) * 1e6).rounded()).literal

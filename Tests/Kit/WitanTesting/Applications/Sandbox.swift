@@ -75,7 +75,11 @@ public struct Sandbox<App: ReplicatedApplication>: Sendable {
   }
 
   public subscript<Key, Value>(rows: Rows<Key, Value>) -> [(key: Key, value: Value)] {
-    Array(deployment.snapshot[rows])
+    let snapshot = deployment.snapshot
+    let found = Array(snapshot[rows])
+    // A promise about no rows would always hold.
+    if let fault = snapshot.fault, case .noIndex = fault { preconditionFailure("\(fault)") }
+    return found
   }
 
   /// Executes a command in a block of its own. Throws as a client would.

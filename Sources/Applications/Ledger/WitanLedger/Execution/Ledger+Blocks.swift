@@ -103,7 +103,7 @@ extension Ledger {
   public struct Rules: ReplicatedApplication {
     public static let records = Table<StateKey, Record>("r", .public)
     /// A refused operation pays nothing for the signatures that it had verified.
-    public static let settings = Settings(name: "ledger", sharesRequests: false)
+    public static let settings = Settings(name: "ledger", tables: [records], sharesRequests: false)
 
     let founding: LedgerGenesis
     let network: Network?

@@ -23,7 +23,12 @@ public struct L1: ReplicatedApplication {
   static let rounds = Table<SlotNumber, SlotRound>("rounds", .public)
   static let proposals = Table<UInt64, Proposal>("proposals", .public)
   /// A refused call pays nothing for the signatures and proofs that it had verified.
-  public static let settings = Settings(name: "rollup", sharesRequests: false)
+  public static let settings = Settings(
+    name: "rollup",
+    tables: [
+      clock, head, treasury, registry, seed, accounts, stakes, seats, committees, blocks, bonds,
+      unproven, verifications, lastProposals, publications, data, rounds, proposals,
+    ], sharesRequests: false)
 
   let rules: RollupRules
   let genesis: Contracts.Genesis

@@ -3,7 +3,8 @@ import WitanProofs
 
 /// A bank with private balances, escrows that expire, and spending rules that need a proof.
 struct Bank: ReplicatedApplication {
-  static let settings = Settings(name: "bank")
+  static let settings = Settings(
+    name: "bank", tables: [balances, escrows, mandates, lastID, supply, administrator])
 
   enum Command: Codable {
     /// Only the administrator may create money.

@@ -66,6 +66,36 @@ struct AccountTests {
     #expect(waits() == [false, false, false], "a halted network still answers")
   }
 
+  @Test func `a flooder that begins as the lightest machine rests while the other one waits`()
+    throws
+  {
+    let request = try ManualCluster().request(1)
+    var accounts = WorkAccounts()
+    let now = Micros.seconds(10)
+    _ = accounts.times.delay(ofBlockProposedAt: now, executedAt: now)
+    accounts.recordActivity(of: light, at: now)
+    accounts.record(.milliseconds(5), of: light, at: now)
+    accounts.charge(accepted: request, to: heavy, at: now)
+    let waits = accounts.hasBacklog(heavy, of: 64 << 10, at: now)
+    #expect(accounts.lightest?.owner == heavy && waits)
+    for _ in 0..<1_000 { accounts.charge(accepted: request, to: heavy, at: now) }
+    let rests = accounts.isResting(heavy, at: now)
+    #expect(rests)
+  }
+
+  @Test func `requests through other members prolong a rest, but begin none`() {
+    var accounts = WorkAccounts()
+    var now = Micros.seconds(10)
+    accounts.recordActivity(of: light, at: now)
+    accounts.charge(request: .milliseconds(50), to: heavy, at: now)
+    for isResting in [true, false] {
+      accounts.charge(foreign: .milliseconds(100), at: now)
+      let rests = accounts.isResting(heavy, at: now + .milliseconds(150))
+      #expect(rests == isResting)
+      now = now + .milliseconds(500)
+    }
+  }
+
   @Test func `changes are charged for their save, but not for the sync of a small one`() {
     var times = BlockTimes()
     times.recordSave(of: 100, after: .milliseconds(8))
@@ -158,7 +188,7 @@ struct AccountTests {
     cluster.handle(.frame(frame, from: .replica(3)), at: 0)
     #expect(cluster.nodes[0].latest.isEmpty)
     let account = try #require(cluster.nodes[0].host.accounts[.replica(3)])
-    #expect(account.work == 0 && account.wastedBytes > 0)
+    #expect(account.work < WorkAccounts.signatureWork && account.wastedBytes > 0)
     #expect(account.bytes == UInt64(frame.count))
   }
 
@@ -174,6 +204,15 @@ struct AccountTests {
     let vote = cluster.prepare(cluster.block(1, [cluster.request(1)]), by: 3)
     #expect(!rests(after: [vote], in: &cluster))
     #expect(rests(after: Array(repeating: vote, count: 200), in: &cluster))
+  }
+
+  @Test(arguments: [1, 9] as [View])
+  func `a member rests for a long view-change only if that is for a distant view`(view: View) throws
+  {
+    var cluster = try ManualCluster(faulty: [3]) { $0 = Parameters() }
+    let locks = (UInt64(1)...100).map { cluster.lock(cluster.block(SequenceNumber($0), [])) }
+    let change = Message.viewChange(cluster.viewChange(to: view, by: 3, locks: locks))
+    #expect(rests(after: [change], in: &cluster) == (view == 9))
   }
 
   @Test func `a member's forwarded requests are dropped, and its votes don't wait`() throws {

@@ -46,11 +46,24 @@ struct ClientReadTests {
     var client = try ClientHarness()
     client.handle(.read(tag: 1, question: [5], .fast()))
     let query = client.query?.query
-    client.receive(.result([6]), to: query, at: 8, from: [0])
+    client.receive(.result([6]), to: query, at: 9, from: [0])
     client.receive(.result([7]), to: query, at: 9, from: [1])
     #expect(client.finished.isEmpty)
     client.receive(.result([0]), to: query, at: 9, from: [3])
     #expect(client.finished[1] == .unanswered(nil))
+  }
+
+  @Test func `a member that is behind is asked again, a few times`() throws {
+    var client = try ClientHarness()
+    client.handle(.read(tag: 1, question: [5], .fast()))
+    let query = client.query?.query
+    client.receive(.result([7]), to: query, at: 9, from: [1, 2])
+    let repetitions = (0..<100).count { _ in
+      client.receive(.result([6]), to: query, at: 8, from: [0])
+      return client.query?.1 == 0
+    }
+    client.receive(.result([7]), to: query, at: 9, from: [0])
+    #expect(repetitions == 12 && client.finished[1] == .answered([7], at: 9))
   }
 
   @Test("A fast read fails when it times out")

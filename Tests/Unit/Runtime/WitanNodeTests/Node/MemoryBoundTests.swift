@@ -13,7 +13,7 @@ struct MemoryBoundTests {
   {
     var parameters = Parameters()
     change(&parameters)
-    return try LocalNetwork(1).configuration(of: 0)
+    return try NodeFixture(1).configuration(of: 0)
       .memoryBound(members: members, parameters: parameters)
   }
 

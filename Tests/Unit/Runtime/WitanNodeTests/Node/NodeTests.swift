@@ -15,7 +15,7 @@ import WitanText
 struct NodeTests {
   @Test("Nodes execute a client's operations, also after a restart")
   func restart() async throws {
-    let network = try LocalNetwork(4)
+    let network = try NodeFixture(4)
     var text: [UInt8] = []
     for _ in 0..<2 {
       try await network.run { client, _ in
@@ -30,7 +30,7 @@ struct NodeTests {
 
   @Test("Clients that share connections each get their own replies, and outlive the first")
   func sharing() async throws {
-    let network = try LocalNetwork(4)
+    let network = try NodeFixture(4)
     try await network.run { _, _ in
       var first: ApplicationClient<Guestbook>? = try network.client()
       let clients = try (0..<8).map { _ in
@@ -52,7 +52,7 @@ struct NodeTests {
 
   @Test("Connections are shared by a limited number of clients, each with its own key")
   func sharingLimit() throws {
-    let first = try LocalNetwork(1).client()
+    let first = try NodeFixture(1).client()
     let keys = try (0..<ApplicationClient<Guestbook>.sharingLimit).map { _ in
       try #require(Ed25519.SecretKey.random())
     }
@@ -73,7 +73,7 @@ struct NodeTests {
 
   @Test("A node that was offline catches up, and others show it in their status")
   func offline() async throws {
-    let network = try LocalNetwork(4)
+    let network = try NodeFixture(4)
     try await network.run(besides: [3]) { client, nodes in
       for number: UInt8 in 0..<10 { _ = try await client.submit([number]) }
       #expect(nodes[0].status.connected == [1, 2])
@@ -87,18 +87,16 @@ struct NodeTests {
 
   @Test("A block reaches the node's owner, and its reply has a receipt that needs only the genesis")
   func receipt() async throws {
-    let network = try LocalNetwork(4)
+    let network = try NodeFixture(4)
     try await network.run { client, nodes in
-      let reply = try await client.submit(atomically: [[1], [2]])
+      try await client.submit([1])
+      let (reply, receipt) = try await client.submitWithReceipt([2])
       var texts: [[UInt8]?] = []
       for node in nodes { texts.append(try await node.read { $0[Guestbook.text] }) }
-      #expect(texts.count { $0 == [1, 2] } >= 3 && reply.reply == [[1], [1, 2]])
-      let receipt = reply.receipt
-      #expect(
-        try receipt.request.operations == ([[1], [2]] as [[UInt8]]).map { try CBOR.encode($0) })
+      #expect(texts.count { $0 == [1, 2] } >= 3 && reply == [1, 2])
       var light = LightClient(genesis: network.genesis, timeOfDay: 0)
       #expect(throws: Never.self) { try light.verify(Receipt(decoding: receipt.encoded)) }
-      let other = try LocalNetwork(4)
+      let other = try NodeFixture(4)
       var stranger = LightClient(genesis: other.genesis, timeOfDay: 0)
       #expect(throws: LightClient.Fault.self) { try stranger.verify(receipt) }
     }
@@ -107,7 +105,7 @@ struct NodeTests {
   @Test("A cancelled call doesn't claim that nothing happened")
   func cancelled() async throws {
     // Without nodes, the client can't even find out the last block.
-    let client = try LocalNetwork(4).client()
+    let client = try NodeFixture(4).client()
     let call = Task { try await client.submit([1]) }
     try await Task.sleep(for: .milliseconds(50))
     call.cancel()
@@ -117,7 +115,7 @@ struct NodeTests {
   // Red if a failed write is tried again, or the node goes on without it.
   @Test("While the disk is full a node waits, and after any other error it ends")
   func disk() async throws {
-    let network = try LocalNetwork(1)
+    let network = try NodeFixture(1)
     let storage = FaultyStorage(DataFolder("\(network.folder)/r0"))
     var configuration = try network.configuration(of: 0)
     configuration.storage = storage
@@ -143,7 +141,7 @@ struct NodeTests {
     (parameters.checkpointInterval, parameters.window) = (2, 4)
     // Empty blocks would fill the window.
     parameters.certificationDelay = .zero
-    let network = try LocalNetwork(1, parameters: parameters)
+    let network = try NodeFixture(1, parameters: parameters)
     let storage = FaultyStorage(DataFolder("\(network.folder)/r0"))
     storage.isFullForPages.store(true, ordering: .relaxed)
     try await network.run(adjusting: { $0.storage = storage }) { client, nodes in
@@ -158,7 +156,7 @@ struct NodeTests {
 
   @Test("A configuration that can't work is refused before anything happens")
   func impossible() throws {
-    let network = try LocalNetwork(1)
+    let network = try NodeFixture(1)
     var configuration = try network.configuration(of: 0)
     #expect(throws: Diagnostic.self) {
       try Node<Guestbook>(from: Deployment(Guestbook(), state: StateMap()), configuration)
@@ -169,7 +167,7 @@ struct NodeTests {
 
   @Test("Nodes and clients that know one member find the others", arguments: [0, 3] as [ReplicaID])
   func discovery(known: ReplicaID) async throws {
-    let network = try LocalNetwork(4)
+    let network = try NodeFixture(4)
     let peers = network.addresses.filter { $0.key == known }
     try await network.run(adjusting: { $0.peers = peers }) { _, nodes in
       let key = try #require(Ed25519.SecretKey.random())
@@ -192,7 +190,7 @@ struct NodeTests {
   func damagedFolder() async throws {
     var parameters = Parameters()
     (parameters.checkpointInterval, parameters.window) = (2, 4)
-    let network = try LocalNetwork(4, parameters: parameters)
+    let network = try NodeFixture(4, parameters: parameters)
     for round in UInt64(1)...3 {
       try await network.run { client, nodes in
         for _ in 0..<4 { _ = try await client.submit([1]) }
@@ -211,7 +209,7 @@ struct NodeTests {
 
   @Test("A client ignores answers in another member's name")
   func impersonation() async throws {
-    let network = try LocalNetwork(4)
+    let network = try NodeFixture(4)
     var transport = Tampering(inner: try network.configuration(of: 0).makeTransport())
     let (signer, chain) = (Signer(network.keys[0]), network.genesis.digest)
     transport.sent = { frame in
@@ -238,7 +236,7 @@ struct NodeTests {
 
   @Test("A member can't make a client check signatures without end")
   func forgedReplies() async throws {
-    let network = try LocalNetwork(1)
+    let network = try NodeFixture(1)
     var transport = Tampering(inner: try network.configuration(of: 0).makeTransport())
     let (stranger, chain) = (
       Signer(try #require(Ed25519.SecretKey.random())), network.genesis.digest
@@ -266,7 +264,7 @@ struct NodeTests {
 
   @Test("Replies to old requests don't hide the reply to the current one")
   func oldReplies() async throws {
-    let network = try LocalNetwork(1)
+    let network = try NodeFixture(1)
     var transport = Tampering(inner: try network.configuration(of: 0).makeTransport())
     let (signer, chain) = (Signer(network.keys[0]), network.genesis.digest)
     transport.sent = { frame in
@@ -288,7 +286,7 @@ struct NodeTests {
 
   @Test("A node with the ID of another member doesn't claim to vote")
   func wrongIdentity() async throws {
-    let network = try LocalNetwork(4)
+    let network = try NodeFixture(4)
     let wrong = network.addresses[3]
     try await network.run(adjusting: { if $0.address == wrong { $0.identity = 2 } }) {
       client, nodes in
@@ -300,7 +298,7 @@ struct NodeTests {
 
   @Test("A node logs once where and why it can't reach a member")
   func unreachable() async throws {
-    let network = try LocalNetwork(2)
+    let network = try NodeFixture(2)
     let warnings = Mutex<[String]>([])
     let log: LogFunction = { level, text in
       if level == .warning, text.hasPrefix("can't") { warnings.withLock { $0.append(text) } }
@@ -314,7 +312,7 @@ struct NodeTests {
 
   @Test("A client doesn't parse an answer with very many values", arguments: [1, 1_000])
   func longAnswer(values: Int) async throws {
-    let network = try LocalNetwork(1)
+    let network = try NodeFixture(1)
     var transport = Tampering(inner: try network.configuration(of: 0).makeTransport())
     let padding = Array("{\"padding\":\(Array(0..<values)),".utf8)
     transport.sent = { frame in
@@ -329,7 +327,7 @@ struct NodeTests {
 
   @Test("A folder keeps an older journal aside, and refuses an unknown format and other writers")
   func distrustedJournal() throws {
-    let network = try LocalNetwork(1)
+    let network = try NodeFixture(1)
     let (folder, path) = (DataFolder("\(network.folder)/r0"), "\(network.folder)/r0/journal")
     let owner = Journal.Owner(
       genesis: SHA256.hash(UInt64.random(in: 0 ... .max).encoded), replica: 0
@@ -355,10 +353,10 @@ struct NodeTests {
 
   @Test("A node refuses the journal of another replica or network", arguments: [true, false])
   func foreignJournal(isSameNetwork: Bool) async throws {
-    let network = try LocalNetwork(4)
+    let network = try NodeFixture(4)
     try await network.run(besides: [0]) { client, _ in _ = try await client.submit([1]) }
     var configuration =
-      try isSameNetwork ? network.configuration(of: 0) : LocalNetwork(4).configuration(of: 1)
+      try isSameNetwork ? network.configuration(of: 0) : NodeFixture(4).configuration(of: 1)
     configuration.storage = DataFolder("\(network.folder)/r1")
     let error = await #expect(throws: Diagnostic.self) {
       try await Node(Guestbook(), configuration).run()
@@ -368,7 +366,7 @@ struct NodeTests {
 
   @Test("A node with a full disk doesn't collect the blocks that the others decide")
   func backlog() async throws {
-    let network = try LocalNetwork(4)
+    let network = try NodeFixture(4)
     let storage = FaultyStorage(DataFolder("\(network.folder)/r3"))
     storage.fault.withLock { $0 = DiskFull("the disk is full") }
     let full = network.addresses[3]
@@ -386,7 +384,7 @@ struct NodeTests {
 
   @Test("A node doesn't claim to vote while its disk hangs, and catches up afterwards")
   func hangingDisk() async throws {
-    let network = try LocalNetwork(4)
+    let network = try NodeFixture(4)
     let storage = FaultyStorage(DataFolder("\(network.folder)/r3"))
     let hanging = network.addresses[3]
     try await network.run(adjusting: { if $0.address == hanging { $0.storage = storage } }) {

@@ -54,14 +54,14 @@ private struct Shop<Former: ReplicatedApplication>: ReplicatedApplication {
 }
 
 @Suite(.patience(seconds: 600)) final class RollingUpgradeTests {
-  private let network: LocalNetwork
+  private let network: NodeFixture
   private var running: [ReplicaID: Task<Void, any Error>] = [:]
 
   init() throws {
     var parameters = Parameters()
     parameters.checkpointInterval = 4
     parameters.window = 8
-    network = try LocalNetwork(4, parameters: parameters, running: FirstShop())
+    network = try NodeFixture(4, parameters: parameters, running: FirstShop())
   }
 
   deinit { for task in running.values { task.cancel() } }

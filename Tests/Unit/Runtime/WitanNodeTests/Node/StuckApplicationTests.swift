@@ -22,7 +22,7 @@ private struct Lift: ReplicatedApplication {
 }
 
 struct StuckApplicationTests {
-  private static func client(of network: LocalNetwork) throws -> ApplicationClient<Lift> {
+  private static func client(of network: NodeFixture) throws -> ApplicationClient<Lift> {
     try ApplicationClient(
       genesis: network.genesis, peers: network.addresses, key: network.administrator,
       timeout: .minutes(5))
@@ -33,7 +33,7 @@ struct StuckApplicationTests {
     let isHeld = ConditionLock(true)
     defer { isHeld.enter { $0 = false } }
     let lift = Lift { isHeld.wait { $0 ? nil : () } }
-    let network = try LocalNetwork(1, running: lift)
+    let network = try NodeFixture(1, running: lift)
     let lines = ConditionLock<[String]>([])
     var configuration = try network.configuration(of: 0)
     configuration.log = { _, line in lines.enter { $0.append(line) } }
@@ -57,7 +57,7 @@ struct StuckApplicationTests {
 
   @Test(.sweep) func `a command that traps is named`() async throws {
     let result = await #expect(processExitsWith: .failure, observing: [\.standardErrorContent]) {
-      let network = try LocalNetwork(1, running: Lift())
+      let network = try NodeFixture(1, running: Lift())
       var configuration = try network.configuration(of: 0)
       configuration.log = { _, line in FileHandle.standardError.write(Data((line + "\n").utf8)) }
       let node = try Node(Lift(), configuration)

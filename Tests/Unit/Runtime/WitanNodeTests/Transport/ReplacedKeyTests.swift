@@ -42,11 +42,11 @@ struct ReplacedKeyTests {
     }
   }
 
-  private let network: LocalNetwork
+  private let network: NodeFixture
   private let newKeys: [Ed25519.SecretKey]
 
   init() throws {
-    network = try LocalNetwork(2)
+    network = try NodeFixture(2)
     newKeys = try (0..<2).map { _ in try #require(Ed25519.SecretKey.random()) }
   }
 

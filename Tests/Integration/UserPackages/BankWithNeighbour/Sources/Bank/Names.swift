@@ -1,7 +1,7 @@
 import Foundation
 import Framework
 import WitanClient
-import WitanService
+import WitanProgram
 
 /// Compiles only if none of these names is ambiguous.
 typealias Names = (

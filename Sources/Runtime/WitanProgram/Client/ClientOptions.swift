@@ -1,3 +1,4 @@
+import CWitanSystem
 import Witan
 import WitanNode
 import WitanText
@@ -25,7 +26,7 @@ package struct ClientOptions: Sendable {
   private static let online: [Parameter<ClientOptions>] = [
     .option(
       "key", \.key, .file,
-      "the client's key file (default: a new key, or a cluster's owner's if tokens are needed)"),
+      "the client's key file (default: that of a cluster's owner, or a new key)"),
     .option(
       "trust-days", \.trustDays, .integer(1...UInt64(100_000)),
       "age up to which the genesis or --trust is trusted (default: 14; any with --cluster)"),
@@ -55,6 +56,22 @@ package struct ClientOptions: Sendable {
     return try Genesis(file: path)
   }
 
+  /// Checks files offline. They don't expire, although their signers may have left since.
+  func lightClient() throws -> LightClient {
+    try LightClient(
+      genesis: genesisAlone(), from: checkpoint.map { try TrustedCheckpoint(file: $0) },
+      timeOfDay: 0)
+  }
+
+  /// The reason why that client has refused a file.
+  func explain(_ error: any Error) throws -> String {
+    guard case LightClient.Fault.forgotten(let epoch) = error, try epoch < lightClient().epoch
+    else { return "\(error)" }
+    return checkpoint == nil
+      ? "it is older than the genesis; give that of the earlier network"
+      : "it is older than the checkpoint; to trust former members, leave out --trust"
+  }
+
   /// Refuses a network that runs another application.
   package func expect(_ application: (some NodeApplication).Type) throws {
     let needed = application.name
@@ -74,23 +91,32 @@ package struct ClientOptions: Sendable {
     throw Diagnostic("--key is missing", remedy: "give the key file of the account")
   }
 
+  /// These options with the key of a cluster's owner, if there is one and no other is given.
+  func asOwner() -> Self {
+    guard let options = try? signing(), options.key.map({ witan_exists($0) }) == true else {
+      return self
+    }
+    return options
+  }
+
   /// The key of --key, or a new one.
   package func secret() throws -> Ed25519.SecretKey {
-    guard let key else { return try KeygenCommand.newKey() }
+    guard let key else { return try Ed25519.SecretKey.generate() }
     return try KeyFile.read(key, remedy: "give the client's key file")
   }
 
-  package func client<App>(of _: App.Type) throws -> ApplicationClient<App> {
-
+  /// Usually ``wait(_:)`` limits the calls, with a better message than the client's own.
+  package func client<App>(of _: App.Type, limitingCalls: Bool = false) throws -> ApplicationClient<
+    App
+  > {
     let (genesis, peers) = try network()
     var settings = ClientSettings()
     // The user of a cluster on this machine has all its keys.
     if cluster != nil { settings.trustingPeriod = Duration(Micros(.max)) }
     if let trustDays { settings.trustingPeriod = .seconds(trustDays * 86_400) }
-    // `wait` ends a call, with a better message.
     return try ApplicationClient(
       genesis: genesis, from: checkpoint.map { try TrustedCheckpoint(file: $0) }, peers: peers,
-      key: secret(), timeout: .days(7), settings: settings,
+      key: secret(), timeout: limitingCalls ? Duration(timeout) : .days(7), settings: settings,
       log: { if $0 >= .warning { Log.print($0, $1) } })
   }
 
@@ -98,23 +124,32 @@ package struct ClientOptions: Sendable {
   package func wait<Value: Sendable>(
     _ body: @escaping @Sendable () async throws -> Value
   ) throws -> Value {
+    try waitWithoutLimit { () async throws -> Value in
+      try await withThrowingTaskGroup(of: Value.self) { [timeout] group in
+        group.addTask { try await body() }
+        group.addTask { try await Self.watch(for: timeout) }
+        defer { group.cancelAll() }
+        guard let result = try await group.next() else { throw CancellationError() }
+        return result
+      }
+    }
+  }
+
+  /// Waits until the operation ends or a signal cancels it, and explains a client's errors.
+  func waitWithoutLimit<Value: Sendable>(
+    _ body: @escaping @Sendable () async throws -> Value
+  ) throws -> Value {
     var signals = Signals()
     do {
-      return try signals.run { () async throws -> Value in
-        try await withThrowingTaskGroup(of: Value.self) { [timeout] group in
-          group.addTask { try await body() }
-          group.addTask { try await Self.watch(for: timeout) }
-          defer { group.cancelAll() }
-          guard let result = try await group.next() else { throw CancellationError() }
-          return result
-        }
-      }
+      return try signals.run(body)
     } catch ClientFailure.notSent(.expired) {
       throw Diagnostic(
         "the known members are too old to be trusted",
         remedy: "give a recent --trust, or more --trust-days")
     } catch is CancellationError {
-      throw Diagnostic.environment("\(ClientFailure.unknown)", remedy: "see witan client status")
+      throw Diagnostic.environment(
+        "the call was interrupted; a write may still be executed", remedy: "see witan client status"
+      )
     } catch ClientFailure.declined(reason: "") {
       throw Diagnostic(
         "the application refuses the request",
@@ -128,6 +163,29 @@ package struct ClientOptions: Sendable {
     } catch let failure as ClientFailure {
       throw Diagnostic.environment("\(failure)", remedy: "see witan client status")
     }
+  }
+
+  /// Has a command executed or refused, and saves its receipt in a new file.
+  package func submit<App: ReplicatedApplication>(
+    _ command: App.Command, to _: App.Type, receipt path: String?
+  )
+    throws -> CallOutcome
+  {
+    let client = try client(of: App.self)
+    // No node can create the receipt later.
+    try path.map(TextFile.create)
+    var isKept = false
+    defer { if !isKept, let path { witan_unlink(path) } }
+    let outcome = try wait {
+      let outcome = try await client.perform(.submit([command], withReceipt: true))
+      if case .aborted(let error)? = outcome.results.last { throw error }
+      return outcome
+    }
+    if let path, let receipt = outcome.receipt {
+      try TextFile.write(receipt.encoded, to: path)
+      isKept = true
+    }
+    return outcome
   }
 
   /// Reports a long wait, and throws when the time is over.

@@ -22,7 +22,7 @@ struct Guestbook: ReplicatedApplication {
 }
 
 /// Nodes that listen on free ports of this machine.
-final class LocalNetwork: Sendable {
+final class NodeFixture: Sendable {
   let genesis: Genesis
   let keys: [Ed25519.SecretKey]
   let administrator: Ed25519.SecretKey

@@ -10,18 +10,24 @@ package enum ClientCommand {
     var file: String?
   }
 
-  package static func command(adding own: [Command], theorem: ReceiptTheorem) -> Command {
-    Command(
+  package static func command(
+    of applications: [any NodeApplication.Type], adding own: [Command], theorem: ReceiptTheorem?
+  ) -> Command {
+    let typed =
+      CallCommands(applications: applications).all + RowCommands(applications: applications).all
+    return Command(
       "client", .run, "use the nodes of a network",
       discussion: [
         "No single replica is trusted: a result needs equal answers of a quorum, or a proof. Options "
           + "may come before or after the command."
       ],
       examples: [
-        Example("witan client --cluster net submit colour blue", "sets a value"),
-        Example("witan client --cluster net read colour", "prints it"),
+        Example("witan client --cluster net status", "shows the nodes of a cluster"),
+        Example("witan client schema", "describes the application's commands"),
       ],
-      subcommands: own + [status, OfflineCheck.verify(theorem), OfflineCheck.audit, checkpoint])
+      subcommands: typed + own + [
+        VerifyCommand.command(of: applications, theorem), AuditCommand.command, status, checkpoint,
+      ])
   }
 
   private static let checkpoint: Command = .client(

@@ -1,0 +1,63 @@
+import CWitanSystem
+import WitanProgram
+import WitanText
+
+/// `witan new`
+struct NewCommand: Sendable {
+  private var path: String?
+  private var clone: String?
+
+  static let command: Command = Command(
+    "new", .build, "write a package with an application, its program and its tests",
+    discussion: [
+      "The package builds and passes as it is. Its README says how to run it, and has a bug to try."
+    ],
+    options: Self(),
+    parameters: [
+      .operand(
+        \.path, .text("NAME"), isRequired: true, "a new folder, whose name is that of the program"),
+      .option(
+        "witan", \.clone, .text("DIR", .files),
+        "the clone of Witan to depend on (default: the one that has this program)"),
+    ],
+    examples: [
+      Example("witan new ../depot", "writes the application Depot beside this folder"),
+      Example(
+        "witan new tool-shed --witan ~/witan", "writes ToolShed, which depends on that clone"),
+    ]
+  ) { options, output in
+    let path = options.path ?? ""
+    let template = try PackageTemplate(
+      name: String(path.split(separator: "/").last ?? ""), clone: options.findClone())
+    guard !witan_exists(path) else {
+      throw Diagnostic("\(path.quotedPath) exists already", remedy: "give a new folder")
+    }
+    try TextFile.makeFolder(path)
+    for (file, text) in template.files {
+      for slash in file.indices where file[slash] == "/" {
+        try TextFile.makeFolder("\(path)/\(file[..<slash])")
+      }
+      try TextFile.write(text + "\n", to: "\(path)/\(file)")
+      output.line("\(path)/\(file)")
+    }
+    output.line()
+    output.line("Try: cd \(path.quotedPath) && swift run \(template.program) cluster --data net")
+    output.record(["folder": .string(path), "files": .strings(template.files.map(\.key))])
+    return .success
+  }
+
+  /// The absolute path of the clone.
+  private func findClone() throws -> String {
+    var parts =
+      TextFile.absolutePath(of: clone ?? String(cString: witan_executable()))?.split(separator: "/")
+      ?? []
+    while !parts.isEmpty {
+      let folder = "/" + parts.joined(separator: "/")
+      if TextFile.isFolder("\(folder)/Sources/Runtime/WitanProgram") { return folder }
+      parts.removeLast()
+    }
+    throw Diagnostic(
+      "\(clone?.quotedPath ?? "this program") isn't in a clone of Witan",
+      remedy: "give the folder of one with --witan")
+  }
+}

@@ -1,0 +1,47 @@
+/// Keeps the indexes. They are found by a row's key, so that no other declaration of a table can bypass them.
+extension ApplicationTransaction {
+  /// Call it before the row is changed.
+  mutating func updateIndexes(ofRow key: [UInt8], to value: [UInt8]?) {
+    guard let table = indexedTables.first(where: { key.starts(with: $0.prefix) }),
+      state.meter.hasBudget
+    else { return }
+    // The host notices a page that can't be read.
+    let former = try? state.map.value(of: key)
+    state.meter.charge(bytes: key.count + (former?.count ?? 0))
+    do {
+      let old = try table.entries(ofRow: key, with: former)
+      let new = try table.entries(ofRow: key, with: value)
+      for entry in old where !new.contains(entry) { put(entry, nil) }
+      for entry in new where !old.contains(entry) { put(entry, table.entryValue(ofRow: key)) }
+    } catch { state.fail(error) }
+  }
+
+  /// Makes the indexes those that this revision declares. It writes only what differs, since changes stay in
+  /// memory until the next checkpoint.
+  mutating func buildIndexes() throws {
+    for index in App.Former.settings.indexedTables.flatMap(\.indexes) {
+      try removeStaleEntries(of: index)
+    }
+    for table in App.settings.indexedTables {
+      for index in table.indexes { put(index.prefix, []) }
+      var rows = state.map.entries(withPrefix: table.prefix)
+      while let (key, value) = try rows.next() {
+        for entry in try table.entries(ofRow: key, with: value)
+        where try state.map.value(of: entry) == nil {
+          put(entry, table.entryValue(ofRow: key))
+        }
+      }
+    }
+  }
+
+  private mutating func removeStaleEntries(of index: TableLayout.Index) throws {
+    let prefix = RowRange(prefix: index.prefix).tablePrefix
+    let table = App.settings.indexedTables.first { $0.prefix == prefix }
+    var entries = state.map.entries(withPrefix: index.prefix)
+    while let (entry, keyLength) = try entries.next() {
+      let key = prefix + entry.suffix(Int(keyLength.first ?? 0))
+      let wanted = try table?.entries(ofRow: key, with: state.map.value(of: key)) ?? []
+      if !wanted.contains(entry) { put(entry, nil) }
+    }
+  }
+}

@@ -1,0 +1,79 @@
+/// Successive rows of a ``Table``, in the order of their keys or of an index.
+public struct Rows<Key: Codable & Sendable, Value: Codable & Sendable>: Sendable {
+  public private(set) var range: RowRange
+  private let index: TableLayout.Index?
+
+  package init(_ range: RowRange, by index: TableLayout.Index? = nil) {
+    self.range = range
+    self.index = index
+  }
+
+  /// The same rows in the opposite order.
+  public func reversed() -> Self {
+    var rows = self
+    rows.range.isDescending.toggle()
+    return rows
+  }
+
+  /// The rows that follow a place in their present order, or all if the cursor is nil. A cursor never leads out of
+  /// the range, so it may come from a client.
+  public func after(_ cursor: RowCursor?) -> Self {
+    Self(cursor.map(range.after) ?? range, by: index)
+  }
+
+  /// The place of a row among these. It stays valid if the row is changed or deleted.
+  public func cursor(of row: (key: Key, value: Value)) -> RowCursor {
+    var bytes = index?.field(row.value) ?? []
+    bytes.append(key: row.key)
+    return RowCursor(bytes: bytes)
+  }
+
+  package func decode(_ key: [UInt8], _ value: [UInt8]) throws(Aborted) -> (key: Key, value: Value)
+  {
+    var rest = key.dropFirst(1 + Int(key.first ?? 0) & 0x7F)
+    do { return try (rest.removeKey(), CBOR.decode(from: value)) } catch {
+      throw .unreadable(table: range.table)
+    }
+  }
+}
+
+/// A place among ``Rows``, from which a later read can continue. Its text is hexadecimal.
+public struct RowCursor: Hashable, Codable, Sendable, LosslessStringConvertible {
+  let bytes: [UInt8]
+
+  init(bytes: [UInt8]) { self.bytes = bytes }
+
+  public init?(_ text: String) {
+    guard let bytes = Hex.decode(text) else { return nil }
+    self.bytes = bytes
+  }
+
+  public var description: String { Hex.encode(bytes) }
+
+  public init(from decoder: any Decoder) throws {
+    bytes = try decoder.singleValueContainer().decode([UInt8].self)
+  }
+
+  public func encode(to encoder: any Encoder) throws {
+    var container = encoder.singleValueContainer()
+    try container.encode(bytes)
+  }
+}
+
+/// The first rows of a range.
+public struct RowBatch<Key: Codable & Sendable, Value: Codable & Sendable>: Sendable {
+  public let rows: [(key: Key, value: Value)]
+  /// The place after which the range continues, or nil if these are its last rows.
+  public let cursor: RowCursor?
+  /// The range after that place.
+  public let rest: Rows<Key, Value>?
+  /// The last block in the state that was read.
+  public let block: SequenceNumber
+
+  init(_ list: RowList, of asked: Rows<Key, Value>, at block: SequenceNumber) throws {
+    rows = try zip(list.keys, list.values).map { try asked.decode($0, $1) }
+    cursor = list.cursor(in: asked.range)
+    rest = cursor.map(asked.after)
+    self.block = block
+  }
+}

@@ -1,0 +1,109 @@
+/// Proof of what a public table contained at some time: a row, its absence, or a range without gaps. Anyone can
+/// check it offline, with nothing but the network's genesis.
+///
+/// ```swift
+/// let file = try await client.prove(Bank.supply).encoded
+/// let proved = try RowProof(decoding: file).value(of: Bank.supply, in: genesis)
+/// print(proved.content ?? 0, proved.time)
+/// ```
+///
+/// A proof doesn't expire, so check that its time is recent enough for your purpose. It is as reliable as the keys
+/// of former members are secret, unless you give a later checkpoint that you trust.
+public struct RowProof: Equatable, Sendable, CodableAsBytes {
+  private let question: [UInt8]
+  private let certificate: CheckpointCertificate
+  private let pages: [UInt8]
+  private let lineage: [EpochChange]
+
+  /// Follows the version, where a receipt has a key.
+  private static let mark = Array("rows".utf8)
+
+  init(of question: [UInt8], _ certification: AnswerBody.Certification, lineage: [EpochChange]) {
+    self.question = question
+    certificate = certification.certificate
+    pages = certification.proof
+    self.lineage = lineage
+  }
+
+  /// The value of a row, or nil if there was none. Throws unless this proves it.
+  public func value<Value>(
+    of row: Row<Value>, in genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil
+  ) throws -> Proved<Value?> {
+    var client = LightClient(genesis: genesis, from: checkpoint, timeOfDay: 0)
+    return try read(row.range, with: &client).map { list in
+      try list.values.first.map { try CBOR.decode(from: $0) }
+    }
+  }
+
+  /// The first rows of a range. They are all of them if the batch has no `rest`. Throws unless this proves them.
+  public func rows<Key, Value>(
+    of rows: Rows<Key, Value>, in genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil
+  ) throws -> Proved<RowBatch<Key, Value>> {
+    var client = LightClient(genesis: genesis, from: checkpoint, timeOfDay: 0)
+    return try read(rows.range, with: &client).map {
+      try RowBatch($0, of: rows, at: certificate.sequence)
+    }
+  }
+
+  /// What the proof was made for. A range that ends before it begins would look like one without rows.
+  package var subject: (range: RowRange, limit: Int) {
+    get throws(LightClient.Fault) {
+      guard case .rows(let range, let limit)? = try? CBOR.decode(Reading.self, from: question),
+        !range.isEmpty
+      else {
+        throw .unproved(.incomplete)
+      }
+      return (range, limit)
+    }
+  }
+
+  /// Reads the range from the proof's pages, so that a proof of other rows can't be taken for one of these.
+  package func read(_ range: RowRange, with client: inout LightClient) throws -> Proved<RowList> {
+    try client.follow(lineage)
+    try client.verify(certificate)
+    let summary = certificate.summary
+    let state = StateMap(root: summary.applicationRoot, in: try StateProof(decoding: pages).source)
+    let asked = try Reading.rows(range: range, limit: subject.limit).question
+    guard let answer = try? Deployment.certifiedAnswer(to: asked, in: state),
+      state.reader.failures == 0
+    else {
+      throw LightClient.Fault.unproved(.incomplete)
+    }
+    return Proved(
+      content: try CallResult(decoding: answer).get(or: Never.self), block: summary.sequence,
+      time: summary.timestamp)
+  }
+
+  public func encode(to writer: inout ByteWriter) {
+    writer.write(ByteWriter.formatVersion)
+    writer.write(bytes: Self.mark)
+    writer.write(bytes: question)
+    writer.write(certificate)
+    writer.write(bytes: pages)
+    writer.write(lineage)
+  }
+
+  public init(from reader: inout ByteReader) throws(Malformed) {
+    try reader.readVersion()
+    guard try reader.readBytes("bytes of a mark", limit: Self.mark.count) == Self.mark else {
+      throw .invalid("proof of rows")
+    }
+    question = try reader.readBytes("bytes of a question", limit: Bounds.queryBytes)
+    certificate = try reader.read()
+    pages = try reader.readBytes("bytes of pages", limit: Bounds.queryBytes)
+    // The bytes that follow limit the number.
+    lineage = try reader.readArray("epoch changes", limit: .max, minimumSize: 200)
+  }
+}
+
+/// What a ``RowProof`` shows.
+public struct Proved<Content: Sendable>: Sendable {
+  public let content: Content
+  /// The last block in the certified state, and its timestamp.
+  public let block: SequenceNumber
+  public let time: Timestamp
+
+  fileprivate func map<Other>(_ transform: (Content) throws -> Other) rethrows -> Proved<Other> {
+    Proved<Other>(content: try transform(content), block: block, time: time)
+  }
+}

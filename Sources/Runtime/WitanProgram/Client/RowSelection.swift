@@ -1,0 +1,78 @@
+import Witan
+import WitanText
+
+/// The rows that a command line names.
+///
+/// A key is given as one word for each of its *parts*: a `Pair` has those of its two halves, and any other type is one.
+struct RowSelection: Sendable {
+  /// The name of the table, and the first parts of the key or of the indexed field.
+  var words: [String] = []
+  var index: String?
+  var prefix: String?
+  var start: String?
+  var end: String?
+  var isReversed = false
+  var cursor: RowCursor?
+  var count: Int?
+
+  static let parameters: [Parameter<Self>] = [
+    .option(
+      "index", \.index, .text("NAME"),
+      "take the words for the field of this index, and not for the key"),
+    .option(
+      "prefix", \.prefix, .text("TEXT"),
+      "the beginning of the next part, if that is a string or bytes"),
+    .option("from", \.start, .text("PART"), "the least value of the next part"),
+    .option("below", \.end, .text("PART"), "the first value of the next part that is left out"),
+    .flag("reverse", \.isReversed, "begin with the last row"),
+    .option("after", \.cursor, .cursor(like: "616200"), "continue an earlier list"),
+    .option("count", \.count, .integer(1...Int.max), "the greatest number of rows"),
+  ]
+
+  /// With `isOneRow`, the words must be a whole key.
+  func resolve(in application: any NodeApplication.Type, isOneRow: Bool = false) throws -> (
+    table: TableView, range: RowRange
+  ) {
+    let table = try TableView(
+      named: application.isPlainText ? application.tables[0].name : words.first, in: application)
+    let given = application.isPlainText ? words[...] : words.dropFirst()
+    var (key, types) = try table.order(byIndex: index)
+    let needed = given.count + (prefix ?? start ?? end == nil ? 0 : 1)
+    guard isOneRow ? needed == types.count : needed <= types.count else {
+      let parts = types.isEmpty ? "no part" : types.map { "\($0)" }.listed(by: "and")
+      throw Diagnostic(
+        "the key of \((index ?? table.layout.name).quoted) consists of \(parts)",
+        remedy: "give \(isOneRow ? "" : "at most ")one word for each part")
+    }
+    for word in given { key += try table.bytes(of: word, as: types.removeFirst()) }
+    var range = try narrowed(key, nextPart: types.first, of: table)
+    range.isDescending = isReversed
+    return (table, cursor.map(range.after) ?? range)
+  }
+
+  private func narrowed(_ key: [UInt8], nextPart type: (any Codable.Type)?, of table: TableView)
+    throws -> RowRange
+  {
+    guard let type else {
+      guard index == nil else { return RowRange(prefix: key) }
+      // Exactly the range of one row, or `mayRead` wouldn't recognise it.
+      let row = table.layout.keyType == Done.self ? key.appending(key: Done()) : key
+      return RowRange(start: row, end: row + [0])
+    }
+    if let prefix {
+      guard type == String.self || type == [UInt8].self, start ?? end == nil else {
+        throw Diagnostic(
+          "--prefix needs a string or bytes, and no other bound",
+          remedy: "give only --from and --below")
+      }
+      return RowRange(prefix: try key + table.bytes(of: prefix, as: type).dropLast())
+    }
+    guard start ?? end == nil || type is any OrderedKey.Type else {
+      throw Diagnostic("keys of \(type) have no order", remedy: "leave out --from and --below")
+    }
+    var range = RowRange(prefix: key)
+    if let start { range.start = try key + table.bytes(of: start, as: type) }
+    if let end { range.end = try key + table.bytes(of: end, as: type) }
+    return range
+  }
+}

@@ -1,0 +1,2 @@
+// An application with a program needs no other import.
+@_exported import WitanService

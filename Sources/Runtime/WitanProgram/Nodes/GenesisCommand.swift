@@ -1,0 +1,71 @@
+import Witan
+import WitanNode
+import WitanText
+
+/// `witan network create`
+struct GenesisCommand<Network: NetworkOptions>: Sendable {
+  var keys: [String]?
+  var name = "witan"
+  var settings: [Parameters.Setting] = []
+  var administrators: [String]?
+  var clients: [String]?
+  var network = Network()
+  var out: String?
+
+  static var command: Command {
+    Command(
+      "create", .run, "create the genesis of a network",
+      discussion: [
+        "All nodes and clients of a network start with the same genesis. The members are numbered from 0 in "
+          + "the order of their keys. 3f + 1 members tolerate f faulty ones."
+      ],
+      options: Self(),
+      parameters: [
+        .option(
+          "keys", \.keys, .keys,
+          "the members' key files or public keys; required"),
+        .option("name", \.name, .text("NAME"), "name of the network"),
+        .option(
+          "administrators", \.administrators, .keys,
+          "keys of which a majority can change the network; a quorum of members always can"),
+        .option("clients", \.clients, .keys, "the only clients that are served (default: all)"),
+        .repeatable(
+          "set", \.settings, .setting, "a parameter; witan network set --help lists them"),
+        .option("out", \.out, .file, "new file for the genesis; required"),
+      ] + Network.genesisParameters.map { $0.lifted(into: \.network) },
+      examples: [
+        Example(
+          "witan network create --keys a.key,b.key,c.key,d.key --out genesis",
+          "a network of four members"),
+        Example(
+          "witan network create --keys a.key --administrators admin.key --out genesis",
+          "a single node, whose administrator can add others"),
+      ]
+    ) { try $0.run($1) }
+  }
+
+  private func run(_ output: Output) throws -> ExitCode {
+    guard let out, let keys else {
+      throw Diagnostic(
+        "\(keys == nil ? "--keys" : "--out") is missing",
+        remedy: "give the members' keys and a new file")
+    }
+    var draft = try GenesisDraft(
+      name: name, keys: keys.map { try PublicKey(argument: $0) },
+      administrators: (administrators ?? []).map {
+        try PublicKey(argument: $0, of: "--administrators")
+      }, settings: settings)
+    draft.clients = try clients?.map { try PublicKey(argument: $0, of: "--clients") }
+    let genesis = try network.genesis(from: draft)
+    try TextFile.create(out)
+    try TextFile.write(genesis.encoded, to: out)
+    let tolerated = genesis.members.toleratedFailures(among: genesis.members.members.map(\.id))
+    output.show([
+      Fact("network", .string(genesis.digest.hex), "network"),
+      Fact("members", .count(genesis.members.count), "members"),
+      Fact("faultyTolerated", .count(tolerated ?? 0), "tolerated faults"),
+      Fact("file", .string(out), "file"),
+    ])
+    return .success
+  }
+}

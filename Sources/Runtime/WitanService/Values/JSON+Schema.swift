@@ -1,0 +1,173 @@
+import Witan
+import WitanText
+
+extension JSON {
+  /// The JSON Schema of an application's commands, derived from their `Codable` type.
+  ///
+  /// Its `$defs` also have the `reply`, `failure`, `event`, `query` and `answer`, and a `row of NAME` for each table.
+  public init<App: ReplicatedApplication>(schemaOf _: App.Type) {
+    let builder = SchemaBuilder()
+    let roles: [(name: String, type: any Decodable.Type)] = [
+      ("command", App.Command.self), ("reply", App.Reply.self), ("failure", App.Failure.self),
+      ("event", App.Event.self), ("query", App.Query.self), ("answer", App.Answer.self),
+    ]
+    var definitions = [Member]()
+    for (name, type) in roles where type != Never.self {
+      definitions.append(Member(key: name, value: builder.schema(of: type)))
+    }
+    for table in App.settings.tables {
+      let indexes = table.indexes.map {
+        Member(key: $0.name, value: builder.schema(of: $0.fieldType))
+      }
+      let row: JSON = [
+        "type": "object", "x-access": "\(table.access)", "x-indexes": .object(indexes),
+        "properties": [
+          "key": builder.schema(of: table.keyType), "value": builder.schema(of: table.valueType),
+        ],
+      ]
+      definitions.append(Member(key: "row of \(table.name)", value: row))
+    }
+    self = [
+      "$schema": "https://json-schema.org/draft/2020-12/schema",
+      "title": "\(App.settings.name), revision \(App.settings.revision)", "$ref": "#/$defs/command",
+      "$defs": .object(definitions + builder.definitions),
+    ]
+  }
+
+  /// Nil unless the type is an enumeration whose cases have no fields.
+  static func allValues<Value>(of _: Value.Type) -> [JSON]? {
+    try? EnumCases<Value>()?.values?.compactMap { $0 as? any Encodable }.map {
+      try JSON(encoding: $0)
+    }
+  }
+}
+
+/// Learns the form of types by watching them decode.
+///
+/// A type asks for its next field only when it has got a value for the previous one. So the builder also finds a
+/// *sample* of each type.
+final class SchemaBuilder {
+  /// The types that contain themselves. All others are written out where they occur.
+  private(set) var definitions: [JSON.Member] = []
+  private var references: [ObjectIdentifier: String] = [:]
+  private var schemas: [ObjectIdentifier: JSON] = [:]
+  private var samples: [ObjectIdentifier: Any] = [:]
+  private var open: Set<ObjectIdentifier> = []
+
+  func schema<Value: Decodable>(of type: Value.Type) -> JSON {
+    if let scalar = type as? any JSONScalar.Type { return scalar.schema }
+    if let collection = type as? any JSONCollection.Type { return collection.schema(with: self) }
+    if let values = JSON.allValues(of: type) { return ["enum": .array(values)] }
+    let id = ObjectIdentifier(type)
+    if let known = schemas[id] { return known }
+    guard open.insert(id).inserted else {
+      let name = references[id] ?? "\("\(type)".filter(\.isLetter))\(references.count + 1)"
+      references[id] = name
+      return ["$ref": "#/$defs/\(name)"]
+    }
+    defer { open.remove(id) }
+    let before = schemas
+    var schema = probe(type)
+    if let name = references[id] {
+      // Its parts get further now that it has a sample.
+      schemas = before
+      let whole = probe(type)
+      definitions.removeAll { $0.key == name }
+      definitions.append(JSON.Member(key: name, value: whole))
+      schema = ["$ref": "#/$defs/\(name)"]
+    }
+    schemas[id] = schema
+    return schema
+  }
+
+  /// Call ``schema(of:)`` first. Each `attempt` gives other scalars.
+  func sample<Value>(of type: Value.Type, attempt: Int) -> Value? {
+    func pick<Scalar: JSONScalar>(_: Scalar.Type) -> Any {
+      Scalar.samples[attempt % Scalar.samples.count]
+    }
+    if let scalar = type as? any JSONScalar.Type { return pick(scalar) as? Value }
+    if let collection = type as? any JSONCollection.Type { return collection.empty as? Value }
+    return EnumCases<Value>()?.values?.first
+      ?? samples[ObjectIdentifier(type)].flatMap { $0 as? Value }
+  }
+
+  /// Decodes the type once for each of its cases.
+  private func probe<Value: Decodable>(_ type: Value.Type) -> JSON {
+    let first = probe(type, choice: 0)
+    if let bytes = type as? any CodableAsBytes.Type, first.schema == String.schema {
+      let zeros = (0...512).lazy.compactMap {
+        try? bytes.init(decoding: [UInt8](repeating: 0, count: $0))
+      }
+      if let sample = zeros.first { samples[ObjectIdentifier(type)] = sample }
+      return [UInt8].schema
+    }
+    guard first.cases > 1 else { return first.schema }
+    return [
+      "oneOf": .array([first.schema] + (1..<first.cases).map { probe(type, choice: $0).schema })
+    ]
+  }
+
+  private func probe<Value: Decodable>(_ type: Value.Type, choice: Int, attempt: Int = 0)
+    -> SchemaProbe
+  {
+    let decoder = SchemaProbe(for: self, choice: choice, attempt: attempt)
+    if let sample = try? Value(from: decoder) {
+      samples[ObjectIdentifier(type)] = sample
+      return decoder
+    }
+    decoder.markIncomplete()
+    return attempt + 1 < String.samples.count
+      ? probe(type, choice: choice, attempt: attempt + 1) : decoder
+  }
+}
+
+/// A type of the standard library that holds any number of others.
+protocol JSONCollection {
+  static var empty: Self { get }
+  /// If its order is random, the number of successive values that form one element.
+  static var unorderedParts: Int? { get }
+  static func schema(with builder: SchemaBuilder) -> JSON
+}
+
+extension Optional: JSONCollection where Wrapped: Decodable {
+  static var empty: Self { nil }
+  static var unorderedParts: Int? { nil }
+
+  static func schema(with builder: SchemaBuilder) -> JSON {
+    ["anyOf": [builder.schema(of: Wrapped.self), ["type": "null"]]]
+  }
+}
+
+extension Array: JSONCollection where Element: Decodable {
+  static var empty: Self { [] }
+  static var unorderedParts: Int? { nil }
+
+  static func schema(with builder: SchemaBuilder) -> JSON {
+    ["type": "array", "items": builder.schema(of: Element.self)]
+  }
+}
+
+extension Set: JSONCollection where Element: Decodable {
+  static var empty: Self { [] }
+  static var unorderedParts: Int? { 1 }
+
+  static func schema(with builder: SchemaBuilder) -> JSON {
+    ["type": "array", "items": builder.schema(of: Element.self), "uniqueItems": true]
+  }
+}
+
+extension Dictionary: JSONCollection where Key: Decodable, Value: Decodable {
+  static var empty: Self { [:] }
+  static var unorderedParts: Int? { 2 }
+
+  static func schema(with builder: SchemaBuilder) -> JSON {
+    let value = builder.schema(of: Value.self)
+    if Key.self is any CodingKeyRepresentable.Type {
+      return ["type": "object", "additionalProperties": value]
+    }
+    return [
+      "type": "array", "description": "keys and values in turn",
+      "items": ["anyOf": [builder.schema(of: Key.self), value]],
+    ]
+  }
+}

@@ -1,0 +1,9 @@
+import WitanProgram
+
+@main extension Bank: ApplicationProgram {
+  init(owner: PublicKey) { self.init(administrator: owner) }
+
+  static let hooks = ServiceHooks<Bank>(gauges: [
+    .init("bank_supply", "All money.") { $0[supply, default: 0] }
+  ])
+}

@@ -1,1 +1,0 @@
-../Bank/Sources/Bank/Folder.swift

@@ -1,0 +1,1 @@
+../Registry/Sources/Registry/Registry.swift

@@ -1,0 +1,1 @@
+../Registry/Tests/RegistryTests/RegistryTests.swift

@@ -1,1 +1,0 @@
-../../../../../Examples/Bank/Sources/Bank/main.swift
